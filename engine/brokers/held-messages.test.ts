@@ -146,7 +146,7 @@ test('Kafka: who was given up while another topic was sent stays here', async ()
     }),
     send: ({ messages }: { readonly messages: readonly { readonly key: Buffer }[] }) =>
       new Promise((resolve) => {
-        sent.push({ keys: messages.map(({ key }) => `${key}`), confirm: () => resolve({}) })
+        sent.push({ keys: messages.map(({ key }) => String(key)), confirm: () => resolve({}) })
       }),
   }
   const library = { murmur2: () => 0 }
