@@ -4,7 +4,7 @@
 // Does not: flush to a disk (state.ts), replicate.
 
 import { type Command, createMachine, emptyShardMeta, type Machine } from '#machine'
-import { commandToFields, decodeBatch, encodeBatch } from '../engine/codec/command-codec.ts'
+import { commandToFields, decodeBatch, encodeBatch } from '#engine/shard/codec/command-codec'
 import type { Figure } from './distribution.ts'
 import type { MicroBench } from './micro.ts'
 import { creation, keyOf } from './sample-tasks.ts'

@@ -34,16 +34,24 @@ interface StepRule {
 
 /** The first that fits. */
 const rules: readonly StepRule[] = [
-  { step: 'apply: decode entry', path: /^engine\/codec\/command-codec/, functions: /^decode|From/ },
-  { step: 'apply: decode entry', path: /^engine\/codec\/definition-codec/, functions: /From/ },
-  { step: 'proposer: batch and encode', path: /^engine\/codec\/(command|definition)-codec/ },
+  {
+    step: 'apply: decode entry',
+    path: /^engine\/shard\/codec\/command-codec/,
+    functions: /^decode|From/,
+  },
+  {
+    step: 'apply: decode entry',
+    path: /^engine\/shard\/codec\/definition-codec/,
+    functions: /From/,
+  },
+  { step: 'proposer: batch and encode', path: /^engine\/shard\/codec\/(command|definition)-codec/ },
   {
     step: 'apply: read facts',
-    path: /^engine\/(codec\/record-codec|shard\/facts)/,
+    path: /^engine\/(shard\/codec\/record-codec|shard\/state-rows)/,
     functions: /^(decode|read)/,
   },
-  { step: 'write-behind: encode', path: /^engine\/codec\/record-codec/ },
-  { step: 'write-behind: encode', path: /^engine\/shard\/facts/ },
+  { step: 'write-behind: encode', path: /^engine\/shard\/codec\/record-codec/ },
+  { step: 'write-behind: encode', path: /^engine\/shard\/state-rows/ },
   {
     step: 'write-behind: LevelDB batch',
     path: /^storage\/state-(batch|store)/,
@@ -54,7 +62,7 @@ const rules: readonly StepRule[] = [
     path: /^storage\/state-(batch|store)/,
     functions: /^(get|openValue)/,
   },
-  { step: 'due window: load', path: /^(engine\/shard\/due-window|storage\/state-)/ },
+  { step: 'due window: load', path: /^(engine\/shard\/due-index-loader|storage\/state-)/ },
   { step: 'write-behind: collect and sort', path: /^engine\/machine\/write-behind/ },
   {
     step: 'write-behind: collect and sort',
@@ -65,16 +73,19 @@ const rules: readonly StepRule[] = [
   { step: 'duties: leader plans', path: /^engine\/machine\/(leader-view|ready)/ },
   { step: 'apply: machine', path: /^engine\/machine\// },
   { step: 'log write', path: /^storage\/(wal|files)/ },
-  { step: 'peer transport', path: /^engine\/(transport|codec\/raft-codec)/ },
+  { step: 'peer transport', path: /^engine\/cluster\/transport/ },
   { step: 'raft core', path: /^raft\/core\// },
   { step: 'raft host', path: /^raft\/host\// },
-  { step: 'proposer: batch and encode', path: /^engine\/proposer/ },
-  { step: 'executor: report', path: /^engine\/shard\/executor-session/ },
-  { step: 'duties: leader plans', path: /^engine\/shard\/duties/ },
-  { step: 'duties: leader plans', path: /^engine\/(node\/pulse|clock-quorum)/ },
-  { step: 'executor: webhook', path: /^engine\/(executor\/|shard\/attempt-of)/ },
+  { step: 'proposer: batch and encode', path: /^engine\/shard\/proposer/ },
+  { step: 'executor: report', path: /^engine\/scheduler\/executor-session/ },
+  { step: 'duties: leader plans', path: /^engine\/scheduler\/leader-scheduler/ },
+  { step: 'duties: leader plans', path: /^engine\/(node\/wakeup-scheduler|cluster\/clock-quorum)/ },
+  { step: 'executor: webhook', path: /^engine\/(delivery\/|scheduler\/attempt-of)/ },
   { step: 'executor: webhook', path: /^node_modules\/undici\// },
-  { step: 'ingress: decode, validate, answer', path: /^(engine\/services|engine\/router|proto)\// },
+  {
+    step: 'ingress: decode, validate, answer',
+    path: /^(engine\/api|engine\/cluster\/router|proto)\//,
+  },
   {
     step: 'ingress: decode, validate, answer',
     path: /^node_modules\/(protobufjs|@grpc\/proto-loader)\//,
@@ -86,7 +97,7 @@ const rules: readonly StepRule[] = [
   },
   { step: 'ingress: gRPC', path: /^node_modules\/@grpc\/grpc-js\// },
   { step: 'ingress: gRPC', path: /^node:internal\/http2/ },
-  { step: 'reads', path: /^engine\/shard\/local-calls/, functions: /^(read|list)/ },
+  { step: 'reads', path: /^engine\/scheduler\/local-shard/, functions: /^(read|list)/ },
 ]
 
 export function stepOf(path: string, functionName: string): StepName | undefined {

@@ -2,7 +2,7 @@
 
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { TimingWheel } from '../engine/machine/timing-wheel.ts'
+import { TimingWheel } from '#engine/machine/timing-wheel'
 import type { Figure } from './distribution.ts'
 import type { MicroBench } from './micro.ts'
 

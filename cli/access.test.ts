@@ -6,7 +6,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { exitCodes } from './exit-codes.ts'
-import { schedctlOfFile } from './schedctl-process.ts'
+import { schedctlOfFile } from './testing/schedctl-process.ts'
 
 const { home, node, run } = schedctlOfFile()
 

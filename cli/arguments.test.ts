@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { Worker } from 'node:worker_threads'
 import type { Command } from 'commander'
 import { createProgram } from './program.ts'
-import { schedctlOfFile } from './schedctl-process.ts'
+import { schedctlOfFile } from './testing/schedctl-process.ts'
 
 const { home, node } = schedctlOfFile()
 

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { exitCodes } from './exit-codes.ts'
-import { given, schedctlOfFile, task } from './schedctl-process.ts'
+import { given, schedctlOfFile, task } from './testing/schedctl-process.ts'
 
 const { node, run } = schedctlOfFile()
 

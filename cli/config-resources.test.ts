@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, beforeEach, test } from 'node:test'
 import { exitCodes } from './exit-codes.ts'
-import { Schedctl } from './schedctl-process.ts'
+import { Schedctl } from './testing/schedctl-process.ts'
 
 const schedctl = new Schedctl()
 const { node } = schedctl

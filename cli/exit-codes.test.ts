@@ -5,8 +5,8 @@ import assert from 'node:assert/strict'
 import type { ChildProcess } from 'node:child_process'
 import { describe, test } from 'node:test'
 import { exitCodes } from './exit-codes.ts'
-import type { FakeRefusal } from './fake-node.ts'
-import { lines, schedctlOfFile, task } from './schedctl-process.ts'
+import type { FakeRefusal } from './testing/fake-node.ts'
+import { lines, schedctlOfFile, task } from './testing/schedctl-process.ts'
 
 const { node, run } = schedctlOfFile()
 

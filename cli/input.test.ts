@@ -6,7 +6,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { exitCodes } from './exit-codes.ts'
-import { given, schedctlOfFile, task } from './schedctl-process.ts'
+import { given, schedctlOfFile, task } from './testing/schedctl-process.ts'
 
 const { home, node, run } = schedctlOfFile()
 const create = ['task', 'create', '--url', 'http://127.0.0.1:9/']

@@ -1,6 +1,6 @@
 // What the C library has to know about memory before a node's process begins.
 // Owns: its settings, and the second beginning by which they come into force.  Does not: tune V8
-// (engine/heap.ts).
+// (engine/node/heap.ts).
 // A page that is touched for the first time is dear, most of all on virtual machines (measured:
 // 9 µs on one, as much as a tenth of a task), and LevelDB and Node ask for new ones all the time.
 // So memory comes in huge pages of 2 MiB, and all threads share one pool of it instead of growing

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { MessageOutputs } from '#proto'
 import { exitCodes } from './exit-codes.ts'
-import { lines, schedctlOfFile } from './schedctl-process.ts'
+import { lines, schedctlOfFile } from './testing/schedctl-process.ts'
 
 const { node, run } = schedctlOfFile()
 

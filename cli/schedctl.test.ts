@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import type { MessageOutputs } from '#proto'
 import { exitCodes } from './exit-codes.ts'
-import { dueMs, given, lines, schedctlOfFile, task } from './schedctl-process.ts'
+import { dueMs, given, lines, schedctlOfFile, task } from './testing/schedctl-process.ts'
 
 const { home, node, run } = schedctlOfFile()
 

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { exitCodes } from './exit-codes.ts'
-import { dueMs, given, lines, schedctlOfFile } from './schedctl-process.ts'
+import { dueMs, given, lines, schedctlOfFile } from './testing/schedctl-process.ts'
 
 const { node, run } = schedctlOfFile()
 

@@ -6,7 +6,7 @@ import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { exitCodes } from './exit-codes.ts'
-import { lines, Schedctl } from './schedctl-process.ts'
+import { lines, Schedctl } from './testing/schedctl-process.ts'
 
 const schedctl = new Schedctl()
 const { home } = schedctl

@@ -4,7 +4,7 @@
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { readTree, type SourceFile } from '../scripts/tidy/tree.ts'
+import { isTestSupport, readTree, type SourceFile } from '../scripts/tidy/tree.ts'
 
 const root = join(import.meta.dirname, '..')
 const page = join(import.meta.dirname, 'limits.md')
@@ -113,11 +113,9 @@ const sections: readonly {
 
 export function allLimits(): Limit[] {
   const { files } = readTree(root)
-  const own = (file: SourceFile): boolean => !file.isTest && !isForTests.test(file.path)
+  const own = (file: SourceFile): boolean => !file.isTest && !isTestSupport(file.path)
   return files.filter(own).flatMap(limitsOf)
 }
-
-const isForTests = /(?:\/(?:random|lone|driven|model|test|simulated|memory)-|simulation\/|fixture)/
 
 export function limitsPage(): string {
   const all = allLimits()

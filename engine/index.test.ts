@@ -14,8 +14,8 @@ import {
   parseConfig,
   startNode,
 } from './index.ts'
-import { temporaryDirectory } from './lone-shard.ts'
-import { freePorts } from './transport/free-ports.ts'
+import { temporaryDirectory } from '#engine/testing/solo-shard'
+import { freePorts } from '#engine/cluster/testing/free-ports'
 
 /** A node alone in its cluster, with TLS. */
 async function configIn(t: TestContext): Promise<NodeConfig> {

@@ -1,31 +1,31 @@
 // The engine as the daemon runs it: one call opens a node with all its ports.
 
-import { startWarnings } from './access/start-warnings.ts'
-import { type AdminServer, startAdminServer } from './admin-server.ts'
+import { startWarnings } from '#engine/api/access/start-warnings'
+import { type AdminServer, startAdminServer } from '#engine/node/admin-server'
 import { systemClock } from '#base/clock'
-import type { NodeConfig } from './config.ts'
-import { tuneHeap } from './heap.ts'
-import { createNodeLog, logEvent, type NodeLog } from './log.ts'
-import type { SchedNode } from './node/node.ts'
-import { type NodeDoors, realDoors } from './node/doors.ts'
-import { openNode } from './node/open-node.ts'
-import { type GatewayOptions, RestGateway } from './rest/gateway.ts'
-import { Routes } from './rest/routes.ts'
-import { type NodeSecurity, securityOf } from './tls/security.ts'
-import { PeerTransport } from './transport/peer-transport.ts'
-import { type PublicServer, serviceNames, startPublicServer } from './services/server.ts'
-import { removedExit } from './start-failure.ts'
+import type { NodeConfig } from '#engine/kernel/config'
+import { tuneHeap } from '#engine/node/heap'
+import { createNodeLog, logEvent, type NodeLog } from '#engine/node/log'
+import type { SchedNode } from '#engine/node/node'
+import { type NodeDoors, realDoors } from '#engine/node/environment'
+import { openNode } from '#engine/node/open-node'
+import { type GatewayOptions, RestGateway } from '#engine/api/rest/gateway'
+import { Routes } from '#engine/api/rest/routes'
+import { type NodeSecurity, securityOf } from '#engine/node/port-security'
+import { PeerTransport } from '#engine/cluster/transport/peer-transport'
+import { type PublicServer, serviceNames, startPublicServer } from '#engine/api/server'
+import { removedExit } from '#engine/node/start-failure'
 
-export { BackupDamageError } from './backup/part-file.ts'
-export { RestoreError, restoreBackup } from './backup/restore-backup.ts'
-export { ConfigError, loadConfig, type NodeConfig, parseConfig } from './config.ts'
-export { exitCodeOf, isFullDisk } from './start-failure.ts'
+export { BackupDamageError } from '#engine/cluster/backup/part-file'
+export { RestoreError, restoreBackup } from '#engine/node/restore-backup'
+export { ConfigError, loadConfig, type NodeConfig, parseConfig } from '#engine/kernel/config'
+export { exitCodeOf, isFullDisk } from '#engine/node/start-failure'
 export {
   makeAuthority,
   makeClientCertificate,
   makeNodeCertificate,
-} from './tls/make-certificates.ts'
-export { version } from './version.ts'
+} from '#engine/cluster/tls/make-certificates'
+export { version } from '#engine/kernel/version'
 
 export interface RunningNode {
   readonly node: SchedNode

@@ -7,7 +7,7 @@ import type { MessageTypeDefinition } from '@grpc/proto-loader'
 import * as fc from 'fast-check'
 import protobuf from 'protobufjs'
 import { internalCodec, internalType } from './index.ts'
-import { messageArbitrary } from './random-messages.ts'
+import { messageArbitrary } from './testing/random-messages.ts'
 import { hotMethods, loadPlain, loadSchedV1, serviceDefinition } from './sched-v1.ts'
 import { apiCodecByFullName, schemaRoot } from './schema.ts'
 

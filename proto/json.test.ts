@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import * as fc from 'fast-check'
 import protobuf from 'protobufjs'
 import { fromJson, JsonProblems, type JsonValue, type MessageName, toJson } from './index.ts'
-import { messageArbitrary } from './random-messages.ts'
+import { messageArbitrary } from './testing/random-messages.ts'
 import { apiCodec, schemaRoot } from './schema.ts'
 
 const golden = {

@@ -17,7 +17,7 @@ import {
   type MethodOptions,
   protoDirectory,
 } from './index.ts'
-import { messageArbitrary } from './random-messages.ts'
+import { messageArbitrary } from './testing/random-messages.ts'
 import { schemaRoot } from './schema.ts'
 
 interface Method {

@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path'
 import { smokeSteps } from './build-smoke.ts'
 import { unreachedModules } from './reachable.ts'
 import { commandStep, root, runSteps, seconds, type Step } from './steps.ts'
+import { isTestSupport } from './tidy/tree.ts'
 
 const dist = join(root, 'dist')
 
@@ -46,16 +47,14 @@ function emptyDist(): string {
 /** What is started by its name, or imported by who installs it. */
 const entries = [
   'cli/main.js',
-  'engine/executor/webhook-thread-main.js',
+  'engine/delivery/webhook/webhook-thread-main.js',
   'sdk/index.js',
   'sdk/receiver/index.js',
 ]
-/** Of the subpaths in package.json, those that only tests import. */
-const testFaces: readonly string[] = ['#machine/model-shell']
 
 function shippedImports(): Readonly<Record<string, string>> {
   const { imports } = readJson('package.json') as PackageJson
-  return Object.fromEntries(Object.entries(imports).filter(([key]) => !testFaces.includes(key)))
+  return Object.fromEntries(Object.entries(imports).filter(([, path]) => !isTestSupport(path)))
 }
 
 function removeTestTools(): string {

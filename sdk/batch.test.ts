@@ -11,7 +11,7 @@ import {
   Refusal,
   ScriptedCluster,
   type SeenCall,
-} from './scripted-cluster.ts'
+} from './testing/scripted-cluster.ts'
 
 let cluster: ScriptedCluster
 let client: SchedulerClient

@@ -6,7 +6,7 @@ import { status } from '@grpc/grpc-js'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { afterEach, beforeEach, describe, test } from 'node:test'
 import { SchedulerClient, type SchedulerClientOptions, SchedulerError } from './index.ts'
-import { notLeader, outcomeUnknown, Refusal, ScriptedCluster } from './scripted-cluster.ts'
+import { notLeader, outcomeUnknown, Refusal, ScriptedCluster } from './testing/scripted-cluster.ts'
 
 let cluster: ScriptedCluster
 let client: SchedulerClient

@@ -5,7 +5,7 @@ import { Metadata, status } from '@grpc/grpc-js'
 import { test } from 'node:test'
 import { encodeStatus, statusDetailsKey, statusObject } from '../proto/index.ts'
 import { errorOfCall, errorOfItem, finalError, SchedulerError } from './errors.ts'
-import { Refusal } from './scripted-cluster.ts'
+import { Refusal } from './testing/scripted-cluster.ts'
 
 const write = { requestId: 'r-1', endpoint: 'a:1' }
 const read = { requestId: undefined, endpoint: 'a:1' }

@@ -13,8 +13,8 @@ import {
   type WorkerOptions,
   type WorkerTask,
 } from './index.ts'
-import { LeaseTrust } from './lease-trust.ts'
-import { ScriptedGateway, type ScriptedStream, until } from './scripted-gateway.ts'
+import { LeaseTrust } from './lease-deadline.ts'
+import { ScriptedGateway, type ScriptedStream, until } from './testing/scripted-gateway.ts'
 
 interface Fixture {
   readonly gateway: ScriptedGateway

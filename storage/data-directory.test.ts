@@ -13,7 +13,7 @@ import {
   openDataDirectory,
   readDataIdentity,
 } from './data-directory.ts'
-import { temporaryDirectory } from './state-fixture.ts'
+import { temporaryDirectory } from './testing/state-fixture.ts'
 
 function requestFor(path: string): DataDirectoryRequest {
   return { path, clusterId: 'blue', nodeId: 3, nowMs: 1_700_000_000_000 }

@@ -11,7 +11,7 @@
 //   <dir>/schedd.pid   pid and start of the process that has the directory open
 //   <dir>/wal/         the Raft log of all groups
 //   <dir>/state/       LevelDB with the state of all groups
-//   <dir>/facts.json   the second home of the node's facts (state-facts.ts)
+//   <dir>/facts.json   the second home of the node's facts (node-metadata.ts)
 //   <dir>/state.*      what was put aside, or waits for its place (state-quarantine.ts)
 
 import {

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { createPrng } from '#base/prng'
 import { dumpWal, walFindings } from './dump-wal.ts'
-import { directory, record, segmentsIn } from './log-fixture.ts'
-import { SimulatedDisk } from './simulated-files.ts'
+import { directory, record, segmentsIn } from './testing/log-fixture.ts'
+import { SimulatedDisk } from './testing/simulated-files.ts'
 
 async function linesOf(disk: SimulatedDisk, path: string = directory): Promise<string[]> {
   const lines: string[] = []

@@ -21,7 +21,7 @@ import {
 import type { WalPart } from './wal-parts.ts'
 import { damagedSuffix } from './wal-quarantine.ts'
 import { SegmentReader } from './wal-reader.ts'
-import { type RollCall, readRollCall, rollCallName } from './wal-roll-call.ts'
+import { type RollCall, readRollCall, rollCallName } from './wal-end-marker.ts'
 
 export type WalFinding =
   | {

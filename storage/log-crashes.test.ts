@@ -8,8 +8,8 @@ import * as fc from 'fast-check'
 import { groupId } from '#base/brand'
 import { createPrng, type Prng } from '#base/prng'
 import type { LogStore } from '#raft/host/ports'
-import { acknowledged, open, type Run, record, restart } from './log-fixture.ts'
-import { LogModel } from './memory-store.ts'
+import { acknowledged, open, type Run, record, restart } from './testing/log-fixture.ts'
+import { LogModel } from './testing/memory-store.ts'
 import {
   type CrashPolicy,
   crashImage,
@@ -18,8 +18,8 @@ import {
   loseEverything,
   loseSectors,
   SimulatedDisk,
-} from './simulated-files.ts'
-import { describeGroups, type Step, Workload } from './store-workload.ts'
+} from './testing/simulated-files.ts'
+import { describeGroups, type Step, Workload } from './testing/store-workload.ts'
 import { emptyHardState, emptySnapshot } from './wal-ledger.ts'
 
 describe('the log and crashes', () => {

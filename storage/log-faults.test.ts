@@ -10,8 +10,8 @@ import { describe, it } from 'node:test'
 import { createPrng } from '#base/prng'
 import type { LogStore } from '#raft/host/ports'
 import { walFindings } from './dump-wal.ts'
-import { directory, open, record, restart, segmentsIn } from './log-fixture.ts'
-import { LogModel } from './memory-store.ts'
+import { directory, open, record, restart, segmentsIn } from './testing/log-fixture.ts'
+import { LogModel } from './testing/memory-store.ts'
 import {
   crashImage,
   type DiskImage,
@@ -20,8 +20,8 @@ import {
   loseEverything,
   loseSectors,
   SimulatedDisk,
-} from './simulated-files.ts'
-import { describeGroups, Workload, type WorkloadOptions } from './store-workload.ts'
+} from './testing/simulated-files.ts'
+import { describeGroups, Workload, type WorkloadOptions } from './testing/store-workload.ts'
 import { WalWriteError } from './wal-errors.ts'
 import { decodeSegmentHeader } from './wal-format.ts'
 import { groupsOf } from './wal-parts.ts'

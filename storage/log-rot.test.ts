@@ -8,11 +8,16 @@ import { groupId, logIndex, term } from '#base/brand'
 import { createPrng } from '#base/prng'
 import { walFindings } from './dump-wal.ts'
 import type { Entry } from '#raft/core'
-import { directory, HandClock, open, record, segmentsIn } from './log-fixture.ts'
-import { byGroup, logShapes, recordHistory } from './log-histories.ts'
-import { judgeStart, type RotOutcome } from './log-rot.ts'
-import { count, type RotTally, runRotCases } from './log-rot-cases.ts'
-import { crashImage, type DiskImage, loseSectors, SimulatedDisk } from './simulated-files.ts'
+import { directory, HandClock, open, record, segmentsIn } from './testing/log-fixture.ts'
+import { byGroup, logShapes, recordHistory } from './testing/log-histories.ts'
+import { judgeStart, type RotOutcome } from './testing/log-rot.ts'
+import { count, type RotTally, runRotCases } from './testing/log-rot-cases.ts'
+import {
+  crashImage,
+  type DiskImage,
+  loseSectors,
+  SimulatedDisk,
+} from './testing/simulated-files.ts'
 import { WalDamageError } from './wal-errors.ts'
 import {
   decodeSegmentHeader,
@@ -23,7 +28,7 @@ import {
 } from './wal-format.ts'
 import { emptySnapshot } from './wal-ledger.ts'
 import { groupsOf, type WalPart } from './wal-parts.ts'
-import { rollCallName } from './wal-roll-call.ts'
+import { rollCallName } from './wal-end-marker.ts'
 
 /** What a start makes of a disk. */
 async function foundIn(disk: SimulatedDisk) {

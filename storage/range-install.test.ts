@@ -13,7 +13,7 @@ import {
 } from './range-install.ts'
 import { encodeRange } from './range-stream.ts'
 import { StateDamageError } from './state-errors.ts'
-import { group1, readAll, rowsOf, temporaryDirectory, writeRows } from './state-fixture.ts'
+import { group1, readAll, rowsOf, temporaryDirectory, writeRows } from './testing/state-fixture.ts'
 import { openStateStore, type StateBatch, type StateStore } from './state-store.ts'
 
 const small = { rowsPerBatch: 7, bytesPerBatch: 4_096, chunksPerNote: 4 }

@@ -13,7 +13,7 @@ import {
   stageRange,
 } from './range-install.ts'
 import { encodeRange } from './range-stream.ts'
-import { group1, readAll, rowsOf, temporaryDirectory, writeRows } from './state-fixture.ts'
+import { group1, readAll, rowsOf, temporaryDirectory, writeRows } from './testing/state-fixture.ts'
 import { openStateStore, type StateBatch, type StateStore } from './state-store.ts'
 
 const options = { rowsPerBatch: 200, bytesPerBatch: 512 * 1024, chunksPerNote: 4 }

@@ -11,7 +11,7 @@ import {
   RangeReader,
   RangeStreamError,
 } from './range-stream.ts'
-import { group1, hex, row, rowsOf, temporaryDirectory, writeRows } from './state-fixture.ts'
+import { group1, hex, row, rowsOf, temporaryDirectory, writeRows } from './testing/state-fixture.ts'
 import { openStateStore, type Row, type StateStore } from './state-store.ts'
 
 const header = { group: group1, index: 2 ** 40 + 1, term: 7, meta: Buffer.from('membership') }

@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
 import { taskKey } from './keys.ts'
-import { group1, temporaryDirectory } from './state-fixture.ts'
+import { group1, temporaryDirectory } from './testing/state-fixture.ts'
 import { openStateStore, type StateStore } from './state-store.ts'
 
 const rowsPerBatch = 25

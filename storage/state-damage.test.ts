@@ -28,7 +28,7 @@ import {
   rowsOf,
   temporaryDirectory,
   writeRows,
-} from './state-fixture.ts'
+} from './testing/state-fixture.ts'
 import { type LogFile, readLogFile } from './state-log-file.ts'
 import { openStateStore } from './state-store.ts'
 import { checkData, checkStructure } from './state-table-file.ts'

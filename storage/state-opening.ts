@@ -12,7 +12,7 @@ import { ClassicLevel } from 'classic-level'
 import { isLost } from './files.ts'
 import { checkStateFiles, findDropped, isHalfMade } from './state-check.ts'
 import { StateDamageError, toStateFailure } from './state-errors.ts'
-import { readFactSheet } from './state-facts.ts'
+import { readFactSheet } from './node-metadata.ts'
 import {
   beginSalvage,
   finishSalvage,

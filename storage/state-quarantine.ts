@@ -13,7 +13,7 @@
 import { existsSync, closeSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from 'node:fs'
 import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { syncFolder } from './state-facts.ts'
+import { syncFolder } from './node-metadata.ts'
 
 export const salvagingOf = (directory: string): string => `${directory}.salvaging`
 const salvagedOf = (directory: string): string => `${directory}.salvaged`

@@ -34,8 +34,8 @@ import {
 } from './keys.ts'
 import { crc32c } from './state-crc32c.ts'
 import { StateDamageError } from './state-errors.ts'
-import { readFactSheet, writeFactSheet } from './state-facts.ts'
-import { copyOf, filesOf, flipBit, readAll, temporaryDirectory } from './state-fixture.ts'
+import { readFactSheet, writeFactSheet } from './node-metadata.ts'
+import { copyOf, filesOf, flipBit, readAll, temporaryDirectory } from './testing/state-fixture.ts'
 import { openStateStore, type StateStore } from './state-store.ts'
 
 const groups = [0, 1, 2, 3, 7].map(groupId)

@@ -25,7 +25,7 @@ import {
 import { openValue, storedValue } from './state-batch.ts'
 import { type BatchCounts, countsAfter, decodeCounts, encodeCounts } from './state-counts.ts'
 import { StateDamageError } from './state-errors.ts'
-import type { FactSheet } from './state-facts.ts'
+import type { FactSheet } from './node-metadata.ts'
 import { type SurveyListener, surveyState } from './state-survey.ts'
 import type { TableGap, TableRow } from './state-table-file.ts'
 

@@ -23,7 +23,7 @@ import {
   rowsOf,
   temporaryDirectory,
   writeRows,
-} from './state-fixture.ts'
+} from './testing/state-fixture.ts'
 import { DiskFailure, StateDamageError, StateLockedError } from './state-errors.ts'
 import { openStateStore, type Row, type StateStore, stateLimits } from './state-store.ts'
 

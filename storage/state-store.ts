@@ -26,7 +26,7 @@ import {
 } from './keys.ts'
 import { LevelBatch, openValue, Scratch, type StateBatch, stateLimits } from './state-batch.ts'
 import { countsAfter, decodeCounts, encodeCounts } from './state-counts.ts'
-import { readFactSheet, writeFactSheet } from './state-facts.ts'
+import { readFactSheet, writeFactSheet } from './node-metadata.ts'
 import { noteSuspicion } from './state-quarantine.ts'
 import {
   damagedFact,
@@ -103,7 +103,7 @@ export interface ScrubOptions {
 }
 
 export interface StateStoreOptions {
-  /** The second home of the node's facts (state-facts.ts). */
+  /** The second home of the node's facts (node-metadata.ts). */
   readonly factsFile?: string
   /** Measured with 273-byte records: 140 bytes a row on disk instead of 302. */
   readonly compression?: boolean

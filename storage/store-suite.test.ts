@@ -3,9 +3,9 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createMemoryLogDisk } from './memory-store.ts'
-import { SimulatedDisk } from './simulated-files.ts'
-import { storeSuite } from './store-suite.ts'
+import { createMemoryLogDisk } from './testing/memory-store.ts'
+import { SimulatedDisk } from './testing/simulated-files.ts'
+import { storeSuite } from './testing/store-suite.ts'
 import { openWal, type WalOptions } from './wal.ts'
 
 storeSuite('memory', async () => ({ ...createMemoryLogDisk(), dispose: async () => {} }))

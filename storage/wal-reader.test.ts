@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { groupId, logIndex, term } from '#base/brand'
-import { SimulatedDisk } from './simulated-files.ts'
+import { SimulatedDisk } from './testing/simulated-files.ts'
 import { FrameEncoder } from './wal-format.ts'
 import { SegmentReader } from './wal-reader.ts'
 

@@ -10,7 +10,7 @@ import type { DamagedGroup, RecoveredGroup } from '#raft/host/ports'
 import type { FilePort } from './files.ts'
 import { segmentSequence } from './wal-format.ts'
 import type { WalLedger } from './wal-ledger.ts'
-import { type RollCall, readRollCall } from './wal-roll-call.ts'
+import { type RollCall, readRollCall } from './wal-end-marker.ts'
 import { scanLog, type ScanResult } from './wal-scan.ts'
 import { LogReading } from './wal-trust.ts'
 

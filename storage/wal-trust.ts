@@ -18,7 +18,7 @@ import { decodeBody, type FrameBody, segmentName, type Trail } from './wal-forma
 import { checkpointOf, type GroupLedger, missingSegment, WalLedger } from './wal-ledger.ts'
 import { groupsOf, type WalPart } from './wal-parts.ts'
 import { WalReplay } from './wal-replay.ts'
-import type { RollCall } from './wal-roll-call.ts'
+import type { RollCall } from './wal-end-marker.ts'
 import type { FoundFrame, Loss, ScanListener, ScanResult } from './wal-scan.ts'
 
 interface Suspicion {

@@ -23,8 +23,8 @@ import { groupsOf, type WalPart } from './wal-parts.ts'
 import { beginAnew, putAside } from './wal-quarantine.ts'
 import { WalReclaimer } from './wal-reclaim.ts'
 import { type Recovery, recover } from './wal-recovery.ts'
-import { type RollCall, RollCallFile } from './wal-roll-call.ts'
-import { RollCaller } from './wal-roll-caller.ts'
+import { type RollCall, RollCallFile } from './wal-end-marker.ts'
+import { RollCaller } from './wal-end-marker-writer.ts'
 import { SegmentWriter, unfinishedSuffix } from './wal-segment.ts'
 
 export interface WalOptions {

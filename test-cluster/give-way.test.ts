@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import type { NodeId } from '#base/brand'
-import { balanceLeaders, giveWay, Leaderships, type Replica } from '../engine/node/leaderships.ts'
-import { StandingClock } from '../engine/lone-group.ts'
-import { restMsMin } from '../engine/node/disk-health.ts'
-import { nextTurn, nodeIds, until } from '../raft/host/memory-doors.ts'
-import { propose, Trio, type TrioNode } from '../raft/host/trio.ts'
+import { balanceLeaders, giveWay, Leaderships, type Replica } from '#engine/node/leaderships'
+import { StandingClock } from '#engine/testing/solo-group'
+import { restMsMin } from '#engine/node/disk-health'
+import { nextTurn, nodeIds, until } from '../raft/host/testing/memory-ports.ts'
+import { propose, Trio, type TrioNode } from '../raft/host/testing/trio.ts'
 
 const limits = { timeout: 60_000 }
 const turnsOfPatience = 60

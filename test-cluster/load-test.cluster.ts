@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test from 'node:test'
 import { exitCodes } from '../cli/exit-codes.ts'
-import { Schedctl } from '../cli/schedctl-process.ts'
+import { Schedctl } from '../cli/testing/schedctl-process.ts'
 import { eventually, startFixture } from './cluster-fixture.ts'
 
 interface Result {

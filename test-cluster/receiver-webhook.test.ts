@@ -5,8 +5,8 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import { systemClock } from '#base/clock'
 import { createPrng, type Prng } from '#base/prng'
-import type { WebhookAttempt, AttemptReport } from '../engine/executor/attempt.ts'
-import { createWebhookExecutor } from '../engine/executor/webhook.ts'
+import type { WebhookAttempt, AttemptReport } from '#engine/delivery/attempt'
+import { createWebhookExecutor } from '#engine/delivery/webhook/webhook'
 import { type Answer, startReceiver } from './receiver.ts'
 
 const attemptCount = 600

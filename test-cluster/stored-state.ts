@@ -4,8 +4,8 @@
 import type { GroupId } from '#base/brand'
 import type { TaskRecord } from '#machine'
 import { keys, openStateStore } from '#storage'
-import { decodeMeta, decodeTask } from '../engine/codec/record-codec.ts'
-import { lastInstall } from '../engine/shard/shard-snapshot.ts'
+import { decodeMeta, decodeTask } from '#engine/shard/codec/record-codec'
+import { lastInstall } from '#engine/shard/shard-snapshot'
 
 export interface StoredShard {
   readonly appliedIndex: number

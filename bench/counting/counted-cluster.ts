@@ -4,7 +4,7 @@
 
 import { type NodeId, nodeId } from '#base/brand'
 import { createPrng } from '#base/prng'
-import { parseConfig } from '../../engine/config.ts'
+import { parseConfig } from '#engine/kernel/config'
 import { EventQueue } from '../../test-cluster/sim/event-queue.ts'
 import { MachineClock } from '../../test-cluster/sim/machine-clock.ts'
 import { drawPlan, type WorldPlan } from '../../test-cluster/sim/plan.ts'

@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, test } from 'node:test'
-import { FakeNode } from '../fake-node.ts'
+import { FakeNode } from '../testing/fake-node.ts'
 import { createProgram } from '../program.ts'
-import { given, task } from '../schedctl-process.ts'
+import { given, task } from '../testing/schedctl-process.ts'
 import { type Candidates, candidatesOf } from './candidates.ts'
 
 // Not whoever runs the tests says whom to ask.

@@ -6,7 +6,7 @@ import { spawn, spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { lines, type Ran, schedctlOfFile, task } from '../schedctl-process.ts'
+import { lines, type Ran, schedctlOfFile, task } from '../testing/schedctl-process.ts'
 
 const { home, node, run } = schedctlOfFile()
 const bin = join(import.meta.dirname, '..', '..', 'bin')

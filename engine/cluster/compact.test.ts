@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import type { GroupId, NodeId } from '#base/brand'
-import { StandingClock } from '../lone-group.ts'
-import { ClusterDoor, type ClusterDoorOptions } from './cluster-door.ts'
+import { StandingClock } from '#engine/testing/solo-group'
+import { ClusterDoor, type ClusterDoorOptions } from './node-calls.ts'
 
 const self = 1 as NodeId
 

@@ -5,8 +5,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
 import type { Command } from './command.ts'
-import { ModelShell } from './model-shell.ts'
-import { anyDefinition } from './plain-definition.ts'
+import { ModelShell } from './testing/model-shell.ts'
+import { anyDefinition } from './testing/plain-definition.ts'
 
 const agingMs = 60_000
 function shellWith(

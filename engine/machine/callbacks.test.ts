@@ -7,8 +7,8 @@ import { defined } from '#base/assert'
 import { createPrng } from '#base/prng'
 import type { Command } from './command.ts'
 import { createMachine } from './create-machine.ts'
-import { MemoryFacts } from './memory-facts.ts'
-import { randomDefinition } from './random-definition.ts'
+import { MemoryFacts } from './testing/memory-facts.ts'
+import { randomDefinition } from './testing/random-definition.ts'
 import type { Callback, TaskDefinition } from './records.ts'
 
 const plain = { ...randomDefinition(createPrng(1), 1_000), retentionMs: 60_000 }

@@ -8,7 +8,7 @@
 // stale ones as well. So a timer is judged by its record, and only those that count are counted.
 
 import { loseLease } from './attempts.ts'
-import { removeClaim } from './claims.ts'
+import { removeClaim } from './idempotency.ts'
 import type { AdvanceClock, Outcome } from './command.ts'
 import { mix } from './digest.ts'
 import type { DueRow } from './machine.ts'

@@ -5,7 +5,7 @@
 //       task that was started anew ends again, and is told again.
 
 import { tellEnd } from './callbacks.ts'
-import { releaseClaim } from './claims.ts'
+import { releaseClaim } from './idempotency.ts'
 import type { TaskRecord } from './records.ts'
 import { runEnded } from './schedule-runs.ts'
 import type { State } from './state.ts'

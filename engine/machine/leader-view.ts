@@ -3,7 +3,7 @@
 // Owns: the way from the fire wheel to the ready lanes.  Does not: grant.
 
 import { isKnownStale } from './clock.ts'
-import { heldSpot, lineUpAgain, lineUpTask } from './line-up.ts'
+import { heldSpot, lineUpAgain, lineUpTask } from './queue-assignment.ts'
 import type { DueRow } from './machine.ts'
 import { holdForTurn, isOutOfTurn, lineUpInTurn } from './order-view.ts'
 import type { DueSample } from './ready.ts'

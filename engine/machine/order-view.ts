@@ -2,7 +2,7 @@
 // Owns: when a task is known to wait, whether it is its turn, who comes next.  Does not: keep the
 // order (order.ts).
 
-import { heldSpot, heldSpotOf, lineUp } from './line-up.ts'
+import { heldSpot, heldSpotOf, lineUp } from './queue-assignment.ts'
 import type { DueRow } from './machine.ts'
 import type { TaskRecord } from './records.ts'
 import type { State } from './state.ts'

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
-import { noShare } from './line.ts'
+import { noShare } from './fair-queue.ts'
 import { ReadyLanes, workPlace } from './ready.ts'
 
 const spot = { lane: 0, share: noShare }

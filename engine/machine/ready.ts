@@ -7,7 +7,7 @@
 //   Q4. A held key is at one place, and comes back when that is released or its record changes.
 
 import { assert } from '#base/assert'
-import { deadKept, type Flow, Line, noShare, type Share, type Whereabouts } from './line.ts'
+import { deadKept, type Flow, Line, noShare, type Share, type Whereabouts } from './fair-queue.ts'
 
 /** Some of what is due, and how much there is of it. */
 export interface DueSample {

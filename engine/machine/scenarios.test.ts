@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { ScenarioPlayer } from './scenario-player.ts'
+import { ScenarioPlayer } from './testing/scenario-player.ts'
 
 const folder = join(import.meta.dirname, 'testdata')
 

@@ -5,7 +5,7 @@
 //       for. So none is missed and none doubled, whoever leads.
 //   J5. What was due by the old definition is done by the change that replaces it.
 
-import { remembered, rememberCreation, rememberRequest, wasMade } from './claims.ts'
+import { remembered, rememberCreation, rememberRequest, wasMade } from './idempotency.ts'
 import type {
   DefineSchedule,
   Outcome,

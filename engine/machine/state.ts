@@ -13,10 +13,10 @@ import {
   noteSchedule,
   noteScheduleChanged,
 } from './events.ts'
-import { keepNear } from './kept.ts'
+import { keepNear } from './residency.ts'
 import { LeaseIndex } from './leases.ts'
 import { limits } from './limits.ts'
-import { lineUpTask } from './line-up.ts'
+import { lineUpTask } from './queue-assignment.ts'
 import type { DueRow, FactReader, Outcome, RevokedLease, StoredTaskPart } from './machine.ts'
 import { Order } from './order.ts'
 import { callNext, noteTurn } from './order-view.ts'

@@ -4,7 +4,7 @@
 // A request that was answered before gets the same answer, whatever became of the task since.
 
 import { attemptEnded, withAttempt } from './attempts.ts'
-import { holdClaim, holderOf, remembered, rememberRequest, wasMade } from './claims.ts'
+import { holdClaim, holderOf, remembered, rememberRequest, wasMade } from './idempotency.ts'
 import type {
   CancelTask,
   CreateTask,

@@ -1,7 +1,13 @@
 // What clients say about tasks that have ended: start one anew, remove its record.
 // Owns: conditions and answers of retry and delete.  Does not: live tasks (task-commands.ts).
 
-import { holdClaim, holderOf, remembered, rememberCreation, rememberRequest } from './claims.ts'
+import {
+  holdClaim,
+  holderOf,
+  remembered,
+  rememberCreation,
+  rememberRequest,
+} from './idempotency.ts'
 import type { DeleteTask, Outcome, RetryTask } from './command.ts'
 import type { TaskRecord } from './records.ts'
 import {

@@ -10,7 +10,7 @@
 import { type NodeId, nodeOf } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { GroupHandle } from '#raft/host'
-import { directoryGroup } from '../directory/topology.ts'
+import { directoryGroup } from '#engine/cluster/metadata/topology'
 import type { ClockHealth } from './clock-health.ts'
 import { DiskHealth } from './disk-health.ts'
 

@@ -7,7 +7,7 @@ import { readdirSync, readFileSync, writeFileSync, mkdtempSync, rmSync } from 'n
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { keys, openStateStore, StateDamageError } from '#storage'
-import { nextTurn, StandingClock, until } from '../lone-group.ts'
+import { nextTurn, StandingClock, until } from '#engine/testing/solo-group'
 import { Scrubber } from './scrub.ts'
 
 const hourMs = 60 * 60 * 1000

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { StandingClock } from '../lone-group.ts'
+import { StandingClock } from '#engine/testing/solo-group'
 import { AdaptiveRate, heldStepMsMax } from './adaptive-rate.ts'
 import { SlowStart, slowStartMs, slowStartPerSecond } from './slow-start.ts'
 

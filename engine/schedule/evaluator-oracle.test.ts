@@ -14,8 +14,8 @@ import {
   strangeZones,
   until2031,
   windowAt,
-} from './oracle-check.ts'
-import { findChanges } from './oracle.ts'
+} from './testing/oracle-check.ts'
+import { findChanges } from './testing/oracle.ts'
 
 const cases = Number(process.env['CRON_CASES'] ?? 1_600)
 const seed = Number(process.env['CRON_SEED'] ?? 1)

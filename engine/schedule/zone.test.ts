@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { findChanges } from './oracle.ts'
+import { findChanges } from './testing/oracle.ts'
 import { tzdataVersion, utc, ZoneError, zoneOf } from './zone.ts'
 
 test('every clock change is seen exactly, from both sides, as far as it can be felt (Z2)', () => {

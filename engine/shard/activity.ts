@@ -1,8 +1,8 @@
 // What a shard has done in the last hour, in steps: what the dashboard draws.
 // Owns: the counts of each step.  Does not: say what counts (queue-rates.ts), add up shards
-// (cluster/activity-view.ts).
+// (api/cluster/activity-view.ts).
 
-import { latenessBuckets } from './lateness.ts'
+import { latenessBuckets } from './dispatch-delay.ts'
 
 export const activityLimits = {
   stepMs: 10_000,

@@ -5,8 +5,8 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import type { MachineEvent } from '#machine'
 import type { StateStore } from '#storage'
-import { loneGroup as group } from '../lone-group.ts'
-import { temporaryStore } from '../lone-shard.ts'
+import { loneGroup as group } from '#engine/testing/solo-group'
+import { temporaryStore } from '#engine/testing/solo-shard'
 import { EventLog, type EventPosition, eventsKeptMs } from './event-log.ts'
 
 const named = (key: string, atMs = 1_000): MachineEvent => ({

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { MachineEvent, TaskRecord } from '#machine'
-import { anyDefinition } from '../lone-shard.ts'
-import { bucketMaxMs, bucketOf, quantileMs } from './lateness.ts'
+import { anyDefinition } from '#engine/testing/solo-shard'
+import { bucketMaxMs, bucketOf, quantileMs } from './dispatch-delay.ts'
 import { RateBook, rateLimits } from './queue-rates.ts'
 
 const startMs = 1_800_000_000_000

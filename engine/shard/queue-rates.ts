@@ -4,7 +4,7 @@
 
 import { dueAtMs, type MachineEvent, type TaskRecord } from '#machine'
 import { Activity } from './activity.ts'
-import { bucketOf, latenessBuckets } from './lateness.ts'
+import { bucketOf, latenessBuckets } from './dispatch-delay.ts'
 
 export const rateLimits = {
   /** What is told of. */

@@ -17,12 +17,12 @@ import {
   skipReasons,
   type TaskRecord,
 } from '#machine'
-import { ModelShell } from '#machine/model-shell'
-import { compileSpec } from '../schedule/index.ts'
-import { anyDefinition } from '../lone-shard.ts'
-import { ScheduleModel } from './schedule-model.ts'
-import { planStep } from './schedule-steps.ts'
-import type { ScheduleTimes } from './schedule-times.ts'
+import { ModelShell } from '#engine/machine/testing/model-shell'
+import { compileSpec } from '#engine/schedule/index'
+import { anyDefinition } from '#engine/testing/solo-shard'
+import { ScheduleModel } from '#engine/scheduler/testing/schedule-model'
+import { planStep } from '#engine/scheduler/schedules/schedule-steps'
+import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 
 const cases = Number(process.env['SCHEDULE_CASES'] ?? 40)
 const seed = Number(process.env['SCHEDULE_SEED'] ?? 1)

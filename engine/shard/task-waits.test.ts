@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Clock, systemClock } from '#base/clock'
-import { commandToFields } from '../codec/command-codec.ts'
-import { anyDefinition, startLoneShard } from '../lone-shard.ts'
+import { commandToFields } from './codec/command-codec.ts'
+import { anyDefinition, startLoneShard } from '#engine/testing/solo-shard'
 import { TaskWaits } from './task-waits.ts'
 
 test('a waiter is woken by the entry that it waited for, and by no other (TW1)', async (t) => {

@@ -4,7 +4,7 @@
 
 import type { Clock, Timer } from '#base/clock'
 import type { Machine, TaskRecord } from '#machine'
-import { SchedulerError } from '../errors.ts'
+import { SchedulerError } from '#engine/kernel/errors'
 
 /** Callers that wait on one shard at the same time. */
 export const waitersMax = 10_000

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { nodeId } from '#base/brand'
 import type { PeerMessage, RaftNode } from './index.ts'
-import { acknowledgement, finish, sent, start, vote } from './test-node.ts'
+import { acknowledgement, finish, sent, start, vote } from './testing/test-node.ts'
 
 function lead(tellsCommits: boolean): RaftNode {
   const node = start({ config: { tellsCommits, preVote: false } })

@@ -4,7 +4,7 @@ import { logIndex, type NodeId, nodeId, term } from '#base/brand'
 import { createPrng, type Prng } from '#base/prng'
 import { assertConfig, defaultRaftConfig, type RaftConfig } from './config.ts'
 import type { LocalMessage, PeerMessage } from './messages.ts'
-import { Replica } from './simulation/replica.ts'
+import { Replica } from './testing/simulated-replica.ts'
 import type { Membership } from './types.ts'
 
 const tickMs = 100

@@ -1,5 +1,5 @@
 // The log of one replica: a snapshot's place, the entries after it, and four cursors.
-// Owns: entries in memory and the order of the cursors.  Does not: talk to a disk; tail.ts knows
+// Owns: entries in memory and the order of the cursors.  Does not: talk to a disk; unstable-log.ts knows
 // what is there. Payloads are shared, never copied and never changed.
 //   R3.  applied <= handed out to apply <= committed <= last index.
 //   R4.  What is committed never changes: nothing at or below `committed` is ever replaced (R18).
@@ -9,7 +9,7 @@
 import { assert, defined } from '#base/assert'
 import { type LogIndex, logIndex, type Term, term as toTerm } from '#base/brand'
 import { entryBytes } from './log-slice.ts'
-import { Tail } from './tail.ts'
+import { Tail } from './unstable-log.ts'
 import type { Entry, RestoredState, SnapshotMeta } from './types.ts'
 
 const noEntries: readonly Entry[] = []

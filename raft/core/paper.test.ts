@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { logIndex, nodeId, term } from '#base/brand'
-import { acknowledgement, append, entry, finish, sent, start, vote } from './test-node.ts'
+import { acknowledgement, append, entry, finish, sent, start, vote } from './testing/test-node.ts'
 
 const plain = { preVote: false, checkQuorum: false }
 const ids = (count: number): readonly number[] => Array.from({ length: count }, (_, i) => i + 1)

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { logIndex, nodeId, term } from '#base/brand'
 import { createRaftNode, defaultRaftConfig, type Entry, type RaftNode } from './index.ts'
 import type { RaftOutput } from './output.ts'
-import { acknowledgement, append, entry, finish, start, votersOnly } from './test-node.ts'
+import { acknowledgement, append, entry, finish, start, votersOnly } from './testing/test-node.ts'
 
 function elect(node: RaftNode, voters: readonly number[]): void {
   node.step({ type: 'Campaign' })

@@ -41,10 +41,10 @@ import {
   switchMembership,
 } from './proposing.ts'
 import { PendingReads } from './read-index.ts'
-import { isQuiet } from './quiet.ts'
+import { isQuiet } from './quiescence.ts'
 import { askForRead, releaseReads } from './reading.ts'
 import { statusOf } from './status.ts'
-import { hasOutput, takeOutput } from './taking.ts'
+import { hasOutput, takeOutput } from './take-output.ts'
 import type { EntryId, Membership, RestoredState, Role, SnapshotMeta } from './types.ts'
 import { admit } from './terms.ts'
 import { countVote, termAfter } from './voting.ts'

@@ -4,7 +4,7 @@ import { logIndex } from '#base/brand'
 import { createPrng, type Prng } from '#base/prng'
 import type { PeerMessage } from './messages.ts'
 import type { RaftNode } from './node.ts'
-import { finish, sent, start, vote } from './test-node.ts'
+import { finish, sent, start, vote } from './testing/test-node.ts'
 
 const termsMax = 6
 const lengthMax = 40

@@ -1,5 +1,5 @@
 import { test } from 'node:test'
-import { runSimulation, type SimulationResult } from './simulation/cluster.ts'
+import { runSimulation, type SimulationResult } from './testing/simulated-cluster.ts'
 
 // If this breaks, some order of accidents makes replicas disagree, lose what was acknowledged,
 // answer a read from the past, or never recover. The seed in the failure plays it again: SEED=n

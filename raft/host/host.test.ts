@@ -8,10 +8,10 @@ import { type TestContext, test } from 'node:test'
 import { createPrng } from '#base/prng'
 import type { NodeId } from '#base/brand'
 import { mailboxMessagesMax, proposalsQueuedMax, retainedBytesMax } from './group.ts'
-import { PacedTrio } from './paced-trio.ts'
+import { PacedTrio } from './testing/paced-trio.ts'
 import type { ProposalOutcome } from './pending.ts'
-import { group1, membership, nextTurn, until } from './memory-doors.ts'
-import { propose, read, Trio, type TrioNode } from './trio.ts'
+import { group1, membership, nextTurn, until } from './testing/memory-ports.ts'
+import { propose, read, Trio, type TrioNode } from './testing/trio.ts'
 
 const limits = { timeout: 60_000 }
 const turnsOfPatience = 60

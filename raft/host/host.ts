@@ -30,7 +30,7 @@ import type {
 import { Quiescence } from './quiescence.ts'
 import { RoundRunner } from './round.ts'
 import { SnapshotMover } from './snapshots.ts'
-import { Succession } from './succession.ts'
+import { Succession } from './fast-failover.ts'
 import { createTicker, type Ticker } from './ticker.ts'
 
 /** Between two looks whether a removed group has come to its end. */

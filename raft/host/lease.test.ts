@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { createPrng } from '#base/prng'
-import { PacedTrio, pacedElectionTicks } from './paced-trio.ts'
+import { PacedTrio, pacedElectionTicks } from './testing/paced-trio.ts'
 import type { ReadOutcome } from './pending.ts'
-import { propose, read, type TrioNode } from './trio.ts'
+import { propose, read, type TrioNode } from './testing/trio.ts'
 
 /** A tick takes a millisecond. */
 const lease = { leaseMs: pacedElectionTicks, leaseDriftMs: 2 }

@@ -7,7 +7,7 @@ import { type LogIndex, memberId, type NodeId, type Term } from '#base/brand'
 import { systemClock } from '#base/clock'
 import { createRaftNode, defaultRaftConfig, type Membership, type PeerMessage } from '#raft/core'
 import { createHost } from './host.ts'
-import { group1, HeldLog, ListMachine, nextTurn, portOf, until } from './memory-doors.ts'
+import { group1, HeldLog, ListMachine, nextTurn, portOf, until } from './testing/memory-ports.ts'
 import type { TransportHandler } from './ports.ts'
 
 const zero = 0 as LogIndex

@@ -5,10 +5,10 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { createPrng } from '#base/prng'
 import type { LogIndex, NodeId, Term } from '#base/brand'
-import { group1 } from './memory-doors.ts'
-import { PacedTrio, pacedElectionTicks as electionTicks } from './paced-trio.ts'
+import { group1 } from './testing/memory-ports.ts'
+import { PacedTrio, pacedElectionTicks as electionTicks } from './testing/paced-trio.ts'
 import type { NodeBeat, SleepNote } from './ports.ts'
-import { propose, read, type TrioNode } from './trio.ts'
+import { propose, read, type TrioNode } from './testing/trio.ts'
 
 async function startTrio(t: TestContext, seed = 1): Promise<PacedTrio> {
   const trio = new PacedTrio(seed)

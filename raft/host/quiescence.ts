@@ -1,7 +1,7 @@
 // Groups that have nothing to do sleep: no ticks, no heartbeats. A line in the beat between two
 // nodes, three numbers long, stands for them.
 // Owns: who sleeps, how that is agreed, and who has to be woken.  Does not: judge whether a replica
-// has something to do (raft/core/quiet.ts).
+// has something to do (raft/core/quiescence.ts).
 //   H5. A note "sleep at this term and index" leaves a node only while its replica leads the group
 //       in this term and all of its log, up to this index, is committed, applied and on the disks
 //       of all members. It says what a heartbeat says, to whoever is in that term.

@@ -78,7 +78,7 @@ describe('the import table', () => {
       'storage/a.ts',
       "import type { x } from '#raft/core'\nimport type { y } from '#raft/host/ports'",
     ],
-    ['engine/codec/a.ts', "import { x } from '../errors.ts'\nimport { y } from '#machine'"],
+    ['engine/shard/codec/a.ts', "import { x } from '../errors.ts'\nimport { y } from '#machine'"],
     ['engine/a.ts', "import pino from 'pino'\nimport fs from 'node:fs'"],
     ['sdk/a.ts', "import { x } from '../proto/index.ts'"],
     ['cli/a.ts', "import { x } from '#sdk'\nimport { d } from '#storage/dump'"],
@@ -197,7 +197,7 @@ describe('words', () => {
     ['base/clock.ts', 'const t = Date.now() + performance.now()'],
     ['bench/a.ts', 'const t = performance.now()'],
     ['raft/host/ticker.ts', 'setInterval(f, 1)'],
-    ['engine/node/doors.ts', 'const random = randomInt'],
+    ['engine/node/environment.ts', 'const random = randomInt'],
     ['sdk/a.ts', 'randomUUID()'],
     ['engine/a.ts', 'const t = new Date(atMs)'],
     ['engine/a.ts', 'const namespace = x; type N = { namespace: string; enum: number }'],
@@ -320,7 +320,7 @@ describe('repository', () => {
   }
   test('allows what only looks like an address', () => {
     const texts: readonly (readonly [string, string])[] = [
-      ['engine/metrics.ts', 'registry.counter.inc()'],
+      ['engine/node/metrics.ts', 'registry.counter.inc()'],
       ['README.md', 'https://example.org/docs and registry.json'],
       ['deploy/Dockerfile', 'FROM node:24'],
     ]

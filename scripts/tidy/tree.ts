@@ -88,6 +88,11 @@ export function isTest(path: string): boolean {
   return /\.(test|cluster)\.ts$/.test(path)
 }
 
+/** Fixtures, models and generators. Product code never imports them. */
+export function isTestSupport(path: string): boolean {
+  return path.includes('/testing/')
+}
+
 export function isGenerated(path: string): boolean {
   return path.startsWith('proto/gen/')
 }

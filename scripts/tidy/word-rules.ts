@@ -79,9 +79,9 @@ export const bans: readonly Ban[] = [
   },
   {
     name: 'drawing outside the doors',
-    why: 'cannot be replayed; take a RandomInt (base/prng.ts), as given by engine/node/doors.ts',
+    why: 'cannot be replayed; take a RandomInt (base/prng.ts), as given by engine/node/environment.ts',
     places: /^(base|raft|storage|engine|proto)\//,
-    allowed: /^(engine\/node\/doors\.ts|storage\/wal\.ts)$/,
+    allowed: /^(engine\/node\/environment\.ts|storage\/wal\.ts)$/,
     inTests: false,
     found: (tokens, at) => drawingWords.test(wordAt(tokens, at)),
   },

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { loadDriver } from '../../engine/brokers/drivers.ts'
+import { loadDriver } from '#engine/delivery/brokers/drivers'
 import {
   OpenError,
   type OutgoingMessage,
@@ -11,9 +11,9 @@ import {
   type PublishOutcome,
   type Publisher,
   type PublisherOptions,
-} from '../../engine/brokers/publisher.ts'
-import type { MessageDestination } from '../../engine/executor/attempt.ts'
-import { freePorts } from '../../engine/transport/free-ports.ts'
+} from '#engine/delivery/brokers/publisher'
+import type { MessageDestination } from '#engine/delivery/attempt'
+import { freePorts } from '#engine/cluster/testing/free-ports'
 import type { ServerProcess } from '../servers/server-process.ts'
 import {
   type Broker,

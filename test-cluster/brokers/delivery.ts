@@ -3,14 +3,10 @@
 
 import type { TestContext } from 'node:test'
 import { systemClock } from '#base/clock'
-import { loadDriver } from '../../engine/brokers/drivers.ts'
-import { MessageExecutor } from '../../engine/brokers/message-executor.ts'
-import type { BrokerCredential } from '../../engine/brokers/publisher.ts'
-import type {
-  AttemptReport,
-  MessageAttempt,
-  MessageDestination,
-} from '../../engine/executor/attempt.ts'
+import { loadDriver } from '#engine/delivery/brokers/drivers'
+import { MessageExecutor } from '#engine/delivery/brokers/message-executor'
+import type { BrokerCredential } from '#engine/delivery/brokers/publisher'
+import type { AttemptReport, MessageAttempt, MessageDestination } from '#engine/delivery/attempt'
 
 export interface TestConnection {
   readonly kind: MessageDestination['type']

@@ -12,10 +12,10 @@ const coreFolder = '/raft/core/'
 const privateName = /(?<!['"\w])#([a-zA-Z]\w*)/g
 
 export interface Core {
-  readonly replica: typeof import('../../raft/core/simulation/replica.ts')
+  readonly replica: typeof import('../../raft/core/testing/simulated-replica.ts')
   readonly core: typeof import('../../raft/core/index.ts')
-  readonly player: typeof import('../../raft/core/scenario/player.ts')
-  readonly lines: typeof import('../../raft/core/scenario/message-line.ts')
+  readonly player: typeof import('../../raft/core/testing/scenario-player.ts')
+  readonly lines: typeof import('../../raft/core/testing/message-line.ts')
 }
 
 let loading: Promise<Core> | undefined
@@ -44,9 +44,9 @@ async function load(): Promise<Core> {
   })
   try {
     const core = await import('../../raft/core/index.ts')
-    const replica = await import('../../raft/core/simulation/replica.ts')
-    const player = await import('../../raft/core/scenario/player.ts')
-    const lines = await import('../../raft/core/scenario/message-line.ts')
+    const replica = await import('../../raft/core/testing/simulated-replica.ts')
+    const player = await import('../../raft/core/testing/scenario-player.ts')
+    const lines = await import('../../raft/core/testing/message-line.ts')
     const { PendingReads } = await import('../../raft/core/read-index.ts')
     assert('private_registered' in new PendingReads(1), 'private names are open (X1)')
     return { core, replica, player, lines }

@@ -3,13 +3,13 @@
 
 import type { Mutant } from './bank.ts'
 
-const backups = 'engine/backup/backup.test.ts'
+const backups = 'engine/node/backup.test.ts'
 
 export const backupMutants: readonly Mutant[] = [
   {
     id: 'restored-index-not-raised',
     rule: 'R30',
-    file: 'engine/backup/restore-backup.ts',
+    file: 'engine/node/restore-backup.ts',
     find: 'index: (part.index + indexRaise) as LogIndex,',
     replace: 'index: part.index as LogIndex,',
     harm: 'the new cluster gives out fencing tokens that the old one gave out',
@@ -18,7 +18,7 @@ export const backupMutants: readonly Mutant[] = [
   {
     id: 'restored-term-not-raised',
     rule: 'R30',
-    file: 'engine/backup/restore-backup.ts',
+    file: 'engine/node/restore-backup.ts',
     find: 'term: (part.term + indexRaise) as Term,',
     replace: 'term: part.term as Term,',
     harm: 'messages of the old cluster are of the new one’s terms',
@@ -27,7 +27,7 @@ export const backupMutants: readonly Mutant[] = [
   {
     id: 'restored-under-the-old-name',
     rule: 'BK5',
-    file: 'engine/backup/restore-backup.ts',
+    file: 'engine/node/restore-backup.ts',
     find: 'if (cluster.name === manifest.clusterName) {',
     replace: 'if (false as boolean) {',
     harm: 'nodes of the old cluster are taken for those of the new one',
@@ -36,11 +36,11 @@ export const backupMutants: readonly Mutant[] = [
   {
     id: 'strangers-are-heard',
     rule: 'BK5',
-    file: 'engine/transport/peer-transport.ts',
+    file: 'engine/cluster/transport/peer-transport.ts',
     find: 'if (theirs === this.o.clusterId) return undefined',
     replace: 'if (theirs !== this.o.clusterId) return undefined',
     harm: 'what nodes of another cluster say is taken for the word of peers',
-    noticedBy: 'engine/transport/strangers.test.ts',
+    noticedBy: 'engine/cluster/transport/strangers.test.ts',
   },
   {
     id: 'half-restored-starts',
@@ -54,7 +54,7 @@ export const backupMutants: readonly Mutant[] = [
   {
     id: 'part-not-compared',
     rule: 'BK3',
-    file: 'engine/backup/backup-folder.ts',
+    file: 'engine/cluster/backup/backup-folder.ts',
     find: 'if (found[field] === part[field]) continue',
     replace: 'if (found[field] !== undefined) continue',
     harm: 'a part of another backup, or of another group, passes for the one that is meant',
@@ -63,7 +63,7 @@ export const backupMutants: readonly Mutant[] = [
   {
     id: 'manifest-not-checked',
     rule: 'BK3',
-    file: 'engine/backup/backup-folder.ts',
+    file: 'engine/cluster/backup/backup-folder.ts',
     find: 'if (crc !== crc32(JSON.stringify(body))) {',
     replace: 'if (crc === undefined) {',
     harm: 'a damaged manifest is believed',
@@ -72,7 +72,7 @@ export const backupMutants: readonly Mutant[] = [
   {
     id: 'part-ends-early',
     rule: 'BK3',
-    file: 'engine/backup/part-file.ts',
+    file: 'engine/cluster/backup/part-file.ts',
     find: "if (bytesRead !== 0) throw flaw(path, 'something follows its end')",
     replace: "if (bytesRead < 0) throw flaw(path, 'something follows its end')",
     harm: 'bytes behind the end of a part are never looked at',
@@ -81,11 +81,11 @@ export const backupMutants: readonly Mutant[] = [
   {
     id: 'drained-once-more',
     rule: 'R29',
-    file: 'engine/directory/topology.ts',
+    file: 'engine/cluster/metadata/topology.ts',
     find: 'if (drain !== undefined && !isNews) return',
     replace: 'if (drain === null) return',
     harm: 'a repeated request rewrites since when and why a node is drained',
-    noticedBy: 'engine/directory/topology.test.ts',
+    noticedBy: 'engine/cluster/metadata/topology.test.ts',
   },
   {
     id: 'digests-of-other-entries',
@@ -94,6 +94,6 @@ export const backupMutants: readonly Mutant[] = [
     find: 'if (index <= 0 || this.indexes[place] !== index) return undefined',
     replace: 'if (index <= 0) return undefined',
     harm: 'replicas are compared at entries that one of them has forgotten',
-    noticedBy: 'engine/cluster/compare-digests.test.ts',
+    noticedBy: 'engine/api/cluster/compare-digests.test.ts',
   },
 ]

@@ -9,7 +9,7 @@ export const costMutants: readonly Mutant[] = [
   {
     id: 'duties-run-alone',
     rule: 'cost',
-    file: 'engine/node/pulse.ts',
+    file: 'engine/node/wakeup-scheduler.ts',
     find: 'this.nextMs - nowMs',
     replace: '0',
     harm: 'at a steady rate each task pays for log writes of its own',
@@ -18,7 +18,7 @@ export const costMutants: readonly Mutant[] = [
   {
     id: 'entries-do-not-grow',
     rule: 'cost',
-    file: 'engine/proposer.ts',
+    file: 'engine/shard/proposer.ts',
     find: 'if (this.clientsInFlight > 0 && !full && !isDuty) return',
     replace: 'if (this.clientsInFlight > entriesInFlightMax && !full && !isDuty) return',
     harm: 'what comes while an entry is on its way does not share the next one',
@@ -27,7 +27,7 @@ export const costMutants: readonly Mutant[] = [
   {
     id: 'meta-with-every-record',
     rule: 'cost',
-    file: 'engine/shard/facts.ts',
+    file: 'engine/shard/state-rows.ts',
     find: '    encodeChange(batch, group, change)\n',
     replace:
       '    encodeChange(batch, group, change)\n' +
@@ -38,7 +38,7 @@ export const costMutants: readonly Mutant[] = [
   {
     id: 'entries-decoded-twice',
     rule: 'cost',
-    file: 'engine/codec/command-codec.ts',
+    file: 'engine/shard/codec/command-codec.ts',
     find: 'const [version, atMs, commands] = packr.unpack(payload)',
     replace: 'packr.unpack(payload); const [version, atMs, commands] = packr.unpack(payload)',
     harm: 'more garbage for each task: longer pauses, less throughput',

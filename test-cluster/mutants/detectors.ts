@@ -25,7 +25,7 @@ const order: readonly { readonly of: RegExp; readonly tests: readonly string[] }
   {
     of: /^raft\/core\//,
     tests: [
-      'raft/core/scenario/*.test.ts',
+      'raft/core/scenario.test.ts',
       'raft/core/!(simulation).test.ts',
       'raft/core/simulation.test.ts',
     ],
@@ -43,7 +43,7 @@ const order: readonly { readonly of: RegExp; readonly tests: readonly string[] }
       'engine/machine/!(replicas).test.ts',
       'engine/machine/replicas.test.ts',
       'engine/shard/*.test.ts',
-      'engine/services/*.test.ts',
+      'engine/{scheduler,api}/**/*.test.ts',
     ],
   },
   { of: /^engine\/schedule\//, tests: ['engine/schedule/*.test.ts'] },
@@ -52,8 +52,8 @@ const order: readonly { readonly of: RegExp; readonly tests: readonly string[] }
 /** Whatever the file: the tests of its folder, then of the shell around it. */
 const later: readonly string[] = [
   'engine/shard/*.test.ts',
-  'engine/*.test.ts',
-  'engine/{node,codec,services,executor,query,operations,resources,directory}/*.test.ts',
+  'engine/scheduler/**/*.test.ts',
+  'engine/{node,shard,api,delivery,catalog,cluster}/**/*.test.ts',
   'bench/counting/*.test.ts',
 ]
 

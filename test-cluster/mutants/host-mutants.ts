@@ -11,7 +11,7 @@ export const hostMutants: readonly Mutant[] = [
     find: 'if (isRefused) this.runner.guard(',
     replace: 'if (isRefused && node === 0) this.runner.guard(',
     harm: 'on a busy machine the shards of a node that was killed have no leader for half a minute',
-    noticedBy: 'raft/host/succession.test.ts',
+    noticedBy: 'raft/host/fast-failover.test.ts',
   },
   {
     id: 'promise-leaves-early',
@@ -118,7 +118,7 @@ export const hostMutants: readonly Mutant[] = [
   {
     id: 'frames-unbounded-by-bytes',
     rule: 'R28',
-    file: 'engine/transport/peer-link.ts',
+    file: 'engine/cluster/transport/peer-link.ts',
     find: 'return this.bytesInFlight === 0 || this.bytesInFlight + bytes <= bytesQueuedMax',
     replace: 'return true',
     harm: 'a peer that takes nothing eats the memory of those who write to it',
@@ -126,7 +126,7 @@ export const hostMutants: readonly Mutant[] = [
   {
     id: 'beat-loses-read-context',
     rule: 'H4',
-    file: 'engine/codec/beat-codec.ts',
+    file: 'engine/cluster/transport/heartbeat-codec.ts',
     find: 'contexts: column(({ message }) => message.readContext),',
     replace: 'contexts: [],',
     harm: 'heartbeats that travel together confirm no read any more',

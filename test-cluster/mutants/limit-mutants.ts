@@ -7,7 +7,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'shares-of-others-forgotten',
     rule: 'B2',
-    file: 'engine/limits/allowance-bank.ts',
+    file: 'engine/scheduler/limits/rate-limiter.ts',
     find: '      if (id !== shard) others += Math.max(share, used)\n',
     replace: '',
     harm: 'each shard may have as much in flight as the whole queue',
@@ -15,7 +15,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'new-bank-gives-at-once',
     rule: 'B3',
-    file: 'engine/limits/allowance-bank.ts',
+    file: 'engine/scheduler/limits/rate-limiter.ts',
     find: '    if (nowMs - this.bornMs < validMs + graceMs) return asking.used\n',
     replace: '',
     harm: 'after a failover of the home, shares of two banks stand together',
@@ -23,16 +23,16 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'rate-begins-anew',
     rule: 'B14',
-    file: 'engine/limits/allowance-bank.ts',
+    file: 'engine/scheduler/limits/rate-limiter.ts',
     find: '    this.goOn(place, ask.growsForMs ?? 0, nowMs)\n',
     replace: '',
     harm: 'a queue has a tenth of its rate whenever its home is handed over',
-    noticedBy: 'engine/limits/moving-limits.test.ts',
+    noticedBy: 'engine/scheduler/limits/moving-limits.test.ts',
   },
   {
     id: 'tokens-not-taken',
     rule: 'B4',
-    file: 'engine/limits/grant-limits.ts',
+    file: 'engine/scheduler/limits/grant-limits.ts',
     find: '      hand.tokens -= 1\n',
     replace: '',
     harm: 'one token starts any number of tasks',
@@ -40,7 +40,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'rest-stays-with-one',
     rule: 'B2',
-    file: 'engine/limits/allowance-bank.ts',
+    file: 'engine/scheduler/limits/rate-limiter.ts',
     find: 'const rank = (at + turn) % demands.length',
     replace: 'const rank = at',
     harm: 'under a limit below the number of shards, some shards never start anything',
@@ -48,7 +48,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'bank-of-before',
     rule: 'B3',
-    file: 'engine/limits/allowance-desk.ts',
+    file: 'engine/scheduler/limits/rate-limiter-home.ts',
     find: '    this.bank = undefined\n',
     replace: '',
     harm: 'a home that leads again divides by what it knew before another one led',
@@ -56,7 +56,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'first-places-only',
     rule: 'B4',
-    file: 'engine/limits/grant-limits.ts',
+    file: 'engine/scheduler/limits/grant-limits.ts',
     find: '        this.inHand.delete(place)\n        this.inHand.set(place, hand)\n',
     replace: '',
     harm: 'of many limited keys those that came last never start anything',
@@ -64,7 +64,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'gates-take-as-they-open',
     rule: 'D9',
-    file: 'engine/shard/gates.ts',
+    file: 'engine/scheduler/start-conditions.ts',
     find: '      const place = gate.placeFor(task, asOfMs)\n',
     replace: '      const place = gate.placeFor(task, asOfMs)\n      gate.pass?.(task, asOfMs)\n',
     harm: 'a target that is full uses up the rate of its queue without a single start',
@@ -72,18 +72,18 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'first-key-has-all-turns',
     rule: 'Q5',
-    file: 'engine/machine/line.ts',
+    file: 'engine/machine/fair-queue.ts',
     find: `    this.#ring.shift()
     this.#ring.push(member)
 `,
     replace: '',
     harm: 'a tenant with a hundred thousand due tasks makes all others wait for them',
-    noticedBy: 'engine/machine/line.test.ts',
+    noticedBy: 'engine/machine/fair-queue.test.ts',
   },
   {
     id: 'dead-host-waited-for',
     rule: 'B11',
-    file: 'engine/shard/host-patience.ts',
+    file: 'engine/scheduler/limits/wait-timeouts.ts',
     find: 'const startMs = isUntried ? dueMs + startDeadlineMs : Infinity',
     replace: 'const startMs = Infinity',
     harm: 'a task that is of no use any more waits on for a host that is dead',
@@ -91,7 +91,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'slow-host-given-up',
     rule: 'B11',
-    file: 'engine/shard/host-patience.ts',
+    file: 'engine/scheduler/limits/wait-timeouts.ts',
     find: "(trouble !== '' && isTooOld(task, asOfMs))",
     replace: 'isTooOld(task, asOfMs)',
     harm: 'tasks end unsent although their host answers, one after the other',
@@ -99,7 +99,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'old-before-the-wait',
     rule: 'B11',
-    file: 'engine/shard/host-patience.ts',
+    file: 'engine/scheduler/limits/wait-timeouts.ts',
     find: 'ageMs >= asOfMs ? ageMs : asOfMs + retry.maxAgeMs',
     replace: 'ageMs',
     harm: 'after a long pause, a host that is away for a moment ends all that waited',
@@ -115,7 +115,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'turns-passed-at-a-host',
     rule: 'B15',
-    file: 'engine/limits/host-turns.ts',
+    file: 'engine/scheduler/limits/resource-queues.ts',
     find: 'if (hasRoom && !this.wouldOvertake(task, place, ready)) return undefined',
     replace: 'if (hasRoom) return undefined',
     harm: 'a tenant with many tasks gets three times its share at a busy host',
@@ -123,19 +123,19 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'taken-over-fills-the-host',
     rule: 'B12',
-    file: 'engine/limits/host-turns.ts',
+    file: 'engine/scheduler/limits/resource-queues.ts',
     find: 'if (!machine.isTakenOver(task)) continue',
     replace: 'continue',
     harm: 'a receiver that reports hours later gets a few dozen tasks, and then no more',
-    noticedBy: 'engine/shard/host-waits.test.ts',
+    noticedBy: 'engine/scheduler/host-waits.test.ts',
   },
   {
     id: 'key-deaf-to-throttling',
     rule: 'B13',
-    file: 'engine/limits/host-turns.ts',
+    file: 'engine/scheduler/limits/resource-queues.ts',
     find: "return sign === 'SILENT' ? 'NONE' : sign",
     replace: "return sign === 'SILENT' || sign === 'THROTTLED' ? 'NONE' : sign",
     harm: 'a customer whose key asks for less is sent as much as before',
-    noticedBy: 'engine/shard/host-waits.test.ts',
+    noticedBy: 'engine/scheduler/host-waits.test.ts',
   },
 ]

@@ -216,7 +216,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'paused-schedule-fires',
     rule: 'S-03',
-    file: 'engine/shard/schedule-steps.ts',
+    file: 'engine/scheduler/schedules/schedule-steps.ts',
     find: 'return pauses.some(({ fromMs, untilMs }) => timeMs >= fromMs && timeMs < untilMs)',
     replace: 'return false',
     harm: 'what fell into a pause fires when it is over',
@@ -338,7 +338,7 @@ export const machineMutants: readonly Mutant[] = [
   {
     id: 'dedupe-key-free-too-soon',
     rule: 'C1',
-    file: 'engine/machine/claims.ts',
+    file: 'engine/machine/idempotency.ts',
     find: 'return claim.untilMs === 0 || claim.untilMs > state.clockMs ? claim : undefined',
     replace: 'return claim.untilMs > state.clockMs ? claim : undefined',
     harm: 'two tasks hold the same dedupe key',

@@ -7,7 +7,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     id: 'left-before-it-left',
     rule: 'B9',
-    file: 'engine/node/membership-driver.ts',
+    file: 'engine/cluster/membership/membership-driver.ts',
     find: "if (step.reason === 'settled') this.departures.settled(handle.id)",
     replace: 'this.departures.settled(handle.id)',
     harm: 'a replica is thrown away while a majority still needs it',
@@ -15,7 +15,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     id: 'leaving-replica-ended',
     rule: 'B9',
-    file: 'engine/node/shard-keeper.ts',
+    file: 'engine/node/replica-manager.ts',
     find: '=== true || isLeaving(state, { group, node })',
     replace: '=== true',
     harm: 'a replica that is to go is thrown away before another one has what it had',
@@ -23,7 +23,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     id: 'mover-keeps-its-number',
     rule: 'B10',
-    file: 'engine/directory/moves.ts',
+    file: 'engine/cluster/metadata/moves.ts',
     find: '{ ...each, number: each.number + 1 }',
     replace: '{ ...each }',
     harm: 'who comes back to a group votes as a member that has voted there before',
@@ -31,7 +31,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     id: 'mover-begins-the-group',
     rule: 'B10',
-    file: 'engine/directory/moves.ts',
+    file: 'engine/cluster/metadata/moves.ts',
     find: 'next.push({ group, node, number: 1 })',
     replace: 'next.push({ group, node, number: 0 })',
     harm: 'an empty replica takes itself for one of the first voters',
@@ -39,7 +39,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     id: 'moved-onto-its-own-remains',
     rule: 'B9',
-    file: 'engine/directory/moves.ts',
+    file: 'engine/cluster/metadata/moves.ts',
     find: 'if (added.some((node) => hasTraceOf(state, { group, node }))) return refused(state)',
     replace: '',
     harm: 'a replica comes back to a node that still runs the one before it',
@@ -47,7 +47,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     id: 'join-token-unread',
     rule: 'B11',
-    file: 'engine/directory/topology.ts',
+    file: 'engine/cluster/metadata/topology.ts',
     find: 'invited.secretHash === invitation.secretHash',
     replace: 'invited !== undefined',
     harm: 'any empty node can take the place of one that was added',
@@ -55,7 +55,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     id: 'old-nodes-forgotten',
     rule: 'B13',
-    file: 'engine/directory/levels.ts',
+    file: 'engine/cluster/metadata/feature-levels.ts',
     find: '?.level ?? 0',
     replace: '?.level ?? commandLevel',
     harm: 'a node that was not upgraded yet stops at what the others have written',
@@ -63,7 +63,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     id: 'news-to-old-nodes',
     rule: 'B17',
-    file: 'engine/proposer.ts',
+    file: 'engine/shard/proposer.ts',
     find: 'this.hasNews() ? commands : commands.map(asOlderKnow)',
     replace: 'commands',
     harm: 'while a cluster is upgraded, replicas of two builds make different things of one entry',
@@ -71,7 +71,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     id: 'late-founder-alone',
     rule: 'B14',
-    file: 'engine/node/shard-keeper.ts',
+    file: 'engine/node/replica-manager.ts',
     find: 'membershipOf(known.founders)',
     replace: 'membershipOf(nodes)',
     harm: 'a node that starts late leads a shard by itself, beside those that have its tasks',
@@ -79,7 +79,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     id: 'founders-change',
     rule: 'B14',
-    file: 'engine/directory/moves.ts',
+    file: 'engine/cluster/metadata/moves.ts',
     find: 'if (known.some(({ group }) => group === first.group)) return known',
     replace: 'known = known.filter(({ group }) => group !== first.group)',
     harm: 'the same, after a second change of its members',
@@ -87,7 +87,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     id: 'old-directory-dismisses',
     rule: 'B9',
-    file: 'engine/node/shard-keeper.ts',
+    file: 'engine/node/replica-manager.ts',
     find: 'const isSure = this.isConfirmed',
     replace: 'const isSure = true',
     harm: 'a replica that came back is thrown away after a restart, and a majority of them is lost',
@@ -95,7 +95,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     id: 'gives-away-what-is-heard',
     rule: 'B15',
-    file: 'engine/directory/replacer.ts',
+    file: 'engine/cluster/metadata/replacer.ts',
     find: 'if (isHeard || !hasMajority(facts)',
     replace: 'if (!hasMajority(facts)',
     harm: 'a node that only the leader of the directory can not hear loses its replicas',
@@ -103,7 +103,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     id: 'cut-off-gives-away',
     rule: 'B15',
-    file: 'engine/directory/replacer.ts',
+    file: 'engine/cluster/metadata/replacer.ts',
     find: 'if (2 * living.length <= all.length || ',
     replace: 'if (',
     harm: 'a leader that hears few gives away what the others still have',
@@ -111,7 +111,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     id: 'two-replacements-at-once',
     rule: 'B15',
-    file: 'engine/directory/replacer.ts',
+    file: 'engine/cluster/metadata/replacer.ts',
     find: '|| !areVoting(state, others)',
     replace: '',
     harm: 'a shard changes two of three replicas at a time, and a third loss ends it',
@@ -119,7 +119,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     id: 'the-removed-vote',
     rule: 'N5',
-    file: 'engine/transport/peer-transport.ts',
+    file: 'engine/cluster/transport/peer-transport.ts',
     find: 'return farewell === undefined ? undefined : `node ${node} was ${farewell}`',
     replace: 'return undefined',
     harm: 'a node that was removed, and is switched on again, has itself elected',
@@ -127,7 +127,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     id: 'farewell-forgotten',
     rule: 'N5',
-    file: 'engine/node/farewell.ts',
+    file: 'engine/cluster/membership/removal-tombstone.ts',
     find: 'if (bytes !== undefined) throw',
     replace: 'if (false) throw',
     harm: 'an old majority that was refused starts again while nobody is there to tell it',
@@ -135,7 +135,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     id: 'longest-log-goes-on',
     rule: 'RC2',
-    file: 'engine/recovery/recovery-plan.ts',
+    file: 'engine/cluster/recovery/recovery-plan.ts',
     find: 'return terms || b.facts.last',
     replace: 'return b.facts.last',
     harm: 'a recovery takes back what was acknowledged for what never was',
@@ -143,7 +143,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     id: 'recovered-tail-dropped',
     rule: 'RC3',
-    file: 'engine/recovery/carry-out.ts',
+    file: 'engine/cluster/recovery/force-recovery.ts',
     find: 'if (!isRaised) await applyAll(',
     replace: 'if (isRaised) await applyAll(',
     harm: 'a recovery forgets what only the log of the replica that is left holds',
@@ -151,7 +151,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     id: 'given-up-disk-welcome',
     rule: 'B16',
-    file: 'engine/directory/recovery.ts',
+    file: 'engine/cluster/metadata/recovery.ts',
     find: 'const admissions = away.reduce(withoutData, state.admissions ?? [])',
     replace:
       'const admissions = away.length < 0 ? away.reduce(withoutData, []) : state.admissions ?? []',

@@ -90,7 +90,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'aba-write',
     rule: 'R17',
-    file: 'raft/core/tail.ts',
+    file: 'raft/core/unstable-log.ts',
     find: `    for (const write of this.#writes) if (write.claim > kept) write.claim = kept
   }
 

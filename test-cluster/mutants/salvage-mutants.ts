@@ -154,7 +154,7 @@ export const salvageMutants: readonly Mutant[] = [
   {
     id: 'fact-sheet-checksum-ignored',
     rule: 'S21',
-    file: 'storage/state-facts.ts',
+    file: 'storage/node-metadata.ts',
     find: 'if (crc !== crc32(JSON.stringify(sheet))) return undefined',
     replace: '',
     harm: 'a flipped bit changes who a node says it is',
@@ -162,7 +162,7 @@ export const salvageMutants: readonly Mutant[] = [
   {
     id: 'refusal-not-noted',
     rule: 'N2',
-    file: 'engine/node/admission.ts',
+    file: 'engine/cluster/membership/admission.ts',
     find: 'if (readmit !== undefined) await noteRefusal(store)',
     replace: '',
     harm: 'a crash after the directory took a node in ends as who it was: it votes twice',
@@ -170,7 +170,7 @@ export const salvageMutants: readonly Mutant[] = [
   {
     id: 'admitted-before-it-is-known',
     rule: 'N2',
-    file: 'engine/node/admission.ts',
+    file: 'engine/cluster/membership/admission.ts',
     find: '} else if (missing.length === 0) break',
     replace: '} else if (missing.length < peers.length) break',
     harm: 'a peer that never met a node takes an empty one in its place for it',
@@ -178,7 +178,7 @@ export const salvageMutants: readonly Mutant[] = [
   {
     id: 'peer-known-until-restart',
     rule: 'N2',
-    file: 'engine/node/admission.ts',
+    file: 'engine/cluster/membership/admission.ts',
     find: `    await writeNumber(this.store, peerName(peer), incarnation)
     return incarnation`,
     replace: '    return incarnation',
@@ -187,7 +187,7 @@ export const salvageMutants: readonly Mutant[] = [
   {
     id: 'lost-number-begun-again',
     rule: 'N4',
-    file: 'engine/node/admission.ts',
+    file: 'engine/cluster/membership/admission.ts',
     find: '    number: number - 1,',
     replace: '    number,',
     harm: 'a node that was taken in anew waits for a number that never comes',
@@ -195,7 +195,7 @@ export const salvageMutants: readonly Mutant[] = [
   {
     id: 'check-in-as-old',
     rule: 'N2',
-    file: 'engine/node/admission-desk.ts',
+    file: 'engine/cluster/membership/admission-handler.ts',
     find: "const type = isNew ? 'ReadmitNode' : 'RecordNode'",
     replace: "const type = 'RecordNode'",
     harm: 'a node that lost its disk is never taken in again',

@@ -31,7 +31,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'dedupe-window-by-lagging-clock',
     rule: 'C1',
-    file: 'engine/machine/claims.ts',
+    file: 'engine/machine/idempotency.ts',
     find: 'nowMs(state) + windowMs',
     replace: 'state.clockMs + windowMs',
     harm: 'a dedupe key is free before its window has passed: a duplicate',
@@ -55,7 +55,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'end-frees-window',
     rule: 'C1',
-    file: 'engine/machine/claims.ts',
+    file: 'engine/machine/idempotency.ts',
     find: 'if (held?.task === task.key && held.untilMs === 0) removeClaim',
     replace: 'if (held?.task === task.key) removeClaim',
     harm: 'a dedupe window ends with its task: a duplicate',
@@ -63,7 +63,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'end-frees-foreign-key',
     rule: 'C1',
-    file: 'engine/machine/claims.ts',
+    file: 'engine/machine/idempotency.ts',
     find: 'if (held?.task === task.key && held.untilMs === 0) removeClaim',
     replace: 'if (held?.untilMs === 0) removeClaim',
     harm: 'the end of a task frees a dedupe key that another one holds',
@@ -130,7 +130,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'grace-ignored',
     rule: 'S-01',
-    file: 'engine/shard/schedule-steps.ts',
+    file: 'engine/scheduler/schedules/schedule-steps.ts',
     find: 'const missedUntilMs = nowMs - this.life.policy.graceMs',
     replace: 'const missedUntilMs = nowMs + 1',
     harm: 'an occurrence that is met a second late counts as missed, and is skipped',
@@ -138,7 +138,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'catchup-unbounded',
     rule: 'J6',
-    file: 'engine/shard/schedule-steps.ts',
+    file: 'engine/scheduler/schedules/schedule-steps.ts',
     find: 'return this.newest(windowFromMs, missedUntilMs, catchupRunsMax) ?? missedUntilMs',
     replace: 'return windowFromMs',
     harm: 'after an outage more is caught up with than the schedule allows: a herd',
@@ -146,7 +146,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'stale-calendar',
     rule: 'S-15',
-    file: 'engine/shard/schedule-times.ts',
+    file: 'engine/scheduler/schedules/schedule-times.ts',
     find: '(known.generation === 0 || known.generation === generation)',
     replace: 'known.generation >= 0',
     harm: 'a schedule fires on days that its calendar excludes since yesterday',
@@ -155,7 +155,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'slow-leap-unseen',
     rule: 'D5',
-    file: 'engine/shard/leaps.ts',
+    file: 'engine/scheduler/clock-jumps.ts',
     find: 'leastMs: Math.min(leaps.leastMs, leadMs) }',
     replace: 'leastMs: leadMs }',
     harm: 'agreed time that leaps little by little ends the sessions of living executors',
@@ -163,7 +163,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'drift-spares-for-ever',
     rule: 'D5',
-    file: 'engine/shard/leaps.ts',
+    file: 'engine/scheduler/clock-jumps.ts',
     find: 'if (reading.atMs - leaps.sinceMs < lifeMs) {',
     replace: 'if (lifeMs > 0) {',
     harm: 'clocks that drift apart keep the leases of a dead executor alive',
@@ -171,7 +171,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'standing-clock-forgotten',
     rule: 'D5',
-    file: 'engine/shard/duties.ts',
+    file: 'engine/scheduler/leader-scheduler.ts',
     find: 'plan.leaps = noted(this.leaps, reading, this.lifeMs)',
     replace: '',
     harm: 'sessions that were renewed while the clock stood end when it catches up',
@@ -179,7 +179,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'sparing-lost-with-entry',
     rule: 'D5',
-    file: 'engine/shard/duties.ts',
+    file: 'engine/scheduler/leader-scheduler.ts',
     find: 'plan.leaps = leaps\n    return spares',
     replace: 'this.leaps = leaps\n    return spares',
     harm: 'a new leader whose first entry is dropped sends again everything that runs',
@@ -188,7 +188,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'pause-of-key-ignored',
     rule: 'pauses',
-    file: 'engine/resources/holds.ts',
+    file: 'engine/catalog/holds.ts',
     find: 'return places.has(ofKey) ? ofKey : undefined',
     replace: 'return undefined',
     harm: 'tasks of a concurrency key that is paused are sent',
@@ -196,7 +196,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'pause-of-queue-ignored',
     rule: 'pauses',
-    file: 'engine/resources/holds.ts',
+    file: 'engine/catalog/holds.ts',
     find: '    if (places.has(place)) return place\n',
     replace: '',
     harm: 'tasks of a queue that is paused are sent',
@@ -204,7 +204,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'pause-of-namespace-ignored',
     rule: 'pauses',
-    file: 'engine/resources/holds.ts',
+    file: 'engine/catalog/holds.ts',
     find: '    if (places.has(namespace)) return namespace\n',
     replace: '',
     harm: 'tasks of a namespace that is paused are sent',
@@ -212,7 +212,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'pause-never-ends',
     rule: 'S-10',
-    file: 'engine/resources/holds.ts',
+    file: 'engine/catalog/holds.ts',
     find: 'if (table.generation === this.generation && nowMs < this.endsMs) return this.places',
     replace: 'if (table.generation === this.generation) return this.places',
     harm: 'a pause with an end does not end',
@@ -271,7 +271,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'resume-token-ignored',
     rule: 'EV2',
-    file: 'engine/services/event-watch.ts',
+    file: 'engine/api/events/event-watch.ts',
     find: 'const position = from.get(shard) ?? (await this.endOf(shard))',
     replace: 'const position = await this.endOf(shard)',
     harm: 'a stream that broke off goes on from now, and misses what was between',
@@ -279,7 +279,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'resume-token-ahead',
     rule: 'EV2',
-    file: 'engine/services/event-watch.ts',
+    file: 'engine/api/events/event-watch.ts',
     find: `    this.writing = this.writing.then(async () => {
       if (this.ended) return
       if (upTo`,
@@ -293,7 +293,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'dead-letter-twice',
     rule: 'DL1',
-    file: 'engine/services/dead-letter-order.ts',
+    file: 'engine/api/tasks/dead-letter-order.ts',
     find: 'endedMs: shard > from.shard ? endedMs : Math.max(0, endedMs - 1)',
     replace: 'endedMs',
     harm: 'a dead letter stands on two pages, and is redriven twice',
@@ -301,7 +301,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'dead-letter-missed',
     rule: 'DL1',
-    file: 'engine/services/dead-letter-order.ts',
+    file: 'engine/api/tasks/dead-letter-order.ts',
     find: 'all.filter(({ place }) => frontier === undefined || isBefore(place, frontier))',
     replace: 'all',
     harm: 'dead letters of a shard that has not looked so far stand on no page',
@@ -309,7 +309,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'dead-row-believed',
     rule: 'DL1',
-    file: 'engine/query/dead-letters.ts',
+    file: 'engine/shard/query/dead-letters.ts',
     find: "if (task?.state !== 'FAILED' || task.number !== number) continue",
     replace: 'if (task === undefined) continue',
     harm: 'a task that was put back to work is listed among the dead letters',
@@ -317,7 +317,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'redriven-twice',
     rule: 'OP2',
-    file: 'engine/operations/task-steps.ts',
+    file: 'engine/api/tasks/task-steps.ts',
     find: 'const expectedVersion = task.version\n',
     replace: 'const expectedVersion = 0\n',
     harm: 'a page that is done twice redrives a task that failed again in between',
@@ -325,7 +325,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'purge-counts-the-living',
     rule: 'OP2',
-    file: 'engine/operations/task-steps.ts',
+    file: 'engine/api/tasks/task-steps.ts',
     find: '  if (task.endedAtMs === 0) return undefined\n',
     replace: '',
     harm: 'a dry run of a deletion counts tasks that it would not delete',
@@ -334,7 +334,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'operation-counts-twice',
     rule: 'OP2',
-    file: 'engine/operations/task-steps.ts',
+    file: 'engine/api/tasks/task-steps.ts',
     find: 'if (outcome.ok && !outcome.repeated) succeeded += 1',
     replace: 'if (outcome.ok || harmless.includes(outcome.code)) succeeded += 1',
     harm: 'a page that is done twice is counted twice',
@@ -342,7 +342,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'operation-leaves-out-pages',
     rule: 'OP1',
-    file: 'engine/operations/task-steps.ts',
+    file: 'engine/api/tasks/task-steps.ts',
     find: 'if (nextAfterId === undefined) next.shard += 1',
     replace: 'next.shard += 1',
     harm: 'of each shard only the first page is cancelled',
@@ -350,7 +350,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'schedules-left-out',
     rule: 'OP1',
-    file: 'engine/operations/bulk-schedules.ts',
+    file: 'engine/api/schedules/bulk-schedules.ts',
     find: 'const after = isCut ? splitKey(last.key).id : page.nextAfterId',
     replace: 'const after = page.nextAfterId',
     harm: 'an operation that may change few in a second leaves the others out',
@@ -358,7 +358,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'bound-ignored',
     rule: 'OP1',
-    file: 'engine/operations/operation-runner.ts',
+    file: 'engine/api/operations/operation-runner.ts',
     find: 'if (request.maxAffected > 0 && Number(totalCount) > request.maxAffected) {',
     replace: 'if (request.maxAffected < 0) {',
     harm: 'an operation changes more than it was allowed to',
@@ -366,7 +366,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'dry-run-changes',
     rule: 'OP1',
-    file: 'engine/operations/operation-runner.ts',
+    file: 'engine/api/operations/operation-runner.ts',
     find: 'if (request.dryRun) {',
     replace: "if (request.dryRun && totalCount === '') {",
     harm: 'who asks what an operation would do has it done',
@@ -374,7 +374,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'overtaken-runner-goes-on',
     rule: 'OP3',
-    file: 'engine/operations/operation-runner.ts',
+    file: 'engine/api/operations/operation-runner.ts',
     find: 'key: id, expected: version, value }',
     replace: "key: id, expected: 'any', value }",
     harm: 'an operation that was cancelled goes on',
@@ -382,7 +382,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'operation-not-taken-up',
     rule: 'OP1',
-    file: 'engine/operations/operation-runner.ts',
+    file: 'engine/api/operations/operation-runner.ts',
     find: 'if (!hasEnded(operation)) this.begin(key)',
     replace: "if (operation.state === 'OPERATION_STATE_PENDING') this.begin(key)",
     harm: 'an operation stands still after the node that ran it died',
@@ -390,7 +390,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'operation-begun-anew',
     rule: 'OP1',
-    file: 'engine/operations/operation-runner.ts',
+    file: 'engine/api/operations/operation-runner.ts',
     find: '{ record, version: found.version }',
     replace: "{ record: { ...record, cursor: '' }, version: found.version }",
     harm: 'an operation begins anew after each failover, and counts what it did before again',
@@ -398,7 +398,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'failed-page-is-the-end',
     rule: 'OP1',
-    file: 'engine/operations/operation-runner.ts',
+    file: 'engine/api/operations/operation-runner.ts',
     find: 'if (!isHopeless(error) && failedPages <= operationLimits.pageFailuresMax) {',
     replace: 'if (failedPages < 0) {',
     harm: 'an operation fails because a shard changed its leader',
@@ -406,7 +406,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'queue-removed-with-tasks',
     rule: 'Y4',
-    file: 'engine/operations/queue-steps.ts',
+    file: 'engine/api/queues/queue-steps.ts',
     find: 'if (live > 0) {',
     replace: 'if (live < 0) {',
     harm: 'a queue goes while tasks are in it that came late',

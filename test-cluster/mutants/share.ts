@@ -9,7 +9,7 @@ export interface Shared {
   readonly detector: string
 }
 
-const scenarios = 'raft/core/scenario/scenario.test.ts'
+const scenarios = 'raft/core/scenario.test.ts'
 const explorer = 'explore "members"'
 
 const pairs: readonly (readonly [string, string])[] = [
@@ -23,7 +23,7 @@ const pairs: readonly (readonly [string, string])[] = [
   ['stale-token-accepted', 'engine/machine/scenarios.test.ts'],
   ['slot-order-firing', 'engine/machine/timing-wheel.test.ts'],
   ['map-order-reaches-state', 'engine/machine/replicas.test.ts'],
-  ['fast-clock-decides', 'engine/clock-quorum.test.ts'],
+  ['fast-clock-decides', 'engine/cluster/clock-quorum.test.ts'],
   ['gap-occurrence-lost', 'engine/schedule/evaluator.test.ts'],
   ['lost-member-goes-on', 'simulate clusters, seeds 1 to 40'],
 ]

@@ -7,7 +7,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'next-from-now',
     rule: 'S-01',
-    file: 'engine/shard/schedule-steps.ts',
+    file: 'engine/scheduler/schedules/schedule-steps.ts',
     find: `this.settledMs = Math.max(this.settledMs, timeMs)
       timeMs = this.nextAfter(timeMs)`,
     replace: `this.settledMs = Math.max(this.settledMs, timeMs)
@@ -17,7 +17,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'stale-compiled-schedule',
     rule: 'S-15',
-    file: 'engine/shard/schedule-times.ts',
+    file: 'engine/scheduler/schedules/schedule-times.ts',
     find: 'const isCurrent = known?.version === version && known.number === number',
     replace: 'const isCurrent = known !== undefined',
     harm: 'a schedule that was made anew fires by the old rule',
@@ -25,7 +25,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'clock-leap-ends-sessions',
     rule: 'D5',
-    file: 'engine/shard/leaps.ts',
+    file: 'engine/scheduler/clock-jumps.ts',
     find: 'const spares = lostMs > lossMaxMs',
     replace: 'const spares = false',
     harm: 'what runs is given away when the agreed time leaps, and is sent under both leases',
@@ -33,7 +33,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'cancelled-by-token-alone',
     rule: 'S-11',
-    file: 'engine/shard/executor-session.ts',
+    file: 'engine/scheduler/executor-session.ts',
     find: '    running.isRevoked = true\n',
     replace:
       '    for (const one of this.running.values()) {\n' +
@@ -46,7 +46,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'poison-schedule',
     rule: 'S-04',
-    file: 'engine/shard/schedule-duties.ts',
+    file: 'engine/scheduler/schedules/schedule-driver.ts',
     find: 'this.putAside({ key, version, error })',
     replace: 'throw cause',
     harm: 'one schedule that can not be evaluated stops all others',
@@ -54,7 +54,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'dropped-grant-forgotten',
     rule: 'S-17',
-    file: 'engine/shard/duties.ts',
+    file: 'engine/scheduler/leader-scheduler.ts',
     find: `      for (const task of plan.granted) machine.putBackReady(task.key)
       for (const key of plan.expired)`,
     replace: '      for (const key of plan.expired)',
@@ -63,7 +63,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'lost-grant-not-reconciled',
     rule: 'S-17',
-    file: 'engine/shard/duties.ts',
+    file: 'engine/scheduler/leader-scheduler.ts',
     find:
       '      // It may have been applied all the same: then leases of ours stand with' +
       ' nothing running.\n' +
@@ -74,7 +74,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'sweep-finds-nothing',
     rule: 'S-17',
-    file: 'engine/shard/duties.ts',
+    file: 'engine/scheduler/leader-scheduler.ts',
     find: 'if (this.o.session.hasIdleLease(this.o.replica.machine)) this.reconcile = true',
     replace: '',
     harm: 'a lease of ours that nothing runs under stands until its deadline',
@@ -82,7 +82,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'slots-released-twice',
     rule: 'S-14',
-    file: 'engine/shard/duties.ts',
+    file: 'engine/scheduler/leader-scheduler.ts',
     find: `    this.o.slots.release(plan.reserved)
 `,
     replace: `    this.o.slots.release(plan.reserved)
@@ -95,7 +95,7 @@ export const shellMutants: readonly Mutant[] = [
     // no lease of this session that nothing runs under, so nothing would start there either.
     id: 'foreign-lease-started',
     rule: 'D2, S-06',
-    file: 'engine/shard/executor-session.ts',
+    file: 'engine/scheduler/executor-session.ts',
     find: 'if (lease === undefined || lease.sessionId !== this.sessionId) return',
     replace: 'if (lease === undefined) return',
     harm: 'an attempt starts that was granted to another executor',
@@ -103,7 +103,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'acts-before-caught-up',
     rule: 'R14',
-    file: 'engine/shard/duties.ts',
+    file: 'engine/scheduler/leader-scheduler.ts',
     find: 'return this.leading && this.o.replica.appliedTerm >= this.term',
     replace: 'return this.leading',
     harm: 'a new leader grants by a state of before',
@@ -111,7 +111,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'failover-spares-nobody',
     rule: 'S-11',
-    file: 'engine/shard/leaps.ts',
+    file: 'engine/scheduler/clock-jumps.ts',
     find: 'return { spares: true, leaps: beginAt(to) }',
     replace: 'return { spares: false, leaps: beginAt(to) }',
     harm: 'after an outage everything that ran is sent again',
@@ -119,7 +119,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'living-sessions-closed',
     rule: 'S-07',
-    file: 'engine/shard/duties.ts',
+    file: 'engine/scheduler/leader-scheduler.ts',
     find: 'if (current === undefined || id >= current) continue',
     replace: 'if (current === undefined) continue',
     harm: 'a new leader takes the leases of living executors: duplicates',
@@ -127,7 +127,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'trust-outlives-session',
     rule: 'D3',
-    file: 'engine/shard/executor-session.ts',
+    file: 'engine/scheduler/executor-session.ts',
     find: 'const trustMs = (this.ttlMs - clockLagMaxMs) * 0.89',
     replace: 'const trustMs = this.ttlMs * 2',
     harm: 'an executor sends after its lease was given to another one',
@@ -135,7 +135,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'trust-from-answer',
     rule: 'D3',
-    file: 'engine/shard/executor-session.ts',
+    file: 'engine/scheduler/executor-session.ts',
     find: 'if (report.renews && outcomes.at(-1)?.ok === true) this.renewed(report.atMonotonicMs)',
     replace:
       'if (report.renews && outcomes.at(-1)?.ok === true)' +
@@ -145,7 +145,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'starts-without-trust',
     rule: 'D3',
-    file: 'engine/shard/executor-session.ts',
+    file: 'engine/scheduler/executor-session.ts',
     find: 'if (!this.trust.isHeld(this.clock.monotonicMs())) {',
     replace: 'if (this.clock.monotonicMs() < 0) {',
     harm: 'a node that stood still starts what was given to another one',
@@ -153,7 +153,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'trust-comes-back',
     rule: 'D3',
-    file: 'engine/executor/lease-trust.ts',
+    file: 'engine/delivery/lease-deadline.ts',
     find: 'if (!this.isHeld(nowMs)) Atomics.add(this.#cells, 1, 1n)',
     replace: '',
     harm: 'after a pause what others were given meanwhile is sent all the same',
@@ -161,7 +161,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'result-not-told-again',
     rule: 'S-17',
-    file: 'engine/shard/executor-session.ts',
+    file: 'engine/scheduler/executor-session.ts',
     find: `    this.results = [...report.results, ...this.results]
 `,
     replace: '',
@@ -170,7 +170,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'other-run-forgotten',
     rule: 'S-07',
-    file: 'engine/shard/executor-session.ts',
+    file: 'engine/scheduler/executor-session.ts',
     find: 'if (this.running.get(number) === running) this.running.delete(number)',
     replace: 'this.running.delete(number)',
     harm: 'the report of a lost run ends the new one',
@@ -178,7 +178,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'sent-after-trust',
     rule: 'D3',
-    file: 'engine/executor/delivery.ts',
+    file: 'engine/delivery/webhook/delivery.ts',
     find: 'if (!mayBeSent(this.attempt, this.owner.monotonicMs())) {',
     replace: 'if (this.attempt.token < 0) {',
     harm: 'a request that waited for a connection is sent under a lease that is over',
@@ -186,7 +186,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'fast-clock-decides',
     rule: 'C1',
-    file: 'engine/clock-quorum.ts',
+    file: 'engine/cluster/clock-quorum.ts',
     find: 'return Math.floor(walls[majority - 1] as number)',
     replace: 'return Math.floor(walls[0] as number)',
     harm: 'one fast clock fires tasks early',
@@ -194,7 +194,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'no-majority-of-clocks',
     rule: 'C2',
-    file: 'engine/clock-quorum.ts',
+    file: 'engine/cluster/clock-quorum.ts',
     find: 'if (walls.length < majority) return undefined',
     replace: 'if (walls.length === 0) return undefined',
     harm: 'a node alone decides what time it is',
@@ -202,7 +202,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'old-clock-samples',
     rule: 'C2',
-    file: 'engine/clock-quorum.ts',
+    file: 'engine/cluster/clock-quorum.ts',
     find: `      if (nowMs - sample.atMonotonicMs > sampleAgeMaxMs) continue
       const isBetter`,
     replace: '      const isBetter',
@@ -211,7 +211,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'answers-mixed-up',
     rule: 'H3',
-    file: 'engine/proposer.ts',
+    file: 'engine/shard/proposer.ts',
     find: 'batch.length === 1 ? outcomes : outcomes.slice(from, until)',
     replace: 'batch.length === 1 ? outcomes : outcomes.slice(0, until - from)',
     harm: 'a client gets the answer of another one',
@@ -219,7 +219,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'late-call-proposed',
     rule: 'request ids',
-    file: 'engine/proposer.ts',
+    file: 'engine/shard/proposer.ts',
     find: 'if (waiting.deadlineMs > this.clock.monotonicMs()) return true',
     replace: 'if (waiting.deadlineMs > 0) return true',
     harm: 'a call whose caller gave up happens all the same',
@@ -227,7 +227,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'queue-unbounded',
     rule: 'R28',
-    file: 'engine/proposer.ts',
+    file: 'engine/shard/proposer.ts',
     find: 'if (!isDuty && (tooMany || this.queuedBytes + options.bytes > bytesQueuedMax)) {',
     replace: 'if (!isDuty && options.bytes < 0) {',
     harm: 'a spike eats all memory',
@@ -235,7 +235,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'read-without-index',
     rule: 'R14',
-    file: 'engine/shard/local-calls.ts',
+    file: 'engine/scheduler/local-shard.ts',
     find: `    if (!request.stale) await this.readIndex(timeoutMs)
     if (request.wait`,
     replace: '    if (request.wait',
@@ -244,7 +244,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'refusal-repeated-for-ever',
     rule: 'S-10',
-    file: 'engine/router.ts',
+    file: 'engine/cluster/router.ts',
     find: "return error.tryAgain !== 'no' && error.code !== 'OVERLOADED'",
     replace: "return error.code !== 'OVERLOADED'",
     harm: 'what can never succeed is tried until the deadline',
@@ -252,7 +252,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'window-loads-too-little',
     rule: 'S-02',
-    file: 'engine/shard/due-window.ts',
+    file: 'engine/shard/due-index-loader.ts',
     find: 'const range = keys.dueRange(this.group, { fromMs, untilMs })',
     replace: 'const range = keys.dueRange(this.group, { fromMs, untilMs: untilMs - 1_000 })',
     harm: 'tasks at the end of each window never fire',
@@ -295,16 +295,16 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'namespace-prefix-open',
     rule: 'S-13',
-    file: 'engine/query/schedule-scan.ts',
+    file: 'engine/shard/query/schedule-scan.ts',
     find: "const prefix = namespace === '' ? '' : `${namespace}/`",
     replace: 'const prefix = namespace',
     harm: 'a namespace sees the schedules of another one whose name begins alike (Dapr 1.16.4)',
-    noticedBy: 'engine/services/schedule-service.test.ts',
+    noticedBy: 'engine/api/schedules/schedule-service.test.ts',
   },
   {
     id: 'log-waits-for-its-reader',
     rule: 'R27',
-    file: 'engine/log.ts',
+    file: 'engine/node/log.ts',
     find: 'stdout.isFIFO() || stdout.isSocket()',
     replace: 'stdout.isSocket()',
     harm: 'a node that has to end does not, because nobody reads its log',
@@ -313,7 +313,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'log-unbounded',
     rule: 'R27',
-    file: 'engine/log.ts',
+    file: 'engine/node/log.ts',
     find: 'this.stream.writableLength + line.length > logBufferBytesMax',
     replace: 'this.stream.writableLength < 0',
     harm: 'a log that nobody reads eats all memory',
@@ -321,7 +321,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     id: 'dropped-lines-untold',
     rule: 'R27',
-    file: 'engine/log.ts',
+    file: 'engine/node/log.ts',
     find: 'if (lines > 0) this',
     replace: 'if (lines < 0) this',
     harm: 'a log has a hole, and nobody knows',

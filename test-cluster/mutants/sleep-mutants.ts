@@ -9,7 +9,7 @@ export const sleepMutants: readonly Mutant[] = [
     // than the log has something under way, and who has nothing under way holds all.
     id: 'sleeps-while-behind',
     rule: 'H5',
-    file: 'raft/core/quiet.ts',
+    file: 'raft/core/quiescence.ts',
     find: 'return leadership.peers.every((peer) => peer.node === raft.self || hasAll(raft, peer))',
     replace: 'return hasAll(raft, leadership.peer(raft.self) as Progress)',
     harm: 'a leader takes a follower that is behind for one that has everything',
@@ -17,7 +17,7 @@ export const sleepMutants: readonly Mutant[] = [
   {
     id: 'sleeps-on-uncommitted',
     rule: 'H6',
-    file: 'raft/core/quiet.ts',
+    file: 'raft/core/quiescence.ts',
     find: 'if (log.committed !== lastIndex || log.applied !== lastIndex) return false',
     replace: 'if (log.applied > lastIndex) return false',
     harm: 'a group falls asleep over an entry that is not committed',

@@ -23,7 +23,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     id: 'applied-index-not-atomic',
     rule: 'R24',
-    file: 'engine/shard/facts.ts',
+    file: 'engine/shard/state-rows.ts',
     find: `  batch.put(keys.metaKey(group), encodeMeta(stored))
 `,
     replace: `  if (set.changes.length === 0) batch.put(keys.metaKey(group), encodeMeta(stored))
@@ -58,7 +58,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     id: 'lost-log-accepted',
     rule: 'R13',
-    file: 'engine/node/restore.ts',
+    file: 'engine/cluster/membership/restore-group.ts',
     find: 'if (lastInstall(store, group) !== durable.index) {',
     replace: 'if (durable.index < 0) {',
     harm: 'a node that lost its log votes with what it has forgotten',
@@ -66,7 +66,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     id: 'lost-group-accepted',
     rule: 'R13',
-    file: 'engine/node/restore.ts',
+    file: 'engine/cluster/membership/restore-group.ts',
     find: 'throw new DataLossError(`the log holds nothing of group ${group}, which was here`)',
     replace: `return {
       hardState: { term: 0 as Term, vote: 0, commit: durable.index },
@@ -80,7 +80,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     id: 'lost-member-goes-on',
     rule: 'R13',
-    file: 'engine/node/member-record.ts',
+    file: 'engine/cluster/membership/member-record.ts',
     find: `    return wanted > number
       ? { type: 'begin', number: wanted, afresh: true }`,
     replace: `    return wanted >= number
@@ -99,7 +99,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     id: 'unremembered-peer-stays',
     rule: 'N2',
-    file: 'engine/node/admission.ts',
+    file: 'engine/cluster/membership/admission.ts',
     find: 'remembered.catch(this.onFatal)',
     replace: 'remembered.catch(() => {})',
     harm: 'a node with a full disk keeps a new cluster from its first start, for ever',
@@ -107,7 +107,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     id: 'late-readmission-counts',
     rule: 'B8',
-    file: 'engine/directory/topology.ts',
+    file: 'engine/cluster/metadata/topology.ts',
     find: 'if ((command.replaces ?? current) !== current) {',
     replace: 'if ((command.replaces ?? current) < 0) {',
     harm: 'a node whose disk was emptied twice in a moment waits for ever',
@@ -123,7 +123,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     id: 'learner-promoted-behind',
     rule: 'B6',
-    file: 'engine/node/membership-step.ts',
+    file: 'engine/cluster/membership/membership-step.ts',
     find: 'return peer?.recentActive === true && peer.match + promotionLagMax >= lastIndex',
     replace: 'return peer?.recentActive === true && peer.match >= 0',
     harm: 'an empty learner gets a vote: nothing is committed until it has caught up',
@@ -131,7 +131,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     id: 'request-ids-not-stored',
     rule: 'request ids',
-    file: 'engine/codec/record-codec.ts',
+    file: 'engine/shard/codec/record-codec.ts',
     find: 'requests: marksFromFields(f[13]),',
     replace: 'requests: [],',
     harm: 'after a restart a repeated request is done again',
@@ -139,7 +139,7 @@ export const stateMutants: readonly Mutant[] = [
   {
     id: 'state-codes-moved',
     rule: 'R32',
-    file: 'engine/codec/record-codec.ts',
+    file: 'engine/shard/codec/record-codec.ts',
     find: "  'CLAIMED',\n  'RUNNING',\n",
     replace: "  'RUNNING',\n  'CLAIMED',\n",
     harm: 'two versions read one record differently: replicas diverge',

@@ -9,7 +9,7 @@ export const workMutants: readonly Mutant[] = [
   {
     id: 'paused-queue-granted',
     rule: 'D1',
-    file: 'engine/resources/holds.ts',
+    file: 'engine/catalog/holds.ts',
     find: '    if (places.has(place)) return place\n',
     replace: '',
     harm: 'tasks of a paused queue are sent',
@@ -53,7 +53,7 @@ export const workMutants: readonly Mutant[] = [
   {
     id: 'late-occurrence-lost',
     rule: 'J6',
-    file: 'engine/shard/schedule-steps.ts',
+    file: 'engine/scheduler/schedules/schedule-steps.ts',
     find: '    const isDue = timeMs !== 0 && timeMs <= nowMs\n',
     replace: `    if (timeMs !== 0 && timeMs < nowMs - 1_500) timeMs = this.nextAfter(nowMs - 1_500)
     const isDue = timeMs !== 0 && timeMs <= nowMs
@@ -64,7 +64,7 @@ export const workMutants: readonly Mutant[] = [
   {
     id: 'flush-hides-tasks',
     rule: 'X2',
-    file: 'engine/query/task-search.ts',
+    file: 'engine/shard/query/task-search.ts',
     find: "  await written(query.after === '')\n",
     replace: "  if (source.machine.dirtyCount > 0) await written(query.after === '')\n",
     harm: 'lists and operations by filter miss tasks that are being written to disk',
@@ -73,11 +73,11 @@ export const workMutants: readonly Mutant[] = [
   {
     id: 'disk-failure-is-an-answer',
     rule: 'S8',
-    file: 'engine/router.ts',
+    file: 'engine/cluster/router.ts',
     find: 'if (!(error instanceof StateDamageError || error instanceof DiskFailure)) throw error',
     replace: 'if (error !== undefined) throw error',
     harm: 'a rotten value on one node ends a bulk operation of the whole cluster, for good',
-    noticedBy: 'engine/router.test.ts',
+    noticedBy: 'engine/cluster/router.test.ts',
   },
   {
     id: 'page-of-new-leader-misses',
@@ -86,16 +86,16 @@ export const workMutants: readonly Mutant[] = [
     find: 'if (this.stored.shard.appliedTerm !== this.term) await this.written()',
     replace: '',
     harm: 'a list or an operation that goes on at a new leader misses acknowledged tasks',
-    noticedBy: 'engine/query/task-search.test.ts',
+    noticedBy: 'engine/shard/query/task-search.test.ts',
   },
   {
     id: 'labels-lost-to-attempt',
     rule: 'OP2',
-    file: 'engine/operations/task-steps.ts',
+    file: 'engine/api/tasks/task-steps.ts',
     find: "return code === 'VERSION_MISMATCH' && kind ===",
     replace: "return code === '' && kind ===",
     harm: 'a task whose attempt begins meanwhile keeps its old labels and counts as unchanged',
-    noticedBy: 'engine/operations/task-steps.test.ts',
+    noticedBy: 'engine/api/tasks/task-steps.test.ts',
   },
   {
     id: 'callback-by-shard-clock',
@@ -109,7 +109,7 @@ export const workMutants: readonly Mutant[] = [
   {
     id: 'batch-cancel-names-nothing',
     rule: 'cancelled means cancelled',
-    file: 'engine/services/task-actions.ts',
+    file: 'engine/api/tasks/task-actions.ts',
     find: '            inFlightAttempt: attempt === 0 ? null : inFlight(record, attempt),\n',
     replace: '            inFlightAttempt: null,\n',
     harm: 'who cancels many tasks is not told which of them may still reach their targets',
@@ -118,7 +118,7 @@ export const workMutants: readonly Mutant[] = [
   {
     id: 'bulk-cancel-spares-running',
     rule: 'OP2',
-    file: 'engine/operations/task-steps.ts',
+    file: 'engine/api/tasks/task-steps.ts',
     find: `  if (task.endedAtMs !== 0) return undefined
   const { key } = task
   const given`,
@@ -185,7 +185,7 @@ export const workMutants: readonly Mutant[] = [
   {
     id: 'tenants-in-one-line',
     rule: 'fairness',
-    file: 'engine/machine/line-up.ts',
+    file: 'engine/machine/queue-assignment.ts',
     find: "if (extra === undefined || extra.fairnessKey === '') return noShare",
     replace: "if (extra === undefined || extra.fairnessKey !== '') return noShare",
     harm: "a tenant's five tasks wait for another one's hundred thousand",

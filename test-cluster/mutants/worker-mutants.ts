@@ -7,7 +7,7 @@ export const workerMutants: readonly Mutant[] = [
   {
     id: 'workers-timed-by-the-wall',
     rule: 'C3',
-    file: 'engine/workers/gateway.ts',
+    file: 'engine/api/workers/gateway.ts',
     find: 'nowMs < lease.timeoutAtMs',
     replace: 'this.o.clock.wallMs() - worker.facts.connectedAtMs < 30_000',
     harm: 'a clock that is set takes from workers what they run, and it is run twice',
@@ -15,7 +15,7 @@ export const workerMutants: readonly Mutant[] = [
   {
     id: 'late-grant-given',
     rule: 'K3',
-    file: 'engine/workers/gateway.ts',
+    file: 'engine/api/workers/gateway.ts',
     find: 'const lateShare = 0.25',
     replace: 'const lateShare = 0.5',
     harm: 'a worker trusts a lease longer than its session lives',
@@ -23,7 +23,7 @@ export const workerMutants: readonly Mutant[] = [
   {
     id: 'slow-reader-filled',
     rule: 'K1',
-    file: 'engine/workers/connected-worker.ts',
+    file: 'engine/api/workers/connected-worker.ts',
     find: 'this.isDraining || this.isBacklogged()',
     replace: 'this.isDraining',
     harm: 'a worker that does not read fills the memory of its node',
@@ -35,12 +35,12 @@ export const workerMutants: readonly Mutant[] = [
     find: 'return extra?.handler === undefined ? priority : workLane',
     replace: 'return priority',
     harm: 'webhooks that fill a node hold up the workers of the shards that it leads',
-    noticedBy: 'engine/shard/work-desk.test.ts',
+    noticedBy: 'engine/scheduler/worker-matcher.test.ts',
   },
   {
     id: 'worker-session-too-short',
     rule: 'K3',
-    file: 'engine/workers/session-life.ts',
+    file: 'engine/api/workers/session-life.ts',
     find: 'Math.ceil(ttlMs * 1.25) + 2 * clockLagMaxMs',
     replace: 'Math.ceil(ttlMs * 0.5)',
     harm: 'a task is given to another worker while the first one may trust its lease',
@@ -49,7 +49,7 @@ export const workerMutants: readonly Mutant[] = [
   {
     id: 'result-of-before-counts',
     rule: 'D7',
-    file: 'engine/shard/work-touches.ts',
+    file: 'engine/scheduler/worker-updates.ts',
     find: 'lease?.token === token && isWorkerSession(',
     replace: 'lease !== undefined && isWorkerSession(',
     harm: 'the late result of a worker that lost its lease ends the attempt of another one',
@@ -58,7 +58,7 @@ export const workerMutants: readonly Mutant[] = [
   {
     id: 'batch-reported-as-one',
     rule: 'D7',
-    file: 'engine/shard/work-touches.ts',
+    file: 'engine/scheduler/worker-updates.ts',
     find: 'const told = record === undefined ? []',
     replace: 'const told = record === undefined || reported !== results[0] ? []',
     harm: 'of the results that a worker reports together only the first counts',
@@ -67,7 +67,7 @@ export const workerMutants: readonly Mutant[] = [
   {
     id: 'heartbeat-promises-too-much',
     rule: 'K3',
-    file: 'engine/workers/worker-service.ts',
+    file: 'engine/api/workers/worker-service.ts',
     find: 'toDuration(silenceMs(lifeMs))',
     replace: 'toDuration(renewed.ttlMs * 3)',
     harm: 'a worker that was slow once trusts a lease that others may have by then',
@@ -76,16 +76,16 @@ export const workerMutants: readonly Mutant[] = [
   {
     id: 'given-back-forgotten',
     rule: 'D7',
-    file: 'engine/shard/work-results.ts',
+    file: 'engine/scheduler/work-results.ts',
     find: '  if (undone?.token === token) return undone.outcome === report.outcome\n',
     replace: '',
     harm: 'a worker that gives a task back, and hears no answer, is told that it lost it',
-    noticedBy: 'engine/shard/work-desk.test.ts',
+    noticedBy: 'engine/scheduler/worker-matcher.test.ts',
   },
   {
     id: 'no-time-to-stop',
     rule: 'C10',
-    file: 'sdk/lease-trust.ts',
+    file: 'sdk/lease-deadline.ts',
     find: 'sentMs + ttlMs - marginMs',
     replace: 'sentMs + ttlMs',
     harm: 'a handler is told to stop when another worker may have begun',

@@ -3,7 +3,7 @@
 
 import { connect, type Socket } from 'node:net'
 import { createServer, type TlsOptions } from 'node:tls'
-import { freePorts } from '../../engine/transport/free-ports.ts'
+import { freePorts } from '#engine/cluster/testing/free-ports'
 
 export interface TlsGateway {
   readonly port: number

@@ -5,7 +5,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
 import { openStateStore, type StateStore } from '#storage'
-import { everything, hex, readAll, row, temporaryDirectory } from '../../storage/state-fixture.ts'
+import {
+  everything,
+  hex,
+  readAll,
+  row,
+  temporaryDirectory,
+} from '../../storage/testing/state-fixture.ts'
 import { MemoryStateStore, StateRows } from './memory-state.ts'
 
 const worlds = 12

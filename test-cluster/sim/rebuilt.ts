@@ -3,8 +3,8 @@
 
 import type { GroupId } from '#base/brand'
 import type { GroupHandle } from '#raft/host'
-import { isLeaving } from '../../engine/directory/moves.ts'
-import { directoryGroup } from '../../engine/directory/topology.ts'
+import { isLeaving } from '#engine/cluster/metadata/moves'
+import { directoryGroup } from '#engine/cluster/metadata/topology'
 import type { VirtualMachine } from './virtual-machine.ts'
 
 /** The replicas of a machine that runs, the directory's included; undefined: it is not up. */

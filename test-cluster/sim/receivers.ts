@@ -2,7 +2,7 @@
 // Owns: the arrivals.  Does not: judge them (checkers/deliveries.ts).
 
 import type { Prng } from '#base/prng'
-import type { Attempt, AttemptReport } from '../../engine/executor/attempt.ts'
+import type { Attempt, AttemptReport } from '#engine/delivery/attempt'
 
 /** How a receiver treats one attempt. */
 export type Manner =

@@ -1,6 +1,6 @@
 // The disk of one simulated machine: log files and state rows behind one latency and one fate.
 // Owns: delays, failing and full disks, what a crash leaves, rot, writes that are acknowledged and
-// not done.  Does not: choose any of it (storm.ts); the files are storage/simulated-files.ts, the
+// not done.  Does not: choose any of it (storm.ts); the files are storage/testing/simulated-files.ts, the
 // log on them is the real one.
 
 import { basename } from 'node:path'
@@ -8,8 +8,8 @@ import type { Clock } from '#base/clock'
 import type { Prng } from '#base/prng'
 import type { LogStore } from '#raft/host/ports'
 import { type FilePort, inTwoSteps, type OpenFile } from '../../storage/files.ts'
-import { segmentsIn } from '../../storage/log-fixture.ts'
-import { drawRot, type Rot, type RotKind, rotKinds } from '../../storage/log-rot.ts'
+import { segmentsIn } from '../../storage/testing/log-fixture.ts'
+import { drawRot, type Rot, type RotKind, rotKinds } from '../../storage/testing/log-rot.ts'
 import {
   type DiskFault,
   type DiskImage,
@@ -17,10 +17,10 @@ import {
   loseSectors,
   sectorBytes,
   SimulatedDisk,
-} from '../../storage/simulated-files.ts'
+} from '../../storage/testing/simulated-files.ts'
 import { DiskFailure, type StateDamageError } from '../../storage/state-errors.ts'
 import { openWal } from '../../storage/wal.ts'
-import { rollCallName } from '../../storage/wal-roll-call.ts'
+import { rollCallName } from '../../storage/wal-end-marker.ts'
 import { MemoryStateStore, StateRows } from './memory-state.ts'
 
 export type DiskMood = 'well' | 'full' | 'failing'

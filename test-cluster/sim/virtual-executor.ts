@@ -3,14 +3,9 @@
 // Owns: the limit, and one report per attempt (X1, X6).  Does not: decide how a receiver behaves.
 
 import type { Clock } from '#base/clock'
-import type {
-  Attempt,
-  AttemptReport,
-  Executor,
-  RunningAttempt,
-} from '../../engine/executor/attempt.ts'
-import { mayBeSent } from '../../engine/executor/lease-trust.ts'
-import type { ReportedAttempt } from '../../engine/secrets/report-tokens.ts'
+import type { Attempt, AttemptReport, Executor, RunningAttempt } from '#engine/delivery/attempt'
+import { mayBeSent } from '#engine/delivery/lease-deadline'
+import type { ReportedAttempt } from '#engine/catalog/secrets/report-tokens'
 import { type Arrival, keyOf, type Manner, type Receivers, reportOf } from './receivers.ts'
 
 /** What the executor needs of its world. */

@@ -15,28 +15,28 @@ import type {
   SnapshotStream,
   TransportHandler,
 } from '#raft/host/ports'
-import { beatToWire } from '../../engine/codec/beat-codec.ts'
+import { beatToWire } from '#engine/cluster/transport/heartbeat-codec'
 import {
   messageToWire,
   snapshotFromWire,
   snapshotToWire,
   type WireSnapshotMeta,
-} from '../../engine/codec/raft-codec.ts'
-import { commandLevel } from '../../engine/directory/levels.ts'
-import type { Introduction } from '../../engine/node/farewell.ts'
+} from '#engine/cluster/transport/raft-codec'
+import { commandLevel } from '#engine/cluster/metadata/feature-levels'
+import type { Introduction } from '#engine/cluster/membership/removal-tombstone'
 import {
   type PeerAddress,
   type PeerDoor,
   type PeerTransportOptions,
   pingIntervalMs,
-} from '../../engine/transport/peer-transport.ts'
+} from '#engine/cluster/transport/peer-transport'
 import {
   frameFromWire,
   peerService,
   type WireCall,
   type WireCallAnswer,
   type WireFrame,
-} from '../../engine/transport/wire.ts'
+} from '#engine/cluster/transport/wire'
 import type { SnapshotPipe } from './snapshot-pipe.ts'
 import { createSnapshotPipe } from './snapshot-pipe.ts'
 import type { VirtualNetwork } from './virtual-network.ts'

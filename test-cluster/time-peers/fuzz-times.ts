@@ -19,7 +19,7 @@ import {
   type OracleTally,
   strangeZones,
   windowAt,
-} from '../../engine/schedule/oracle-check.ts'
+} from '#engine/schedule/testing/oracle-check'
 import { compareCron, compareRules, newComparison } from './compare-times.ts'
 
 const { values } = parseArgs({

@@ -3,8 +3,8 @@
 // evaluator agrees with us.
 // Owns: the list.  Does not: compare (compare-times.ts).
 
-import { daySeconds } from '../../engine/schedule/months.ts'
-import { zoneOf } from '../../engine/schedule/zone.ts'
+import { daySeconds } from '#engine/schedule/months'
+import { zoneOf } from '#engine/schedule/zone'
 
 /** Why a peer may have another opinion about this second; undefined: it may not. */
 export type Excuse = (second: number) => string | undefined

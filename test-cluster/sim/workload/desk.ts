@@ -4,7 +4,7 @@
 
 import type { NodeId } from '#base/brand'
 import type { Prng } from '#base/prng'
-import { SchedulerError } from '../../../engine/errors.ts'
+import { SchedulerError } from '#engine/kernel/errors'
 import type { ReadingChecker } from '../checkers/readings.ts'
 import type { History, WriteOutcome } from '../history.ts'
 import type { WorldPlan } from '../plan.ts'

@@ -1,7 +1,7 @@
 // What a client reads: single tasks, linearizable or not, lists page by page, counts.
 // Owns: the requests.  Does not: judge what they show (checkers/readings.ts).
 
-import { SchedulerError } from '../../../engine/errors.ts'
+import { SchedulerError } from '#engine/kernel/errors'
 import type { TaskStory } from '../history.ts'
 import type { Desk } from './desk.ts'
 import type { WireTask } from './wire.ts'

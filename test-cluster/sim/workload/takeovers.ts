@@ -2,7 +2,7 @@
 // Owns: the tasks, the reports, which of them have to count.  Does not: answer the request
 // (receivers.ts).
 
-import { SchedulerError } from '../../../engine/errors.ts'
+import { SchedulerError } from '#engine/kernel/errors'
 import { type Arrival, reportWithinMs } from '../receivers.ts'
 import { type Guest, Guests, type Party, type PartyWorld } from './party.ts'
 

@@ -4,7 +4,7 @@
 
 import type { NodeId } from '#base/brand'
 import type { TaskRecord } from '#machine'
-import { SchedulerError } from '../../../engine/errors.ts'
+import { SchedulerError } from '#engine/kernel/errors'
 import { endStates } from '../checkers/endings.ts'
 import { type LeaseChecker, resultOf, type WorkLease } from '../checkers/leases.ts'
 import { Desk } from './desk.ts'

@@ -1,0 +1,404 @@
+// If this breaks: somebody reads, changes or gives away what it may not; or a key that was revoked
+// or has expired goes on.
+
+import assert from 'node:assert/strict'
+import { EventEmitter, once } from 'node:events'
+import { test } from 'node:test'
+import { createPrng } from '#base/prng'
+import {
+  apiCodec,
+  type MessageInputs,
+  type MessageName,
+  type MessageOutputs,
+  serviceDefinition,
+} from '#proto'
+import { SchedulerError } from '#engine/kernel/errors'
+import { StandingClock } from '#engine/testing/solo-group'
+import { encodeOperation, type OperationKind } from '#engine/catalog/operation-record'
+import { LoneTable } from '#engine/catalog/testing/solo-table'
+import { resourceLimits } from '#engine/catalog/resource-table'
+import { ResourceView } from '#engine/catalog/resource-view'
+import type { Handler } from '../request/status.ts'
+import { serviceNames } from '../server.ts'
+import { decodeKey } from './access-records.ts'
+import { accessHandlers } from './access-service.ts'
+import { Callers, type Proof } from './callers.ts'
+import { grantRemovals } from './grants-of-namespace.ts'
+import { Guard } from './guard.ts'
+import { Refusals } from './refusals.ts'
+import { namespacesIn, withoutContents } from './request-scope.ts'
+import { ruleOf } from './roles.ts'
+
+const root = 'r'.repeat(32)
+const bearer = (key: string): Proof => ({ authorization: `Bearer ${key}` })
+
+/** Some methods that only say that they were called, behind a real guard. */
+function open() {
+  const door = new LoneTable()
+  const clock = new StandingClock()
+  const { range: random } = createPrng(7)
+  const callers = new Callers(root, { door, clock })
+  const refusals = new Refusals({ clock, warn: () => {} })
+  const guard = new Guard(callers, { door, clock, refusals })
+  const context = { door, view: new ResourceView(door), clock, random, callers }
+  const task = { taskId: 'a', payload: Buffer.from('secret'), result: { data: Buffer.from('x') } }
+  const done: Handler = () => Promise.resolve({ task, tasks: [task] })
+  const others = [
+    ...['TaskService/GetTask', 'TaskService/ListTasks', 'TaskService/GetTaskResult'],
+    ...['TaskService/CreateTask', 'TaskService/BatchCreateTasks', 'QueueService/PauseQueue'],
+    ...['ClusterService/DrainNode', 'ClusterService/GetShardMap', 'WorkerService/LeaseTasks'],
+    ...['WorkerService/CompleteTask', 'EventService/ListAuditEvents'],
+    ...['ConfigService/ApplyResources', 'OperationService/CancelOperation'],
+    ...['OperationService/GetOperation'],
+  ]
+  const handlers = {
+    ...Object.fromEntries(others.map((path) => [path, done])),
+    ...accessHandlers(context),
+  }
+  const guarded = guard.withCallers(guard.withRoles(handlers))
+  const ask = async <Answer = object>(
+    path: string,
+    request: object,
+    proof: Proof = bearer(root),
+  ): Promise<Answer> => {
+    const codec = apiCodec(`${path.split('/')[1]}Request` as MessageName)
+    const wired = codec.decode(codec.encode(request as never)) as never
+    return (await guarded[path]?.(wired, { timeoutMs: 1_000, proof })) as Answer
+  }
+  const keyFor = async (
+    grants: MessageInputs['ApiKey']['grants'],
+    { by = bearer(root), ...more }: { by?: Proof; expireTime?: object; requestId?: string } = {},
+  ) => {
+    const { requestId = '', ...fields } = more
+    const request = { apiKey: { grants, ...fields }, requestId }
+    return ask<MessageOutputs['CreateApiKeyResponse']>('AccessService/CreateApiKey', request, by)
+  }
+  return { door, clock, ask, keyFor, context, guard }
+}
+
+async function codeOf(promise: Promise<unknown>): Promise<string> {
+  const error = await promise.then(
+    () => undefined,
+    (reason: unknown) => reason,
+  )
+  if (error === undefined) return 'OK'
+  assert.ok(error instanceof SchedulerError, 'it is refused by name')
+  return error.code
+}
+
+const viewer = 'ROLE_VIEWER' as const
+const editor = 'ROLE_EDITOR' as const
+const admin = 'ROLE_ADMIN' as const
+const operator = 'ROLE_OPERATOR' as const
+const worker = 'ROLE_WORKER' as const
+type Role = NonNullable<MessageInputs['Grant']['role']>
+
+test('who shows nothing that is known is refused; a report token proves itself', async () => {
+  const { ask } = open()
+  const get = (proof: Proof) => codeOf(ask('TaskService/GetTask', { taskId: 'a' }, proof))
+  const unknown = `schedd_${'a'.repeat(16)}_${'b'.repeat(43)}`
+  for (const shown of ['', 'Basic x', `Bearer ${unknown}`, `Bearer ${root}x`]) {
+    assert.equal(await get({ authorization: shown }), 'UNAUTHENTICATED', shown)
+  }
+  assert.equal(await get(bearer(root)), 'OK')
+  const nobody = { authorization: '' }
+  const report = { report: { reportToken: 'x' } }
+  assert.equal(await codeOf(ask('WorkerService/CompleteTask', report, nobody)), 'OK')
+  const leased = { report: { taskId: 'a', leaseToken: '1' } }
+  assert.equal(await codeOf(ask('WorkerService/CompleteTask', leased, nobody)), 'UNAUTHENTICATED')
+})
+
+test('a role counts in its namespace, with those below it, and nowhere else', async () => {
+  const { ask, keyFor } = open()
+  const asked: readonly (readonly [string, object])[] = [
+    ['TaskService/GetTask', { taskId: 'a' }],
+    ['TaskService/GetTaskResult', { taskId: 'a' }],
+    ['TaskService/CreateTask', { task: { taskId: 'a' } }],
+    ['QueueService/PauseQueue', { queueId: 'a' }],
+    ['ClusterService/DrainNode', { nodeId: 1 }],
+    ['WorkerService/LeaseTasks', { workerId: 'a' }],
+    ['ClusterService/GetShardMap', {}],
+    ['TaskService/ListTasks', { namespace: '-' }],
+    ['TaskService/BatchCreateTasks', { tasks: [{ namespace: 'other' }] }],
+  ]
+  const allowed = async (role: Role, namespace: string): Promise<string> => {
+    const { key } = await keyFor([{ namespace, role }])
+    const codes = asked.map(([path, request]) => codeOf(ask(path, request, bearer(key))))
+    return (await Promise.all(codes)).map((code) => (code === 'OK' ? 'x' : '.')).join('')
+  }
+  assert.deepEqual(
+    {
+      viewer: await allowed(viewer, 'default'),
+      editor: await allowed(editor, 'default'),
+      admin: await allowed(admin, 'default'),
+      worker: await allowed(worker, 'default'),
+      viewerOfAll: await allowed(viewer, ''),
+      editorOfAll: await allowed(editor, ''),
+      operator: await allowed(operator, ''),
+    },
+    {
+      viewer: 'x.....x..',
+      editor: 'xxx...x..',
+      admin: 'xxxx..x..',
+      worker: '.....xx..',
+      viewerOfAll: 'x.....xx.',
+      editorOfAll: 'xxx...xxx',
+      operator: 'xxxxx.xxx',
+    },
+  )
+})
+
+test('who may only look does not see payloads and results', async () => {
+  const { ask, keyFor } = open()
+  const { key } = await keyFor([{ namespace: 'default', role: viewer }])
+  const seen = await ask<{ tasks: object[] }>('TaskService/ListTasks', {}, bearer(key))
+  assert.deepEqual(seen.tasks, [{ taskId: 'a', payload: new Uint8Array(0), result: null }])
+  assert.deepEqual(withoutContents({ labels: { payload: 'x' }, n: 1 }).n, 1)
+})
+
+test('A2: a key ends when it is revoked, or its time is over; only its hash is kept', async () => {
+  const { ask, keyFor, clock, door } = open()
+  const seconds = Math.floor(clock.wall / 1_000) + 60
+  const grants = [{ namespace: 'default', role: viewer }]
+  const [short, long] = [await keyFor(grants, { expireTime: { seconds } }), await keyFor(grants)]
+  const works = (key: string) => codeOf(ask('TaskService/GetTask', { taskId: 'a' }, bearer(key)))
+  assert.deepEqual([await works(short.key), await works(long.key)], ['OK', 'OK'])
+  clock.wall += 61_000
+  assert.deepEqual([await works(short.key), await works(long.key)], ['UNAUTHENTICATED', 'OK'])
+  const apiKeyId = long.apiKey?.apiKeyId ?? ''
+  const { apiKey } = await ask<typeof long>('AccessService/GetApiKey', { apiKeyId })
+  assert.ok(apiKey?.lastUsedTime, 'its use is on record')
+  const stored = door.table.list('apiKey').map(({ value }) => Buffer.from(value))
+  assert.equal(stored.length, 2)
+  assert.ok(stored.every((value) => !value.includes(long.key.slice(24))))
+  await ask('AccessService/DeleteApiKey', { apiKeyId })
+  assert.equal(await works(long.key), 'UNAUTHENTICATED')
+  assert.equal(door.table.countOf('apiKeyUse'), 1)
+})
+
+test('who lost the answer gets the same key again, and nobody else does', async () => {
+  const { keyFor } = open()
+  const grants = [{ namespace: '', role: admin }]
+  const first = await keyFor(grants, { requestId: 'one' })
+  assert.equal((await keyFor(grants, { requestId: 'one' })).key, first.key)
+  assert.notEqual((await keyFor(grants, { requestId: 'two' })).key, first.key)
+  assert.notEqual(
+    (await keyFor(grants, { requestId: 'one', by: bearer(first.key) })).key,
+    first.key,
+  )
+})
+
+test('a key that was revoked does not come back, however often it is asked for', async () => {
+  const { ask, keyFor, context } = open()
+  const grants = [{ namespace: '', role: admin }]
+  const first = await keyFor(grants, { requestId: 'one' })
+  await ask('AccessService/DeleteApiKey', { apiKeyId: first.apiKey?.apiKeyId })
+  // Until the request is forgotten.
+  for (let i = 1; i <= resourceLimits.requestsRememberedMax; i += 1) {
+    await context.door.change({ changes: [], requestHash: i, atMs: 0 })
+  }
+  const again = await keyFor(grants, { requestId: 'one' })
+  assert.notEqual(again.key, first.key)
+  const by = bearer(first.key)
+  assert.equal(await codeOf(ask('AccessService/GetCaller', {}, by)), 'UNAUTHENTICATED')
+  assert.equal((await keyFor(grants, { requestId: 'one' })).key, again.key)
+})
+
+test('A3: nobody gives, sees or changes more than it may do itself', async () => {
+  const { ask, keyFor, context } = open()
+  const value = apiCodec('Namespace').encode({ namespace: 'shop' })
+  const change = { kind: 'namespace', key: 'shop', expected: 'absent', value } as const
+  await context.door.change({ changes: [change], requestHash: 0, atMs: 0 })
+  const ofShop = [{ namespace: 'shop', role: admin }]
+  const { key } = await keyFor(ofShop)
+  const by = bearer(key)
+  const other = await keyFor([{ namespace: 'default', role: viewer }])
+  const give = (grants: MessageInputs['ApiKey']['grants']) => codeOf(keyFor(grants, { by }))
+  assert.equal(await give([{ namespace: 'shop', role: worker }]), 'OK')
+  assert.equal(await give([...ofShop, { namespace: 'default', role: viewer }]), 'PERMISSION_DENIED')
+  assert.equal(await give([{ namespace: '', role: viewer }]), 'PERMISSION_DENIED')
+  assert.equal(await give([{ namespace: '', role: operator }]), 'PERMISSION_DENIED')
+  const apiKeyId = other.apiKey?.apiKeyId ?? ''
+  const seen = await ask<{ apiKeys: object[] }>('AccessService/ListApiKeys', {}, by)
+  assert.equal(seen.apiKeys.length, 2)
+  const update = { apiKey: { apiKeyId, grants: ofShop } }
+  for (const [method, request] of [
+    ['GetApiKey', { apiKeyId }],
+    ['DeleteApiKey', { apiKeyId }],
+    ['UpdateApiKey', update],
+  ] as const) {
+    assert.equal(await codeOf(ask(`AccessService/${method}`, request, by)), 'RESOURCE_NOT_FOUND')
+  }
+  const subject = { subject: 'alice', grants: [{ namespace: '', role: operator }] }
+  await ask('AccessService/SetSubjectGrants', subject)
+  const set = (subject: string, given: object[]) =>
+    codeOf(ask('AccessService/SetSubjectGrants', { subject, grants: given }, by))
+  assert.equal(await set('alice', subject.grants), 'PERMISSION_DENIED')
+  // What she may do elsewhere is not theirs to take away: she is an operator below.
+  assert.deepEqual([await set('alice', ofShop), await set('alice', [])], ['OK', 'OK'])
+  const alice = { authorization: '', certificate: 'alice' }
+  assert.equal(await codeOf(ask('ClusterService/DrainNode', { nodeId: 1 }, alice)), 'OK')
+  const bob = { authorization: '', certificate: 'bob' }
+  assert.equal(await codeOf(ask('TaskService/GetTask', { taskId: 'a' }, bob)), 'PERMISSION_DENIED')
+  const { actor } = await ask<{ actor: string }>('AccessService/GetCaller', {}, alice)
+  assert.equal(actor, 'user/alice')
+})
+
+test('A3: a person in two teams has what both admins gave, and each sees its own', async () => {
+  const { ask, keyFor, context } = open()
+  const value = apiCodec('Namespace').encode({ namespace: 'shop' })
+  const change = { kind: 'namespace', key: 'shop', expected: 'absent', value } as const
+  await context.door.change({ changes: [change], requestHash: 0, atMs: 0 })
+  const teamOf = async (namespace: string) => {
+    const { key } = await keyFor([{ namespace, role: admin }])
+    const give = (role?: Role) => {
+      const grants = role === undefined ? [] : [{ namespace, role }]
+      return ask('AccessService/SetSubjectGrants', { subject: 'alice', grants }, bearer(key))
+    }
+    const sees = async () => {
+      const path = 'AccessService/ListSubjectGrants'
+      return (await ask<{ subjects: object[] }>(path, {}, bearer(key))).subjects
+    }
+    return { give, sees }
+  }
+  const [shop, other] = [await teamOf('shop'), await teamOf('default')]
+  const alice = { authorization: '', certificate: 'alice' }
+  const may = async () =>
+    (await ask<{ grants: object[] }>('AccessService/GetCaller', {}, alice)).grants
+  await shop.give(editor)
+  await other.give(viewer)
+  await shop.give(worker)
+  const [ofOther, ofShop] = [
+    { namespace: 'default', role: viewer },
+    { namespace: 'shop', role: worker },
+  ]
+  assert.deepEqual(await may(), [ofOther, ofShop])
+  assert.deepEqual(await other.sees(), [{ subject: 'alice', grants: [ofOther] }])
+  await other.give()
+  assert.deepEqual([await may(), await other.sees()], [[ofShop], []])
+})
+
+test('who waits for an answer is judged again before it is given', async () => {
+  const { ask, keyFor, guard } = open()
+  const { key, apiKey } = await keyFor([{ namespace: 'default', role: editor }])
+  const work = await keyFor([{ namespace: 'default', role: worker }])
+  const revoke = (id = '') => ask('AccessService/DeleteApiKey', { apiKeyId: id })
+  const waits = guard.withCallers(
+    guard.withRoles({
+      'TaskService/WaitTask': async () => {
+        await revoke(apiKey?.apiKeyId)
+        return { task: {} }
+      },
+      'WorkerService/LeaseTasks': async (_, call) => {
+        call.assertStillMay?.()
+        await revoke(work.apiKey?.apiKeyId)
+        call.assertStillMay?.()
+        return assert.fail('tasks would be leased')
+      },
+    }),
+  )
+  const wait = (path: string, proof: Proof) =>
+    codeOf(waits[path]?.({ namespace: '' } as never, { timeoutMs: 1_000, proof }) ?? assert.fail())
+  assert.equal(await wait('TaskService/WaitTask', bearer(key)), 'UNAUTHENTICATED')
+  assert.equal(await wait('WorkerService/LeaseTasks', bearer(work.key)), 'UNAUTHENTICATED')
+})
+
+test('an admin can not raise its own quotas, nor end what operators began', async () => {
+  const { ask, keyFor, context } = open()
+  const { key } = await keyFor([{ namespace: 'default', role: admin }])
+  const by = (path: string, request: object) => codeOf(ask(path, request, bearer(key)))
+  const apply = (resource: object) => by('ConfigService/ApplyResources', { resources: [resource] })
+  assert.equal(await apply({ queue: { queueId: 'a' } }), 'OK')
+  assert.equal(await apply({ namespace: { namespace: 'default' } }), 'PERMISSION_DENIED')
+  const begin = async (kind: OperationKind, namespace: string): Promise<string> => {
+    const operation = apiCodec('Operation').decode(apiCodec('Operation').encode({ kind }))
+    const asked = { dryRun: false, maxAffected: 0, maxPerSecond: 0, details: {} }
+    const request = { ...asked, kind: operation.kind, namespace }
+    const value = encodeOperation({ operation, request, phase: 'change', cursor: '' })
+    const change = { kind: 'operation', key: kind, expected: 'absent', value } as const
+    await context.door.change({ changes: [change], requestHash: 0, atMs: 0 })
+    return kind
+  }
+  const cancel = (operationId: string) => by('OperationService/CancelOperation', { operationId })
+  assert.equal(await cancel(await begin('OPERATION_KIND_PURGE_QUEUE', 'default')), 'OK')
+  const drain = await begin('OPERATION_KIND_DRAIN_NODE', '')
+  assert.equal(await cancel(drain), 'PERMISSION_DENIED')
+  const look = by('OperationService/GetOperation', { operationId: drain })
+  assert.equal(await look, 'PERMISSION_DENIED')
+  assert.equal(await cancel('none'), 'RESOURCE_NOT_FOUND')
+})
+
+test('what was given in a namespace goes with it', async () => {
+  const { keyFor, context, door } = open()
+  const grants = [{ namespace: 'default', role: admin }]
+  const { apiKey } = await keyFor([...grants, { namespace: '', role: viewer }])
+  await context.door.change({
+    ...{ changes: grantRemovals(door.table, 'default'), requestHash: 0, atMs: 0 },
+  })
+  const record = door.table.get('apiKey', apiKey?.apiKeyId ?? '')
+  const left = decodeKey(record?.value ?? new Uint8Array(0)).shown.grants
+  assert.deepEqual(left, [{ namespace: '', role: viewer }])
+})
+
+test('a viewer hears of events without results, until its key is revoked', async () => {
+  const { ask, keyFor, guard } = open()
+  const { key, apiKey } = await keyFor([{ namespace: 'default', role: viewer }])
+  const told: object[] = []
+  const call = Object.assign(new EventEmitter(), {
+    ...{ cancelled: false, request: { namespace: '' } },
+    write: (message: object) => told.push(message),
+    getPeer: () => '10.0.0.9:4000',
+  })
+  const events = guard.stream(
+    'EventService/WatchEvents',
+    async (reader) => {
+      reader.write({ result: { data: Buffer.from('x') } })
+      await ask('AccessService/DeleteApiKey', { apiKeyId: apiKey?.apiKeyId })
+      await once(reader, 'cancelled')
+    },
+    bearer(key),
+  )
+  assert.equal(await codeOf(events(call as never, () => {})), 'UNAUTHENTICATED')
+  assert.deepEqual(told, [{ result: null }])
+  assert.deepEqual(guard.refusals.counts, { unknown: 1, forbidden: 0 })
+})
+
+test('what is wrong with a key is named', async () => {
+  const { keyFor } = open()
+  const refusal = (grants: MessageInputs['ApiKey']['grants']) =>
+    assert.rejects(keyFor(grants), wrong)
+  const seen: string[] = []
+  const wrong = (error: SchedulerError): boolean => {
+    seen.push(...error.violations.map(({ field }) => field))
+    return error.code === 'INVALID_ARGUMENT'
+  }
+  await refusal([])
+  await refusal([{ namespace: 'none', role: viewer }])
+  await refusal([{ namespace: 'default', role: operator }])
+  await refusal([{ namespace: 'default' }])
+  const at = 'api_key.grants'
+  assert.deepEqual(seen, [at, `${at}[0].namespace`, `${at}[0].namespace`, `${at}[0].role`])
+})
+
+test('every namespace that a request names is asked for, and no label is taken for one', () => {
+  const batch = { namespace: 'a', tasks: [{ namespace: '' }, { namespace: 'b', labels: {} }] }
+  assert.deepEqual([...namespacesIn('', batch)], ['a', 'b'])
+  assert.deepEqual(
+    [...namespacesIn('', { task: { namespace: '', labels: { namespace: 'x' } } })],
+    ['default'],
+  )
+  assert.deepEqual([...namespacesIn('', {})], ['default'])
+})
+
+test('A1: every method has a role, but those that everybody needs', () => {
+  const free = serviceNames.flatMap((service) => {
+    const methods = Object.keys(serviceDefinition(service))
+    return methods.map((m) => `${service}/${m}`).filter((path) => ruleOf(path).role === undefined)
+  })
+  const isOfKeys = (path: string): boolean => path.startsWith('AccessService/')
+  assert.deepEqual(
+    free.filter((path) => !isOfKeys(path)),
+    ['WorkerService/PollTasks', 'ClusterService/GetShardMap', 'ClusterService/WatchShardMap'],
+  )
+  assert.deepEqual(ruleOf('NewService/Anything'), { role: 'ROLE_OPERATOR', of: 'cluster' })
+})

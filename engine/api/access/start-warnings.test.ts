@@ -1,0 +1,29 @@
+// If this breaks: nobody hears that a key is open to all, or that there are none.
+
+import assert from 'node:assert/strict'
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { parseConfig } from '#engine/kernel/config'
+import { startWarnings } from './start-warnings.ts'
+
+test('open ports and keys that everybody can read are told at the start', (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'schedd-start-'))
+  t.after(() => rmSync(folder, { recursive: true }))
+  const rootKeyFile = join(folder, 'root.key')
+  writeFileSync(rootKeyFile, 'x')
+  const told = (host: string, more: object = {}): readonly string[] => {
+    const own = { id: 1, client: `${host}:1`, peer: `${host}:2`, admin: `${host}:3` }
+    const node = { id: 1, dataDirectory: folder }
+    const config = parseConfig({ node, cluster: { name: 'a', nodes: [own] }, ...more }, 'a test')
+    return startWarnings(config).map(({ message }) => message)
+  }
+  assert.deepEqual(told('127.0.0.1'), [])
+  assert.deepEqual(told('10.0.0.1'), ['whoever reaches a port of this node may do everything'])
+  const access = { rootKeyFile }
+  chmodSync(rootKeyFile, 0o644)
+  assert.deepEqual(told('10.0.0.1', { access }), ['everybody on this machine can read a key'])
+  chmodSync(rootKeyFile, 0o640)
+  assert.deepEqual(told('10.0.0.1', { access }), [])
+})

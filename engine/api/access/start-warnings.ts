@@ -1,0 +1,32 @@
+// What an operator should hear of when a node starts: doors that are open, keys that all can read.
+
+import { statSync } from 'node:fs'
+import { isLoopback } from '../cluster/access-warnings.ts'
+import type { NodeConfig } from '#engine/kernel/config'
+
+export interface StartWarning {
+  readonly message: string
+  readonly [field: string]: string
+}
+
+export function startWarnings({ access, secrets, tls, node, cluster }: NodeConfig): StartWarning[] {
+  const own = cluster.nodes.find(({ id }) => id === node.id)
+  const isReached = own !== undefined && !(isLoopback(own.client) && isLoopback(own.admin))
+  const warnings: StartWarning[] = []
+  if (access === undefined && isReached) {
+    const why = 'there is no section "access" (docs/security.md)'
+    warnings.push({ message: 'whoever reaches a port of this node may do everything', why })
+  }
+  const files = [access?.rootKeyFile, secrets.keyFile, ...secrets.oldKeyFiles, tls?.keyFile]
+  for (const file of files) {
+    if (file === undefined || !isReadByAll(file)) continue
+    const remedy = `chmod o= ${file}`
+    warnings.push({ message: 'everybody on this machine can read a key', file, remedy })
+  }
+  return warnings
+}
+
+function isReadByAll(file: string): boolean {
+  const mode = statSync(file, { throwIfNoEntry: false })?.mode ?? 0
+  return (mode & 0o004) !== 0
+}

@@ -1,0 +1,124 @@
+// If this breaks: a token that nobody signed, that was made for somebody else, or that has ended,
+// opens the cluster.
+
+import assert from 'node:assert/strict'
+import { createSecretKey } from 'node:crypto'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { test } from 'node:test'
+import { exportJWK, generateKeyPair, type JWTPayload, SignJWT } from 'jose'
+import { systemClock } from '#base/clock'
+import { SchedulerError } from '#engine/kernel/errors'
+import { StandingClock } from '#engine/testing/solo-group'
+import { LoneTable } from '#engine/catalog/testing/solo-table'
+import { Callers } from './callers.ts'
+import { Tokens } from './tokens.ts'
+
+const rules = { issuer: 'us', audience: 'schedd', keysFile: 'keys', subjectClaim: 'sub' }
+
+async function provider() {
+  const clock = new StandingClock()
+  const keys: object[] = []
+  const newKey = async (kid: string) => {
+    const { publicKey, privateKey } = await generateKeyPair('EdDSA')
+    keys.push({ ...(await exportJWK(publicKey)), kid, alg: 'EdDSA' })
+    return (claims: Readonly<Record<string, unknown>> = {}) => {
+      const exp = Math.floor(clock.wall / 1_000) + 60
+      const all: JWTPayload = { iss: 'us', aud: 'schedd', sub: 'alice', exp, ...claims }
+      return new SignJWT(all).setProtectedHeader({ alg: 'EdDSA', kid }).sign(privateKey)
+    }
+  }
+  const sign = await newKey('one')
+  const file = { isHalfWritten: false }
+  const readFile = (): string =>
+    JSON.stringify({ keys }).slice(0, file.isHalfWritten ? 9 : undefined)
+  const warnings: string[] = []
+  const warn = (message: string): void => void warnings.push(message)
+  const tokens = new Tokens(rules, { clock, readFile, warn })
+  const callers = new Callers('r'.repeat(32), { door: new LoneTable(), clock, tokens })
+  const who = async (token: string): Promise<string> => {
+    try {
+      return callers.callerOf(await callers.settle({ authorization: `Bearer ${token}` })).actor
+    } catch (error) {
+      assert.ok(error instanceof SchedulerError && error.code === 'UNAUTHENTICATED', String(error))
+      return error.message
+    }
+  }
+  return { clock, newKey, sign, who, keys, file, warnings }
+}
+
+test('A4: a token counts if the provider signed it, for this cluster, until it ends', async () => {
+  const { clock, sign, who } = await provider()
+  const token = await sign()
+  assert.equal(await who(token), 'user/alice')
+  assert.match(await who(await sign({ iss: 'them' })), /unexpected "iss"/)
+  assert.match(await who(await sign({ aud: 'others' })), /unexpected "aud"/)
+  assert.match(await who(await sign({ exp: undefined })), /missing required "exp"/)
+  assert.match(await who(await sign({ sub: '' })), /"sub" is no text/)
+  const [head, body] = token.split('.')
+  const forged = Buffer.from('{"alg":"none"}').toString('base64url')
+  assert.match(await who(`${forged}.${body}.x`), /not taken/)
+  assert.match(await who(`${head}.${body}.${'A'.repeat(86)}`), /not taken/)
+  clock.wall += 120_000
+  assert.match(await who(token), /has expired/)
+})
+
+test('a secret that both sides know is no signature', async () => {
+  const { clock, who, keys } = await provider()
+  const secret = createSecretKey(Buffer.alloc(32, 1))
+  keys.push({ kty: 'oct', k: Buffer.alloc(32, 1).toString('base64url'), kid: 'x', alg: 'HS256' })
+  const exp = Math.floor(clock.wall / 1_000) + 60
+  const jwt = new SignJWT({ iss: 'us', aud: 'schedd', sub: 'alice', exp })
+  assert.match(await who(await jwt.setProtectedHeader({ alg: 'HS256' }).sign(secret)), /not taken/)
+})
+
+test('a new key of the provider is found without a restart', async () => {
+  const { clock, newKey, who } = await provider()
+  const token = await (await newKey('two'))()
+  assert.match(await who(token), /no applicable key/)
+  clock.monotonic += 10_000
+  assert.equal(await who(token), 'user/alice')
+})
+
+test('a key that the provider withdrew opens nothing any more', async () => {
+  const { clock, sign, who, keys, file, warnings } = await provider()
+  const later = { exp: Math.floor(clock.wall / 1_000) + 86_400 }
+  const [known, fresh] = [await sign(later), await sign({ ...later, jti: 'another' })]
+  assert.equal(await who(known), 'user/alice')
+  file.isHalfWritten = true
+  clock.monotonic += 60_000
+  assert.equal(await who(known), 'user/alice', 'a file that is being written changes nothing')
+  assert.deepEqual(warnings, ['the keys of tokens stay as they were'])
+  file.isHalfWritten = false
+  keys.length = 0
+  clock.monotonic += 60_000
+  assert.match(await who(known), /no applicable key/)
+  assert.match(await who(fresh), /no applicable key/)
+})
+
+test('a key that is newer than the last look at the file opens at once', async () => {
+  const { clock, sign, newKey, who } = await provider()
+  clock.monotonic += 10_000
+  assert.equal(await who(await sign()), 'user/alice')
+  assert.equal(await who(await (await newKey('two'))()), 'user/alice')
+})
+
+test('a provider that is down locks out nobody who was known, and blames nobody', async (t) => {
+  const { clock, keys, sign } = await provider()
+  const door = createServer((_, answer) => void answer.end(JSON.stringify({ keys })))
+  await once(door.listen(0, '127.0.0.1'), 'listening')
+  const keysUrl = `http://127.0.0.1:${(door.address() as AddressInfo).port}/keys.json`
+  const { keysFile: _, ...byUrl } = { ...rules, keysUrl }
+  const tokens = new Tokens(byUrl, { clock, readFile: () => '', warn: () => {} })
+  const later = { exp: Math.floor(clock.wall / 1_000) + 86_400 }
+  const [known, fresh] = [await sign(later), await sign({ ...later, jti: 'another' })]
+  assert.equal((await tokens.subjectOf(known)).subject, 'alice')
+  door.closeAllConnections()
+  await once(door.close(), 'close')
+  // The keys that were fetched count for ten minutes.
+  t.mock.timers.enable({ apis: ['Date'], now: systemClock.wallMs() + 11 * 60_000 })
+  clock.monotonic += 11 * 60_000
+  assert.equal((await tokens.subjectOf(known)).subject, 'alice')
+  await assert.rejects(tokens.subjectOf(fresh), { code: 'CONNECTION_FAILED' })
+})

@@ -1,0 +1,72 @@
+// ListAuditEvents: who did what, the newest first.
+// Owns: the request's filter and its token.  Does not: keep records (cluster/metadata/audit-log.ts).
+
+import type { MessageOutputs } from '#proto'
+import type { AuditPosition, AuditRecord } from '#engine/cluster/metadata/audit-log'
+import type { DirectoryReader } from '#engine/cluster/metadata/metadata-reader'
+import { checkPaging } from '../request/paging.ts'
+import type { CallContext } from '../request/status.ts'
+import { timestampMs, toTimestamp, Violations } from '../request/validate.ts'
+
+type Request = MessageOutputs['ListAuditEventsRequest']
+type WireAudit = MessageOutputs['AuditEvent']
+
+export class AuditService {
+  private readonly directory: Pick<DirectoryReader, 'audits'>
+
+  constructor(directory: Pick<DirectoryReader, 'audits'>) {
+    this.directory = directory
+  }
+
+  async list(request: Request, call: CallContext): Promise<object> {
+    const v = new Violations()
+    const { pageSize: limit, pageToken } = checkPaging(v, request)
+    const before = readToken(v, pageToken)
+    v.check()
+    const stale = request.consistency === 'READ_CONSISTENCY_STALE'
+    const query = { before, limit, matches: matcherOf(request) }
+    const found = await this.directory.audits(query, stale ? undefined : call.timeoutMs)
+    const { records, next } = found
+    return {
+      auditEvents: records.map(toWire),
+      nextPageToken: next === undefined ? '' : `${next.index}.${next.place}`,
+    }
+  }
+}
+
+function matcherOf(request: Request): (record: AuditRecord) => boolean {
+  const { namespace, actor, method, resource, time } = request
+  const fromMs = timestampMs(time?.from) ?? 0
+  const untilMs = timestampMs(time?.until) ?? Number.POSITIVE_INFINITY
+  const ofAll = namespace === '' || namespace === '-'
+  return (record) =>
+    (ofAll || record.namespace === namespace) &&
+    (actor === '' || record.actor === actor) &&
+    record.method.startsWith(method) &&
+    record.resource.startsWith(resource) &&
+    record.atMs >= fromMs &&
+    record.atMs < untilMs
+}
+
+function readToken(v: Violations, text: string): AuditPosition | undefined {
+  if (text === '') return undefined
+  const [index = -1, place = -1] = text.split('.').map(Number)
+  const isPosition = /^\d+\.\d+$/.test(text) && Number.isSafeInteger(index) && place < 2 ** 32
+  if (!isPosition) v.add('page_token', 'is not a token that this service gave out; start again')
+  return { index, place }
+}
+
+function toWire(record: AuditRecord): WireAudit {
+  return {
+    auditEventId: record.id,
+    time: toTimestamp(record.atMs) as WireAudit['time'],
+    actor: record.actor,
+    sourceAddress: record.source,
+    method: record.method,
+    namespace: record.namespace,
+    resource: record.resource,
+    statusCode: record.status,
+    requestId: record.requestId,
+    change: record.change,
+  }
+}

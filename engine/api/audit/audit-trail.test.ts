@@ -1,0 +1,161 @@
+// If this breaks: what somebody changed is not on record, or a secret is.
+
+import assert from 'node:assert/strict'
+import { randomInt } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { apiCodec, type MessageName } from '#proto'
+import { encodeKey } from '../access/access-records.ts'
+import type { AuditRecord } from '#engine/cluster/metadata/audit-log'
+import { SchedulerError } from '#engine/kernel/errors'
+import { StandingClock } from '#engine/testing/solo-group'
+import { encodeOperation } from '#engine/catalog/operation-record'
+import { LoneTable } from '#engine/catalog/testing/solo-table'
+import type { ResourceReader } from '#engine/catalog/resource-store'
+import { credentialKinds } from '../secrets/credential-input.ts'
+import { withAudit } from './audit-trail.ts'
+import type { Handler } from '../request/status.ts'
+
+const protoFile = '../../../proto/sched/v1/secret_service.proto'
+
+const call = { timeoutMs: 1_000, peer: '10.0.0.9:4000' }
+
+async function recordsOf(
+  path: string,
+  request: object,
+  handler: Handler,
+  table: ResourceReader = new LoneTable().table,
+): Promise<AuditRecord[]> {
+  const records: AuditRecord[] = []
+  const write = (record: AuditRecord): void => {
+    records.push(record)
+  }
+  const warn = (message: string): void => assert.fail(message)
+  // As a node draws: it refuses what is out of its range.
+  const context = {
+    ...{ clock: new StandingClock(), random: randomInt, write, warn },
+    table: () => table,
+  }
+  const codec = apiCodec(`${path.split('/')[1]}Request` as MessageName)
+  const [audited] = Object.values(withAudit({ [path]: handler }, context)) as [Handler]
+  const decoded = codec.decode(codec.encode(request as never))
+  await audited(decoded as never, call).catch(() => {})
+  return records
+}
+
+const done: Handler = () => Promise.resolve({})
+
+test('a change is on record with who, where from, what and how it ended', async () => {
+  const pause = { queueId: 'mail', reason: 'maintenance', requestId: 'r1' }
+  const [record] = await recordsOf('QueueService/PauseQueue', pause, done)
+  const { actor, source, method, namespace, resource, status, requestId, change } =
+    record as AuditRecord
+  assert.deepEqual([actor, source, status, requestId], ['anonymous', '10.0.0.9:4000', 0, 'r1'])
+  assert.deepEqual([method, namespace], ['sched.v1.QueueService/PauseQueue', 'default'])
+  assert.equal(resource, 'queues/mail')
+  assert.deepEqual(JSON.parse(change), { queueId: 'mail', reason: 'maintenance' })
+  const refuse: Handler = () => Promise.reject(new SchedulerError('RESOURCE_NOT_FOUND', 'no'))
+  assert.equal((await recordsOf('QueueService/PauseQueue', pause, refuse))[0]?.status, 5)
+})
+
+test('what only looks, what only tries, and what is done to tasks is not on record', async () => {
+  assert.deepEqual(await recordsOf('QueueService/GetQueue', { queueId: 'mail' }, done), [])
+  assert.deepEqual(await recordsOf('TaskService/CancelTask', { taskId: 'a' }, done), [])
+  const tried = { queue: { queueId: 'mail' }, validateOnly: true }
+  assert.deepEqual(await recordsOf('QueueService/CreateQueue', tried, done), [])
+})
+
+test('neither payloads nor secrets are written down, whatever carries them', async () => {
+  const hush = 'hush-hush'
+  const headers = { authorization: hush }
+  const target = { webhook: { url: `https://me:${hush}@example.com/x`, headers } }
+  const taskTemplate = { target, payload: Buffer.from(hush), metadata: { a: hush } }
+  const schedule = { scheduleId: 's', spec: { cron: ['* * * * *'] }, taskTemplate }
+  const requests: Readonly<Record<string, object>> = {
+    'ScheduleService/CreateSchedule': { schedule },
+    'ConfigService/ApplyResources': { resources: [{ schedule }] },
+    'SecretService/CreateWebhookSecret': { secretId: 'x', secret: hush },
+    'SecretService/RotateWebhookSecret': { secretId: 'x', secret: hush },
+  }
+  for (const [path, request] of Object.entries(requests)) {
+    const [record] = await recordsOf(path, request, done)
+    const text = JSON.stringify(record)
+    assert.ok(!text.includes(hush), text)
+    assert.ok(!text.includes(Buffer.from(hush).toString('base64')), text)
+  }
+  const [record] = await recordsOf('ScheduleService/CreateSchedule', { schedule }, done)
+  assert.equal(record?.resource, 'schedules/s')
+  assert.match(record?.change ?? '', /https:\/\/example.com\/x/)
+})
+
+test('what is secret of a credential is not written down, whatever its kind', async () => {
+  const schema = readFileSync(join(import.meta.dirname, protoFile), 'utf8')
+  const kinds = [...schema.matchAll(/^ {4}(\w+)Credential (\w+) = \d+;$/gm)]
+  assert.equal(kinds.length, credentialKinds.length)
+  for (const [, name = '', kind = ''] of kinds) {
+    const [body = ''] = schema.split(`message ${name}Credential {`).slice(1)
+    const [fields = ''] = body.split('\n}')
+    const secrets = [...fields.matchAll(/string (\w+) = \d+ \[.*INPUT_ONLY/g)].map(
+      ([, field = '']) => field.replaceAll(/_(\w)/g, (_, letter: string) => letter.toUpperCase()),
+    )
+    assert.notEqual(secrets.length, 0, kind)
+    const material = Object.fromEntries(secrets.map((field) => [field, 'hush-hush']))
+    const credential = { credentialId: 'x', [kind]: material }
+    for (const method of ['CreateCredential', 'UpdateCredential']) {
+      const [record] = await recordsOf(`SecretService/${method}`, { credential }, done)
+      const { resource, change } = record as AuditRecord
+      assert.equal(resource, 'credentials/x')
+      assert.ok(change.includes(`"${kind}"`) && !change.includes('hush'), change)
+    }
+  }
+})
+
+test('a change is on record where who is concerned may read it', async () => {
+  const door = new LoneTable()
+  const grants = [{ namespace: 'shop', role: 'ROLE_EDITOR' as const }]
+  const shown = apiCodec('ApiKey').decode(apiCodec('ApiKey').encode({ apiKeyId: 'k', grants }))
+  const nothing = new Uint8Array(0)
+  const asked = { dryRun: false, maxAffected: 0, maxPerSecond: 0, details: {} }
+  const operation = apiCodec('Operation').decode(nothing)
+  const request = { ...asked, kind: operation.kind, namespace: 'shop' }
+  const values = {
+    apiKey: encodeKey({ shown, hash: nothing, nonce: nothing }),
+    operation: encodeOperation({ operation, request, phase: 'change', cursor: '' }),
+  }
+  const changes = (['apiKey', 'operation'] as const).map(
+    (kind) => ({ kind, key: 'k', expected: 'absent', value: values[kind] }) as const,
+  )
+  await door.change({ changes, requestHash: 0, atMs: 0 })
+  const remove: Handler = async () => {
+    const gone = { kind: 'apiKey', key: 'k', expected: 'any', value: undefined } as const
+    return door.change({ changes: [gone], requestHash: 0, atMs: 0 })
+  }
+  const both = [...grants, { namespace: 'other', role: 'ROLE_EDITOR' as const }]
+  const places: readonly (readonly [path: string, request: object, namespace: string])[] = [
+    ['OperationService/CancelOperation', { operationId: 'k' }, 'shop'],
+    ['AccessService/CreateApiKey', { apiKey: { grants } }, 'shop'],
+    ['AccessService/CreateApiKey', { apiKey: { grants: both } }, ''],
+    ['AccessService/SetSubjectGrants', { subject: 'alice', grants }, 'shop'],
+    ['AccessService/DeleteApiKey', { apiKeyId: 'k' }, 'shop'],
+    ['ConfigService/ApplyResources', { namespace: 'shop', resources: [{ queue: {} }] }, 'shop'],
+    ['SecretService/ResealSecrets', {}, ''],
+    ['ClusterService/DrainNode', { nodeId: 1 }, ''],
+    ['NamespaceService/UpdateNamespace', { namespace: { namespace: 'shop' } }, 'shop'],
+    ['QueueService/PauseQueue', { queueId: 'mail' }, 'default'],
+  ]
+  for (const [path, request, namespace] of places) {
+    const handler = path.endsWith('/DeleteApiKey') ? remove : done
+    const [record] = await recordsOf(path, request, handler, door.table)
+    assert.equal(record?.namespace, namespace, path)
+  }
+})
+
+test('a change that says too much is on record without its words', async () => {
+  const labels = Object.fromEntries(
+    Array.from({ length: 60 }, (_, i) => [`l${i}`, 'x'.repeat(200)]),
+  )
+  const request = { queue: { queueId: 'mail', labels } }
+  const [record] = await recordsOf('QueueService/CreateQueue', request, done)
+  assert.deepEqual(JSON.parse(record?.change ?? ''), { truncated: true, fields: ['queue'] })
+})

@@ -1,0 +1,234 @@
+// If this breaks: schedules run on holidays that were published long ago, or a server that is down
+// takes the holidays away.
+// A real server gives the files; the clock is moved by hand.
+
+import assert from 'node:assert/strict'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { type TestContext, test } from 'node:test'
+import { nextTurn } from '#base/clock'
+import { apiCodec, apiLimits, type MessageInputs, type MessageOutputs } from '#proto'
+import { closedPort, httpServer, until } from '#engine/delivery/testing/test-servers'
+import { StandingClock } from '#engine/testing/solo-group'
+import { CalendarService } from './calendar-service.ts'
+import { IcalDownloads } from './ical-download.ts'
+import { LoneTable } from '#engine/catalog/testing/solo-table'
+import { ResourceView } from '#engine/catalog/resource-view'
+import { CalendarFollower, calendarFollowerLimits } from './calendar-follower.ts'
+
+const call = { timeoutMs: 5_000 }
+const { intervalMs, retryMsMin } = calendarFollowerLimits
+
+/** An all-day event for each date, `YYYYMMDD`. */
+function file(...dates: readonly string[]): string {
+  const events = dates.map((date, at) => `UID:${at}@a\nDTSTART;VALUE=DATE:${date}\nSUMMARY:${date}`)
+  const body = events.map((event) => `BEGIN:VEVENT\n${event}\nEND:VEVENT\n`).join('')
+  return `BEGIN:VCALENDAR\nVERSION:2.0\nPRODID:-//Example//EN\n${body}END:VCALENDAR\n`
+}
+
+type Serve = (request: IncomingMessage, response: ServerResponse) => unknown
+
+class Fixture {
+  readonly clock = new StandingClock()
+  readonly door = new LoneTable()
+  readonly view = new ResourceView(this.door)
+  readonly warnings: string[] = []
+  /** What each request asked to be compared with. */
+  readonly asked: string[] = []
+  readonly url: string
+  serve: Serve = (_, response) => response.end(file('20270101'))
+  private readonly t: TestContext
+  private leader: CalendarFollower
+  private readonly service: CalendarService
+
+  static async start(t: TestContext): Promise<Fixture> {
+    const fixtures: Fixture[] = []
+    const server = await httpServer(t, (request, response) => {
+      const [fixture] = fixtures
+      fixture?.asked.push(request.headers['if-none-match'] ?? '')
+      fixture?.serve(request, response)
+    })
+    fixtures.push(new Fixture(t, `${server.url}days.ics`))
+    return fixtures[0] ?? assert.fail()
+  }
+
+  private constructor(t: TestContext, url: string) {
+    this.t = t
+    this.url = url
+    const { clock, door, view } = this
+    const users = async (): Promise<string[]> => []
+    const context = { clock, door, view, random: () => 0, users }
+    this.service = new CalendarService({ ...context, awaitsFiles: true })
+    this.leader = this.newLeader()
+  }
+
+  /** Another node leads from now on; it knows nothing but the calendars. */
+  changeLeader(): void {
+    this.leader = this.newLeader()
+  }
+
+  private newLeader(): CalendarFollower {
+    const { clock, door, view, warnings } = this
+    const downloads = new IcalDownloads({ clock, view, allowNetworks: ['127.0.0.1/32'] })
+    const warn = (_: string, { error }: { readonly error?: unknown }): void => {
+      warnings.push(String(error))
+    }
+    const leader = new CalendarFollower({ clock, door, view, downloads, warn, leads: () => true })
+    this.t.after(() => leader.stop())
+    return leader
+  }
+
+  /** As it is answered: the call waits for the leader to read the file. */
+  create(calendar: MessageInputs['Calendar'] = {}): Promise<MessageOutputs['Calendar']> {
+    const codec = apiCodec('CreateCalendarRequest')
+    const request = { calendar: { calendarId: 'ch', icsUrl: this.url, ...calendar } }
+    return this.answered(this.service.create(codec.decode(codec.encode(request)), call))
+  }
+
+  update(
+    calendar: MessageInputs['Calendar'],
+    ...paths: string[]
+  ): Promise<MessageOutputs['Calendar']> {
+    const codec = apiCodec('UpdateCalendarRequest')
+    const request = { calendar: { calendarId: 'ch', ...calendar }, updateMask: { paths } }
+    return this.answered(this.service.update(codec.decode(codec.encode(request)), call))
+  }
+
+  private async answered(answer: Promise<object>): Promise<MessageOutputs['Calendar']> {
+    let isOpen = true
+    const settled = answer.finally(() => (isOpen = false))
+    while (isOpen) {
+      await this.pass(0)
+      await nextTurn(this.clock)
+    }
+    return ((await settled) as { readonly calendar: MessageOutputs['Calendar'] }).calendar
+  }
+
+  /** Time passes, and the leader looks. */
+  async pass(ms: number): Promise<void> {
+    this.clock.pass(ms)
+    this.leader.maintain()
+    await this.leader.settled()
+  }
+
+  get calendar(): MessageOutputs['Calendar'] {
+    return this.view.calendar('default', 'ch')?.message ?? assert.fail('there is no calendar')
+  }
+
+  get dates(): readonly string[] {
+    return this.calendar.days.map(({ date }) => date)
+  }
+
+  get readMs(): number {
+    return Number(this.calendar.lastReadTime?.seconds ?? 0) * 1_000
+  }
+}
+
+test('a file is read at once and every day; its days go with it, those by hand stay', async (t) => {
+  const follower = await Fixture.start(t)
+  const { days } = await follower.create({ days: [{ date: '2027-05-05' }] })
+  const dates = days.map(({ date }) => date)
+  assert.deepEqual(dates, ['2027-05-05', '2027-01-01'], 'the answer has them')
+  follower.serve = (_, response) => response.end(file('20270102', '20270103'))
+  await follower.pass(intervalMs - 1)
+  assert.equal(follower.asked.length, 1)
+  await follower.pass(1)
+  assert.deepEqual(follower.dates, ['2027-05-05', '2027-01-02', '2027-01-03'])
+  await follower.update({ days: [{ date: '2027-06-06' }] }, 'days')
+  assert.deepEqual(follower.dates, ['2027-06-06', '2027-01-02', '2027-01-03'])
+  await follower.update({ icsUrl: '' }, 'ics_url')
+  assert.deepEqual(follower.dates, ['2027-06-06'])
+  const count = follower.asked.length
+  await follower.pass(2 * intervalMs)
+  assert.equal(follower.asked.length, count, 'a calendar without a URL follows nothing')
+})
+
+test('an unchanged file is not sent again, and was read all the same', async (t) => {
+  const follower = await Fixture.start(t)
+  follower.serve = ({ headers }, response) => {
+    response.setHeader('etag', '"one"')
+    if (headers['if-none-match'] === '"one"') response.writeHead(304).end()
+    else response.end(file('20270101'))
+  }
+  await follower.create()
+  const { readMs } = follower
+  await follower.pass(intervalMs)
+  assert.deepEqual(follower.asked, ['', '"one"'])
+  assert.deepEqual([follower.dates, follower.readMs - readMs], [['2027-01-01'], intervalMs])
+  await follower.update({ description: 'changed' }, 'description')
+  assert.equal(follower.asked.at(-1), '', 'whoever changes a calendar has its file read anew')
+})
+
+test('CF1: whatever is wrong with the file, its days stay; it is tried again', async (t) => {
+  const follower = await Fixture.start(t)
+  await follower.create()
+  const wrong: readonly (readonly [Serve, RegExp])[] = [
+    [(_, response) => response.end('<html>'), /no iCalendar text/],
+    [(_, response) => response.writeHead(500).end(), /answered 500/],
+    [(_, response) => response.destroy(), /127\.0\.0\.1/],
+    [(_, r) => r.end(' '.repeat(apiLimits.calendarIcsBytesMax + 1)), /more than \d+ bytes/],
+    [(_, r) => r.writeHead(302, { location: 'http://127.0.0.2/' }).end(), /not a public address/],
+    [(_, r) => r.writeHead(302, { location: 'file:///etc/hosts' }).end(), /no URL of http/],
+    [(_, r) => r.writeHead(302, { location: '/again' }).end(), /redirected more than/],
+  ]
+  for (const [serve, why] of wrong) {
+    follower.serve = serve
+    await follower.update({}, 'description')
+    assert.match(follower.calendar.lastError, why)
+    assert.deepEqual(follower.dates, ['2027-01-01'])
+  }
+  assert.equal(follower.warnings.length, wrong.length)
+  const count = follower.asked.length
+  await follower.pass(retryMsMin - 1)
+  assert.equal(follower.asked.length, count)
+  await follower.pass(1)
+  assert.ok(follower.asked.length > count)
+  await follower.pass(2 * retryMsMin - 1)
+  follower.serve = (_, response) => response.end(file('20270107'))
+  await follower.pass(1)
+  assert.deepEqual([follower.dates, follower.calendar.lastError], [['2027-01-07'], ''])
+  assert.equal(follower.warnings.length, wrong.length, 'what stays wrong is told once')
+})
+
+test('a server that is down, and a host that the namespace does not allow', async (t) => {
+  const follower = await Fixture.start(t)
+  await follower.create({ icsUrl: `http://127.0.0.1:${await closedPort()}/` })
+  assert.match(follower.calendar.lastError, /refused the connection/)
+  const value = apiCodec('Namespace').encode({ namespace: 'default', allowedHosts: ['a.example'] })
+  const change = { kind: 'namespace', key: 'default', expected: 'absent', value } as const
+  await follower.door.change({ changes: [change], requestHash: 0, atMs: 1 })
+  await follower.update({ icsUrl: follower.url }, 'ics_url')
+  assert.match(follower.calendar.lastError, /127\.0\.0\.1 is not allowed/)
+  assert.equal(follower.asked.length, 0)
+})
+
+test('a new leader reads what changed since the file was read, and nothing else', async (t) => {
+  const follower = await Fixture.start(t)
+  await follower.create()
+  follower.changeLeader()
+  await follower.pass(intervalMs / 2)
+  assert.equal(follower.asked.length, 1)
+  follower.changeLeader()
+  await follower.update({ description: 'changed' }, 'description')
+  assert.equal(follower.asked.length, 2)
+  follower.changeLeader()
+  await follower.pass(intervalMs)
+  assert.equal(follower.asked.length, 3)
+})
+
+test('CF2: what was read for a calendar as it was before counts for nothing', async (t) => {
+  const follower = await Fixture.start(t)
+  const changed = Promise.withResolvers<void>()
+  follower.serve = async ({ url }, response) => {
+    if (url !== '/days.ics') return void response.end(file('20270202'))
+    // It arrives when the calendar follows another one.
+    await changed.promise
+    response.end(file('20270101'))
+  }
+  const created = follower.create()
+  await until(() => follower.asked.length === 1)
+  const updated = follower.update({ icsUrl: `${follower.url}?2` }, 'ics_url')
+  await until(() => follower.calendar.icsUrl.endsWith('?2'))
+  changed.resolve()
+  await Promise.all([created, updated])
+  assert.deepEqual(follower.dates, ['2027-02-02'])
+})

@@ -1,0 +1,201 @@
+// Reads the iCalendar files that calendars follow, on the node that leads the directory: after
+// every change of such a calendar, and every day.
+// Owns: when a file is read, and what that changes.  Does not: download (ical-download.ts), know
+// events (ical-days.ts), tell schedules: they follow the change as one by hand.
+//   CF1. A file that can not be read changes no day.
+//   CF2. What was read counts for the calendar as it was then: if somebody changed it meanwhile,
+//        its file is read anew.
+// Who leads next sees in the calendar when its file was read.
+
+import type { Clock } from '#base/clock'
+import { apiLimits } from '#proto'
+import {
+  type Calendar,
+  calendarChange,
+  type CalendarDay,
+  ownDays,
+} from '#engine/catalog/calendar-record'
+import { datedDaysOfIcal, IcalError } from './ical-days.ts'
+import type { Download, FileMark, IcalDownloads } from './ical-download.ts'
+import type { ResourceDoor } from '#engine/catalog/resource-store'
+import type { ResourceOutcome } from '#engine/catalog/resource-table'
+import type { Resource, ResourceView } from '#engine/catalog/resource-view'
+import { timestampMs, toTimestamp } from '../request/validate.ts'
+
+const dayMs = 86_400_000
+
+export const calendarFollowerLimits = {
+  /** Between two readings of a file that could be read. */
+  intervalMs: dayMs,
+  /** After the first failure; it doubles with each further one. */
+  retryMsMin: 60_000,
+  retryMsMax: 3_600_000,
+  /** Files that are read at the same time. */
+  readingsMax: 8,
+  /** An unchanged file is read again after this: days of rules without an end go on. */
+  markAgeMsMax: 30 * dayMs,
+  changeTimeoutMs: 5_000,
+} as const
+
+export interface CalendarFollowerOptions {
+  readonly door: ResourceDoor
+  readonly view: ResourceView
+  readonly downloads: Pick<IcalDownloads, 'read' | 'stop'>
+  readonly clock: Clock
+  /** Leads the directory now. */
+  readonly leads: () => boolean
+  readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
+}
+
+/** What this node knows of a file. */
+interface Known {
+  /** Of the calendar, as this node left it. */
+  readonly version: number
+  readonly failures: number
+  /** Not before; only after a failure. */
+  readonly retryMs: number
+  readonly file?: { readonly mark: FileMark; readonly readMs: number } | undefined
+}
+
+export class CalendarFollower {
+  private readonly o: CalendarFollowerOptions
+  private readonly known = new Map<string, Known>()
+  private readonly underWay = new Map<string, Promise<void>>()
+  private following: readonly Resource<Calendar>[] = []
+  private generation = -1
+  private stopped = false
+
+  constructor(options: CalendarFollowerOptions) {
+    this.o = options
+  }
+
+  /** Called every fraction of a second. */
+  maintain(): void {
+    if (this.stopped || !this.o.leads()) return
+    for (const calendar of this.followed()) {
+      if (this.underWay.size >= calendarFollowerLimits.readingsMax) return
+      const key = keyOf(calendar.message)
+      if (this.underWay.has(key) || !this.isDue(key, calendar)) continue
+      const reading = this.follow(key, calendar).finally(() => this.underWay.delete(key))
+      this.underWay.set(key, reading)
+    }
+  }
+
+  /** When all that is under way has ended. */
+  async settled(): Promise<void> {
+    await Promise.all(this.underWay.values())
+  }
+
+  stop(): void {
+    this.stopped = true
+    this.o.downloads.stop()
+  }
+
+  private followed(): readonly Resource<Calendar>[] {
+    const { view } = this.o
+    if (view.generation === this.generation) return this.following
+    this.generation = view.generation
+    this.following = view.everyCalendar().filter(({ message }) => message.icsUrl !== '')
+    const keys = new Set(this.following.map(({ message }) => keyOf(message)))
+    for (const key of this.known.keys()) if (!keys.has(key)) this.known.delete(key)
+    return this.following
+  }
+
+  private isDue(key: string, calendar: Resource<Calendar>): boolean {
+    const { clock } = this.o
+    const { lastError, lastReadTime, readPending } = calendar.message
+    const known = this.knownAs(key, calendar)
+    if (known !== undefined && known.failures > 0) return clock.monotonicMs() >= known.retryMs
+    if (lastError !== '' || readPending) return true
+    return clock.wallMs() - (timestampMs(lastReadTime) ?? 0) >= calendarFollowerLimits.intervalMs
+  }
+
+  private async follow(key: string, calendar: Resource<Calendar>): Promise<void> {
+    const { downloads, clock } = this.o
+    const { message } = calendar
+    const known = this.knownAs(key, calendar)
+    const isFresh =
+      clock.monotonicMs() - (known?.file?.readMs ?? 0) < calendarFollowerLimits.markAgeMsMax
+    const file = isFresh ? known?.file : undefined
+    const at = { namespace: message.namespace, url: message.icsUrl, known: file?.mark }
+    const download = await downloads.read(at)
+    try {
+      const days = daysAfter(message, download, clock.wallMs())
+      if (typeof days === 'string') return await this.tellFailure(key, calendar, days)
+      const readMs = clock.monotonicMs()
+      const kept = download.type === 'changed' ? { mark: download.mark, readMs } : file
+      const lastReadTime = toTimestamp(clock.wallMs()) as Calendar['lastReadTime']
+      const outcome = await this.write(calendar, { ...message, days, lastReadTime, lastError: '' })
+      if (outcome.ok) {
+        const [version = 0] = outcome.versions
+        this.known.set(key, { version, failures: 0, retryMs: 0, file: kept })
+      } else if (outcome.code === 'LIMIT') {
+        const error = `its days would exceed the limit ${outcome.limit ?? ''} of the cluster`
+        await this.tellFailure(key, calendar, error)
+      }
+    } catch (error) {
+      // The directory has another leader by now, or none: whoever leads reads the file.
+      this.retryLater(key, calendar)
+      const fields = { calendar: key, error: String(error) }
+      this.o.warn('days of a calendar could not be written', fields)
+    }
+  }
+
+  /** CF1. Told once, until it is another failure. */
+  private async tellFailure(
+    key: string,
+    calendar: Resource<Calendar>,
+    lastError: string,
+  ): Promise<void> {
+    const { message } = calendar
+    this.retryLater(key, calendar)
+    if (message.lastError === lastError) return
+    this.o.warn('the file of a calendar can not be used', { calendar: key, error: lastError })
+    const outcome = await this.write(calendar, { ...message, lastError })
+    const known = this.known.get(key)
+    const [version = 0] = outcome.ok ? outcome.versions : []
+    if (outcome.ok && known !== undefined) this.known.set(key, { ...known, version })
+  }
+
+  private retryLater(key: string, calendar: Resource<Calendar>): void {
+    const { retryMsMin, retryMsMax } = calendarFollowerLimits
+    const known = this.knownAs(key, calendar)
+    const failures = (known?.failures ?? 0) + 1
+    const delayMs = Math.min(retryMsMax, retryMsMin * 2 ** (failures - 1))
+    const retryMs = this.o.clock.monotonicMs() + delayMs
+    const version = calendar.record?.version ?? 0
+    this.known.set(key, { version, failures, retryMs, file: known?.file })
+  }
+
+  /** Undefined: somebody else has changed the calendar, or read its file. */
+  private knownAs(key: string, { record }: Resource<Calendar>): Known | undefined {
+    const known = this.known.get(key)
+    return known?.version === record?.version ? known : undefined
+  }
+
+  /** CF2. Refused if it is not as it was. */
+  private write({ record }: Resource<Calendar>, calendar: Calendar): Promise<ResourceOutcome> {
+    const { namespace, calendarId: id } = calendar
+    const next = { ...calendar, readPending: false }
+    const change = calendarChange({ namespace, id }, record?.version ?? 0, next)
+    const set = { changes: [change], requestHash: 0, atMs: this.o.clock.wallMs() }
+    return this.o.door.change(set, calendarFollowerLimits.changeTimeoutMs)
+  }
+}
+
+const keyOf = ({ namespace, calendarId }: Calendar): string => `${namespace}/${calendarId}`
+
+/** All days of the calendar with those of the file; a text: why there are none. */
+function daysAfter(calendar: Calendar, download: Download, nowMs: number): CalendarDay[] | string {
+  if (download.type === 'failed') return download.error
+  if (download.type === 'unchanged') return calendar.days
+  try {
+    const read = datedDaysOfIcal(download.text, nowMs)
+    const days = [...ownDays(calendar), ...read.map((day) => ({ ...day, fromIcsUrl: true }))]
+    const most = apiLimits.calendarDayCountMax
+    return days.length <= most ? days : `the calendar would have ${days.length} days, not ${most}`
+  } catch (error) {
+    if (error instanceof IcalError) return `it ${error.message}`
+    throw error
+  }
+}

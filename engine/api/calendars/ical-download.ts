@@ -1,0 +1,150 @@
+// The iCalendar file at a URL.
+// Owns: one reading of it: its redirects, its size, its time, and whether it changed.  Does not:
+// judge addresses (delivery/address-guard.ts), know events (ical-days.ts), say when it is read
+// (api/calendars/calendar-follower.ts).
+//   CF3. Each place that a redirect names is judged as the first one: by its address, and by the
+//        hosts that the namespace allows.
+
+import { Client } from 'undici'
+import type { Clock } from '#base/clock'
+import { apiLimits, readIcalText } from '#proto'
+import { disallowedHost } from '../access/allowed-hosts.ts'
+import { createAddressGuard } from '#engine/delivery/address-guard'
+import { type Connector, createConnector } from '#engine/delivery/webhook/connector'
+import { unreachable } from '#engine/delivery/failures'
+import { createResolver, resolveBySystem } from '#engine/delivery/resolver'
+import { version } from '#engine/kernel/version'
+import type { ResourceView } from '#engine/catalog/resource-view'
+
+export const downloadLimits = {
+  /** For everything, redirects included. */
+  timeoutMs: 15_000,
+  redirectsMax: 5,
+} as const
+
+/** By which a server knows the file again. */
+export interface FileMark {
+  readonly etag: string
+  readonly lastModified: string
+}
+
+export interface FileAt {
+  readonly namespace: string
+  readonly url: string
+  /** Absent: it is wanted even if it did not change. */
+  readonly known?: FileMark | undefined
+}
+
+export type Download =
+  | { readonly type: 'changed'; readonly text: string; readonly mark: FileMark }
+  | { readonly type: 'unchanged' }
+  | { readonly type: 'failed'; readonly error: string }
+
+type Answer = Download | { readonly type: 'elsewhere'; readonly url: string }
+
+const redirects: readonly number[] = [301, 302, 303, 307, 308]
+
+export class IcalDownloads {
+  private readonly connector: Connector
+  private readonly view: ResourceView
+  private readonly end = new AbortController()
+
+  constructor(options: {
+    readonly clock: Clock
+    readonly view: ResourceView
+    /** Networks that files may be in although they are private, as CIDR. */
+    readonly allowNetworks: readonly string[]
+  }) {
+    const { clock, allowNetworks, view } = options
+    this.view = view
+    this.connector = createConnector({
+      guard: createAddressGuard(allowNetworks),
+      resolve: createResolver({ clock, resolve: resolveBySystem }),
+    })
+  }
+
+  /** Never rejects. */
+  async read(file: FileAt): Promise<Download> {
+    const deadline = AbortSignal.timeout(downloadLimits.timeoutMs)
+    const signal = AbortSignal.any([deadline, this.end.signal])
+    let { url } = file
+    for (let hops = 0; hops <= downloadLimits.redirectsMax; hops += 1) {
+      const answer = await this.ask({ ...file, url }, signal)
+      if (answer.type !== 'elsewhere') return answer
+      url = answer.url
+    }
+    return failed(`it is redirected more than ${downloadLimits.redirectsMax} times`)
+  }
+
+  stop(): void {
+    this.end.abort()
+    this.connector.stop()
+  }
+
+  private async ask(file: FileAt, signal: AbortSignal): Promise<Answer> {
+    const url = URL.parse(file.url)
+    if (url === null || !/^https?:$/.test(url.protocol)) {
+      return failed(`${file.url} is no URL of http: or https:`)
+    }
+    const refusal = disallowedHost(this.view, file.namespace, url.hostname)
+    if (refusal !== undefined) return failed(refusal)
+    const http = new Client(url.origin, { connect: this.connector.connect, allowH2: false })
+    try {
+      const path = url.pathname + url.search
+      const answer = await http.request({ method: 'GET', path, headers: headersOf(file), signal })
+      return await answerOf(answer, url)
+    } catch (error) {
+      if (signal.aborted) return failed(`${url.host} did not send it in time`)
+      // OpenSSL's words have lines.
+      const why = unreachable(error as Error, url.host).trim()
+      return failed(why.replaceAll(/\s+/g, ' '))
+    } finally {
+      http.destroy(null, () => {})
+    }
+  }
+}
+
+function headersOf({ known }: FileAt): Record<string, string> {
+  return {
+    accept: 'text/calendar, */*;q=0.5',
+    'accept-encoding': 'identity',
+    'user-agent': `schedd/${version}`,
+    ...(known?.etag ? { 'if-none-match': known.etag } : {}),
+    ...(known?.lastModified ? { 'if-modified-since': known.lastModified } : {}),
+  }
+}
+
+async function answerOf(
+  { statusCode, headers, body }: Awaited<ReturnType<Client['request']>>,
+  url: URL,
+): Promise<Answer> {
+  // What is not read is cut off with the connection: nobody waits for its error.
+  body.on('error', () => {})
+  if (statusCode === 304) return { type: 'unchanged' }
+  if (redirects.includes(statusCode)) {
+    const next = URL.parse(textOf(headers['location']), url.href)
+    return next === null
+      ? failed(`${url.host} redirects it to no URL`)
+      : { type: 'elsewhere', url: next.href }
+  }
+  if (statusCode !== 200) return failed(`${url.host} answered ${statusCode}`)
+  const { calendarIcsBytesMax } = apiLimits
+  const chunks: Buffer[] = []
+  let length = 0
+  for await (const chunk of body as AsyncIterable<Buffer>) {
+    length += chunk.length
+    if (length > calendarIcsBytesMax) {
+      return failed(`it has more than ${calendarIcsBytesMax} bytes`)
+    }
+    chunks.push(chunk)
+  }
+  const read = readIcalText(Buffer.concat(chunks))
+  if (!read.ok) return failed(read.wrong)
+  const mark = { etag: textOf(headers['etag']), lastModified: textOf(headers['last-modified']) }
+  return { type: 'changed', text: read.value, mark }
+}
+
+const textOf = (value: string | string[] | undefined): string =>
+  typeof value === 'string' ? value : ''
+
+const failed = (error: string): Download => ({ type: 'failed', error })

@@ -1,0 +1,52 @@
+// If this broke: an operator would be told that a node leads nothing, and stop a leader with it.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { type Clock, systemClock } from '#base/clock'
+import type { ClusterDoor } from '#engine/cluster/node-calls'
+import { emptyTopology } from '#engine/cluster/metadata/topology'
+import { drainNodeStep } from './drain-step.ts'
+
+type NodeFacts = NonNullable<Awaited<ReturnType<ClusterDoor['facts']>>>
+
+/** It does not wait. */
+const clock: Clock = {
+  ...systemClock,
+  after: (_delayMs, act) => {
+    systemClock.soon(act)
+    return { cancel: () => {} }
+  },
+}
+
+const leads = (count: number): NodeFacts =>
+  ({ groups: Array.from({ length: 6 }, (_, i) => ({ leads: i < count })) }) as unknown as NodeFacts
+
+/** What each look finds; undefined: no answer. Returns how many looks it took. */
+async function looksUntilDone(
+  answers: readonly (NodeFacts | undefined)[],
+  isAlive: boolean,
+): Promise<number> {
+  let looks = 0
+  const step = drainNodeStep({
+    clock,
+    cluster: { facts: async () => answers[Math.min(looks++, answers.length - 1)] },
+    isAlive: () => isAlive,
+    directoryState: () => ({ ...emptyTopology, drains: [{ node: 1, reason: '', sinceMs: 1 }] }),
+  })
+  let cursor: string | undefined = ''
+  while (cursor !== undefined) {
+    const { cursor: next } = await step({ details: { node: '1' } } as never, cursor, {} as never)
+    cursor = next
+  }
+  return looks
+}
+
+test('a node is drained when it was seen twice to lead nothing', async () => {
+  assert.equal(await looksUntilDone([leads(2), leads(1), leads(0)], true), 4)
+  assert.equal(await looksUntilDone([leads(0), leads(1), leads(0)], true), 4, 'one came back')
+})
+
+test('a node that is too busy to answer may lead; one that is gone does not', async () => {
+  assert.equal(await looksUntilDone([undefined, undefined, leads(0)], true), 4)
+  assert.equal(await looksUntilDone([undefined], false), 2)
+})

@@ -1,0 +1,90 @@
+// If this breaks: a cluster is said to be paused while a node goes on, or can not be resumed.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { createPrng } from '#base/prng'
+import { apiCodec, type MessageInputs } from '#proto'
+import { emptyTopology } from '#engine/cluster/metadata/topology'
+import { SchedulerError } from '#engine/kernel/errors'
+import { StandingClock } from '#engine/testing/solo-group'
+import { clusterPauseInForce, pauseWarning } from '#engine/catalog/cluster-pause'
+import { LoneTable } from '#engine/catalog/testing/solo-table'
+import { ResourceView } from '#engine/catalog/resource-view'
+import { pauseHandlers } from './pause-service.ts'
+
+const node = { zone: 'a', client: 'c:1', peer: 'p:1', admin: 'a:1' }
+const nodes = [1, 2, 3, 4].map((id) => ({ id, ...node }))
+const invitations = [{ node: 4, secretHash: '', untilMs: 1 }]
+
+function start() {
+  const door = new LoneTable()
+  const clock = new StandingClock()
+  const resources = { door, view: new ResourceView(door), clock, random: createPrng(1).range }
+  const asked: number[] = []
+  const deaf = new Set<number>()
+  const handlers = pauseHandlers({
+    resources,
+    node: {
+      directoryState: { ...emptyTopology, nodes, invitations },
+      isAlive: (id) => id !== 3,
+      cluster: {
+        heedPause: async (id) => {
+          asked.push(id)
+          if (deaf.has(id)) throw new SchedulerError('OUTCOME_UNKNOWN', 'it does not say so')
+        },
+      },
+    },
+  })
+  const call = { timeoutMs: 10_000, actor: 'key/ops' }
+  const pause = async (request: MessageInputs['PauseClusterRequest']): Promise<unknown> => {
+    const codec = apiCodec('PauseClusterRequest')
+    const handler = handlers['ClusterService/PauseCluster']
+    return await handler?.(codec.decode(codec.encode(request)) as never, call)
+  }
+  const resume = async (requestId = ''): Promise<unknown> =>
+    await handlers['ClusterService/ResumeCluster']?.({ requestId } as never, call)
+  const inForce = () => clusterPauseInForce(door.table, clock.wallMs())
+  return { door, clock, asked, deaf, pause, resume, inForce }
+}
+
+test('every node is asked twice; who does not heed the pause, or is away, is named', async () => {
+  const { asked, deaf, pause } = start()
+  assert.deepEqual(await pause({}), { unheardNodeIds: [3] })
+  assert.deepEqual(asked, [1, 2, 1, 2])
+  deaf.add(2)
+  assert.deepEqual(await pause({}), { unheardNodeIds: [2, 3] })
+})
+
+test('the newest pause counts, a repeated request changes nothing', async () => {
+  const { clock, door, pause, resume, inForce } = start()
+  await resume()
+  assert.equal(door.table.generation, 1, 'there was nothing to resume')
+  await pause({ reason: 'first', requestId: 'a' })
+  await pause({ reason: 'second', requestId: 'b' })
+  await pause({ reason: 'first', requestId: 'a' })
+  assert.deepEqual([inForce()?.reason, inForce()?.pausedBy], ['second', 'key/ops'])
+  await resume('c')
+  assert.equal(inForce(), null)
+  await pause({ reason: 'first', requestId: 'a' })
+  await resume('c')
+  assert.equal(inForce(), null)
+  const until = { seconds: String(clock.wallMs() / 1_000 + 5), nanos: 0 }
+  await pause({ until, reason: 'why' })
+  const words = pauseWarning(inForce() as never)
+  assert.match(words, /since 2023-\S+ by key\/ops \(why\): nothing starts until 2023-\S+Z$/)
+  clock.pass(5_000)
+  assert.equal(inForce(), null)
+})
+
+test('what is wrong is named with its field, a lost majority with what to do', async () => {
+  const { door, pause, inForce } = start()
+  const reason = 'x'.repeat(257)
+  await assert.rejects(pause({ reason, until: { seconds: '1', nanos: 0 } }), (error: Error) => {
+    assert.ok(error instanceof SchedulerError)
+    assert.deepEqual(error.violations.map(({ field }) => field).sort(), ['reason', 'until'])
+    return true
+  })
+  door.refresh = () => Promise.reject(new SchedulerError('NO_LEADER', 'none'))
+  await assert.rejects(pause({}), /can not be paused now: .* has no leader with a majority; bring/)
+  assert.equal(inForce(), null)
+})

@@ -1,0 +1,42 @@
+// What an operation on replicas would do if nothing else changed: for people, before it is done.
+// Owns: playing it through.  Does not: choose any move (cluster/metadata/rebalance.ts).
+
+import {
+  type IsFit,
+  moved,
+  nextCorrection,
+  nextMove,
+  nextPreference,
+} from '#engine/cluster/metadata/rebalance'
+import type { DirectoryState } from '#engine/cluster/metadata/topology'
+
+/** Replicas first, then leaderships. */
+export function plannedMoves(
+  start: DirectoryState,
+  options: { readonly moves: 'all' | 'count' | 'leaders'; readonly isFit: IsFit },
+): object[] {
+  const { moves: which, isFit } = options
+  const found: object[] = []
+  let state = start
+  const placed = (group: number, nodes: readonly number[]): DirectoryState => ({
+    ...state,
+    placement: state.placement.map((each, at) => (at === group - 1 ? nodes : each)),
+  })
+  const next = which === 'count' ? nextCorrection : nextMove
+  for (let move = which === 'leaders' ? undefined : next(state, isFit); move !== undefined; ) {
+    const { group, from, to, reason } = move
+    found.push({ shardId: group, fromNodeId: from, toNodeId: to, leadership: false, reason })
+    state = placed(group, moved(state, move))
+    move = next(state, isFit)
+  }
+  for (let better = nextPreference(state, isFit); better !== undefined; ) {
+    const { group, node } = better
+    const nodes = state.placement[group - 1] ?? []
+    const reason = `node ${nodes[0]} leads more shards than node ${node}`
+    const from = nodes[0] ?? 0
+    found.push({ shardId: group, fromNodeId: from, toNodeId: node, leadership: true, reason })
+    state = placed(group, [node, ...nodes.filter((other) => other !== node)])
+    better = nextPreference(state, isFit)
+  }
+  return found
+}

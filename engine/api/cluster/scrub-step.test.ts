@@ -1,0 +1,80 @@
+// If this breaks: damage on one node is taken for another's, or a scrub waits for ever for a node
+// that is gone.
+
+import assert from 'node:assert/strict'
+import test from 'node:test'
+import type { Clock } from '#base/clock'
+import { ScrubDesk, type ScrubState } from '#engine/cluster/scrub-jobs'
+import { StandingClock, until } from '#engine/testing/solo-group'
+import type { PageResult } from '../operations/operation-runner.ts'
+import { scrubStep } from './scrub-step.ts'
+
+/** Waits are over in the next turn. */
+const clock: Clock = Object.assign(new StandingClock(), {
+  after: (_: number, act: () => void) => {
+    setImmediate(act)
+    return { cancel: () => {} }
+  },
+})
+
+async function run(scrub: (node: number, job: string) => Promise<ScrubState>) {
+  const step = scrubStep({ clock, cluster: { scrub } })
+  const request = { details: { nodes: [1, 2, 3], job: 'j' } }
+  const options = { onlyCounts: false, limit: 1, timeoutMs: 1 }
+  const failures: PageResult['failures'][number][] = []
+  let unchanged = 0
+  for (let cursor: string | undefined = ''; cursor !== undefined; ) {
+    const page: PageResult = await step(request as never, cursor, options)
+    failures.push(...page.failures)
+    unchanged += page.unchanged
+    cursor = page.cursor
+  }
+  return { unchanged, failures: failures.map((f) => `${f.resourceId}: ${f.error?.message}`) }
+}
+
+test('each node is read, and what is damaged has the name of its node and its file', async () => {
+  let served = 0
+  const damage = [{ file: 'state/000005.ldb', what: 'a bit', isServed: true }]
+  const desks = [1, 2, 3].map(
+    (node) =>
+      new ScrubDesk(
+        async () => (node === 2 ? damage : []),
+        () => void (served += 1),
+      ),
+  )
+  const ran = await run(async (node, job) => (desks[node - 1] as ScrubDesk).order(job))
+  assert.deepEqual(ran, { unchanged: 2, failures: ['node 2: state/000005.ldb: a bit'] })
+  assert.equal(served, 1)
+})
+
+test('a node that is away for a while is waited for, one that stays away is named', async () => {
+  let asked = 0
+  const ran = await run(async (node) => {
+    asked += 1
+    if (node === 3 || asked < 50) throw new Error('no answer')
+    return { isDone: true, damage: [] }
+  })
+  assert.deepEqual(ran, { unchanged: 2, failures: ['node 3: was not read: no answer'] })
+})
+
+test('what could not be read is read again, one reading after the other', async () => {
+  let [reads, atOnce] = [0, 0]
+  const desk = new ScrubDesk(
+    async () => {
+      reads += 1
+      atOnce += 1
+      assert.equal(atOnce, 1)
+      await new Promise(setImmediate)
+      atOnce -= 1
+      if (reads === 1) throw new Error('too many files')
+      return []
+    },
+    () => {},
+  )
+  desk.order('a')
+  desk.order('b')
+  await until(() => desk.order('b').isDone)
+  assert.match(desk.order('a').problem ?? '', /too many files/)
+  await until(() => desk.order('a').isDone)
+  assert.equal(reads, 3)
+})

@@ -1,0 +1,87 @@
+// If this breaks: a cluster uses what one of its nodes does not know, or can not be told to use it.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { createPrng } from '#base/prng'
+import { commandLevel } from '#engine/cluster/metadata/feature-levels'
+import { SchedulerError } from '#engine/kernel/errors'
+import { StandingClock } from '#engine/testing/solo-group'
+import { clusterVersionOf, putClusterVersion } from '#engine/catalog/cluster-version'
+import { LoneTable } from '#engine/catalog/testing/solo-table'
+import { ResourceView } from '#engine/catalog/resource-view'
+import { type Running, upgradeHandlers } from './upgrade-service.ts'
+
+const runs = (version: string, level: number): Running['runs'] => ({ version, level })
+
+function start(...versions: Running['runs'][]) {
+  const door = new LoneTable()
+  const clock = new StandingClock()
+  const resources = { door, view: new ResourceView(door), clock, random: createPrng(1).range }
+  const nodes = [...versions]
+  const running = (): Running[] => nodes.map((each, i) => ({ node: i + 1, runs: each }))
+  const handlers = upgradeHandlers({ resources, running })
+  const finalize = async (version = '', requestId = ''): Promise<unknown> =>
+    await handlers['ClusterService/FinalizeUpgrade']?.({ version, requestId } as never, {
+      timeoutMs: 1_000,
+    })
+  return { nodes, finalize, inForce: () => clusterVersionOf(door.table), door }
+}
+
+test('a version that all nodes can do is agreed on, and none before it again', async () => {
+  const { nodes, finalize, inForce, door } = start(runs('0.10.0', 8), runs('0.9.1', 7))
+  await assert.rejects(finalize(), /older than 0\.10\.0: node 2; start .* or name 0\.9\.1/)
+  assert.deepEqual(await finalize('0.9.1', 'a'), { clusterVersion: '0.9.1' })
+  assert.deepEqual(inForce(), { version: '0.9.1', level: 7 })
+  nodes[1] = runs('0.10.0', 8)
+  assert.deepEqual(await finalize('0.9.1', 'a'), { clusterVersion: '0.9.1' }, 'a repetition')
+  assert.deepEqual(await finalize('0.10.0', 'b'), { clusterVersion: '0.10.0' })
+  assert.deepEqual(inForce(), { version: '0.10.0', level: 8 })
+  const record = door.table.get('clusterVersion', 'cluster')
+  await finalize()
+  assert.equal(door.table.get('clusterVersion', 'cluster'), record, 'it is so already')
+  nodes[1] = undefined
+  assert.deepEqual(await finalize('0.10.0', 'b'), { clusterVersion: '0.10.0' }, 'it is done')
+  nodes[1] = runs('0.10.0', 8)
+  // Somebody went back although it was too late.
+  nodes[0] = runs('0.9.1', 7)
+  await assert.rejects(finalize(), /older than 0\.10\.0: node 1/)
+  assert.deepEqual(inForce(), { version: '0.10.0', level: 8 })
+})
+
+test('a build that can do more under the same version is one to agree on', async () => {
+  const { nodes, finalize, inForce } = start(runs('0.1.0', commandLevel - 1))
+  await finalize('0.1.0')
+  nodes[0] = runs('0.1.0', commandLevel)
+  await finalize('0.1.0')
+  assert.deepEqual(inForce(), runs('0.1.0', commandLevel))
+})
+
+test('two who finalize for the first time at once agree', async () => {
+  const { finalize, inForce, door } = start(runs('0.1.0', 6))
+  door.before = () => {
+    door.table.apply({
+      changes: [putClusterVersion(door.table, { version: '0.1.0', level: 5 })],
+      ...{ requestHash: 0, atMs: 1 },
+    })
+  }
+  await finalize()
+  assert.deepEqual(inForce(), runs('0.1.0', 6))
+})
+
+test('it is refused while a node is silent or older, with what to do', async () => {
+  const { nodes, finalize, inForce } = start(runs('0.2.0', 7), undefined, runs('0.1.0', 6))
+  await assert.rejects(finalize(), /^SchedulerError: node 2 is not heard, .* start it first/)
+  nodes[1] = runs('0.2.0', 7)
+  await assert.rejects(finalize('0.2.0'), /older than 0.2.0: node 3; start that/)
+  nodes[2] = runs('0.2.0', 7)
+  await assert.rejects(finalize('new'), /version: must be a version, for example 0.2.0/)
+  await assert.rejects(finalize('0.1.0'), (error: Error) => {
+    assert.ok(error instanceof SchedulerError)
+    assert.deepEqual(
+      error.violations.map(({ field }) => field),
+      ['version'],
+    )
+    return true
+  })
+  assert.equal(inForce(), undefined)
+})

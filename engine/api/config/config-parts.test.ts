@@ -1,0 +1,150 @@
+// If this breaks: more resources than one call takes are refused, made though one of them is wrong,
+// or deleted because another part holds them.
+// The client's own parts against real services, router, machine and LevelDB.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { applyResources } from '#sdk'
+import { SchedulerError as ClientError } from '#sdk'
+import { SchedulerError } from '#engine/kernel/errors'
+import { exported, told } from '../testing/config-fixture.ts'
+import { configKinds, definitionOf } from './config-kinds.ts'
+import { ScheduleFixture } from '../testing/schedule-fixture.ts'
+
+type Asked = Parameters<typeof applyResources>[0]
+type Request = Parameters<typeof applyResources>[1]
+
+const services = {
+  Resources: 'Config',
+  Queue: 'Queue',
+  Queues: 'Queue',
+  Schedule: 'Schedule',
+  Schedules: 'Schedule',
+}
+const nothing = { namespace: '', dryRun: false, prune: '', maxDeletions: 0 }
+
+/** As the SDK calls a node; `before` sees each call. */
+function asking(fixture: ScheduleFixture, before: (request: object) => void = () => {}): Asked {
+  return async (method, request) => {
+    const noun = method.replace(/^[A-Z][a-z]+/, '') as keyof typeof services
+    before(request)
+    try {
+      return await fixture.ask(`${services[noun]}Service/${method}`, request)
+    } catch (error) {
+      if (!(error instanceof SchedulerError)) throw error
+      const { code, message, violations } = error
+      throw new ClientError(code, message, { tryAgain: 'no', violations })
+    }
+  }
+}
+
+const target = { webhook: { url: 'http://127.0.0.1:9/hook' } }
+const labels = { from: 'git' }
+/** What uses others stands first, and most parts have none of the queues. */
+const many = (count: number): Request['resources'][number][] => [
+  ...Array.from({ length: count }, (_, i) => ({
+    schedule: {
+      scheduleId: `s${i}`,
+      labels,
+      spec: { cron: ['0 3 * * *'], calendars: [{ calendarId: 'holidays' }] },
+      taskTemplate: { queue: `q${i % 7}`, target },
+    },
+  })),
+  ...Array.from({ length: 7 }, (_, i) => ({ queue: { queueId: `q${i}`, labels } })),
+  { calendar: { calendarId: 'holidays', weekdays: [7] } },
+]
+
+test('more than one call takes are checked, then made, each told in its place', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const sizes: number[] = []
+  const ask = asking(fixture, (request) => {
+    sizes.push((request as { resources: readonly object[] }).resources.length)
+  })
+  const resources = many(450)
+  const made = told(await applyResources(ask, { ...nothing, resources }))
+  assert.equal(made.length, resources.length)
+  assert.deepEqual(new Set(made.map((each) => each.split(' ')[1])), new Set(['CREATE']))
+  assert.deepEqual([made[0], made.at(-1)], ['s0 CREATE', 'holidays CREATE'])
+  assert.ok(Math.max(...sizes) < 500, sizes.join())
+  const again = told(await applyResources(ask, { ...nothing, resources: await exported(fixture) }))
+  assert.deepEqual(new Set(again.map((each) => each.split(' ')[1])), new Set(['NONE']))
+})
+
+test('nothing is made if one of any part is wrong; its place is that among all', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const wrong = [
+    { queue: { queueId: 'bad', rateLimit: { maxBurstSize: -1 } } },
+    { schedule: { scheduleId: 'bad', taskTemplate: { target } } },
+  ]
+  const resources = [...many(250), ...wrong]
+  await assert.rejects(
+    applyResources(asking(fixture), { ...nothing, resources }),
+    (error: ClientError) => {
+      const fields = error.violations.map(({ field }) => field)
+      assert.deepEqual(fields, [
+        'resources[258].queue.rate_limit.max_burst_size',
+        'resources[259].schedule.spec',
+      ])
+      return true
+    },
+  )
+  assert.deepEqual(await exported(fixture), [])
+  const twice = { ...nothing, resources: [...many(1), ...many(1)] }
+  await assert.rejects(applyResources(asking(fixture), twice), /resources\[9\]\.schedule.*twice/)
+})
+
+test('what another part holds is not deleted; what none holds is, in bounds', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const ask = asking(fixture)
+  const old = [
+    { queue: { queueId: 'old', labels } },
+    { schedule: { ...many(1)[0]?.schedule, scheduleId: 'old' } },
+  ]
+  await applyResources(ask, { ...nothing, resources: [...many(1), ...old] })
+  const given = { ...nothing, resources: many(250), prune: 'from=git' }
+  await assert.rejects(
+    applyResources(ask, { ...given, maxDeletions: 1 }),
+    /2 resources would be deleted/,
+  )
+  const deleted = told(await applyResources(ask, given)).slice(given.resources.length)
+  assert.deepEqual(deleted, ['old DELETE', 'old DELETE'])
+  assert.equal((await exported(fixture)).length, given.resources.length)
+})
+
+test('a part that fails after others is told of its resources; nothing is deleted', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const old = { queue: { queueId: 'old', labels } }
+  await applyResources(asking(fixture), { ...nothing, resources: [old] })
+  let calls = 0
+  const ask = asking(fixture, (request) => {
+    calls += (request as { dryRun?: boolean }).dryRun === true ? 0 : 1
+    // One lists queues, one schedules.
+    if (calls === 4) throw new ClientError('UNAVAILABLE', 'the node is gone', { tryAgain: 'yes' })
+  })
+  const changes = await applyResources(ask, { ...nothing, resources: many(500), prune: 'from=git' })
+  const failed = changes.filter(({ error }) => error !== null)
+  assert.ok(failed.length > 100, `${failed.length}`)
+  assert.match(failed[0]?.error?.message ?? '', /the node is gone/)
+  const left = await exported(fixture, { kinds: ['RESOURCE_KIND_QUEUE'] })
+  assert.ok(JSON.stringify(left).includes('"old"'))
+})
+
+test('a call that was repeated tells what its first try made', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const ask = asking(fixture)
+  const repeating: Asked = async (method, request, options) => {
+    await ask(method, request, options)
+    return await ask(method, request, options)
+  }
+  const made = told(await applyResources(repeating, { ...nothing, resources: many(2) }))
+  assert.deepEqual(new Set(made.map((each) => each.split(' ')[1])), new Set(['CREATE']))
+})
+
+test('days that were read from a file are not exported as the owner said them', () => {
+  const kind = configKinds.find(({ field }) => field === 'calendar') ?? assert.fail()
+  const own = { date: '2027-05-01', name: 'ours', fromIcsUrl: false }
+  const read = { date: '2027-01-01', name: 'New Year', fromIcsUrl: true }
+  const icsUrl = 'https://example.com/days.ics'
+  const definition = definitionOf(kind, { calendarId: 'ch', days: [own, read], icsUrl })
+  assert.deepEqual([definition['days'], definition['icsUrl']], [[own], icsUrl])
+})

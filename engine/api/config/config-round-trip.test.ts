@@ -1,0 +1,71 @@
+// If this breaks: an export is no backup. What is applied elsewhere is not what was exported, or a
+// deployment of what is there changes it.
+// Random resources of every kind and state through real services, machine and LevelDB.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import * as fc from 'fast-check'
+import { apply, exported, told } from '../testing/config-fixture.ts'
+import { resourcesArbitrary } from '../testing/random-resources.ts'
+import { ScheduleFixture } from '../testing/schedule-fixture.ts'
+
+/** What each cluster says for itself. */
+const own = new Set(['etag', 'version', 'createTime', 'updateTime', 'pauseTime', 'shard'])
+
+const lists = {
+  QueueService: ['ListQueues', 'queues'],
+  ScheduleService: ['ListSchedules', 'schedules'],
+  CalendarService: ['ListCalendars', 'calendars'],
+  ConnectionService: ['ListConnections', 'connections'],
+} as const
+
+/** As its services tell it, not as it is exported. */
+async function contentsOf(fixture: ScheduleFixture, namespace: string): Promise<unknown> {
+  const found: Record<string, unknown>[] = []
+  for (const [service, [method, field]] of Object.entries(lists)) {
+    const request = { namespace, view: 'VIEW_FULL' }
+    const answer = await fixture.ask<Record<string, never[]>>(`${service}/${method}`, request)
+    found.push(...(answer[field] ?? []))
+  }
+  for (const queueId of found.map((each) => each['queueId']).filter(Boolean)) {
+    const { keys } = await fixture.ask<{ keys: never[] }>('QueueService/ListKeys', {
+      namespace,
+      queueId,
+    })
+    found.push(...keys)
+  }
+  const text = JSON.stringify(found, (name, value: unknown) => (own.has(name) ? undefined : value))
+  return JSON.parse(text)
+}
+
+const seed = Number(process.env['SEED'] ?? 1)
+
+test('what was exported is what is there after apply, here and elsewhere', async (t) => {
+  const [here, elsewhere] = [await ScheduleFixture.start(t), await ScheduleFixture.start(t)]
+  let runs = 0
+  const property = async (resources: object[]): Promise<void> => {
+    if (resources.length === 0) return
+    runs += 1
+    const namespace = `run-${runs}`
+    for (const fixture of [here, elsewhere]) {
+      await fixture.ask('NamespaceService/CreateNamespace', { namespace: { namespace } })
+    }
+    const made = await apply(here, resources, { namespace })
+    assert.deepEqual(
+      made.filter(({ error }) => error !== null),
+      [],
+    )
+    const text = await exported(here, { namespace })
+    assert.equal(text.length, resources.length)
+    const again = told(await apply(here, text, { namespace }))
+    assert.deepEqual(
+      again.filter((each) => !each.endsWith(' NONE')),
+      [],
+    )
+    await apply(elsewhere, text, { namespace })
+    assert.deepEqual(await exported(elsewhere, { namespace }), text)
+    assert.deepEqual(await contentsOf(elsewhere, namespace), await contentsOf(here, namespace))
+  }
+  const resources = resourcesArbitrary(fc, here.nowMs)
+  await fc.assert(fc.asyncProperty(resources, property), { seed, numRuns: 25 })
+})

@@ -1,0 +1,148 @@
+// If this breaks: what was paused, drained or limited runs freely after an export was applied, or
+// one schedule that is over keeps everything else from being deployed.
+// Real services, router, machine and LevelDB on a clock that the tests move.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { MessageOutputs } from '#proto'
+import { apply, exported, told, wrongOf } from '../testing/config-fixture.ts'
+import { ScheduleFixture } from '../testing/schedule-fixture.ts'
+import { toTimestamp } from '../request/validate.ts'
+
+const target = { webhook: { url: 'http://127.0.0.1:9/hook' } }
+const schedule = (scheduleId: string, spec: object, more: object = {}) => ({
+  schedule: { scheduleId, spec, taskTemplate: { target }, ...more },
+})
+const daily = { cron: ['0 3 * * *'] }
+
+const stateOf = async (fixture: ScheduleFixture, scheduleId: string): Promise<string> => {
+  const request = { scheduleId }
+  const answer = await fixture.schedules<{ schedule: MessageOutputs['Schedule'] }>(
+    'GetSchedule',
+    request,
+  )
+  return answer.schedule.state.replace('SCHEDULE_STATE_', '')
+}
+
+test('a schedule that is over keeps no other from being applied', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const past = schedule('past', { times: [toTimestamp(fixture.nowMs - 1_000)] })
+  const changes = await apply(fixture, [past, schedule('daily', daily)])
+  assert.deepEqual(told(changes), ['past NONE', 'daily CREATE'])
+  assert.match(changes[0]?.warnings[0] ?? '', /no time to come/)
+  const soon = schedule('soon', { times: [toTimestamp(fixture.nowMs + 1_000)] })
+  assert.deepEqual(told(await apply(fixture, [soon])), ['soon CREATE'])
+  await fixture.pass(2_000)
+  assert.equal(await stateOf(fixture, 'soon'), 'COMPLETED')
+  assert.deepEqual(told(await apply(fixture, [soon])), ['soon NONE'])
+  const told2 = { schedule: { ...soon.schedule, description: 'was' } }
+  assert.deepEqual(told(await apply(fixture, [told2])), ['soon UPDATE'])
+  const ends = { schedule: { ...past.schedule, scheduleId: 'daily' } }
+  assert.deepEqual(await wrongOf(apply(fixture, [ends])), ['resources[0].schedule.spec'])
+  assert.equal(await stateOf(fixture, 'daily'), 'ACTIVE')
+})
+
+test('what was held back is so again, also after it was deleted', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const until = toTimestamp(fixture.nowMs + 3_600_000)
+  const queue = { queueId: 'mail' }
+  await apply(fixture, [
+    { queue },
+    { queue: { queueId: 'drained' } },
+    schedule('paused', daily),
+    schedule('until', daily),
+    schedule('once', { times: [toTimestamp(fixture.nowMs + 1_000)] }),
+    schedule('used-up', { cron: ['* * * * * *'] }, { maxRuns: '1' }),
+    schedule('free', daily),
+  ])
+  await fixture.ask('QueueService/PauseQueue', { ...queue, reason: 'provider gone', until })
+  await fixture.ask('QueueService/DrainQueue', { queueId: 'drained', reason: 'moves' })
+  const limit = { maxConcurrentDispatches: 2 }
+  await fixture.ask('QueueService/SetKeyLimit', { ...queue, key: 'a/b', limit, weight: 3 })
+  await fixture.ask('QueueService/PauseKey', { ...queue, key: 'c', reason: 'owes' })
+  await fixture.schedules('PauseSchedule', { scheduleId: 'paused' })
+  await fixture.schedules('PauseSchedule', { scheduleId: 'until', reason: 'later', until })
+  await fixture.pass(2_000)
+  const text = await exported(fixture)
+  const held = text.filter((each) => 'state' in (Object.values(each)[0] as object))
+  assert.equal(held.length, 6, 'all but the one that is free')
+  assert.deepEqual(
+    new Set((await apply(fixture, text)).map(({ action }) => action)),
+    new Set(['CHANGE_ACTION_NONE']),
+  )
+  for (const scheduleId of ['paused', 'until', 'once', 'used-up', 'free']) {
+    await fixture.schedules('DeleteSchedule', { scheduleId })
+  }
+  await fixture.ask('QueueService/DeleteQueue', queue)
+  await fixture.ask('QueueService/DeleteQueue', { queueId: 'drained' })
+  assert.deepEqual(await exported(fixture), [])
+  const changes = await apply(fixture, text)
+  assert.deepEqual(
+    changes.filter(({ error }) => error !== null),
+    [],
+  )
+  assert.deepEqual(await exported(fixture), text)
+  const elsewhere = await ScheduleFixture.start(t)
+  await apply(elsewhere, text)
+  assert.deepEqual(await exported(elsewhere), text)
+})
+
+// Y7
+test('what a file does not say of a pause stays; what it says is brought about', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const queue = { queueId: 'mail' }
+  const both = [{ queue }, schedule('daily', daily)]
+  await apply(fixture, both)
+  await fixture.ask('QueueService/PauseQueue', { ...queue, reason: 'incident' })
+  await fixture.ask('QueueService/DrainQueue', { ...queue, reason: 'incident' })
+  await fixture.schedules('PauseSchedule', { scheduleId: 'daily', reason: 'incident' })
+  assert.deepEqual(told(await apply(fixture, both)), ['mail NONE', 'daily NONE'])
+  assert.equal(await stateOf(fixture, 'daily'), 'PAUSED')
+  const working = [
+    { queue: { ...queue, state: 'QUEUE_STATE_RUNNING' } },
+    schedule('daily', daily, { state: 'SCHEDULE_STATE_ACTIVE' }),
+  ]
+  const changes = await apply(fixture, working)
+  const paths = changes.map(({ fields }) => fields.map(({ path }) => path))
+  assert.deepEqual(paths, [['pause', 'drain'], ['pause']])
+  assert.equal(await stateOf(fixture, 'daily'), 'ACTIVE')
+  assert.deepEqual(told(await apply(fixture, working)), ['mail NONE', 'daily NONE'])
+  const paused = schedule('daily', daily, { pause: { reason: 'by file' } })
+  assert.deepEqual(told(await apply(fixture, [paused])), ['daily UPDATE'])
+  assert.equal(await stateOf(fixture, 'daily'), 'PAUSED')
+})
+
+test('names of secrets and credentials that are not there are told', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const webhook = { ...target.webhook, credential: 'shop', signingSecret: 'sign' }
+  const taskTemplate = { target: { webhook } }
+  const [change] = await apply(fixture, [
+    { schedule: { scheduleId: 's', spec: daily, taskTemplate } },
+  ])
+  assert.equal(change?.error, null)
+  assert.match(change?.warnings.join() ?? '', /secret "sign".*credential "shop"/)
+})
+
+test('secret headers are not exported, and stay where they are', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const of = (authorization: string) => {
+    const webhook = { ...target.webhook, headers: { authorization, 'x-team': 'a' } }
+    const callbacks = [{ events: ['CALLBACK_EVENT_SUCCESS'], target: { webhook } }]
+    return {
+      schedule: { scheduleId: 's', spec: daily, taskTemplate: { target: { webhook }, callbacks } },
+    }
+  }
+  await apply(fixture, [of('Bearer abc')])
+  const text = await exported(fixture)
+  assert.doesNotMatch(JSON.stringify(text), /abc/)
+  assert.match(JSON.stringify(text), /x-team/)
+  assert.deepEqual(told(await apply(fixture, text)), ['s NONE'])
+  const [change] = await apply(fixture, [of('Bearer def')])
+  assert.equal(change?.action, 'CHANGE_ACTION_UPDATE')
+  assert.doesNotMatch(JSON.stringify(change), /abc|def/)
+  const elsewhere = await ScheduleFixture.start(t)
+  assert.deepEqual(await wrongOf(apply(elsewhere, text)), [
+    'resources[0].schedule.task_template.target.webhook.headers.authorization',
+    'resources[0].schedule.task_template.callbacks[0].target.webhook.headers.authorization',
+  ])
+})

@@ -1,0 +1,105 @@
+// If this broke: a connection goes away under tasks that are still to be sent through it, or can
+// never be deleted because of tasks that ended long ago.
+// Real services, router, machine and LevelDB on a clock that the tests move.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { MessageOutputs } from '#proto'
+import { SchedulerError } from '#engine/kernel/errors'
+import { ScheduleFixture } from '../testing/schedule-fixture.ts'
+
+const connection = {
+  connectionId: 'mq',
+  kind: 'CONNECTION_KIND_NATS',
+  addresses: ['127.0.0.1:9'],
+} as const
+const target = { queue: { connection: 'mq', nats: { subject: 'a.b' } } }
+const webhook = { webhook: { url: 'http://127.0.0.1:9/' } }
+
+async function refusalOf(promise: Promise<unknown>): Promise<string> {
+  try {
+    await promise
+    return ''
+  } catch (error) {
+    if (error instanceof SchedulerError) return `${error.code}: ${error.message}`
+    throw error
+  }
+}
+
+test('a connection stays while a task, a callback or a schedule uses it (Y6)', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const remove = () =>
+    refusalOf(fixture.ask('ConnectionService/DeleteConnection', { connectionId: 'mq' }))
+  const delay = { seconds: '3600' }
+  const create = (taskId: string, more: object) =>
+    fixture.ask('TaskService/CreateTask', { task: { taskId, delay, ...more } })
+
+  assert.match(await refusalOf(create('early', { target })), /there is no connection mq/)
+  await fixture.ask('ConnectionService/CreateConnection', { connection })
+  await create('own', { target })
+  const callbacks = [{ events: ['CALLBACK_EVENT_SUCCESS'], target }]
+  await create('callback', { target: webhook, callbacks })
+  const spec = { cron: ['0 3 * * *'] }
+  const schedule = { scheduleId: 'nightly', spec, taskTemplate: { target } }
+  await fixture.schedules('CreateSchedule', { schedule })
+
+  assert.match(await remove(), /^RESOURCE_BUSY: .*schedule nightly/)
+  await fixture.schedules('DeleteSchedule', { scheduleId: 'nightly' })
+  assert.match(await remove(), /task own, task callback|task callback, task own/)
+  await fixture.ask('TaskService/CancelTask', { taskId: 'own' })
+  assert.match(await remove(), /is used by task callback;/)
+  await fixture.ask('TaskService/CancelTask', { taskId: 'callback' })
+  assert.equal(await remove(), '')
+})
+
+test('messages are found by their connection, and told as they were given', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  await fixture.ask('ConnectionService/CreateConnection', { connection })
+  const headers = { 'x-team': 'billing' }
+  const task = { taskId: 'a', target: { queue: { ...target.queue, headers } } }
+  await fixture.ask('TaskService/CreateTask', { task })
+  await fixture.ask('TaskService/CreateTask', { task: { taskId: 'b', target: webhook } })
+  const filter = { target: 'mq', targetKinds: ['queue'] }
+  type Page = MessageOutputs['ListTasksResponse']
+  const { tasks } = await fixture.ask<Page>('TaskService/ListTasks', { filter })
+  assert.deepEqual(
+    tasks.map(({ taskId, target: told }) => [
+      taskId,
+      told?.queue?.connection,
+      told?.queue?.headers,
+    ]),
+    [['a', 'mq', {}]],
+    'a list leaves headers out',
+  )
+  type Got = MessageOutputs['GetTaskResponse']
+  const got = await fixture.ask<Got>('TaskService/GetTask', { taskId: 'a', view: 'VIEW_FULL' })
+  assert.deepEqual(got.task?.target?.queue?.headers, headers)
+  assert.equal(got.task?.target?.queue?.nats?.subject, 'a.b')
+})
+
+test('a connection is kept as text, made before what uses it', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const spec = { cron: ['0 3 * * *'] }
+  const schedule = { scheduleId: 'nightly', spec, taskTemplate: { target } }
+  const resources = [{ schedule }, { connection: { ...connection, options: { domain: 'x' } } }]
+  type Applied = MessageOutputs['ApplyResourcesResponse']
+  const apply = async (): Promise<string[]> => {
+    const request = { resources }
+    const { changes } = await fixture.ask<Applied>('ConfigService/ApplyResources', request)
+    return changes.map(({ action }) => action.replace('CHANGE_ACTION_', ''))
+  }
+  assert.deepEqual(await apply(), ['CREATE', 'CREATE'])
+  assert.deepEqual(await apply(), ['NONE', 'NONE'])
+})
+
+test('a dead letter can go on as a message, through a connection that there is', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const task = { taskId: 'a', target: webhook }
+  await fixture.ask('TaskService/CreateTask', { task })
+  const redrive = () =>
+    refusalOf(fixture.ask('QueueService/RedriveDeadLetter', { taskId: 'a', overrides: { target } }))
+  assert.match(await redrive(), /overrides\.target\.queue\.connection: there is no connection mq/)
+  await fixture.ask('ConnectionService/CreateConnection', { connection })
+  // It has not failed: that is all that is wrong now.
+  assert.match(await redrive(), /^TASK_NOT_FAILED/)
+})

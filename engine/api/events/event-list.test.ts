@@ -1,0 +1,103 @@
+// If this breaks: who looks for what happened is told that nothing did, or finds it twice, or in
+// another order (EL1).
+// A real router, machine and LevelDB.
+
+import assert from 'node:assert/strict'
+import { type TestContext, test } from 'node:test'
+import type { GroupId, NodeId } from '#base/brand'
+import { apiCodec, type MessageOutputs } from '#proto'
+import type { Command } from '#machine'
+import { anyDefinition } from '#engine/testing/solo-shard'
+import { Router } from '#engine/cluster/router'
+import { EventService } from './event-service.ts'
+import { ScheduleFixture } from '../testing/schedule-fixture.ts'
+
+const call = { timeoutMs: 20_000 }
+const shardCount = 2
+
+type Request = Parameters<ReturnType<typeof apiCodec<'ListEventsRequest'>>['encode']>[0]
+
+/** One shard that stands for two: each event is told of each. */
+async function start(t: TestContext) {
+  const fixture = await ScheduleFixture.start(t)
+  const { clock, local } = fixture.shard
+  const router = new Router({
+    self: 1 as NodeId,
+    clock,
+    shards: new Map([1, 2].map((group) => [group as GroupId, local])),
+    replicasOf: () => [],
+    remote: () => Promise.reject(new Error('there is no other node')),
+  })
+  const service = new EventService({ router, clock, shardCount: () => shardCount })
+  const codec = apiCodec('ListEventsRequest')
+  type Answer = MessageOutputs['ListEventsResponse']
+  const page = async (request: Request): Promise<Answer> =>
+    (await service.list(codec.decode(codec.encode(request)), call)) as Answer
+  /** Every page; how many there may be at most. */
+  const list = async (request: Request): Promise<string[]> => {
+    const told: string[] = []
+    let pageToken = ''
+    for (let pages = 0; pages < 50; pages += 1) {
+      const answer = await page({ ...request, pageToken })
+      told.push(...answer.events.map(({ shard, taskId }) => `${shard} ${taskId}`))
+      pageToken = answer.nextPageToken
+      if (pageToken === '') return told
+    }
+    throw new Error('the list comes to an end')
+  }
+  const create = (...ids: string[]): Promise<unknown> =>
+    fixture.apply(...ids.map((id): Command => creation(id)))
+  return { fixture, page, list, create }
+}
+
+function creation(id: string): Command {
+  return { type: 'CreateTask', key: `default/${id}`, definition: anyDefinition, requestHash: 0 }
+}
+
+test('EL1: an event that few others are like is found, however many lie before it', async (t) => {
+  const { list, create } = await start(t)
+  await create('rare')
+  // More than one page looks at.
+  for (let batch = 0; batch < 21; batch += 1) {
+    await create(...Array.from({ length: 1_000 }, (_, i) => `other-${batch}-${i}`))
+  }
+  assert.deepEqual((await list({ taskId: 'rare' })).sort(), ['1 rare', '2 rare'])
+})
+
+test('EL1: pages tell each event once, in order, though a clock went back', async (t) => {
+  const { fixture, list, create } = await start(t)
+  for (const [i, id] of ['a', 'b', 'c', 'd', 'e', 'f'].entries()) {
+    fixture.shard.clock.pass(i === 3 ? -40 : 10)
+    await create(id)
+  }
+  const told = await list({ pageSize: 1 })
+  for (const shard of ['1', '2']) {
+    const own = told.filter((each) => each.startsWith(shard)).map((each) => each.slice(2))
+    assert.deepEqual(own, ['f', 'e', 'd', 'c', 'b', 'a'])
+  }
+  assert.deepEqual(await list({ pageSize: 1_000 }), told)
+})
+
+test('EL1: what happens between two pages is in neither', async (t) => {
+  const { page, create } = await start(t)
+  await create('a', 'b')
+  const first = await page({ pageSize: 2 })
+  await create('c')
+  const second = await page({ pageSize: 10, pageToken: first.nextPageToken })
+  const told = [...first.events, ...second.events].map(({ shard, taskId }) => `${shard} ${taskId}`)
+  assert.deepEqual(told.sort(), ['1 a', '1 b', '2 a', '2 b'])
+})
+
+test('a range of time is exact to the millisecond', async (t) => {
+  const { fixture, list, create } = await start(t)
+  const { clock } = fixture.shard
+  clock.wall = 1_700_000_000_250
+  await create('before')
+  clock.pass(1)
+  await create('in')
+  clock.pass(1)
+  await create('behind')
+  const at = (nanos: number) => ({ seconds: '1700000000', nanos })
+  const time = { from: at(251_000_000), until: at(252_000_000) }
+  assert.deepEqual((await list({ time })).sort(), ['1 in', '2 in'])
+})

@@ -1,0 +1,34 @@
+// Where events come from: each shard, and the directory, which stands among them as number 0.
+// Owns: the way to each.
+
+import type { GroupId } from '#base/brand'
+import type { Clock } from '#base/clock'
+import type { DirectoryReader } from '#engine/cluster/metadata/metadata-reader'
+import type { Router } from '#engine/cluster/router'
+import type { EventsAnswer } from '#engine/scheduler/local-shard'
+import type { EventsRequest } from '#engine/shard/read-events'
+
+export interface EventContext {
+  readonly router: Router
+  readonly clock: Clock
+  readonly shardCount: () => number
+  /** Absent: there is none, and nothing is told of the cluster. */
+  readonly directory?: Pick<DirectoryReader, 'events'>
+}
+
+export function eventSources({ shardCount, directory }: EventContext): number[] {
+  const shards = Array.from({ length: shardCount() }, (_, i) => i + 1)
+  return directory === undefined ? shards : [0, ...shards]
+}
+
+export async function askEvents(
+  { router, clock, directory }: EventContext,
+  source: number,
+  request: EventsRequest,
+  deadlineMs: number,
+): Promise<EventsAnswer> {
+  if (source !== 0 || directory === undefined) {
+    return await router.events(source as GroupId, request, deadlineMs)
+  }
+  return await directory.events(request, Math.max(1, deadlineMs - clock.monotonicMs()))
+}

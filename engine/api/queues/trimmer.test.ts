@@ -1,0 +1,176 @@
+// If this breaks: finished tasks fill the disks although their queue says how many it keeps, or
+// what somebody still wanted to look at is gone.
+// Real shards over LevelDB, each led by a lone replica; the clock is moved by hand.
+
+import assert from 'node:assert/strict'
+import { type TestContext, test } from 'node:test'
+import type { GroupId, NodeId } from '#base/brand'
+import type { Command } from '#machine'
+import { apiCodec } from '#proto'
+import { commandToFields } from '#engine/shard/codec/command-codec'
+import { StandingClock } from '#engine/testing/solo-group'
+import { anyDefinition, type LoneShard, startLoneShard } from '#engine/testing/solo-shard'
+import { KeptBounds } from '#engine/catalog/retention-counts'
+import { LoneTable } from '#engine/catalog/testing/solo-table'
+import { ResourceView } from '#engine/catalog/resource-view'
+import { Router } from '#engine/cluster/router'
+import { ScheduleFixture } from '../testing/schedule-fixture.ts'
+import { Trimmer } from './trimmer.ts'
+
+const minuteMs = 60_000
+const webhook = { url: 'http://127.0.0.1:9/hook' }
+
+/** Three shards that know one queue `mail`, which keeps `maxCount` finished tasks. */
+async function startShards(t: TestContext, maxCount: number) {
+  const clock = new StandingClock()
+  const door = new LoneTable()
+  const view = new ResourceView(door)
+  const queue = { namespace: 'default', queueId: 'mail', retention: { maxCount: String(maxCount) } }
+  const value = apiCodec('Queue').encode(queue)
+  const change = { kind: 'queue', key: 'default/mail', expected: 'absent', value } as const
+  await door.change({ changes: [change], requestHash: 0, atMs: clock.wallMs() })
+  const bounds = new KeptBounds(view)
+  const shards: LoneShard[] = []
+  for (let i = 0; i < 3; i += 1) shards.push(await startLoneShard(t, { bounds, clock }))
+  const router = new Router({
+    self: 1 as NodeId,
+    clock,
+    shards: new Map(shards.map(({ local }, i) => [(i + 1) as GroupId, local])),
+    replicasOf: () => [],
+    remote: () => Promise.reject(new Error('there is no other node')),
+  })
+  const shardCount = (): number => shards.length
+  const warn = (message: string): void => assert.fail(message)
+  const leading = { leads: () => true, warn, tell: () => {} }
+  const trimmer = new Trimmer({ door, view, router, clock, shardCount, ...leading })
+  return { clock, shards, trimmer }
+}
+
+async function apply({ local }: LoneShard, ...commands: Command[]): Promise<void> {
+  const write = { commands: commands.map(commandToFields), bytes: 1_000 }
+  await local.write({ ...write, returnTasks: [], returnSchedules: [] }, 5_000)
+}
+
+/** A task that ends at once. */
+function endedTask(id: string, queue: string): Command[] {
+  const key = `default/${id}`
+  const definition = { ...anyDefinition, queue }
+  return [
+    { type: 'CreateTask', key, definition, requestHash: 0 },
+    { type: 'CancelTask', key, expectedVersion: 0, requestHash: 0 },
+  ]
+}
+
+test('TR1: a queue keeps the newest of all shards, however they lie', async (t) => {
+  const { clock, shards, trimmer } = await startShards(t, 8)
+  const ids: string[] = []
+  for (let i = 0; i < 30; i += 1) {
+    // Most of them on one shard, as those with one ordering key are.
+    const at = i % 5 === 0 ? i % 3 : 2
+    clock.pass(1)
+    ids.push(`t${i}`)
+    await apply(shards[at] as LoneShard, ...endedTask(`t${i}`, 'mail'), ...endedTask(`o${i}`, 'a'))
+  }
+  const kept = (): string[] =>
+    ids.filter((id) => shards.some(({ replica }) => replica.machine.readTask(`default/${id}`)))
+  for (const { replica } of shards) await replica.flush()
+  await trimmer.round()
+  assert.deepEqual(kept(), ids, 'nothing goes before a repeated request could find it')
+  clock.pass(minuteMs)
+  await trimmer.round()
+  assert.deepEqual(kept(), ids.slice(-8))
+  const others = shards.map(({ replica }) => replica.machine.countsOf('default', 'a') ?? [])
+  assert.equal(
+    others.flat().reduce((sum, count) => sum + count, 0),
+    30,
+    'of other queues',
+  )
+})
+
+test('TR1: what waits in front of the finished ones does not hide them', async (t) => {
+  const { clock, shards, trimmer } = await startShards(t, 1)
+  const [shard] = shards as [LoneShard]
+  const definition = { ...anyDefinition, queue: 'mail' }
+  const waiting = Array.from({ length: 5_100 }, (_, i): Command => {
+    return { type: 'CreateTask', key: `default/w${i}`, definition, requestHash: 0 }
+  })
+  await apply(shard, ...waiting)
+  for (const id of ['a', 'b', 'c']) await apply(shard, ...endedTask(id, 'mail'))
+  clock.pass(minuteMs)
+  await shard.replica.flush()
+  for (let round = 0; round < 3; round += 1) await trimmer.round()
+  const { machine } = shard.replica
+  const left = ['a', 'b', 'c'].filter((id) => machine.readTask(`default/${id}`) !== undefined)
+  assert.deepEqual(left, ['c'])
+})
+
+async function startDeadLetters(t: TestContext, deadLetterPolicy: object) {
+  const fixture = await ScheduleFixture.start(t)
+  const queue = { queueId: 'mail', deadLetterPolicy }
+  await fixture.ask('QueueService/CreateQueue', { queue })
+  for (const taskId of ['a', 'b', 'c', 'd']) {
+    const task = { taskId, queue: 'mail', target: { webhook } }
+    await fixture.ask('TaskService/CreateTask', { task })
+    await fixture.run(taskId, 'FAILED_PERMANENT')
+    fixture.shard.clock.pass(10)
+  }
+  await fixture.pass(minuteMs)
+  await fixture.shard.replica.flush()
+  const letters = async (): Promise<string[]> => {
+    type Answer = { deadLetters: { task: { taskId: string } }[] }
+    const answer = await fixture.ask<Answer>('QueueService/ListDeadLetters', { queueId: 'mail' })
+    return answer.deadLetters.map(({ task }) => task.taskId)
+  }
+  return { fixture, letters }
+}
+
+test('dead letters that are too many go, the oldest first; what was redriven stays', async (t) => {
+  const { fixture, letters } = await startDeadLetters(t, { maxCount: '2' })
+  await fixture.ask('QueueService/RedriveDeadLetter', { taskId: 'a' })
+  await fixture.trim()
+  assert.deepEqual(await letters(), ['d', 'c'])
+  assert.deepEqual(fixture.told, ['DEAD_LETTERS_FULL'])
+  assert.notEqual(fixture.shard.replica.machine.readTask('default/a'), undefined)
+})
+
+test('full dead letters stop their queue, if it says so, and none goes', async (t) => {
+  const policy = { maxCount: '4', onFull: 'DEAD_LETTER_OVERFLOW_STOP_DISPATCH' }
+  const { fixture, letters } = await startDeadLetters(t, policy)
+  await fixture.trim()
+  type Answer = { queue: { state: string; pause: { reason: string; pausedBy: string } } }
+  const { queue } = await fixture.ask<Answer>('QueueService/GetQueue', { queueId: 'mail' })
+  assert.equal(queue.state, 'QUEUE_STATE_PAUSED')
+  assert.equal(queue.pause.pausedBy, 'auto')
+  assert.match(queue.pause.reason, /dead letters are full/)
+  assert.deepEqual(await letters(), ['d', 'c', 'b', 'a'])
+  await fixture.trim()
+  assert.deepEqual(fixture.told, ['DEAD_LETTERS_FULL'])
+})
+
+test('a schedule keeps its newest runs, and what its runs told', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const schedule = {
+    scheduleId: 's',
+    spec: { cron: ['* * * * *'] },
+    overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL',
+    taskTemplate: { target: { webhook } },
+    retention: { maxCount: '3' },
+  }
+  await fixture.schedules('CreateSchedule', { schedule })
+  const runs = (): string[] => {
+    const { machine } = fixture.shard.replica
+    return made.filter((id) => machine.readTask(`default/${id}`) !== undefined)
+  }
+  const made: string[] = []
+  for (let i = 0; i < 6; i += 1) {
+    await fixture.pass(minuteMs)
+    const stamp = new Date(Math.floor(fixture.nowMs / minuteMs) * minuteMs).toISOString()
+    made.push(`s@${stamp.replace(/[-:]/g, '')}`)
+    await fixture.run(made.at(-1) ?? '', 'SUCCEEDED')
+  }
+  assert.deepEqual(runs(), made)
+  fixture.shard.clock.pass(minuteMs)
+  await fixture.shard.replica.flush()
+  await fixture.trim()
+  assert.deepEqual(runs(), made.slice(-3))
+})

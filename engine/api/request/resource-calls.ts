@@ -1,0 +1,180 @@
+// What every service of resources does alike: read what is in force, change it on condition, say
+// what was wrong.
+// Owns: etags, request ids, retries against other writers, refusals as errors.  Does not: know
+// what a resource means.
+
+import type { Clock } from '#base/clock'
+import type { RandomInt } from '#base/prng'
+import { SchedulerError } from '#engine/kernel/errors'
+import type { ResourceDoor } from '#engine/catalog/resource-store'
+import type { ResourceChange, ResourceOutcome } from '#engine/catalog/resource-table'
+import type { ResourceView } from '#engine/catalog/resource-view'
+import type { CallContext } from './status.ts'
+import { hash53 } from './validate.ts'
+
+/** Tries of a change without etag when someone else writes at the same time. */
+const changeTriesMax = 8
+
+export interface ResourceContext {
+  readonly door: ResourceDoor
+  readonly view: ResourceView
+  readonly clock: Clock
+  readonly random: RandomInt
+  /** `tasks.payloadBytesMax` of this node. Absent: as by default. */
+  readonly payloadBytesMax?: number
+}
+
+export interface WriteCall {
+  readonly call: CallContext
+  /** '' : none. */
+  readonly requestId: string
+  /** The method, so that one request id may serve two of them. */
+  readonly method: string
+}
+
+/** Waits until this node has applied everything that was acknowledged before. */
+export async function refresh({ door }: ResourceContext, call: CallContext): Promise<void> {
+  await door.refresh(call.timeoutMs)
+}
+
+/**
+ * Changes resources: `plan` looks at what is in force and says what to change. Without a version
+ * of its own it is asked again when someone else was faster.
+ */
+export async function change(
+  context: ResourceContext,
+  write: WriteCall,
+  plan: () => readonly ResourceChange[],
+): Promise<Extract<ResourceOutcome, { ok: true }>> {
+  const { door, clock } = context
+  const { call } = write
+  const requestHash = requestHashOf(write)
+  await door.refresh(call.timeoutMs)
+  for (let tries = 1; ; tries += 1) {
+    const changes = plan()
+    const set = { changes, requestHash, atMs: clock.wallMs() }
+    const outcome = await door.change(set, call.timeoutMs)
+    if (outcome.ok) {
+      refuseDeleted(context, changes, outcome)
+      return outcome
+    }
+    const isOvertaken =
+      outcome.code === 'VERSION_MISMATCH' ||
+      // Somebody made it meanwhile: who would change it then is asked again.
+      (outcome.code === 'EXISTS' && plan()[outcome.position]?.expected !== 'absent')
+    if (isOvertaken && tries < changeTriesMax) continue
+    throw refusalOf(outcome, changes)
+  }
+}
+
+/**
+ * An earlier try of a creation was carried out, and what it made was deleted since. It is not made
+ * anew by a late try; who asks is told so, instead of that there is no such thing.
+ */
+function refuseDeleted(
+  { door }: ResourceContext,
+  changes: readonly ResourceChange[],
+  { repeated }: Extract<ResourceOutcome, { ok: true }>,
+): void {
+  if (!repeated) return
+  const gone = changes.find(
+    ({ kind, key, expected }) => expected === 'absent' && door.table.get(kind, key) === undefined,
+  )
+  if (gone === undefined) return
+  const { kind, key } = gone
+  throw new SchedulerError(
+    'RESOURCE_NOT_FOUND',
+    `${kind} ${key} was made by an earlier try of this request, and has been deleted since: to ` +
+      'make it anew, use another request_id',
+    { metadata: { kind, id: key } },
+  )
+}
+
+/** Nobody repeats what somebody else asked for: where callers are known each has its own ids. */
+export function ownId(requestId: string, { actor }: CallContext): string {
+  return actor === undefined ? requestId : `${actor} ${requestId}`
+}
+
+/** By which a request is known again; 0: it has no id. */
+export function requestHashOf({ method, requestId, call }: WriteCall): number {
+  return requestId === '' ? 0 : hash53(`${method} ${ownId(requestId, call)}`)
+}
+
+function refusalOf(
+  outcome: Extract<ResourceOutcome, { ok: false }>,
+  changes: readonly ResourceChange[],
+): SchedulerError {
+  const refused = changes[outcome.position]
+  const { kind, key } = refused ?? { kind: 'resource', key: '' }
+  switch (outcome.code) {
+    case 'EXISTS':
+      return new SchedulerError(
+        'RESOURCE_EXISTS',
+        `${kind} ${key} exists already; update it, or choose another id`,
+        { metadata: { kind, id: key } },
+      )
+    case 'NOT_FOUND':
+      return notFound(kind, key)
+    case 'VERSION_MISMATCH':
+      return new SchedulerError(
+        'VERSION_MISMATCH',
+        `${kind} ${key} was changed by someone else meanwhile; read it and try again`,
+        { metadata: { kind, id: key, etag: etagOf(outcome.version) } },
+      )
+    case 'LIMIT':
+      return new SchedulerError(
+        'OVERLOADED',
+        `${kind} ${key} would exceed the limit ${outcome.limit ?? ''} of the cluster`,
+        { metadata: { limit: outcome.limit ?? '' } },
+      )
+  }
+}
+
+export function notFound(kind: string, key: string): SchedulerError {
+  return new SchedulerError('RESOURCE_NOT_FOUND', `there is no ${kind} ${key}`, {
+    metadata: { kind, id: key },
+  })
+}
+
+export function etagOf(version: number): string {
+  return version === 0 ? '' : `v${version}`
+}
+
+/** Throws unless the caller's etag is empty or names the version in force. */
+export function checkEtag(etag: string, version: number, what: string): void {
+  if (etag === '' || etag === etagOf(version)) return
+  throw new SchedulerError(
+    'VERSION_MISMATCH',
+    `etag ${etag} is not the one of ${what} now; read it again and decide anew`,
+    { metadata: { etag: etagOf(version) } },
+  )
+}
+
+// ------------------------------------------------------------------------------------------- pages
+
+export interface Page<T> {
+  readonly items: readonly T[]
+  readonly nextPageToken: string
+}
+
+/** A page in the order of the ids; the token is the last id that was given out. */
+export function pageOf<T>(
+  all: readonly T[],
+  request: {
+    readonly pageSize: number
+    readonly pageToken: string
+    readonly descending?: boolean
+  },
+  idOf: (item: T) => string,
+): Page<T> {
+  const { pageToken, descending = false } = request
+  const sign = descending ? -1 : 1
+  const compare = (a: string, b: string): number => (a === b ? 0 : a < b ? -sign : sign)
+  const rest = all
+    .filter((item) => pageToken === '' || compare(idOf(item), pageToken) > 0)
+    .sort((a, b) => compare(idOf(a), idOf(b)))
+  const items = rest.slice(0, request.pageSize)
+  const last = items.at(-1)
+  const isLast = items.length === rest.length || last === undefined
+  return { items, nextPageToken: isLast ? '' : idOf(last) }
+}

@@ -1,0 +1,170 @@
+// The API over HTTP and JSON, on the admin port: every call that is no stream, by its
+// `google.api.http` binding. The same handlers answer as over gRPC.
+// Owns: HTTP ↔ messages.  Does not: find methods (routes.ts), do anything that they promise.
+//   H1. A page of another origin can change nothing here: what writes is sent as JSON, for which a
+//       browser asks first, and is refused.
+
+import type { IncomingMessage } from 'node:http'
+import { status } from '@grpc/grpc-js'
+import {
+  apiLimits,
+  fromJson,
+  fromQuery,
+  type JsonProblem,
+  JsonProblems,
+  type JsonValue,
+  putAt,
+  readJson,
+  readText,
+  toJson,
+  valueAt,
+} from '#proto'
+import { SchedulerError } from '#engine/kernel/errors'
+import { type CallContext, richStatusOf } from '../request/status.ts'
+import { certifiedName } from '#engine/cluster/tls/secure-port'
+import { refuseEmptyFilter } from './empty-filter.ts'
+import { errorAnswer, type HttpAnswer } from './rest-error.ts'
+import type { Found, Routes } from './routes.ts'
+
+export interface GatewayOptions {
+  readonly routes: Routes
+  /** Answers `Service/Method`. */
+  readonly answer: (
+    method: string,
+    request: object,
+    call: Pick<CallContext, 'peer' | 'proof'>,
+  ) => Promise<object>
+  /** What is no refusal by name. */
+  readonly onError: (path: string, error: unknown) => void
+}
+
+type Request = Pick<IncomingMessage, 'method' | 'url' | 'headers' | 'socket'> &
+  AsyncIterable<Uint8Array>
+
+export class RestGateway {
+  private readonly o: GatewayOptions
+
+  constructor(options: GatewayOptions) {
+    this.o = options
+  }
+
+  /** Never rejects. */
+  async handle(request: Request): Promise<HttpAnswer> {
+    const { routes, answer, onError } = this.o
+    const verb = request.method ?? 'GET'
+    const path = request.url ?? '/'
+    try {
+      const url = URL.parse(path, 'http://admin')
+      if (url === null) return refused(`${path} is no path`, 400)
+      const found = routes.find(verb === 'HEAD' ? 'GET' : verb, url.pathname)
+      if (found === undefined) return this.unknown(verb, url.pathname)
+      const asked = await this.requestOf(request, url, found)
+      const peer = `${request.socket.remoteAddress ?? ''}:${request.socket.remotePort ?? 0}`
+      const authorization = request.headers.authorization ?? ''
+      const proof = { authorization, certificate: certifiedName(request.socket) }
+      const told = await answer(found.route.method, asked, { peer, proof })
+      const answerJson = toJson(found.route.response, told as never, { emptyLists: true })
+      const body = JSON.stringify(answerJson)
+      return { status: 200, headers: {}, body }
+    } catch (error) {
+      if (error instanceof Refusal) return refused(error.message, error.http)
+      // Of what the caller sent only the path is decoded outside of `requestOf`.
+      if (error instanceof URIError) {
+        return refused(`${path} is no path: write "%" as "%25" in it, as in every URL`, 400)
+      }
+      if (!(error instanceof SchedulerError)) onError(path, error)
+      return errorAnswer(richStatusOf(error))
+    }
+  }
+
+  private async requestOf(request: Request, url: URL, found: Found): Promise<object> {
+    const { route, values } = found
+    const text = route.hasBody ? await bodyOf(request) : ''
+    try {
+      const json = route.hasBody ? objectIn(text) : fromQuery(route.request, url.searchParams)
+      if (route.hasBody && url.search !== '') {
+        throw new Error('this call takes its fields from the body, not from the query')
+      }
+      for (const [field, value] of values) {
+        const given = valueAt(json, field)
+        // Whoever copied a body would change something else than what the path names.
+        const isSaid = (typeof given === 'string' && given !== '') || typeof given === 'number'
+        if (isSaid && String(given) !== value) {
+          throw new JsonProblems([contradiction(field, JSON.stringify(given), value)])
+        }
+        putAt(json, field, value)
+      }
+      refuseEmptyFilter(route.request, json)
+      return fromJson(route.request, json, { refuseWords: true })
+    } catch (error) {
+      const violations = error instanceof JsonProblems ? error.problems : []
+      throw new SchedulerError('INVALID_ARGUMENT', (error as Error).message, { violations })
+    }
+  }
+
+  private unknown(verb: string, path: string): HttpAnswer {
+    const others = this.o.routes.verbsAt(path)
+    const verbless = /^(.+):([^/:]+)$/.exec(path)
+    if (others.length === 0 && verbless !== null) {
+      const [, , word = ''] = verbless
+      const what = `there is no ":${word}" at this path; a ":" that belongs to an id is written %3A`
+      return refused(what, 404)
+    }
+    if (others.length === 0) {
+      return refused(`there is no ${path}; docs/api.md says where every call is`, 404)
+    }
+    const answer = refused(`${path} knows ${others.join(', ')}, not ${verb}`, 405)
+    return { ...answer, headers: { allow: others.join(', ') } }
+  }
+}
+
+function contradiction(field: string, given: string, value: string): JsonProblem {
+  const both = `is ${given} in the body and ${JSON.stringify(value)} in the path`
+  const description = `${both}: leave it out of the body`
+  return { field, description }
+}
+
+/** What HTTP itself has to say. */
+class Refusal extends Error {
+  readonly http: number
+
+  constructor(http: number, message: string) {
+    super(message)
+    this.http = http
+  }
+}
+
+function refused(message: string, http: number): HttpAnswer {
+  const code = http === 404 ? status.NOT_FOUND : status.INVALID_ARGUMENT
+  return errorAnswer({ code, message, details: [] }, http)
+}
+
+async function bodyOf(request: Request): Promise<string> {
+  const type = request.headers['content-type'] ?? ''
+  if (!/^application\/json\s*(?:;|$)/i.test(type)) {
+    throw new Refusal(415, 'send the request as JSON, with "content-type: application/json"')
+  }
+  const chunks: Uint8Array[] = []
+  let bytes = 0
+  for await (const chunk of request) {
+    bytes += chunk.length
+    if (bytes > apiLimits.requestBytesMax) {
+      throw new Refusal(413, `a request has at most ${apiLimits.requestBytesMax} bytes`)
+    }
+    chunks.push(chunk)
+  }
+  const text = readText(Buffer.concat(chunks))
+  if (text.ok) return text.value
+  throw new Refusal(400, `the body can not be read: ${text.wrong}; ${text.mend}`)
+}
+
+function objectIn(text: string): Record<string, JsonValue> {
+  if (text.trim() === '') return {}
+  const read = readJson(text)
+  if (!read.ok) throw new Error(`the body ${read.wrong}; ${read.mend}`)
+  const json = read.value as JsonValue
+  if (typeof json !== 'object' || json === null || Array.isArray(json)) {
+    throw new Error('the body must be a JSON object')
+  }
+  return { ...(json as Record<string, JsonValue>) }
+}

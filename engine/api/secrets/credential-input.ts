@@ -1,0 +1,137 @@
+// What a client says of a credential, checked.
+// Owns: the rules of each kind.  Does not: try credentials: whether a server takes them shows when
+// they are used.
+
+import { createPrivateKey, X509Certificate } from 'node:crypto'
+import { apiLimits, namePatterns } from '#proto'
+import { isReservedHeader } from '#engine/delivery/webhook/request-headers'
+import { checkHosts, checkText, type Place } from '../request/policy-input.ts'
+import type { Violations } from '../request/validate.ts'
+import type { CredentialMessage } from '#engine/catalog/secrets/secret-records'
+
+export const credentialKinds = ['bearer', 'basic', 'oauth', 'tls', 'aws', 'header'] as const
+export type CredentialKind = (typeof credentialKinds)[number]
+
+const allowedHostsMax = 64
+/** Of a token, password or other secret word. */
+const materialCharsMax = 8 << 10
+const nameCharsMax = 1_024
+const pemCharsMax = 64 << 10
+const scopesMax = 64
+const secretHeader = /^[\t\x20-\x7e\x80-\xff]+$/
+
+type Part<Kind extends CredentialKind> = NonNullable<CredentialMessage[Kind]>
+
+interface Words {
+  /** Adds a violation of a field of the kind. */
+  readonly at: (name: string) => Place
+  /** 1 to `max` characters. */
+  readonly require: (name: string, value: string, max?: number) => void
+}
+
+const checks: { readonly [Kind in CredentialKind]: (part: Part<Kind>, words: Words) => void } = {
+  bearer({ token }, { at, require }) {
+    require('token', token)
+    if (token !== '' && !/^[\x21-\x7e]+$/.test(token))
+      refuse(at('token'), 'has characters that no header holds')
+  },
+  basic({ username, password }, { at, require }) {
+    require('username', username, nameCharsMax)
+    require('password', password)
+    if (username.includes(':')) refuse(at('username'), 'must not hold a colon')
+  },
+  oauth({ tokenUrl, clientId, clientSecret, scopes, audience }, { at, require }) {
+    require('token_url', tokenUrl, apiLimits.urlCharsMax)
+    require('client_id', clientId, nameCharsMax)
+    require('client_secret', clientSecret)
+    const url = URL.parse(tokenUrl)
+    if (tokenUrl !== '' && (url === null || url.protocol !== 'https:' || url.username !== '')) {
+      refuse(at('token_url'), 'must begin with https:// and hold no user name')
+    }
+    if (scopes.length > scopesMax) refuse(at('scopes'), `has more than ${scopesMax} scopes`)
+    for (const [position, scope] of scopes.entries()) {
+      if (/^[\x21\x23-\x5b\x5d-\x7e]{1,256}$/.test(scope)) continue
+      refuse(at(`scopes[${position}]`), 'must be one word of at most 256 characters')
+    }
+    checkText(at('audience'), audience, nameCharsMax)
+  },
+  tls({ certificatePem, privateKeyPem, caPem }, { at, require }) {
+    require('certificate_pem', certificatePem, pemCharsMax)
+    require('private_key_pem', privateKeyPem, pemCharsMax)
+    if (certificatePem === '' || privateKeyPem === '') return
+    const certificate = parsed(at('certificate_pem'), 'a certificate in PEM', () =>
+      certificateOf(certificatePem),
+    )
+    const key = parsed(at('private_key_pem'), 'a private key in PEM without a passphrase', () =>
+      createPrivateKey(privateKeyPem),
+    )
+    if (caPem !== '') parsed(at('ca_pem'), 'a certificate in PEM', () => certificateOf(caPem))
+    if (certificate === undefined || key === undefined || certificate.checkPrivateKey(key)) return
+    refuse(at('private_key_pem'), 'does not belong to the certificate')
+  },
+  aws({ accessKeyId, secretAccessKey, region }, { require }) {
+    require('access_key_id', accessKeyId, nameCharsMax)
+    require('secret_access_key', secretAccessKey)
+    require('region', region, nameCharsMax)
+  },
+  header({ name, value }, { at, require }) {
+    require('value', value)
+    if (!namePatterns.headerName.test(name)) refuse(at('name'), 'is not the name of an HTTP header')
+    else if (isReservedHeader(name.toLowerCase())) refuse(at('name'), 'is set by schedd itself')
+    if (value !== '' && !secretHeader.test(value))
+      refuse(at('value'), 'has characters that no header holds')
+  },
+}
+
+export function checkCredential(v: Violations, credential: CredentialMessage): void {
+  const at = (field: string): Place => ({ v, field: `credential.${field}` })
+  checkText(at('description'), credential.description, apiLimits.descriptionCharsMax)
+  checkHosts(at('allowed_hosts'), credential.allowedHosts, allowedHostsMax)
+  const kind = kindOf(credential)
+  if (kind === undefined)
+    refuse(at('kind'), `is required: give one of ${credentialKinds.join(', ')}`)
+  else checkKind(v, credential, kind)
+}
+
+function checkKind<Kind extends CredentialKind>(
+  v: Violations,
+  credential: CredentialMessage,
+  kind: Kind,
+): void {
+  const at = (name: string): Place => ({ v, field: `credential.${kind}.${name}` })
+  const check = checks[kind] as (part: Part<Kind>, words: Words) => void
+  check(credential[kind] as Part<Kind>, {
+    at,
+    require: (name, value, max = materialCharsMax) => {
+      if (value === '') refuse(at(name), 'is required')
+      else checkText(at(name), value, max)
+    },
+  })
+}
+
+export function kindOf(credential: CredentialMessage): CredentialKind | undefined {
+  return credentialKinds.find((kind) => credential[kind])
+}
+
+/** When a client certificate ends, in milliseconds since 1970; 0: it is none. */
+export function endOf({ tls }: CredentialMessage): number {
+  return tls ? certificateOf(tls.certificatePem).validToDate.getTime() : 0
+}
+
+function certificateOf(pem: string): X509Certificate {
+  return new X509Certificate(pem)
+}
+
+function refuse({ v, field }: Place, why: string): void {
+  v.add(field, why)
+}
+
+function parsed<T>(place: Place, what: string, parse: () => T): T | undefined {
+  try {
+    return parse()
+  } catch {
+    // The parser's words may hold a part of the text.
+    refuse(place, `is not ${what}`)
+    return undefined
+  }
+}

@@ -1,0 +1,245 @@
+// If this broke: a secret would be shown to others than who made it, or not even to them; a
+// rotation would cut off receivers that have the old one.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { createPrng } from '#base/prng'
+import { apiCodec, type MessageInputs, type MessageName, type MessageOutputs } from '#proto'
+import { SchedulerError } from '#engine/kernel/errors'
+import { StandingClock } from '#engine/testing/solo-group'
+import { sumOfUsage } from '#engine/shard/query/usage'
+import { LoneTable } from '#engine/catalog/testing/solo-table'
+import { NamespaceService } from '../namespaces/namespace-service.ts'
+import { ResourceView } from '#engine/catalog/resource-view'
+import { Keyring } from '#engine/catalog/secrets/keyring'
+import { resealAll } from './reencrypt.ts'
+import { CredentialService } from './credential-service.ts'
+import { StoredSecrets } from '#engine/catalog/secrets/secret-source'
+import { WebhookSecretService } from './webhook-secret-service.ts'
+
+const call = { timeoutMs: 1_000 }
+const hourMs = 3_600_000
+
+function services({ hasKey = true } = {}) {
+  const keyFile = hasKey ? 'key' : undefined
+  const door = new LoneTable()
+  const clock = new StandingClock()
+  const { range: random } = createPrng(5)
+  const read = (): string => Buffer.alloc(32, 9).toString('base64')
+  const keyring = new Keyring({ keyFile, oldKeyFiles: [] }, read, random)
+  const context = { door, view: new ResourceView(door), clock, random, keyring }
+  return {
+    door,
+    context,
+    clock,
+    secrets: new WebhookSecretService(context),
+    credentials: new CredentialService(context),
+    source: new StoredSecrets({ keyring, clock, table: () => door.table }),
+  }
+}
+
+function wire<Name extends MessageName>(name: Name, message: MessageInputs[Name]) {
+  const codec = apiCodec(name)
+  return codec.decode(codec.encode(message))
+}
+
+type Made = MessageOutputs['CreateWebhookSecretResponse']
+
+const shownBy = async (answer: Promise<object>): Promise<NonNullable<Made['webhookSecret']>> => {
+  const { webhookSecret } = (await answer) as Made
+  assert.ok(webhookSecret !== null)
+  return webhookSecret
+}
+
+async function refusalOf(promise: Promise<unknown>): Promise<SchedulerError> {
+  const error = await promise.then(
+    () => undefined,
+    (reason: unknown) => reason,
+  )
+  assert.ok(error instanceof SchedulerError, String(error))
+  return error
+}
+
+const named = wire('GetWebhookSecretRequest', { secretId: 'default' })
+
+test('a secret is shown to the request that made it, each time, and to no other', async () => {
+  const { secrets } = services()
+  const request = wire('CreateWebhookSecretRequest', { requestId: 'one' })
+  const made = (await secrets.create(request, call)) as Made
+  assert.match(made.secret, /^whsec_[A-Za-z0-9+/]{43}=$/)
+  assert.equal(((await secrets.create(request, call)) as Made).secret, made.secret)
+  const read = JSON.stringify([
+    await secrets.get(named, call),
+    await secrets.list(wire('ListWebhookSecretsRequest', {}), call),
+  ])
+  assert.ok(read.includes(made.webhookSecret?.fingerprint ?? '?'))
+  assert.ok(!read.includes(made.secret.slice(6, 20)))
+  const other = wire('CreateWebhookSecretRequest', { requestId: 'two' })
+  assert.equal((await refusalOf(secrets.create(other, call))).code, 'RESOURCE_EXISTS')
+})
+
+test('both sign while a rotation overlaps; without overlap the old one stops at once', async () => {
+  const { secrets, source, clock } = services()
+  const count = (): number | undefined => source.signingKeys('default', 'default')?.length
+  const first = await shownBy(secrets.create(wire('CreateWebhookSecretRequest', {}), call))
+  const rotation = wire('RotateWebhookSecretRequest', {
+    secretId: 'default',
+    overlap: { seconds: 3_600 },
+    requestId: 'r1',
+  })
+  const rotated = (await secrets.rotate(rotation, call)) as Made
+  assert.equal(rotated.webhookSecret?.previousFingerprint, first.fingerprint)
+  assert.equal(count(), 2)
+  const again = (await secrets.rotate(rotation, call)) as Made
+  assert.equal(again.secret, rotated.secret, 'a repeated rotation rotates nothing')
+  clock.wall += hourMs
+  assert.equal(count(), 1)
+  assert.equal((await shownBy(secrets.get(named, call))).previousFingerprint, '')
+  const atOnce = wire('RotateWebhookSecretRequest', { secretId: 'default', overlap: {} })
+  await secrets.rotate(atOnce, call)
+  assert.equal(count(), 1)
+  const gone = await refusalOf(secrets.rotate(rotation, call))
+  assert.equal(gone.code, 'REQUEST_REUSED', 'what it made signs no more')
+})
+
+test('no more than four sign at once; a rotation without overlap ends them all', async () => {
+  const { secrets, source } = services()
+  await secrets.create(wire('CreateWebhookSecretRequest', {}), call)
+  const rotation = wire('RotateWebhookSecretRequest', { secretId: 'default' })
+  for (let round = 0; round < 3; round += 1) await secrets.rotate(rotation, call)
+  assert.equal(source.signingKeys('default', 'default')?.length, 4)
+  assert.equal((await refusalOf(secrets.rotate(rotation, call))).code, 'RESOURCE_BUSY')
+  await secrets.rotate(
+    wire('RotateWebhookSecretRequest', { secretId: 'default', overlap: {} }),
+    call,
+  )
+  assert.equal(source.signingKeys('default', 'default')?.length, 1)
+})
+
+test('a pair shows its public half only, also to whom made it', async () => {
+  const { secrets } = services()
+  const algorithm = 'SIGNING_ALGORITHM_ED25519'
+  const request = wire('CreateWebhookSecretRequest', { secretId: 'pair', algorithm })
+  const made = (await secrets.create(request, call)) as Made
+  assert.match(made.secret, /^whpk_/)
+  assert.equal(made.webhookSecret?.publicKey, made.secret)
+})
+
+test('a secret that is none is refused without repeating it', async () => {
+  const { secrets } = services()
+  const request = wire('CreateWebhookSecretRequest', { secret: 'whsec_c2hvcnQ=' })
+  const error = await refusalOf(secrets.create(request, call))
+  assert.deepEqual(
+    error.violations.map(({ field }) => field),
+    ['secret'],
+  )
+  assert.ok(!error.message.includes('c2hvcnQ'))
+})
+
+test('without a key file nothing is made, and the setting is named', async () => {
+  const { secrets, credentials } = services({ hasKey: false })
+  const bearer = { credentialId: 'b', bearer: { token: 't' } }
+  const made = [
+    secrets.create(wire('CreateWebhookSecretRequest', {}), call),
+    credentials.create(wire('CreateCredentialRequest', { credential: bearer }), call),
+  ]
+  for (const promise of made) assert.match((await refusalOf(promise)).message, /secrets\.keyFile/)
+})
+
+const credentialOf = (answer: object): MessageOutputs['Credential'] =>
+  (answer as { credential: MessageOutputs['Credential'] }).credential
+
+test('a partial update keeps the material that it does not name, and shows none', async () => {
+  const { credentials, source } = services()
+  const credential = { credentialId: 'mail', basic: { username: 'me', password: 'hidden' } }
+  const request = wire('CreateCredentialRequest', { credential })
+  const made = credentialOf(await credentials.create(request, call))
+  assert.deepEqual(made.basic, { username: 'me', password: '' })
+  const update = (paths: string[], change: object, etag = ''): Promise<object> =>
+    credentials.update(
+      wire('UpdateCredentialRequest', {
+        credential: { credentialId: 'mail', etag, ...change },
+        updateMask: { paths },
+      }),
+      call,
+    )
+  const renamed = credentialOf(await update(['basic.username'], { basic: { username: 'you' } }))
+  assert.equal(renamed.basic?.username, 'you')
+  assert.deepEqual(source.credential('default', 'mail')?.material, {
+    type: 'basic',
+    username: 'you',
+    password: 'hidden',
+  })
+  const stale = update(['description'], { description: 'd' }, made.etag)
+  assert.equal((await refusalOf(stale)).code, 'VERSION_MISMATCH')
+  const bearer = credentialOf(await update([], { bearer: { token: 'x' } }))
+  assert.deepEqual([bearer.kind, bearer.basic], ['bearer', undefined])
+  assert.deepEqual(source.credential('default', 'mail')?.material, { type: 'bearer', token: 'x' })
+})
+
+const wrong: readonly (readonly [field: string, credential: object])[] = [
+  ['credential.kind', {}],
+  ['credential.bearer.token', { bearer: {} }],
+  ['credential.bearer.token', { bearer: { token: 'a\r\nb' } }],
+  ['credential.basic.username', { basic: { username: 'a:b', password: 'p' } }],
+  [
+    'credential.oauth.token_url',
+    { oauth: { tokenUrl: 'http://a/', clientId: 'c', clientSecret: 's' } },
+  ],
+  ['credential.tls.certificate_pem', { tls: { certificatePem: 'x', privateKeyPem: 'y' } }],
+  ['credential.header.name', { header: { name: 'webhook-id', value: 'v' } }],
+  ['credential.aws.region', { aws: { accessKeyId: 'a', secretAccessKey: 's' } }],
+  ['credential.allowed_hosts[0]', { bearer: { token: 't' }, allowedHosts: ['a b'] }],
+]
+
+test('each kind is checked by its own rules', async () => {
+  const { credentials } = services()
+  for (const [field, credential] of wrong) {
+    const request = wire('CreateCredentialRequest', {
+      credential: { credentialId: 'c', ...credential },
+    })
+    const error = await refusalOf(credentials.create(request, call))
+    assert.equal(error.violations[0]?.field, field)
+  }
+})
+
+test('all is sealed anew under the present key, and the old one is needed no more', async () => {
+  const { door, clock } = services()
+  const { range: random } = createPrng(6)
+  const read = (path: string): string => Buffer.alloc(32, path).toString('base64')
+  const contextOf = (keyFile: string, ...oldKeyFiles: string[]) => {
+    const keyring = new Keyring({ keyFile, oldKeyFiles }, read, random)
+    return { door, view: new ResourceView(door), clock, random, keyring }
+  }
+  const credential = { credentialId: 'b', bearer: { token: 't' } }
+  const before = contextOf('old')
+  await new WebhookSecretService(before).create(wire('CreateWebhookSecretRequest', {}), call)
+  const credentials = new CredentialService(before)
+  await credentials.create(wire('CreateCredentialRequest', { credential }), call)
+  assert.equal(await resealAll(contextOf('new', 'old'), call), 2)
+  assert.equal(await resealAll(contextOf('new', 'old'), call), 0)
+  const { keyring } = contextOf('new')
+  const source = new StoredSecrets({ keyring, clock, table: () => door.table })
+  assert.equal(source.signingKeys('default', 'default')?.length, 1)
+  assert.equal(source.credential('default', 'b')?.material.type, 'bearer')
+})
+
+test('a namespace does not go while it holds secrets or credentials', async () => {
+  const { door, context, secrets } = services()
+  const namespaces = new NamespaceService({
+    ...context,
+    contentCount: () => Promise.resolve(0),
+    usage: () => Promise.resolve(sumOfUsage([])),
+  })
+  const namespace = 'shop'
+  await namespaces.create(wire('CreateNamespaceRequest', { namespace: { namespace } }), call)
+  await secrets.create(wire('CreateWebhookSecretRequest', { namespace }), call)
+  const removal = wire('DeleteNamespaceRequest', { namespace })
+  const refusal = await refusalOf(namespaces.delete(removal, call))
+  assert.equal(refusal.code, 'RESOURCE_BUSY')
+  assert.match(refusal.message, /1 secrets or credentials/)
+  const secretId = 'default'
+  await secrets.delete(wire('DeleteWebhookSecretRequest', { namespace, secretId }), call)
+  await namespaces.delete(removal, call)
+  assert.equal(door.table.countOf('secret') + door.table.countOf('namespace'), 0)
+})

@@ -1,0 +1,105 @@
+// If this broke: a receiver that is gone for good is asked for ever, or one that was enabled again
+// stays silent, or one gone resource silences the whole host.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { createPrng } from '#base/prng'
+import { apiCodec, type MessageInputs, type MessageName } from '#proto'
+import { SchedulerError } from '#engine/kernel/errors'
+import { StandingClock } from '#engine/testing/solo-group'
+import { LoneTable } from '#engine/catalog/testing/solo-table'
+import { ResourceView } from '#engine/catalog/resource-view'
+import {
+  type DisabledTargetMessage,
+  DisabledTargets,
+  disablingMax,
+} from '#engine/catalog/disabled-targets'
+import { TargetService } from './target-service.ts'
+
+const call = { timeoutMs: 1_000 }
+const url = 'https://hooks.example/services/a'
+const at = { namespace: 'default', url, credential: '' }
+
+function fixture() {
+  const door = new LoneTable()
+  const clock = new StandingClock()
+  const told: string[] = []
+  const warn = (message: string): void => {
+    told.push(message)
+  }
+  const context = { door, view: new ResourceView(door), clock, random: createPrng(1).range }
+  const targets = new DisabledTargets({ door: () => door, clock, warn })
+  return { door, told, targets, service: new TargetService(context) }
+}
+
+function wire<Name extends MessageName>(name: Name, message: MessageInputs[Name]) {
+  const codec = apiCodec(name)
+  return codec.decode(codec.encode(message))
+}
+
+const listed = (answer: object): readonly DisabledTargetMessage[] =>
+  (answer as { targets: DisabledTargetMessage[] }).targets
+
+async function codeOf(promise: Promise<unknown>): Promise<string> {
+  try {
+    await promise
+    return 'ok'
+  } catch (error) {
+    if (error instanceof SchedulerError) return error.code
+    throw error
+  }
+}
+
+const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
+
+test('an answer disables its own URL and credential, until somebody enables it (T1)', async () => {
+  const { targets, service } = fixture()
+  assert.equal(targets.refusalOf(at), undefined)
+  targets.disable(at, { taskId: 't-1', reason: 'the receiver answered 410' })
+  await turn()
+  const refusal = targets.refusalOf(at) ?? ''
+  assert.match(refusal, /disabled since .* by the answer to task t-1: .*410; .*EnableTarget/)
+  const same = { ...at, url: 'HTTPS://HOOKS.example:443/services/./a#part' }
+  assert.notEqual(targets.refusalOf(same), undefined, 'however it is written')
+  const others = [
+    { ...at, url: 'https://hooks.example/services/b' },
+    { ...at, url: `${url}?channel=2` },
+    { ...at, credential: 'other' },
+    { ...at, namespace: 'another' },
+  ]
+  for (const other of others) assert.equal(targets.refusalOf(other), undefined, other.url)
+  const [found, ...more] = listed(await service.list(wire('ListDisabledTargetsRequest', {}), call))
+  assert.equal(more.length, 0)
+  assert.deepEqual([found?.url, found?.taskId], [url, 't-1'])
+  const request = wire('EnableTargetRequest', { url, requestId: 'one' })
+  await service.enable(request, call)
+  assert.equal(targets.refusalOf(at), undefined)
+  assert.equal(await codeOf(service.enable(request, call)), 'ok', 'the same request')
+  const again = wire('EnableTargetRequest', { url, requestId: 'two' })
+  assert.equal(await codeOf(service.enable(again, call)), 'RESOURCE_NOT_FOUND')
+})
+
+test('one is disabled by hand; again it keeps its first reason', async () => {
+  const { targets, service } = fixture()
+  const disable = (reason: string): Promise<object> =>
+    service.disable(wire('DisableTargetRequest', { url, reason }), call)
+  await disable('it moves')
+  await disable('another')
+  assert.match(targets.refusalOf(at) ?? '', /by hand: it moves;/)
+  const nowhere = wire('DisableTargetRequest', { url: 'hooks.example' })
+  assert.equal(await codeOf(service.disable(nowhere, call)), 'INVALID_ARGUMENT')
+})
+
+test('a thousand answers that say the same are one change, and have a bound', async () => {
+  const { door, targets, told } = fixture()
+  for (let i = 0; i < 1_000; i += 1) {
+    targets.disable(at, { taskId: `t-${i}`, reason: '' })
+    targets.disable({ ...at, url: `${url}/${i}` }, { taskId: `t-${i}`, reason: '' })
+  }
+  await turn()
+  assert.equal(door.table.countOf('disabledTarget'), disablingMax)
+  assert.equal(told.length, disablingMax)
+  targets.disable(at, { taskId: 'late', reason: '' })
+  await turn()
+  assert.match(targets.refusalOf(at) ?? '', /task t-0/, 'the first one stays')
+})

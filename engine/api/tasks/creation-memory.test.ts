@@ -1,0 +1,63 @@
+// If this breaks: a task or schedule that was deleted is made again by a late try of the request
+// that made it: it runs a second time, even one that is to run at most once (seed 500020).
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { ScheduleFixture } from '../testing/schedule-fixture.ts'
+
+const minuteMs = 60_000
+const task = { queue: '', target: { webhook: { url: 'https://example.com/hook' } } }
+
+interface Created {
+  readonly task: { readonly taskId: string }
+  readonly existing: boolean
+}
+
+const create = (fixture: ScheduleFixture, requestId: string): Promise<Created> =>
+  fixture.ask<Created>('TaskService/CreateTask', { task: { ...task, taskId: 'a' }, requestId })
+
+async function taskCount(fixture: ScheduleFixture): Promise<number> {
+  const { tasks } = await fixture.ask<{ tasks: object[] }>('TaskService/ListTasks', {})
+  return tasks.length
+}
+
+test('T4: a late try of a creation does not bring back a deleted task', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  assert.ok(!(await create(fixture, 'r1')).existing)
+  await fixture.run('a', 'SUCCEEDED')
+  await fixture.ask('TaskService/DeleteTask', { taskId: 'a' })
+  const late = await create(fixture, 'r1')
+  assert.deepEqual([late.task.taskId, late.existing], ['a', true])
+  assert.equal(await taskCount(fixture), 0)
+  // Over a restart, too; and while it had not run when it was deleted.
+  const later = await fixture.restart({ flush: true })
+  assert.ok((await create(later, 'r1')).existing)
+  assert.ok(!(await create(later, 'r2')).existing, 'another request makes another task')
+  await later.ask('TaskService/DeleteTask', { taskId: 'a', force: true })
+  for (const requestId of ['r1', 'r2']) assert.ok((await create(later, requestId)).existing)
+  assert.equal(await taskCount(later), 0)
+  await later.pass(11 * minuteMs)
+  assert.ok(!(await create(later, 'r2')).existing, 'no call lasts so long')
+})
+
+test('T4: nor a deleted schedule', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const schedule = { scheduleId: 's', spec: { cron: ['* * * * *'] }, taskTemplate: task }
+  type Made = { readonly schedule: { readonly scheduleId: string }; readonly existing: boolean }
+  const make = (requestId: string): Promise<Made> =>
+    fixture.ask('ScheduleService/CreateSchedule', { schedule, requestId })
+  assert.ok(!(await make('r1')).existing)
+  await fixture.ask('ScheduleService/DeleteSchedule', { scheduleId: 's' })
+  const late = await make('r1')
+  assert.deepEqual([late.schedule.scheduleId, late.existing], ['s', true])
+  // An update that makes what is not there would, as well.
+  const update = { schedule, allowMissing: true, requestId: 'r3' }
+  assert.ok(!(await make('r2')).existing)
+  await fixture.pass(11 * minuteMs)
+  await fixture.ask('ScheduleService/UpdateSchedule', update)
+  await fixture.ask('ScheduleService/DeleteSchedule', { scheduleId: 's' })
+  await fixture.ask('ScheduleService/UpdateSchedule', update)
+  const read = fixture.ask('ScheduleService/GetSchedule', { scheduleId: 's' })
+  await assert.rejects(read, { code: 'SCHEDULE_NOT_FOUND' })
+  assert.ok(!(await make('r4')).existing)
+})

@@ -1,0 +1,222 @@
+// Why a task has or has not run, in sentences: what happened, then what is awaited.
+// Owns: the sentences, made of the record and of what its shard's leader says.  Does not: look.
+
+import {
+  type AttemptRecord,
+  countedAttempts,
+  ageBeginsMs,
+  dueAtMs,
+  isPutOff,
+  noSession,
+  type TaskRecord,
+  type VisibleTaskState,
+} from '#machine'
+import type { HostDelay } from '#engine/scheduler/limits/host-delays'
+import { hostReasons, type TaskAhead, type TaskHold } from '#engine/scheduler/stats/task-hold'
+import type { Paused } from './task-defaults.ts'
+import { visibleState } from './task-output.ts'
+import { toTimestamp, type WireTimestamp } from '../request/validate.ts'
+
+export interface Explanation {
+  /** UPPER_SNAKE, for programs. */
+  readonly code: string
+  readonly message: string
+  readonly time: WireTimestamp | null
+}
+
+/** What is known beside the record. */
+interface Moment {
+  readonly clockMs: number
+  readonly pause: Paused | undefined
+  /** What it waits for, as the leader of its shard knows it. */
+  readonly hold: TaskHold | undefined
+}
+
+/** What a due task waits for, for programs; undefined: it is not due. */
+export function blockReason(task: TaskRecord, moment: Moment): string | undefined {
+  const { clockMs, pause, hold } = moment
+  if (visibleState(task, clockMs) !== 'READY') return undefined
+  if (pause !== undefined) return pause.what === 'NAMESPACE' ? pause.what : `${pause.what}_PAUSED`
+  return hold?.reason ?? 'CAPACITY'
+}
+
+export function explain(task: TaskRecord, moment: Moment): Explanation[] {
+  const told = [created(task), ...task.attempts.map(attempted)]
+  const redriveCount = task.extra?.redriveCount ?? 0
+  if (redriveCount > 0) {
+    const times = redriveCount === 1 ? 'once' : `${redriveCount} times`
+    const message = `it had failed and was put back to work ${times}; attempts count anew since`
+    told.push(said('REDRIVEN', message, 0))
+  }
+  return [...told, ...awaited(task, moment)]
+}
+
+function said(code: string, message: string, timeMs: number): Explanation {
+  return { code, message, time: toTimestamp(timeMs) }
+}
+
+function created(task: TaskRecord): Explanation {
+  const { origin, extra, createdAtMs } = task
+  const cause = extra?.cause
+  if (cause !== undefined) {
+    const message = `it was made to tell ${cause.event} of task ${cause.task.key}`
+    return said('CREATED', message, createdAtMs)
+  }
+  const by = origin === undefined ? 'by a client' : `by schedule ${origin.scheduleKey}`
+  return said('CREATED', `it was made ${by}`, createdAtMs)
+}
+
+function attempted(attempt: AttemptRecord): Explanation {
+  const { outcome, error, status } = attempt
+  const why = error === '' ? '' : `: ${error}`
+  const answer = status > 0 ? ` with status ${status}` : ''
+  const message = `attempt ${attempt.attempt} ended ${outcome}${answer}${why}`
+  return said(`ATTEMPT_${outcome}`, message, attempt.endedAtMs)
+}
+
+function awaited(task: TaskRecord, moment: Moment): Explanation[] {
+  const state = visibleState(task, moment.clockMs)
+  switch (state) {
+    case 'PENDING':
+      return [pending(task), ...paused(moment.pause), ...limits(task)]
+    case 'RETRYING':
+      return [retrying(task), ...paused(moment.pause), ...limits(task)]
+    case 'READY':
+      return [ready(task, moment), ...limits(task)]
+    case 'CLAIMED':
+    case 'RUNNING':
+      return [running(task, state)]
+    default:
+      return [ended(task, state)]
+  }
+}
+
+function pending(task: TaskRecord): Explanation {
+  const { definition, nextAttemptAtMs } = task
+  const spread = nextAttemptAtMs - definition.fireAtMs
+  const jitter =
+    spread > 0 ? `, ${spread} ms after its time for its place in its jitter window` : ''
+  return said('NOT_DUE', `it waits for its time${jitter}`, nextAttemptAtMs)
+}
+
+function retrying(task: TaskRecord): Explanation {
+  const { nextAttemptAtMs, attemptCount } = task
+  if (isPutOff(task)) {
+    const message = 'its worker or receiver has put it off until then; no attempt was counted'
+    return said('PUT_OFF', message, nextAttemptAtMs)
+  }
+  const message = `it waits for attempt ${attemptCount + 1}, after the backoff of its retry policy`
+  return said('RETRY_BACKOFF', message, nextAttemptAtMs)
+}
+
+function ready(task: TaskRecord, { pause, hold }: Moment): Explanation {
+  const [isPaused] = paused(pause)
+  if (isPaused !== undefined) return isPaused
+  const { queue, extra } = task.definition
+  const key = extra?.concurrencyKey ?? ''
+  const since = (message: string): Explanation =>
+    said(hold?.reason ?? 'CAPACITY', message, task.nextAttemptAtMs)
+  if (hold === undefined) {
+    return since(`it is due and waits for room among the executors of queue ${queue}`)
+  }
+  switch (hold.reason) {
+    case 'ORDERING':
+      return since(`it waits for its turn${hold.ahead === undefined ? '' : behind(hold.ahead)}`)
+    case 'NO_WORKER':
+      return since(`it waits until a worker of queue ${queue} asks for it`)
+    case 'QUEUE_RATE':
+    case 'QUEUE_CONCURRENCY':
+      return since(`it waits for the ${limitOf(hold.reason)} of queue ${queue}`)
+    case 'KEY_RATE':
+    case 'KEY_CONCURRENCY':
+      return since(`it waits for the ${limitOf(hold.reason)} of key ${key} of queue ${queue}`)
+    case 'HOST_RATE':
+    case 'HOST_CONCURRENCY':
+      return since(`it waits for the ${limitOf(hold.reason)} of its target's host`)
+    case 'KEY_THROTTLED':
+      return since(`it waits for key ${key} of queue ${queue}, whose targets asked for less`)
+    case 'NAMESPACE':
+      return since('it waits for what its namespace may start: a quota is used up')
+    case 'CLUSTER_PAUSED':
+      return since('the cluster was paused, or its leader has just started; it goes on')
+    case 'QUEUE_PAUSED':
+    case 'KEY_PAUSED':
+      return since(`queue ${queue} was paused, and goes on`)
+    default:
+      return hold.host === undefined ? since('it waits for its host') : awaitsHost(hold.host)
+  }
+}
+
+const limitOf = (reason: string): string =>
+  reason.endsWith('_RATE') ? 'rate limit' : 'concurrency limit'
+
+function behind({ key, state, atMs }: TaskAhead): string {
+  const id = key.slice(key.indexOf('/') + 1)
+  const when = `${state === 'RETRYING' ? 'until' : 'since'} ${textOf(atMs)}`
+  return `: task ${id}, which has the same ordering key and comes first, is ${state} ${when}`
+}
+
+const textOf = (ms: number): string => new Date(ms).toISOString()
+
+function awaitsHost({ host, reason, nextTryMs, waiting, sinceMs = 0 }: HostDelay): Explanation {
+  const name = host.slice(host.indexOf('/') + 1)
+  const since = sinceMs === 0 ? '' : ` since ${textOf(sinceMs)}`
+  const why = {
+    SILENT: `does not answer${since}: the circuit is open, and one task at a time tries it`,
+    THROTTLED: `asked for less${since}`,
+    BUSY: 'has as many attempts under way as it keeps up with',
+  }[reason]
+  const message = `it waits for ${name}, which ${why}; ${waiting} tasks of its queue wait for it`
+  return said(hostReasons[reason], message, nextTryMs)
+}
+
+function paused(pause: Paused | undefined): Explanation[] {
+  if (pause === undefined) return []
+  const { what, name, reason, sinceMs, untilMs } = pause
+  const since = sinceMs === 0 ? '' : ` since ${textOf(sinceMs)}`
+  const why = reason === '' ? '' : `: ${reason}`
+  const until = untilMs > 0 ? '' : '; it has to be resumed'
+  const paused = what === 'CLUSTER' ? 'the cluster' : `${what.toLowerCase()} ${name}`
+  const message = `${paused} is paused${since}${why}${until}`
+  return [said(`${what}_PAUSED`, message, untilMs)]
+}
+
+/** What would end it without another attempt. */
+function limits(task: TaskRecord): Explanation[] {
+  const { retry, startDeadlineMs } = task.definition
+  const dueMs = dueAtMs(task.definition)
+  const told: Explanation[] = []
+  if (startDeadlineMs > 0 && task.state === 'PENDING') {
+    const message = 'it ends EXPIRED if it has not started by then'
+    told.push(said('START_DEADLINE', message, dueMs + startDeadlineMs))
+  }
+  if (retry.maxAttempts > 0) {
+    const left = retry.maxAttempts - countedAttempts(task)
+    const message = `${left} of ${retry.maxAttempts} attempts are left`
+    told.push(said('ATTEMPTS_LEFT', message, 0))
+  }
+  if (retry.maxAgeMs > 0) {
+    const endMs = ageBeginsMs(task) + retry.maxAgeMs
+    told.push(said('MAX_AGE', 'no attempt starts after this', endMs))
+  }
+  return told
+}
+
+function running(task: TaskRecord, state: VisibleTaskState): Explanation {
+  const { lease } = task
+  if (lease?.sessionId === noSession) {
+    const message = `the receiver of attempt ${lease.attempt} works on it, and reports until then`
+    return said('IN_FLIGHT', message, lease.deadlineMs)
+  }
+  const who = lease === undefined ? '' : ` on node/${lease.nodeId} under token ${lease.token}`
+  const verb = state === 'CLAIMED' ? 'is granted' : 'is under way'
+  const message = `attempt ${lease?.attempt ?? 0} ${verb}${who}; it is given up at this time`
+  return said('IN_FLIGHT', message, lease?.deadlineMs ?? 0)
+}
+
+function ended(task: TaskRecord, state: VisibleTaskState): Explanation {
+  const reason = task.extra?.endNote ?? ''
+  const why = reason === '' ? '' : `: ${reason}`
+  const kept = state === 'FAILED' ? '; it is a dead letter and can be redriven' : ''
+  return said(state, `it ended ${state}, ${task.endReason}${why}${kept}`, task.endedAtMs)
+}

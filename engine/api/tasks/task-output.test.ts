@@ -1,0 +1,73 @@
+// If this breaks: a token in a header reaches somebody who has no business with it: the receiver of
+// another request, or a worker.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { type AttemptRecord, type CallbackCause, plainTask, type TaskRecord } from '#machine'
+import { apiCodec } from '#proto'
+import { assignmentOf } from '../workers/gateway.ts'
+import { failed } from '../workers/worker-reports.ts'
+import { definitionOf } from './task-input.ts'
+import { attemptToWire, payloadOf, taskToWire } from './task-output.ts'
+import { Violations } from '../request/validate.ts'
+
+const codec = apiCodec('Task')
+
+function taskWith(target: object): TaskRecord {
+  const headers = { authorization: 'hush-hush' }
+  const callback = { webhook: { url: 'https://b.test/', headers } }
+  const given = { target, payload: Buffer.from('p'), metadata: { note: 'told' } }
+  const callbacks = [{ events: ['CALLBACK_EVENT_SUCCESS'], target: callback, includePayload: true }]
+  const wire = codec.decode(codec.encode({ ...given, callbacks } as never))
+  const violations = new Violations()
+  const definition = definitionOf(wire, { violations, path: '', nowMs: 0 })
+  violations.check()
+  return {
+    ...{ key: 'default/a', number: 1, state: 'COMPLETED', version: 1, definition },
+    ...{ createdAtMs: 1, updatedAtMs: 1, nextAttemptAtMs: 1, attemptCount: 0, lease: undefined },
+    ...{ attempts: [], endedAtMs: 1, endReason: 'NONE', requests: [], origin: undefined },
+  }
+}
+
+test('headers reach the request that they are for, and who may edit the task', () => {
+  const webhook = { url: 'https://a.test/', headers: { authorization: 'hush-hush' } }
+  const sent = taskWith({ webhook })
+  const view = { shard: 1, clockMs: 0 }
+  const timesTold = (told: object | string): number =>
+    JSON.stringify(told).split('hush-hush').length - 1
+  assert.equal(timesTold(taskToWire(sent, { ...view, full: true })), 2, 'its own, and the callback')
+  assert.equal(timesTold(taskToWire(sent, { ...view, full: false })), 0, 'who reports by token')
+
+  const pulled = assignmentOf(taskWith({ worker: { handler: 'x' } }), 1, 0)
+  assert.equal(timesTold(pulled), 0, 'a worker')
+  assert.match(JSON.stringify(pulled), /told/)
+
+  const cause: CallbackCause = { event: 'SUCCESS', includesPayload: true, atMs: 1, task: sent }
+  const carrier = { ...sent, extra: { ...plainTask, cause } }
+  const event = Buffer.from(payloadOf(carrier, new Uint8Array(0), 1)).toString()
+  assert.equal(timesTold(event), 0, 'the receiver of a callback')
+  assert.match(event, /"note":"told"/)
+})
+
+// If it broke, whoever looks into a failure of a worker would have to look into its log.
+test('a failed attempt says where it happened, in the full view', () => {
+  const violations = new Violations()
+  const report = failed(
+    { message: 'no paper', stack: 'Error: no paper\n    at print' },
+    violations,
+    5,
+  )
+  const { outcome, status, error, response, startedAtMs, endedAtMs, details } = report
+  assert.ok(outcome !== 'ACCEPTED')
+  assert.ok(details !== undefined)
+  const more = { grantedAtMs: 1, retryAfterMs: 0, nextAttemptAtMs: 0 }
+  const attempt: AttemptRecord = {
+    ...{ attempt: 1, token: 1, sessionId: 1, nodeId: 1, outcome, status, error, response },
+    ...{ startedAtMs, endedAtMs, details: { ...details, ...more } },
+  }
+  const task = { ...taskWith({ worker: { handler: 'x' } }), attempts: [attempt] }
+  const stackOf = (full: boolean): unknown =>
+    (attemptToWire(task, attempt, full) as { error: { stack: string } }).error.stack
+  assert.equal(stackOf(true), 'Error: no paper\n    at print')
+  assert.equal(stackOf(false), '')
+})

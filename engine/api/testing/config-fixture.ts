@@ -1,0 +1,49 @@
+// ConfigService for tests, from end to end: what is applied, exported and told.
+// Owns: those calls.  Does not: know resources (the tests do).
+
+import type { MessageOutputs } from '#proto'
+import { SchedulerError } from '#engine/kernel/errors'
+import type { ScheduleFixture } from './schedule-fixture.ts'
+
+export type Change = MessageOutputs['ResourceChange']
+type Exported = MessageOutputs['ExportResourcesResponse']
+
+export async function apply(
+  fixture: ScheduleFixture,
+  resources: readonly object[],
+  more: object = {},
+): Promise<readonly Change[]> {
+  const request = { resources, ...more }
+  return (await fixture.ask<{ changes: Change[] }>('ConfigService/ApplyResources', request)).changes
+}
+
+export async function exported(fixture: ScheduleFixture, more: object = {}): Promise<object[]> {
+  const resources: object[] = []
+  let pageToken = ''
+  do {
+    const page = await fixture.ask<Exported>('ConfigService/ExportResources', {
+      pageToken,
+      ...more,
+    })
+    resources.push(...page.resources)
+    pageToken = page.nextPageToken
+  } while (pageToken !== '')
+  return resources
+}
+
+export const told = (changes: readonly Change[]): string[] =>
+  changes.map(({ resourceId, action, error }) => {
+    const failed = error === null ? '' : ` ${error.message}`
+    return `${resourceId} ${action.replace('CHANGE_ACTION_', '')}${failed}`
+  })
+
+/** The fields that were refused. */
+export async function wrongOf(promise: Promise<unknown>): Promise<string[]> {
+  try {
+    await promise
+  } catch (error) {
+    if (error instanceof SchedulerError) return error.violations.map(({ field }) => field)
+    throw error
+  }
+  return []
+}

@@ -1,0 +1,255 @@
+// Schedules for tests from end to end: the services, the router, one shard's machine over LevelDB,
+// and its leader's duties about schedules, on a clock that a test moves.
+// Owns: the composition and the leader's turns.  Does not: execute attempts (a test does).
+
+import type { TestContext } from 'node:test'
+import { createPrng } from '#base/prng'
+import type { NodeId } from '#base/brand'
+import type { AttemptResult, Command, Outcome } from '#machine'
+import { apiCodec, apiLimits, type MessageName } from '#proto'
+import { commandToFields } from '#engine/shard/codec/command-codec'
+import { decodeOperation, type OperationMessage } from '#engine/catalog/operation-record'
+import { OperationRunner } from '../operations/operation-runner.ts'
+import { emptyTopology } from '#engine/cluster/metadata/topology'
+import { operationSteps } from '../operation-steps.ts'
+import { CalendarChanges, type CalendarChangesOptions } from '../calendars/calendar-changes.ts'
+import { QueueWatch } from '../queues/queue-watch.ts'
+import { Trimmer } from '../queues/trimmer.ts'
+import { KeptBounds } from '#engine/catalog/retention-counts'
+import { LoneTable } from '#engine/catalog/testing/solo-table'
+import type { ResourceContext } from '../request/resource-calls.ts'
+import { resourceHandlers } from '../resource-handlers.ts'
+import { statsReader } from '../queues/queue-stats-reader.ts'
+import { ResourceView } from '#engine/catalog/resource-view'
+import { TaskQuotas } from '../tasks/task-quotas.ts'
+import { usageReader } from '../tasks/usage-reader.ts'
+import { TaskDefaults } from '../tasks/task-defaults.ts'
+import { type LoneShard, restartLoneShard, startLoneShard } from '#engine/testing/solo-shard'
+import { Router } from '#engine/cluster/router'
+import type { LoggedEvent } from '#engine/shard/event-log'
+import { ScheduleDuties } from '#engine/scheduler/schedules/schedule-driver'
+import { calendarsOf, ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
+import { configHandlers } from '../config/config-handlers.ts'
+import { scheduleHandlers } from '../schedules/schedule-handlers.ts'
+import type { Handler } from '../request/status.ts'
+import { taskHandlers } from '../tasks/task-handlers.ts'
+import type { ServiceContext } from '../tasks/task-calls.ts'
+
+const random = createPrng(1).range
+
+const call = { timeoutMs: 5_000 }
+const sessionId = 7
+/** Turns of the leader until nothing is due: more is a loop. */
+const turnsMax = 1_000
+
+/** There is no node that could be drained. */
+const aloneInTheCluster = {
+  cluster: {
+    facts: () => Promise.resolve(undefined),
+    backup: () => Promise.reject(new Error('there is no cluster')),
+    scrub: () => Promise.reject(new Error('there is no cluster')),
+  },
+  directoryState: () => emptyTopology,
+  isAlive: () => true,
+  propose: () => Promise.resolve('refused' as const),
+}
+
+export class ScheduleFixture {
+  readonly shard: LoneShard
+  readonly warnings: string[] = []
+  /** Events that the directory would be told. */
+  readonly told: string[] = []
+  /** False: an older node may come to lead the shard. */
+  hasNews = true
+  /** What the node that is asked allows. */
+  payloadBytesMax: number = apiLimits.payloadBytesDefaultMax
+  private readonly t: TestContext
+  private readonly door: LoneTable
+  private readonly handlers: Readonly<Record<string, Handler>>
+  private readonly duties: ScheduleDuties
+  private readonly runner: OperationRunner
+  private readonly trimmer: Trimmer
+  private readonly queueWatch: QueueWatch
+  /** What the leader of the directory heeds calendars with. */
+  readonly calendarDoors: CalendarChangesOptions
+  private readonly calendarChanges: CalendarChanges
+
+  private constructor(t: TestContext, shard: LoneShard, door: LoneTable) {
+    this.t = t
+    this.shard = shard
+    this.door = door
+    const { clock, local } = shard
+    const router = new Router({
+      self: 1 as NodeId,
+      clock,
+      shards: new Map([[local.group, local]]),
+      replicasOf: () => [],
+      remote: () => Promise.reject(new Error('there is no other node')),
+      hasNews: () => this.hasNews,
+    })
+    const view = new ResourceView(door)
+    const allowed = (): number => this.payloadBytesMax
+    const resources: ResourceContext = {
+      ...{ door, view, clock, random },
+      get payloadBytesMax() {
+        return allowed()
+      },
+    }
+    const defaults = new TaskDefaults(resources)
+    const shardCount = (): number => 1
+    const quotas = new TaskQuotas(resources, usageReader({ router, clock, shardCount }))
+    const context: ServiceContext = { router, clock, random, shardCount, defaults, quotas }
+    this.handlers = {
+      ...resourceHandlers(resources, context),
+      ...taskHandlers(context),
+      ...scheduleHandlers(context, resources),
+      ...configHandlers(context, resources),
+    }
+    const calendars = calendarsOf(() => view)
+    this.duties = new ScheduleDuties({
+      machine: () => shard.replica.machine,
+      clock,
+      cache: new ScheduleCache({ calendars, random }),
+      warn: (message) => this.warnings.push(message),
+    })
+    const warn = (message: string): void => {
+      this.warnings.push(message)
+    }
+    const leading = { door, clock, warn, leads: () => true }
+    const steps = operationSteps({ ...context, ...resources, ...aloneInTheCluster })
+    this.runner = new OperationRunner({ ...leading, steps })
+    const tell = ({ type }: LoggedEvent): void => {
+      this.told.push(type)
+    }
+    const stats = statsReader({ router, clock, shardCount })
+    this.queueWatch = new QueueWatch({ ...leading, view, stats, tell })
+    this.trimmer = new Trimmer({ ...leading, view, router, shardCount, tell })
+    this.calendarDoors = { ...leading, view, router, shardCount }
+    this.calendarChanges = new CalendarChanges(this.calendarDoors)
+  }
+
+  /** Pauses that are over are written down, late queues say so. */
+  watchQueues(): Promise<void> {
+    return this.queueWatch.look()
+  }
+
+  /** Schedules are planned by the days that their calendars have now. */
+  heedCalendars(): Promise<void> {
+    return this.calendarChanges.round()
+  }
+
+  /** What is kept beyond its bounds goes. */
+  trim(): Promise<void> {
+    return this.trimmer.round()
+  }
+
+  static async start(t: TestContext): Promise<ScheduleFixture> {
+    const door = new LoneTable()
+    const bounds = new KeptBounds(new ResourceView(door))
+    return ScheduleFixture.of(t, await startLoneShard(t, { bounds }), door)
+  }
+
+  private static of(t: TestContext, shard: LoneShard, door: LoneTable): ScheduleFixture {
+    const fixture = new ScheduleFixture(t, shard, door)
+    t.after(() => fixture.runner.stop())
+    return fixture
+  }
+
+  /** The node ends and starts again; this fixture is over, the one that it gives goes on. */
+  async restart(options: { readonly flush: boolean }): Promise<ScheduleFixture> {
+    this.runner.stop()
+    const shard = await restartLoneShard(this.t, this.shard, options)
+    return ScheduleFixture.of(this.t, shard, this.door)
+  }
+
+  get nowMs(): number {
+    return this.shard.clock.wallMs()
+  }
+
+  /** A call as the server sees it, with the defaults of the wire. */
+  async ask<Answer = Record<string, never>>(method: string, request: object): Promise<Answer> {
+    const name = `${method.split('/')[1]}Request` as MessageName
+    const codec = apiCodec(name)
+    const handler = this.handlers[method] as Handler
+    const answer = await handler(codec.decode(codec.encode(request as never)) as never, call)
+    return answer as Answer
+  }
+
+  schedules<Answer = Record<string, never>>(method: string, request: object): Promise<Answer> {
+    return this.ask<Answer>(`ScheduleService/${method}`, request)
+  }
+
+  async apply(...commands: Command[]): Promise<readonly Outcome[]> {
+    const write = { commands: commands.map(commandToFields), bytes: 100 }
+    const { local } = this.shard
+    const answer = await local.write({ ...write, returnTasks: [], returnSchedules: [] }, 5_000)
+    return answer.outcomes
+  }
+
+  /** Time passes, and the leader does what is due. */
+  async pass(ms: number): Promise<void> {
+    this.shard.clock.pass(ms)
+    await this.lead()
+  }
+
+  async lead(): Promise<void> {
+    const { nowMs } = this
+    await this.apply({ type: 'AdvanceClock', clockMs: nowMs, sparesSessions: false })
+    for (let turn = 0; turn < turnsMax; turn += 1) {
+      const { machine } = this.shard.replica
+      machine.collectDue(1_000)
+      const { commands, bytes } = this.duties.plan(nowMs)
+      if (commands.length === 0) return
+      const write = { commands, bytes, returnTasks: [], returnSchedules: [] }
+      await this.shard.local.write(write, 5_000)
+    }
+    throw new Error('the leader comes to an end')
+  }
+
+  operation(id: string): OperationMessage | undefined {
+    const found = this.door.table.get('operation', id)
+    return found === undefined ? undefined : decodeOperation(found.value).operation
+  }
+
+  /** A page of every operation that is under way, at once. */
+  operate(): void {
+    this.runner.maintain()
+  }
+
+  /** An attempt of a task begins and, unless it is to go on, ends. */
+  async run(id: string, outcome?: AttemptResult['outcome']): Promise<void> {
+    const key = `default/${id}`
+    const { nowMs } = this
+    await this.apply(
+      { type: 'AdvanceClock', clockMs: nowMs, sparesSessions: false },
+      { type: 'OpenSession', sessionId, nodeId: 1, ttlMs: 10 ** 12 },
+      { type: 'GrantLeases', sessionId, start: true, keys: [key] },
+    )
+    if (outcome !== undefined) await this.end(id, outcome)
+  }
+
+  async end(id: string, outcome: AttemptResult['outcome']): Promise<void> {
+    const task = this.shard.replica.machine.readTask(`default/${id}`)
+    await this.report({ task: task?.number ?? 0, token: task?.lease?.token ?? 0 }, outcome)
+  }
+
+  /** Whatever the lease is by now. */
+  async report(
+    lease: Pick<AttemptResult, 'task' | 'token'>,
+    outcome: AttemptResult['outcome'] = 'SUCCEEDED',
+  ): Promise<readonly Outcome[]> {
+    const { nowMs } = this
+    const result: AttemptResult = {
+      ...lease,
+      outcome,
+      status: 0,
+      error: '',
+      response: new Uint8Array(0),
+      startedAtMs: nowMs,
+      endedAtMs: nowMs,
+      retryAfterMs: 0,
+      jitter: 0,
+    }
+    return await this.apply({ type: 'CompleteAttempts', sessionId, results: [result] })
+  }
+}

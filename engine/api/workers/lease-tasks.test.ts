@@ -1,0 +1,96 @@
+// If this breaks: a task begins after its cluster was said to be paused, or goes to a worker whose
+// key was revoked; or a worker loses attempts in an answer that it can not read.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { NodeId } from '#base/brand'
+import { apiCodec, apiLimits } from '#proto'
+import { SchedulerError } from '#engine/kernel/errors'
+import { createWork, startLoneDesk } from '#engine/testing/solo-matcher'
+import { loneGroup, loneNode } from '#engine/testing/solo-group'
+import { Router } from '#engine/cluster/router'
+import { encodeSpec } from '#engine/shard/codec/task-spec'
+import { WorkerGateway } from './gateway.ts'
+import { leaseTasks } from './lease-tasks.ts'
+
+const otherNode = 2 as NodeId
+
+test('P3: what one call leases of several shards is one order until it is answered', async (t) => {
+  const desk = await startLoneDesk(t)
+  const { clock, local } = desk
+  await createWork(desk, 'a')
+  const ordered: unknown[] = []
+  const router = new Router({
+    ...{ self: loneNode, clock, shards: new Map([[loneGroup, local]]) },
+    replicasOf: (group) => [group === loneGroup ? loneNode : otherNode],
+    remote: async () => {
+      // By now the first shard has given its task.
+      ordered.push([...router.orders][0])
+      clock.pass(100)
+      throw new SchedulerError('NO_LEADER', 'it has none at the moment')
+    },
+  })
+  const own = { nodeId: loneNode, router, clock }
+  const gateway = new WorkerGateway({ ...own, random: () => 0, shardCount: () => 2 })
+  t.after(() => gateway.close())
+  const request = { workerId: 'w', queues: ['default'], maxTasks: 2 }
+  const leased = await leaseTasks(gateway, request, { timeoutMs: 1_000 })
+  assert.equal(leased.length, 1)
+  assert.ok(ordered.length > 1, 'the other shard was asked again')
+  assert.equal(new Set(ordered).size, 1)
+  assert.equal(router.orders.size, 0)
+})
+
+test('a worker that lost its rights while it waited is given nothing', async (t) => {
+  const desk = await startLoneDesk(t)
+  const { clock, local } = desk
+  const router = new Router({
+    ...{ self: loneNode, clock, shards: new Map([[loneGroup, local]]) },
+    replicasOf: () => [loneNode],
+    remote: () => assert.fail('there is one shard, and it is here'),
+  })
+  const own = { nodeId: loneNode, router, clock }
+  const gateway = new WorkerGateway({ ...own, random: () => 0, shardCount: () => 1 })
+  t.after(() => gateway.close())
+  const refusal = new SchedulerError('UNAUTHENTICATED', 'this API key is not known, or was revoked')
+  let isRevoked = false
+  const { promise: waits, resolve: isWaiting } = Promise.withResolvers<void>()
+  const assertStillMay = (): void => {
+    if (isRevoked) throw refusal
+    isWaiting()
+  }
+  const request = { workerId: 'w', queues: ['default'], wait: { seconds: 20, nanos: 0 } }
+  const leased = leaseTasks(gateway, request, { timeoutMs: 30_000, assertStillMay })
+  const refused = assert.rejects(leased, refusal)
+  await waits
+  isRevoked = true
+  await createWork(desk, 'a')
+  await refused
+  assert.equal(local.replica.machine.leaseCount, 0)
+})
+
+test('K7: big tasks are leased as far as an answer holds them; the others wait', async (t) => {
+  const desk = await startLoneDesk(t)
+  const { clock, local } = desk
+  const words = { target: { worker: { handler: '' } }, contentType: '', labels: {}, metadata: {} }
+  const spec = encodeSpec({ ...words, payload: Buffer.alloc(250_000, 'x') })
+  for (let at = 0; at < 20; at += 1) await createWork(desk, `t${at}`, { spec })
+  const router = new Router({
+    ...{ self: loneNode, clock, shards: new Map([[loneGroup, local]]) },
+    replicasOf: () => [loneNode],
+    remote: () => Promise.reject(new Error('there is no other node')),
+  })
+  const own = { nodeId: loneNode, router, clock }
+  const gateway = new WorkerGateway({ ...own, random: () => 0, shardCount: () => 1 })
+  t.after(() => gateway.close())
+  const request = { workerId: 'w', queues: ['default'], maxTasks: 100 }
+  const counts: number[] = []
+  for (let left = 20; left > 0; left -= counts.at(-1) ?? 0) {
+    const leased = await leaseTasks(gateway, request, { timeoutMs: 5_000 })
+    assert.ok(leased.length > 0)
+    const answer = apiCodec('LeaseTasksResponse').encode({ assignments: leased })
+    assert.ok(answer.length < apiLimits.requestBytesMax, `${answer.length} bytes`)
+    counts.push(leased.length)
+  }
+  assert.ok(counts.length > 1)
+})

@@ -1,0 +1,114 @@
+// If a test in here breaks: a node that stops takes its workers' work with it, or gives them more
+// while they leave. Workers are those of the SDK, over real streams, at two gateways of a shard.
+
+import assert from 'node:assert/strict'
+import { type TestContext, test } from 'node:test'
+import { Server, ServerCredentials } from '@grpc/grpc-js'
+import { createPrng } from '#base/prng'
+import { serviceDefinition } from '#proto'
+import { Worker, type WorkerContext } from '#sdk'
+import { createWork, type LoneDesk, startLoneDesk } from '#engine/testing/solo-matcher'
+import { loneGroup, loneNode, until } from '#engine/testing/solo-group'
+import { Router } from '#engine/cluster/router'
+import { serverStream } from '../request/status.ts'
+import { WorkerGateway } from './gateway.ts'
+import { type PollCall, pollTasks } from './poll-stream.ts'
+
+interface Door {
+  readonly gateway: WorkerGateway
+  readonly address: string
+}
+
+async function openDoor(t: TestContext, { clock, local }: LoneDesk): Promise<Door> {
+  const router = new Router({
+    ...{ self: loneNode, clock, shards: new Map([[loneGroup, local]]) },
+    replicasOf: () => [loneNode],
+    remote: () => Promise.reject(new Error('there is no other node')),
+  })
+  const random = createPrng(1).range
+  const gateway = new WorkerGateway({
+    nodeId: loneNode,
+    router,
+    random,
+    clock,
+    shardCount: () => 1,
+  })
+  const server = new Server()
+  const poll = serverStream(
+    (call, demand) => pollTasks(gateway, call as unknown as PollCall, demand),
+    assert.fail,
+  )
+  server.addService(serviceDefinition('WorkerService'), { PollTasks: poll } as never)
+  const port = await new Promise<number>((resolve, reject) => {
+    server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (error, bound) =>
+      error === null ? resolve(bound) : reject(error),
+    )
+  })
+  t.after(() => {
+    gateway.close()
+    server.forceShutdown()
+  })
+  return { gateway, address: `127.0.0.1:${port}` }
+}
+
+interface Fixture {
+  readonly shard: LoneDesk
+  readonly doors: readonly [Door, Door]
+  readonly worker: Worker
+  readonly contexts: WorkerContext[]
+  readonly end: (result: string) => void
+}
+
+/** A worker with room for two, at one of two doors; its handlers end when they are told to. */
+async function start(t: TestContext): Promise<Fixture> {
+  const shard = await startLoneDesk(t)
+  const doors = [await openDoor(t, shard), await openDoor(t, shard)] as const
+  const { promise, resolve: end } = Promise.withResolvers<string>()
+  const contexts: WorkerContext[] = []
+  const worker = new Worker({
+    endpoints: doors.map(({ address }) => address),
+    concurrency: 2,
+    handlers: {
+      '*': (_, context) => {
+        contexts.push(context)
+        return promise
+      },
+    },
+  })
+  t.after(() => worker.stop({ deadlineMs: 0 }))
+  await worker.start()
+  return { shard, doors, worker, contexts, end }
+}
+
+const hasWorker = ({ gateway }: Door): boolean => gateway.workers.size === 1
+
+test('a node stops: its workers go on at another one, with what they hold', async (t) => {
+  const { shard, doors, contexts, end } = await start(t)
+  const [first, second] = hasWorker(doors[0]) ? doors : [doors[1], doors[0]]
+  await createWork(shard, 'a')
+  await until(() => contexts.length === 1)
+  first.gateway.stop(5_000)
+  await until(() => hasWorker(second) && !hasWorker(first))
+  await createWork(shard, 'b')
+  await until(() => contexts.length === 2)
+  end('done')
+  const stateOf = (id: string): unknown => shard.replica.machine.readTask(`default/${id}`)?.state
+  await until(() => stateOf('a') === 'COMPLETED' && stateOf('b') === 'COMPLETED')
+  const task = shard.replica.machine.readTask('default/a')
+  assert.deepEqual([task?.attemptCount, contexts[0]?.signal.aborted], [1, false])
+})
+
+test('a worker that drains gets nothing more, and ends what it has', async (t) => {
+  const { shard, doors, worker, contexts, end } = await start(t)
+  await createWork(shard, 'a')
+  await until(() => contexts.length === 1)
+  const stopped = worker.stop()
+  const [connected] = doors.flatMap(({ gateway }) => [...gateway.workers.values()])
+  await until(() => connected?.isDraining === true)
+  await createWork(shard, 'b')
+  end('done')
+  await stopped
+  const { machine } = shard.replica
+  assert.equal(machine.readTask('default/a')?.state, 'COMPLETED')
+  assert.deepEqual([machine.readTask('default/b')?.attemptCount, contexts.length], [0, 1])
+})

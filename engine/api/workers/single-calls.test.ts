@@ -1,0 +1,48 @@
+// If this breaks: a worker goes on with a task that another one has by now.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { createWork, startLoneDesk } from '#engine/testing/solo-matcher'
+import { loneGroup, loneNode } from '#engine/testing/solo-group'
+import { Router } from '#engine/cluster/router'
+import { ReportTokens } from '#engine/catalog/secrets/report-tokens'
+import type { Handler } from '../request/status.ts'
+import { WorkerGateway } from './gateway.ts'
+import { workerHandlers } from './worker-service.ts'
+
+const noKeys = { derive: () => undefined, deriveAll: () => [] }
+const tenMinutes = { seconds: '600', nanos: 0 }
+
+test('a heartbeat says how long the lease lasts, which is never beyond its attempt', async (t) => {
+  const desk = await startLoneDesk(t)
+  const { clock, local } = desk
+  const router = new Router({
+    ...{ self: loneNode, clock, shards: new Map([[loneGroup, local]]) },
+    replicasOf: () => [loneNode],
+    remote: () => assert.fail('there is one shard, and it is here'),
+  })
+  const own = { nodeId: loneNode, router, clock }
+  const gateway = new WorkerGateway({ ...own, random: () => 0, shardCount: () => 1 })
+  t.after(() => gateway.close())
+  const handlers = workerHandlers(gateway, new ReportTokens(noKeys))
+  const ask = async <Answer>(method: string, request: object): Promise<Answer> => {
+    const handler = handlers[`WorkerService/${method}`] as Handler
+    return (await handler(request as never, { timeoutMs: 5_000 })) as Answer
+  }
+  const leftOf = async (taskId: string, attemptTimeoutMs: number): Promise<number> => {
+    await createWork(desk, taskId, { attemptTimeoutMs })
+    const wanted = { workerId: 'w', queues: ['default'], leaseTtl: tenMinutes }
+    const { assignments } = await ask<{
+      assignments: { attempt: { leaseToken: string; deadlineTime: { seconds: string } } }[]
+    }>('LeaseTasks', wanted)
+    const [given] = assignments
+    assert.ok(given !== undefined)
+    const report = { taskId, leaseToken: given.attempt.leaseToken }
+    const beat = await ask<{ leaseTtl: { seconds: string } }>('HeartbeatTask', { report })
+    return Number(beat.leaseTtl.seconds)
+  }
+  assert.equal(await leftOf('long', 3_600_000), 600)
+  const left = await leftOf('short', 30_000)
+  assert.ok(left >= 30, `${left} s`)
+  assert.ok(left <= 40, `${left} s: its attempt ends before`)
+})

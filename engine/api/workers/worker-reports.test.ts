@@ -1,0 +1,33 @@
+// If a test in here breaks, a worker's work is repeated for what it says of it.
+
+import assert from 'node:assert/strict'
+import test from 'node:test'
+import { apiLimits } from '#proto'
+import { Violations } from '../request/validate.ts'
+import { completed, failed, keptProgress } from './worker-reports.ts'
+
+test('done is done: a long result is cut and marked, never refused', () => {
+  const max = apiLimits.responseBytesMax
+  const whole = completed({ data: Buffer.alloc(max, 'x') }, 0)
+  assert.equal(whole.response.length, max)
+  assert.equal(whole.details?.truncated, false)
+  const long = completed({ data: Buffer.alloc(max + 1, 'x'), contentType: 'y'.repeat(999) }, 0)
+  assert.equal(long.outcome, 'SUCCEEDED')
+  assert.equal(long.response.length, max)
+  assert.equal(long.details?.truncated, true)
+  assert.equal(long.details?.contentType.length, apiLimits.contentTypeCharsMax)
+  // A part that the worker cut itself.
+  assert.equal(completed({ data: Buffer.from('x'), truncated: true }, 0).details?.truncated, true)
+})
+
+test('a long type of an error is cut: the failure counts, and its task goes on', () => {
+  const violations = new Violations()
+  const report = failed({ errorType: 'E'.repeat(200) }, violations, 0)
+  violations.check()
+  assert.equal(report.details?.errorType, 'E'.repeat(apiLimits.errorTypeCharsMax))
+})
+
+test('a long word of progress is cut between characters: the lease is renewed with it', () => {
+  assert.equal(keptProgress('half'), 'half')
+  assert.equal(keptProgress(`x${'ä'.repeat(600)}`), `x${'ä'.repeat(511)}`)
+})

@@ -1,0 +1,126 @@
+// If this broke: secrets would be read by who has the disks, or not by who has to sign with them.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { systemClock } from '#base/clock'
+import { createPrng } from '#base/prng'
+import { apiCodec } from '#proto'
+import { ResourceTable, type ResourceKind } from '../resource-table.ts'
+import { ConfigError } from '#engine/kernel/config'
+import { Keyring, UnsealError } from './keyring.ts'
+import { encodeCredential, encodeSecret, shownCredential } from './secret-records.ts'
+import { StoredSecrets } from './secret-source.ts'
+import { makeSigningSecret } from './signing-key.ts'
+
+const keyText = (fill: number): string => `${Buffer.alloc(32, fill).toString('base64')}\n`
+const files: Readonly<Record<string, string>> = {
+  a: keyText(1),
+  b: keyText(2),
+  short: 'c2hvcnQ=',
+}
+
+function read(path: string): string {
+  const text = files[path]
+  if (text === undefined) throw new Error('no such file')
+  return text
+}
+
+const { range } = createPrng(3)
+const ring = (keyFile: string | undefined, ...oldKeyFiles: string[]): Keyring =>
+  new Keyring({ keyFile, oldKeyFiles }, read, range)
+
+const none = new Uint8Array(0)
+const password = 'correct horse battery staple'
+const basic = {
+  ...apiCodec('Credential').decode(none),
+  namespace: 'default',
+  credentialId: 'mail',
+  allowedHosts: ['*.example.com'],
+  basic: { username: 'me', password },
+}
+
+function stored(keyring: Keyring, nowMs = 0) {
+  const table = new ResourceTable()
+  const put = (kind: ResourceKind, key: string, value: Uint8Array): void => {
+    const change = { kind, key, expected: 'absent' as const, value }
+    assert.ok(table.apply({ changes: [change], requestHash: 0, atMs: 1 }).ok)
+  }
+  const clock = { ...systemClock, wallMs: () => nowMs }
+  return { table, put, secrets: new StoredSecrets({ keyring, clock, table: () => table }) }
+}
+
+test('a credential is sealed at rest, shown without its material, and opened by its key', () => {
+  const { table, put, secrets } = stored(ring('a'))
+  put('credential', 'default/mail', encodeCredential(ring('a'), 'default/mail', basic))
+  const record = table.get('credential', 'default/mail')
+  assert.ok(record !== undefined)
+  assert.ok(
+    !Buffer.from(record.value).includes(password),
+    'the record does not hold it in the open',
+  )
+  assert.deepEqual(shownCredential(record).basic, { username: 'me', password: '' })
+  assert.deepEqual(secrets.credential('default', 'mail'), {
+    allowedHosts: ['*.example.com'],
+    material: { type: 'basic', username: 'me', password },
+  })
+  assert.equal(secrets.credential('default', 'mail'), secrets.credential('default', 'mail'))
+  assert.equal(secrets.credential('default', 'other'), undefined)
+})
+
+test('sealed bytes do not open under another name (G4)', () => {
+  const { put, secrets } = stored(ring('a'))
+  put('credential', 'default/stolen', encodeCredential(ring('a'), 'default/mail', basic))
+  assert.throws(
+    () => secrets.credential('default', 'stolen'),
+    (error: unknown) =>
+      error instanceof UnsealError && /credential default\/stolen/.test(error.message),
+  )
+})
+
+test('a key that went before opens what it sealed; a node without it says which it lacks', () => {
+  const value = encodeCredential(ring('a'), 'default/mail', basic)
+  for (const keyring of [ring('b', 'a'), ring(undefined, 'a')]) {
+    const { put, secrets } = stored(keyring)
+    put('credential', 'default/mail', value)
+    assert.equal(secrets.credential('default', 'mail')?.material.type, 'basic')
+  }
+  const { put, secrets } = stored(ring('b'))
+  put('credential', 'default/mail', value)
+  assert.throws(() => secrets.credential('default', 'mail'), /does not have.*secrets\.oldKeyFiles/)
+})
+
+test('without a key nothing is sealed; a key file that is none is named', () => {
+  const sealing = (): unknown => encodeCredential(ring(undefined), 'default/mail', basic)
+  assert.throws(sealing, /secrets\.keyFile/)
+  for (const path of ['short', 'missing']) {
+    assert.throws(
+      () => ring(path),
+      (error: unknown) => error instanceof ConfigError && error.message.startsWith(`${path}: `),
+    )
+  }
+})
+
+test('the key before signs as long as it is said to, and not a moment longer', () => {
+  const keyring = ring('a')
+  const [newest, before] = ['HMAC_SHA256', 'ED25519'] as const
+  const content = {
+    shown: apiCodec('WebhookSecret').decode(none),
+    secrets: [
+      { text: makeSigningSecret(newest, range), requestHash: 0, untilMs: 0 },
+      { text: makeSigningSecret(before, range), requestHash: 0, untilMs: 1_000 },
+    ],
+  }
+  const value = encodeSecret(keyring, 'default/default', content)
+  const table = new ResourceTable()
+  const change = { kind: 'secret', key: 'default/default', expected: 'absent', value } as const
+  table.apply({ changes: [change], requestHash: 0, atMs: 1 })
+  let nowMs = 999
+  const clock = { ...systemClock, wallMs: () => nowMs }
+  const secrets = new StoredSecrets({ keyring, clock, table: () => table })
+  const signing = (): unknown =>
+    secrets.signingKeys('default', 'default')?.map(({ algorithm }) => algorithm)
+  assert.deepEqual(signing(), [newest, before])
+  nowMs = 1_000
+  assert.deepEqual(signing(), [newest])
+  assert.equal(secrets.signingKeys('default', 'none'), undefined)
+})

@@ -1,0 +1,57 @@
+// If this breaks: a task that should run is given up with the old cluster, or one that is a week
+// late runs all the same.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { GroupId } from '#base/brand'
+import { emptyShardMeta, taskAsMade, type TaskRecord } from '#machine'
+import { keys, type Row } from '#storage'
+import { decodeTask, encodeMeta, encodeTask } from '#engine/shard/codec/record-codec'
+import { anyDefinition } from '#engine/testing/solo-shard'
+import { membershipOf } from '../membership/member-record.ts'
+import { createOverdueEnder, withOverdueEnded } from './overdue-tasks.ts'
+
+const group = 1 as GroupId
+const backedUpMs = 10_000
+const untilMs = 20_000
+
+function taskDue(fireAtMs: number, more: Partial<TaskRecord> = {}): TaskRecord {
+  const definition = { ...anyDefinition, fireAtMs }
+  const made = { key: `default/${fireAtMs}`, definition, requests: [], origin: undefined }
+  return { ...taskAsMade(made, { number: 1, atMs: 1 }), ...more }
+}
+
+test('only what became due in between misses its start', () => {
+  const shard = { ...emptyShardMeta, clockMs: backedUpMs }
+  const head = {
+    key: keys.rowOfKey(keys.metaKey(group)),
+    value: encodeMeta({ shard, membership: membershipOf([]) }),
+  }
+  const end = createOverdueEnder(group, untilMs)
+  assert.equal(end(head), head)
+  const cases: readonly (readonly [TaskRecord, boolean])[] = [
+    [taskDue(backedUpMs), false],
+    [taskDue(backedUpMs + 1), true],
+    [taskDue(untilMs), true],
+    [taskDue(untilMs + 1), false],
+    [taskDue(backedUpMs + 1, { state: 'RETRYING' }), false],
+  ]
+  for (const [task, isEnded] of cases) {
+    const row: Row = { key: keys.rowOfKey(keys.taskKey(group, task.key)), value: encodeTask(task) }
+    const after = end(row)
+    if (!isEnded) assert.equal(after, row, task.key)
+    else {
+      const definition = { ...task.definition, startDeadlineMs: 1 }
+      assert.deepEqual(decodeTask(after.value), decodeTask(encodeTask({ ...task, definition })))
+    }
+  }
+})
+
+test('replicas that were given other times have other digests', () => {
+  const digestOf = (ms: number): string => {
+    const { digestHigh, digestLow } = withOverdueEnded(emptyShardMeta, ms)
+    return `${digestHigh} ${digestLow}`
+  }
+  assert.equal(digestOf(untilMs), digestOf(untilMs))
+  assert.notEqual(digestOf(untilMs), digestOf(untilMs + 1))
+})

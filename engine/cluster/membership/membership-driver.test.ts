@@ -1,0 +1,67 @@
+// If this broke: a node would be told that a replica has left while a majority still needs it, and
+// would throw it away (B9).
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { type GroupId, memberId, type NodeId } from '#base/brand'
+import { systemClock } from '#base/clock'
+import type { Membership } from '#raft/core'
+import type { DirectoryCommand } from '../metadata/metadata-machine.ts'
+import { type DrivenGroup, MembershipDriver } from './membership-driver.ts'
+
+const group = 1 as GroupId
+const self = 1 as NodeId
+const fresh = memberId(4 as NodeId, 1)
+const lastIndex = 10_000
+
+const membershipOf = (voters: readonly number[], learners: readonly number[] = []): Membership => ({
+  voters: voters as NodeId[],
+  votersOutgoing: [],
+  learners: learners as NodeId[],
+  learnersNext: [],
+  autoLeave: false,
+})
+
+test('a replica is said to have left when the members are those that are wanted (B9)', () => {
+  let nowMs = 0
+  let membership = membershipOf([1, 2, 3], [fresh])
+  let hasLeft = false
+  const told: DirectoryCommand[] = []
+  const driver = new MembershipDriver({
+    self,
+    clock: { ...systemClock, monotonicMs: () => nowMs },
+    wanted: () => ({ voters: [self, 2 as NodeId, fresh], learners: [] }),
+    onStep: () => {},
+    leaving: () => [{ group, node: 3, ...(hasLeft ? { hasLeft } : {}) }],
+    propose: (command) => {
+      told.push(command)
+      return Promise.resolve('done')
+    },
+  })
+  const handle: DrivenGroup = {
+    id: group,
+    isLeader: true,
+    proposeMembership: () => ({ ok: false, reason: 'notLeader', leader: 0 }) as never,
+    status: () => {
+      const peers = [...membership.voters, ...membership.learners].map((node) => ({
+        node,
+        // Who is new has nothing yet.
+        match: membership.learners.includes(node) ? 0 : lastIndex,
+        recentActive: true,
+      }))
+      return { self, membership, lastIndex, peers }
+    },
+  }
+  const look = (): void => {
+    nowMs += 1_000
+    driver.maintain([handle])
+  }
+  look()
+  assert.deepEqual(told, [], 'the new one has not caught up')
+  membership = membershipOf([1, 2, fresh])
+  look()
+  assert.deepEqual(told, [{ type: 'ReplicaLeft', group, node: 3 }])
+  hasLeft = true
+  look()
+  assert.equal(told.length, 1, 'the rest is for its own node to say')
+})

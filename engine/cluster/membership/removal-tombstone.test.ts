@@ -1,0 +1,63 @@
+// If this broke: a node that was removed, or whose disk was replaced, would vote again when
+// somebody finds its machine and switches it on (N5).
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { NodeId } from '#base/brand'
+import { systemClock as clock } from '#base/clock'
+import { type DirectoryState, emptyTopology } from '../metadata/topology.ts'
+import { temporaryStore } from '#engine/testing/solo-shard'
+import {
+  assertNotGone,
+  assertWanted,
+  farewellTo,
+  type Introduction,
+  RemovedError,
+} from './removal-tombstone.ts'
+import { DataLossError } from './restore-group.ts'
+
+const self = 1 as NodeId
+const peers = [2, 3, 4] as NodeId[]
+
+test('N5: who was removed, or replaced, is told from who is wanted', () => {
+  const state: DirectoryState = {
+    ...emptyTopology,
+    formerNodes: [4],
+    // As it is after a recovery: no directory stood for the node for a while.
+    admissions: [{ node: 2, incarnation: 21, retired: [0, 20] }],
+  }
+  assert.equal(farewellTo(state, 4, 40), 'removed')
+  assert.equal(farewellTo(state, 2, 20), 'replaced')
+  assert.equal(farewellTo(state, 2, 21), undefined)
+  assert.equal(farewellTo(state, 2, 22), undefined, 'a new disk may ask to be taken in')
+  assert.equal(farewellTo(state, 2, 0), undefined, 'it has not said which it is')
+  assert.equal(farewellTo(state, 3, 20), undefined)
+  assert.equal(farewellTo(undefined, 4, 40), undefined)
+})
+
+test('one peer that knows better keeps it out, also when nobody answers later', async (t) => {
+  const silence = new Promise<undefined>(() => {})
+  for (const [farewell, error] of [
+    ['removed', RemovedError],
+    ['replaced', DataLossError],
+  ] as const) {
+    const store = await temporaryStore(t)
+    const introduce = async (peer: NodeId): Promise<Introduction> => {
+      if (peer === 2) return 'known'
+      return peer === 3 ? silence : { refusal: 'gone', farewell }
+    }
+    assertNotGone(store, self)
+    await assert.rejects(assertWanted({ clock, store, self, peers, introduce }), error)
+    assert.throws(() => assertNotGone(store, self), error)
+  }
+})
+
+test('who is merely not answered goes on', async (t) => {
+  const store = await temporaryStore(t)
+  const introduce = async (peer: NodeId): Promise<Introduction> =>
+    peer === 2 ? { refusal: 'it has forgotten you' } : undefined
+  await assertWanted({ clock, store, self, peers, introduce })
+  const silence = new Promise<undefined>(() => {})
+  await assertWanted({ clock, store, self, peers, introduce: () => silence })
+  assertNotGone(store, self)
+})

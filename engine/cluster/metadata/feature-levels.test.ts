@@ -1,0 +1,66 @@
+// If this broke: a cluster that is upgraded node by node would write what its older nodes can not
+// read, and lose them.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import {
+  assertKnown,
+  commandLevel,
+  type KnownLevels,
+  knowShardNews,
+  nodesWithout,
+} from './feature-levels.ts'
+import { applyTopology, type DirectoryState, emptyTopology } from './topology.ts'
+
+const address = { zone: 'a', client: 'c:1', peer: 'p:1', admin: 'a:1' }
+const state: DirectoryState = {
+  ...emptyTopology,
+  clusterName: 'test',
+  nodes: [1, 2, 3].map((id) => ({ id, ...address })),
+}
+
+/** Node 1 asks; the others are heard, or were, or never said a word. */
+function known(more: Partial<KnownLevels> & { readonly levels?: Record<number, number> }) {
+  const { levels = { 1: commandLevel, 2: commandLevel, 3: commandLevel } } = more
+  const heard = (node: number): number | undefined => levels[node]
+  return { state, signs: {}, heard, isAlive: () => true, finalized: undefined, ...more }
+}
+
+test('B13: a command waits until every node has said that it knows it', () => {
+  assert.deepEqual(nodesWithout(known({}), 'PlaceShard'), [])
+  const mixed = known({ levels: { 1: commandLevel, 2: 0 } })
+  assert.deepEqual(nodesWithout(mixed, 'PlaceShard'), [2, 3], 'one is old, one was not heard')
+  assert.deepEqual(nodesWithout(mixed, 'SetDrain'), [], 'what all versions know')
+  assert.throws(() => assertKnown(mixed, 'AddNode'), /node 2, 3 has not said that it knows AddNode/)
+})
+
+test('B13: who is away is known by what it said last, who is gone for good does not count', () => {
+  const levels = { 1: commandLevel, 2: commandLevel }
+  const isAlive = (node: number): boolean => node !== 3
+  const signs = { levels: [{ node: 3, level: commandLevel }] }
+  assert.deepEqual(nodesWithout(known({ levels, isAlive }), 'PlaceShard'), [3])
+  assert.deepEqual(nodesWithout(known({ levels, isAlive, signs }), 'PlaceShard'), [])
+  const drains = [{ node: 3, reason: '', sinceMs: 1, leaves: true }] as const
+  const leaving = { ...state, drains }
+  assert.deepEqual(nodesWithout(known({ levels, isAlive, state: leaving }), 'RemoveNode'), [])
+  assert.deepEqual(nodesWithout(known({ levels, state: leaving }), 'RemoveNode'), [3], 'it lives')
+  const invitations = [{ node: 3, secretHash: '', untilMs: 1 }]
+  const invited = { ...state, invitations }
+  assert.deepEqual(nodesWithout(known({ levels, isAlive, state: invited }), 'PlaceShard'), [])
+})
+
+test('B18: what is newer than what was finalized waits, and so does nothing else', () => {
+  const held = known({ finalized: 5 })
+  assert.throws(() => assertKnown(held, 'clusterVersion'), /"schedctl cluster finalize" lets/)
+  assertKnown(held, 'clusterPause')
+  assertKnown(known({ finalized: commandLevel }), 'clusterVersion')
+  assert.deepEqual(
+    [6, commandLevel, undefined].map((finalized) => knowShardNews(known({ finalized }))),
+    [false, true, true],
+  )
+})
+
+test('an entry of a newer version ends the node by name, and is not skipped', () => {
+  const command = { type: 'FromTheFuture' } as never
+  assert.throws(() => applyTopology(state, command, 7), /entry 7 .*FromTheFuture.*newer version/)
+})

@@ -1,0 +1,72 @@
+// What the directory writes down beside the resources: events of the cluster, who did what, which
+// nodes are missed.
+// Owns: the command, and the events that follow from changes of queues and pauses.  Does not: keep
+// anything (metadata-machine.ts), decide what is worth a note.
+
+import { apiCodec } from '#proto'
+import { decodeClusterPause } from '#engine/catalog/cluster-pause'
+import type { ChangeResources, ResourceRecord } from '#engine/catalog/resource-table'
+import type { DirectoryEventType, LoggedEvent } from '#engine/shard/event-log'
+import type { AuditRecord } from './audit-log.ts'
+import type { NodeLevel } from './feature-levels.ts'
+
+/** Nodes of which the last event says that something is wrong; ascending. */
+export interface NodeSigns {
+  readonly down: readonly number[]
+  readonly skewed: readonly number[]
+  /** Which commands each knows; absent in what older versions wrote. */
+  readonly levels?: readonly NodeLevel[]
+}
+
+export const noSigns: NodeSigns = { down: [], skewed: [] }
+
+export interface Note {
+  readonly type: 'Note'
+  readonly events: readonly LoggedEvent[]
+  readonly audits: readonly AuditRecord[]
+  /** As they are with these events. Absent: as before. */
+  readonly signs?: NodeSigns
+}
+
+export function directoryEvent(
+  type: DirectoryEventType,
+  atMs: number,
+  of: { readonly key?: string; readonly message: string; readonly shard?: number },
+): LoggedEvent {
+  const { key = '', message, shard } = of
+  const queue = key.slice(key.indexOf('/') + 1)
+  const about = shard === undefined ? {} : { shard }
+  return { type, atMs, key, queue, state: undefined, attempt: 0, message, ...about }
+}
+
+/** `before`: the queues that the set changes, as they were. */
+export function resourceEvents(
+  { changes, atMs }: ChangeResources,
+  before: ReadonlyMap<string, ResourceRecord | undefined>,
+): LoggedEvent[] {
+  const events: LoggedEvent[] = []
+  for (const { kind, key, value } of changes) {
+    if (value === undefined) continue
+    if (kind === 'clusterPause') events.push(clusterEvent(value, atMs))
+    if (kind !== 'queue') continue
+    const was = before.get(key)
+    const wasPaused = was !== undefined && queueOf(was.value).state === 'QUEUE_STATE_PAUSED'
+    const { state, pause } = queueOf(value)
+    const isPaused = state === 'QUEUE_STATE_PAUSED'
+    if (wasPaused === isPaused) continue
+    const type = isPaused ? 'QUEUE_PAUSED' : 'QUEUE_RESUMED'
+    events.push(directoryEvent(type, atMs, { key, message: pause?.reason ?? '' }))
+  }
+  return events
+}
+
+function clusterEvent(value: Uint8Array, atMs: number): LoggedEvent {
+  const { pause, resumedMs } = decodeClusterPause({ value })
+  return resumedMs > 0
+    ? directoryEvent('CLUSTER_RESUMED', atMs, { message: '' })
+    : directoryEvent('CLUSTER_PAUSED', atMs, { message: pause.reason })
+}
+
+function queueOf(value: Uint8Array) {
+  return apiCodec('Queue').decode(value)
+}

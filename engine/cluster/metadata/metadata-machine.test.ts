@@ -1,0 +1,280 @@
+// If this breaks: nobody can tell any more who changed what, or who watches queues and nodes misses
+// what happened to them.
+// The real directory in a real Raft host of one, over LevelDB.
+
+import assert from 'node:assert/strict'
+import { type TestContext, test } from 'node:test'
+import { Packr } from 'msgpackr'
+import type { LogIndex } from '#base/brand'
+import { apiCodec, type MessageOutputs } from '#proto'
+import { keys, type StateStore } from '#storage'
+import { loneMembership, type LoneGroup, startLoneGroup, until } from '#engine/testing/solo-group'
+import { temporaryStore } from '#engine/testing/solo-shard'
+import { clusterPauseOf, type PauseInfo, putClusterPause } from '#engine/catalog/cluster-pause'
+import type { ResourceChange } from '#engine/catalog/resource-table'
+import { AuditService } from '#engine/api/audit/audit-service'
+import { EventService } from '#engine/api/events/event-service'
+import { type AuditRecord, auditLimits } from './audit-log.ts'
+import { removedValue } from './audit-secrets.ts'
+import { Directory, type DirectoryCommand, encodeDirectoryCommand } from './metadata-machine.ts'
+import { DirectoryDoor } from './metadata-client.ts'
+import { DirectoryReader } from './metadata-reader.ts'
+import { areEqual, NodeWatch } from './failure-detector.ts'
+import { NoteWriter } from './journal-writer.ts'
+import { directoryGroup } from './topology.ts'
+
+const call = { timeoutMs: 5_000 }
+const dayMs = 86_400_000
+const packr = new Packr({ useRecords: false })
+
+interface Stand extends LoneGroup {
+  readonly directory: Directory
+  readonly door: DirectoryDoor
+  readonly store: StateStore
+}
+
+async function open(t: TestContext, before?: Stand): Promise<Stand> {
+  const store = before?.store ?? (await temporaryStore(t))
+  const directory = await Directory.open({
+    store,
+    bootstrap: loneMembership,
+    auditKeptDays: 90,
+    wallMs: () => group.clock.wallMs(),
+    onChange: () => {},
+    onResources: () => {},
+    onFatal: (error) => assert.fail(String(error)),
+  })
+  const applied = directory.durable.index as LogIndex
+  const restored = before?.log.contents(applied)
+  const group = startLoneGroup(directory, {
+    ...(before === undefined ? {} : { clock: before.clock }),
+    ...(restored === undefined ? {} : { restored }),
+  })
+  directory.bind(group.handle)
+  group.handle.campaign()
+  const last = restored?.entries.length ?? 0
+  await until(() => group.handle.isLeader && directory.appliedIndex > last)
+  t.after(() => group.stop())
+  const { handle, clock } = group
+  const askLeader = (): never => assert.fail('this node leads')
+  const assertKnown = (): void => {}
+  const door = new DirectoryDoor({ directory, handle, clock, assertKnown, askLeader })
+  return { ...group, directory, door, store }
+}
+
+function put(
+  queueId: string,
+  state: string,
+  expected: ResourceChange['expected'],
+): DirectoryCommand {
+  const pause = { reason: 'full', pausedBy: '', pauseTime: null, until: null }
+  const queue = { namespace: 'default', queueId, state, pause }
+  const value = apiCodec('Queue').encode(queue as never)
+  const change = { kind: 'queue', key: `default/${queueId}`, expected, value } as const
+  return { type: 'ChangeResources', set: { changes: [change], requestHash: 0, atMs: 1_000 } }
+}
+
+function audit(id: string, atMs: number, more: Partial<AuditRecord> = {}): AuditRecord {
+  const who = { actor: 'anonymous', source: '', status: 0, requestId: '', change: '{}' }
+  const what = { method: 'sched.v1.QueueService/PauseQueue', resource: 'queues/mail' }
+  return { id, atMs, namespace: 'default', ...who, ...what, ...more }
+}
+
+test('what happens to queues and nodes is told, and taken up again behind a restart', async (t) => {
+  let stand = await open(t)
+  const codec = apiCodec('ListEventsRequest')
+  const list = async (request: object): Promise<readonly string[]> => {
+    const { clock, directory, door } = stand
+    const reader = new DirectoryReader(() => ({ directory, door }), clock)
+    const service = new EventService({
+      ...{ router: undefined as never, clock, shardCount: () => 0 },
+      directory: reader,
+    })
+    const answer = await service.list(codec.decode(codec.encode(request)), call)
+    const { events } = answer as MessageOutputs['ListEventsResponse']
+    return events.map((e) => `${e.type.slice(11)} ${e.namespace}/${e.queueId} ${e.message}`)
+  }
+  const { door } = stand
+  await door.propose(put('mail', 'QUEUE_STATE_RUNNING', 'absent'), 1_000)
+  await door.propose(put('mail', 'QUEUE_STATE_PAUSED', 'any'), 1_000)
+  await door.propose(put('mail', 'QUEUE_STATE_PAUSED', 'any'), 1_000)
+  await door.propose(put('mail', 'QUEUE_STATE_PAUSED', 'absent'), 1_000)
+  await door.propose(put('mail', 'QUEUE_STATE_RUNNING', 'any'), 1_000)
+  const told = ['QUEUE_RESUMED default/mail full', 'QUEUE_PAUSED default/mail full']
+  assert.deepEqual(await list({}), told)
+  const { pause } = apiCodec('Queue').decode(apiCodec('Queue').encode({ pause: { reason: 'x' } }))
+  for (const resumedMs of [0, 7]) {
+    const before = clusterPauseOf(stand.directory.resources)
+    const changes = [putClusterPause(before, { pause: pause as PauseInfo, resumedMs })]
+    const set = { changes, requestHash: 0, atMs: 1_000 }
+    await door.propose({ type: 'ChangeResources', set }, 1_000)
+  }
+  const ofCluster = ['CLUSTER_RESUMED / ', 'CLUSTER_PAUSED / x']
+  assert.deepEqual(await list({ namespace: '-' }), [...ofCluster, ...told])
+
+  const alive = new Set([1, 2])
+  const { clock, directory } = stand
+  const watch = new NodeWatch({
+    ...{ door, clock, leads: () => true, signs: () => directory.signs },
+    nodes: () => [1, 2],
+    isAlive: (node) => alive.has(node),
+    levelOf: () => undefined,
+    offsetMs: () => 0,
+  })
+  const look = async (): Promise<void> => {
+    clock.pass(10_000)
+    const before = directory.appliedIndex
+    watch.maintain()
+    const down = [1, 2].filter((node) => !alive.has(node))
+    if (!areEqual(directory.signs.down, down)) {
+      await until(() => directory.appliedIndex > before)
+    }
+  }
+  watch.maintain()
+  await look()
+  alive.delete(2)
+  await look()
+  await look()
+  alive.add(2)
+  await look()
+  const ofNodes = ['NODE_UP / node 2 is heard again', 'NODE_DOWN / node 2 is not heard']
+  const ofAll = [...ofNodes, ...ofCluster, ...told]
+  assert.deepEqual(await list({ namespace: '-' }), ofAll)
+  assert.deepEqual(await list({}), told, 'the cluster is no tenant')
+
+  await stand.directory.flush()
+  await stand.stop()
+  stand = await open(t, stand)
+  assert.deepEqual(await list({ namespace: '-' }), ofAll)
+})
+
+test('AU1: who did what is listed by pages, through restarts, as long as it is kept', async (t) => {
+  let stand = await open(t)
+  const { clock } = stand
+  const codec = apiCodec('ListAuditEventsRequest')
+  const list = async (request: object): Promise<readonly string[]> => {
+    const { directory, door } = stand
+    const service = new AuditService(new DirectoryReader(() => ({ directory, door }), clock))
+    const found: string[] = []
+    let pageToken = ''
+    do {
+      const asked = codec.decode(codec.encode({ ...request, pageToken }))
+      const answer = (await service.list(asked, call)) as MessageOutputs['ListAuditEventsResponse']
+      found.push(...answer.auditEvents.map(({ auditEventId }) => auditEventId))
+      pageToken = answer.nextPageToken
+    } while (pageToken !== '')
+    return found
+  }
+  const warn = (message: string): void => assert.fail(message)
+  const notes = new NoteWriter({ door: stand.door, clock, warn })
+  const startMs = clock.wallMs()
+  for (const id of ['a', 'b', 'c']) notes.audit(audit(id, startMs))
+  await notes.stop()
+  await stand.directory.flush()
+  clock.pass(dayMs)
+  const other = { namespace: 'other', resource: 'queues/x', method: 'sched.v1.QueueService/Delete' }
+  const more = [audit('d', clock.wallMs()), audit('e', clock.wallMs(), other)]
+  await stand.door.propose({ type: 'Note', events: [], audits: more }, 1_000)
+  for (const pageSize of [1, 2, 100]) {
+    assert.deepEqual(await list({ pageSize }), ['e', 'd', 'c', 'b', 'a'], `pages of ${pageSize}`)
+  }
+  assert.deepEqual(await list({ namespace: 'other' }), ['e'])
+  assert.deepEqual(await list({ resource: 'queues/m', pageSize: 3 }), ['d', 'c', 'b', 'a'])
+  assert.deepEqual(await list({ method: 'sched.v1.QueueService/D' }), ['e'])
+  const from = { seconds: String(clock.wallMs() / 1_000) }
+  assert.deepEqual(await list({ time: { from } }), ['e', 'd'])
+
+  await stand.stop()
+  stand = await open(t, stand)
+  assert.deepEqual(await list({}), ['e', 'd', 'c', 'b', 'a'], 'the last ones from the log')
+  clock.pass((auditLimits.keptDaysDefault - 1) * dayMs + 1)
+  await stand.directory.flush()
+  assert.deepEqual(await list({}), ['e', 'd'])
+})
+
+test('AU2: values of credentials that older versions wrote down are taken out', async (t) => {
+  let stand = await open(t)
+  const { clock, store } = stand
+  const method = 'sched.v1.SecretService/CreateCredential'
+  const changeOf = (value: string): string =>
+    JSON.stringify({ credential: { credentialId: 'x', header: { name: 'x-key', value } } })
+  const old = audit('old', clock.wallMs(), { method, change: changeOf('hush-hush') })
+  await stand.door.propose({ type: 'Note', events: [], audits: [old, audit('b', 1)] }, 1_000)
+  await stand.directory.flush()
+  const rows = async () => {
+    const found: { key: Uint8Array; value: Uint8Array }[] = []
+    for await (const page of store.scan(keys.auditRange(directoryGroup))) found.push(...page)
+    return found
+  }
+  const changes = async (): Promise<string[]> => {
+    const { records } = await stand.directory.audits.list({
+      ...{ before: undefined, matches: () => true, limit: 10 },
+    })
+    return records.map(({ change }) => change)
+  }
+  const isTold = async () => (await rows()).some(({ value }) => Buffer.from(value).includes('hush'))
+  assert.equal(await isTold(), false, 'an entry of an older node')
+  // As a node of an older version left it: with the value, and without a word of what was hidden.
+  const [row] = await rows()
+  const batch = store.batch()
+  batch.put(row?.key ?? assert.fail(), packr.pack(old))
+  const metaKey = keys.metaKey(directoryGroup)
+  const stored = packr.unpack(store.get(metaKey) ?? assert.fail()) as { audits: object }
+  batch.put(metaKey, packr.pack({ ...stored, audits: { count: 2, bytes: 500 } }))
+  await store.write(batch)
+  assert.equal(await isTold(), true)
+  await stand.stop()
+  stand = await open(t, stand)
+  const expected = ['{}', changeOf(removedValue)]
+  assert.deepEqual(await changes(), expected, 'shown to nobody even before')
+  stand.directory.maintain()
+  await until(() => stand.directory.audits.isHidden)
+  await stand.directory.flush()
+  assert.equal(await isTold(), false)
+  assert.deepEqual(await changes(), expected)
+})
+
+test('B13: what a node knows is remembered while it is not heard', async (t) => {
+  const { directory, door, clock } = await open(t)
+  let nodes = [1, 2]
+  const heard = new Map([
+    [1, 1],
+    [2, 1],
+  ])
+  const watch = new NodeWatch({
+    ...{ door, clock, leads: () => true, signs: () => directory.signs },
+    nodes: () => nodes,
+    isAlive: () => true,
+    levelOf: (node) => heard.get(node),
+    offsetMs: () => 0,
+  })
+  const look = async (levels: readonly (readonly [number, number])[]): Promise<void> => {
+    const expected = levels.map(([node, level]) => ({ node, level }))
+    await until(() => {
+      clock.pass(10_000)
+      watch.maintain()
+      return JSON.stringify(directory.signs.levels) === JSON.stringify(expected)
+    })
+  }
+  await look([
+    [1, 1],
+    [2, 1],
+  ])
+  heard.delete(2)
+  heard.set(1, 2)
+  await look([
+    [1, 2],
+    [2, 1],
+  ])
+  nodes = [1]
+  await look([[1, 2]])
+})
+
+test('an entry is what every version reads: a note without signs leaves them', async (t) => {
+  const { directory, door } = await open(t)
+  const signs = { down: [2], skewed: [] }
+  await door.propose({ type: 'Note', events: [], audits: [], signs }, 1_000)
+  await door.propose({ type: 'Note', events: [], audits: [] }, 1_000)
+  assert.deepEqual(directory.signs, signs)
+  assert.ok(encodeDirectoryCommand({ type: 'Note', events: [], audits: [] }).length > 0)
+})

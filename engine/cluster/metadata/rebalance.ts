@@ -1,0 +1,215 @@
+// Which replica moves next, and where to, so that a cluster that has changed is as well placed as a
+// new one. Pure: the same directory gives the same move.
+// Owns: the order of the moves.  Does not: make them (api/cluster/move-steps.ts).
+//   B12. Each move brings a shard to as many replicas as it should have, or spreads it over more
+//       zones or machines, or takes from a node that holds at least two replicas more than the one
+//       that gets it, and spreads no shard less: so moves come to an end.
+
+import { hasTraceOf } from './moves.ts'
+import { bestPlace, hostOf, type PlacedNode } from './placement.ts'
+import type { DirectoryState } from './topology.ts'
+
+export interface ReplicaMove {
+  readonly group: number
+  /** 0: none goes. */
+  readonly from: number
+  /** 0: none comes. */
+  readonly to: number
+  /** For people. */
+  readonly reason: string
+}
+
+/** Nodes that may get replicas. */
+export type IsFit = (node: number) => boolean
+
+/** Shards that are not to be touched now. */
+export type IsBusy = (group: number) => boolean
+
+const nothingIsBusy: IsBusy = () => false
+
+/** Where the replica of `group` on the node `from` goes; undefined: no other node can take it. */
+export function replacementFor(
+  state: DirectoryState,
+  { group, from }: { readonly group: number; readonly from: number },
+  isFit: IsFit,
+): number | undefined {
+  const { placed, others } = placeOf(state, group, isFit)
+  const staying = placed.filter(({ id }) => id !== from)
+  return bestPlace(others, staying, heldCounts(state))?.id
+}
+
+/** Undefined: nothing would be better. */
+export function nextMove(
+  state: DirectoryState,
+  isFit: IsFit,
+  isBusy: IsBusy = nothingIsBusy,
+): ReplicaMove | undefined {
+  const counted = nextCorrection(state, isFit, isBusy)
+  if (counted !== undefined) return counted
+  const groups = state.placement
+    .map((_, position) => position + 1)
+    .filter((group) => !isBusy(group))
+  for (const group of groups) {
+    const move = spreading(state, group, isFit)
+    if (move !== undefined) return move
+  }
+  return levelling(state, groups, isFit)
+}
+
+/**
+ * A replica more, or one less, of a shard that has not as many as the directory wants; undefined:
+ * each has, or no node can take one.
+ */
+export function nextCorrection(
+  state: DirectoryState,
+  isFit: IsFit,
+  isBusy: IsBusy = nothingIsBusy,
+): ReplicaMove | undefined {
+  const { replicationFactor: wanted } = state
+  for (const [position, nodes] of state.placement.entries()) {
+    const group = position + 1
+    if (isBusy(group)) continue
+    const reason = `shard ${group} has ${nodes.length} of ${wanted} replicas`
+    if (nodes.length > wanted) {
+      return { group, from: leastNeeded(state, group, isFit), to: 0, reason }
+    }
+    const to = nodes.length < wanted ? newPlace(state, group, isFit) : undefined
+    if (to !== undefined) return { group, from: 0, to, reason }
+  }
+  return undefined
+}
+
+/** Where a further replica of the shard goes. */
+function newPlace(state: DirectoryState, group: number, isFit: IsFit): number | undefined {
+  const { placed, others } = placeOf(state, group, isFit)
+  return bestPlace(others, placed, heldCounts(state))?.id
+}
+
+/**
+ * One that serves nobody first; then the one without which the shard is spread the best, and of
+ * those the one whose node has the most; the preferred leader last.
+ */
+function leastNeeded(state: DirectoryState, group: number, isFit: IsFit): number {
+  const { placed } = placeOf(state, group, isFit)
+  const held = heldCounts(state)
+  const [leader] = state.placement[group - 1] ?? []
+  const ranked = placed.map(({ id }) => {
+    const { zones, hosts } = spreadOf(placed.filter((other) => other.id !== id))
+    const ranks = [isFit(id) ? 1 : 0, -zones, -hosts, id === leader ? 1 : 0, -(held.get(id) ?? 0)]
+    return { id, ranks: [...ranks, id] }
+  })
+  ranked.sort((a, b) => {
+    const differing = a.ranks.findIndex((rank, at) => rank !== b.ranks[at])
+    return (a.ranks[differing] ?? 0) - (b.ranks[differing] ?? 0)
+  })
+  return ranked[0]?.id ?? 0
+}
+
+/** The placement after a move: the new node has the place of the old one in the order. */
+export function moved(state: DirectoryState, { group, from, to }: ReplicaMove): readonly number[] {
+  const before = state.placement[group - 1] ?? []
+  if (from === 0) return [...before, to]
+  if (to === 0) return before.filter((node) => node !== from)
+  return before.map((node) => (node === from ? to : node))
+}
+
+/** The shard's placement with another preferred leader, if leaders are spread better by it. */
+export function nextPreference(
+  state: DirectoryState,
+  isFit: IsFit,
+): { readonly group: number; readonly node: number } | undefined {
+  const led = new Map(state.nodes.map(({ id }) => [id, 0]))
+  for (const [first] of state.placement) {
+    if (first !== undefined) led.set(first, (led.get(first) ?? 0) + 1)
+  }
+  for (const [position, [first, ...others]] of state.placement.entries()) {
+    const fit = others.filter(isFit)
+    fit.sort((a, b) => (led.get(a) ?? 0) - (led.get(b) ?? 0) || a - b)
+    const [least] = fit
+    if (first === undefined || least === undefined) continue
+    const isBetter = (led.get(first) ?? 0) - (led.get(least) ?? 0) > 1 || !isFit(first)
+    if (isBetter) return { group: position + 1, node: least }
+  }
+  return undefined
+}
+
+function spreading(state: DirectoryState, group: number, isFit: IsFit): ReplicaMove | undefined {
+  const { placed, others } = placeOf(state, group, isFit)
+  const now = spreadOf(placed)
+  for (const { id: from } of placed) {
+    const staying = placed.filter(({ id }) => id !== from)
+    const best = bestPlace(others, staying, heldCounts(state))
+    if (best === undefined) return undefined
+    const then = spreadOf([...staying, best])
+    if (then.zones > now.zones) {
+      return { group, from, to: best.id, reason: `shard ${group} is then in ${then.zones} zones` }
+    }
+    if (then.zones === now.zones && then.hosts > now.hosts) {
+      return {
+        group,
+        from,
+        to: best.id,
+        reason: `shard ${group} is then on ${then.hosts} machines`,
+      }
+    }
+  }
+  return undefined
+}
+
+function levelling(
+  state: DirectoryState,
+  groups: readonly number[],
+  isFit: IsFit,
+): ReplicaMove | undefined {
+  const held = heldCounts(state)
+  const fullest = [...held].sort((a, b) => b[1] - a[1] || a[0] - b[0])
+  for (const [from, count] of fullest) {
+    for (const group of groups) {
+      const { placed, others } = placeOf(state, group, isFit)
+      if (!placed.some(({ id }) => id === from)) continue
+      const now = spreadOf(placed)
+      const staying = placed.filter(({ id }) => id !== from)
+      const emptier = others.filter(({ id }) => count - (held.get(id) ?? 0) >= 2)
+      const asWell = emptier.filter((node) => {
+        const then = spreadOf([...staying, node])
+        return then.zones >= now.zones && then.hosts >= now.hosts
+      })
+      asWell.sort((a, b) => (held.get(a.id) ?? 0) - (held.get(b.id) ?? 0) || a.id - b.id)
+      const [to] = asWell
+      if (to === undefined) continue
+      const reason = `node ${from} has ${count} replicas, node ${to.id} ${held.get(to.id) ?? 0}`
+      return { group, from, to: to.id, reason }
+    }
+  }
+  return undefined
+}
+
+function placeOf(
+  state: DirectoryState,
+  group: number,
+  isFit: IsFit,
+): { readonly placed: readonly PlacedNode[]; readonly others: readonly PlacedNode[] } {
+  const ids = state.placement[group - 1] ?? []
+  return {
+    placed: state.nodes.filter(({ id }) => ids.includes(id)),
+    others: state.nodes.filter(
+      ({ id }) => !ids.includes(id) && isFit(id) && !hasTraceOf(state, { group, node: id }),
+    ),
+  }
+}
+
+function heldCounts(state: DirectoryState): ReadonlyMap<number, number> {
+  const held = new Map(state.nodes.map(({ id }) => [id, 0]))
+  for (const node of state.placement.flat()) held.set(node, (held.get(node) ?? 0) + 1)
+  return held
+}
+
+function spreadOf(nodes: readonly PlacedNode[]): {
+  readonly zones: number
+  readonly hosts: number
+} {
+  return {
+    zones: new Set(nodes.map(({ zone }) => zone)).size,
+    hosts: new Set(nodes.map(hostOf)).size,
+  }
+}

@@ -1,0 +1,187 @@
+// If this broke: a node that is lost at night would leave its shards one failure away from the end
+// until somebody wakes up; or a node that is cut off would give away what everybody else still has.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { GroupFacts } from '../node-status.ts'
+import { nextTurn, StandingClock } from '#engine/testing/solo-group'
+import { isFitIn } from '#engine/api/cluster/move-steps'
+import type { DirectoryCommand } from './metadata-machine.ts'
+import { placeShards } from './placement.ts'
+import { Replacer, replacementsMax } from './replacer.ts'
+import { applyTopology, type DirectoryState, emptyTopology, numberIn } from './topology.ts'
+
+const afterMs = 60_000
+const everybody = [1, 2, 3, 4, 5]
+
+/** Each node in a zone of its own; the groups follow the directory when they are told to. */
+function cluster(shards: number, ids: readonly number[] = everybody) {
+  const nodes = ids.map((id) => {
+    return { id, zone: `z${id}`, client: `c${id}`, peer: `p${id}`, admin: `a${id}` }
+  })
+  let state: DirectoryState = {
+    ...emptyTopology,
+    ...{ clusterName: 'test', nodes, shards, replicationFactor: 3 },
+    placement: placeShards(nodes, shards, 3),
+  }
+  const clock = new StandingClock()
+  const alive = new Set(ids)
+  /** Cut off from the leader of the directory only. */
+  const heardByOthers = new Set<number>()
+  const told: string[] = []
+  /** Who votes in each group, with its number. */
+  let voters: { node: number; number: number }[][] = []
+  const settle = (): void => {
+    voters = state.placement.map((placed, i) =>
+      placed.map((node) => ({ node, number: numberIn(state, i + 1, node) })),
+    )
+  }
+  settle()
+  const factsOf = (group: number): GroupFacts => ({
+    ...{ group, leads: true, leader: 1, term: 1, last: 1, commit: 1, applied: 1 },
+    isChanging: false,
+    members: (voters[group - 1] ?? []).map((member) => {
+      const heard = alive.has(member.node) || heardByOthers.has(member.node)
+      return { ...member, votes: true, match: 1, heard, takesSnapshot: false }
+    }),
+  })
+  const isAlive = (node: number): boolean => alive.has(node)
+  const them = {
+    ...{ clock, alive, heardByOthers, told, settle, leads: true },
+    get state(): DirectoryState {
+      return state
+    },
+    apply(command: DirectoryCommand): 'done' | 'refused' {
+      const change = applyTopology(state, command as never, 1)
+      state = change.state
+      return change.outcome as 'done' | 'refused'
+    },
+    holds: (node: number) => state.placement.filter((placed) => placed.includes(node)).length,
+    /** Looks every second, for so long. */
+    async pass(ms: number): Promise<void> {
+      for (let at = 0; at < ms; at += 1_000) {
+        clock.pass(1_000)
+        replacer.maintain()
+        for (let turn = 0; turn < 20; turn += 1) await nextTurn()
+      }
+    },
+  }
+  const replacer = new Replacer({
+    ...{ clock, afterMs, leads: () => them.leads, state: () => state, isAlive },
+    isFit: (node) => isFitIn(state, isAlive)(node),
+    word: async () => new Map(state.placement.map((_, i) => [i + 1, factsOf(i + 1)])),
+    propose: async (command) => them.apply(command),
+    tell: ({ group, from, to }) => told.push(`${group}: ${from} to ${to}`),
+  })
+  return them
+}
+
+test('a node that stays away is replaced after its time, a few shards at once', async () => {
+  const them = cluster(10)
+  const held = them.holds(5)
+  assert.ok(held > replacementsMax)
+  them.alive.delete(5)
+  await them.pass(afterMs)
+  assert.equal(them.holds(5), held, 'not before its time')
+  await them.pass(3_000)
+  assert.equal(them.holds(5), held - replacementsMax, 'the others wait until these vote')
+  them.settle()
+  await them.pass(3_000)
+  assert.equal(them.holds(5), Math.max(0, held - 2 * replacementsMax))
+  assert.ok(them.state.placement.every((placed) => new Set(placed).size === 3))
+  const counts = [1, 2, 3, 4].map(them.holds)
+  assert.ok(Math.max(...counts) - Math.min(...counts) <= 2, `spread: ${counts.join(' ')}`)
+  assert.equal(them.told.length, held)
+})
+
+test('who comes back in time, or is in the hands of an operator, is not replaced', async () => {
+  const them = cluster(3)
+  const before = them.state.placement
+  them.alive.delete(5)
+  await them.pass(afterMs - 5_000)
+  them.alive.add(5)
+  await them.pass(1_000)
+  them.alive.delete(5)
+  await them.pass(afterMs - 5_000)
+  assert.equal(them.state.placement, before, 'it begins anew')
+  const drain = { node: 5, reason: 'new disk', sinceMs: 1 }
+  them.apply({ type: 'SetDrain', node: 5, drain })
+  await them.pass(2 * afterMs)
+  assert.equal(them.state.placement, before)
+  them.apply({ type: 'SetDrain', node: 5, drain: undefined })
+  await them.pass(2_000)
+  assert.notEqual(them.state.placement, before)
+})
+
+test('B15: who hears no majority of the nodes, or was asleep, gives nothing away', async () => {
+  const them = cluster(3)
+  const before = them.state.placement
+  for (const node of [3, 4, 5]) them.alive.delete(node)
+  await them.pass(2 * afterMs)
+  assert.equal(them.state.placement, before, 'it may be this one that is cut off')
+  for (const node of [3, 4]) them.alive.add(node)
+  them.clock.pass(10 * afterMs)
+  await them.pass(afterMs)
+  assert.equal(them.state.placement, before, 'nobody saw who was away meanwhile')
+  them.leads = false
+  await them.pass(2 * afterMs)
+  them.leads = true
+  await them.pass(afterMs)
+  assert.equal(them.state.placement, before, 'a new leader counts for itself')
+  await them.pass(2_000)
+  assert.notEqual(them.state.placement, before)
+})
+
+test('B15: one replica of a shard at a time, and none where a majority is missed', async () => {
+  const them = cluster(1)
+  const [first = 0, second = 0] = them.state.placement[0] ?? []
+  them.alive.delete(first)
+  them.alive.delete(second)
+  const before = them.state.placement
+  await them.pass(2 * afterMs)
+  assert.equal(them.state.placement, before, 'one of three is left')
+  them.alive.add(second)
+  await them.pass(3_000)
+  assert.equal(them.holds(first), 0)
+  // The new one does not vote yet, and another one of the shard goes away.
+  them.alive.delete(second)
+  them.alive.add(first)
+  await them.pass(2 * afterMs)
+  assert.equal(them.holds(second), 1)
+  them.settle()
+  await them.pass(2_000)
+  assert.equal(them.holds(second), 0)
+})
+
+test('B15: a minority gives nothing away, though it has a majority of a shard', async () => {
+  const them = cluster(1, [1, 2, 3, 4, 5, 6, 7])
+  const [first = 0, second = 0, third = 0] = them.state.placement[0] ?? []
+  const spare = [1, 2, 3, 4, 5, 6, 7].find((id) => ![first, second, third].includes(id)) ?? 0
+  for (const id of them.alive) if (![first, second, spare].includes(id)) them.alive.delete(id)
+  await them.pass(2 * afterMs)
+  assert.equal(them.holds(third), 1)
+})
+
+test('B15: whom the leader of its shard hears keeps its replica', async () => {
+  const them = cluster(1)
+  const [first = 0] = them.state.placement[0] ?? []
+  them.alive.delete(first)
+  them.heardByOthers.add(first)
+  await them.pass(2 * afterMs)
+  assert.equal(them.holds(first), 1)
+  them.heardByOthers.delete(first)
+  await them.pass(2_000)
+  assert.equal(them.holds(first), 0)
+})
+
+test('where no other node is, nothing is given away', async () => {
+  const them = cluster(1)
+  const placed = them.state.placement[0] ?? []
+  for (const node of everybody.filter((id) => !placed.includes(id))) {
+    them.apply({ type: 'SetDrain', node, drain: { node, reason: '', sinceMs: 1 } })
+  }
+  const before = them.state.placement
+  them.alive.delete(placed[2] ?? 0)
+  await them.pass(2 * afterMs)
+  assert.equal(them.state.placement, before)
+})

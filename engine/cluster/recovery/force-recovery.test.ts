@@ -1,0 +1,153 @@
+// If this broke: after the loss of a majority the replica that is left would forget what only its
+// log holds, give out tokens a second time, or not start at all.
+
+import assert from 'node:assert/strict'
+import { type TestContext, test } from 'node:test'
+import { type GroupId, type LogIndex, memberId, type NodeId, type Term } from '#base/brand'
+import { createPrng } from '#base/prng'
+import type { Entry } from '#raft/core'
+import type { GroupWrite, LogStore } from '#raft/host/ports'
+import { openWal, type StateStore } from '#storage'
+import { append, DrivenReplica, nextCommands } from '#engine/testing/driven-replica'
+import { loneGroup as group, loneMembership, StandingClock } from '#engine/testing/solo-group'
+import { temporaryDirectory, temporaryStore } from '#engine/testing/solo-shard'
+import { MemberRecords, membershipOf } from '../membership/member-record.ts'
+import { restoreGroup } from '../membership/restore-group.ts'
+import { carryOut, recoveryRaise } from './force-recovery.ts'
+import { noteOrder, type RecoveryOrder, storedNews, storedOrder } from './recovery-order.ts'
+
+const self = 1 as NodeId
+const lost = [{ node: 2, incarnation: 22 }]
+
+/** A replica whose log goes further than what its state has written, and than what it committed. */
+async function survivor(t: TestContext) {
+  const store = await temporaryStore(t)
+  const directory = temporaryDirectory(t)
+  const clock = new StandingClock()
+  const [prng, entries]: [ReturnType<typeof createPrng>, Entry[]] = [createPrng(7), []]
+  const leader = await DrivenReplica.open(await temporaryStore(t), clock)
+  for (let round = 0; round < 40; round += 1) {
+    append(entries, nextCommands(prng, leader))
+    await leader.follow(entries)
+  }
+  const follower = await DrivenReplica.open(store, clock)
+  await follower.follow(entries, 25)
+  await follower.replica.flush()
+  const log = await openWal({ directory })
+  const hardState = { term: 3 as Term, vote: 2 as NodeId, commit: 30 as LogIndex }
+  await log.write([{ group, entries, hardState }])
+  await log.close()
+  await new MemberRecords(store).begin(group, 0, loneMembership)
+  return { store, directory, clock, entries, digest: leader.digest.split(' ')[1] }
+}
+
+const orderOf = (more: Partial<RecoveryOrder> = {}): RecoveryOrder => ({
+  ...{ keep: [{ group, number: 1 }], leave: [], lost },
+  ...more,
+})
+
+/** As a start does it; `writesLeft`: the process dies at a write. */
+async function start(
+  { store, directory, clock }: Awaited<ReturnType<typeof survivor>>,
+  writesLeft = Number.POSITIVE_INFINITY,
+): Promise<void> {
+  const order = storedOrder(store)
+  if (order === undefined) return
+  let left = writesLeft
+  const mortal =
+    <T>(write: (given: T) => Promise<void>) =>
+    (given: T): Promise<void> => {
+      left -= 1
+      return left < 0 ? Promise.reject(new Error('the power is gone')) : write(given)
+    }
+  const log = await openWal({ directory })
+  const write = { value: mortal<Parameters<StateStore['write']>[0]>((batch) => store.write(batch)) }
+  const doors = {
+    store: Object.create(store, { write }) as StateStore,
+    // Private fields are not found through a prototype.
+    log: { ...methodsOf(log), write: mortal<readonly GroupWrite[]>((round) => log.write(round)) },
+  }
+  try {
+    await carryOut({ self, clock, ...doors }, order)
+  } finally {
+    await log.close()
+  }
+}
+
+function methodsOf(log: LogStore): LogStore {
+  return {
+    recovered: () => log.recovered(),
+    damagedGroups: () => log.damagedGroups(),
+    write: (round) => log.write(round),
+    release: (...given) => log.release(...given),
+    close: () => log.close(),
+  }
+}
+
+test('RC3: everything in the log counts, and indexes and terms go on far above it', async (t) => {
+  const left = await survivor(t)
+  const { store, directory, entries, digest } = left
+  await noteOrder(store, orderOf())
+  await start(left)
+  assert.equal(storedOrder(store), undefined)
+  assert.deepEqual(storedNews(store), [
+    { type: 'RecoverGroup', group, node: self, number: 1, lost },
+  ])
+  const membership = membershipOf([memberId(self, 1)])
+  const record = new MemberRecords(store).find(group)
+  assert.partialDeepStrictEqual(record, { number: 1, state: 'live', bootstrap: membership })
+  const log = await openWal({ directory })
+  t.after(() => log.close())
+  const again = await DrivenReplica.open(store, left.clock)
+  assert.equal(again.digest, `${entries.length + recoveryRaise}: ${digest}`)
+  const { shard, membership: stored } = again.replica.durable
+  const restored = await restoreGroup({
+    group,
+    recovered: log.recovered().find((each) => each.group === group),
+    durable: {
+      index: shard.appliedIndex as LogIndex,
+      term: shard.appliedTerm as Term,
+      membership: stored as typeof membership,
+    },
+    bootstrap: membership,
+    write: (writes) => log.write(writes),
+    store,
+  })
+  assert.equal(restored.hardState.term, 3 + recoveryRaise)
+  assert.equal(restored.applied, entries.length + recoveryRaise)
+  assert.deepEqual(restored.membership, membership)
+})
+
+test('RC4: a crash at any write, and the next start does the rest', async (t) => {
+  for (let writes = 0; ; writes += 1) {
+    const left = await survivor(t)
+    const { store, digest } = left
+    await noteOrder(store, orderOf())
+    const isDone = await start(left, writes).then(
+      () => true,
+      () => false,
+    )
+    await start(left)
+    assert.equal(storedOrder(store), undefined)
+    const again = await DrivenReplica.open(store, left.clock)
+    assert.equal(again.digest.split(' ')[1], digest, `after ${writes} writes`)
+    assert.ok(again.replica.appliedIndex >= recoveryRaise)
+    if (isDone) return assert.ok(writes >= 4, 'some writes were seen')
+  }
+})
+
+test('what goes on elsewhere is lost here, and what nobody has begins empty', async (t) => {
+  const left = await survivor(t)
+  const { store } = left
+  const other = 2 as GroupId
+  const keep = [{ group: other, number: 3, emptyAfter: 900 }]
+  await noteOrder(store, orderOf({ keep, leave: [group] }))
+  await start(left)
+  const records = new MemberRecords(store)
+  assert.partialDeepStrictEqual(records.find(group), { number: 0, state: 'lost' })
+  assert.partialDeepStrictEqual(records.find(other), { number: 3, state: 'live' })
+  const log = await openWal({ directory: left.directory })
+  t.after(() => log.close())
+  const begun = log.recovered().find((each) => each.group === other)
+  assert.equal(begun?.snapshot.index, 900 + recoveryRaise)
+})

@@ -1,0 +1,119 @@
+// If this broke: of the replicas that are left the wrong one would go on, or one of a group that
+// has lost nothing.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { GroupFacts, NodeFacts } from '../node-status.ts'
+import { recoverGroup } from '../metadata/recovery.ts'
+import {
+  applyTopology,
+  type DirectoryState,
+  emptyTopology,
+  wantedIn,
+} from '../metadata/topology.ts'
+import type { GroupId } from '#base/brand'
+import { planRecovery } from './recovery-plan.ts'
+
+const state: DirectoryState = {
+  ...emptyTopology,
+  ...{ clusterName: 'test', shards: 3, replicationFactor: 3 },
+  nodes: [1, 2, 3, 4, 5].map((id) => ({ id, zone: `z${id}`, client: '', peer: '', admin: '' })),
+  placement: [
+    [1, 2, 3],
+    [1, 4, 5],
+    [2, 1, 3],
+  ],
+  members: [{ group: 1, node: 3, number: 2 }],
+  admissions: [
+    { node: 1, incarnation: 11, retired: [] },
+    { node: 2, incarnation: 22, retired: [21] },
+  ],
+}
+
+interface Told {
+  readonly group: number
+  readonly last: number
+  readonly lastTerm: number
+  readonly leads?: boolean
+}
+
+function factsOf(all: Readonly<Record<number, readonly Told[]>>): ReadonlyMap<number, NodeFacts> {
+  const groupOf = ({ group, last, lastTerm, leads = false }: Told): GroupFacts => ({
+    ...{ group, last, lastTerm, leads, leader: 0, term: lastTerm, commit: 1, applied: 1 },
+    isChanging: false,
+    members: (state.placement[group - 1] ?? [1, 2, 3, 4, 5]).map((node) => {
+      const number = state.members?.find((m) => m.group === group && m.node === node)?.number ?? 0
+      return { node, number, votes: true, match: 0, heard: leads && node > 2, takesSnapshot: false }
+    }),
+  })
+  const nodes = Object.entries(all).map(([id, groups]) => {
+    return [Number(id), { groups: groups.map(groupOf) } as unknown as NodeFacts] as const
+  })
+  return new Map(nodes)
+}
+
+test('RC1, RC2: who has a majority is left alone, else the newest log goes on', () => {
+  const left = {
+    3: [
+      { group: 0, last: 9, lastTerm: 2 },
+      { group: 1, last: 50, lastTerm: 4 },
+      { group: 3, last: 5, lastTerm: 1 },
+    ],
+    4: [
+      { group: 0, last: 9, lastTerm: 2 },
+      { group: 2, last: 7, lastTerm: 4, leads: true },
+    ],
+    5: [
+      { group: 0, last: 9, lastTerm: 2 },
+      { group: 2, last: 7, lastTerm: 4 },
+    ],
+  }
+  const planned = planRecovery({ state, lost: [1, 2], facts: factsOf(left) })
+  assert.deepEqual(
+    planned.map(({ group, node, number }) => ({ group, node, number })),
+    [
+      { group: 1, node: 3, number: 3 },
+      { group: 3, node: 3, number: 1 },
+    ],
+  )
+  // The directory, with three of five lost: a later term counts for more than a longer log.
+  const two = { 4: [{ group: 0, last: 90, lastTerm: 2 }], 5: [{ group: 0, last: 8, lastTerm: 3 }] }
+  const [directory, ...shards] = planRecovery({ state, lost: [1, 2, 3], facts: factsOf(two) })
+  assert.partialDeepStrictEqual(directory, { group: 0, node: 5, last: 8, others: [4] })
+  assert.ok(shards.every(({ isEmpty }) => isEmpty))
+  assert.deepEqual(new Set(shards.map(({ node }) => node)), new Set([4, 5]), 'spread')
+})
+
+test('B16: who went on and who was given up are other members, and old data is refused', () => {
+  const lost = [
+    { node: 1, incarnation: 11 },
+    { node: 2, incarnation: 22 },
+  ]
+  const command = { type: 'RecoverGroup', group: 1, node: 3, number: 3, lost } as const
+  const { state: after } = applyTopology(state, command, 1)
+  assert.deepEqual(after.placement[0], [3, 1, 2])
+  assert.deepEqual(
+    after.members?.filter(({ group }) => group === 1).map(({ node, number }) => [node, number]),
+    [
+      [1, 1],
+      [2, 1],
+      [3, 3],
+    ],
+  )
+  assert.equal(wantedIn(after, 1 as GroupId).voters.length, 3)
+  const old = applyTopology(after, { type: 'RecordNode', node: 2, incarnation: 22 }, 2)
+  assert.partialDeepStrictEqual(old.outcome, { admission: 'replaced' })
+  const fresh = applyTopology(after, { type: 'ReadmitNode', node: 2, incarnation: 23 }, 3)
+  assert.partialDeepStrictEqual(fresh.outcome, { admission: 'welcome' })
+  // The next group is told after node 2 has come back: it is not given up again.
+  const other = { ...command, group: 3, number: 1 }
+  const { state: last } = applyTopology(fresh.state, other, 4)
+  assert.equal(last.admissions?.find(({ node }) => node === 2)?.incarnation, 23)
+  assert.equal(recoverGroup(last, other).state, last, 'said twice, done once')
+})
+
+test('a shard of which nothing is left goes to a node that had none of it', () => {
+  const lost = [{ node: 1, incarnation: 11 }]
+  const command = { type: 'RecoverGroup', group: 1, node: 5, number: 1, lost } as const
+  assert.deepEqual(recoverGroup(state, command).state.placement[0], [5, 2, 3])
+})

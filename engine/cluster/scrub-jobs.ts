@@ -1,0 +1,63 @@
+// Readings of this node's files that operators asked for.
+// Owns: one at a time, what came of each.  Does not: know how to read (storage/disk-check.ts), or
+// ask every node (api/cluster/scrub-step.ts).
+
+import type { DiskDamage } from '#storage'
+
+/** Readings whose end is remembered. */
+const rememberedMax = 16
+
+export interface ScrubState {
+  readonly isDone: boolean
+  readonly damage: readonly DiskDamage[]
+  /** The files could not be read; ask again. */
+  readonly problem?: string
+}
+
+export class ScrubDesk {
+  private readonly read: () => Promise<readonly DiskDamage[]>
+  /** Told damage that harms what is served. */
+  private readonly onServedDamage: () => void
+  private readonly jobs = new Map<string, ScrubState>()
+  private last: Promise<unknown> = Promise.resolve()
+  /** Not begun yet: all who ask meanwhile share it. */
+  private next: Promise<readonly DiskDamage[]> | undefined
+
+  constructor(read: () => Promise<readonly DiskDamage[]>, onServedDamage: () => void) {
+    this.read = read
+    this.onServedDamage = onServedDamage
+  }
+
+  /** Begins to read, or says what came of it. What failed is told once, then forgotten. */
+  order(job: string): ScrubState {
+    const known = this.jobs.get(job)
+    if (known === undefined) {
+      const begun = { isDone: false, damage: [] }
+      this.jobs.set(job, begun)
+      void this.run(job)
+      return begun
+    }
+    if (known.problem !== undefined) this.jobs.delete(job)
+    if (known.damage.some(({ isServed }) => isServed)) this.onServedDamage()
+    return known
+  }
+
+  private nextReading(): Promise<readonly DiskDamage[]> {
+    this.next ??= this.last.then(() => {
+      this.next = undefined
+      return this.read()
+    })
+    this.last = this.next.catch(() => {})
+    return this.next
+  }
+
+  private async run(job: string): Promise<void> {
+    try {
+      this.jobs.set(job, { isDone: true, damage: await this.nextReading() })
+    } catch (error) {
+      this.jobs.set(job, { isDone: false, damage: [], problem: String(error) })
+    }
+    const ended = [...this.jobs].filter(([, state]) => state.isDone || state.problem !== undefined)
+    for (const [old] of ended.slice(0, -rememberedMax)) this.jobs.delete(old)
+  }
+}

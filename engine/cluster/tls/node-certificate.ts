@@ -1,0 +1,177 @@
+// The certificate by which a node proves itself, and the authority whose certificates it takes.
+// Owns: reading them, and again when the files change; which node a certificate names.
+// Does not: open connections (secure-port.ts, peer-security.ts).
+//   T1. Between nodes a certificate counts for the node that it names, `spiffe://CLUSTER/node/ID`,
+//        and for no other: whose certificate was stolen or badly made is that one node at most.
+//   T2. Files that can not be used change nothing: the node goes on with what it had, and says so.
+
+import { createPrivateKey, X509Certificate } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import type { Clock, Timer } from '#base/clock'
+import { ConfigError, type NodeConfig } from '#engine/kernel/config'
+
+/** The files are looked at this often. */
+export const rereadMs = 10_000
+/** A certificate that ends within this is warned of, at the start and once a day. */
+export const warnBeforeMs: number = 14 * 86_400_000
+const dayMs = 86_400_000
+
+export type TlsConfig = NonNullable<NodeConfig['tls']>
+
+/** All of it PEM. */
+export interface Material {
+  readonly certificate: Buffer
+  readonly privateKey: Buffer
+  readonly authority: Buffer
+  /** When the certificate ends. */
+  readonly endsMs: number
+}
+
+export interface CertificateOwner {
+  readonly cluster: string
+  readonly node: number
+}
+
+type Warn = (message: string, fields: Readonly<Record<string, unknown>>) => void
+
+export class NodeCertificate {
+  readonly owner: CertificateOwner
+  readonly #files: TlsConfig
+  readonly #clock: Clock
+  readonly #warn: Warn
+  readonly #watchers = new Set<(material: Material) => void>()
+  #material: Material
+  #timer: Timer | undefined
+  #refused = ''
+  #warnedMs = Number.NEGATIVE_INFINITY
+
+  /** Throws a ConfigError for files that can not be used. */
+  constructor(
+    files: TlsConfig,
+    owner: CertificateOwner,
+    { clock, warn }: { readonly clock: Clock; readonly warn: Warn },
+  ) {
+    this.#files = files
+    this.owner = owner
+    this.#clock = clock
+    this.#warn = warn
+    this.#material = readMaterial(files, owner)
+    this.#warnOfEnd()
+    this.#rereadLater()
+  }
+
+  get material(): Material {
+    return this.#material
+  }
+
+  /** Calls back with each new one, until what it returns is called. */
+  watch(changed: (material: Material) => void): () => void {
+    this.#watchers.add(changed)
+    return () => void this.#watchers.delete(changed)
+  }
+
+  close(): void {
+    this.#timer?.cancel()
+    this.#watchers.clear()
+  }
+
+  #rereadLater(): void {
+    this.#timer = this.#clock.after(rereadMs, () => {
+      this.#reread()
+      this.#warnOfEnd()
+      this.#rereadLater()
+    })
+  }
+
+  /** T2. While somebody writes them the files may not fit each other: the next look is whole. */
+  #reread(): void {
+    try {
+      const next = readMaterial(this.#files, this.owner)
+      this.#refused = ''
+      if (isSame(next, this.#material)) return
+      this.#material = next
+      for (const changed of this.#watchers) changed(next)
+    } catch (error) {
+      const message = error instanceof Error ? error.message : String(error)
+      if (message === this.#refused) return
+      this.#refused = message
+      this.#warn('the new certificate can not be used; the one before stays in use', {
+        reason: message,
+      })
+    }
+  }
+
+  #warnOfEnd(): void {
+    const { endsMs } = this.#material
+    const nowMs = this.#clock.wallMs()
+    if (endsMs - nowMs > warnBeforeMs || nowMs - this.#warnedMs < dayMs) return
+    this.#warnedMs = nowMs
+    const ends = new Date(endsMs).toISOString()
+    this.#warn(`the certificate of this node ends at ${ends}: replace its files`, { ends })
+  }
+}
+
+function isSame(a: Material, b: Material): boolean {
+  const fields = ['certificate', 'privateKey', 'authority'] as const
+  return fields.every((field) => a[field].equals(b[field]))
+}
+
+function readMaterial(files: TlsConfig, owner: CertificateOwner): Material {
+  const certificate = readPem(files, 'certificateFile')
+  const privateKey = readPem(files, 'keyFile')
+  const authority = readPem(files, 'authorityFile')
+  const own = parsed('certificateFile', files, () => new X509Certificate(certificate))
+  const key = parsed('keyFile', files, () => createPrivateKey(privateKey))
+  parsed('authorityFile', files, () => new X509Certificate(authority))
+  if (!own.checkPrivateKey(key)) {
+    throw refusal('keyFile', `${files.keyFile} is not the key of the certificate`)
+  }
+  const name = nodeUri(owner)
+  if (!namesIn(own.subjectAltName).includes(name)) {
+    const command = `schedctl certificate node ${owner.node} --cluster ${owner.cluster}`
+    const message = `the certificate does not name this node, ${name}; make one with "${command}"`
+    throw refusal('certificateFile', message)
+  }
+  return { certificate, privateKey, authority, endsMs: Date.parse(own.validTo) }
+}
+
+type FileField = 'certificateFile' | 'keyFile' | 'authorityFile'
+
+function readPem(files: TlsConfig, field: FileField): Buffer {
+  return parsed(field, files, () => readFileSync(files[field]))
+}
+
+function parsed<T>(field: FileField, files: TlsConfig, read: () => T): T {
+  try {
+    return read()
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error)
+    throw refusal(field, `${files[field]} can not be used (${reason}); it must be a PEM file`)
+  }
+}
+
+function refusal(field: FileField, message: string): ConfigError {
+  return new ConfigError(`tls.${field}`, [message])
+}
+
+export function nodeUri({ cluster, node }: CertificateOwner): string {
+  return `URI:spiffe://${cluster}/node/${node}`
+}
+
+/** The node of this cluster that a certificate names; undefined: none, or more than one. */
+export function nodeNamedBy(names: string | undefined, cluster: string): number | undefined {
+  const head = `URI:spiffe://${cluster}/node/`
+  const ids = namesIn(names)
+    .filter((name) => name.startsWith(head))
+    .map((name) => name.slice(head.length))
+  const [id = ''] = ids
+  return ids.length === 1 && /^[1-9]\d{0,3}$/.test(id) ? Number(id) : undefined
+}
+
+/**
+ * The names of a certificate as OpenSSL lists them. What has commas in it stands in quotes: nobody
+ * gets a name by writing it into another one.
+ */
+export function namesIn(list: string | undefined): string[] {
+  return list?.match(/(?:"(?:[^"\\]|\\.)*"|[^",])+/g)?.map((name) => name.trim()) ?? []
+}

@@ -1,0 +1,65 @@
+// If this broke: messages go on through a broker that a connection left, are sent with a credential
+// to hosts that must not see it, or each of them opens a connection of its own.
+
+import assert from 'node:assert/strict'
+import test from 'node:test'
+import { systemClock } from '#base/clock'
+import { apiCodec, type MessageInputs } from '#proto'
+import { LoneTable } from '#engine/catalog/testing/solo-table'
+import type { OpenCredential } from '#engine/catalog/secrets/secret-source'
+import { ConnectionBook } from './connection-registry.ts'
+
+const kind = 'CONNECTION_KIND_REDIS'
+
+async function put(door: LoneTable, message: MessageInputs['Connection']): Promise<void> {
+  const connection = { namespace: 'default', connectionId: 'a', kind, ...message } as const
+  const value = apiCodec('Connection').encode(connection)
+  const key = 'default/a'
+  const expected = door.table.get('connection', key) === undefined ? 'absent' : 'any'
+  await door.change({
+    changes: [{ kind: 'connection', key, expected, value }],
+    requestHash: 0,
+    atMs: 1,
+  })
+}
+
+function bookOf(credentials: Record<string, OpenCredential> = {}) {
+  const door = new LoneTable()
+  const book = new ConnectionBook({
+    clock: systemClock,
+    resources: () => door.table,
+    allowNetworks: ['127.0.0.0/8'],
+    secrets: { credential: (_, id) => credentials[id] },
+  })
+  return { door, book }
+}
+
+test('settings are the same object until something about them changes (B7)', async () => {
+  const { door, book } = bookOf()
+  assert.equal(book.settingsOf('default', 'a'), 'there is no connection default/a')
+  await put(door, { addresses: ['127.0.0.1:1'] })
+  const first = book.settingsOf('default', 'a')
+  assert.equal(typeof first, 'object')
+  await put(door, { addresses: ['127.0.0.1:1'], description: 'another' })
+  assert.equal(book.settingsOf('default', 'a'), first)
+  await put(door, { addresses: ['127.0.0.1:2'] })
+  assert.notEqual(book.settingsOf('default', 'a'), first)
+})
+
+test('a credential goes only where it may, and only if a broker can use it', async () => {
+  const basic = { type: 'basic', username: 'u', password: 'p' } as const
+  const { door, book } = bookOf({
+    inner: { allowedHosts: ['*.internal', '127.0.0.1'], material: basic },
+    other: { allowedHosts: ['elsewhere'], material: basic },
+    header: { allowedHosts: [], material: { type: 'header', name: 'x', value: 'y' } },
+  })
+  const settingsWith = async (credential: string) => {
+    await put(door, { addresses: ['127.0.0.1:1', 'mq.internal:1'], credential })
+    const settings = book.settingsOf('default', 'a')
+    return typeof settings === 'string' ? settings : JSON.stringify(settings.credential)
+  }
+  assert.equal(await settingsWith('inner'), JSON.stringify(basic))
+  assert.match(await settingsWith('other'), /must not be sent to 127\.0\.0\.1/)
+  assert.match(await settingsWith('header'), /which no broker takes/)
+  assert.match(await settingsWith('none'), /there is no credential none/)
+})

@@ -1,0 +1,72 @@
+// Which packages speak which protocol, loaded when the first connection of their kind is used.
+// Owns: the list, and what is said when one is missing (decision 16).
+
+import { createKafkaDriver } from './kafka.ts'
+import { createNatsDriver } from './nats.ts'
+import type { BrokerKind } from '#engine/catalog/broker-kinds'
+import { type Driver, messageOf, OpenError } from './publisher.ts'
+import { createRabbitmqDriver } from './rabbitmq.ts'
+import { createRedisDriver } from './redis.ts'
+import { createSqsDriver } from './sqs.ts'
+
+interface Supply {
+  readonly packages: readonly string[]
+  readonly load: () => Promise<Driver>
+}
+
+export const supplies: Readonly<Record<BrokerKind, Supply>> = {
+  RABBITMQ: {
+    packages: ['rabbitmq-client'],
+    load: async () => createRabbitmqDriver(await import('rabbitmq-client')),
+  },
+  NATS: {
+    packages: ['@nats-io/transport-node', '@nats-io/jetstream'],
+    load: async () =>
+      createNatsDriver({
+        transport: await import('@nats-io/transport-node'),
+        jetstream: await import('@nats-io/jetstream'),
+      }),
+  },
+  REDIS: {
+    packages: ['ioredis'],
+    load: async () => createRedisDriver(await import('ioredis')),
+  },
+  KAFKA: {
+    packages: ['@platformatic/kafka'],
+    load: async () => createKafkaDriver(await import('@platformatic/kafka')),
+  },
+  SQS: {
+    packages: ['@aws-sdk/client-sqs'],
+    load: async () => createSqsDriver(await import('@aws-sdk/client-sqs')),
+  },
+}
+
+const loaded = new Map<BrokerKind, Promise<Driver>>()
+
+export function loadDriver(kind: BrokerKind): Promise<Driver> {
+  const known = loaded.get(kind)
+  if (known !== undefined) return known
+  const loading = load(kind)
+  loaded.set(kind, loading)
+  // Looked for again with the next message: it may have been installed.
+  loading.catch(() => loaded.delete(kind))
+  return loading
+}
+
+async function load(kind: BrokerKind): Promise<Driver> {
+  const { packages, load: loadPackages } = supplies[kind]
+  try {
+    return await loadPackages()
+  } catch (error) {
+    const names = packages.join(' ')
+    const isMissing = error instanceof Error && 'code' in error && isMissingModule(error.code)
+    const why = isMissing
+      ? `messages for ${kind} need packages that this node does not have: npm install ${names}`
+      : `${names} can not be loaded: ${messageOf(error)}`
+    throw new OpenError('CONFIGURATION', why, error)
+  }
+}
+
+function isMissingModule(code: unknown): boolean {
+  return code === 'ERR_MODULE_NOT_FOUND' || code === 'MODULE_NOT_FOUND'
+}

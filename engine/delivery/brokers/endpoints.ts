@@ -1,0 +1,61 @@
+// The addresses of a connection, resolved; none that is refused.
+// Owns: the check.  Does not: connect.
+//   G1. A driver is given an address that was checked, never a name to resolve again.
+
+import { isIP } from 'node:net'
+import type { AddressGuard } from '../address-guard.ts'
+import { AddressRefused } from '../address-guard.ts'
+import type { Resolve } from '../resolver.ts'
+import type { BrokerAddress } from '#engine/catalog/broker-kinds'
+import { type Endpoint, OpenError } from './publisher.ts'
+
+export interface EndpointSource {
+  /** Throws an OpenError if there is none. */
+  list(): Promise<readonly Endpoint[]>
+  readonly isRefused: (address: string) => boolean
+}
+
+export function createEndpoints(options: {
+  readonly addresses: readonly BrokerAddress[]
+  readonly resolve: Resolve
+  readonly guard: AddressGuard
+}): EndpointSource {
+  const { guard, resolve, addresses } = options
+  const isRefused = (address: string): boolean => guard.refuses(address)
+  return {
+    isRefused,
+    async list() {
+      const found: Endpoint[] = []
+      let first: unknown
+      for (const place of addresses) {
+        try {
+          const all = await lookUp(place.host, resolve)
+          const allowed = all.filter((address) => !isRefused(address))
+          if (allowed.length === 0) throw blocked(place.host, all)
+          for (const address of allowed) found.push({ ...place, address })
+        } catch (error) {
+          first ??= error
+        }
+      }
+      if (found.length === 0) throw first ?? new OpenError('CONFIGURATION', 'it has no address')
+      return found
+    },
+  }
+}
+
+function blocked(host: string, addresses: readonly string[]): OpenError {
+  return new OpenError('BLOCKED', new AddressRefused(host, addresses).message)
+}
+
+async function lookUp(host: string, resolve: Resolve): Promise<string[]> {
+  if (isIP(host) !== 0) return [host]
+  const { promise, resolve: found, reject } = Promise.withResolvers<string[]>()
+  resolve(host, (error, addresses) => {
+    if (error === null && addresses.length > 0) found(addresses.map(({ address }) => address))
+    else {
+      const why = `the name ${host} can not be resolved (${error?.code ?? 'no address'})`
+      reject(new OpenError('DNS', why, error))
+    }
+  })
+  return await promise
+}

@@ -1,0 +1,143 @@
+// A channel of RabbitMQ for the messages of one exchange.
+// Owns: what its answers mean.  Does not: choose the channel of a message (rabbitmq.ts).
+//   B8. RabbitMQ refuses a message by closing its channel, and says nothing of the others on it. So
+//       the first goes alone: what is said then is said of that one.
+
+import type { Channel, Connection, Envelope, ReturnedMessage } from 'rabbitmq-client'
+import { asBuffer, codeOf } from './driver-support.ts'
+import { messageOf, type OutgoingMessage, PublishError, unwanted } from './publisher.ts'
+
+export class ExchangeChannel {
+  isOver = false
+  /** The first message was refused, or was not. */
+  readonly trial: Promise<void>
+  /** Of the first message, if it holds for all others to the exchange. */
+  refusal: PublishError | undefined
+  private readonly opening: Promise<Channel>
+  private readonly tried = Promise.withResolvers<void>()
+  private isUsed = false
+  /** Not confirmed yet. */
+  private underWay = 0
+  /** Why RabbitMQ closed it: the library tells so with one of the messages only. */
+  private reason = 'the channel was closed'
+  /** Messages that came back, by task and token. */
+  private readonly returned = new Map<string, string>()
+
+  constructor(connection: Connection) {
+    this.trial = this.tried.promise
+    this.opening = this.open(connection)
+    this.opening.catch(() => {
+      this.isOver = true
+    })
+  }
+
+  private async open(connection: Connection): Promise<Channel> {
+    const channel = await connection.acquire({ emitErrorsFromChannel: true })
+    channel.on('error', ignore)
+    channel.on('close', () => {
+      this.isOver = true
+    })
+    channel.on('basic.return', ({ headers, messageId, replyText }: ReturnedMessage) => {
+      const token: unknown = headers?.['task-fencing-token']
+      if (typeof token === 'string') this.returned.set(`${messageId} ${token}`, replyText)
+    })
+    await channel.confirmSelect()
+    return channel
+  }
+
+  get isIdle(): boolean {
+    return this.isUsed && this.underWay === 0
+  }
+
+  /** Resolves when it was confirmed; to why no queue took it, or ''. */
+  async publish(envelope: Envelope, message: OutgoingMessage): Promise<string> {
+    const isTrial = !this.isUsed
+    this.isUsed = true
+    this.underWay += 1
+    try {
+      return await this.send(envelope, message, isTrial)
+    } catch (error) {
+      if (error instanceof PublishError) throw error
+      if (!isRefusal(error)) throw new Error(this.reason, { cause: error })
+      this.reason = messageOf(error)
+      // The one that was refused has no confirmation.
+      if (this.underWay > 1) throw error
+      const failure = refusalOf(error, envelope)
+      if (isTrial && isOfAll(error)) this.refusal = failure
+      throw failure
+    } finally {
+      this.underWay -= 1
+      if (isTrial) this.tried.resolve()
+    }
+  }
+
+  private async send(
+    envelope: Envelope,
+    message: OutgoingMessage,
+    isTrial: boolean,
+  ): Promise<string> {
+    const channel = await this.opening.catch((cause: unknown) => {
+      throw new PublishError('UNSENT', `no channel: ${messageOf(cause)}`, { cause })
+    })
+    if (!channel.active) throw new PublishError('UNSENT', this.reason)
+    if (!message.tryLeave()) {
+      // Nothing was tried: those that wait for it need a trial of their own (B8).
+      if (isTrial) {
+        this.isOver = true
+        this.close()
+      }
+      throw unwanted()
+    }
+    try {
+      const publishing = channel.basicPublish(envelope, asBuffer(message.body))
+      // Answered in turn: after a refusal, and before a confirmation that a queue may hold up.
+      if (isTrial) channel.basicQos({ prefetchCount: 0 }).then(this.tried.resolve, ignore)
+      await publishing
+    } catch (cause) {
+      if (codeOf(cause) !== 'NACK') throw cause
+      const why = 'the broker refused it: a queue is full, or one of its nodes has a problem'
+      throw new PublishError('REFUSED', why, { cause })
+    }
+    // The library tells of returned messages a turn later than of the confirmation.
+    await new Promise((resolve) => setImmediate(resolve))
+    const attempt = `${envelope.messageId} ${envelope.headers?.['task-fencing-token']}`
+    const why = this.returned.get(attempt) ?? ''
+    this.returned.delete(attempt)
+    return why
+  }
+
+  close(): void {
+    this.opening.then((channel) => channel.close()).catch(ignore)
+  }
+}
+
+/** RabbitMQ closed the channel for what one of its messages asked for. */
+function isRefusal(error: unknown): boolean {
+  const isOfChannel = error instanceof Error && error.name === 'AMQPChannelError'
+  return isOfChannel && codeOf(error) !== 'CH_CLOSE'
+}
+
+function isOfAll(error: unknown): boolean {
+  if (codeOf(error) === 'NOT_FOUND') return true
+  return codeOf(error) === 'ACCESS_REFUSED' && topicIn(messageOf(error)) === undefined
+}
+
+function refusalOf(cause: unknown, { exchange }: Envelope): PublishError {
+  const isMissing = codeOf(cause) === 'NOT_FOUND'
+  const why = isMissing ? `there is no exchange ${exchange}` : messageOf(cause)
+  const isTooLong = bytesMaxIn(why) !== undefined
+  return new PublishError(isTooLong ? 'IMPOSSIBLE' : 'REFUSED', why, { cause })
+}
+
+/** The routing key that a user may not use, if RabbitMQ speaks of one. */
+export function topicIn(why: string): string | undefined {
+  return /access to topic '(.*)' in exchange /.exec(why)?.[1]
+}
+
+/** The bytes that a message may have, if it had more. */
+export function bytesMaxIn(why: string): number | undefined {
+  const found = /message size \d+ .*max(?:imum)? size (\d+)/.exec(why)?.[1]
+  return found === undefined ? undefined : Number(found)
+}
+
+function ignore(): void {}

@@ -1,0 +1,135 @@
+// NATS JetStream: a message is published when its stream has acknowledged it.
+// Owns: what its answers mean.  Does not: reconnect (B3).
+
+import type { MsgHdrsImpl, NatsConnection } from '@nats-io/transport-node'
+import { tlsOptions, unreachable } from './driver-support.ts'
+import {
+  type Driver,
+  messageOf,
+  OpenError,
+  type OutgoingMessage,
+  PublishError,
+  type Publisher,
+  type PublisherOptions,
+  type Receipt,
+  unwanted,
+} from './publisher.ts'
+
+export interface NatsLibraries {
+  readonly transport: typeof import('@nats-io/transport-node')
+  readonly jetstream: typeof import('@nats-io/jetstream')
+}
+
+const windowMax = 1_000
+const pingMs = 10_000
+
+export function createNatsDriver(libraries: NatsLibraries): Driver {
+  return { windowMax, open: (options) => open(libraries, options) }
+}
+
+async function open(libraries: NatsLibraries, options: PublisherOptions): Promise<Publisher> {
+  const { endpoint, credential } = options
+  const host = endpoint.address.includes(':') ? `[${endpoint.address}]` : endpoint.address
+  const place = `${endpoint.host}:${endpoint.port}`
+  try {
+    const connection = await libraries.transport.connect({
+      servers: `${host}:${endpoint.port}`,
+      name: 'schedd',
+      reconnect: false,
+      // Servers that it names are no addresses of the connection, and were not checked (G1).
+      ignoreClusterUpdates: true,
+      resolve: false,
+      timeout: options.openTimeoutMs,
+      pingInterval: pingMs,
+      // It is given a socket, and would look for `localhost` in the certificate of an address.
+      tls: options.tls ? ({ host: endpoint.host, ...tlsOptions(options) } as object) : null,
+      ...(credential?.type === 'basic'
+        ? { user: credential.username, pass: credential.password }
+        : {}),
+      ...(credential?.type === 'bearer' ? { token: credential.token } : {}),
+    })
+    return new NatsPublisher(libraries, connection, options)
+  } catch (error) {
+    const isRefused = error instanceof Error && error.name.startsWith('Authorization')
+    if (!isRefused) throw unreachable(error, place)
+    throw new OpenError('CONFIGURATION', `${place} does not let us in (${error.message})`, error)
+  }
+}
+
+class NatsPublisher implements Publisher {
+  readonly serverVersion: string
+  private readonly libraries: NatsLibraries
+  private readonly connection: NatsConnection
+  private readonly stream: import('@nats-io/jetstream').JetStreamClient
+  private isClosed = false
+
+  constructor(libraries: NatsLibraries, connection: NatsConnection, options: PublisherOptions) {
+    this.libraries = libraries
+    this.connection = connection
+    this.serverVersion = connection.info?.version ?? ''
+    const { domain = '' } = options.options
+    this.stream = libraries.jetstream.jetstream(connection, domain === '' ? {} : { domain })
+    void connection.closed().then((error) => {
+      if (this.isClosed) return
+      this.isClosed = true
+      options.onLost(error instanceof Error ? error : new Error('the connection was closed'))
+    })
+  }
+
+  async publish(message: OutgoingMessage): Promise<Receipt> {
+    const { destination, body } = message
+    if (destination.type !== 'NATS') throw new PublishError('IMPOSSIBLE', 'not for NATS')
+    if (this.isClosed) throw new PublishError('UNSENT', 'the connection was closed')
+    const { subject } = destination
+    const max = this.connection.info?.max_payload ?? Number.MAX_SAFE_INTEGER
+    const headers = this.headersOf(message)
+    // The server counts both, and cuts off a connection that brings more.
+    const bytes = headers.encode().length + body.length
+    if (bytes > max) {
+      const why = `the message has ${bytes} bytes with its headers, the server takes ${max}`
+      throw new PublishError('IMPOSSIBLE', why)
+    }
+    if (!message.tryLeave()) throw unwanted()
+    try {
+      const options = { headers, timeout: message.timeoutMs }
+      const ack = await this.stream.publish(subject, body, options)
+      return { stream: ack.stream, sequence: ack.seq, duplicate: ack.duplicate }
+    } catch (error) {
+      throw this.failureOf(error, subject)
+    }
+  }
+
+  private headersOf({ headers, contentType, deduplicationId }: OutgoingMessage): MsgHdrsImpl {
+    const made = new this.libraries.transport.MsgHdrsImpl()
+    for (const [name, value] of Object.entries(headers)) made.set(name, value)
+    if (contentType !== '') made.set('content-type', contentType)
+    made.set('Nats-Msg-Id', deduplicationId)
+    return made
+  }
+
+  private failureOf(error: unknown, subject: string): unknown {
+    const { JetStreamApiError } = this.libraries.jetstream
+    const { PermissionViolationError } = this.libraries.transport
+    const cause = error instanceof Error ? error.cause : undefined
+    // Without the permission to hear answers nobody knows what became of it.
+    if (cause instanceof PermissionViolationError && cause.operation === 'publish') {
+      const why = `the server does not let us publish to ${subject}`
+      return new PublishError('REFUSED', why, { cause: error })
+    }
+    // "No responders": nobody listens to the subject, so no stream does.
+    if (error instanceof Error && error.name === 'JetStreamNotEnabled') {
+      return new PublishError('REFUSED', `no stream takes ${subject}`, { cause: error })
+    }
+    if (error instanceof JetStreamApiError) {
+      const why = `the stream refused it: ${messageOf(error)}`
+      return new PublishError('REFUSED', why, { cause: error })
+    }
+    return error
+  }
+
+  close(): void {
+    if (this.isClosed) return
+    this.isClosed = true
+    this.connection.close().catch(() => {})
+  }
+}

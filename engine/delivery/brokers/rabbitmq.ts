@@ -1,0 +1,204 @@
+// RabbitMQ, by AMQP 0-9-1 with publisher confirms.
+// Owns: the channels of a connection: each exchange has its own, so that what is refused at one
+// touches no other.  Does not: reconnect: a broken connection is given up (B3).
+// A message is "mandatory": one that no queue takes comes back before its confirmation.
+
+import type { Connection } from 'rabbitmq-client'
+import { codeOf, tlsOptions, unreachable } from './driver-support.ts'
+import { bytesMaxIn, ExchangeChannel, topicIn } from './exchange-channel.ts'
+import {
+  type Driver,
+  messageOf,
+  OpenError,
+  type OutgoingMessage,
+  PublishError,
+  type Publisher,
+  type PublisherOptions,
+  type Receipt,
+  unwanted,
+} from './publisher.ts'
+
+export interface RabbitmqLibrary {
+  readonly Connection: typeof Connection
+}
+
+/** Seconds; the connection is given up after four halves of it without a sign of life. */
+const heartbeat = 10
+const windowMax = 1_000
+const channelsMax = 200
+/** Beyond it they are learned anew. */
+const forbiddenMax = 10_000
+/** The library sends headers in one frame, of 8,192 bytes; the rest is for what else it tells. */
+const headersBytesMax = 7_500
+const nothing: Receipt = {}
+
+export function createRabbitmqDriver(library: RabbitmqLibrary): Driver {
+  return { windowMax, open: (options) => open(library, options) }
+}
+
+async function open(library: RabbitmqLibrary, options: PublisherOptions): Promise<Publisher> {
+  const { endpoint, credential, openTimeoutMs } = options
+  const connection = new library.Connection({
+    hostname: endpoint.address,
+    port: endpoint.port,
+    vhost: options.options['vhost'] ?? '/',
+    ...(credential?.type === 'basic' ? credential : {}),
+    ...(options.tls ? { tls: tlsOptions(options) } : {}),
+    connectionName: 'schedd',
+    heartbeat,
+    connectionTimeout: openTimeoutMs,
+    acquireTimeout: openTimeoutMs,
+  })
+  try {
+    await connected(connection)
+    return new RabbitmqPublisher(connection, options)
+  } catch (error) {
+    connection.unsafeDestroy()
+    throw openError(error, `${endpoint.host}:${endpoint.port}`)
+  }
+}
+
+/** The first error is the last: the library would try again for ever. */
+function connected(connection: Connection): Promise<void> {
+  return new Promise((resolve, reject) => {
+    connection.on('error', (error: Error) => {
+      connection.unsafeDestroy()
+      reject(error)
+    })
+    connection.on('connection', resolve)
+  })
+}
+
+const refusals: readonly unknown[] = ['ACCESS_REFUSED', 'NOT_ALLOWED', 'NOT_FOUND']
+
+function openError(error: unknown, place: string): OpenError {
+  const code = codeOf(error)
+  if (refusals.includes(code)) {
+    const why = `${place} does not let us in (${messageOf(error)})`
+    return new OpenError('CONFIGURATION', why, error)
+  }
+  return unreachable(error, place)
+}
+
+class RabbitmqPublisher implements Publisher {
+  /** Its client does not tell. */
+  readonly serverVersion = ''
+  private readonly connection: Connection
+  /** By exchange; topics that were forbidden once have one each. */
+  private readonly channels = new Map<string, ExchangeChannel>()
+  private readonly forbidden = new Set<string>()
+  private bytesMax = Number.MAX_SAFE_INTEGER
+  private isClosed = false
+
+  constructor(connection: Connection, { onLost, onBlocked }: PublisherOptions) {
+    this.connection = connection
+    connection.on('error', (error: Error) => {
+      if (this.isClosed) return
+      this.isClosed = true
+      connection.unsafeDestroy()
+      onLost(error)
+    })
+    connection.on('connection.blocked', (reason) => onBlocked(reason))
+    connection.on('connection.unblocked', () => onBlocked(undefined))
+  }
+
+  async publish(message: OutgoingMessage): Promise<Receipt> {
+    const { destination, taskId, contentType, headers } = message
+    if (destination.type !== 'RABBITMQ') throw new PublishError('IMPOSSIBLE', 'not for RabbitMQ')
+    const { exchange, routingKey, transient } = destination
+    this.checkSize(message)
+    const envelope = {
+      exchange,
+      routingKey,
+      mandatory: true,
+      durable: !transient,
+      messageId: taskId,
+      appId: 'schedd',
+      headers,
+      ...(contentType === '' ? {} : { contentType }),
+    }
+    const channel = await this.channelFor(exchange, routingKey, message)
+    const why = await channel.publish(envelope, message).catch((error: unknown) => {
+      this.learn(exchange, messageOf(error))
+      if (channel.isOver) this.forget(channel)
+      throw error
+    })
+    if (why === '') return nothing
+    const place = exchange === '' ? `is named ${routingKey}` : `takes it from exchange ${exchange}`
+    throw new PublishError('REFUSED', `no queue ${place} (${why})`)
+  }
+
+  private checkSize({ headers, body }: OutgoingMessage): void {
+    let bytes = 0
+    for (const [name, value] of Object.entries(headers)) {
+      bytes += Buffer.byteLength(name) + Buffer.byteLength(value) + 6
+    }
+    if (bytes > headersBytesMax) {
+      const why = `its headers have ${bytes} bytes, RabbitMQ is sent at most ${headersBytesMax}`
+      throw new PublishError('IMPOSSIBLE', why)
+    }
+    if (body.length > this.bytesMax) {
+      const why = `the message has ${body.length} bytes, the server takes ${this.bytesMax}`
+      throw new PublishError('IMPOSSIBLE', why)
+    }
+  }
+
+  /** Whoever is given a new one is its trial (B8); the others wait for that. */
+  private async channelFor(
+    exchange: string,
+    routingKey: string,
+    message: OutgoingMessage,
+  ): Promise<ExchangeChannel> {
+    for (;;) {
+      if (this.isClosed) throw new PublishError('UNSENT', 'the connection was closed')
+      const topic = `${exchange} ${routingKey}`
+      const name = this.forbidden.has(topic) ? topic : exchange
+      const known = this.channels.get(name)
+      if (known === undefined) return this.openChannel(name)
+      await known.trial
+      // It would not leave; as the next trial it would hold up the others once more.
+      if (!message.isWanted()) throw unwanted()
+      if (known.refusal !== undefined) throw known.refusal
+      if (!known.isOver) return known
+      this.forget(known)
+    }
+  }
+
+  private forget(channel: ExchangeChannel): void {
+    for (const [name, known] of this.channels) if (known === channel) this.channels.delete(name)
+  }
+
+  private openChannel(name: string): ExchangeChannel {
+    if (this.channels.size >= channelsMax) this.closeIdle()
+    const channel = new ExchangeChannel(this.connection)
+    this.channels.set(name, channel)
+    return channel
+  }
+
+  private closeIdle(): void {
+    for (const [name, channel] of this.channels) {
+      if (!channel.isIdle) continue
+      this.channels.delete(name)
+      channel.close()
+      return
+    }
+    const why = `messages to ${channelsMax} exchanges are unconfirmed`
+    throw new PublishError('UNSENT', why)
+  }
+
+  /** What closed a channel once is kept away from the others. */
+  private learn(exchange: string, why: string): void {
+    const topic = topicIn(why)
+    if (topic !== undefined) {
+      if (this.forbidden.size >= forbiddenMax) this.forbidden.clear()
+      this.forbidden.add(`${exchange} ${topic}`)
+    }
+    this.bytesMax = bytesMaxIn(why) ?? this.bytesMax
+  }
+
+  close(): void {
+    if (this.isClosed) return
+    this.isClosed = true
+    this.connection.unsafeDestroy()
+  }
+}

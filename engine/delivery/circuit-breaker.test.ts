@@ -1,0 +1,209 @@
+// If a test in here breaks: a receiver that hangs takes the executor from all others, or one that
+// is well again stays shut out.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import fc from 'fast-check'
+import { HostGates, type HostPass, hostLimits, type HostSign } from './circuit-breaker.ts'
+
+const concurrency = 512
+const perHostMax = 64
+
+function gates(): HostGates {
+  return new HostGates({ concurrency, perHostMax })
+}
+
+/** Lets through all that there is room for, up to `max`. */
+function fill(all: HostGates, host: string, nowMs: number, max = Infinity): HostPass[] {
+  const passes: HostPass[] = []
+  while (passes.length < max) {
+    const pass = all.enter(host, nowMs)
+    if (pass === undefined) return passes
+    passes.push(pass)
+  }
+  return passes
+}
+
+/** Ends attempts at a host, one after the other. */
+function end(all: HostGates, sign: HostSign, times: readonly [number, number], count = 1): void {
+  const [fromMs, toMs] = times
+  for (let i = 0; i < count; i += 1) {
+    const pass = all.enter('h', fromMs)
+    assert.ok(pass !== undefined, `attempt ${i} has room`)
+    all.leave(pass, sign, toMs)
+  }
+}
+
+test('however many hosts hang, another one finds room (B7)', () => {
+  const all = gates()
+  for (let host = 0; host < 20; host += 1) fill(all, `hangs-${host}`, 0)
+  assert.ok(all.roomAt('another', 0) >= 1)
+  assert.equal(all.roomAt('hangs-0', 0), 0)
+  assert.deepEqual(all.waitAt('hangs-0', 0), { reason: 'BUSY', untilMs: 0 })
+  assert.equal(all.waitAt('another', 0), undefined)
+})
+
+test('one that answers fast soon has all there is; one that is slow never (B6)', () => {
+  const inFlightAfter = (latencyMs: number): number => {
+    const all = gates()
+    const underWay: { pass: HostPass; endMs: number }[] = []
+    for (let nowMs = 0; nowMs < 5_000; nowMs += 5) {
+      while (underWay[0] !== undefined && underWay[0].endMs <= nowMs) {
+        all.leave(defined(underWay.shift()).pass, 'ANSWERED', nowMs)
+      }
+      const room = concurrency - underWay.length
+      // A receiver works on as many as it has connections.
+      for (const pass of fill(all, 'h', nowMs, room)) {
+        const before = underWay.at(-perHostMax)?.endMs ?? nowMs
+        underWay.push({ pass, endMs: Math.max(nowMs, before) + latencyMs })
+      }
+    }
+    return underWay.length
+  }
+  assert.equal(inFlightAfter(5), concurrency)
+  const slow = inFlightAfter(1_000)
+  assert.ok(slow >= perHostMax, `${slow} keep its connections busy`)
+  assert.ok(slow <= 3 * perHostMax, `${slow} of ${concurrency}`)
+})
+
+function defined<T>(value: T | undefined): T {
+  assert.ok(value !== undefined)
+  return value
+}
+
+test('a host that is gone is tried one by one, less and less; its first answer opens (B8)', () => {
+  const all = gates()
+  end(all, 'SILENT', [0, 0], hostLimits.strikesMax)
+  const since = { reason: 'SILENT', untilMs: hostLimits.pauseMs, sinceMs: 0 }
+  assert.deepEqual(all.waitAt('h', 0), since)
+  const pauses: number[] = []
+  let nowMs = 0
+  for (let tries = 0; tries < 8; tries += 1) {
+    const wait = defined(all.waitAt('h', nowMs))
+    pauses.push(wait.untilMs - nowMs)
+    assert.equal(all.enter('h', wait.untilMs - 1), undefined)
+    nowMs = wait.untilMs
+    const [pass, ...more] = fill(all, 'h', nowMs)
+    assert.equal(more.length, 0, 'one at a time')
+    all.leave(defined(pass), 'SILENT', nowMs)
+  }
+  assert.deepEqual(pauses, [100, 200, 400, 800, 1_600, 3_200, 5_000, 5_000])
+  nowMs = defined(all.waitAt('h', nowMs)).untilMs
+  all.leave(defined(all.enter('h', nowMs)), 'ANSWERED', nowMs)
+  assert.ok(all.roomAt('h', nowMs) >= perHostMax)
+  assert.deepEqual(all.shutHosts(), [])
+})
+
+test('three attempts that hung shut the gate, and a try costs at most half of a slot (B8)', () => {
+  const all = gates()
+  const hung = fill(all, 'h', 0)
+  assert.equal(hung.length, perHostMax)
+  for (const pass of hung) all.leave(pass, 'SILENT', 30_000)
+  const { untilMs } = defined(all.waitAt('h', 30_000))
+  assert.equal(untilMs, 60_100, 'as long as the last one took, and the pause')
+  // What was under way when it shut is no new reason.
+  all.leave(defined(all.enter('h', untilMs)), 'SILENT', untilMs + 10_000)
+  assert.equal(defined(all.waitAt('h', untilMs + 10_000)).untilMs, untilMs + 20_200)
+})
+
+test('a task that always fails does not shut out the others of its host', () => {
+  const all = gates()
+  for (let i = 0; i < 1_000; i += 1) {
+    end(all, 'SILENT', [i, i])
+    if (i % 10 === 9) end(all, 'ANSWERED', [i, i])
+    assert.deepEqual(all.shutHosts(), [])
+  }
+})
+
+test('a host that asks for less gets half; with each round of answers one more (B9)', () => {
+  const all = gates()
+  end(all, 'ANSWERED', [0, 0], 100)
+  const first = fill(all, 'h', 1, 40)
+  for (const [i, pass] of first.entries()) {
+    all.leave(pass, i % 4 === 0 ? 'THROTTLED' : 'ANSWERED', 2)
+  }
+  const after = all.roomAt('h', 2)
+  assert.ok(after >= 20 && after < 24, `${after}: halved once, not for each of the ten`)
+  const second = fill(all, 'h', 3)
+  assert.equal(all.waitAt('h', 3)?.reason, 'THROTTLED')
+  for (const pass of second) all.leave(pass, 'ANSWERED', 4)
+  assert.equal(all.roomAt('h', 4), after + 1)
+})
+
+test('what a host asks for is heeded, within bounds, if it asks again and again (B8)', () => {
+  const all = gates()
+  const under = fill(all, 'h', 0, 5)
+  const [a, b, c, d, e] = under
+  all.leave(defined(a), 'THROTTLED', 10, 7_000)
+  assert.deepEqual(all.shutHosts(), [], 'one answer concerns its own task')
+  all.leave(defined(b), 'THROTTLED', 10, 7_000)
+  all.leave(defined(c), 'THROTTLED', 10, 7_000)
+  const shut = { reason: 'THROTTLED', untilMs: 7_010, sinceMs: 10 }
+  assert.deepEqual(all.waitAt('h', 10), shut)
+  all.leave(defined(d), 'ANSWERED', 20)
+  assert.deepEqual(all.waitAt('h', 20), shut, 'that one had begun before')
+  const pass = defined(all.enter('h', 7_010))
+  all.leave(pass, 'THROTTLED', 7_020, 86_400_000)
+  all.leave(defined(e), 'SILENT', 7_020)
+  const wait = defined(all.waitAt('h', 7_020))
+  assert.equal(wait.untilMs, 7_020 + hostLimits.retryAfterMsMax)
+})
+
+test('an attempt that was not begun says nothing', () => {
+  const all = gates()
+  for (let i = 0; i < 100; i += 1) end(all, 'NONE', [0, 60_000])
+  assert.deepEqual(all.shutHosts(), [])
+  assert.ok(all.roomAt('h', 60_000) >= perHostMax)
+})
+
+test('hosts are forgotten, those in trouble last', () => {
+  const all = gates()
+  end(all, 'SILENT', [0, 0], hostLimits.strikesMax)
+  for (let host = 0; host < 2 * hostLimits.hostsMax; host += 1) {
+    all.leave(defined(all.enter(`host-${host}`, 0)), 'NONE', 0)
+    assert.ok(all.hostCount <= hostLimits.hostsMax)
+  }
+  assert.equal(all.shutHosts().length, 1)
+})
+
+const signs = ['ANSWERED', 'THROTTLED', 'SILENT', 'NONE'] as const
+
+test('whatever happened: what is under way has its bounds, and every host is tried again', () => {
+  const step = fc.record({
+    host: fc.integer({ min: 0, max: 9 }),
+    enters: fc.integer({ min: 0, max: 30 }),
+    leaves: fc.integer({ min: 0, max: 30 }),
+    sign: fc.constantFrom(...signs),
+    askedMs: fc.constantFrom(0, 1_000, 10 ** 9),
+    passMs: fc.constantFrom(0, 1, 50, 400, 5_000, 40_000),
+  })
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
+      const all = gates()
+      const underWay = new Map<string, HostPass[]>()
+      let nowMs = 0
+      let count = 0
+      for (const { host, enters, leaves, sign, askedMs, passMs } of steps) {
+        const name = `host-${host}`
+        const passes = underWay.get(name) ?? []
+        underWay.set(name, passes)
+        const room = all.roomAt(name, nowMs)
+        const entered = fill(all, name, nowMs, enters)
+        assert.ok(entered.length <= Math.max(room, 0), 'no more than it said')
+        passes.push(...entered)
+        count += entered.length
+        assert.ok(count <= 2 * concurrency)
+        nowMs += passMs
+        for (const pass of passes.splice(0, leaves)) {
+          all.leave(pass, sign, nowMs, askedMs)
+          count -= 1
+        }
+      }
+      for (const passes of underWay.values()) {
+        for (const pass of passes) all.leave(pass, 'NONE', nowMs)
+      }
+      nowMs += hostLimits.retryAfterMsMax
+      for (const name of underWay.keys()) assert.ok(all.roomAt(name, nowMs) >= 1, name)
+    }),
+  )
+})

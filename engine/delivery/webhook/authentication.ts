@@ -1,0 +1,96 @@
+// What a webhook request proves its sender with: keys that sign it, and a credential.
+// Owns: which ones a task means, and whether they may go to its host.  Does not: open them
+// (secrets/), fetch tokens (oauth-tokens.ts).
+//   G5. A credential is sent to hosts that it allows, and to no other.
+
+import type {
+  CredentialMaterial,
+  OpenCredential,
+  SecretSource,
+} from '#engine/catalog/secrets/secret-source'
+import type { SigningKey } from '#engine/catalog/secrets/signing-key'
+import type { WebhookAttempt } from '../attempt.ts'
+import type { Destination } from './destination.ts'
+
+/** Signs what names no secret, if there is one of this name. */
+export const defaultSecret = 'default'
+
+export interface Proof {
+  readonly keys: readonly SigningKey[]
+  readonly credential: OpenCredential | undefined
+}
+
+const noKeys: readonly SigningKey[] = []
+const noProof: Proof = { keys: noKeys, credential: undefined }
+
+/** As a string, why the request can not be made; an operator can mend it, so it is tried again. */
+export function proofOf(
+  secrets: SecretSource | undefined,
+  attempt: WebhookAttempt,
+  destination: Destination,
+): Proof | string {
+  if (secrets === undefined) return noProof
+  const { namespace, webhook } = attempt
+  try {
+    const keys =
+      webhook.unsigned === true ? noKeys : keysOf(secrets, namespace, webhook.signingSecret)
+    if (typeof keys === 'string') return keys
+    const name = webhook.credential ?? ''
+    if (name === '') return keys.length === 0 ? noProof : { keys, credential: undefined }
+    const credential = secrets.credential(namespace, name)
+    if (credential === undefined) return `there is no credential ${namespace}/${name}`
+    const refusal = refusalOf(credential, destination)
+    return refusal === '' ? { keys, credential } : `credential ${namespace}/${name} ${refusal}`
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error)
+  }
+}
+
+function keysOf(
+  secrets: SecretSource,
+  namespace: string,
+  name = '',
+): readonly SigningKey[] | string {
+  const keys = secrets.signingKeys(namespace, name === '' ? defaultSecret : name)
+  if (keys !== undefined) return keys
+  return name === '' ? noKeys : `there is no webhook secret ${namespace}/${name}`
+}
+
+function refusalOf(
+  { allowedHosts, material }: OpenCredential,
+  { host, origin }: Destination,
+): string {
+  if (allowedHosts.length > 0 && !allowedHosts.some((allowed) => isWithin(host, allowed))) {
+    return `must not be sent to ${host}: its allowed_hosts are ${allowedHosts.join(', ')}`
+  }
+  if (material.type === 'aws') return 'is an access key of AWS, which proves nothing to a webhook'
+  const isPlain = !origin.startsWith('https:')
+  if (material.type === 'tls' && isPlain) return 'is a client certificate: the URL has to be https:'
+  return ''
+}
+
+/** `host` in lower case. `*.example.com` stands for every name below example.com. */
+export function isWithin(host: string, allowed: string): boolean {
+  const name = allowed.toLowerCase()
+  return name.startsWith('*.') ? host.endsWith(name.slice(1)) : host === name
+}
+
+/** The header that a credential is; undefined: it is none, or it takes a token first. */
+export function credentialHeader(
+  material: CredentialMaterial,
+): readonly [name: string, value: string] | undefined {
+  if (material.type === 'bearer') return ['authorization', `Bearer ${material.token}`]
+  if (material.type === 'header') return [material.name, material.value]
+  if (material.type !== 'basic') return undefined
+  const pair = Buffer.from(`${material.username}:${material.password}`)
+  return ['authorization', `Basic ${pair.toString('base64')}`]
+}
+
+/** Instead of a header of that name, if the user gave one. */
+export function setHeader(headers: string[], [name, value]: readonly [string, string]): void {
+  const wanted = name.toLowerCase()
+  for (let i = 0; i < headers.length; i += 2) {
+    if (headers[i]?.toLowerCase() === wanted) headers.splice(i, 2)
+  }
+  headers.push(name, value)
+}

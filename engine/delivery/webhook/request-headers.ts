@@ -1,0 +1,136 @@
+// The headers of a webhook request.
+// Owns: their names and which of them are ours.  Does not: sign (catalog/secrets/signing-key.ts).
+//   A user's header never replaces one of ours, names a connection's property, or starts another
+//   line.
+
+import { version } from '#engine/kernel/version'
+import type { SigningKey } from '#engine/catalog/secrets/signing-key'
+import type { WebhookAttempt } from '../attempt.ts'
+
+const userAgent = `schedd/${version}`
+
+// Of one connection, not of the request (RFC 9110, 7.6.1); or set by the client for every request.
+const connectionHeaders: ReadonlySet<string> = new Set(
+  (
+    'connection content-length expect host http2-settings keep-alive proxy-authenticate ' +
+    'proxy-authorization proxy-connection te trailer transfer-encoding upgrade'
+  ).split(' '),
+)
+
+const ownHeaders: ReadonlySet<string> = new Set(
+  'content-type idempotency-key schedule-id scheduled-time trigger-source user-agent'.split(' '),
+)
+
+/** Whether a user's header of this name is left out. `name` in lower case. */
+export function isReservedHeader(name: string): boolean {
+  return (
+    ownHeaders.has(name) ||
+    connectionHeaders.has(name) ||
+    name.startsWith('webhook-') ||
+    name.startsWith('task-')
+  )
+}
+
+const validName = /^[A-Za-z0-9!#$%&'*+.^_`|~-]+$/
+// Visible Latin-1, blanks and tabs: no line ends, no other controls.
+const validValue = /^[\t\x20-\x7e\x80-\xff]*$/
+
+/** By its value the receiver can report later what became of the attempt. */
+export const reportTokenHeader = 'task-report-token'
+
+const noKeys: readonly SigningKey[] = []
+
+/**
+ * Name, value, name, value …; or, as a string, why a header can not be sent. Each of `keys` gives
+ * one signature.
+ */
+export function requestHeaders(
+  attempt: WebhookAttempt,
+  wallMs: number,
+  keys: readonly SigningKey[] = noKeys,
+): string[] | string {
+  const { taskId, webhook } = attempt
+  const id = messageIdOf(taskId)
+  const timestamp = secondsText(wallMs)
+  const headers = [
+    'user-agent',
+    userAgent,
+    'webhook-id',
+    id,
+    'webhook-timestamp',
+    timestamp,
+    // The same for all attempts; an occurrence's task id is the schedule's and its nominal time.
+    'idempotency-key',
+    taskId,
+    'task-attempt',
+    `${attempt.attempt}`,
+    'task-fencing-token',
+    `${attempt.token}`,
+    'scheduled-time',
+    instantText(attempt.scheduledMs),
+  ]
+  if (keys.length > 0) {
+    const signatures = keys.map((key) => key.sign({ id, timestamp }, webhook.body))
+    headers.push('webhook-signature', signatures.join(' '))
+  }
+  if (attempt.maxAttempts > 0) headers.push('task-max-attempts', `${attempt.maxAttempts}`)
+  if (attempt.scheduleId !== '') headers.push('schedule-id', attempt.scheduleId)
+  if (webhook.trace !== undefined) {
+    const { traceparent, tracestate } = webhook.trace
+    if (traceparent !== '') headers.push('traceparent', traceparent)
+    if (tracestate !== '') headers.push('tracestate', tracestate)
+  }
+  if (webhook.contentType !== '') {
+    if (!validValue.test(webhook.contentType)) return 'the content type can not be in a header'
+    headers.push('content-type', webhook.contentType)
+  }
+  return addUserHeaders(headers, webhook.headers)
+}
+
+/**
+ * The task's id without full stops: they stand between the parts that are signed, and one within a
+ * part could make another message of it. No id has a `%` of its own.
+ */
+function messageIdOf(taskId: string): string {
+  return taskId.includes('.') ? taskId.replaceAll('.', '%2E') : taskId
+}
+
+function addUserHeaders(
+  headers: string[],
+  userHeaders: Readonly<Record<string, string>>,
+): string[] | string {
+  for (const name in userHeaders) {
+    const value = userHeaders[name] ?? ''
+    if (!validName.test(name)) return `${JSON.stringify(name)} can not be the name of a header`
+    if (isReservedHeader(name.toLowerCase())) continue
+    if (!validValue.test(value))
+      return `the value of header ${name} has a character not allowed there`
+    headers.push(name, value)
+  }
+  return headers
+}
+
+// A herd shares its second and its due time: one text for all of it.
+let lastSecond = -1
+let lastSecondText = ''
+
+function secondsText(ms: number): string {
+  const second = Math.floor(ms / 1_000)
+  if (second !== lastSecond) {
+    lastSecond = second
+    lastSecondText = `${second}`
+  }
+  return lastSecondText
+}
+
+let lastInstantMs = Number.NaN
+let lastInstantText = ''
+
+/** RFC 3339, to the millisecond. */
+function instantText(ms: number): string {
+  if (ms !== lastInstantMs) {
+    lastInstantMs = ms
+    lastInstantText = new Date(ms).toISOString()
+  }
+  return lastInstantText
+}

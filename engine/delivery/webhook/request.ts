@@ -1,0 +1,82 @@
+// What is sent for an attempt, and where to: headers, signatures, credentials.
+// Owns: putting them together; certificates by which connections are told apart.  Does not: send
+// (delivery.ts), say what the headers are (request-headers.ts).
+
+import type { Clock } from '#base/clock'
+import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
+import type { CredentialMaterial, SecretSource } from '#engine/catalog/secrets/secret-source'
+import type { WebhookAttempt, AttemptReport } from '../attempt.ts'
+import { type ClientCertificate, createDestinations, type Destination } from './destination.ts'
+import type { OauthClient } from './oauth-tokens.ts'
+import { credentialHeader, proofOf, setHeader } from './authentication.ts'
+import { reportTokenHeader, requestHeaders } from './request-headers.ts'
+
+export interface PreparedRequest {
+  readonly destination: Destination
+  /** Name, value, name, value … */
+  readonly headers: string[]
+  /** Why it can not be sent, and whether it may be tried again. */
+  readonly refusal?: { readonly outcome: AttemptReport['outcome']; readonly error: string }
+  /** It needs a token of this one before it is sent. */
+  readonly oauth?: OauthClient
+}
+
+export type Prepare = (attempt: WebhookAttempt) => PreparedRequest
+
+export function createPreparer(parts: {
+  readonly clock: Clock
+  readonly secrets: SecretSource | undefined
+  readonly reportTokens: Pick<ReportTokens, 'of'> | undefined
+}): Prepare {
+  const destinationOf = createDestinations()
+  const certificateOf = createCertificates()
+  return (attempt) => {
+    const destination = destinationOf(attempt.webhook.url)
+    if (destination.refusal !== '') return refused(destination, destination.refusal)
+    const proof = proofOf(parts.secrets, attempt, destination)
+    // An operator can mend it while the task waits for its next attempt.
+    if (typeof proof === 'string') return refused(destination, proof, 'FAILED_RETRYABLE')
+    const headers = requestHeaders(attempt, parts.clock.wallMs(), proof.keys)
+    if (typeof headers === 'string') return refused(destination, headers)
+    const reportToken = parts.reportTokens?.of({
+      key: `${attempt.namespace}/${attempt.taskId}`,
+      token: attempt.token,
+    })
+    if (reportToken !== undefined) headers.push(reportTokenHeader, reportToken)
+    const { credential } = proof
+    if (credential === undefined) return { destination, headers }
+    const { material } = credential
+    if (material.type === 'oauth') return { destination, headers, oauth: material }
+    if (material.type === 'tls') {
+      return { destination: { ...destination, certificate: certificateOf(material) }, headers }
+    }
+    const header = credentialHeader(material)
+    if (header !== undefined) setHeader(headers, header)
+    return { destination, headers }
+  }
+}
+
+function refused(
+  destination: Destination,
+  error: string,
+  outcome: AttemptReport['outcome'] = 'FAILED_PERMANENT',
+): PreparedRequest {
+  return { destination, headers: [], refusal: { outcome, error } }
+}
+
+/** One for each credential as long as it is not changed: connections are kept by it. */
+function createCertificates(): (
+  material: Extract<CredentialMaterial, { type: 'tls' }>,
+) => ClientCertificate {
+  const known = new WeakMap<CredentialMaterial, ClientCertificate>()
+  let count = 0
+  return (material) => {
+    const seen = known.get(material)
+    if (seen !== undefined) return seen
+    count += 1
+    const { certificatePem: cert, privateKeyPem: key, caPem: ca } = material
+    const certificate = { id: count, cert, key, ca }
+    known.set(material, certificate)
+    return certificate
+  }
+}

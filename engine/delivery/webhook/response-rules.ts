@@ -1,0 +1,111 @@
+// What an answer means for the attempt, by its status and a few headers.
+// Owns: the rules.  Does not: count attempts or choose the wait (engine/machine), read the answer.
+
+import { apiLimits } from '#proto/limits'
+import type { AttemptReport } from '../attempt.ts'
+
+export type AnswerHeaders = Readonly<Record<string, string | readonly string[] | undefined>>
+
+export type Outcome = AttemptReport['outcome']
+
+/** However long a receiver asks for. */
+export const retryAfterMsMax = 7 * 24 * 60 * 60 * 1_000
+
+/** Of an answer, as it is kept. */
+const contentTypeCharsMax = 255
+
+export function outcomeOf(status: number, headers: AnswerHeaders): Outcome {
+  if (status >= 200 && status < 300) return 'SUCCEEDED'
+  if (isMarked(headers)) return 'FAILED_PERMANENT'
+  return isRetryable(status) ? 'FAILED_RETRYABLE' : 'FAILED_PERMANENT'
+}
+
+/** The receiver asks not to be tried again. */
+function isMarked(headers: AnswerHeaders): boolean {
+  return firstOf(headers['webhook-nonretryable'])?.trim().toLowerCase() === 'true'
+}
+
+/**
+ * These speak of the request itself, which is the same at every attempt: its form, size or type.
+ * All other answers may come of something that passes, and a task must outlive that: a key that ran
+ * out or a clock that is off (401, 403), a deploy or a page of maintenance in the receiver's place
+ * (404, 405), a lock (409, 423). Redirects are not followed, but may be gone next time.
+ */
+const refusedForGood: ReadonlySet<number> = new Set([
+  ...[400, 406, 410, 411, 412, 413, 414, 415, 416, 417, 422, 426, 428, 431, 451],
+])
+
+const isRetryable = (status: number): boolean => !refusedForGood.has(status)
+
+export function answerError(status: number, outcome: Outcome, headers: AnswerHeaders): string {
+  if (outcome === 'SUCCEEDED') return ''
+  if (status >= 300 && status < 400) {
+    const to = firstOf(headers['location'])
+    const where = to === undefined ? '' : ` to ${to.slice(0, 200)}`
+    return `the receiver answered ${status}, a redirect${where}: redirects are not followed`
+  }
+  if (status === 410) return 'the receiver answered 410: it is gone for good'
+  const wasAsked = outcome === 'FAILED_PERMANENT' && isRetryable(status)
+  return `the receiver answered ${status}${wasAsked ? ' and asked not to be tried again' : ''}`
+}
+
+/** The wait that a retryable answer asks for, in milliseconds; 0 if it does not. */
+export function retryAfterMs(headers: AnswerHeaders, nowMs: number): number {
+  const after = firstOf(headers['retry-after'])
+  const waitMs = after === undefined ? 0 : parseRetryAfter(after.trim(), nowMs)
+  return waitMs > 0 ? Math.min(Math.ceil(waitMs), retryAfterMsMax) : 0
+}
+
+/**
+ * For how long a failed answer puts the task off (`task-snooze-until`), in milliseconds; 0: it does
+ * not, or asks not to be tried again as well.
+ */
+export function snoozeMs(headers: AnswerHeaders, nowMs: number): number {
+  const until = firstOf(headers['task-snooze-until'])
+  if (until === undefined || isMarked(headers)) return 0
+  const waitMs = parseInstant(until.trim()) - nowMs
+  if (waitMs <= 0) return 0
+  return Math.min(Math.max(Math.ceil(waitMs), apiLimits.snoozeMsMin), apiLimits.snoozeMsMax)
+}
+
+function parseRetryAfter(text: string, nowMs: number): number {
+  if (/^\d+$/.test(text)) return Number(text) * 1_000
+  // The three forms of an HTTP date; Date.parse alone would take much else for a date.
+  const isDate = /^[A-Z][a-z]{2,8},? .{15,30}$/.test(text)
+  const ms = isDate ? Date.parse(text.endsWith(' GMT') ? text : `${text} GMT`) : Number.NaN
+  return Number.isNaN(ms) ? 0 : ms - nowMs
+}
+
+/** RFC 3339, as milliseconds since 1970; 0 if it is something else. */
+function parseInstant(text: string): number {
+  if (!/^\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d(\.\d+)?([Zz]|[+-]\d\d:\d\d)$/.test(text)) return 0
+  const ms = Date.parse(text.toUpperCase())
+  return Number.isNaN(ms) ? 0 : ms
+}
+
+/** The longest that a receiver may take to report. */
+export const reportMsMax = 7 * 24 * 60 * 60 * 1_000
+
+/** What cannot be read as a number of seconds means this: the receiver has the work already. */
+const reportMsDefault = 60 * 60 * 1_000
+
+/**
+ * An answer 202 with `task-report-within: <seconds>` says that the receiver goes on by itself:
+ * within how many milliseconds it will report. 0: the answer says no such thing.
+ */
+export function reportWithinMs(status: number, headers: AnswerHeaders): number {
+  const within = firstOf(headers['task-report-within'])
+  if (status !== 202 || within === undefined) return 0
+  const seconds = /^\s*(\d+(?:\.\d+)?)\s*s?\s*$/i.exec(within)?.[1] ?? ''
+  const ms = Math.ceil(Number(seconds) * 1_000) || reportMsDefault
+  return Math.min(Math.max(ms, 1_000), reportMsMax)
+}
+
+/** The media type of an answer, cut to a bound. */
+export function contentTypeOf(headers: AnswerHeaders): string {
+  return (firstOf(headers['content-type']) ?? '').slice(0, contentTypeCharsMax)
+}
+
+function firstOf(value: string | readonly string[] | undefined): string | undefined {
+  return typeof value === 'object' ? value[0] : value
+}

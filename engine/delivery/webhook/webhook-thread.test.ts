@@ -1,0 +1,195 @@
+// If a test in here breaks: webhooks are lost or doubled between a node's threads, are sent under a
+// lease that is over, or are signed with a secret that was changed.
+
+import assert from 'node:assert/strict'
+import type { IncomingMessage } from 'node:http'
+import test, { type TestContext } from 'node:test'
+import { type Clock, systemClock } from '#base/clock'
+import type { OpenCredential, SecretSource } from '#engine/catalog/secrets/secret-source'
+import { parseSigningKey, type SigningKey } from '#engine/catalog/secrets/signing-key'
+import type { AttemptReport, WebhookAttempt } from '../attempt.ts'
+import { SessionTrust } from '../lease-deadline.ts'
+import { attemptOn, httpServer, report, type TestServer, until } from '../testing/test-servers.ts'
+import { WebhookThread } from './webhook-thread.ts'
+
+const noSecrets: SecretSource = { signingKeys: () => undefined, credential: () => undefined }
+
+function startThread(
+  t: TestContext,
+  options: { secrets?: SecretSource; concurrency?: number; clock?: Clock } = {},
+): WebhookThread {
+  const { secrets = noSecrets, concurrency = 64, clock = systemClock } = options
+  const thread = new WebhookThread({
+    concurrency,
+    connectionsPerOrigin: 8,
+    allowNetworks: ['127.0.0.0/8'],
+    clock,
+    secrets,
+    reportTokens: { currentKey: Buffer.alloc(32, 7) },
+  })
+  t.after(() => thread.stop(0))
+  return thread
+}
+
+/** Answers at once, and keeps what came. */
+async function receiver(
+  t: TestContext,
+): Promise<TestServer & { readonly seen: IncomingMessage[]; readonly bodies: string[] }> {
+  const seen: IncomingMessage[] = []
+  const bodies: string[] = []
+  const server = await httpServer(t, (request, response) => {
+    void request.toArray().then((chunks) => {
+      seen.push(request)
+      bodies.push(Buffer.concat(chunks).toString())
+      response.setHeader('content-type', 'text/plain')
+      response.statusCode = request.url === '/busy' ? 503 : 200
+      response.end(request.url === '/quiet' ? '' : `got ${request.url}`)
+    })
+  })
+  return { ...server, seen, bodies }
+}
+
+test('an attempt arrives as it is, and its report comes back whole', async (t) => {
+  const server = await receiver(t)
+  const thread = startThread(t)
+  const webhook = {
+    headers: { 'x-team': 'billing' },
+    trace: { traceparent: '', tracestate: 'a=1' },
+  }
+  const attempt = attemptOn(`${server.url}busy`, { taskId: 'über', webhook })
+  const told = await report(thread, { ...attempt, taskId: 'a.b' })
+  const [request] = server.seen
+  assert.equal(server.bodies[0], '{"n":1}')
+  assert.equal(request?.headers['x-team'], 'billing')
+  assert.equal(request?.headers['tracestate'], 'a=1')
+  assert.equal(request?.headers['idempotency-key'], 'a.b')
+  assert.match(String(request?.headers['task-report-token']), /^default\/a\.b\/7\/[\w-]{22}$/)
+  const { outcome, status, response, details } = told
+  assert.deepEqual([outcome, status], ['FAILED_RETRYABLE', 503])
+  assert.equal(Buffer.from(response).toString(), 'got /busy')
+  assert.equal(details?.contentType, 'text/plain')
+  assert.ok(told.endedAtMs >= told.startedAtMs && told.startedAtMs > 1_600_000_000_000)
+})
+
+// If it broke, receivers would refuse what a node signs whose own clock has jumped.
+test('signatures and moments are by the clock that the node keeps, also when mended', async (t) => {
+  const server = await receiver(t)
+  let offMs = 0
+  const clock = { ...systemClock, wallMs: () => systemClock.wallMs() + offMs }
+  const thread = startThread(t, { clock })
+  for (offMs of [-3_600_000, 7_200_000, 0]) {
+    const beforeMs = clock.wallMs()
+    const { startedAtMs, endedAtMs } = await report(thread, attemptOn(server.url))
+    const afterMs = clock.wallMs()
+    const signedMs = Number(server.seen.at(-1)?.headers['webhook-timestamp']) * 1_000
+    assert.ok(signedMs > beforeMs - 2_000 && signedMs <= afterMs, `${signedMs - beforeMs} ms off`)
+    // Whole milliseconds of two threads: they differ by one at most.
+    assert.ok(startedAtMs >= beforeMs - 1 && startedAtMs <= endedAtMs && endedAtMs <= afterMs + 1)
+  }
+})
+
+test('each of many has one report, and never within start', async (t) => {
+  const server = await receiver(t)
+  const thread = startThread(t, { concurrency: 200 })
+  let isWithin = true
+  const reports = Array.from({ length: 200 }, (_, i) =>
+    report(thread, attemptOn(`${server.url}quiet`, { taskId: `t${i}` })).then((one) => {
+      assert.equal(isWithin, false)
+      return one
+    }),
+  )
+  assert.equal(thread.inFlight, 200)
+  assert.equal(thread.room, 0)
+  isWithin = false
+  const outcomes = new Set((await Promise.all(reports)).map(({ outcome }) => outcome))
+  assert.deepEqual([...outcomes], ['SUCCEEDED'])
+  assert.equal(new Set(server.seen.map(({ headers }) => headers['idempotency-key'])).size, 200)
+  assert.equal(thread.inFlight, 0)
+})
+
+test('trust that ends on one thread ends on the other (D3)', async (t) => {
+  const server = await receiver(t)
+  const thread = startThread(t)
+  const trust = new SessionTrust()
+  const send = (): Promise<AttemptReport> =>
+    report(thread, { ...attemptOn(server.url), trust: trust.lease() })
+  assert.equal((await send()).outcome, 'NOT_SENT', 'nothing was trusted yet')
+  const nowMs = systemClock.monotonicMs()
+  trust.extend(nowMs, nowMs + 60_000)
+  assert.equal((await send()).outcome, 'SUCCEEDED')
+  const before = trust.lease()
+  // A minute later the session is renewed: what was started before is not trusted again.
+  trust.extend(nowMs + 60_001, nowMs + 120_000)
+  const late = await report(thread, { ...attemptOn(server.url), trust: before })
+  assert.equal(late.outcome, 'NOT_SENT')
+  assert.equal(server.seen.length, 1)
+})
+
+test('what is cut off before it was sent never leaves', async (t) => {
+  const server = await receiver(t)
+  const thread = startThread(t)
+  const { promise, resolve } = Promise.withResolvers<AttemptReport>()
+  const trust = new SessionTrust()
+  thread.start({ ...attemptOn(server.url), trust: trust.lease() }, resolve).cut('cancelled')
+  assert.match((await promise).outcome, /^(BROKEN_OFF|NOT_SENT)$/)
+  assert.equal(server.seen.length, 0)
+})
+
+test('secrets are those of now: changed, removed, not to be opened', async (t) => {
+  const server = await receiver(t)
+  let keys: readonly SigningKey[] | undefined
+  let credential: OpenCredential | undefined
+  const secrets: SecretSource = {
+    signingKeys: () => keys,
+    credential: (_, id) => {
+      if (id === 'sealed') throw new Error('default/sealed is sealed under a key of before')
+      return credential
+    },
+  }
+  const thread = startThread(t, { secrets })
+  const send = async (more: Partial<WebhookAttempt['webhook']> = {}): Promise<AttemptReport> =>
+    report(thread, attemptOn(server.url, { webhook: more }))
+  const signature = (): string => String(server.seen.at(-1)?.headers['webhook-signature'])
+
+  await send()
+  assert.equal(signature(), 'undefined')
+  const [one, two] = [1, 2].map((n) =>
+    parseSigningKey(`whsec_${Buffer.alloc(32, n).toString('base64')}`),
+  )
+  assert.ok(one !== undefined && two !== undefined)
+  keys = [one]
+  await send()
+  const first = signature()
+  assert.match(first, /^v1,/)
+  keys = [two, one]
+  await send()
+  assert.match(signature(), /^v1,\S+ v1,/)
+  keys = undefined
+  await send()
+  assert.equal(signature(), 'undefined')
+
+  assert.match((await send({ credential: 'c' })).error, /there is no credential default\/c$/)
+  credential = { allowedHosts: [], material: { type: 'bearer', token: 'abc' } }
+  await send({ credential: 'c' })
+  assert.equal(server.seen.at(-1)?.headers.authorization, 'Bearer abc')
+  const sealed = await send({ credential: 'sealed' })
+  assert.deepEqual([sealed.outcome, sealed.details?.kind], ['FAILED_RETRYABLE', 'CONFIGURATION'])
+  assert.match(sealed.error, /sealed under a key of before$/)
+})
+
+test('a thread that stops reports everything, and takes nothing more', async (t) => {
+  const { promise: arrived, resolve: arrive } = Promise.withResolvers<void>()
+  const server = await httpServer(t, () => arrive())
+  const thread = startThread(t)
+  const told: string[] = []
+  for (const _ of [1, 2]) thread.start(attemptOn(server.url), (one) => told.push(one.outcome))
+  await arrived
+  const stopped = thread.stop(0)
+  thread.start(attemptOn(server.url), (one) => told.push(one.outcome))
+  assert.equal(thread.room, 0)
+  await stopped
+  assert.deepEqual(told.toSorted(), ['NOT_SENT', 'TIMED_OUT', 'TIMED_OUT'])
+  thread.start(attemptOn(server.url), (one) => told.push(one.outcome))
+  await until(() => told.length === 4)
+  assert.equal(told.at(-1), 'NOT_SENT')
+})

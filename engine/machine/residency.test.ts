@@ -1,0 +1,47 @@
+// If this breaks: whole log entries stay in memory for one task of them, or every task costs memory
+// however far away it is.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { Slab } from '#base/slab'
+import { keepNear } from './residency.ts'
+import type { TaskRecord } from './records.ts'
+import { plainDefinition, taskAsMade } from './tasks.ts'
+
+const entry = Buffer.alloc(1 << 20, 7)
+const spec = entry.subarray(10, 30)
+const slab = new Slab()
+
+function taskDueAt(fireAtMs: number): TaskRecord {
+  const retry = {
+    maxAttempts: 1,
+    minBackoffMs: 0,
+    maxBackoffMs: 0,
+    multiplierPercent: 100,
+    jitterPercent: 0,
+    maxAgeMs: 0,
+  }
+  const definition = {
+    ...{ fireAtMs, queue: 'q', priority: 0, retry, attemptTimeoutMs: 1, startDeadlineMs: 0 },
+    ...({ guarantee: 'AT_LEAST_ONCE', retentionMs: 1, spec } as const),
+    extra: { ...plainDefinition, basicSpec: entry.subarray(0, 0), handler: 'h' },
+  }
+  const made = { key: 'n/t', definition, requests: [], origin: undefined }
+  return taskAsMade(made, { number: 1, atMs: 0 })
+}
+
+test('a task that is due soon is kept as it was, without its log entry', () => {
+  const task = taskDueAt(99)
+  const before = structuredClone(task)
+  assert.equal(keepNear(task, { untilMs: 100, slab }), true)
+  assert.deepEqual(structuredClone(task), before)
+  const { spec: own, extra } = task.definition
+  assert.notEqual(own.buffer, entry.buffer)
+  assert.notEqual(extra?.basicSpec.buffer, entry.buffer)
+})
+
+test('a task that is far away is not kept', () => {
+  const task = taskDueAt(100)
+  assert.equal(keepNear(task, { untilMs: 100, slab }), false)
+  assert.equal(task.definition.spec, spec)
+})

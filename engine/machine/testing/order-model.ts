@@ -1,0 +1,22 @@
+// What an ordering key promises, said of a list of records: the model of order.ts.
+// Owns: the rule, by looking at everything.  Does not: run with the product.
+
+import type { TaskRecord } from '../records.ts'
+import { isReady, orderOf } from '../tasks.ts'
+
+/** Whether none of `all` keeps the task from starting. */
+export function isItsTurn(task: TaskRecord, all: readonly TaskRecord[], clockMs: number): boolean {
+  const order = orderOf(task)
+  if (order === undefined) return true
+  return all.every((other) => {
+    if (other.key === task.key || orderOf(other) !== order) return true
+    if (other.lease !== undefined) return false
+    const waits = other.state === 'RETRYING' || isReady(other, clockMs)
+    return !waits || isBefore(task, other)
+  })
+}
+
+function isBefore(a: TaskRecord, b: TaskRecord): boolean {
+  const differs = a.definition.fireAtMs - b.definition.fireAtMs
+  return differs === 0 ? a.number < b.number : differs < 0
+}

@@ -1,0 +1,78 @@
+// Everything of the world that a node touches: time, chance, disk, peers, receivers.
+// Owns: the list of doors, and the real ones.  Does not: know what goes through them. A simulation
+// gives a node other doors and runs the same code.
+
+import { randomInt } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { type Clock, systemClock } from '#base/clock'
+import type { RandomInt } from '#base/prng'
+import type { LogStore } from '#raft/host/ports'
+import {
+  type DataDirectory,
+  type DataDirectoryRequest,
+  openDataDirectory,
+  openStateStore,
+  openWal,
+  type StateStore,
+} from '#storage'
+import type { ConnectionBook } from '#engine/delivery/brokers/connection-registry'
+import { MessageExecutor } from '#engine/delivery/brokers/message-executor'
+import { type DiskFacts, diskFacts } from '#engine/cluster/node-status'
+import type { NodeConfig } from '#engine/kernel/config'
+import type { Executor } from '#engine/delivery/attempt'
+import { AttemptRouter } from '#engine/delivery/attempt-router'
+import { WebhookThread } from '#engine/delivery/webhook/webhook-thread'
+import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
+import type { SecretSource } from '#engine/catalog/secrets/secret-source'
+import {
+  type PeerDoor,
+  PeerTransport,
+  type PeerTransportOptions,
+} from '#engine/cluster/transport/peer-transport'
+
+export interface NodeSecrets extends SecretSource {
+  readonly reportTokens: ReportTokens
+}
+
+export interface NodeDoors {
+  readonly clock: Clock
+  /** Unforeseeable: ids are made of it that nobody may guess. */
+  readonly random: RandomInt
+  openDirectory(request: DataDirectoryRequest): DataDirectory
+  openState(directory: DataDirectory): Promise<StateStore>
+  openLog(directory: DataDirectory): Promise<LogStore>
+  /** How much room there is, and how much the files take. */
+  measure(directory: DataDirectory): Promise<DiskFacts>
+  connectPeers(options: PeerTransportOptions): PeerDoor
+  /** The text of a file of secrets.keyFile or secrets.oldKeyFiles. */
+  readKeyFile(path: string): string
+  /** The directory is not there yet: `secrets` may be asked once attempts are run. */
+  createExecutor(
+    config: NodeConfig,
+    clock: Clock,
+    secrets: NodeSecrets,
+    connections: ConnectionBook,
+  ): Executor
+}
+
+export const realDoors: NodeDoors = {
+  clock: systemClock,
+  random: randomInt,
+  openDirectory: openDataDirectory,
+  openState: ({ state, facts, nodeId }) =>
+    openStateStore(state, { factsFile: facts, node: nodeId }),
+  openLog: (directory) => openWal({ directory: directory.wal }),
+  measure: (directory) => diskFacts(directory.path),
+  connectPeers: (options) => new PeerTransport(options),
+  readKeyFile: (path) => readFileSync(path, 'utf8'),
+  createExecutor: (config, clock, secrets, source) =>
+    new AttemptRouter({
+      webhooks: new WebhookThread({
+        ...config.webhook,
+        clock,
+        secrets,
+        reportTokens: secrets.reportTokens,
+      }),
+      messages: new MessageExecutor({ source, clock }),
+    }),
+}

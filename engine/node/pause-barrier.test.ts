@@ -1,0 +1,55 @@
+// If this breaks: "paused" is answered while attempts are about to begin.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { createWork, startLoneDesk } from '#engine/testing/solo-matcher'
+import { nextTurn } from '#engine/testing/solo-group'
+import { heedPause, type HeedingNode } from './pause-barrier.ts'
+
+/** Many turns: whatever could come has come. */
+async function turns(): Promise<void> {
+  for (let i = 0; i < 200; i += 1) await nextTurn()
+}
+
+test('P1, P2, P3: it is on disk, what was planned and ordered before is over', async (t) => {
+  const shard = await startLoneDesk(t)
+  const { clock, duties, log } = shard
+  t.after(() => clock.pass(60_000))
+  const order = {}
+  const orders = new Set<object>()
+  const done: string[] = []
+  const node: HeedingNode = {
+    clock,
+    part: {
+      door: { refresh: async () => void done.push('known') },
+      directory: { flush: async () => void done.push('on disk') },
+    } as never,
+    shards: { shards: new Map([[1, { duties }]]) },
+    router: { orders },
+  }
+  const heed = (): Promise<unknown> => heedPause(node, 60_000).then(() => done.push('heeded'))
+  await createWork(shard, 'a')
+  log.hold()
+  duties.pump()
+  assert.ok(!duties.isSettled, 'its clock moves')
+  const planned = heed()
+  await turns()
+  assert.deepEqual(done, ['known', 'on disk'])
+  log.letThrough()
+  await planned
+  assert.ok(duties.isSettled)
+
+  orders.add(order)
+  const ordered = heed()
+  await turns()
+  assert.equal(done.length, 5)
+  orders.delete(order)
+  // Newer ones do not matter.
+  orders.add({})
+  await ordered
+
+  orders.add(order)
+  const late = heedPause(node, 20)
+  clock.pass(20)
+  await assert.rejects(late, /not over in time/)
+})

@@ -1,0 +1,44 @@
+// What each port of a node asks of who connects, as the configuration says.
+// Owns: one certificate for all of them.  Does not: open ports.
+
+import type { Clock } from '#base/clock'
+import type { NodeConfig } from '#engine/kernel/config'
+import { NodeCertificate } from '#engine/cluster/tls/node-certificate'
+import { certifiedPeers, type PeerSecurity } from '#engine/cluster/tls/peer-security'
+import type { PortSecurity } from '#engine/cluster/tls/secure-port'
+
+export interface NodeSecurity {
+  /** Undefined, like the others: without TLS. */
+  readonly peers: PeerSecurity | undefined
+  readonly clients: PortSecurity | undefined
+  readonly admin: PortSecurity | undefined
+  close(): void
+}
+
+/** Throws a ConfigError for files that can not be used. */
+export function securityOf(
+  config: NodeConfig,
+  doors: {
+    readonly clock: Clock
+    readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
+  },
+): NodeSecurity {
+  const { tls, cluster, node } = config
+  if (tls === undefined) {
+    return { peers: undefined, clients: undefined, admin: undefined, close: () => {} }
+  }
+  const certificate = new NodeCertificate(tls, { cluster: cluster.name, node: node.id }, doors)
+  const takesPlain = tls.clients === 'accepted'
+  const mustProve = tls.clients === 'certified'
+  const common = { certificate, takesPlain, mustProve }
+  return {
+    peers: certifiedPeers(certificate, {
+      mode: tls.peers,
+      refused: (from) =>
+        doors.warn('a certificate that names no node came to the peer port', { from }),
+    }),
+    clients: { ...common, protocols: ['h2'] },
+    admin: { ...common, protocols: ['http/1.1'] },
+    close: () => certificate.close(),
+  }
+}

@@ -1,0 +1,109 @@
+// If this broke: a node would throw away a replica that has come back to it, or begin a group with
+// so few members that it takes itself for a majority.
+
+import assert from 'node:assert/strict'
+import { type TestContext, test } from 'node:test'
+import { type GroupId, type LogIndex, memberId, type NodeId, type Term } from '#base/brand'
+import type { RecoveredGroup } from '#raft/host/ports'
+import { type DirectoryState, emptyTopology } from '#engine/cluster/metadata/topology'
+import { StandingClock, until } from '#engine/testing/solo-group'
+import { temporaryStore } from '#engine/testing/solo-shard'
+import { MemberRecords, membershipOf, noMembership } from '#engine/cluster/membership/member-record'
+import { type RunningMember, ShardKeeper } from './replica-manager.ts'
+
+const shard = 1 as GroupId
+const self = 3 as NodeId
+
+const stateOf = (
+  placement: readonly (readonly number[])[],
+  more: Partial<DirectoryState> = {},
+): DirectoryState => ({
+  ...emptyTopology,
+  clusterName: 'test',
+  shards: placement.length,
+  replicationFactor: 3,
+  nodes: [1, 2, 3].map((id) => ({ id, zone: 'a', client: '', peer: '', admin: '' })),
+  placement,
+  ...more,
+})
+
+const logOf = (group: GroupId): RecoveredGroup => ({
+  group,
+  hardState: { term: 4 as Term, vote: 0, commit: 9 as LogIndex },
+  snapshot: { index: 0 as LogIndex, term: 0 as Term, membership: noMembership },
+  entries: [],
+})
+
+/** The keeper of node 3, over a real state store; what it starts and ends is written down. */
+async function open(t: TestContext) {
+  const store = await temporaryStore(t)
+  const records = new MemberRecords(store)
+  const recovered = new Map<GroupId, RecoveredGroup>()
+  const started: RunningMember[] = []
+  const ended: GroupId[] = []
+  const said: string[] = []
+  let confirm = (): void => {}
+  const isConfirmed = new Promise<void>((resolve) => {
+    confirm = resolve
+  })
+  const keeper = new ShardKeeper({
+    ...{ self, clock: new StandingClock(), store, records, recovered },
+    write: async () => {},
+    canRebuild: () => true,
+    checkIn: async () => undefined,
+    startShard: async (_group, _nodes, member) => void started.push(member),
+    endShard: async (group) => {
+      ended.push(group)
+      return true
+    },
+    refresh: () => isConfirmed,
+    isStopping: () => false,
+    pause: async () => {},
+    onFatal: (error) => assert.fail(String(error)),
+    say: (message) => void said.push(message),
+  })
+  let current = stateOf([])
+  const follow = (state: DirectoryState): Promise<void> => {
+    current = state
+    return keeper.follow(
+      () => current,
+      () => 1,
+    )
+  }
+  return { keeper, records, recovered, started, ended, said, confirm, follow }
+}
+
+test('B9: a replica that came back is not thrown away by an old directory', async (t) => {
+  const { keeper, records, recovered, started, ended, said, confirm, follow } = await open(t)
+  await records.begin(shard, 2, noMembership)
+  recovered.set(shard, logOf(shard))
+
+  // The node starts again. Its directory is still where the shard had been moved away.
+  await follow(stateOf([[1, 2]]))
+  keeper.maintain()
+  assert.deepEqual([ended, records.find(shard)?.state], [[], 'live'])
+
+  const members = [{ group: shard, node: self, number: 2 }]
+  await follow(stateOf([[1, 2, 3]], { members }))
+  assert.deepEqual(
+    started.map(({ id }) => id),
+    [memberId(self, 2)],
+    'as the member that it was',
+  )
+
+  // Now it is moved away again, and the directory is known to be new.
+  await follow(stateOf([[1, 2]], { members }))
+  confirm()
+  await until(() => {
+    keeper.maintain()
+    return said.length > 0
+  })
+  assert.deepEqual([ended, records.find(shard)?.state], [[shard], 'lost'])
+})
+
+test('B14: who begins late begins with those that the others began with', async (t) => {
+  const { started, follow } = await open(t)
+  await follow(stateOf([[3]], { founders: [{ group: shard, nodes: [2, 1, 3] }] }))
+  const all = [1, 2, 3] as NodeId[]
+  assert.deepEqual(started, [{ id: self, bootstrap: membershipOf(all) }])
+})

@@ -1,0 +1,429 @@
+// A leader without a free slot, and another node that has some. If a test in here breaks: what is
+// due waits though somebody could run it, or two run it, or one under a lease that it has lost.
+
+import assert from 'node:assert/strict'
+import { type TestContext, test } from 'node:test'
+import type { GroupId, NodeId } from '#base/brand'
+import type { Command, TaskRecord } from '#machine'
+import { ClockQuorum } from '#engine/cluster/clock-quorum'
+import { commandToFields } from '#engine/shard/codec/command-codec'
+import { SchedulerError } from '#engine/kernel/errors'
+import type { Attempt, AttemptReport, Executor } from '#engine/delivery/attempt'
+import { mayBeSent } from '#engine/delivery/lease-deadline'
+import { loneGroup, loneNode, nextTurn, until } from '#engine/testing/solo-group'
+import { anyDefinition, type LoneShard, startLoneShard } from '#engine/testing/solo-shard'
+import { answerLocally, Router } from '#engine/cluster/router'
+import { encodeSpec } from '#engine/shard/codec/task-spec'
+import { ShardDuties } from '#engine/scheduler/leader-scheduler'
+import { ExecutorSession } from '#engine/scheduler/executor-session'
+import { LocalShard } from '#engine/scheduler/local-shard'
+import { plainSources, ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
+import { SurplusDesk } from '#engine/scheduler/work-stealing'
+import { WaitReports } from '#engine/scheduler/wait-reports'
+import { AdaptiveRate } from './adaptive-rate.ts'
+import { NodeExecutor } from './node-executor.ts'
+import { decodeAnswer, encodeAnswer } from '#engine/cluster/peer-calls'
+import { SurplusTaker } from './work-stealer.ts'
+
+const ttlMs = 6_000
+const leaderSession = 5
+const other = 2 as NodeId
+const otherSession = 6
+const spec = encodeSpec({
+  target: { webhook: { url: 'http://127.0.0.1/', method: 1, headers: {} } },
+  payload: Buffer.from('{"n":1}'),
+  contentType: '',
+  labels: {},
+  metadata: {},
+})
+const unheld = {
+  placeOf: () => undefined,
+  isHeld: () => false,
+  nextEndMs: Number.POSITIVE_INFINITY,
+}
+const unlimited = {
+  reset: () => {},
+  begin: () => {},
+  placesOf: () => [],
+  hostPlaceOf: () => undefined,
+  weightOf: () => 0,
+  blockedAt: () => undefined,
+  take: () => undefined,
+  roomAt: () => Number.POSITIVE_INFINITY,
+  askHomes: () => Number.POSITIVE_INFINITY,
+}
+const success: AttemptReport = {
+  outcome: 'SUCCEEDED',
+  status: 200,
+  error: '',
+  response: new Uint8Array(0),
+  startedAtMs: 1,
+  endedAtMs: 2,
+  retryAfterMs: 0,
+}
+
+interface Started {
+  readonly attempt: Attempt
+  readonly done: (report: AttemptReport) => void
+}
+
+/** Keeps what it is given until a test ends it. */
+class HeldExecutor implements Executor {
+  readonly started: Started[] = []
+  inFlight = 0
+  slots: number
+
+  constructor(slots: number) {
+    this.slots = slots
+  }
+
+  get room(): number {
+    return this.slots - this.inFlight
+  }
+
+  start(attempt: Attempt, done: (report: AttemptReport) => void): { cut: () => void } {
+    this.inFlight += 1
+    const end = (report: AttemptReport): void => {
+      this.inFlight -= 1
+      done(report)
+    }
+    this.started.push({ attempt, done: end })
+    return { cut: () => {} }
+  }
+
+  async stop(): Promise<void> {}
+}
+
+interface Fixture extends LoneShard {
+  /** Of the leader's node, which has no room unless a test gives it some. */
+  readonly own: HeldExecutor
+  readonly elsewhere: HeldExecutor
+  readonly taker: SurplusTaker
+  readonly executor: NodeExecutor
+  readonly session: ExecutorSession
+  /** Takes the answers on their way: what it returns false for is lost. */
+  onAnswer: () => boolean
+  /** Results that the leader refuses, since it has too much to do. */
+  refusals: number
+  /** Orders that came to the leader. */
+  orders: number
+  /** The other node has tasks of its own waiting. */
+  isBusy: boolean
+  readonly task: (id: string) => TaskRecord
+}
+
+async function start(t: TestContext): Promise<Fixture> {
+  const shard = await startLoneShard(t)
+  const { clock, handle, replica, proposer, store } = shard
+  const own = new HeldExecutor(0)
+  const pump = (): void => void setImmediate(() => duties.pump())
+  const surplus = new SurplusDesk({
+    ...{ handle, machine: () => replica.machine, clock, pump },
+    isFull: () => own.room <= 0,
+  })
+  const duties: ShardDuties = new ShardDuties({
+    ...{ handle, replica, proposer, clock, surplus, holds: unheld, limits: unlimited },
+    session: new ExecutorSession({
+      ...{ group: loneGroup, sessionId: leaderSession, nodeId: loneNode, ttlMs, clock },
+      ...{ executor: own, random: () => 0, onResult: () => {} },
+    }),
+    clocks: new ClockQuorum(loneNode, clock),
+    slots: { reserve: (wanted) => Math.min(wanted, own.room), release: () => {} },
+    currentSession: (node) => (node === loneNode ? leaderSession : otherSession),
+    schedules: new ScheduleCache(plainSources),
+    warn: () => {},
+    agingMsOf: () => 60_000,
+    wakeAt: () => {},
+  })
+  replica.bind(handle, pump)
+  duties.lead(replica.appliedTerm)
+  const local = new LocalShard({ handle, replica, proposer, store, clock, surplus })
+  const router = new Router({
+    ...{ self: other, clock, shards: new Map(), replicasOf: () => [loneNode] },
+    remote: async (_node, _group, request, timeoutMs) => {
+      if (request.type === 'takeSurplus') fixture.orders += 1
+      if (request.type === 'write' && fixture.refusals > 0) {
+        fixture.refusals -= 1
+        throw new SchedulerError('OVERLOADED', 'too much')
+      }
+      const answer = encodeAnswer(await answerLocally(local, request, timeoutMs))
+      if (request.type === 'takeSurplus' && !fixture.onAnswer()) {
+        throw new SchedulerError('OUTCOME_UNKNOWN', 'the answer was lost')
+      }
+      return decodeAnswer(answer)
+    },
+  })
+  const elsewhere = new HeldExecutor(8)
+  const facts = { nodeId: other, sessionId: otherSession, ttlMs, clock, router: () => router }
+  const isLedHere = (): boolean => false
+  const executor = new NodeExecutor({
+    ...{ ...facts, executor: elsewhere, isLedHere, random: () => 0, onResult: () => {} },
+    rate: new AdaptiveRate(clock, { waiting: () => 0, isAlone: () => false }),
+  })
+  const taker = new SurplusTaker({
+    ...{ ...facts, executor, isLedHere, isSettled: () => true, isBusy: () => fixture.isBusy },
+    newest: (_group: GroupId, task: TaskRecord) => task,
+    onFatal: (error) => shard.fatal.push(error),
+  })
+  t.after(() => {
+    taker.stop()
+    router.stop()
+  })
+  const session = executor.sessionWith(loneGroup)
+  const task = (id: string): TaskRecord => replica.machine.readTask(`default/${id}`) as TaskRecord
+  const state = { onAnswer: () => true, orders: 0, refusals: 0, isBusy: false }
+  const fixture: Fixture = { ...shard, ...state, own, elsewhere, taker, executor, session, task }
+  return fixture
+}
+
+async function createTasks(fixture: Fixture, ids: readonly string[], more = {}): Promise<void> {
+  const { proposer, clock } = fixture
+  const definition = { ...anyDefinition, fireAtMs: clock.wallMs(), spec, ...more }
+  const commands = ids.map((id): Command => {
+    return { type: 'CreateTask', key: `default/${id}`, definition, requestHash: 0 }
+  })
+  const options = { bytes: 100, deadlineMs: clock.monotonicMs() + 60_000 }
+  const error = await new Promise((resolve) => {
+    proposer.propose(commands.map(commandToFields), options, resolve)
+  })
+  assert.equal(error, undefined)
+}
+
+const hear = ({ taker }: Fixture): void => taker.hear([loneGroup])
+
+test('what its leader has no room for is run elsewhere, and its result counts', async (t) => {
+  const fixture = await start(t)
+  const { elsewhere, taker, task } = fixture
+  await createTasks(fixture, ['a', 'b'])
+  hear(fixture)
+  await until(() => elsewhere.started.length === 2)
+  assert.equal(taker.takenCount, 2)
+  const [first] = elsewhere.started
+  assert.equal(Buffer.from(first?.attempt.webhook?.body ?? []).toString(), '{"n":1}')
+  assert.ok(first !== undefined && mayBeSent(first.attempt, fixture.clock.monotonicMs()))
+  assert.equal(task('a').lease?.nodeId, other)
+  for (const { done } of elsewhere.started) done(success)
+  await until(() => task('a').state === 'COMPLETED' && task('b').state === 'COMPLETED')
+  assert.equal(task('a').attempts[0]?.nodeId, other, 'the history names who ran it')
+})
+
+test('a result is told until it is recorded (E1)', async (t) => {
+  const fixture = await start(t)
+  const { elsewhere, executor, task } = fixture
+  await createTasks(fixture, ['a'])
+  hear(fixture)
+  await until(() => elsewhere.started.length === 1)
+  fixture.refusals = 1
+  elsewhere.started[0]?.done(success)
+  await until(() => fixture.refusals === 0)
+  await nextTurn()
+  assert.equal(task('a').state, 'RUNNING')
+  assert.equal(executor.hasWork, true)
+  executor.maintain()
+  await until(() => task('a').state === 'COMPLETED')
+})
+
+test('D10: what failed elsewhere waits from when it was told, however long it took', async (t) => {
+  const fixture = await start(t)
+  const { clock, elsewhere, executor, task } = fixture
+  const retryAfterMs = 3_000
+  const failure = { ...success, outcome: 'FAILED_RETRYABLE', status: 503, retryAfterMs } as const
+  const retry = { ...anyDefinition.retry, minBackoffMs: 1_000, jitterPercent: 0 }
+  for (const [place, tookMs] of [900, 1_050, 2_500].entries()) {
+    const id = `took-${tookMs}`
+    await createTasks(fixture, [id], { retry })
+    hear(fixture)
+    await until(() => elsewhere.started.length > place)
+    // Nothing is due meanwhile, so nobody moves the shard's clock.
+    clock.pass(tookMs)
+    elsewhere.started[place]?.done(failure)
+    executor.maintain()
+    await until(() => task(id).state === 'RETRYING')
+    assert.equal(task(id).nextAttemptAtMs, clock.wallMs() + retryAfterMs)
+  }
+})
+
+test('what waits for the duties is refused when it is late, or nobody leads', async (t) => {
+  const { handle, clock } = await startLoneShard(t)
+  const reports = new WaitReports({ handle, clock, pump: () => {} })
+  const told = (deadlineMs: number): Promise<string | undefined> =>
+    new Promise((resolve) =>
+      reports.propose([], { bytes: 1, deadlineMs }, (error) => resolve(error?.code)),
+    )
+  assert.equal(await told(clock.monotonicMs()), 'PROPOSAL_DROPPED')
+  const refused = told(clock.monotonicMs() + 60_000)
+  reports.follow()
+  assert.equal(await refused, 'NO_LEADER')
+  assert.equal(reports.plan(), undefined)
+})
+
+test('nothing goes elsewhere while its leader has room (D8)', async (t) => {
+  const fixture = await start(t)
+  const { own, elsewhere } = fixture
+  own.slots = 1
+  await createTasks(fixture, ['a'])
+  hear(fixture)
+  await until(() => own.started.length === 1)
+  await until(() => fixture.orders > 0)
+  assert.equal(elsewhere.started.length, 0)
+  await createTasks(fixture, ['b'])
+  hear(fixture)
+  await until(() => elsewhere.started.length === 1)
+  assert.equal(own.started.length, 1)
+})
+
+test('nothing is told before its grant is committed (D2)', async (t) => {
+  const fixture = await start(t)
+  const { log, core, elsewhere } = fixture
+  await createTasks(fixture, ['a'])
+  const last = core.lastIndex
+  log.hold()
+  hear(fixture)
+  await until(() => core.lastIndex > last)
+  for (let turn = 0; turn < 50; turn += 1) await nextTurn()
+  assert.equal(elsewhere.started.length, 0)
+  log.letThrough()
+  await until(() => elsewhere.started.length === 1)
+})
+
+test('a grant whose answer was lost goes back, uncounted, and runs once (E2)', async (t) => {
+  const fixture = await start(t)
+  const { elsewhere, task } = fixture
+  await createTasks(fixture, ['a'], { guarantee: 'AT_MOST_ONCE' })
+  let lost = 0
+  fixture.onAnswer = () => {
+    lost += 1
+    return lost > 1
+  }
+  hear(fixture)
+  await until(() => task('a').state === 'RETRYING')
+  assert.equal(elsewhere.started.length, 0)
+  hear(fixture)
+  await until(() => elsewhere.started.length === 1)
+  assert.equal(elsewhere.started[0]?.attempt.attempt, 1, 'what nobody began does not count')
+  elsewhere.started[0]?.done(success)
+  await until(() => task('a').state === 'COMPLETED')
+})
+
+test('trust counts from when the order left, not from its answer (E3)', async (t) => {
+  const fixture = await start(t)
+  const { clock, elsewhere, task } = fixture
+  await createTasks(fixture, ['a'])
+  let passes = true
+  fixture.onAnswer = () => {
+    if (passes) clock.pass(ttlMs)
+    passes = false
+    return true
+  }
+  hear(fixture)
+  await until(() => !passes)
+  await until(() => task('a').state === 'RETRYING')
+  assert.equal(elsewhere.started.length, 0, 'the lease may be another one’s by then')
+})
+
+test('what this node found without a run while it led is not begun any more (E2)', async (t) => {
+  const fixture = await start(t)
+  const { elsewhere, session, task } = fixture
+  await createTasks(fixture, ['a'])
+  let leads = true
+  fixture.onAnswer = () => {
+    // As its own duties do, with the lease that they find.
+    const { number, lease } = task('a')
+    if (leads) session.giveBack(number, lease?.token ?? 0)
+    leads = false
+    return true
+  }
+  hear(fixture)
+  await until(() => !leads && task('a').state === 'RETRYING')
+  assert.equal(elsewhere.started.length, 0)
+})
+
+test('own tasks come first, and some slots stay free for them (E4)', async (t) => {
+  const fixture = await start(t)
+  const { elsewhere } = fixture
+  fixture.isBusy = true
+  await createTasks(
+    fixture,
+    Array.from({ length: 20 }, (_, i) => `t${i}`),
+  )
+  hear(fixture)
+  for (let turn = 0; turn < 50; turn += 1) await nextTurn()
+  assert.equal(fixture.orders, 0)
+  fixture.isBusy = false
+  hear(fixture)
+  await until(() => elsewhere.started.length === 7)
+  assert.equal(elsewhere.room, 1)
+  elsewhere.started[0]?.done(success)
+  await until(() => elsewhere.started.length === 8)
+  assert.equal(elsewhere.room, 1)
+})
+
+test('several nodes get parts as their room is', async (t) => {
+  const fixture = await start(t)
+  const { desk, order } = deskOf(fixture)
+  const { machine } = fixture.replica
+  await createTasks(fixture, ['a', 'b', 'c', 'd'])
+  const orders = [order(2, 9), order(3, 3)]
+  const nowMs = fixture.clock.wallMs()
+  machine.collectDue(10, nowMs)
+  const plan = desk.plan(nowMs, (count) => machine.takeReady(count, nowMs))
+  assert.ok(plan !== undefined)
+  const commands = [
+    commandToFields({ type: 'AdvanceClock', clockMs: nowMs, sparesSessions: false }),
+  ]
+  const options = { bytes: 100, deadlineMs: fixture.clock.monotonicMs() + 60_000 }
+  fixture.proposer.propose([...commands, ...plan.commands], options, (error, outcomes) =>
+    plan.settle(error, outcomes.slice(1)),
+  )
+  const answers = await Promise.all(orders)
+  assert.deepEqual(answers, [3, 1])
+})
+
+test('what its own node has room for stays, however much one entry leaves over (D8)', async (t) => {
+  const fixture = await start(t)
+  const { desk, order } = deskOf(fixture, { isFull: false })
+  await createTasks(fixture, ['a'])
+  const asked = order(2, 9)
+  const nowMs = fixture.clock.wallMs()
+  fixture.replica.machine.collectDue(10, nowMs)
+  desk
+    .plan(nowMs, (count) => fixture.replica.machine.takeReady(count, nowMs))
+    ?.settle(undefined, [])
+  assert.equal(await asked, 0)
+  assert.equal(fixture.replica.machine.readyCount, 1)
+})
+
+test('an order that nobody waits for is not granted anything (E2)', async (t) => {
+  const { desk, order } = deskOf(await start(t))
+  const replaced = order(2, 100)
+  const [second, third] = [order(2, 9), order(3, 3)]
+  assert.equal(await replaced, 'PROPOSAL_DROPPED')
+  desk.follow()
+  assert.deepEqual(await Promise.all([second, third]), ['NO_LEADER', 'NO_LEADER'])
+  assert.equal(
+    desk.plan(0, () => []),
+    undefined,
+  )
+})
+
+/** A desk whose duties a test does. An order becomes the number of its tasks, or its refusal. */
+function deskOf(
+  { handle, replica, clock }: LoneShard,
+  { isFull } = { isFull: true },
+): {
+  readonly desk: SurplusDesk
+  readonly order: (nodeId: number, count: number) => Promise<number | string>
+} {
+  const desk = new SurplusDesk({
+    ...{ handle, machine: () => replica.machine, clock, isFull: () => isFull, pump: () => {} },
+  })
+  const order = async (nodeId: number, count: number): Promise<number | string> => {
+    const session = { sessionId: nodeId + 4, nodeId, ttlMs, isInDoubt: false }
+    try {
+      return (await desk.order({ ...session, count }, 60_000)).tasks.length
+    } catch (error) {
+      return error instanceof SchedulerError ? error.code : String(error)
+    }
+  }
+  return { desk, order }
+}

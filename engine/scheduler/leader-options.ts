@@ -1,0 +1,63 @@
+// What the duties of a shard's leader need of the node around them.
+
+import type { NodeId } from '#base/brand'
+import type { Clock } from '#base/clock'
+import type { GroupHandle } from '#raft/host'
+import type { ClockQuorum } from '#engine/cluster/clock-quorum'
+import type { GrantLimits } from './limits/grant-limits.ts'
+import type { HostTurns } from './limits/resource-queues.ts'
+import type { Proposer } from '#engine/shard/proposer'
+import type { Holds } from '#engine/catalog/holds'
+import type { ExecutorSession } from './executor-session.ts'
+import type { ShardReplica } from '#engine/shard/replica'
+import type { ScheduleCache } from './schedules/schedule-times.ts'
+import type { SurplusDesk } from './work-stealing.ts'
+import type { WorkDesk } from './worker-matcher.ts'
+
+/** Slots of the node's executor, shared by its shards. */
+export interface Slots {
+  /** Takes up to `wanted` slots. */
+  reserve(wanted: number): number
+  release(count: number): void
+}
+
+export interface DutiesOptions {
+  readonly handle: GroupHandle
+  readonly replica: ShardReplica
+  readonly proposer: Proposer
+  readonly session: ExecutorSession
+  readonly clock: Clock
+  readonly clocks: ClockQuorum
+  readonly slots: Slots
+  /** The session that a node's process uses now; undefined: not known. */
+  readonly currentSession: (node: NodeId) => number | undefined
+  readonly schedules: ScheduleCache
+  /** Absent: no workers are served. */
+  readonly work?: WorkDesk
+  /** Absent: nothing goes to other nodes. */
+  readonly surplus?: SurplusDesk
+  readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
+  /** Whose tasks are held back now. */
+  readonly holds: Pick<Holds, 'placeOf' | 'isHeld' | 'nextEndMs'>
+  /** What limited queues and keys may start. */
+  readonly limits: Pick<
+    GrantLimits,
+    | 'reset'
+    | 'begin'
+    | 'placesOf'
+    | 'hostPlaceOf'
+    | 'blockedAt'
+    | 'take'
+    | 'roomAt'
+    | 'weightOf'
+    | 'askHomes'
+  >
+  /** Absent: no host is ever in the way of others. */
+  readonly hosts?: HostTurns
+  /** Absent: no answer lowers the share of a concurrency key. */
+  readonly keys?: HostTurns
+  /** How long a task of a queue waits until its priority counts one higher. */
+  readonly agingMsOf: (namespace: string, queue: string) => number
+  /** Wants to be called again at this time (wall clock). */
+  readonly wakeAt: (wallMs: number) => void
+}

@@ -1,0 +1,145 @@
+// If a test in here breaks, a queue's limit is passed, or its tasks wait for ever.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import fc from 'fast-check'
+import type { GroupId } from '#base/brand'
+import { StandingClock } from '#engine/testing/solo-group'
+import { allowanceLimits } from './rate-limiter.ts'
+import { AllowanceDesk } from './rate-limiter-home.ts'
+import { GrantLimits } from './grant-limits.ts'
+import {
+  LimitPlay,
+  type LimitWorld,
+  onePlace,
+  playPlaces,
+  taskOfKey,
+  tryStart,
+} from '../testing/limit-simulation.ts'
+
+const { queue: place } = playPlaces
+const home = 1 as GroupId
+
+const free = Number.POSITIVE_INFINITY
+
+const worlds = fc.record({
+  shards: fc.integer({ min: 1, max: 16 }),
+  tasks: fc.integer({ min: 1, max: 400 }),
+  seed: fc.integer({ min: 0, max: 2 ** 31 }),
+  lost: fc.constantFrom(0, 0, 50, 300),
+  homeChangesAt: fc.constantFrom(0, 0, 1_000, 4_000),
+})
+
+test('what is in flight stays within the concurrency, and all of it runs (B2-B4)', async () => {
+  const run = async (
+    world: Omit<LimitWorld, 'view' | 'runMs'>,
+    concurrentMax: number,
+  ): Promise<void> => {
+    const limit = { ratePerSecond: free, burst: 1, concurrentMax, slowStartMs: 0 }
+    const runMs = 15_000 + (world.tasks / concurrentMax) * 1_500
+    const play = new LimitPlay({ ...world, view: onePlace(limit), runMs })
+    await play.run()
+    assert.ok(play.peak <= concurrentMax, `${play.peak} in flight`)
+    if (world.lost <= 50) assert.equal(play.left(), 0, 'all were started')
+  }
+  await fc.assert(fc.asyncProperty(worlds, fc.integer({ min: 1, max: 40 }), run), { numRuns: 60 })
+})
+
+test('a limit below the number of shards goes around them', async () => {
+  const limit = { ratePerSecond: free, burst: 1, concurrentMax: 1, slowStartMs: 0 }
+  const world = { shards: 4, tasks: 4_000, seed: 3, lost: 0, homeChangesAt: 0, runMs: 40_000 }
+  const play = new LimitPlay({ ...world, view: onePlace(limit) })
+  await play.run()
+  assert.ok(Math.min(...play.startedOf) >= 15, `${play.startedOf.join(', ')} of the shards`)
+})
+
+test('starts in any span stay within the rate and one bucket (B1)', async () => {
+  const run = async (world: Omit<LimitWorld, 'view' | 'runMs'>, rate: number): Promise<void> => {
+    const limit = { ratePerSecond: rate, burst: 5, concurrentMax: free, slowStartMs: 0 }
+    const runMs = 5_000 + (world.tasks / rate) * 2_000
+    const play = new LimitPlay({ ...world, view: onePlace(limit), runMs })
+    await play.run()
+    assertRate(play.startedMs, rate, 5)
+    if (world.lost === 0) assert.equal(play.left(), 0, 'all were started')
+  }
+  const rates = fc.constantFrom(2, 10, 50, 200)
+  await fc.assert(fc.asyncProperty(worlds, rates, run), { numRuns: 60 })
+})
+
+test('a rate is used up while there is enough to start', async () => {
+  const limit = { ratePerSecond: 100, burst: 10, concurrentMax: free, slowStartMs: 0 }
+  const world = { shards: 16, tasks: 5_000, seed: 1, lost: 0, homeChangesAt: 0, runMs: 20_000 }
+  const play = new LimitPlay({ ...world, view: onePlace(limit) })
+  await play.run()
+  assert.ok(play.startedMs.length >= 1_900, `${play.startedMs.length} of 2,000`)
+})
+
+test('a rate begins with a tenth and grows', async () => {
+  const limit = { ratePerSecond: 100, burst: 10, concurrentMax: free, slowStartMs: 10_000 }
+  const world = { shards: 4, tasks: 5_000, seed: 2, lost: 0, homeChangesAt: 0, runMs: 12_000 }
+  const play = new LimitPlay({ ...world, view: onePlace(limit) })
+  await play.run()
+  const within = (fromMs: number, untilMs: number): number => {
+    const zeroMs = play.startedMs[0] ?? 0
+    return play.startedMs.filter((ms) => ms - zeroMs >= fromMs && ms - zeroMs < untilMs).length
+  }
+  assert.ok(within(0, 1_000) <= 20, `${within(0, 1_000)} in the first second`)
+  assert.ok(within(10_500, 11_500) >= 90, `${within(10_500, 11_500)} at the end`)
+})
+
+test('another leadership of the home gives no share that the one before may have given', () => {
+  const clock = new StandingClock()
+  const limit = { ratePerSecond: free, burst: 1, concurrentMax: 5, slowStartMs: 0 }
+  const desk = new AllowanceDesk({ limitOf: () => limit }, clock)
+  const shareOf = (used: number): number | undefined =>
+    desk.answer({ shard: 1, asks: [{ place, wanted: 5, used, share: 5 }] })[0]?.share
+  const standMs = allowanceLimits.validMs + allowanceLimits.graceMs
+  assert.equal(shareOf(2), 2)
+  clock.pass(standMs)
+  assert.equal(shareOf(2), 5)
+  desk.reset()
+  assert.equal(shareOf(2), 2, 'what is in flight, and no more')
+  clock.pass(standMs)
+  assert.equal(shareOf(2), 5)
+})
+
+test('more places than a request has room for take turns', async () => {
+  const clock = new StandingClock()
+  const asked = new Set<string>()
+  const count = allowanceLimits.asksMax * 2 + 1
+  const names = Array.from({ length: count }, (_, at) => `default/mail/${at}`)
+  const limit = { ratePerSecond: 1, burst: 1, concurrentMax: free, slowStartMs: 0 }
+  const limits = new GrantLimits({
+    view: { ...onePlace(limit), placesOf: (_task, _queue, key) => [`default/mail/${key}`] },
+    clock,
+    used: () => 0,
+    waiting: () => 1,
+    homeOf: () => home,
+    ask: async (_, asks) => {
+      for (const { place: name } of asks) asked.add(name)
+      return asks.map(() => ({ tokens: 0, share: -1 }))
+    },
+    onNews: () => {},
+  })
+  for (let at = 0; at < count; at += 1) tryStart(limits, taskOfKey(String(at)))
+  for (let round = 0; round < 3; round += 1) {
+    limits.askHomes()
+    await new Promise((resolve) => setImmediate(resolve))
+    clock.pass(allowanceLimits.intervalMs)
+  }
+  assert.deepEqual(
+    names.filter((name) => !asked.has(name)),
+    [],
+  )
+})
+
+/** Tokens in hand are good for a while: a span may be longer than it looks by so much. */
+function assertRate(startedMs: readonly number[], rate: number, burst: number): void {
+  for (let first = 0; first < startedMs.length; first += 7) {
+    for (let last = first; last < startedMs.length; last += 5) {
+      const spanMs = (startedMs[last] ?? 0) - (startedMs[first] ?? 0) + allowanceLimits.validMs
+      const most = burst + (rate * spanMs) / 1_000 + 1
+      assert.ok(last - first + 1 <= most, `${last - first + 1} starts in ${spanMs} ms at ${rate}/s`)
+    }
+  }
+}

@@ -1,0 +1,34 @@
+// Hosts that due tasks wait for, as users are told of them.
+// Owns: the sums over queues, shards and nodes.  Does not: know why (circuit-breaker.ts).
+
+import { compareText } from '#base/order'
+import type { HostWait } from '#engine/delivery/circuit-breaker'
+
+/** Plain values: they travel between nodes. */
+export interface HostDelay {
+  /** `namespace/host`, as in delivery/host-of.ts. */
+  readonly host: string
+  readonly reason: HostWait['reason']
+  /** Wall clock; 0: as soon as another attempt there ends. */
+  readonly nextTryMs: number
+  readonly waiting: number
+  /** Wall clock: since when it is given up; 0: it is not. Absent from nodes of before. */
+  readonly sinceMs?: number
+}
+
+/** Hosts that one answer names. */
+export const hostDelaysMax = 20
+
+/** One for each host, those with the most tasks first; it is tried when the first node tries it. */
+export function joinedDelays(delays: readonly HostDelay[]): HostDelay[] {
+  const byHost = new Map<string, HostDelay>()
+  for (const delay of delays) {
+    const known = byHost.get(delay.host)
+    const waiting = delay.waiting + (known?.waiting ?? 0)
+    const first = known === undefined || delay.nextTryMs < known.nextTryMs ? delay : known
+    byHost.set(delay.host, { ...first, waiting })
+  }
+  const all = [...byHost.values()]
+  all.sort((a, b) => b.waiting - a.waiting || compareText(a.host, b.host))
+  return all.slice(0, hostDelaysMax)
+}

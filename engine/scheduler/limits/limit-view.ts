@@ -1,0 +1,144 @@
+// Which queues, concurrency keys, hosts and namespaces have limits of rate or concurrency, and
+// which; and the weights that operators give to keys.
+// Owns: reading them from the resources, once per change.  Does not: count or hold anything.
+
+import { apiCodec, type MessageOutputs } from '#proto'
+import type { ResourceReader } from '#engine/catalog/resource-store'
+import { durationMs } from '#engine/api/request/validate'
+
+/**
+ * `namespace/queue`, `namespace/queue/key` or `namespace/`, as in holds.ts; `namespace//host` of a
+ * host, which is of no queue.
+ */
+export type LimitedPlace = string
+
+export interface PlaceLimit {
+  /** Starts per second; Infinity: no limit. */
+  readonly ratePerSecond: number
+  /** Size of the bucket, at least 1. */
+  readonly burst: number
+  /** Attempts in flight; Infinity: no limit. */
+  readonly concurrentMax: number
+  /** The rate grows from a tenth to all of it over this time. */
+  readonly slowStartMs: number
+}
+
+const slowStartDefaultMs = 10_000
+
+type RateLimit = Pick<
+  MessageOutputs['RateLimit'],
+  'maxDispatchesPerSecond' | 'maxBurstSize' | 'maxConcurrentDispatches'
+>
+
+interface QueueLimits {
+  readonly own: PlaceLimit | undefined
+  readonly ofKeys: PlaceLimit | undefined
+  readonly slowStartMs: number
+}
+
+export class LimitView {
+  private readonly table: () => ResourceReader
+  private generation = -1
+  private queues: ReadonlyMap<string, QueueLimits> = new Map()
+  private keys: ReadonlyMap<LimitedPlace, PlaceLimit | undefined> = new Map()
+  private weights: ReadonlyMap<LimitedPlace, number> = new Map()
+  private hosts: ReadonlySet<LimitedPlace> = new Set()
+
+  constructor(source: { readonly table: () => ResourceReader }) {
+    this.table = source.table
+  }
+
+  /** The limited places that a task of this key and queue stands in, the narrowest first. */
+  placesOf(taskKey: string, queue: string, concurrencyKey?: string): readonly LimitedPlace[] {
+    this.refresh()
+    if (this.queues.size === 0 && this.keys.size === 0) return none
+    const ofQueue = `${taskKey.slice(0, taskKey.indexOf('/') + 1)}${queue}`
+    const places: LimitedPlace[] = []
+    if (concurrencyKey !== undefined) {
+      const ofKey = `${ofQueue}/${concurrencyKey}`
+      if (this.limitOf(ofKey) !== undefined) places.push(ofKey)
+    }
+    if (this.queues.get(ofQueue)?.own !== undefined) places.push(ofQueue)
+    const ofNamespace = taskKey.slice(0, taskKey.indexOf('/') + 1)
+    if (this.queues.has(ofNamespace)) places.push(ofNamespace)
+    return places
+  }
+
+  /** Places of the hosts that have a limit; the same object until there are others. */
+  limitedHosts(): ReadonlySet<LimitedPlace> {
+    this.refresh()
+    return this.hosts
+  }
+
+  limitOf(place: LimitedPlace): PlaceLimit | undefined {
+    this.refresh()
+    // A key may have slashes; namespaces and queues have none.
+    const keyAt = place.indexOf('/', place.indexOf('/') + 1)
+    if (keyAt === -1) return this.queues.get(place)?.own
+    if (this.keys.has(place)) return this.keys.get(place)
+    return this.queues.get(place.slice(0, keyAt))?.ofKeys
+  }
+
+  /** What an operator says of a key's share of its queue, `namespace/queue`; 0: nothing. */
+  weightOf(queue: LimitedPlace, key: string): number {
+    this.refresh()
+    return this.weights.size === 0 ? 0 : (this.weights.get(`${queue}/${key}`) ?? 0)
+  }
+
+  private refresh(): void {
+    const table = this.table()
+    if (table.generation === this.generation) return
+    this.generation = table.generation
+    const queues = new Map<string, QueueLimits>()
+    for (const { key, value } of table.list('queue')) {
+      const { rateLimit, defaultKeyLimit, slowStart } = apiCodec('Queue').decode(value)
+      const slowStartMs = durationMs(slowStart) ?? slowStartDefaultMs
+      const own = limitFrom(rateLimit, slowStartMs)
+      const ofKeys = limitFrom(defaultKeyLimit, slowStartMs)
+      if (own !== undefined || ofKeys !== undefined) queues.set(key, { own, ofKeys, slowStartMs })
+    }
+    // As a queue without a name: no queue has none.
+    for (const { key, value } of table.list('namespace')) {
+      const { quotas } = apiCodec('Namespace').decode(value)
+      const own = quotas === null ? undefined : limitFrom({ ...quotas, maxBurstSize: 0 }, 0)
+      if (own !== undefined) queues.set(`${key}/`, { own, ofKeys: undefined, slowStartMs: 0 })
+    }
+    const keys = new Map<LimitedPlace, PlaceLimit | undefined>()
+    const weights = new Map<LimitedPlace, number>()
+    for (const { key, value } of table.list('key')) {
+      const { limit, weight } = apiCodec('Key').decode(value)
+      if (weight > 0) weights.set(key, weight)
+      if (limit === null) continue
+      const queue = queues.get(key.slice(0, key.indexOf('/', key.indexOf('/') + 1)))
+      keys.set(key, limitFrom(limit, queue?.slowStartMs ?? slowStartDefaultMs))
+    }
+    const hosts = table.list('hostLimit')
+    for (const { key, value } of hosts) {
+      keys.set(key, limitFrom(apiCodec('HostLimit').decode(value).limit, 0))
+    }
+    const isSame = hosts.length === this.hosts.size && hosts.every(({ key }) => this.hosts.has(key))
+    if (!isSame) this.hosts = new Set(hosts.map(({ key }) => key))
+    this.queues = queues
+    this.keys = keys
+    this.weights = weights
+  }
+}
+
+const none: readonly LimitedPlace[] = []
+
+function limitFrom(limit: RateLimit | null, slowStartMs: number): PlaceLimit | undefined {
+  if (limit === null) return undefined
+  const { maxDispatchesPerSecond: rate, maxBurstSize, maxConcurrentDispatches } = limit
+  if (rate <= 0 && maxConcurrentDispatches <= 0) return undefined
+  return {
+    ratePerSecond: rate > 0 ? rate : Number.POSITIVE_INFINITY,
+    burst: maxBurstSize > 0 ? maxBurstSize : Math.max(1, Math.floor(rate)),
+    concurrentMax: maxConcurrentDispatches > 0 ? maxConcurrentDispatches : Number.POSITIVE_INFINITY,
+    slowStartMs,
+  }
+}
+
+/** `host`: `namespace/host`, as hosts are named for their gates. */
+export function placeOfHost(host: string): LimitedPlace {
+  return host.replace('/', '//')
+}

@@ -1,0 +1,146 @@
+// If a test in here breaks: while leaders move, a queue, a key or a host gets less than its limit
+// allows, or more.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { apiCodec } from '#proto'
+import { LoneTable } from '#engine/catalog/testing/solo-table'
+import { AllowanceBank, allowanceLimits } from './rate-limiter.ts'
+import { LimitPlay, playPlaces } from '../testing/limit-simulation.ts'
+import { LimitView } from './limit-view.ts'
+
+const ratePerSecond = 100
+const burst = 10
+const concurrentMax = 50
+const runMs = 60_000
+/** After the slow start of a queue. */
+const measuredFromMs = 20_000
+
+type Limit =
+  | { readonly maxDispatchesPerSecond: number; readonly maxBurstSize: number }
+  | { readonly maxConcurrentDispatches: number }
+
+const rate: Limit = { maxDispatchesPerSecond: ratePerSecond, maxBurstSize: burst }
+const concurrency: Limit = { maxConcurrentDispatches: concurrentMax }
+
+/** The limit as an operator sets it; the rest of a queue, its slow start too, is by default. */
+const records = {
+  queue: (rateLimit: Limit) => apiCodec('Queue').encode({ rateLimit }),
+  key: (limit: Limit) => apiCodec('Key').encode({ limit }),
+  hostLimit: (limit: Limit) => apiCodec('HostLimit').encode({ limit }),
+}
+
+function setLimit({ table }: LoneTable, kind: keyof typeof records, limit: Limit): void {
+  const key = playPlaces[kind === 'hostLimit' ? 'host' : kind]
+  const expected = table.get(kind, key)?.version ?? 'absent'
+  const changes = [{ kind, key, expected, value: records[kind](limit) } as const]
+  assert.ok(table.apply({ changes, requestHash: 0, atMs: 1 }).ok)
+}
+
+const world = { shards: 16, tasks: 20_000, seed: 7, lost: 0, homeChangesAt: 0, runMs }
+
+async function play(
+  kind: keyof typeof records,
+  limit: Limit,
+  moves: { readonly movesEveryMs: number; readonly unledMs: number },
+): Promise<LimitPlay> {
+  const door = new LoneTable()
+  setLimit(door, kind, limit)
+  const view = new LimitView({ table: () => door.table })
+  const played = new LimitPlay({ ...world, view, ...moves })
+  await played.run()
+  return played
+}
+
+/** The fewest and the most starts within any ten seconds, by second. */
+function extremes(startedMs: readonly number[]): readonly [least: number, most: number] {
+  const zeroMs = (startedMs[0] ?? 0) + measuredFromMs
+  const seconds = Array.from({ length: (runMs - measuredFromMs) / 1_000 - 1 }, () => 0)
+  for (const ms of startedMs) {
+    const second = Math.floor((ms - zeroMs) / 1_000)
+    if (second >= 0 && second < seconds.length) seconds[second] = (seconds[second] ?? 0) + 1
+  }
+  const spans = seconds.slice(9).map((_, i) => {
+    return seconds.slice(i, i + 10).reduce((sum, count) => sum + count, 0) / 10
+  })
+  return [Math.min(...spans), Math.max(...spans)]
+}
+
+/** Each of the sixteen shards is handed over every sixteen seconds: somewhere one each second. */
+const moving = { movesEveryMs: 16_000, unledMs: 60 }
+const still = { movesEveryMs: 0, unledMs: 0 }
+
+for (const kind of ['queue', 'key', 'hostLimit'] as const) {
+  test(`rate of a ${kind}: within 5 % while leaders move (B1, B14)`, async (t) => {
+    const { startedMs } = await play(kind, rate, moving)
+    const [least, most] = extremes(startedMs)
+    t.diagnostic(`${least} to ${most} a second of ${ratePerSecond}`)
+    assert.ok(least >= ratePerSecond * 0.95, `${least} a second`)
+    assert.ok(most <= ratePerSecond * 1.05, `${most} a second`)
+  })
+
+  test(`concurrency of a ${kind}: never passed, and used, while leaders move (B2)`, async (t) => {
+    const { peak, startedMs } = await play(kind, concurrency, moving)
+    const { startedMs: undisturbed } = await play(kind, concurrency, still)
+    t.diagnostic(`${peak} at a time; ${startedMs.length} starts, ${undisturbed.length} without`)
+    assert.ok(peak <= concurrentMax, `${peak} at a time`)
+    assert.ok(startedMs.length >= undisturbed.length * 0.95, `${startedMs.length} starts`)
+  })
+}
+
+// If it broke, an operator who throttles a queue in an emergency would have to wait, or restart.
+test('a limit that is changed counts from then on', async () => {
+  const door = new LoneTable()
+  const view = new LimitView({ table: () => door.table })
+  const spanMs = 20_000
+  const played = new LimitPlay({ ...world, view, runMs: spanMs })
+  const startsUnder = async (kind: 'hostLimit' | 'queue', limit: Limit): Promise<number> => {
+    setLimit(door, kind, limit)
+    const before = played.startedMs.length
+    await played.run()
+    return ((played.startedMs.length - before) * 1_000) / spanMs
+  }
+  const rates = [100, 10, 200]
+  for (const maxDispatchesPerSecond of rates) {
+    const reached = await startsUnder('hostLimit', { maxDispatchesPerSecond, maxBurstSize: 1 })
+    const isKept = Math.abs(reached / maxDispatchesPerSecond - 1) <= 0.05
+    assert.ok(isKept, `${reached} a second under ${maxDispatchesPerSecond}`)
+  }
+  await startsUnder('queue', { maxConcurrentDispatches: 40 })
+  played.peak = 0
+  await startsUnder('queue', { maxConcurrentDispatches: 3 })
+  await startsUnder('queue', { maxConcurrentDispatches: 3 })
+  assert.ok(played.used.reduce((sum, count) => sum + count, 0) <= 3)
+})
+
+// If it broke, "one a minute" would be one every ten seconds, for tasks that come one by one.
+test('a low rate holds for what comes now and then, however many places there are (B1)', () => {
+  const limit = { ratePerSecond: 0.01, burst: 1, concurrentMax: Infinity, slowStartMs: 10_000 }
+  const bank = new AllowanceBank(0)
+  const others = Array.from({ length: 2 * allowanceLimits.placesKept }, (_, i) => `default/q/${i}`)
+  let given = 0
+  const minutes = 100
+  for (let minute = 0; minute < minutes; minute += 1) {
+    const atMs = minute * 60_000 + 61_000
+    for (const place of [...others, 'default/q']) {
+      const asked = { place, wanted: 1, used: 0, share: 0 }
+      const { tokens } = bank.give(1, asked, limit, atMs)
+      if (place === 'default/q') given += tokens
+    }
+    // So that the others are many again each time.
+    others.splice(0, others.length, ...others.map((place) => `${place}'`))
+  }
+  const most = 1 + minutes * 60 * limit.ratePerSecond
+  assert.ok(given <= most, `${given} of ${most}`)
+  assert.ok(given >= most * 0.8, `${given} of ${most}`)
+})
+
+// If it broke, the hundred mails of a quiet customer would take minutes where a burst is allowed.
+test('a burst that nobody has used starts at once, and fills again', () => {
+  const limit = { ratePerSecond: 1, burst: 50, concurrentMax: Infinity, slowStartMs: 0 }
+  const bank = new AllowanceBank(0)
+  const give = (atMs: number): number =>
+    bank.give(1, { place: 'default/q', wanted: 80, used: 0, share: 0 }, limit, atMs).tokens
+  const given = [60_000, 60_050, 70_050, 130_000].map(give)
+  assert.deepEqual(given, [50, 0, 10, 50])
+})

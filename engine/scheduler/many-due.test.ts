@@ -1,0 +1,72 @@
+// If this breaks: a leader that has no room for a herd fills its log with entries that do nothing,
+// or forgets the rest of the herd until something else wakes it.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { ClockQuorum } from '#engine/cluster/clock-quorum'
+import { commandToFields } from '#engine/shard/codec/command-codec'
+import { GrantLimits } from './limits/grant-limits.ts'
+import type { LimitView } from './limits/limit-view.ts'
+import { loneGroup, loneNode, until } from '#engine/testing/solo-group'
+import { anyDefinition, startLoneShard } from '#engine/testing/solo-shard'
+import { ShardDuties } from './leader-scheduler.ts'
+import { ExecutorSession } from './executor-session.ts'
+import { plainSources, ScheduleCache } from './schedules/schedule-times.ts'
+
+const taskCount = 10_000
+
+test('a herd without a free slot is collected, and costs no entries', async (t) => {
+  const shard = await startLoneShard(t)
+  const { clock, replica, proposer, handle, core } = shard
+  const { machine } = replica
+  const definition = { ...anyDefinition, fireAtMs: clock.wallMs() + 100 }
+  const creations = Array.from({ length: taskCount }, (_, i) =>
+    commandToFields({ type: 'CreateTask', key: `default/${i}`, definition, requestHash: 0 }),
+  )
+  const deadlineMs = clock.monotonicMs() + 60_000
+  await new Promise<void>((resolve) => {
+    proposer.propose(creations, { bytes: 100, deadlineMs }, () => resolve())
+  })
+  const none = { limitOf: () => undefined, placesOf: () => [], weightOf: () => 0 }
+  const limitView = { ...none, limitedHosts: () => new Set() }
+  let isWoken = true
+  const duties = new ShardDuties({
+    ...{ handle, replica, proposer, clock, clocks: new ClockQuorum(loneNode, clock) },
+    session: new ExecutorSession({
+      ...{ group: loneGroup, sessionId: 5, nodeId: loneNode, ttlMs: 3_000, clock },
+      executor: { start: () => assert.fail('nothing was to start') },
+      ...{ random: () => 0, onResult: () => {} },
+    }),
+    slots: { reserve: () => 0, release: () => {} },
+    currentSession: () => 5,
+    schedules: new ScheduleCache(plainSources),
+    warn: () => {},
+    holds: { placeOf: () => undefined, isHeld: () => false, nextEndMs: Number.POSITIVE_INFINITY },
+    limits: new GrantLimits({
+      ...{ view: limitView as unknown as LimitView, clock, used: () => 0, waiting: () => 0 },
+      ...{ homeOf: () => loneGroup, ask: async () => assert.fail(), onNews: () => {} },
+    }),
+    agingMsOf: () => 60_000,
+    wakeAt: () => {
+      isWoken = true
+    },
+  })
+  duties.lead(replica.appliedTerm)
+  clock.pass(100)
+  const before = core.lastIndex
+  // It is known for a herd at once. Turns 25 ms apart move it, and not each step of the duties.
+  const beganMs = clock.monotonicMs()
+  for (let step = 0; step < 20; step += 1) {
+    duties.pump()
+    await until(() => duties.isSettled)
+  }
+  assert.equal(machine.readyCount + machine.uncollectedCount(), taskCount)
+  const turns = 3 + (clock.monotonicMs() - beganMs) / 25
+  assert.ok(machine.readyCount <= 500 * turns, `${machine.readyCount} in ${turns} turns`)
+  await until(() => {
+    if (isWoken) duties.pump()
+    isWoken = false
+    return machine.readyCount === taskCount && duties.isSettled
+  })
+  assert.ok(core.lastIndex - before <= 2, `${core.lastIndex - before} entries`)
+})

@@ -1,0 +1,215 @@
+// Shards that start what they may of one limited place, for tests: one home, answers that come late
+// or never, leaderships that move, attempts that end. Time stands but for its steps.
+// Owns: the world around the limits.  Does not: judge what happened (the tests do).
+
+import type { GroupId } from '#base/brand'
+import { createPrng } from '#base/prng'
+import type { TaskRecord } from '#machine'
+import { StandingClock } from '#engine/testing/solo-group'
+import { anyDefinition } from '#engine/testing/solo-shard'
+import { encodeSpec } from '#engine/shard/codec/task-spec'
+import { type Allowance, type AllowanceAsk, allowanceLimits } from '../limits/rate-limiter.ts'
+import { AllowanceDesk } from '../limits/rate-limiter-home.ts'
+import { GrantLimits, type GrantLimitsOptions } from '../limits/grant-limits.ts'
+import type { PlaceLimit } from '../limits/limit-view.ts'
+
+const home = 1 as GroupId
+/** Of the shards, the one that is the home of every place. */
+const homeShard = 0
+const stepMs = 5
+const queue = 'mail'
+const playedKey = 'k'
+const targetUrl = 'https://api.example/hook'
+
+/** Places in which every task of a play stands, if they are limited. */
+export const playPlaces = {
+  queue: `default/${queue}`,
+  key: `default/${queue}/${playedKey}`,
+  host: `default//${new URL(targetUrl).origin}`,
+} as const
+
+/** What the limits look at of a task. */
+type PlayedTask = Pick<TaskRecord, 'key' | 'definition'>
+
+const spec = encodeSpec({
+  target: { webhook: { url: targetUrl, method: 1, headers: {} } },
+  ...{ payload: new Uint8Array(0), contentType: '', labels: {}, metadata: {} },
+})
+
+export function taskOfKey(concurrencyKey: string): PlayedTask {
+  const extra = { jitterMs: 0, callbacks: [], basicSpec: new Uint8Array(0), concurrencyKey }
+  return { key: 'default/a', definition: { ...anyDefinition, queue, extra, spec } }
+}
+
+const playedTask = taskOfKey(playedKey)
+
+export interface LimitWorld {
+  readonly view: GrantLimitsOptions['view']
+  readonly shards: number
+  readonly tasks: number
+  readonly seed: number
+  /** Of a thousand answers. */
+  readonly lost: number
+  /** The home is led anew at this step; 0: never. */
+  readonly homeChangesAt: number
+  readonly runMs: number
+  /** Every shard has another leader this often, one after the other; absent: never. */
+  readonly movesEveryMs?: number
+  /** So long nobody leads it then. */
+  readonly unledMs?: number
+}
+
+/** Every task stands in the place. */
+export function onePlace(limit: PlaceLimit): LimitWorld['view'] {
+  return {
+    placesOf: () => [playPlaces.queue],
+    limitOf: () => limit,
+    limitedHosts: () => new Set(),
+    weightOf: () => 0,
+  }
+}
+
+interface Call {
+  readonly atMs: number
+  readonly resolve: (answers: readonly Allowance[]) => void
+  readonly reject: (error: Error) => void
+  readonly answers: readonly Allowance[] | undefined
+}
+
+/** As a gate does it: nothing is taken where something blocks. */
+export function tryStart(limits: GrantLimits, task: PlayedTask): boolean {
+  const { key, definition } = task
+  const host = limits.hostPlaceOf(task)
+  const places = [
+    ...(host === undefined ? [] : [host]),
+    ...limits.placesOf(key, definition.queue, definition.extra?.concurrencyKey),
+  ]
+  if (places.some((at) => limits.blockedAt(at) !== undefined)) return false
+  limits.take(places)
+  return true
+}
+
+export class LimitPlay {
+  readonly clock = new StandingClock()
+  readonly startedMs: number[] = []
+  readonly used: number[]
+  /** By shard. */
+  readonly startedOf: number[]
+  peak = 0
+  private readonly w: LimitWorld
+  private readonly random: (from: number, until: number) => number
+  private readonly waiting: number[]
+  private readonly ends: { readonly shard: number; readonly atMs: number }[] = []
+  private readonly limits: readonly GrantLimits[]
+  /** Until when nobody leads the shard. */
+  private readonly unledUntilMs: number[]
+  private calls: Call[] = []
+  private readonly desk: AllowanceDesk
+
+  constructor(world: LimitWorld) {
+    this.w = world
+    this.random = createPrng(world.seed).range
+    this.used = Array.from({ length: world.shards }, () => 0)
+    this.waiting = [...this.used]
+    this.startedOf = [...this.used]
+    this.unledUntilMs = [...this.used]
+    for (let i = 0; i < world.tasks; i += 1) {
+      const shard = this.random(0, world.shards)
+      this.waiting[shard] = (this.waiting[shard] ?? 0) + 1
+    }
+    this.desk = new AllowanceDesk(world.view, this.clock)
+    this.limits = this.used.map((_, shard) => this.limitsOf(shard))
+  }
+
+  private limitsOf(shard: number): GrantLimits {
+    return new GrantLimits({
+      view: this.w.view,
+      clock: this.clock,
+      used: () => this.used[shard] ?? 0,
+      waiting: () => this.waiting[shard] ?? 0,
+      homeOf: () => home,
+      ask: (_, asks) => this.ask(shard, asks),
+      onNews: () => {},
+    })
+  }
+
+  private ask(shard: number, asks: readonly AllowanceAsk[]): Promise<readonly Allowance[]> {
+    const isLost = this.random(0, 1_000) < this.w.lost || !this.isLed(homeShard)
+    const arrives = this.isLed(homeShard) && (!isLost || this.random(0, 2) === 0)
+    const answers = arrives ? this.desk.answer({ shard, asks }) : undefined
+    // Where nobody leads, the question waits for who does.
+    const lateMs = this.isLed(homeShard) ? allowanceLimits.timeoutMs : (this.w.unledMs ?? 0)
+    const atMs = this.clock.monotonicMs() + (isLost ? lateMs : this.random(0, 20))
+    return new Promise((resolve, reject) => {
+      this.calls.push({ atMs, resolve, reject, answers: isLost ? undefined : answers })
+    })
+  }
+
+  private isLed(shard: number): boolean {
+    return this.clock.monotonicMs() >= (this.unledUntilMs[shard] ?? 0)
+  }
+
+  async run(): Promise<void> {
+    for (let ms = 0; ms < this.w.runMs; ms += stepMs) {
+      if (ms === this.w.homeChangesAt && ms > 0) this.desk.reset()
+      this.moveLeaders(ms)
+      await this.step()
+      this.clock.pass(stepMs)
+    }
+  }
+
+  /** One shard after the other, evenly over the time in which each has its turn. */
+  private moveLeaders(ms: number): void {
+    const { movesEveryMs = 0, unledMs = 0, shards } = this.w
+    if (movesEveryMs === 0 || ms === 0) return
+    const apartMs = Math.floor(movesEveryMs / shards / stepMs) * stepMs
+    if (ms % apartMs !== 0) return
+    const shard = (ms / apartMs) % shards
+    this.unledUntilMs[shard] = this.clock.monotonicMs() + unledMs
+    this.limits[shard]?.reset()
+    if (shard === homeShard) this.desk.reset()
+  }
+
+  private async step(): Promise<void> {
+    const nowMs = this.clock.monotonicMs()
+    const due = this.calls.filter(({ atMs }) => atMs <= nowMs)
+    this.calls = this.calls.filter(({ atMs }) => atMs > nowMs)
+    for (const { answers, resolve, reject } of due) {
+      if (answers === undefined) reject(new Error('lost'))
+      else resolve(answers)
+    }
+    await Promise.resolve().then(() => {})
+    for (const end of this.ends.splice(0)) {
+      if (end.atMs > nowMs) this.ends.push(end)
+      else this.used[end.shard] = (this.used[end.shard] ?? 0) - 1
+    }
+    for (const [shard, limits] of this.limits.entries()) {
+      if (!this.isLed(shard)) continue
+      limits.begin()
+      this.startAt(shard, limits, nowMs)
+      limits.askHomes()
+    }
+    this.peak = Math.max(this.peak, sum(this.used))
+  }
+
+  private startAt(shard: number, limits: GrantLimits, nowMs: number): void {
+    let started = 0
+    while (started < (this.waiting[shard] ?? 0)) {
+      if (!tryStart(limits, playedTask)) break
+      started += 1
+      this.startedMs.push(nowMs)
+      this.ends.push({ shard, atMs: nowMs + this.random(0, 400) })
+    }
+    this.waiting[shard] = (this.waiting[shard] ?? 0) - started
+    this.used[shard] = (this.used[shard] ?? 0) + started
+    this.startedOf[shard] = (this.startedOf[shard] ?? 0) + started
+    // As the machine has them: in flight from the next plan on.
+    if (started > 0) limits.begin()
+  }
+
+  left(): number {
+    return sum(this.waiting)
+  }
+}
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0)

@@ -1,0 +1,117 @@
+// If a test in here breaks: work waits for workers that have room, or two are given the same.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { TaskRecord } from '#machine'
+import type { AttemptReport } from '#engine/delivery/attempt'
+import { createWork, type LoneDesk, startLoneDesk } from '#engine/testing/solo-matcher'
+import { until } from '#engine/testing/solo-group'
+import { anyDefinition } from '#engine/testing/solo-shard'
+import { explain } from '#engine/api/tasks/task-explain'
+import { attemptToWire, leaseToWire } from '#engine/api/tasks/task-output'
+import { Violations } from '#engine/api/request/validate'
+import { completed, failed, notBegun, snoozed } from '#engine/api/workers/worker-reports'
+import { workerSessionsFrom } from './work-calls.ts'
+
+const interests = [{ namespace: 'default', queue: 'default', handlers: [] }]
+const order = {
+  ...{ sessionId: workerSessionsFrom, nodeId: 1, ttlMs: 10_000, worker: 'w' },
+  ...{ interests, count: 10 },
+}
+
+test('webhooks that fill the executor of the node hold up no worker', async (t) => {
+  const shard = await startLoneDesk(t, { room: 0 })
+  const { desk, replica } = shard
+  const toWebhook = { extra: undefined }
+  for (const id of ['a', 'b', 'c']) await createWork(shard, id, toWebhook)
+  await createWork(shard, 'work')
+  await until(() => replica.machine.readyCount > 0 || replica.machine.heldPlaces().length > 0)
+  const { waiting } = await desk.await({ interests, leases: [], after: undefined, waitMs: 1_000 })
+  assert.deepEqual(waiting, [0])
+  const { tasks } = await desk.lease({ orders: [order] }, 1_000)
+  assert.deepEqual(
+    tasks.map(({ key }) => key),
+    ['default/work'],
+  )
+})
+
+async function leased(shard: LoneDesk, taskId: string): Promise<TaskRecord> {
+  const { tasks } = await shard.desk.lease({ orders: [order] }, 1_000)
+  assert.equal(tasks[0]?.key, `default/${taskId}`)
+  return tasks[0]
+}
+
+/** Whether it counts. */
+async function tell(shard: LoneDesk, task: TaskRecord, report: AttemptReport): Promise<boolean> {
+  const results = [{ key: task.key, token: task.lease?.token ?? 0, report }]
+  const answer = await shard.desk.touch({ sessions: [], touches: [], results }, 1_000)
+  return answer.results[0] === true
+}
+
+const now = 1_700_000_000_000
+const v = new Violations()
+const second = { seconds: '1', nanos: 0 }
+
+test('D7: told again, what was put off or given back is as it was', async (t) => {
+  const shard = await startLoneDesk(t)
+  await createWork(shard, 'a')
+  const first = await leased(shard, 'a')
+  assert.equal(await tell(shard, first, notBegun(now, '')), true)
+  assert.equal(await tell(shard, first, notBegun(now, '')), true, 'the answer was lost')
+  const second = await leased(shard, 'a')
+  // Another one has it by now: the report before is still the same one.
+  assert.equal(await tell(shard, first, notBegun(now, '')), true)
+  assert.equal(await tell(shard, first, completed({}, now)), false, 'it had given it back')
+  const later = snoozed({ delay: { seconds: '1', nanos: 0 } }, v, now)
+  assert.equal(await tell(shard, second, later), true)
+  assert.equal(await tell(shard, second, later), true, 'the answer was lost')
+  const task = shard.replica.machine.readTask('default/a')
+  assert.deepEqual([task?.attemptCount, task?.extra?.snoozeCount], [0, 1])
+})
+
+test('a worker that puts a task off may have its attempts counted anew', async (t) => {
+  const shard = await startLoneDesk(t)
+  const { clock, desk, duties } = shard
+  const retry = { ...anyDefinition.retry, maxAttempts: 2, minBackoffMs: 1, maxBackoffMs: 1 }
+  await createWork(shard, 'a', { retry })
+  const again = async (): Promise<TaskRecord> => {
+    clock.pass(5_000)
+    duties.pump()
+    await desk.await({ interests, leases: [], after: undefined, waitMs: 5_000 })
+    return await leased(shard, 'a')
+  }
+  await tell(shard, await leased(shard, 'a'), failed({}, v, now))
+  await tell(shard, await again(), snoozed({ delay: second, resetAttempts: true }, v, now))
+  await tell(shard, await again(), failed({}, v, now))
+  assert.equal(shard.replica.machine.readTask('default/a')?.state, 'RETRYING')
+  await tell(shard, await again(), failed({}, v, now))
+  assert.equal(shard.replica.machine.readTask('default/a')?.state, 'FAILED')
+})
+
+test('a worker may put a task off for longer than it is retried, and that is told', async (t) => {
+  const shard = await startLoneDesk(t)
+  await createWork(shard, 'a')
+  const delay = { seconds: String(7 * 86_400), nanos: 0 }
+  await tell(shard, await leased(shard, 'a'), snoozed({ delay }, v, now))
+  const { machine } = shard.replica
+  const task = machine.readTask('default/a')
+  assert.ok(task !== undefined && task.state === 'RETRYING', task?.endReason)
+  const moment = { clockMs: machine.clockMs, pause: undefined, hold: undefined }
+  assert.ok(explain(task, moment).some(({ code }) => code === 'PUT_OFF'))
+})
+
+test('a lease says when it runs out, and an attempt that has ended who had it', async (t) => {
+  const shard = await startLoneDesk(t)
+  await createWork(shard, 'a')
+  const task = await leased(shard, 'a')
+  const { lease } = task
+  assert.ok(lease !== undefined)
+  const endsMs = shard.replica.machine.clockMs + order.ttlMs
+  assert.equal(Number(leaseToWire(lease).leaseExpireTime?.seconds), Math.floor(endsMs / 1_000))
+  await tell(shard, task, completed({}, now))
+  const done = shard.replica.machine.readTask('default/a') as TaskRecord
+  const [attempt] = done.attempts
+  assert.ok(attempt !== undefined)
+  const { executor } = attemptToWire(done, attempt, false) as { executor: string }
+  assert.equal(executor, 'worker/w')
+})

@@ -1,0 +1,35 @@
+// If this breaks: during an upgrade, node by node, replicas of two builds make different things of
+// one entry (B17).
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { Command } from '#machine'
+import { anyDefinition } from '#engine/testing/solo-shard'
+import { type CommandFields, commandFromFields, commandToFields } from './command-codec.ts'
+import { asOlderKnow } from './downgrade.ts'
+
+const older = (command: Command): Command =>
+  commandFromFields(asOlderKnow(commandToFields(command)))
+
+const named = { type: 'CreateTask', key: 'default/a' } as const
+const create = { ...named, definition: anyDefinition, requestHash: 7 }
+const claim = { key: 'k', windowMs: 5, onConflict: 'DEBOUNCE' } as const
+
+test('B17: what older nodes do not know is left out, and all else stays', () => {
+  for (const maxWaitMs of [0, 60_000]) {
+    const bounded = { ...claim, maxWaitMs }
+    assert.deepEqual(older({ ...create, claim: bounded }), { ...create, claim })
+    const kept = { ...create, memoryMs: 9 }
+    assert.deepEqual(older({ ...kept, claim: bounded }), { ...kept, claim })
+  }
+})
+
+test('B17: what an older build says itself is the same, byte for byte', () => {
+  const said: CommandFields[] = [
+    commandToFields({ ...create, claim }),
+    commandToFields({ ...create, claim, memoryMs: 9 }),
+    commandToFields(create),
+    commandToFields({ type: 'RenewSession', sessionId: 1 }),
+  ]
+  assert.deepEqual(said.map(asOlderKnow), said)
+})

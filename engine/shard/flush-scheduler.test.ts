@@ -1,0 +1,24 @@
+// If this breaks: all shards of a node write at the same moment, and clients wait for it; or one
+// that waits for its turn for ever is never written.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { nextTurn } from '#engine/testing/solo-group'
+import { FlushTurns } from './flush-scheduler.ts'
+
+test('one begins when the one before it has ended, in the order in which they came', async () => {
+  const turns = new FlushTurns()
+  const seen: string[] = []
+  const flush = async (name: string): Promise<void> => {
+    await turns.begin()
+    seen.push(`${name} begins`)
+    await nextTurn()
+    seen.push(`${name} ends`)
+    turns.end()
+  }
+  await Promise.all(['a', 'b', 'c'].map(flush))
+  await flush('d')
+  assert.equal(turns.begin(), undefined, 'whoever is alone does not wait')
+  const order = ['a', 'b', 'c', 'd'].flatMap((name) => [`${name} begins`, `${name} ends`])
+  assert.deepEqual(seen, order)
+})

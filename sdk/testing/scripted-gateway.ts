@@ -1,0 +1,122 @@
+// Nodes that workers connect to, for tests: what they say is the test's.
+// Owns: streams, and what came over them.  Does not: lease, or remember anything.
+
+import { Server, ServerCredentials, type ServerDuplexStream } from '@grpc/grpc-js'
+import { type MessageOutputs, serviceDefinition } from '../../proto/index.ts'
+import { monotonicMs } from '../clock.ts'
+
+type Request = MessageOutputs['PollTasksRequest']
+
+/** One stream of a worker, at the node's end. */
+export class ScriptedStream {
+  readonly heard: Request[] = []
+  isOver = false
+  /** Keepalives are answered, reports taken. */
+  isWilling = true
+  /** The next report is answered with this. */
+  refusal: object | null = null
+  private readonly call: ServerDuplexStream<Request, object>
+  readonly ttlMs: number
+
+  constructor(call: ServerDuplexStream<Request, object>, ttlMs: number) {
+    this.call = call
+    this.ttlMs = ttlMs
+    call.on('data', (message: Request) => this.hear(message))
+    for (const event of ['end', 'error', 'cancelled']) {
+      call.on(event, () => {
+        this.isOver = true
+      })
+    }
+  }
+
+  private hear(message: Request): void {
+    this.heard.push(message)
+    const { keepalive, report } = message
+    if (!this.isWilling) return
+    if (keepalive) {
+      this.say({ keepaliveResult: { ...keepalive, leaseTtl: wireMs(this.ttlMs) } })
+    }
+    if (!report) return
+    this.say({ reportResult: { sequence: report.sequence, error: this.refusal } })
+    this.refusal = null
+  }
+
+  say(message: object): void {
+    if (!this.isOver) this.call.write(message)
+  }
+
+  welcome(lostLeases: readonly object[] = []): void {
+    const keepaliveInterval = wireMs(this.ttlMs / 4)
+    this.say({ welcome: { leaseTtl: wireMs(this.ttlMs), keepaliveInterval, lostLeases } })
+  }
+
+  assign(taskId: string, task: object = {}): void {
+    const attempt = { attemptNumber: 1, leaseToken: '7' }
+    const target = { worker: { handler: 'mail' } }
+    this.say({ assignment: { task: { taskId, target, ...task }, attempt, idempotencyKey: taskId } })
+  }
+
+  get hello(): NonNullable<Request['hello']> | undefined {
+    return this.heard.find(({ hello }) => hello)?.hello ?? undefined
+  }
+
+  get credits(): number {
+    return this.heard.reduce((sum, { credit }) => sum + (credit?.count ?? 0), 0)
+  }
+
+  reports(taskId: string): NonNullable<Request['report']>[] {
+    return this.heard.flatMap(({ report }) => (report?.report?.taskId === taskId ? [report] : []))
+  }
+
+  cut(): void {
+    this.call.end()
+  }
+}
+
+export class ScriptedGateway {
+  readonly streams: ScriptedStream[] = []
+  private readonly server = new Server()
+  address = ''
+
+  static async start(ttlMs = 60_000): Promise<ScriptedGateway> {
+    const gateway = new ScriptedGateway()
+    const pollTasks = (call: ServerDuplexStream<Request, object>): void => {
+      gateway.streams.push(new ScriptedStream(call, ttlMs))
+    }
+    gateway.server.addService(serviceDefinition('WorkerService'), { PollTasks: pollTasks } as never)
+    const port = await new Promise<number>((resolve, reject) => {
+      const credentials = ServerCredentials.createInsecure()
+      gateway.server.bindAsync('127.0.0.1:0', credentials, (error, bound) =>
+        error === null ? resolve(bound) : reject(error),
+      )
+    })
+    gateway.address = `127.0.0.1:${port}`
+    return gateway
+  }
+
+  /** The stream that a worker opened as the n-th, once it has said hello. */
+  async stream(at: number): Promise<ScriptedStream> {
+    await until(() => this.streams[at]?.hello !== undefined)
+    return this.streams[at] as ScriptedStream
+  }
+
+  stop(): void {
+    this.server.forceShutdown()
+  }
+}
+
+export const wireMs = (ms: number): object => ({
+  seconds: Math.floor(ms / 1_000),
+  nanos: (ms % 1_000) * 1_000_000,
+})
+
+/** Nothing in a test takes this long unless it never comes. */
+const patienceMs = 20_000
+
+export async function until(holds: () => boolean): Promise<void> {
+  const givenUpMs = monotonicMs() + patienceMs
+  while (!holds()) {
+    if (monotonicMs() > givenUpMs) throw new Error(`waited in vain: ${holds.toString()}`)
+    await new Promise((resolve) => setImmediate(resolve))
+  }
+}

@@ -1,0 +1,154 @@
+// What every dedupe store has to do, as tests: E2 to E4 and E7, E8 of store.ts and leased-store.ts.
+// Owns: the questions.  Does not: know a store; each has a test file that asks them of it.
+
+import assert from 'node:assert/strict'
+import { monotonicMs } from '../clock.ts'
+import type { Claim, DedupeStore, Done, Result } from '../receiver/store.ts'
+
+/** Leases end after {@link suiteLeaseMs}, if the store has them. */
+export type OpenStore = (options: { readonly keepMs: number }) => Promise<DedupeStore<unknown>>
+
+/** `test` of node:test, or that of a test that has started what the store needs. */
+export type Ask = (question: string, check: () => Promise<void>) => Promise<void>
+
+const keepMs = 3_600_000
+export const suiteLeaseMs = 200
+
+let keyCount = 0
+/** A key that no test has used, in this run or another. */
+const newKey = (): string => `key ${(keyCount += 1)} ${crypto.randomUUID()} "'\\ü`
+
+const claimOf = (key: string, token = 1): Claim => ({ key, token, control: new AbortController() })
+
+const final = (answer: string) => async (): Promise<Done> => ({ answer, final: true })
+
+/** Work that ends when it is told to. */
+function heldWork() {
+  const begun = Promise.withResolvers<void>()
+  const end = Promise.withResolvers<Done>()
+  const work = (): Promise<Done> => {
+    begun.resolve()
+    return end.promise
+  }
+  return { work, begun: begun.promise, end }
+}
+
+async function untilNotBusy(ask: () => Promise<Result>): Promise<Result> {
+  for (;;) {
+    const result = await ask()
+    if (result.type !== 'BUSY') return result
+    await new Promise((resolve) => setTimeout(resolve, 20))
+  }
+}
+
+export async function testStore(ask: Ask, open: OpenStore): Promise<void> {
+  for (const [question, check] of Object.entries(questions)) await ask(question, () => check(open))
+}
+
+const questions: Readonly<Record<string, (open: OpenStore) => Promise<void>>> = {
+  'what is done is done once, and answered the same to everybody': async (open) => {
+    const store = await open({ keepMs })
+    const key = newKey()
+    const answer = 'an answer with "quotes", \n lines and ✓'
+    assert.deepEqual(await store.once(claimOf(key), final(answer)), { type: 'WORKED', answer })
+    // The same attempt again, a later one, and one that was late on its way.
+    for (const token of [1, 9, 0]) {
+      const again = await store.once(claimOf(key, token), () => assert.fail('worked twice'))
+      assert.deepEqual(again, { type: 'REPEATED', answer })
+    }
+    const other = await store.once(claimOf(newKey()), final('other'))
+    assert.equal(other.type, 'WORKED')
+  },
+
+  'what failed is tried again, but not by an older attempt': async (open) => {
+    const store = await open({ keepMs })
+    const key = newKey()
+    const notFinal = { answer: 'not now', final: false }
+    const refused = await store.once(claimOf(key, 5), async () => notFinal)
+    assert.deepEqual(refused, { type: 'WORKED', answer: 'not now' })
+    const failing = store.once(claimOf(key, 2 ** 52), () => Promise.reject(new Error('broken')))
+    await assert.rejects(failing, /^Error: broken$/)
+    const late = await store.once(claimOf(key, 5), () => assert.fail('an older attempt worked'))
+    assert.deepEqual(late, { type: 'STALE', token: 2 ** 52 })
+    assert.equal((await store.once(claimOf(key, 2 ** 52), final('done'))).type, 'WORKED')
+  },
+
+  'one works, the others are told so until it has ended': async (open) => {
+    const store = await open({ keepMs })
+    const key = newKey()
+    const { work, begun, end } = heldWork()
+    const first = store.once(claimOf(key, 1), work)
+    await begun
+    // Longer than a lease: who lives keeps its claim.
+    const untilMs = monotonicMs() + 2 * suiteLeaseMs
+    while (monotonicMs() < untilMs) {
+      const second = await store.once(claimOf(key, 2), () => assert.fail('two at work'))
+      assert.deepEqual(second, { type: 'BUSY' })
+      // A store without I/O would keep its own timers from running.
+      await new Promise((resolve) => setImmediate(resolve))
+    }
+    end.resolve({ answer: 'first', final: true })
+    assert.equal((await first).type, 'WORKED')
+    const afterwards = await store.once(claimOf(key, 2), () => assert.fail('worked twice'))
+    assert.deepEqual(afterwards, { type: 'REPEATED', answer: 'first' })
+  },
+
+  'work that was given up is followed, and its answer is not taken': async (open) => {
+    const store = await open({ keepMs })
+    const key = newKey()
+    const claim = claimOf(key, 1)
+    const givenUp = store.once(claim, async () => {
+      claim.control.abort(new Error('too long'))
+      throw claim.control.signal.reason
+    })
+    await assert.rejects(givenUp, /too long/)
+    const second = await untilNotBusy(() => store.once(claimOf(key, 2), final('second')))
+    assert.deepEqual(second, { type: 'WORKED', answer: 'second' })
+  },
+
+  'keys are forgotten in time': async (open) => {
+    const store = await open({ keepMs: 300 })
+    const key = newKey()
+    await store.once(claimOf(key, 7), final('old'))
+    let answer = 'old'
+    while (answer === 'old') {
+      const result = await store.once(claimOf(key, 1), final('new'))
+      assert.ok(result.type === 'WORKED' || result.type === 'REPEATED', result.type)
+      answer = result.answer
+      await new Promise((resolve) => setImmediate(resolve))
+    }
+    assert.equal(answer, 'new')
+  },
+
+  'many at once, some failing: each is done exactly once': async (open) => {
+    const store = await open({ keepMs })
+    const keys = Array.from({ length: 40 }, newKey)
+    const atWork = new Set<string>()
+    const doneCount = new Map<string, number>()
+    const attempt = (key: string, token: number): Promise<Result> =>
+      store.once(claimOf(key, token), async () => {
+        assert.ok(!atWork.has(key), 'two at work on one key')
+        atWork.add(key)
+        await new Promise((resolve) => setImmediate(resolve))
+        atWork.delete(key)
+        if (token % 3 === 1) throw new Error('tried in vain')
+        doneCount.set(key, (doneCount.get(key) ?? 0) + 1)
+        return { answer: `${token}`, final: true }
+      })
+    const results = await Promise.all(
+      keys.flatMap((key) =>
+        [1, 2, 3, 4, 5, 6].map((token) =>
+          untilNotBusy(() => attempt(key, token)).catch((error: Error) => {
+            assert.equal(error.message, 'tried in vain')
+            return { type: 'FAILED' } as const
+          }),
+        ),
+      ),
+    )
+    assert.deepEqual(
+      [...doneCount.values()],
+      keys.map(() => 1),
+    )
+    assert.equal(results.filter((result) => result.type === 'WORKED').length, keys.length)
+  },
+}
