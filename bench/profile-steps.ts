@@ -79,7 +79,10 @@ const rules: readonly StepRule[] = [
   { step: 'proposer: batch and encode', path: /^engine\/shard\/proposer/ },
   { step: 'executor: report', path: /^engine\/scheduler\/executor-session/ },
   { step: 'duties: leader plans', path: /^engine\/scheduler\/leader-scheduler/ },
-  { step: 'duties: leader plans', path: /^engine\/(node\/wakeup-scheduler|cluster\/clock-quorum)/ },
+  {
+    step: 'duties: leader plans',
+    path: /^engine\/(node\/wakeup-scheduler|scheduler\/clock-quorum)/,
+  },
   { step: 'executor: webhook', path: /^engine\/(delivery\/|scheduler\/attempt-of)/ },
   { step: 'executor: webhook', path: /^node_modules\/undici\// },
   {

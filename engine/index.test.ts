@@ -15,7 +15,7 @@ import {
   startNode,
 } from './index.ts'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
-import { freePorts } from '#engine/cluster/testing/free-ports'
+import { freePorts } from '#engine/kernel/free-ports'
 
 /** A node alone in its cluster, with TLS. */
 async function configIn(t: TestContext): Promise<NodeConfig> {

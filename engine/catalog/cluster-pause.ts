@@ -4,8 +4,8 @@
 // It stays when it is over: whoever leads then knows since when, and begins slowly.
 
 import { Packr } from 'msgpackr'
+import { timestampMs } from '#engine/kernel/wire-time'
 import { apiCodec, type MessageOutputs } from '#proto'
-import { timestampMs } from '#engine/api/request/validate'
 import type { ResourceReader } from './resource-store.ts'
 import type { ResourceChange, ResourceRecord } from './resource-table.ts'
 

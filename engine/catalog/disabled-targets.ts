@@ -5,10 +5,10 @@
 //       and is lost with its node comes again with the next task.
 
 import type { Clock } from '#base/clock'
+import { toTimestamp } from '#engine/kernel/wire-time'
 import { apiCodec, type MessageOutputs } from '#proto'
 import type { ResourceDoor, ResourceReader } from './resource-store.ts'
 import type { ResourceChange } from './resource-table.ts'
-import { toTimestamp } from '#engine/api/request/validate'
 
 export type DisabledTargetMessage = MessageOutputs['DisabledTarget']
 

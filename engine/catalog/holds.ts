@@ -2,12 +2,12 @@
 // Owns: the set of what is paused, made anew when resources change or a pause ends.  Does not:
 // hold anything (the leader's lanes do), stop what is under way.
 
-import { timestampMs } from '#engine/api/request/validate'
 import type { Clock } from '#base/clock'
+import { timestampMs } from '#engine/kernel/wire-time'
+import { apiCodec, type MessageOutputs } from '#proto'
 import { clusterPauseOf, endOfPause } from './cluster-pause.ts'
 import type { ResourceReader } from './resource-store.ts'
 import type { ResourceRecord } from './resource-table.ts'
-import { apiCodec, type MessageOutputs } from '#proto'
 
 /** A place that is held: `namespace/queue`, `namespace/queue/key`, `namespace/`, or all of them. */
 export type HeldPlace = string

@@ -1,8 +1,8 @@
 // A concurrency key as the directory keeps it: only one that has a limit, a weight or a pause.
 // Owns: names and meaning of the records.  Does not: change them (key-service.ts).
 
+import { timestampMs } from '#engine/kernel/wire-time'
 import { apiCodec, type MessageOutputs } from '#proto'
-import { timestampMs } from '#engine/api/request/validate'
 import type { ResourceReader } from './resource-store.ts'
 import type { ResourceChange } from './resource-table.ts'
 

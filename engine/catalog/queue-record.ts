@@ -1,6 +1,8 @@
 // A queue as the directory keeps it.
 // Owns: what of a queue is kept.  Does not: check it (queue-input.ts).
 
+import type { MessageOutputs } from '#proto'
+import { timestampMs } from '#engine/kernel/wire-time'
 import { apiCodec } from '#proto'
 import { keyRemovals } from './key-record.ts'
 import type { ResourceReader } from './resource-store.ts'
@@ -63,4 +65,14 @@ export function removalOf(
   if (keys.length > 0) return keys
   const key = `${namespace}/${id}`
   return [{ kind: 'queue', key, expected: record.version, value: undefined }]
+}
+
+/** Whether tasks of the queue are held back at this time. */
+export function isPaused(
+  queue: Pick<MessageOutputs['Queue'], 'state' | 'pause'>,
+  nowMs: number,
+): boolean {
+  if (queue.state !== 'QUEUE_STATE_PAUSED') return false
+  const untilMs = timestampMs(queue.pause?.until)
+  return untilMs === undefined || nowMs < untilMs
 }

@@ -2,6 +2,7 @@
 // Owns: decoding, once per record, and what is there without having been made.  Does not: wait for
 // anything; it shows what this node has applied.
 
+import { defaultNamespace, defaultQueue } from '#engine/kernel/default-names'
 import { apiCodec, type MessageName, type MessageOutputs } from '#proto'
 import type { ResourceReader } from './resource-store.ts'
 import type { ResourceKind, ResourceRecord } from './resource-table.ts'
@@ -10,9 +11,6 @@ export type QueueMessage = MessageOutputs['Queue']
 export type NamespaceMessage = MessageOutputs['Namespace']
 export type CalendarMessage = MessageOutputs['Calendar']
 export type ConnectionMessage = MessageOutputs['Connection']
-
-export const defaultNamespace = 'default'
-export const defaultQueue = 'default'
 
 const nothing = new Uint8Array(0)
 

@@ -2,9 +2,9 @@
 // queue and their namespace say, in this order.
 // Owns: the order, and the least.  Does not: remove anything (engine/machine does).
 
+import { durationMs, toDuration, type WireTimestamp } from '#engine/kernel/wire-time'
 import type { StateRetention, TaskState } from '#machine'
 import { apiLimits, type MessageOutputs } from '#proto'
-import { durationMs, toDuration, type WireTimestamp } from '#engine/api/request/validate'
 
 type Policy = Pick<MessageOutputs['RetentionPolicy'], 'byState'> | null
 type DeadLetters = Pick<MessageOutputs['DeadLetterPolicy'], 'disabled' | 'retention'> | null

@@ -4,6 +4,7 @@
 //   G3. Addresses are compared as numbers; how they were written does not matter.
 
 import { BlockList, isIP } from 'node:net'
+import { isNetwork, networkAdvice } from '#engine/kernel/addresses'
 
 // IANA's special-purpose registries, and multicast. What is not for the public is refused.
 const refusedV4 = [
@@ -96,17 +97,6 @@ export function createAddressGuard(allowNetworks: readonly string[]): AddressGua
     },
   }
 }
-
-/** An address and a prefix length. */
-export function isNetwork(text: string): boolean {
-  const [address = '', prefix = '', ...rest] = text.split('/')
-  const family = isIP(address)
-  if (family === 0 || rest.length > 0) return false
-  return /^\d{1,3}$/.test(prefix) && Number(prefix) <= (family === 4 ? 32 : 128)
-}
-
-export const networkAdvice =
-  'is not a network; write an address and a prefix length, for example "10.0.0.0/8" or "fd00::/8"'
 
 /** A list for each family: one for both would find 8.8.8.8, as ::ffff:8.8.8.8, in ::/3. */
 class Networks {

@@ -4,21 +4,12 @@
 import { readFileSync } from 'node:fs'
 import { parse as parseYaml, parseDocument, visit } from 'yaml'
 import { z } from 'zod'
-import { apiLimits, readText } from '#proto'
 import { auditLimits } from '#engine/cluster/metadata/audit-log'
-import { isNetwork, networkAdvice } from '#engine/delivery/address-guard'
+import { apiLimits, readText } from '#proto'
+import { addressAdvice, isAddress, isNetwork, networkAdvice } from './addresses.ts'
 
-const addressForm = /^(?:\[[0-9a-fA-F:]+\]|[^\s:]+):(\d{1,5})$/
-const portMax = 65_535
-
-/** `host:port`, as nodes are configured and added. */
-export function isAddress(text: string): boolean {
-  const port = Number(addressForm.exec(text)?.[1] ?? 0)
-  return port >= 1 && port <= portMax
-}
-
-export const addressAdvice =
-  'must be "host:port" with a port of 1 to 65535, for example "10.0.0.1:7400"'
+/** How long audit records are kept unless the configuration says otherwise. */
+export const auditKeptDaysDefault = 90
 
 const address = z.string().refine(isAddress, addressAdvice)
 
@@ -74,7 +65,7 @@ const schema = z.strictObject({
       .refine((ms) => ms === 0 || (ms >= 3_000 && ms <= 604_800_000), replaceAdvice)
       .default(replaceAfterMsDefault),
     /** Who did what is kept this long, and a million of it at most. */
-    auditKeptDays: z.int().min(1).max(3_660).default(auditLimits.keptDaysDefault),
+    auditKeptDays: z.int().min(1).max(3_660).default(auditKeptDaysDefault),
   }),
   timing: z
     .strictObject({

@@ -2,7 +2,7 @@
 // number, absent messages null. Only what this engine reads or writes of them.
 
 import type { StateRetention } from '#machine'
-import type { WireTimestamp } from '#engine/api/request/validate'
+import type { WireTimestamp } from './wire-time.ts'
 
 export interface WireWebhook {
   url: string

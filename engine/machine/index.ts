@@ -43,3 +43,4 @@ export {
   scheduleDueMs,
   taskAsMade,
 } from './tasks.ts'
+export * from './qualified-name.ts'

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
-import { ClockQuorum } from '#engine/cluster/clock-quorum'
+import { ClockQuorum } from '#engine/scheduler/clock-quorum'
 import { ClockHealth, clockOffsetMsMax, clockRestMs } from './clock-health.ts'
 
 /** Node 1, whose wall clock can be set, among peers whose clocks show what they are told to. */

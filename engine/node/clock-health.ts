@@ -6,7 +6,7 @@
 
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
-import type { ClockQuorum } from '#engine/cluster/clock-quorum'
+import type { ClockQuorum } from '#engine/scheduler/clock-quorum'
 
 /** A clock further than this from a majority of clocks is wrong; synchronised ones are nearer. */
 export const clockOffsetMsMax = 200

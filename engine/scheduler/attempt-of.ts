@@ -10,7 +10,7 @@ import {
   type SpecWebhook,
 } from '#engine/shard/codec/task-spec'
 import { filledIn } from './payload-template.ts'
-import { payloadOf } from '#engine/api/tasks/task-output'
+import { payloadOf } from '#engine/shard/task-output'
 
 /** The attempt that the task's lease allows, or why it can never be made. */
 export function attemptOf(task: TaskRecord, spec: Spec, shard: number): Attempt | string {

@@ -3,7 +3,7 @@
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { GroupHandle } from '#raft/host'
-import type { ClockQuorum } from '#engine/cluster/clock-quorum'
+import type { ClockQuorum } from './clock-quorum.ts'
 import type { GrantLimits } from './limits/grant-limits.ts'
 import type { HostTurns } from './limits/resource-queues.ts'
 import type { Proposer } from '#engine/shard/proposer'

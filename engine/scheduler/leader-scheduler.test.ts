@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { type Command, plainDefinition } from '#machine'
-import { ClockQuorum } from '#engine/cluster/clock-quorum'
+import { ClockQuorum } from './clock-quorum.ts'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import type { Attempt, Executor } from '#engine/delivery/attempt'
 import { mayBeSent } from '#engine/delivery/lease-deadline'

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ClockQuorum } from '#engine/cluster/clock-quorum'
+import { ClockQuorum } from './clock-quorum.ts'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { GrantLimits } from './limits/grant-limits.ts'
 import type { LimitView } from './limits/limit-view.ts'

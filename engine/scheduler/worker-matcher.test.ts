@@ -2,15 +2,15 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { TaskRecord } from '#machine'
-import type { AttemptReport } from '#engine/delivery/attempt'
-import { createWork, type LoneDesk, startLoneDesk } from '#engine/testing/solo-matcher'
-import { until } from '#engine/testing/solo-group'
-import { anyDefinition } from '#engine/testing/solo-shard'
 import { explain } from '#engine/api/tasks/task-explain'
-import { attemptToWire, leaseToWire } from '#engine/api/tasks/task-output'
-import { Violations } from '#engine/api/request/validate'
+import { attemptToWire, leaseToWire } from '#engine/shard/task-output'
 import { completed, failed, notBegun, snoozed } from '#engine/api/workers/worker-reports'
+import type { AttemptReport } from '#engine/delivery/attempt'
+import { Violations } from '#engine/kernel/violations'
+import { until } from '#engine/testing/solo-group'
+import { createWork, type LoneDesk, startLoneDesk } from '#engine/testing/solo-matcher'
+import { anyDefinition } from '#engine/testing/solo-shard'
+import type { TaskRecord } from '#machine'
 import { workerSessionsFrom } from './work-calls.ts'
 
 const interests = [{ namespace: 'default', queue: 'default', handlers: [] }]

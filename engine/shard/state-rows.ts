@@ -4,17 +4,17 @@
 
 import type { GroupId } from '#base/brand'
 import { type Clock, nextTurn } from '#base/clock'
+import { hash53 } from '#engine/kernel/hash'
 import {
   type ChangeSet,
   type DeadRow,
   deadRowOf,
-  isHolder,
   type FactReader,
+  isHolder,
   type RecordChange,
   type TaskRecord,
 } from '#machine'
 import { keys, type StateBatch, type StateStore } from '#storage'
-import { indexChange } from './query/task-index.ts'
 import { encodeDueValue } from './codec/due-codec.ts'
 import {
   decodeClaim,
@@ -26,7 +26,7 @@ import {
   encodeTask,
   type StoredMeta,
 } from './codec/record-codec.ts'
-import { hash53 } from '#engine/api/request/validate'
+import { indexChange } from './query/task-index.ts'
 
 export function factReader(store: StateStore, group: GroupId): FactReader {
   return {

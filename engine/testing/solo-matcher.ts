@@ -3,7 +3,7 @@
 
 import type { TestContext } from 'node:test'
 import { type Command, plainDefinition, type TaskDefinition } from '#machine'
-import { ClockQuorum } from '#engine/cluster/clock-quorum'
+import { ClockQuorum } from '#engine/scheduler/clock-quorum'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { loneGroup, loneNode } from './solo-group.ts'
 import { anyDefinition, type LoneShard, startLoneShard } from './solo-shard.ts'

@@ -13,7 +13,7 @@ import {
   type PublisherOptions,
 } from '#engine/delivery/brokers/publisher'
 import type { MessageDestination } from '#engine/delivery/attempt'
-import { freePorts } from '#engine/cluster/testing/free-ports'
+import { freePorts } from '#engine/kernel/free-ports'
 import type { ServerProcess } from '../servers/server-process.ts'
 import {
   type Broker,

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { Redis } from 'ioredis'
-import { freePorts } from '#engine/cluster/testing/free-ports'
+import { freePorts } from '#engine/kernel/free-ports'
 import { eventually } from '../cluster-fixture.ts'
 import { startRedis } from '../servers/redis.ts'
 import { serverFor } from '../servers/server-for.ts'

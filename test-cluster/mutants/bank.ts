@@ -3,62 +3,41 @@
 //   B1. There is no switch in the code itself: a bug lives only in a process that asked for it.
 //   B2. A bug whose place is not found exactly once is stale, and everything is red until it fits.
 
-import { backupMutants } from './backup-mutants.ts'
-import { clockMutants } from './clock-mutants.ts'
-import { costMutants } from './cost-mutants.ts'
-import { electionMutants } from './election-mutants.ts'
-import { hostMutants } from './host-mutants.ts'
+import { apiMutants } from './api-mutants.ts'
+import { catalogMutants } from './catalog-mutants.ts'
+import { clusterMutants } from './cluster-mutants.ts'
+import { codecMutants } from './codec-mutants.ts'
+import { deliveryMutants } from './delivery-mutants.ts'
 import { machineMutants } from './machine-mutants.ts'
-import { replicationMutants } from './replication-mutants.ts'
-import { salvageMutants } from './salvage-mutants.ts'
-import { secretMutants } from './secret-mutants.ts'
-import { serviceMutants } from './service-mutants.ts'
-import { shellMutants } from './shell-mutants.ts'
-import { sleepMutants } from './sleep-mutants.ts'
-import { stateMutants } from './state-mutants.ts'
-import { surplusMutants } from './surplus-mutants.ts'
-import { limitMutants } from './limit-mutants.ts'
-import { moveMutants } from './move-mutants.ts'
-import { workerMutants } from './worker-mutants.ts'
-import { workMutants } from './work-mutants.ts'
-
-/** One rule broken at one place. */
-export interface Mutant {
-  readonly id: string
-  /**
-   * What it breaks: a rule of the head of a file (docs/invariants.md), or a class of bugs that
-   * others have had (docs/planted-bugs.md).
-   */
-  readonly rule: string
-  readonly file: string
-  /** Stands exactly once in the file (B2). */
-  readonly find: string
-  readonly replace: string
-  /** What it would mean for a user. */
-  readonly harm: string
-  /** The detector to try first, if it is a late one by its place, or far from the file. */
-  readonly noticedBy?: string
-}
+import { machineTimeMutants } from './machine-time-mutants.ts'
+import type { Mutant } from './mutant.ts'
+import { nodeMutants } from './node-mutants.ts'
+import { raftCoreMutants } from './raft-core-mutants.ts'
+import { raftHostMutants } from './raft-host-mutants.ts'
+import { scheduleMutants } from './schedule-mutants.ts'
+import { schedulerMutants } from './scheduler-mutants.ts'
+import { sdkMutants } from './sdk-mutants.ts'
+import { shardMutants } from './shard-mutants.ts'
+import { storageMutants } from './storage-mutants.ts'
+import { taskApiMutants } from './task-api-mutants.ts'
 
 export const mutants: readonly Mutant[] = [
-  ...electionMutants,
-  ...replicationMutants,
-  ...hostMutants,
-  ...sleepMutants,
-  ...stateMutants,
-  ...salvageMutants,
+  ...apiMutants,
+  ...catalogMutants,
+  ...clusterMutants,
+  ...codecMutants,
+  ...deliveryMutants,
   ...machineMutants,
-  ...shellMutants,
-  ...limitMutants,
-  ...moveMutants,
-  ...workerMutants,
-  ...surplusMutants,
-  ...workMutants,
-  ...serviceMutants,
-  ...secretMutants,
-  ...backupMutants,
-  ...clockMutants,
-  ...costMutants,
+  ...machineTimeMutants,
+  ...nodeMutants,
+  ...raftCoreMutants,
+  ...raftHostMutants,
+  ...scheduleMutants,
+  ...schedulerMutants,
+  ...sdkMutants,
+  ...shardMutants,
+  ...storageMutants,
+  ...taskApiMutants,
 ]
 
 export function findMutant(id: string): Mutant {

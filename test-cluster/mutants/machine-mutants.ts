@@ -1,9 +1,36 @@
-// Bugs in the replicated scheduler.
-// Owns: the list.  Does not: plant (bank.ts).
+// Mutants of engine/machine.
 
-import type { Mutant } from './bank.ts'
+import type { Mutant } from './mutant.ts'
 
 export const machineMutants: readonly Mutant[] = [
+  {
+    id: 'ready-queue-copied',
+    rule: 'cost',
+    file: 'engine/machine/deque.ts',
+    find: 'if (this.length === 0) return undefined',
+    replace: 'if (this.#items.slice(this.#head).length === 0) return undefined',
+    harm: 'a herd drains the slower the larger it is',
+    noticedBy: 'bench/counting/costs.test.ts',
+  },
+  {
+    id: 'first-key-has-all-turns',
+    rule: 'Q5',
+    file: 'engine/machine/fair-queue.ts',
+    find: `    this.#ring.shift()
+    this.#ring.push(member)
+`,
+    replace: '',
+    harm: 'a tenant with a hundred thousand due tasks makes all others wait for them',
+    noticedBy: 'engine/machine/fair-queue.test.ts',
+  },
+  {
+    id: 'young-ended',
+    rule: 'B11',
+    file: 'engine/machine/grants.ts',
+    find: 'if (!isMissed && !isTooOld(task, state.clockMs)) return false',
+    replace: 'if (!isReady(task, state.clockMs)) return false',
+    harm: 'a task that a client has put off meanwhile ends by its old time',
+  },
   {
     id: 'stale-token-accepted',
     rule: 'L4, S-07',
@@ -35,14 +62,6 @@ export const machineMutants: readonly Mutant[] = [
     find: 'const atMs = Math.max(notBeforeMs, dueAtMs(task.definition))',
     replace: 'const atMs = notBeforeMs',
     harm: 'a task that was moved while it ran is tried again before its new time',
-  },
-  {
-    id: 'clock-goes-back',
-    rule: 'W1',
-    file: 'engine/machine/clock.ts',
-    find: 'const jumpMs = Math.max(0, command.clockMs - state.clockMs)',
-    replace: 'const jumpMs = command.clockMs - state.clockMs',
-    harm: 'the time of a shard goes back after a change of leaders',
   },
   {
     id: 'at-most-once-repeated',
@@ -198,39 +217,6 @@ export const machineMutants: readonly Mutant[] = [
     harm: 'a restored replica numbers tasks otherwise: replicas diverge',
   },
   {
-    id: 'lying-proposer-delays',
-    rule: 'S-10',
-    file: 'engine/machine/schedule-runs.ts',
-    find: ': Math.max(run.fireAtMs, state.clockMs)',
-    replace: ': Math.max(run.fireAtMs, state.clockMs, state.atMs)',
-    harm: 'a leader whose clock is ahead puts off what is due now',
-  },
-  {
-    id: 'occurrence-twice',
-    rule: 'S-03, S-16',
-    file: 'engine/machine/schedule-commands.ts',
-    find: 'if (schedule.nextNominalMs !== step.expectedNextMs) return false',
-    replace: '',
-    harm: 'an occurrence fires twice, or one that is not due',
-  },
-  {
-    id: 'paused-schedule-fires',
-    rule: 'S-03',
-    file: 'engine/scheduler/schedules/schedule-steps.ts',
-    find: 'return pauses.some(({ fromMs, untilMs }) => timeMs >= fromMs && timeMs < untilMs)',
-    replace: 'return false',
-    harm: 'what fell into a pause fires when it is over',
-  },
-  {
-    id: 'occurrence-without-step',
-    rule: 'S-16',
-    file: 'engine/machine/schedules.ts',
-    find: `    s.nextNominalMs = nextNominalMs
-`,
-    replace: '',
-    harm: 'a schedule stands still after its first occurrence',
-  },
-  {
     id: 'update-keeps-old-time',
     rule: 'S-09',
     file: 'engine/machine/task-commands.ts',
@@ -275,30 +261,6 @@ export const machineMutants: readonly Mutant[] = [
     harm: 'a result is gone before its retention has passed',
   },
   {
-    id: 'upkeep-unbounded',
-    rule: 'W4',
-    file: 'engine/machine/clock.ts',
-    find: 'if (actOn(state, row)) state.upkeepLeft -= 1',
-    replace: 'actOn(state, row)',
-    harm: 'a million leases that end at once stall the shard (R33)',
-  },
-  {
-    id: 'slot-order-firing',
-    rule: 'W3',
-    file: 'engine/machine/timing-wheel.ts',
-    find: 'if (number < last) {',
-    replace: 'if (number < 0) {',
-    harm: 'what is due in one millisecond fires in the order of a slot: replicas differ',
-  },
-  {
-    id: 'late-timers-last',
-    rule: 'W3',
-    file: 'engine/machine/timing-wheel.ts',
-    find: 'return run === none || this.#isBefore(late, run) ? late : run',
-    replace: 'return run === none ? late : run',
-    harm: 'an overdue task waits behind ones that are due later',
-  },
-  {
     id: 'loaded-row-lost',
     rule: 'S-12, W7',
     file: 'engine/machine/write-behind.ts',
@@ -306,14 +268,6 @@ export const machineMutants: readonly Mutant[] = [
   return task === undefined || !isTimerOf(task, row)`,
     replace: '  return true',
     harm: 'a task that changed during a load of the due index never fires',
-  },
-  {
-    id: 'window-edge-lost',
-    rule: 'W6',
-    file: 'engine/machine/timers.ts',
-    find: 'if (row.dueMs >= this.#loadedUntilMs && row.dueMs < this.#boundMs)',
-    replace: 'if (row.dueMs > this.#loadedUntilMs && row.dueMs < this.#boundMs)',
-    harm: 'a task due at the edge of a window never fires',
   },
   {
     id: 'start-deadline-ignored',
@@ -378,5 +332,262 @@ export const machineMutants: readonly Mutant[] = [
     replace: 'addExtra(t, { claim: undefined })',
     harm: 'a retry brings the receiver the state before the last one, after the last one',
     noticedBy: 'engine/machine/scenarios.test.ts',
+  },
+  {
+    id: 'receiver-dies-with-sender',
+    rule: 'L6',
+    file: 'engine/machine/attempts.ts',
+    find: 't.lease = { ...lease, sessionId: noSession, deadlineMs, startedAtMs }',
+    replace: 't.lease = { ...lease, deadlineMs, startedAtMs }',
+    harm: 'work of hours is begun again when the node ends that asked for it',
+    noticedBy: 'engine/machine/scenarios.test.ts',
+  },
+  {
+    id: 'dead-letter-untold',
+    rule: 'K1',
+    file: 'engine/machine/callbacks.ts',
+    find: 'if (event !== undefined && task.definition.extra !== undefined) tell(',
+    replace: "if (event === 'SUCCESS' && task.definition.extra !== undefined) tell(",
+    harm: 'a callback for a task that failed is never made',
+  },
+  {
+    id: 'callbacks-tell-all-before',
+    rule: 'K1',
+    file: 'engine/machine/callbacks.ts',
+    find: 'extra: { ...extra, cause: undefined } }',
+    replace: 'extra }',
+    harm: 'the callback of a callback holds all before it: records that grow without bound',
+  },
+  {
+    id: 'run-end-untold',
+    rule: 'T3',
+    file: 'engine/machine/ended.ts',
+    find: '  if (task.origin?.run !== undefined) runEnded(state, task, task.origin.run)\n',
+    replace: '',
+    harm: 'a schedule waits for ever for a run that has ended',
+  },
+  {
+    id: 'dedupe-window-by-lagging-clock',
+    rule: 'C1',
+    file: 'engine/machine/idempotency.ts',
+    find: 'nowMs(state) + windowMs',
+    replace: 'state.clockMs + windowMs',
+    harm: 'a dedupe key is free before its window has passed: a duplicate',
+  },
+  {
+    id: 'deleted-made-again',
+    rule: 'T4',
+    file: 'engine/machine/task-commands.ts',
+    find: '  if (wasMade(state, key, requestHash)) return ok(0, true)\n',
+    replace: '',
+    harm: 'a task that was done and deleted runs again, also one that is to run at most once',
+  },
+  {
+    id: 'creations-forgotten',
+    rule: 'T4',
+    file: 'engine/machine/state.ts',
+    find: 'creationsUntilMs: meta.creationsUntilMs ?? 0',
+    replace: 'creationsUntilMs: 0',
+    harm: 'the same, after a restart; and replicas that did not restart make something else of it',
+  },
+  {
+    id: 'end-frees-window',
+    rule: 'C1',
+    file: 'engine/machine/idempotency.ts',
+    find: 'if (held?.task === task.key && held.untilMs === 0) removeClaim',
+    replace: 'if (held?.task === task.key) removeClaim',
+    harm: 'a dedupe window ends with its task: a duplicate',
+  },
+  {
+    id: 'end-frees-foreign-key',
+    rule: 'C1',
+    file: 'engine/machine/idempotency.ts',
+    find: 'if (held?.task === task.key && held.untilMs === 0) removeClaim',
+    replace: 'if (held?.untilMs === 0) removeClaim',
+    harm: 'the end of a task frees a dedupe key that another one holds',
+  },
+  {
+    id: 'redriven-onto-held-key',
+    rule: 'C1',
+    file: 'engine/machine/task-endings.ts',
+    find: ' ?? claimRefusal(state, task)',
+    replace: '',
+    harm: 'a redrive gives a dedupe key a second holder',
+  },
+  {
+    id: 'deletion-forgotten',
+    rule: 'request ids',
+    file: 'engine/machine/task-endings.ts',
+    find: '  if (before !== undefined) return inFlight(ok(0, true), before.attempt ?? 0)\n',
+    replace: '',
+    harm: 'a late repetition of a deletion deletes a new task of the same name',
+  },
+  {
+    id: 'newest-request-forgotten',
+    rule: 'request ids',
+    file: 'engine/machine/state.ts',
+    find: 'return [...marks, mark].slice(-limits.requestMarksMax)',
+    replace: 'return [...marks, mark].slice(0, limits.requestMarksMax)',
+    harm: 'on a task that was changed often a repeated change is done twice',
+  },
+  {
+    id: 'reused-create-taken-for-another',
+    rule: 'request ids',
+    file: 'engine/machine/task-commands.ts',
+    find: `  const reused = reuseRefusal(task, command.requestHash)
+  if (reused !== undefined) return reused
+  switch`,
+    replace: '  switch',
+    harm: 'a request id that comes again with other content replaces a task',
+  },
+  {
+    id: 'redrive-without-attempts',
+    rule: 'T1',
+    file: 'engine/machine/task-endings.ts',
+    find: 'attemptsBefore: t.attemptCount',
+    replace: 'attemptsBefore: 0',
+    harm: 'a dead letter that is put back to work has no attempts left',
+  },
+  {
+    id: 'expired-in-time',
+    rule: 'A1',
+    file: 'engine/machine/grants.ts',
+    find: 'if (task !== undefined && missedStart(task, state.clockMs)) {',
+    replace: "if (task?.state === 'PENDING') {",
+    harm: 'a task that was moved to a later time ends by its old start deadline',
+  },
+  {
+    id: 'start-deadline-at-retry',
+    rule: 'A1',
+    file: 'engine/machine/tasks.ts',
+    find: "if (startDeadlineMs === 0 || task.state !== 'PENDING') return false",
+    replace: 'if (startDeadlineMs === 0) return false',
+    harm: 'a task that began in time ends when its retry comes after the start deadline',
+  },
+  {
+    id: 'held-task-lost',
+    rule: 'S-12',
+    file: 'engine/machine/ready.ts',
+    find: 'this.add(key, home, { among: backFrom + place, key: name, weight })',
+    replace: '',
+    harm: 'what waited in a queue that was paused never fires',
+  },
+  {
+    id: 'cancelled-stays-held',
+    rule: 'Q4',
+    file: 'engine/machine/ready.ts',
+    find: `    this.#taken.delete(key)
+    this.leave(key)`,
+    replace: `    this.#taken.delete(key)
+    leave(this.#ready, key)`,
+    harm: 'tasks that were cancelled in a paused queue pile up in memory',
+  },
+  {
+    id: 'due-row-left-behind',
+    rule: 'T2',
+    file: 'engine/machine/overlay.ts',
+    find: 'if (!isSameRow(change.removeDue, change.putDue)) continue',
+    replace:
+      'if (!isSameRow(change.removeDue, change.putDue)) {\n' +
+      '  change.removeDue = undefined\n  continue\n}',
+    harm: 'old timers pile up on disk for ever',
+  },
+  {
+    id: 'flush-writes-later-records',
+    rule: 'O5',
+    file: 'engine/machine/overlay.ts',
+    find: 'if (frozen?.record === record) frozen.record = { ...record }',
+    replace: '',
+    harm: 'the state holds more than its applied index says: after a crash it happens twice',
+  },
+  {
+    id: 'due-row-not-stored',
+    rule: 'S-12',
+    file: 'engine/machine/overlay.ts',
+    find: 'if (!isSameRow(change.removeDue, change.putDue)) continue',
+    replace:
+      'if (!isSameRow(change.removeDue, change.putDue)) {\n' +
+      '  if (change.removeDue !== undefined) change.putDue = undefined\n  continue\n}',
+    harm: 'a task that changed has no timer after a restart: it never fires',
+  },
+  {
+    id: 'cancel-of-running-ignored',
+    rule: 'T1',
+    file: 'engine/machine/task-commands.ts',
+    find: "  const { requestHash: hash, reason = '' } = command\n  return inFlight",
+    replace: `  const { requestHash: hash, reason = '' } = command
+  if (task.lease !== undefined) return inFlight(ok(task.version), task.lease.attempt)
+  return inFlight`,
+    harm: 'what is cancelled while it runs is tried again',
+    noticedBy: 'simulate clusters, seeds 1 to 40',
+  },
+  {
+    id: 'redrive-of-before',
+    rule: 'T1',
+    file: 'engine/machine/task-endings.ts',
+    find: '{ ...(command.definition ?? task.definition), fireAtMs }',
+    replace: '{ ...task.definition, fireAtMs }',
+    harm: 'a dead letter is sent again with the payload that was to be mended',
+    noticedBy: 'simulate clusters, seeds 1 to 40',
+  },
+  {
+    id: 'update-of-retry-lost',
+    rule: 'updated means updated',
+    file: 'engine/machine/task-commands.ts',
+    find: `  changeTask(state, task, task.state, (t) => {
+    t.definition = definition
+    t.requests = withMark(t.requests, { hash, version: t.version + 1, attempt })
+    // A retry keeps`,
+    replace: `  changeTask(state, task, task.state, (t) => {
+    if (t.attemptCount === 0) t.definition = definition
+    t.requests = withMark(t.requests, { hash, version: t.version + 1, attempt })
+    // A retry keeps`,
+    harm: 'a task that was tried before is sent with its old definition after an update',
+    noticedBy: 'simulate clusters, seeds 1 to 40',
+  },
+  {
+    id: 'callback-by-shard-clock',
+    rule: 'K1',
+    file: 'engine/machine/callbacks.ts',
+    find: 'fireAtMs: atMs }',
+    replace: 'fireAtMs: state.clockMs }',
+    harm: 'a callback of a shard that was idle for days is too old for a second try',
+    noticedBy: 'engine/machine/scenarios.test.ts',
+  },
+  {
+    id: 'retry-loses-its-place',
+    rule: 'O8',
+    file: 'engine/machine/order.ts',
+    find: 'if (row.extra.turn.isBetween || row.dueMs <= clockMs) return row',
+    replace: 'if (row.dueMs <= clockMs) return row',
+    harm: 'while a payment waits for its next try, the one after it is sent',
+    noticedBy: 'simulate clusters, seeds 41 to 80',
+  },
+  {
+    id: 'taken-over-and-sent-again',
+    rule: 'L6',
+    file: 'engine/machine/attempts.ts',
+    find: 't.lease = { ...lease, sessionId: noSession, deadlineMs, startedAtMs }',
+    replace: 't.lease = { ...lease, deadlineMs, startedAtMs }',
+    harm: 'a receiver that reports later is sent the same again while it works',
+    noticedBy: 'simulate clusters, seeds 1 to 40',
+  },
+  {
+    id: 'tenants-in-one-line',
+    rule: 'fairness',
+    file: 'engine/machine/queue-assignment.ts',
+    find: "if (extra === undefined || extra.fairnessKey === '') return noShare",
+    replace: "if (extra === undefined || extra.fairnessKey !== '') return noShare",
+    harm: "a tenant's five tasks wait for another one's hundred thousand",
+    noticedBy: 'simulate clusters, seeds 1 to 40',
+  },
+  {
+    id: 'workers-wait-for-webhooks',
+    rule: 'S-10',
+    file: 'engine/machine/tasks.ts',
+    find: 'return extra?.handler === undefined ? priority : workLane',
+    replace: 'return priority',
+    harm: 'webhooks that fill a node hold up the workers of the shards that it leads',
+    noticedBy: 'engine/scheduler/worker-matcher.test.ts',
   },
 ]

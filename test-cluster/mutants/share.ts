@@ -1,7 +1,8 @@
 // The planted bugs that are tried with every test run.
 // Owns: the choice: for each kind of detector one that it notices by itself, within seconds.
 
-import { findMutant, type Mutant } from './bank.ts'
+import { findMutant } from './bank.ts'
+import type { Mutant } from './mutant.ts'
 
 export interface Shared {
   readonly mutant: Mutant
@@ -23,7 +24,7 @@ const pairs: readonly (readonly [string, string])[] = [
   ['stale-token-accepted', 'engine/machine/scenarios.test.ts'],
   ['slot-order-firing', 'engine/machine/timing-wheel.test.ts'],
   ['map-order-reaches-state', 'engine/machine/replicas.test.ts'],
-  ['fast-clock-decides', 'engine/cluster/clock-quorum.test.ts'],
+  ['fast-clock-decides', 'engine/scheduler/clock-quorum.test.ts'],
   ['gap-occurrence-lost', 'engine/schedule/evaluator.test.ts'],
   ['lost-member-goes-on', 'simulate clusters, seeds 1 to 40'],
 ]

@@ -1,7 +1,8 @@
 // The table of planted bugs: what breaks, what noticed it, and how soon.
 // Owns: its form, and its place in docs/planted-bugs.md.
 
-import { type Mutant, mutants } from './bank.ts'
+import { mutants } from './bank.ts'
+import type { Mutant } from './mutant.ts'
 import type { Verdict } from './trial.ts'
 
 const mark = '<!-- Below this line `npm run mutants -- --write` writes. -->'

@@ -5,8 +5,8 @@
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import type { Mutant } from './bank.ts'
 import { type Detector, detectorMsMax, detectorsFrom, type Reach, root } from './detectors.ts'
+import type { Mutant } from './mutant.ts'
 
 export interface Verdict {
   readonly mutant: Mutant

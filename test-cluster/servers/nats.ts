@@ -1,7 +1,7 @@
 // A real NATS server with JetStream for tests.
 
 import { join } from 'node:path'
-import { freePorts } from '#engine/cluster/testing/free-ports'
+import { freePorts } from '#engine/kernel/free-ports'
 import { debianPackages } from './debian-packages.ts'
 import { ServerProcess, serverFolder } from './server-process.ts'
 

@@ -4,7 +4,7 @@
 
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { freePorts } from '#engine/cluster/testing/free-ports'
+import { freePorts } from '#engine/kernel/free-ports'
 import { debianPackages } from './debian-packages.ts'
 import { ServerProcess, serverFolder } from './server-process.ts'
 

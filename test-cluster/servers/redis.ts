@@ -1,6 +1,6 @@
 // A real Redis for tests.
 
-import { freePorts } from '#engine/cluster/testing/free-ports'
+import { freePorts } from '#engine/kernel/free-ports'
 import { debianPackages } from './debian-packages.ts'
 import { ServerProcess, serverFolder } from './server-process.ts'
 

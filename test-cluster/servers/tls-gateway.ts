@@ -3,7 +3,7 @@
 
 import { connect, type Socket } from 'node:net'
 import { createServer, type TlsOptions } from 'node:tls'
-import { freePorts } from '#engine/cluster/testing/free-ports'
+import { freePorts } from '#engine/kernel/free-ports'
 
 export interface TlsGateway {
   readonly port: number

@@ -4,10 +4,14 @@
 //   A3. A key is in the hands of who could give all that it may do; of what a subject may do, each
 //       has in hand what he could give.
 
-import { apiLimits, type MessageOutputs, namePatterns } from '#proto'
 import type { RandomInt } from '#base/prng'
+import type { ResourceChange, ResourceRecord } from '#engine/catalog/resource-table'
 import { SchedulerError } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
+import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
+import { apiLimits, type MessageOutputs, namePatterns } from '#proto'
 import { mergeMasked } from '../request/field-mask.ts'
+import { checkPaging } from '../request/paging.ts'
 import { checkText } from '../request/policy-input.ts'
 import {
   change,
@@ -18,11 +22,8 @@ import {
   refresh,
   type ResourceContext,
 } from '../request/resource-calls.ts'
-import type { ResourceChange, ResourceRecord } from '#engine/catalog/resource-table'
-import { checkPaging } from '../request/paging.ts'
 import type { CallContext, Handler } from '../request/status.ts'
-import { checkRequestId } from '../tasks/task-input.ts'
-import { timestampMs, toTimestamp, Violations } from '../request/validate.ts'
+import { checkRequestId } from '../request/validate.ts'
 import {
   type ApiKeyMessage,
   decodeSubject,

@@ -4,14 +4,14 @@
 //       the change of the directory.
 
 import { createHmac, timingSafeEqual } from 'node:crypto'
-import type { RandomInt } from '#base/prng'
 import type { Clock } from '#base/clock'
-import { ConfigError } from '#engine/kernel/config'
-import { SchedulerError } from '#engine/kernel/errors'
+import type { RandomInt } from '#base/prng'
 import type { ResourceDoor } from '#engine/catalog/resource-store'
 import type { ResourceRecord } from '#engine/catalog/resource-table'
 import { drawBytes } from '#engine/catalog/secrets/signing-key'
-import { timestampMs } from '../request/validate.ts'
+import { ConfigError } from '#engine/kernel/config'
+import { SchedulerError } from '#engine/kernel/errors'
+import { timestampMs } from '#engine/kernel/wire-time'
 import { decodeKey, decodeSubject, hashOf, type StoredKey } from './access-records.ts'
 import type { Grant } from './roles.ts'
 import type { Tokens, TokenSubject } from './tokens.ts'

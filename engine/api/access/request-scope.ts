@@ -1,7 +1,7 @@
 // What a request is about, and what of an answer is for everybody who may look.
 // Owns: finding namespaces in requests, and leaving contents out of answers.  Does not: judge.
 
-import { defaultNamespace } from '#engine/catalog/resource-view'
+import { defaultNamespace } from '#engine/kernel/default-names'
 
 type Message = Readonly<Record<string, unknown>>
 

@@ -1,7 +1,7 @@
 // What an operator should hear of when a node starts: doors that are open, keys that all can read.
 
 import { statSync } from 'node:fs'
-import { isLoopback } from '../cluster/access-warnings.ts'
+import { isLoopback } from '#engine/kernel/addresses'
 import type { NodeConfig } from '#engine/kernel/config'
 
 export interface StartWarning {

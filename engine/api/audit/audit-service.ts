@@ -1,12 +1,13 @@
 // ListAuditEvents: who did what, the newest first.
 // Owns: the request's filter and its token.  Does not: keep records (cluster/metadata/audit-log.ts).
 
-import type { MessageOutputs } from '#proto'
 import type { AuditPosition, AuditRecord } from '#engine/cluster/metadata/audit-log'
 import type { DirectoryReader } from '#engine/cluster/metadata/metadata-reader'
+import { Violations } from '#engine/kernel/violations'
+import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
+import type { MessageOutputs } from '#proto'
 import { checkPaging } from '../request/paging.ts'
 import type { CallContext } from '../request/status.ts'
-import { timestampMs, toTimestamp, Violations } from '../request/validate.ts'
 
 type Request = MessageOutputs['ListAuditEventsRequest']
 type WireAudit = MessageOutputs['AuditEvent']

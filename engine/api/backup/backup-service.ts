@@ -4,14 +4,6 @@
 import { isAbsolute } from 'node:path'
 import type { Clock } from '#base/clock'
 import { drawHex, type RandomInt } from '#base/prng'
-import type { MessageOutputs } from '#proto'
-import { SchedulerError } from '#engine/kernel/errors'
-import type { OperationService } from '../operations/operation-service.ts'
-import { notFound, pageOf } from '../request/resource-calls.ts'
-import { checkPaging } from '../request/paging.ts'
-import type { CallContext, Handler } from '../request/status.ts'
-import { checkRequestId } from '../tasks/task-input.ts'
-import { toTimestamp, Violations } from '../request/validate.ts'
 import {
   isBackupId,
   listBackups,
@@ -20,6 +12,15 @@ import {
   readManifest,
   readVerified,
 } from '#engine/cluster/backup/backup-folder'
+import { SchedulerError } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
+import { toTimestamp } from '#engine/kernel/wire-time'
+import type { MessageOutputs } from '#proto'
+import type { OperationService } from '../operations/operation-service.ts'
+import { checkPaging } from '../request/paging.ts'
+import { notFound, pageOf } from '../request/resource-calls.ts'
+import type { CallContext, Handler } from '../request/status.ts'
+import { checkRequestId } from '../request/validate.ts'
 
 const locationMax = 1_024
 

@@ -4,12 +4,12 @@
 // that the tests move.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import type { GroupId } from '#base/brand'
-import { get, make, occurrences, start } from '../testing/schedule-requests.ts'
+import { timestampMs } from '#engine/kernel/wire-time'
 import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
-import { timestampMs } from '../request/validate.ts'
-import { CalendarChanges, calendarChangeLimits } from './calendar-changes.ts'
+import { get, make, occurrences, start } from '../testing/schedule-requests.ts'
+import { calendarChangeLimits, CalendarChanges } from './calendar-changes.ts'
 
 const dayMs = 86_400_000
 const hourMs = 3_600_000

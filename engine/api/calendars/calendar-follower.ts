@@ -8,19 +8,19 @@
 // Who leads next sees in the calendar when its file was read.
 
 import type { Clock } from '#base/clock'
-import { apiLimits } from '#proto'
 import {
   type Calendar,
   calendarChange,
   type CalendarDay,
   ownDays,
 } from '#engine/catalog/calendar-record'
-import { datedDaysOfIcal, IcalError } from './ical-days.ts'
-import type { Download, FileMark, IcalDownloads } from './ical-download.ts'
 import type { ResourceDoor } from '#engine/catalog/resource-store'
 import type { ResourceOutcome } from '#engine/catalog/resource-table'
 import type { Resource, ResourceView } from '#engine/catalog/resource-view'
-import { timestampMs, toTimestamp } from '../request/validate.ts'
+import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
+import { apiLimits } from '#proto'
+import { datedDaysOfIcal, IcalError } from './ical-days.ts'
+import type { Download, FileMark, IcalDownloads } from './ical-download.ts'
 
 const dayMs = 86_400_000
 

@@ -2,18 +2,15 @@
 // Owns: their checks.  Does not: evaluate them (schedule/).
 
 import { pause } from '#base/clock'
-import { apiLimits, type MessageOutputs, namePatterns } from '#proto'
-import { SchedulerError } from '#engine/kernel/errors'
 import { asGiven, type Calendar, calendarChange } from '#engine/catalog/calendar-record'
-import type { CalendarUsers } from './calendar-users.ts'
-import { daysOfIcal, IcalError, isDate } from './ical-days.ts'
 import type { ResourceChange } from '#engine/catalog/resource-table'
 import type { Resource } from '#engine/catalog/resource-view'
-import { checkPaging } from '../request/paging.ts'
-import type { CallContext } from '../request/status.ts'
-import { checkNamespace, checkRequestId } from '../tasks/task-input.ts'
-import { toTimestamp, Violations } from '../request/validate.ts'
+import { SchedulerError } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
+import { toTimestamp } from '#engine/kernel/wire-time'
+import { apiLimits, type MessageOutputs, namePatterns } from '#proto'
 import { mergeMasked } from '../request/field-mask.ts'
+import { checkPaging } from '../request/paging.ts'
 import { checkText } from '../request/policy-input.ts'
 import {
   change,
@@ -21,9 +18,13 @@ import {
   etagOf,
   notFound,
   pageOf,
-  type ResourceContext,
   refresh,
+  type ResourceContext,
 } from '../request/resource-calls.ts'
+import type { CallContext } from '../request/status.ts'
+import { checkNamespace, checkRequestId } from '../request/validate.ts'
+import type { CalendarUsers } from './calendar-users.ts'
+import { daysOfIcal, IcalError, isDate } from './ical-days.ts'
 
 type Named = Pick<MessageOutputs['GetCalendarRequest'], 'namespace' | 'calendarId'>
 

@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { accessWarnings, isLoopback } from './access-warnings.ts'
+import { isLoopback } from '#engine/kernel/addresses'
+import { accessWarnings } from './access-warnings.ts'
 
 /** The ids of the root keys of nodes 1, 2 …; '' : everybody is let in. */
 function warned(keys: readonly (string | undefined)[], host = '10.0.0.1'): readonly string[] {

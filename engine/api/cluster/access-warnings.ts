@@ -1,8 +1,7 @@
 // Whether all nodes ask who calls, and by the same root key.
 // Owns: what is wrong with it, in words.  Does not: ask anybody (access/).
 
-import { isIPv4 } from 'node:net'
-import { hostAndPort } from '#engine/cluster/transport/frame-stream'
+import { isLoopback } from '#engine/kernel/addresses'
 
 export interface NodeAccess {
   readonly id: number
@@ -36,12 +35,6 @@ export function accessWarnings(nodes: readonly NodeAccess[]): string[] {
     warnings.push(`${each.join(' and ')} have different root keys: give all nodes the same file`)
   }
   return warnings
-}
-
-/** Reached from its own machine alone. */
-export function isLoopback(address: string): boolean {
-  const { host } = hostAndPort(address)
-  return host === 'localhost' || host === '::1' || (isIPv4(host) && host.startsWith('127.'))
 }
 
 function named(ids: readonly number[]): string {

@@ -4,7 +4,7 @@
 // change behind its reader's back when a leader dies: another one has counted all along.
 
 import type { NodeId } from '#base/brand'
-import { toDuration, toTimestamp } from '../request/validate.ts'
+import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import {
   activityCounts,
   activityLimits,

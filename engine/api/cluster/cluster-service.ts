@@ -2,23 +2,24 @@
 // Owns: the checks and the answers.  Does not: put the picture together (api/cluster/cluster-view.ts).
 
 import { type GroupId, type NodeId, nodeOf } from '#base/brand'
-import type { MessageOutputs } from '#proto'
-import { activityOf } from './activity-view.ts'
-import { compareDigests } from './compare-digests.ts'
-import { type ClusterView, lookAt, type ShardView } from './cluster-view.ts'
+import { clusterPauseInForce, pauseWarning } from '#engine/catalog/cluster-pause'
 import { directoryGroup, drainOf } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
+import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
 import type { SchedNode } from '#engine/node/node'
+import type { MessageOutputs } from '#proto'
 import type { OperationService } from '../operations/operation-service.ts'
-import { clusterPauseInForce, pauseWarning } from '#engine/catalog/cluster-pause'
+import { checkPaging } from '../request/paging.ts'
 import { checkText } from '../request/policy-input.ts'
 import { notFound, pageOf } from '../request/resource-calls.ts'
-import { checkPaging } from '../request/paging.ts'
-import type { ShardMaps } from './shard-maps.ts'
 import type { CallContext, Handler } from '../request/status.ts'
-import { checkRequestId } from '../tasks/task-input.ts'
+import { checkRequestId } from '../request/validate.ts'
+import { activityOf } from './activity-view.ts'
+import { type ClusterView, lookAt, type ShardView } from './cluster-view.ts'
+import { compareDigests } from './compare-digests.ts'
+import type { ShardMaps } from './shard-maps.ts'
 import { versionInForce } from './upgrade-service.ts'
-import { timestampMs, toTimestamp, Violations } from '../request/validate.ts'
 
 const reasonMax = 256
 /** Pages are in the order of the number: as texts of this length they sort alike. */

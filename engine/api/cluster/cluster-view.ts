@@ -3,25 +3,26 @@
 // Does not: change anything.
 
 import { type GroupId, memberId, type NodeId } from '#base/brand'
+import { isStillChanging } from '#engine/cluster/group-status'
+import { invitationOf } from '#engine/cluster/metadata/moves'
 import {
+  directoryGroup,
   type DirectoryNode,
   type DirectoryState,
   drainOf,
   numberIn,
+  wantedIn,
 } from '#engine/cluster/metadata/topology'
-import { directoryGroup, wantedIn } from '#engine/cluster/metadata/topology'
-import { invitationOf } from '#engine/cluster/metadata/moves'
-import type { SchedNode } from '#engine/node/node'
-import { toDuration, toTimestamp } from '../request/validate.ts'
-import { version } from '#engine/kernel/version'
-import { accessWarnings } from './access-warnings.ts'
 import {
   clockLagMs,
   type GroupFacts,
   type MemberFacts,
   type NodeFacts,
 } from '#engine/cluster/node-status'
-import { isStillChanging } from '#engine/cluster/group-status'
+import { version } from '#engine/kernel/version'
+import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
+import type { SchedNode } from '#engine/node/node'
+import { accessWarnings } from './access-warnings.ts'
 
 /** A clock that is off by more than this is worth a warning: leases and due times still hold. */
 const clockWarningMs = 200

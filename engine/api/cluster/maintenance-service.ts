@@ -3,16 +3,16 @@
 
 import type { NodeId } from '#base/brand'
 import { drawHex } from '#base/prng'
-import type { MessageOutputs } from '#proto'
-import { lookAt } from './cluster-view.ts'
 import { directoryGroup } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
 import type { SchedNode } from '#engine/node/node'
+import type { MessageOutputs } from '#proto'
 import type { OperationService } from '../operations/operation-service.ts'
-import type { ScrubDetails } from './scrub-step.ts'
 import type { CallContext, Handler } from '../request/status.ts'
-import { checkRequestId } from '../tasks/task-input.ts'
-import { Violations } from '../request/validate.ts'
+import { checkRequestId } from '../request/validate.ts'
+import { lookAt } from './cluster-view.ts'
+import type { ScrubDetails } from './scrub-step.ts'
 
 type Place = Pick<MessageOutputs['CompactShardRequest'], 'shardId' | 'nodeId' | 'requestId'>
 

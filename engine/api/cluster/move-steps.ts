@@ -5,11 +5,9 @@
 
 import type { NodeId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
-import type { ClusterDoor } from '#engine/cluster/node-calls'
 import { isAsWanted, leadersWord } from '#engine/cluster/group-status'
 import type { DirectoryCommand, DirectoryOutcome } from '#engine/cluster/metadata/metadata-machine'
 import {
-  hasLeftDirectory,
   hasTraceOf,
   invitationOf,
   isLeaving,
@@ -22,7 +20,9 @@ import {
   nextPreference,
   replacementFor,
 } from '#engine/cluster/metadata/rebalance'
+import { isFitIn } from '#engine/cluster/metadata/replacer'
 import { type DirectoryState, drainOf } from '#engine/cluster/metadata/topology'
+import type { ClusterDoor } from '#engine/cluster/node-calls'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { OperationStep, OperationSteps, PageResult } from '../operations/operation-runner.ts'
 
@@ -39,18 +39,6 @@ export interface MoveContext {
   readonly directoryState: () => DirectoryState
   readonly isAlive: (node: NodeId) => boolean
   readonly propose: (command: DirectoryCommand, timeoutMs: number) => Promise<DirectoryOutcome>
-}
-
-/** Whether a node may get replicas. */
-export function isFitIn(
-  state: DirectoryState,
-  isAlive: (node: NodeId) => boolean,
-): (node: number) => boolean {
-  return (node) =>
-    isAlive(node as NodeId) &&
-    drainOf(state, node) === undefined &&
-    invitationOf(state, node) === undefined &&
-    !hasLeftDirectory(state, node)
 }
 
 export function moveSteps(context: MoveContext): OperationSteps {

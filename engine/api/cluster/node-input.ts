@@ -1,10 +1,10 @@
 // What an operator says of a node, checked.
 
-import type { MessageOutputs } from '#proto'
-import { addressAdvice, isAddress } from '#engine/kernel/config'
 import type { DirectoryNode } from '#engine/cluster/metadata/topology'
+import { addressAdvice, isAddress } from '#engine/kernel/addresses'
+import type { Violations } from '#engine/kernel/violations'
+import type { MessageOutputs } from '#proto'
 import { checkText } from '../request/policy-input.ts'
-import type { Violations } from '../request/validate.ts'
 
 /** Ids of members have room for nodes up to this one. */
 const nodeIdMax = 8_191

@@ -2,20 +2,20 @@
 // Owns: the checks, and what a call begins.  Does not: carry it out (api/cluster/move-steps.ts).
 
 import { drawHex } from '#base/prng'
-import type { MessageOutputs } from '#proto'
-import { lookAt } from './cluster-view.ts'
+import { hashOfToken } from '#engine/cluster/membership/admission-handler'
 import { invitationOf, type MoveCommand, sharesAddress } from '#engine/cluster/metadata/moves'
+import { isFitIn } from '#engine/cluster/metadata/replacer'
 import type { DirectoryNode, DirectoryState } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
-import { hashOfToken } from '#engine/cluster/membership/admission-handler'
+import { Violations } from '#engine/kernel/violations'
 import type { SchedNode } from '#engine/node/node'
-import { isFitIn } from './move-steps.ts'
+import type { MessageOutputs } from '#proto'
 import type { OperationService } from '../operations/operation-service.ts'
 import { notFound } from '../request/resource-calls.ts'
-import { checkNode, merged } from './node-input.ts'
 import type { CallContext, Handler } from '../request/status.ts'
-import { checkRequestId } from '../tasks/task-input.ts'
-import { Violations } from '../request/validate.ts'
+import { checkRequestId } from '../request/validate.ts'
+import { lookAt } from './cluster-view.ts'
+import { checkNode, merged } from './node-input.ts'
 
 /** An invited node has to come within this time. */
 export const invitationMs = 3_600_000

@@ -3,23 +3,24 @@
 // hold tasks back (catalog/holds.ts), know when a node heeds it (node/pause-barrier.ts).
 
 import type { NodeId } from '#base/brand'
-import type { MessageOutputs } from '#proto'
-import { invitationOf } from '#engine/cluster/metadata/moves'
-import { SchedulerError } from '#engine/kernel/errors'
-import type { SchedNode } from '#engine/node/node'
 import {
   type ClusterPause,
-  type ClusterPauseRecord,
   clusterPauseInForce,
   clusterPauseOf,
+  type ClusterPauseRecord,
   type PauseInfo,
   putClusterPause,
 } from '#engine/catalog/cluster-pause'
+import { invitationOf } from '#engine/cluster/metadata/moves'
+import { SchedulerError } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
+import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
+import type { SchedNode } from '#engine/node/node'
+import type { MessageOutputs } from '#proto'
 import { checkText } from '../request/policy-input.ts'
 import { change, type ResourceContext } from '../request/resource-calls.ts'
 import type { CallContext, Handler } from '../request/status.ts'
-import { checkRequestId } from '../tasks/task-input.ts'
-import { timestampMs, toTimestamp, Violations } from '../request/validate.ts'
+import { checkRequestId } from '../request/validate.ts'
 
 const reasonCharsMax = 256
 /** A node that does not heed a pause within this is named by the answer. */

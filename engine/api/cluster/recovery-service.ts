@@ -3,18 +3,19 @@
 // goes on (recovery-plan.ts), or do it (force-recovery.ts, when the nodes start again).
 
 import type { GroupId, NodeId } from '#base/brand'
-import type { MessageOutputs } from '#proto'
-import type { NodeFacts } from '#engine/cluster/node-status'
 import { invitationOf } from '#engine/cluster/metadata/moves'
 import type { GivenUp } from '#engine/cluster/metadata/recovery'
 import { admissionOf, directoryGroup } from '#engine/cluster/metadata/topology'
-import { SchedulerError } from '#engine/kernel/errors'
-import type { SchedNode } from '#engine/node/node'
-import type { Handler } from '../request/status.ts'
-import { checkRequestId } from '../tasks/task-input.ts'
-import { toTimestamp, Violations } from '../request/validate.ts'
-import { type PlannedRecovery, planRecovery } from '#engine/cluster/recovery/recovery-plan'
+import type { NodeFacts } from '#engine/cluster/node-status'
 import type { RecoveryOrder } from '#engine/cluster/recovery/recovery-order'
+import { type PlannedRecovery, planRecovery } from '#engine/cluster/recovery/recovery-plan'
+import { SchedulerError } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
+import { toTimestamp } from '#engine/kernel/wire-time'
+import type { SchedNode } from '#engine/node/node'
+import type { MessageOutputs } from '#proto'
+import type { Handler } from '../request/status.ts'
+import { checkRequestId } from '../request/validate.ts'
 
 export function recoveryHandlers(node: SchedNode): Readonly<Record<string, Handler>> {
   return { 'ClusterService/RecoverCluster': (request) => recover(node, request) }

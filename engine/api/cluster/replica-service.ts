@@ -4,20 +4,20 @@
 
 import type { NodeId } from '#base/brand'
 import { pause } from '#base/clock'
-import type { MessageOutputs } from '#proto'
-import { lookAt, type ShardView } from './cluster-view.ts'
 import { isLeaving } from '#engine/cluster/metadata/moves'
 import { moved } from '#engine/cluster/metadata/rebalance'
+import { isFitIn } from '#engine/cluster/metadata/replacer'
 import type { DirectoryState } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
 import type { SchedNode } from '#engine/node/node'
-import { isFitIn } from './move-steps.ts'
+import type { MessageOutputs } from '#proto'
 import type { OperationService } from '../operations/operation-service.ts'
 import { notFound } from '../request/resource-calls.ts'
-import { plannedMoves } from './planned-moves.ts'
 import type { CallContext, Handler } from '../request/status.ts'
-import { checkRequestId } from '../tasks/task-input.ts'
-import { Violations } from '../request/validate.ts'
+import { checkRequestId } from '../request/validate.ts'
+import { lookAt, type ShardView } from './cluster-view.ts'
+import { plannedMoves } from './planned-moves.ts'
 
 /** Shards whose replicas change at the same time, at most. */
 const parallelMax = 16

@@ -3,21 +3,21 @@
 // (cluster/metadata/feature-levels.ts).
 
 import type { NodeId } from '#base/brand'
-import type { MessageOutputs } from '#proto'
-import { commandLevel } from '#engine/cluster/metadata/feature-levels'
-import { SchedulerError } from '#engine/kernel/errors'
-import type { SchedNode } from '#engine/node/node'
 import {
   type ClusterVersion,
   clusterVersionOf,
   putClusterVersion,
 } from '#engine/catalog/cluster-version'
+import { commandLevel } from '#engine/cluster/metadata/feature-levels'
+import { SchedulerError } from '#engine/kernel/errors'
+import { version as ownVersion } from '#engine/kernel/version'
+import { Violations } from '#engine/kernel/violations'
+import type { SchedNode } from '#engine/node/node'
+import type { MessageOutputs } from '#proto'
 import { checkText } from '../request/policy-input.ts'
 import { change, type ResourceContext } from '../request/resource-calls.ts'
-import { version as ownVersion } from '#engine/kernel/version'
 import type { CallContext, Handler } from '../request/status.ts'
-import { checkRequestId } from '../tasks/task-input.ts'
-import { Violations } from '../request/validate.ts'
+import { checkRequestId } from '../request/validate.ts'
 
 /** Characters of a version that is asked for. */
 const versionCharsMax = 64

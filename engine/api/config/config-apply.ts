@@ -5,12 +5,14 @@
 //   Y5. Nothing is changed if one of the resources is wrong. What was changed by someone else
 //       between the two passes is not overwritten; if they made it as it is to be, that is done.
 
-import type { MessageOutputs } from '#proto'
-import { SchedulerError } from '#engine/kernel/errors'
 import type { KeyMessage } from '#engine/catalog/key-record'
-import { OverlayDoor } from './overlay-store.ts'
-import type { ResourceContext } from '../request/resource-calls.ts'
 import type { ResourceDoor } from '#engine/catalog/resource-store'
+import { SchedulerError } from '#engine/kernel/errors'
+import { hash53 } from '#engine/kernel/hash'
+import { Violations } from '#engine/kernel/violations'
+import type { MessageOutputs } from '#proto'
+import type { ResourceContext } from '../request/resource-calls.ts'
+import { type CallContext, richStatusOf } from '../request/status.ts'
 import { ask, type GivenResource, type Handlers, isMissing, isOf, make } from './config-calls.ts'
 import {
   type ConfigKind,
@@ -21,8 +23,7 @@ import {
 } from './config-kinds.ts'
 import { type Plan, planOf, takeAll } from './config-plan.ts'
 import { heldKeysOf, stepsTo } from './config-states.ts'
-import { type CallContext, richStatusOf } from '../request/status.ts'
-import { hash53, Violations } from '../request/validate.ts'
+import { OverlayDoor } from './overlay-store.ts'
 
 type Status = NonNullable<MessageOutputs['ResourceChange']['error']>
 

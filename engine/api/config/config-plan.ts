@@ -2,16 +2,16 @@
 // Owns: the comparison with what there is, on a copy that is changed instead of the cluster.
 // Does not: change anything (config-apply.ts).
 
-import type { MessageOutputs } from '#proto'
-import { SchedulerError } from '#engine/kernel/errors'
-import { heldKeysOf, type StateStep, stepsTo } from './config-states.ts'
 import type { ResourceReader } from '#engine/catalog/resource-store'
+import { SchedulerError } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
+import type { MessageOutputs } from '#proto'
 import { type GivenResource, make, type Place, read, take } from './config-calls.ts'
 import { differences } from './config-diff.ts'
 import { type Message, textOf } from './config-kinds.ts'
 import { missingNames } from './config-references.ts'
 import { withSecrets } from './config-secrets.ts'
-import { Violations } from '../request/validate.ts'
+import { heldKeysOf, type StateStep, stepsTo } from './config-states.ts'
 
 export interface Plan {
   readonly given: GivenResource

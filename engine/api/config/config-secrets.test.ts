@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { Violations } from '#engine/kernel/violations'
 import { withoutSecrets, withSecrets } from './config-secrets.ts'
-import { Violations } from '../request/validate.ts'
 
 const to = (url: string, authorization: string) => ({
   target: { webhook: { url, headers: { authorization, plain: 'x' } } },

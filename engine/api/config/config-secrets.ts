@@ -3,8 +3,8 @@
 // Owns: which those are, and that they stay as they are where an export is applied again.
 // Does not: know credentials, which definitions name and which are never given out.
 
+import type { Violations } from '#engine/kernel/violations'
 import type { Message } from './config-kinds.ts'
-import type { Violations } from '../request/validate.ts'
 
 /** Stands for the value that the cluster has. */
 export const keptSecret = '<secret>'

@@ -2,17 +2,21 @@
 // Owns: paging over kinds, what may be given, what is deleted.  Does not: know what a resource
 // means: everything is done by the methods of its service (config-apply.ts).
 
-import { apiLimits, type MessageOutputs } from '#proto'
-import { SchedulerError } from '#engine/kernel/errors'
 import type { KeyMessage } from '#engine/catalog/key-record'
+import { SchedulerError } from '#engine/kernel/errors'
 import { labelsMatch, parseSelector } from '#engine/kernel/label-selector'
+import { Violations } from '#engine/kernel/violations'
+import { apiLimits, type MessageOutputs } from '#proto'
+import { checkPaging } from '../request/paging.ts'
+import type { CallContext } from '../request/status.ts'
+import { checkNamespace, checkRequestId } from '../request/validate.ts'
 import type { ConfigApply } from './config-apply.ts'
 import type { GivenResource } from './config-calls.ts'
 import {
   type ConfigKind,
   configKinds,
-  type Deletion,
   definitionOf,
+  type Deletion,
   type KindName,
   makingOrder,
   type Message,
@@ -21,10 +25,6 @@ import {
 import type { Plan } from './config-plan.ts'
 import { withoutSecrets } from './config-secrets.ts'
 import { heldStateOf } from './config-states.ts'
-import { checkPaging } from '../request/paging.ts'
-import type { CallContext } from '../request/status.ts'
-import { checkNamespace, checkRequestId } from '../tasks/task-input.ts'
-import { Violations } from '../request/validate.ts'
 
 type ApplyRequest = MessageOutputs['ApplyResourcesRequest']
 type ExportRequest = MessageOutputs['ExportResourcesRequest']

@@ -4,10 +4,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { toTimestamp } from '#engine/kernel/wire-time'
 import type { MessageOutputs } from '#proto'
 import { apply, exported, told, wrongOf } from '../testing/config-fixture.ts'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
-import { toTimestamp } from '../request/validate.ts'
 
 const target = { webhook: { url: 'http://127.0.0.1:9/hook' } }
 const schedule = (scheduleId: string, spec: object, more: object = {}) => ({

@@ -4,7 +4,6 @@
 //   Y7. What a file does not say of a pause, a drain or a key stays as it is: somebody may have
 //       paused it for a reason that the file does not know.
 
-import { type JsonValue, type MessageOutputs, toJson } from '#proto'
 import {
   type KeyMessage,
   keyRecordOf,
@@ -12,8 +11,9 @@ import {
   recordedKeys,
 } from '#engine/catalog/key-record'
 import type { ResourceReader } from '#engine/catalog/resource-store'
+import { timestampMs } from '#engine/kernel/wire-time'
+import { type JsonValue, type MessageOutputs, toJson } from '#proto'
 import { type ConfigKind, type Message, textOf } from './config-kinds.ts'
-import { timestampMs } from '../request/validate.ts'
 
 type PauseInfo = MessageOutputs['PauseInfo']
 type FieldChange = MessageOutputs['FieldChange']

@@ -2,15 +2,16 @@
 // Owns: their checks; that one in use is not deleted.  Does not: connect (engine/delivery/brokers).
 //   Y6. A connection goes only when no task that is left to run and no schedule names it.
 
-import { apiCodec, apiLimits, type MessageOutputs, namePatterns, statusObject } from '#proto'
 import { brokerKinds, parseAddress } from '#engine/catalog/broker-kinds'
-import { SchedulerError } from '#engine/kernel/errors'
-import { checkPaging } from '../request/paging.ts'
-import { type CallContext, richStatusOf } from '../request/status.ts'
-import { checkNamespace, checkRequestId } from '../tasks/task-input.ts'
-import { toDuration, toTimestamp, Violations } from '../request/validate.ts'
 import { kindOf } from '#engine/catalog/connection-record'
+import type { ResourceChange } from '#engine/catalog/resource-table'
+import type { ConnectionMessage as Connection, Resource } from '#engine/catalog/resource-view'
+import { SchedulerError } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
+import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
+import { apiCodec, apiLimits, type MessageOutputs, namePatterns, statusObject } from '#proto'
 import { mergeMasked } from '../request/field-mask.ts'
+import { checkPaging } from '../request/paging.ts'
 import { checkText } from '../request/policy-input.ts'
 import {
   change,
@@ -18,11 +19,11 @@ import {
   etagOf,
   notFound,
   pageOf,
-  type ResourceContext,
   refresh,
+  type ResourceContext,
 } from '../request/resource-calls.ts'
-import type { ResourceChange } from '#engine/catalog/resource-table'
-import type { ConnectionMessage as Connection, Resource } from '#engine/catalog/resource-view'
+import { type CallContext, richStatusOf } from '../request/status.ts'
+import { checkNamespace, checkRequestId } from '../request/validate.ts'
 
 interface Name {
   readonly namespace: string

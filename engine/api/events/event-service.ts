@@ -2,18 +2,18 @@
 // Owns: requests, the number of streams.  Does not: send a stream (event-watch.ts), join what the
 // shards keep to pages (event-list.ts), keep events (shard/event-log.ts).
 
-import type { MessageOutputs } from '#proto'
 import { SchedulerError } from '#engine/kernel/errors'
-import { filterOf } from '../tasks/filter-input.ts'
+import { Violations } from '#engine/kernel/violations'
 import { eventTypes } from '#engine/shard/event-log'
-import { listEvents } from './event-list.ts'
-import { askEvents, type EventContext, eventSources } from './event-source.ts'
-import { EventWatch, eventLimits, type WatchCall } from './event-watch.ts'
-import { readToken, wantedOf, writeToken } from './event-wire.ts'
+import type { MessageOutputs } from '#proto'
 import { checkPaging } from '../request/paging.ts'
 import type { CallContext } from '../request/status.ts'
-import { checkNamespace } from '../tasks/task-input.ts'
-import { Violations } from '../request/validate.ts'
+import { checkNamespace } from '../request/validate.ts'
+import { filterOf } from '../tasks/filter-input.ts'
+import { listEvents } from './event-list.ts'
+import { askEvents, type EventContext, eventSources } from './event-source.ts'
+import { eventLimits, EventWatch, type WatchCall } from './event-watch.ts'
+import { readToken, wantedOf, writeToken } from './event-wire.ts'
 
 export class EventService {
   private readonly context: EventContext

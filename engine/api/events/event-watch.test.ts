@@ -4,15 +4,15 @@
 
 import assert from 'node:assert/strict'
 import { EventEmitter } from 'node:events'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import type { GroupId, NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
-import { nextTurn, until } from '#engine/testing/solo-group'
 import { Router } from '#engine/cluster/router'
+import { Violations } from '#engine/kernel/violations'
+import { nextTurn, until } from '#engine/testing/solo-group'
+import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { EventWatch, type WatchCall } from './event-watch.ts'
 import { type Positions, readToken, wantedOf } from './event-wire.ts'
-import { ScheduleFixture } from '../testing/schedule-fixture.ts'
-import { Violations } from '../request/validate.ts'
 
 interface Message {
   readonly events: readonly { readonly shard: number; readonly taskId: string }[]

@@ -1,12 +1,14 @@
 // Events as the API tells them, and which of them somebody wants.
 
+import type { Violations } from '#engine/kernel/violations'
+import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
+import { splitKey } from '#machine'
+import type { EventsAnswer } from '#engine/scheduler/local-shard'
+import type { EventPosition, ShardEvent } from '#engine/shard/event-log'
+import { matcherOf, type TaskFilter } from '#engine/shard/query/task-filter'
+import { attemptToWire, taskToWire, visibleState } from '#engine/shard/task-output'
 import type { TaskRecord } from '#machine'
 import type { MessageOutputs } from '#proto'
-import { matcherOf, type TaskFilter } from '#engine/shard/query/task-filter'
-import type { EventPosition, ShardEvent } from '#engine/shard/event-log'
-import type { EventsAnswer } from '#engine/scheduler/local-shard'
-import { attemptToWire, splitKey, taskToWire, visibleState } from '../tasks/task-output.ts'
-import { timestampMs, toTimestamp, type Violations } from '../request/validate.ts'
 
 export type WireEvent = MessageOutputs['Event']
 

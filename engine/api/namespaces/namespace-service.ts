@@ -2,22 +2,21 @@
 // Owns: their checks; that `default` is always there; that one which holds something is not
 // deleted.  Does not: count what is used (it is given).
 
-import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
-import { grantRemovals } from '../access/grants-of-namespace.ts'
-import { SchedulerError } from '#engine/kernel/errors'
-import type { ResourceChange } from '#engine/catalog/resource-table'
-import { defaultNamespace, type Resource } from '#engine/catalog/resource-view'
-import { checkLabels } from '../request/label-input.ts'
-import { checkPaging } from '../request/paging.ts'
-import type { CallContext } from '../request/status.ts'
-import { checkNamespace, checkRequestId } from '../tasks/task-input.ts'
-import { toTimestamp, Violations } from '../request/validate.ts'
-import { mergeMasked } from '../request/field-mask.ts'
 import { targetRemovals } from '#engine/catalog/disabled-targets'
 import { keyRemovals } from '#engine/catalog/key-record'
+import type { ResourceChange } from '#engine/catalog/resource-table'
+import type { Resource } from '#engine/catalog/resource-view'
 import { secretCount } from '#engine/catalog/secrets/secret-records'
-import type { UsageReader } from '../tasks/usage-reader.ts'
+import { defaultNamespace } from '#engine/kernel/default-names'
+import { SchedulerError } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
+import { toTimestamp } from '#engine/kernel/wire-time'
 import { rateLimits } from '#engine/shard/queue-rates'
+import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
+import { grantRemovals } from '../access/grants-of-namespace.ts'
+import { mergeMasked } from '../request/field-mask.ts'
+import { checkLabels } from '../request/label-input.ts'
+import { checkPaging } from '../request/paging.ts'
 import { checkHosts, checkRange, checkRetention, checkText } from '../request/policy-input.ts'
 import {
   change,
@@ -25,9 +24,12 @@ import {
   etagOf,
   notFound,
   pageOf,
-  type ResourceContext,
   refresh,
+  type ResourceContext,
 } from '../request/resource-calls.ts'
+import type { CallContext } from '../request/status.ts'
+import { checkNamespace, checkRequestId } from '../request/validate.ts'
+import type { UsageReader } from '../tasks/usage-reader.ts'
 
 type Namespace = MessageOutputs['Namespace']
 

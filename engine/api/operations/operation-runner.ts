@@ -8,10 +8,6 @@
 //   OP3. Progress is written under the version that was read: a runner that was overtaken stops.
 
 import { type Clock, pause } from '#base/clock'
-import { SchedulerError } from '#engine/kernel/errors'
-import { richStatusOf } from '../request/status.ts'
-import { toTimestamp } from '../request/validate.ts'
-import type { ResourceDoor } from '#engine/catalog/resource-store'
 import {
   decodeOperation,
   encodeOperation,
@@ -21,6 +17,10 @@ import {
   type OperationRecord,
   type OperationRequest,
 } from '#engine/catalog/operation-record'
+import type { ResourceDoor } from '#engine/catalog/resource-store'
+import { SchedulerError } from '#engine/kernel/errors'
+import { toTimestamp } from '#engine/kernel/wire-time'
+import { richStatusOf } from '../request/status.ts'
 
 export const operationLimits = {
   /** Operations that run at the same time; the others wait, the oldest first. */

@@ -3,27 +3,6 @@
 
 import { pause } from '#base/clock'
 import { drawHex } from '#base/prng'
-import { apiCodec, apiLimits, type MessageOutputs, namePatterns } from '#proto'
-import { SchedulerError } from '#engine/kernel/errors'
-import { filterOf } from '../tasks/filter-input.ts'
-import { checkText } from '../request/policy-input.ts'
-import {
-  change,
-  notFound,
-  ownId,
-  pageOf,
-  type ResourceContext,
-  refresh,
-} from '../request/resource-calls.ts'
-import { checkLabels } from '../request/label-input.ts'
-import { undrainedOf } from '#engine/catalog/queue-record'
-import type { ResourceChange } from '#engine/catalog/resource-table'
-import { checkPaging } from '../request/paging.ts'
-import { answerMs, type CallContext } from '../request/status.ts'
-import { scheduleMatcher } from '../schedules/schedule-filter.ts'
-import { checkNamespace, checkRequestId } from '../tasks/task-input.ts'
-import { checkOverrides } from '../tasks/task-overrides.ts'
-import { durationMs, hash53, timestampMs, toTimestamp, Violations } from '../request/validate.ts'
 import {
   decodeOperation,
   encodeOperation,
@@ -32,6 +11,29 @@ import {
   type OperationMessage,
   type OperationRequest,
 } from '#engine/catalog/operation-record'
+import { undrainedOf } from '#engine/catalog/queue-record'
+import type { ResourceChange } from '#engine/catalog/resource-table'
+import { SchedulerError } from '#engine/kernel/errors'
+import { hash53 } from '#engine/kernel/hash'
+import { Violations } from '#engine/kernel/violations'
+import { durationMs, timestampMs, toTimestamp } from '#engine/kernel/wire-time'
+import { apiCodec, apiLimits, type MessageOutputs, namePatterns } from '#proto'
+import { checkLabels } from '../request/label-input.ts'
+import { checkPaging } from '../request/paging.ts'
+import { checkText } from '../request/policy-input.ts'
+import {
+  change,
+  notFound,
+  ownId,
+  pageOf,
+  refresh,
+  type ResourceContext,
+} from '../request/resource-calls.ts'
+import { answerMs, type CallContext } from '../request/status.ts'
+import { checkNamespace, checkRequestId } from '../request/validate.ts'
+import { scheduleMatcher } from '../schedules/schedule-filter.ts'
+import { filterOf } from '../tasks/filter-input.ts'
+import { checkOverrides } from '../tasks/task-overrides.ts'
 import { operationLimits } from './operation-runner.ts'
 
 type BulkOptions = MessageOutputs['BulkOptions'] | null

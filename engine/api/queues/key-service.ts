@@ -3,29 +3,30 @@
 // leaders of the shards do, by holds.ts), enforce limits (engine/scheduler/limits does).
 
 import type { GroupId } from '#base/brand'
-import { afterWrite } from '#engine/kernel/errors'
-import { apiLimits, type MessageOutputs } from '#proto'
-import { type KeyCounts, mergedKeys, type QueueKeys } from '#engine/scheduler/stats/queue-keys'
-import { checkPaging } from '../request/paging.ts'
-import type { CallContext } from '../request/status.ts'
-import { checkConcurrencyKey } from '../tasks/task-extras.ts'
-import { checkNamespace, checkRequestId } from '../tasks/task-input.ts'
-import type { ServiceContext } from '../tasks/task-service.ts'
-import { timestampMs, toTimestamp, Violations } from '../request/validate.ts'
 import {
+  keyCodec,
   type KeyMessage,
   type KeyName,
   type KeyPlace,
-  keyCodec,
   keyRecordOf,
   pauseInForce,
   recordedKeys,
   recordKey,
 } from '#engine/catalog/key-record'
-import { checkRateLimit, checkRange, checkText } from '../request/policy-input.ts'
-import { checkQueueId } from './queue-input.ts'
-import { change, notFound, type ResourceContext, refresh } from '../request/resource-calls.ts'
 import type { ResourceChange } from '#engine/catalog/resource-table'
+import { afterWrite } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
+import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
+import { type KeyCounts, mergedKeys, type QueueKeys } from '#engine/scheduler/stats/queue-keys'
+import { apiLimits, type MessageOutputs } from '#proto'
+import { checkPaging } from '../request/paging.ts'
+import { checkRange, checkRateLimit, checkText } from '../request/policy-input.ts'
+import { change, notFound, refresh, type ResourceContext } from '../request/resource-calls.ts'
+import type { CallContext } from '../request/status.ts'
+import { checkNamespace, checkRequestId } from '../request/validate.ts'
+import { checkConcurrencyKey } from '../tasks/task-extras.ts'
+import type { ServiceContext } from '../tasks/task-service.ts'
+import { checkQueueId } from './queue-input.ts'
 
 export interface KeyContext extends ResourceContext {
   /** Keys with tasks, behind `after`, of all shards. */

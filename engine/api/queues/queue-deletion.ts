@@ -4,20 +4,20 @@
 //   Y4. A queue goes only when none of its tasks is left to run, and no schedule names it. A task
 //       that was accepted in the same moment runs all the same.
 
-import type { MessageOutputs } from '#proto'
-import { SchedulerError } from '#engine/kernel/errors'
-import type { OperationService } from '../operations/operation-service.ts'
-import type { CallContext } from '../request/status.ts'
-import { checkNamespace, checkRequestId } from '../tasks/task-input.ts'
-import { Violations } from '../request/validate.ts'
 import { keyRemovals } from '#engine/catalog/key-record'
+import { drainingOf, type QueueName } from '#engine/catalog/queue-record'
 import type { ResourceChange } from '#engine/catalog/resource-table'
+import { defaultQueue } from '#engine/kernel/default-names'
+import { SchedulerError } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
+import type { MessageOutputs } from '#proto'
+import type { OperationService } from '../operations/operation-service.ts'
+import { change, checkEtag, refresh, type ResourceContext } from '../request/resource-calls.ts'
+import type { QueueUsers } from '../request/schedule-users.ts'
+import type { CallContext } from '../request/status.ts'
+import { checkNamespace, checkRequestId } from '../request/validate.ts'
 import { checkQueueId } from './queue-input.ts'
 import { liveCount, type StatsReader } from './queue-stats-reader.ts'
-import type { QueueUsers } from '../request/schedule-users.ts'
-import { change, checkEtag, type ResourceContext, refresh } from '../request/resource-calls.ts'
-import { defaultQueue } from '#engine/catalog/resource-view'
-import { drainingOf, type QueueName } from '#engine/catalog/queue-record'
 
 export interface DeletionContext extends ResourceContext {
   readonly stats: StatsReader

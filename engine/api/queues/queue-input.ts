@@ -1,14 +1,14 @@
 // What a client says of a queue, checked.
 // Owns: validation of queues, and what of a request may not be set.
 
+import type { Violations } from '#engine/kernel/violations'
 import { apiLimits, type MessageOutputs, namePatterns } from '#proto'
 import { checkLabels } from '../request/label-input.ts'
-import { type Violations } from '../request/validate.ts'
 import {
+  checkDeadLetterPolicy,
   checkDuration,
   checkRange,
   checkRateLimit,
-  checkDeadLetterPolicy,
   checkRetention,
   checkRetryPolicy,
   checkText,

@@ -2,38 +2,45 @@
 // Owns: what a pause means in the record, and that `default` is always there.  Does not: keep
 // tasks, or hold them back (the leaders of the shards do, by ResourceView).
 
-import type { MessageOutputs } from '#proto'
-import { SchedulerError } from '#engine/kernel/errors'
-import type { Started } from '../operations/operation-service.ts'
+import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
+import {
+  definitionOnly,
+  isPaused,
+  putOf,
+  queueCodec,
+  type QueueName,
+} from '#engine/catalog/queue-record'
 import type { ResourceChange } from '#engine/catalog/resource-table'
 import type { Resource } from '#engine/catalog/resource-view'
-import { checkPaging } from '../request/paging.ts'
-import type { CallContext } from '../request/status.ts'
-import { checkNamespace, checkRequestId } from '../tasks/task-input.ts'
-import { timestampMs, toTimestamp, Violations } from '../request/validate.ts'
-import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
-import { mergeMasked } from '../request/field-mask.ts'
+import { SchedulerError } from '#engine/kernel/errors'
 import { labelsMatch, parseSelector } from '#engine/kernel/label-selector'
+import { Violations } from '#engine/kernel/violations'
+import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
+import type { MessageOutputs } from '#proto'
+import type { Started } from '../operations/operation-service.ts'
+import { mergeMasked } from '../request/field-mask.ts'
+import { checkPaging } from '../request/paging.ts'
 import { checkText } from '../request/policy-input.ts'
-import { definitionOnly, putOf, queueCodec, type QueueName } from '#engine/catalog/queue-record'
-import type { QueueUsers } from '../request/schedule-users.ts'
-import {
-  type QueueStats,
-  type QueueWorker,
-  type StatsReader,
-  statsToWire,
-} from './queue-stats-reader.ts'
-import { checkQueueCount } from '../tasks/task-quotas.ts'
-import { checkQueue, checkQueueId, queueFields } from './queue-input.ts'
 import {
   change,
   checkEtag,
   etagOf,
   notFound,
   pageOf,
-  type ResourceContext,
   refresh,
+  type ResourceContext,
 } from '../request/resource-calls.ts'
+import type { QueueUsers } from '../request/schedule-users.ts'
+import type { CallContext } from '../request/status.ts'
+import { checkNamespace, checkRequestId } from '../request/validate.ts'
+import { checkQueueCount } from '../tasks/task-quotas.ts'
+import { checkQueue, checkQueueId, queueFields } from './queue-input.ts'
+import {
+  type QueueStats,
+  type QueueWorker,
+  type StatsReader,
+  statsToWire,
+} from './queue-stats-reader.ts'
 
 type Queue = MessageOutputs['Queue']
 type Named = Pick<MessageOutputs['GetQueueRequest'], 'namespace' | 'queueId'>
@@ -354,13 +361,6 @@ const running = 'QUEUE_STATE_RUNNING'
 /** Whatever was given: these have calls of their own. */
 const asMade = { state: 'QUEUE_STATE_UNSPECIFIED', pause: null, drain: null } as const
 const waitingStates = ['PENDING', 'READY', 'RETRYING']
-
-/** Whether tasks of the queue are held back at this time. */
-export function isPaused(queue: Pick<Queue, 'state' | 'pause'>, nowMs: number): boolean {
-  if (queue.state !== 'QUEUE_STATE_PAUSED') return false
-  const untilMs = timestampMs(queue.pause?.until)
-  return untilMs === undefined || nowMs < untilMs
-}
 
 function empty(name: QueueName): Queue {
   return { ...queueCodec.decode(new Uint8Array(0)), namespace: name.namespace, queueId: name.id }

@@ -2,13 +2,13 @@
 // Owns: the calls and the words of the answer.  Does not: count (engine/scheduler/stats/queue-stats.ts).
 
 import type { GroupId } from '#base/brand'
-import type { MessageOutputs } from '#proto'
-import { combined, type QueueNumbers } from '#engine/scheduler/stats/queue-stats'
+import { toTimestamp } from '#engine/kernel/wire-time'
 import type { HostDelay } from '#engine/scheduler/limits/host-delays'
+import { combined, type QueueNumbers } from '#engine/scheduler/stats/queue-stats'
 import { hostReasons } from '#engine/scheduler/stats/task-hold'
+import type { MessageOutputs } from '#proto'
 import type { CallContext } from '../request/status.ts'
 import type { ServiceContext } from '../tasks/task-service.ts'
-import { toTimestamp } from '../request/validate.ts'
 
 export type QueueStats = MessageOutputs['QueueStats']
 

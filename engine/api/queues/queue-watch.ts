@@ -5,12 +5,12 @@
 
 import type { Clock } from '#base/clock'
 import { putOf } from '#engine/catalog/queue-record'
-import type { StatsReader } from './queue-stats-reader.ts'
 import type { ResourceDoor } from '#engine/catalog/resource-store'
 import type { QueueMessage, Resource, ResourceView } from '#engine/catalog/resource-view'
-import { durationMs, timestampMs } from '../request/validate.ts'
 import { directoryEvent } from '#engine/cluster/metadata/journal'
+import { durationMs, timestampMs } from '#engine/kernel/wire-time'
 import type { LoggedEvent } from '#engine/shard/event-log'
+import type { StatsReader } from './queue-stats-reader.ts'
 
 export const queueWatchLimits = {
   /** Between two looks. */

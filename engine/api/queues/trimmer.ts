@@ -9,18 +9,17 @@
 
 import type { GroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
-import { apiLimits, type MessageOutputs, shardOf } from '#proto'
-import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
-import type { KeptTask, KeptTasks } from '#engine/shard/query/retained-tasks'
-import { KeptBounds, type KeptPlace } from '#engine/catalog/retention-counts'
-import { putOf } from '#engine/catalog/queue-record'
-import { isPaused } from './queue-service.ts'
+import { isPaused, putOf } from '#engine/catalog/queue-record'
 import type { ResourceDoor } from '#engine/catalog/resource-store'
 import type { ResourceView } from '#engine/catalog/resource-view'
-import type { Router } from '#engine/cluster/router'
-import { toTimestamp } from '../request/validate.ts'
+import { KeptBounds, type KeptPlace } from '#engine/catalog/retention-counts'
 import { directoryEvent } from '#engine/cluster/metadata/journal'
+import type { Router } from '#engine/cluster/router'
+import { toTimestamp } from '#engine/kernel/wire-time'
+import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
 import type { LoggedEvent } from '#engine/shard/event-log'
+import type { KeptTask, KeptTasks } from '#engine/shard/query/retained-tasks'
+import { apiLimits, type MessageOutputs, shardOf } from '#proto'
 
 export const trimLimits = {
   /** Between two rounds. */

@@ -2,8 +2,8 @@
 // Owns: paths of update masks, snake_case as clients write them, into messages as the codec gives
 // them. Does not: check values.
 
+import type { Violations } from '#engine/kernel/violations'
 import { type MessageName, withField } from '#proto'
-import type { Violations } from './validate.ts'
 
 type Message = Readonly<Record<string, unknown>>
 

@@ -1,8 +1,8 @@
 // Pages of lists: how many at a time, and where to go on.
 // Owns: the checks of page_size and page_token.  Does not: say what a token means.
 
+import type { Violations } from '#engine/kernel/violations'
 import { apiLimits } from '#proto'
-import type { Violations } from './validate.ts'
 
 export interface Paging {
   readonly pageSize: number

@@ -2,8 +2,9 @@
 // and is inherited field by field when a task is made.
 // Owns: the ranges as sched/v1/policy.proto states them.  Does not: fill in defaults.
 
+import type { Violations } from '#engine/kernel/violations'
+import { durationMs, type WireTimestamp } from '#engine/kernel/wire-time'
 import { apiLimits, type MessageOutputs } from '#proto'
-import { durationMs, type Violations, type WireTimestamp } from './validate.ts'
 
 /** A place in the request: its path ends without a dot. */
 export interface Place {

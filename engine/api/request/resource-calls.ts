@@ -5,12 +5,12 @@
 
 import type { Clock } from '#base/clock'
 import type { RandomInt } from '#base/prng'
-import { SchedulerError } from '#engine/kernel/errors'
 import type { ResourceDoor } from '#engine/catalog/resource-store'
 import type { ResourceChange, ResourceOutcome } from '#engine/catalog/resource-table'
 import type { ResourceView } from '#engine/catalog/resource-view'
+import { SchedulerError } from '#engine/kernel/errors'
+import { hash53 } from '#engine/kernel/hash'
 import type { CallContext } from './status.ts'
-import { hash53 } from './validate.ts'
 
 /** Tries of a change without etag when someone else writes at the same time. */
 const changeTriesMax = 8

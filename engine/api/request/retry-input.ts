@@ -1,12 +1,13 @@
 // What a client says of retries, checked and turned into the machine's policy.
 // Owns: bounds, defaults, rules.  Does not: judge attempts (delivery/retry-rules.ts).
 
+import type { WireTimestamp } from '#engine/kernel/wire-time'
+import type { WireRetryPolicy, WireRetryRule } from '#engine/kernel/wire-types'
+import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
 import type { RetryPolicy } from '#machine'
 import { apiLimits } from '#proto'
-import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
 import { checkDuration } from './policy-input.ts'
-import { checkSpan, type InputContext, type Span, type WireTimestamp } from './validate.ts'
-import type { WireRetryPolicy, WireRetryRule } from '#engine/kernel/wire-types'
+import { checkSpan, type InputContext, type Span } from './validate.ts'
 
 export function retryPolicy(
   policy: WireRetryPolicy | null | undefined,

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { contentBits } from './validate.ts'
+import { contentBits } from '#engine/kernel/hash'
 
 test('the same content has the same bits in every version', () => {
   const webhook = { url: 'http://127.0.0.1:1234/hook', method: 0, headers: {} }

@@ -2,36 +2,11 @@
 // at once. Owns: the collector and the checks that several requests share.
 
 import type { RandomInt } from '#base/prng'
-import { apiLimits } from '#proto'
 import type { BrokerKind } from '#engine/catalog/broker-kinds'
-import { type FieldViolation, SchedulerError } from '#engine/kernel/errors'
-
-/** Violations reported at a time. */
-const violationsMax = 20
-
-export class Violations {
-  private readonly list: FieldViolation[] = []
-
-  add(field: string, description: string): void {
-    if (this.list.length < violationsMax) this.list.push({ field, description })
-  }
-
-  get any(): boolean {
-    return this.list.length > 0
-  }
-
-  toError(): SchedulerError {
-    const [first] = this.list
-    const more = this.list.length > 1 ? ` (and ${this.list.length - 1} more)` : ''
-    const message = first === undefined ? 'invalid' : `${first.field}: ${first.description}${more}`
-    return new SchedulerError('INVALID_ARGUMENT', message, { violations: [...this.list] })
-  }
-
-  /** Throws when something was wrong. */
-  check(): void {
-    if (this.any) throw this.toError()
-  }
-}
+import { defaultNamespace } from '#engine/kernel/default-names'
+import { Violations } from '#engine/kernel/violations'
+import { durationMs, type WireTimestamp } from '#engine/kernel/wire-time'
+import { apiLimits, namePatterns } from '#proto'
 
 /** Where in its window a task is: by its name, or drawn. */
 export interface JitterSource {
@@ -87,104 +62,22 @@ export function checkSpan(
   return ms
 }
 
-export interface WireTimestamp {
-  readonly seconds?: string | number
-  readonly nanos?: number
-}
-
-/** Milliseconds, rounded up: a task is never early. Undefined: absent. */
-export function timestampMs(value: WireTimestamp | null | undefined): number | undefined {
-  if (value === null || value === undefined) return undefined
-  return Number(value.seconds ?? 0) * 1_000 + Math.ceil((value.nanos ?? 0) / 1_000_000)
-}
-
-export const durationMs = timestampMs
-
-export function toTimestamp(ms: number): WireTimestamp | null {
-  if (ms <= 0) return null
-  const seconds = Math.floor(ms / 1_000)
-  return { seconds: String(seconds), nanos: (ms - seconds * 1_000) * 1_000_000 }
-}
-
-export function toDuration(ms: number): WireTimestamp {
-  const seconds = Math.floor(ms / 1_000)
-  return { seconds: String(seconds), nanos: Math.round((ms - seconds * 1_000) * 1_000_000) }
-}
-
-/** A 53-bit hash of a text: two 32-bit FNV-1a lanes, finished by murmur3's mixer. Never 0. */
-export function hash53(text: string): number {
-  let a = 0x811c9dc5
-  let b = 0x9747b28c
-  for (let i = 0; i < text.length; i += 1) {
-    const c = text.charCodeAt(i)
-    a = Math.imul(a ^ c, 0x01000193)
-    b = Math.imul(b ^ (c + 0x9e37), 0x5bd1e995)
+export function checkNamespace(v: Violations, field: string, value: string | undefined): string {
+  if (value === undefined || value === '') return defaultNamespace
+  if (!namePatterns.namespace.test(value)) {
+    v.add(field, 'must be 1 to 63 of [a-z0-9-]')
   }
-  const high = mix(a) & 0x1fffff
-  const low = mix(b ^ a) >>> 0
-  const hash = high * 0x100000000 + low
-  return hash === 0 ? 1 : hash
+  return value
 }
 
-/**
- * 21 bits of anything that messages are made of: equal content has equal bits, and other content
- * other ones in all but one of two million cases. The order of a map's keys is nobody's choice, and
- * a time may be computed anew from now by a client that repeats itself: both are left out.
- */
-export function contentBits(...parts: readonly unknown[]): number {
-  return mix(parts.reduce((bits: number, part) => digested(bits, part), 0x811c9dc5)) & 0x1fffff
-}
-
-function digested(bits: number, value: unknown): number {
-  if (value instanceof Uint8Array) {
-    let h = Math.imul(bits ^ value.length, 0x01000193)
-    for (const byte of value) h = Math.imul(h ^ byte, 0x01000193)
-    return h
+export function checkRequestId(
+  v: Violations,
+  value: string | undefined,
+  field: string = 'request_id',
+): string {
+  if (value === undefined || value === '') return ''
+  if (!namePatterns.requestId.test(value)) {
+    v.add(field, 'must be 1 to 128 visible ASCII characters')
   }
-  if (typeof value === 'object' && value !== null) {
-    let h = Math.imul(bits ^ 0x7b, 0x01000193)
-    const parts = value as Readonly<Record<string, unknown>>
-    for (const key of countedKeys(parts)) h = digested(digested(h, key), parts[key])
-    return h
-  }
-  // As of the text `${typeof value} ${value}`, without making it.
-  const [type, text] = [typeof value, String(value)]
-  const h = Math.imul(bits ^ (type.length + 1 + text.length), 0x01000193)
-  return digestedText(Math.imul(digestedText(h, type) ^ 0x20, 0x01000193), text)
-}
-
-function digestedText(bits: number, text: string): number {
-  let h = bits
-  for (let i = 0; i < text.length; i += 1) h = Math.imul(h ^ text.charCodeAt(i), 0x01000193)
-  return h
-}
-
-/** Messages of a kind come with the same keys in the same order: sorted once each. */
-const ordersMax = 1_000
-const orders = new Map<string, { readonly of: readonly string[]; readonly order: string[] }>()
-
-/** Those that count, in their order. */
-function countedKeys(value: object): readonly string[] {
-  const of = Object.keys(value)
-  if (Array.isArray(value)) return of
-  const [first = ''] = of
-  const known = orders.get(first)
-  if (known !== undefined && isSameList(known.of, of)) return known.order
-  const order = of.filter((key) => !/Time$|^until$/.test(key)).sort()
-  if (orders.size >= ordersMax) orders.clear()
-  orders.set(first, { of, order })
-  return order
-}
-
-function isSameList(a: readonly string[], b: readonly string[]): boolean {
-  if (a.length !== b.length) return false
-  for (let i = 0; i < a.length; i += 1) if (a[i] !== b[i]) return false
-  return true
-}
-
-function mix(value: number): number {
-  let h = value
-  h = Math.imul(h ^ (h >>> 16), 0x85ebca6b)
-  h = Math.imul(h ^ (h >>> 13), 0xc2b2ae35)
-  return (h ^ (h >>> 16)) >>> 0
+  return value
 }

@@ -4,23 +4,23 @@
 
 import type { GroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
+import type { OperationRequest } from '#engine/catalog/operation-record'
+import type { Router } from '#engine/cluster/router'
+import { SchedulerError } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
+import { splitKey } from '#machine'
+import { ScheduleCache, type TimeSources } from '#engine/scheduler/schedules/schedule-times'
+import { commandToFields } from '#engine/shard/codec/command-codec'
 import { type Command, lifeOf, type Outcome, type ScheduleRecord } from '#machine'
 import { apiCodec, apiLimits } from '#proto'
-import { commandToFields } from '#engine/shard/codec/command-codec'
-import { SchedulerError } from '#engine/kernel/errors'
-import type { Router } from '#engine/cluster/router'
-import { scheduleMatcher } from './schedule-filter.ts'
-import { splitKey } from '../tasks/task-output.ts'
-import { cancelRunsOf, hasUnlistedRuns } from './unlisted-runs.ts'
-import { Violations } from '../request/validate.ts'
-import { ScheduleCache, type TimeSources } from '#engine/scheduler/schedules/schedule-times'
-import type { OperationRequest } from '#engine/catalog/operation-record'
 import type {
   OperationStep,
   OperationSteps,
   PageOptions,
   PageResult,
 } from '../operations/operation-runner.ts'
+import { scheduleMatcher } from './schedule-filter.ts'
+import { cancelRunsOf, hasUnlistedRuns } from './unlisted-runs.ts'
 
 /** Schedules that one page looks at, matching or not. */
 const scanPerPageMax = 500

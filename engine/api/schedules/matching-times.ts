@@ -2,9 +2,9 @@
 // to be known of each.
 // Owns: MatchingTime.  Does not: compute (schedule/).
 
-import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
+import { toTimestamp, type WireTimestamp } from '#engine/kernel/wire-time'
 import { zoneOf } from '#engine/schedule/index'
-import { toTimestamp, type WireTimestamp } from '../request/validate.ts'
+import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 
 export interface MatchingTime {
   readonly nominalTime: WireTimestamp | null

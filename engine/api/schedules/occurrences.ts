@@ -4,6 +4,11 @@
 // passes over now, runs that wait.  Does not: decide about occurrences.
 //   J9. Each occurrence is listed once; a record of its own goes before a range.
 
+import { Violations } from '#engine/kernel/violations'
+import { timestampMs } from '#engine/kernel/wire-time'
+import { newestTimes } from '#engine/scheduler/schedules/newest-times'
+import { compiledOf, type ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
+import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
 import {
   lifeOf,
   occurrenceKey,
@@ -13,9 +18,9 @@ import {
   type TaskRecord,
 } from '#machine'
 import { apiLimits, type MessageOutputs } from '#proto'
-import { newestTimes } from '#engine/scheduler/schedules/newest-times'
-import { compiledOf, type ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 import { checkPaging } from '../request/paging.ts'
+import type { CallContext } from '../request/status.ts'
+import { taskToWire, visibleState } from '#engine/shard/task-output'
 import {
   notFound,
   occurrenceTask,
@@ -23,10 +28,6 @@ import {
   type SchedulePlace,
   waitingTask,
 } from './schedule-calls.ts'
-import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
-import type { CallContext } from '../request/status.ts'
-import { taskToWire, visibleState } from '../tasks/task-output.ts'
-import { timestampMs, Violations } from '../request/validate.ts'
 
 type ListRequest = MessageOutputs['ListOccurrencesRequest']
 

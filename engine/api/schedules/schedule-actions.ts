@@ -2,12 +2,21 @@
 // Owns: what a resumption releases, and what a manual run is told as.  Does not: change
 // definitions (schedule-service.ts), backfill (schedule-backfill.ts).
 
-import { lifeOf, occurrenceKey, type ScheduleRecord } from '#machine'
-import { apiLimits, type MessageOutputs } from '#proto'
 import { afterWrite, SchedulerError } from '#engine/kernel/errors'
-import { checkText } from '../request/policy-input.ts'
+import { contentBits } from '#engine/kernel/hash'
+import { Violations } from '#engine/kernel/violations'
+import { timestampMs } from '#engine/kernel/wire-time'
+import { splitKey } from '#machine'
 import { planStep } from '#engine/scheduler/schedules/schedule-steps'
 import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
+import { taskToWire } from '#engine/shard/task-output'
+import { lifeOf, occurrenceKey, type ScheduleRecord } from '#machine'
+import { apiLimits, type MessageOutputs } from '#proto'
+import { checkText } from '../request/policy-input.ts'
+import type { CallContext } from '../request/status.ts'
+import { checkRequestId } from '../request/validate.ts'
+import { checkEtag, commandBytes, hashOf } from '../tasks/task-calls.ts'
+import { checkOverrides, type Overrides, withOverrides } from '../tasks/task-overrides.ts'
 import {
   accepted,
   notFound,
@@ -15,12 +24,6 @@ import {
   type ScheduleCalls,
   waitingTask,
 } from './schedule-calls.ts'
-import type { CallContext } from '../request/status.ts'
-import { checkEtag, commandBytes, hashOf } from '../tasks/task-calls.ts'
-import { checkRequestId } from '../tasks/task-input.ts'
-import { splitKey, taskToWire } from '../tasks/task-output.ts'
-import { checkOverrides, type Overrides, withOverrides } from '../tasks/task-overrides.ts'
-import { contentBits, timestampMs, Violations } from '../request/validate.ts'
 
 type OverlapName = MessageOutputs['TriggerScheduleRequest']['overlapPolicy']
 type Overlap = ReturnType<typeof lifeOf>['policy']['overlap']

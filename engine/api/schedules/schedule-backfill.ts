@@ -3,27 +3,28 @@
 //   J10. A page may be done twice: an occurrence has one name, and what has run does not run again.
 
 import type { GroupId } from '#base/brand'
-import { lifeOf, occurrenceKey, type Outcome, type ScheduleRecord } from '#machine'
-import { apiCodec, apiLimits, type MessageOutputs, shardOf } from '#proto'
-import { commandToFields } from '#engine/shard/codec/command-codec'
-import { SchedulerError } from '#engine/kernel/errors'
-import type { OperationService } from '../operations/operation-service.ts'
+import type { Clock } from '#base/clock'
 import type { OperationRequest } from '#engine/catalog/operation-record'
-import type { OperationStep, PageOptions, PageResult } from '../operations/operation-runner.ts'
 import type { Router } from '#engine/cluster/router'
+import { SchedulerError } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
+import { timestampMs } from '#engine/kernel/wire-time'
 import { newestTimes } from '#engine/scheduler/schedules/newest-times'
 import {
   ScheduleCache,
   type ScheduleTimes,
   type TimeSources,
 } from '#engine/scheduler/schedules/schedule-times'
-import type { Clock } from '#base/clock'
+import { commandToFields } from '#engine/shard/codec/command-codec'
+import { lifeOf, occurrenceKey, type Outcome, type ScheduleRecord } from '#machine'
+import { apiCodec, apiLimits, type MessageOutputs, shardOf } from '#proto'
+import type { OperationStep, PageOptions, PageResult } from '../operations/operation-runner.ts'
+import type { OperationService } from '../operations/operation-service.ts'
+import type { CallContext } from '../request/status.ts'
+import { checkRequestId } from '../request/validate.ts'
+import { checkOverrides, withOverrides } from '../tasks/task-overrides.ts'
 import { overlapOf, type ScheduleActions } from './schedule-actions.ts'
 import type { ScheduleCalls } from './schedule-calls.ts'
-import type { CallContext } from '../request/status.ts'
-import { checkRequestId } from '../tasks/task-input.ts'
-import { checkOverrides, withOverrides } from '../tasks/task-overrides.ts'
-import { timestampMs, Violations } from '../request/validate.ts'
 
 type Request = MessageOutputs['BackfillScheduleRequest']
 

@@ -3,6 +3,16 @@
 // Owns: refusals as errors.  Does not: know any method.
 
 import type { GroupId } from '#base/brand'
+import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
+import type { WriteAnswer } from '#engine/scheduler/local-shard'
+import {
+  ScheduleCache,
+  type ScheduleTimes,
+  sourcesOf,
+  type TimeSources,
+} from '#engine/scheduler/schedules/schedule-times'
+import { commandToFields } from '#engine/shard/codec/command-codec'
 import {
   type BufferedRun,
   type Command,
@@ -13,22 +23,12 @@ import {
   type TaskRecord,
 } from '#machine'
 import { namePatterns, shardOf } from '#proto'
-import { commandToFields } from '#engine/shard/codec/command-codec'
-import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
 import type { ResourceContext } from '../request/resource-calls.ts'
-import type { WriteAnswer } from '#engine/scheduler/local-shard'
-import {
-  ScheduleCache,
-  type ScheduleTimes,
-  sourcesOf,
-  type TimeSources,
-} from '#engine/scheduler/schedules/schedule-times'
-import { scheduleToWire } from './schedule-output.ts'
 import type { CallContext } from '../request/status.ts'
+import { checkNamespace } from '../request/validate.ts'
 import { type Accepted, commandBytes, inFlight, type ServiceContext } from '../tasks/task-calls.ts'
-import { checkNamespace } from '../tasks/task-input.ts'
-import { etagOf } from '../tasks/task-output.ts'
-import { Violations } from '../request/validate.ts'
+import { etagOf } from '#engine/shard/task-output'
+import { scheduleToWire } from './schedule-output.ts'
 
 export interface ScheduleName {
   readonly namespace?: string

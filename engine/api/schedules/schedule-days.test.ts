@@ -3,11 +3,11 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { make, start, type Told } from '../testing/schedule-requests.ts'
-import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
+import { timestampMs, type WireTimestamp } from '#engine/kernel/wire-time'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
+import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
+import { make, start, type Told } from '../testing/schedule-requests.ts'
 import { iso } from './schedule-summary.ts'
-import { timestampMs, type WireTimestamp } from '../request/validate.ts'
 
 const day = { every: { seconds: '86400' }, anchor: 'INTERVAL_ANCHOR_START' }
 // Two days before the clocks go forward in Berlin.

@@ -1,6 +1,12 @@
 // ExplainSchedule: what a schedule means, when it runs next, and why it ran at a time or did not.
 // Owns: the sentences, made of the record, its occurrences and its times.  Does not: decide.
 
+import { Violations } from '#engine/kernel/violations'
+import { durationMs, timestampMs, toTimestamp } from '#engine/kernel/wire-time'
+import { splitKey } from '#machine'
+import { zoneOf } from '#engine/schedule/index'
+import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
+import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
 import {
   lifeOf,
   occurrenceKey,
@@ -10,21 +16,16 @@ import {
   type TaskRecord,
 } from '#machine'
 import { apiLimits, type MessageOutputs } from '#proto'
-import { zoneOf } from '#engine/schedule/index'
-import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
+import type { CallContext } from '../request/status.ts'
+import { checkNamespace } from '../request/validate.ts'
+import type { Explanation } from '../tasks/task-explain.ts'
 import { matchingTimes } from './matching-times.ts'
 import type { OccurrenceLists } from './occurrences.ts'
 import type { ReadSchedule, ScheduleCalls } from './schedule-calls.ts'
 import { heldUpBy } from './schedule-held-up.ts'
 import { awaitedMs } from './schedule-output.ts'
 import { timesOfSpec } from './schedule-reads.ts'
-import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
 import { iso, spanWords, summaryOf } from './schedule-summary.ts'
-import type { CallContext } from '../request/status.ts'
-import type { Explanation } from '../tasks/task-explain.ts'
-import { checkNamespace } from '../tasks/task-input.ts'
-import { splitKey } from '../tasks/task-output.ts'
-import { durationMs, timestampMs, toTimestamp, Violations } from '../request/validate.ts'
 
 type Request = MessageOutputs['ExplainScheduleRequest']
 

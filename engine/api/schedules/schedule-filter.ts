@@ -2,16 +2,17 @@
 // Owns: its checks and the predicate.  Does not: look for schedules (schedule-reads.ts,
 // api/schedules/bulk-schedules.ts).
 
-import { lifeOf, type ScheduleRecord } from '#machine'
-import type { MessageOutputs } from '#proto'
-import { targetOf } from '#engine/shard/query/task-filter'
 import { labelsMatch, parseSelector } from '#engine/kernel/label-selector'
+import type { Violations } from '#engine/kernel/violations'
+import { durationMs, timestampMs } from '#engine/kernel/wire-time'
+import { splitKey } from '#machine'
 import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
-import { nextRunMs, stateOf } from './schedule-output.ts'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
-import { splitKey } from '../tasks/task-output.ts'
-import { durationMs, timestampMs, type Violations } from '../request/validate.ts'
+import { targetOf } from '#engine/shard/query/task-filter'
+import { lifeOf, type ScheduleRecord } from '#machine'
+import type { MessageOutputs } from '#proto'
+import { nextRunMs, stateOf } from './schedule-output.ts'
 
 export type ScheduleFilter = MessageOutputs['ScheduleFilter']
 export type Match = (schedule: ScheduleRecord) => boolean

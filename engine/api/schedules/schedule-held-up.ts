@@ -2,13 +2,13 @@
 // Owns: the sentences, with what to do about it.  Does not: decide about overlaps
 // (machine/schedule-runs.ts).
 
+import { toTimestamp } from '#engine/kernel/wire-time'
+import { splitKey } from '#machine'
 import { lifeOf, occurrenceKey, type ScheduleLife, type TaskRecord } from '#machine'
-import type { ReadSchedule, ScheduleCalls } from './schedule-calls.ts'
-import { iso } from './schedule-summary.ts'
 import type { CallContext } from '../request/status.ts'
 import type { Explanation } from '../tasks/task-explain.ts'
-import { splitKey } from '../tasks/task-output.ts'
-import { toTimestamp } from '../request/validate.ts'
+import type { ReadSchedule, ScheduleCalls } from './schedule-calls.ts'
+import { iso } from './schedule-summary.ts'
 
 /** Runs that are named: who has more of them has the same fault in all. */
 const runsNamedMax = 5

@@ -2,24 +2,26 @@
 // Owns: validation of schedules and their policies; what can not be honoured is refused by name.
 // Does not: check the template's task fields (task-input.ts) nor the times (schedule/spec.ts).
 
-import type { ScheduleCallback, SchedulePolicy, TaskDefinition } from '#machine'
-import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
-import { checkDuration, checkRange, checkRetention, checkText } from '../request/policy-input.ts'
 import { raised, retentionsOf } from '#engine/catalog/retention'
-import type { TaskDefaults } from '../tasks/task-defaults.ts'
+import { defaultQueue } from '#engine/kernel/default-names'
+import type { Violations } from '#engine/kernel/violations'
+import { durationMs, timestampMs, toDuration } from '#engine/kernel/wire-time'
+import type { WireTask } from '#engine/kernel/wire-types'
 import { definitionFaults, SpecError } from '#engine/schedule/index'
 import {
   compiledOf,
   type ScheduleTimes,
   type TimeSources,
 } from '#engine/scheduler/schedules/schedule-times'
-import { checkLabels, checkMetadata } from '../request/label-input.ts'
-import { untilNextRun } from '../request/retry-input.ts'
 import type { ScheduleMessage, StoredSchedule } from '#engine/shard/codec/schedule-spec'
 import { decodeSpec, encodeSpec } from '#engine/shard/codec/task-spec'
-import { defaultQueue, definitionOf } from '../tasks/task-input.ts'
-import { durationMs, timestampMs, toDuration, type Violations } from '../request/validate.ts'
-import type { WireTask } from '#engine/kernel/wire-types'
+import type { ScheduleCallback, SchedulePolicy, TaskDefinition } from '#machine'
+import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
+import { checkLabels, checkMetadata } from '../request/label-input.ts'
+import { checkDuration, checkRange, checkRetention, checkText } from '../request/policy-input.ts'
+import { untilNextRun } from '../request/retry-input.ts'
+import type { TaskDefaults } from '../tasks/task-defaults.ts'
+import { definitionOf } from '../tasks/task-input.ts'
 
 export interface CheckedSchedule {
   readonly stored: StoredSchedule

@@ -4,6 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { WireTimestamp } from '#engine/kernel/wire-time'
 import { nextTurn } from '#engine/testing/solo-group'
 import {
   at,
@@ -13,12 +14,11 @@ import {
   occurrences,
   type Page,
   start,
-  template,
   taskOf,
   type TaskTold,
+  template,
   type Told,
 } from '../testing/schedule-requests.ts'
-import type { WireTimestamp } from '../request/validate.ts'
 
 test('every occurrence of a pause is a SKIPPED one, also before it is over', async (t) => {
   const { fixture, startMs } = await start(t)

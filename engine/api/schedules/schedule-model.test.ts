@@ -4,14 +4,14 @@
 // naive model of a schedule. PLAN_CASES=200 runs longer, PLAN_SEED=n other ones.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
-import { occurrenceKey, type OverlapPolicy, type SchedulePolicy } from '#machine'
-import { until } from '#engine/testing/solo-group'
+import { timestampMs, toDuration } from '#engine/kernel/wire-time'
 import { ScheduleModel } from '#engine/scheduler/testing/schedule-model'
-import { at, type Page } from '../testing/schedule-requests.ts'
+import { until } from '#engine/testing/solo-group'
+import { occurrenceKey, type OverlapPolicy, type SchedulePolicy } from '#machine'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
-import { timestampMs, toDuration } from '../request/validate.ts'
+import { at, type Page } from '../testing/schedule-requests.ts'
 
 const cases = Number(process.env['PLAN_CASES'] ?? 8)
 const firstSeed = Number(process.env['PLAN_SEED'] ?? 1)

@@ -1,6 +1,13 @@
 // Schedules as the public API shows them.
 // Owns: the mapping.  Does not: decide who may see them.
 
+import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
+import { splitKey } from '#machine'
+import { type Evaluator, tzdataVersion } from '#engine/schedule/index'
+import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
+import { decodeSchedule, type ScheduleMessage } from '#engine/shard/codec/schedule-spec'
+import { specToWire } from '#engine/shard/codec/task-spec'
+import { etagOf, visibleState } from '#engine/shard/task-output'
 import {
   lifeOf,
   occurrenceKey,
@@ -10,12 +17,6 @@ import {
   type TaskRecord,
 } from '#machine'
 import { apiLimits, type MessageOutputs } from '#proto'
-import { type Evaluator, tzdataVersion } from '#engine/schedule/index'
-import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
-import { type ScheduleMessage, decodeSchedule } from '#engine/shard/codec/schedule-spec'
-import { specToWire } from '#engine/shard/codec/task-spec'
-import { etagOf, splitKey, visibleState } from '../tasks/task-output.ts'
-import { toDuration, toTimestamp } from '../request/validate.ts'
 
 /** Runs named at most. */
 const runningNamedMax = 100

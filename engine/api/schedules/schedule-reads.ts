@@ -3,10 +3,10 @@
 // (schedule-explain.ts).
 
 import type { GroupId } from '#base/brand'
-import { lifeOf, occurrenceKey, type ScheduleRecord, type TaskRecord } from '#machine'
-import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
-import { countThatFits, scheduleBytes } from '#engine/shard/query/record-bytes'
 import { SchedulerError } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
+import { durationMs, timestampMs } from '#engine/kernel/wire-time'
+import { splitKey } from '#machine'
 import {
   definitionFaults,
   jitterMs as randomPlace,
@@ -14,15 +14,16 @@ import {
   tzdataVersion,
 } from '#engine/schedule/index'
 import { compiledOf, type ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
+import { countThatFits, scheduleBytes } from '#engine/shard/query/record-bytes'
+import { lifeOf, occurrenceKey, type ScheduleRecord, type TaskRecord } from '#machine'
+import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
 import { checkPaging } from '../request/paging.ts'
+import type { CallContext } from '../request/status.ts'
+import { checkNamespace } from '../request/validate.ts'
+import { type MatchingTime, matchingTimes } from './matching-times.ts'
 import type { ScheduleCalls } from './schedule-calls.ts'
 import { type Match, type ScheduleFilter, scheduleMatcher } from './schedule-filter.ts'
 import { nextRunMs, scheduleToWire, stateOf } from './schedule-output.ts'
-import { type MatchingTime, matchingTimes } from './matching-times.ts'
-import type { CallContext } from '../request/status.ts'
-import { checkNamespace } from '../tasks/task-input.ts'
-import { splitKey } from '../tasks/task-output.ts'
-import { durationMs, timestampMs, Violations } from '../request/validate.ts'
 
 type ListRequest = MessageOutputs['ListSchedulesRequest']
 

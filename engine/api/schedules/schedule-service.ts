@@ -5,25 +5,12 @@
 import { createHash } from 'node:crypto'
 import { pause } from '#base/clock'
 import { drawHex } from '#base/prng'
-import { lifeOf, type ScheduleRecord, type ScheduleStep } from '#machine'
-import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
+import { defaultQueue } from '#engine/kernel/default-names'
 import { afterWrite, SchedulerError } from '#engine/kernel/errors'
-import { checkQuota } from '../tasks/task-quotas.ts'
-import { usageReader } from '../tasks/usage-reader.ts'
-import { mergeMasked } from '../request/field-mask.ts'
-import { refresh } from '../request/resource-calls.ts'
+import { contentBits } from '#engine/kernel/hash'
+import { Violations } from '#engine/kernel/violations'
+import type { WireTask } from '#engine/kernel/wire-types'
 import { planStep } from '#engine/scheduler/schedules/schedule-steps'
-import {
-  accepted,
-  notFound,
-  type ReadSchedule,
-  ScheduleCalls,
-  type SchedulePlace,
-} from './schedule-calls.ts'
-import { newProofs } from '../tasks/webhook-references.ts'
-import { connectionsOf } from '../tasks/message-input.ts'
-import { type CheckedSchedule, checkSchedule } from './schedule-input.ts'
-import { draftToWire } from './schedule-output.ts'
 import {
   decodeSchedule,
   encodeSchedule,
@@ -31,12 +18,27 @@ import {
   type ScheduleMessage,
 } from '#engine/shard/codec/schedule-spec'
 import { specToWire } from '#engine/shard/codec/task-spec'
+import { lifeOf, type ScheduleRecord, type ScheduleStep } from '#machine'
+import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
+import { mergeMasked } from '../request/field-mask.ts'
+import { refresh } from '../request/resource-calls.ts'
 import type { CallContext } from '../request/status.ts'
+import { checkRequestId } from '../request/validate.ts'
+import { connectionsOf } from '../tasks/message-input.ts'
 import { checkEtag, commandBytes, hashOf, type ServiceContext } from '../tasks/task-calls.ts'
-import { checkRequestId, defaultQueue } from '../tasks/task-input.ts'
+import { checkQuota } from '../tasks/task-quotas.ts'
+import { usageReader } from '../tasks/usage-reader.ts'
+import { newProofs } from '../tasks/webhook-references.ts'
+import {
+  accepted,
+  notFound,
+  type ReadSchedule,
+  ScheduleCalls,
+  type SchedulePlace,
+} from './schedule-calls.ts'
+import { type CheckedSchedule, checkSchedule } from './schedule-input.ts'
+import { draftToWire } from './schedule-output.ts'
 import { cancelRunsOf, hasUnlistedRuns } from './unlisted-runs.ts'
-import { contentBits, Violations } from '../request/validate.ts'
-import type { WireTask } from '#engine/kernel/wire-types'
 
 type CreateRequest = MessageOutputs['CreateScheduleRequest']
 type UpdateRequest = MessageOutputs['UpdateScheduleRequest']

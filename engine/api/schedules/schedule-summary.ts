@@ -1,8 +1,8 @@
 // What a schedule means, in a sentence.
 // Owns: the words.  Does not: compute times.
 
+import { durationMs, timestampMs } from '#engine/kernel/wire-time'
 import type { MessageOutputs } from '#proto'
-import { durationMs, timestampMs } from '../request/validate.ts'
 
 type Spec = NonNullable<MessageOutputs['Schedule']['spec']>
 

@@ -3,11 +3,11 @@
 // they are used.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { apiLimits, namePatterns } from '#proto'
-import { isReservedHeader } from '#engine/delivery/webhook/request-headers'
-import { checkHosts, checkText, type Place } from '../request/policy-input.ts'
-import type { Violations } from '../request/validate.ts'
 import type { CredentialMessage } from '#engine/catalog/secrets/secret-records'
+import { isReservedHeader } from '#engine/delivery/webhook/request-headers'
+import type { Violations } from '#engine/kernel/violations'
+import { apiLimits, namePatterns } from '#proto'
+import { checkHosts, checkText, type Place } from '../request/policy-input.ts'
 
 export const credentialKinds = ['bearer', 'basic', 'oauth', 'tls', 'aws', 'header'] as const
 export type CredentialKind = (typeof credentialKinds)[number]

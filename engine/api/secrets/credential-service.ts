@@ -2,21 +2,7 @@
 // Owns: who may read what of them, partial updates over sealed material.  Does not: check kinds
 // (credential-input.ts), seal (keyring.ts), use them (executor/).
 
-import type { MessageOutputs } from '#proto'
-import { mergeMasked } from '../request/field-mask.ts'
-import { change, checkEtag, etagOf, notFound, pageOf, refresh } from '../request/resource-calls.ts'
 import type { ResourceChange, ResourceRecord } from '#engine/catalog/resource-table'
-import { checkPaging } from '../request/paging.ts'
-import type { CallContext } from '../request/status.ts'
-import { checkNamespace, checkRequestId } from '../tasks/task-input.ts'
-import { toTimestamp, Violations } from '../request/validate.ts'
-import { checkCredential, type CredentialKind, credentialKinds, endOf } from './credential-input.ts'
-import {
-  checkName,
-  checkNamespaceExists,
-  type SecretContext,
-  type SecretName,
-} from './secret-name.ts'
 import {
   type CredentialMessage,
   credentialOf,
@@ -25,6 +11,21 @@ import {
   shownCredential,
   withoutMaterial,
 } from '#engine/catalog/secrets/secret-records'
+import { Violations } from '#engine/kernel/violations'
+import { toTimestamp } from '#engine/kernel/wire-time'
+import type { MessageOutputs } from '#proto'
+import { mergeMasked } from '../request/field-mask.ts'
+import { checkPaging } from '../request/paging.ts'
+import { change, checkEtag, etagOf, notFound, pageOf, refresh } from '../request/resource-calls.ts'
+import type { CallContext } from '../request/status.ts'
+import { checkNamespace, checkRequestId } from '../request/validate.ts'
+import { checkCredential, type CredentialKind, credentialKinds, endOf } from './credential-input.ts'
+import {
+  checkName,
+  checkNamespaceExists,
+  type SecretContext,
+  type SecretName,
+} from './secret-name.ts'
 
 type Timestamp = CredentialMessage['createTime']
 

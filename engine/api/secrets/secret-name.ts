@@ -1,11 +1,11 @@
 // How secrets and credentials are named, and what their services need.
 // Owns: the check of names.
 
+import type { Keyring } from '#engine/catalog/secrets/keyring'
+import type { Violations } from '#engine/kernel/violations'
 import { namePatterns } from '#proto'
 import { notFound, type ResourceContext } from '../request/resource-calls.ts'
-import type { Violations } from '../request/validate.ts'
-import { checkNamespace } from '../tasks/task-input.ts'
-import type { Keyring } from '#engine/catalog/secrets/keyring'
+import { checkNamespace } from '../request/validate.ts'
 
 export interface SecretContext extends ResourceContext {
   readonly keyring: Keyring

@@ -2,33 +2,13 @@
 // Owns: their checks, and which of them sign how long.  Does not: sign (signing-key.ts), seal
 // (keyring.ts).
 
-import { apiCodec, type MessageOutputs } from '#proto'
-import { SchedulerError } from '#engine/kernel/errors'
-import {
-  change,
-  notFound,
-  pageOf,
-  refresh,
-  requestHashOf,
-  type WriteCall,
-} from '../request/resource-calls.ts'
 import type { ResourceChange, ResourceRecord } from '#engine/catalog/resource-table'
-import { checkPaging } from '../request/paging.ts'
-import type { CallContext } from '../request/status.ts'
-import { checkNamespace, checkRequestId } from '../tasks/task-input.ts'
-import { checkSpan, timestampMs, toTimestamp, Violations } from '../request/validate.ts'
-import {
-  checkName,
-  checkNamespaceExists,
-  type SecretContext,
-  type SecretName,
-} from './secret-name.ts'
 import {
   encodeSecret,
   recordsOf,
   shownSecret,
-  signingSecretsOf,
   type SigningSecret,
+  signingSecretsOf,
   type WebhookSecretMessage,
 } from '#engine/catalog/secrets/secret-records'
 import {
@@ -39,6 +19,27 @@ import {
   type SigningAlgorithm,
   SigningKeyError,
 } from '#engine/catalog/secrets/signing-key'
+import { SchedulerError } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
+import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
+import { apiCodec, type MessageOutputs } from '#proto'
+import { checkPaging } from '../request/paging.ts'
+import {
+  change,
+  notFound,
+  pageOf,
+  refresh,
+  requestHashOf,
+  type WriteCall,
+} from '../request/resource-calls.ts'
+import type { CallContext } from '../request/status.ts'
+import { checkNamespace, checkRequestId, checkSpan } from '../request/validate.ts'
+import {
+  checkName,
+  checkNamespaceExists,
+  type SecretContext,
+  type SecretName,
+} from './secret-name.ts'
 
 /** Of the namespace's webhooks that name no other. */
 export const defaultSecret = 'default'

@@ -1,13 +1,13 @@
 // Limits of target hosts as the API shows them: set, taken away, listed.
 // Owns: the checks, the names.  Does not: enforce them (engine/scheduler/limits does, as those of queues).
 
-import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
+import { Violations } from '#engine/kernel/violations'
 import { placeOfHost } from '#engine/scheduler/limits/limit-view'
+import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
 import { checkRateLimit } from '../request/policy-input.ts'
 import { change, notFound, type ResourceContext } from '../request/resource-calls.ts'
 import type { CallContext, Handler } from '../request/status.ts'
-import { checkNamespace, checkRequestId } from '../tasks/task-input.ts'
-import { Violations } from '../request/validate.ts'
+import { checkNamespace, checkRequestId } from '../request/validate.ts'
 import { pageOfKind } from './target-pages.ts'
 
 const codec = apiCodec('HostLimit')

@@ -1,10 +1,10 @@
 // A page of what a namespace has of one kind: disabled targets, limits of hosts.
 
+import { Violations } from '#engine/kernel/violations'
 import { checkPaging } from '../request/paging.ts'
+import { type Page, pageOf, refresh, type ResourceContext } from '../request/resource-calls.ts'
 import type { CallContext } from '../request/status.ts'
-import { checkNamespace } from '../tasks/task-input.ts'
-import { Violations } from '../request/validate.ts'
-import { type Page, pageOf, type ResourceContext, refresh } from '../request/resource-calls.ts'
+import { checkNamespace } from '../request/validate.ts'
 
 /** In the order of the keys, as the codec of the kind reads them. */
 export async function pageOfKind<T>(

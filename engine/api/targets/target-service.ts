@@ -1,13 +1,6 @@
 // Disabled targets as the API shows them: listed, enabled, disabled by hand.
 // Owns: the checks.  Does not: know what disables a target by itself (disabled-targets.ts).
 
-import { apiLimits, type MessageOutputs, namePatterns } from '#proto'
-import { change, notFound, type ResourceContext, refresh } from '../request/resource-calls.ts'
-import { checkText } from '../request/policy-input.ts'
-import type { CallContext, Handler } from '../request/status.ts'
-import { checkNamespace, checkRequestId } from '../tasks/task-input.ts'
-import { toTimestamp, Violations } from '../request/validate.ts'
-import { pageOfKind } from './target-pages.ts'
 import {
   type DisabledTargetMessage,
   plainUrl,
@@ -16,6 +9,14 @@ import {
   targetKey,
   type TargetName,
 } from '#engine/catalog/disabled-targets'
+import { Violations } from '#engine/kernel/violations'
+import { toTimestamp } from '#engine/kernel/wire-time'
+import { apiLimits, type MessageOutputs, namePatterns } from '#proto'
+import { checkText } from '../request/policy-input.ts'
+import { change, notFound, refresh, type ResourceContext } from '../request/resource-calls.ts'
+import type { CallContext, Handler } from '../request/status.ts'
+import { checkNamespace, checkRequestId } from '../request/validate.ts'
+import { pageOfKind } from './target-pages.ts'
 
 export class TargetService {
   private readonly context: ResourceContext

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { apiCodec } from '#proto'
+import { Violations } from '#engine/kernel/violations'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
+import { apiCodec } from '#proto'
 import { definitionOf } from './task-input.ts'
-import { Violations } from '../request/validate.ts'
 
 test('a payload without a type is JSON if it reads as JSON', () => {
   const typeOf = (payload: string | Buffer): string => {

@@ -3,10 +3,10 @@
 //   DL1. Pages of any size are the whole list, each entry once, in one order, as long as nothing
 //        ends or is redriven meanwhile.
 
-import type { TaskRecord } from '#machine'
+import type { Violations } from '#engine/kernel/violations'
 import type { DeadCursor } from '#engine/shard/query/dead-letters'
 import { countThatFits, recordBytes } from '#engine/shard/query/record-bytes'
-import type { Violations } from '../request/validate.ts'
+import type { TaskRecord } from '#machine'
 
 /** A place in the order over all shards: later ends first, then lower shards and numbers. */
 export interface Place extends DeadCursor {

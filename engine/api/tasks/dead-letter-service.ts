@@ -4,14 +4,17 @@
 
 import { createHash } from 'node:crypto'
 import type { GroupId } from '#base/brand'
+import { contentBits } from '#engine/kernel/hash'
+import { Violations } from '#engine/kernel/violations'
+import { toTimestamp } from '#engine/kernel/wire-time'
+import { commandToFields } from '#engine/shard/codec/command-codec'
 import type { TaskDefinition } from '#machine'
 import { type MessageOutputs, namePatterns } from '#proto'
-import { commandToFields } from '#engine/shard/codec/command-codec'
-import { filterOf } from './filter-input.ts'
-import type { TaskPlace as QueuePlace } from './task-defaults.ts'
-import { type Found, merge, readToken, startIn, writeToken } from './dead-letter-order.ts'
 import { checkPaging } from '../request/paging.ts'
 import type { CallContext } from '../request/status.ts'
+import { checkNamespace, checkRequestId } from '../request/validate.ts'
+import { type Found, merge, readToken, startIn, writeToken } from './dead-letter-order.ts'
+import { filterOf } from './filter-input.ts'
 import { retryTime } from './task-actions.ts'
 import {
   checkEtag,
@@ -21,11 +24,10 @@ import {
   type ServiceContext,
   TaskCalls,
 } from './task-calls.ts'
-import { checkNamespace, checkRequestId } from './task-input.ts'
-import { attemptToWire } from './task-output.ts'
+import type { TaskPlace as QueuePlace } from './task-defaults.ts'
+import { attemptToWire } from '#engine/shard/task-output'
 import { checkOverrides, withOverrides } from './task-overrides.ts'
 import { updateTriesMax } from './task-service.ts'
-import { contentBits, toTimestamp, Violations } from '../request/validate.ts'
 
 /** Records that a shard looks at for one page. */
 const scanPerShardMax = 5_000

@@ -4,13 +4,13 @@
 //        changes meanwhile.
 
 import type { GroupId } from '#base/brand'
-import type { TaskRecord } from '#machine'
-import { apiLimits } from '#proto'
+import type { Violations } from '#engine/kernel/violations'
 import { countThatFits, recordBytes } from '#engine/shard/query/record-bytes'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
 import { planOf } from '#engine/shard/query/task-plan'
+import type { TaskRecord } from '#machine'
+import { apiLimits } from '#proto'
 import type { ServiceContext } from './task-service.ts'
-import type { Violations } from '../request/validate.ts'
 
 export const nextFirst = 'next_attempt_time'
 

@@ -1,10 +1,11 @@
 // The TaskFilter of a request, checked and turned into plain data.
 // Owns: names and bounds of its fields; every violation names the field.
 
-import { apiLimits, type MessageOutputs } from '#proto'
 import { parseSelector } from '#engine/kernel/label-selector'
-import { timestampMs, type Violations } from '../request/validate.ts'
+import type { Violations } from '#engine/kernel/violations'
+import { timestampMs } from '#engine/kernel/wire-time'
 import type { FailureKind, TaskFilter, TimeBounds } from '#engine/shard/query/task-filter'
+import { apiLimits, type MessageOutputs } from '#proto'
 
 type WireFilter = MessageOutputs['TaskFilter']
 type WireRange = MessageOutputs['TimeRange']

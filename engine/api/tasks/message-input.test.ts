@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import { checkMessage } from './message-input.ts'
-import { Violations } from '../request/validate.ts'
+import { Violations } from '#engine/kernel/violations'
 import type { WireMessage } from '#engine/kernel/wire-types'
+import { checkMessage } from './message-input.ts'
 
 function fieldsOf(message: WireMessage, kinds: Record<string, 'NATS' | 'SQS'> = {}): string[] {
   const violations = new Violations()

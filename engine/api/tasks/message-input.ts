@@ -1,12 +1,13 @@
 // What a client says of a message for a broker, checked.
 // Owns: what a destination may be.  Does not: reach brokers (engine/delivery/brokers).
 
-import { apiLimits, namePatterns } from '#proto'
 import type { BrokerKind } from '#engine/catalog/broker-kinds'
-import type { SpecMessage } from '#engine/shard/codec/task-spec'
-import type { InputContext, Violations } from '../request/validate.ts'
-import { checkHeaders } from './webhook-input.ts'
+import type { Violations } from '#engine/kernel/violations'
 import type { WireMessage, WireTask } from '#engine/kernel/wire-types'
+import type { SpecMessage } from '#engine/shard/codec/task-spec'
+import { apiLimits, namePatterns } from '#proto'
+import type { InputContext } from '../request/validate.ts'
+import { checkHeaders } from './webhook-input.ts'
 
 /** Of SQS a message may have ten attributes; up to seven are ours. */
 const sqsHeadersMax = 3

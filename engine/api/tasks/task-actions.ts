@@ -3,10 +3,14 @@
 // does).
 
 import type { GroupId } from '#base/brand'
-import { apiLimits, type MessageOutputs, statusObject } from '#proto'
+import { contentBits } from '#engine/kernel/hash'
+import { Violations } from '#engine/kernel/violations'
+import { timestampMs } from '#engine/kernel/wire-time'
 import { commandToFields } from '#engine/shard/codec/command-codec'
+import { apiLimits, type MessageOutputs, statusObject } from '#proto'
 import { checkText } from '../request/policy-input.ts'
 import { type CallContext, richStatusOf } from '../request/status.ts'
+import { checkNamespace, checkRequestId } from '../request/validate.ts'
 import {
   accepted,
   checkEtag,
@@ -18,9 +22,8 @@ import {
   type TaskName,
   type TaskPlace,
 } from './task-calls.ts'
-import { checkNamespace, checkRequestId, checkTaskId, fireAt } from './task-input.ts'
-import { visibleState } from './task-output.ts'
-import { contentBits, timestampMs, Violations } from '../request/validate.ts'
+import { checkTaskId, fireAt } from './task-input.ts'
+import { visibleState } from '#engine/shard/task-output'
 
 interface Named extends TaskName {
   readonly etag?: string

@@ -4,20 +4,28 @@
 import type { GroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { RandomInt } from '#base/prng'
-import type { ConnectionContext } from '../connections/connection-service.ts'
+import type { Router } from '#engine/cluster/router'
+import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
+import { hash53 } from '#engine/kernel/hash'
+import { Violations } from '#engine/kernel/violations'
+import type { ReadRequest, WriteAnswer } from '#engine/scheduler/local-shard'
+import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
 import { type Command, type Outcome, requestSpan, type TaskRecord } from '#machine'
 import { shardOf } from '#proto'
-import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
-import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
-import type { TaskQuotas } from './task-quotas.ts'
-import type { TaskDefaults } from './task-defaults.ts'
-import type { Router } from '#engine/cluster/router'
-import type { ReadRequest, WriteAnswer } from '#engine/scheduler/local-shard'
+import type { ConnectionContext } from '../connections/connection-service.ts'
 import type { CallContext } from '../request/status.ts'
-import { checkNamespace, checkTaskId } from './task-input.ts'
-import { etagOf, executorName, leaseToWire, taskToWire, versionOfEtag } from './task-output.ts'
-import { hash53, Violations } from '../request/validate.ts'
+import { checkNamespace } from '../request/validate.ts'
 import type { ListedWorker } from '../workers/list-workers.ts'
+import type { TaskDefaults } from './task-defaults.ts'
+import { checkTaskId } from './task-input.ts'
+import {
+  etagOf,
+  executorName,
+  leaseToWire,
+  taskToWire,
+  versionOfEtag,
+} from '#engine/shard/task-output'
+import type { TaskQuotas } from './task-quotas.ts'
 
 /** Rough bytes of a command beside its definition's opaque part. */
 export const commandBytes = 128

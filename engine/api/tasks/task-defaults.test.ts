@@ -4,13 +4,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
-import { apiCodec, type MessageInputs } from '#proto'
-import { StandingClock } from '#engine/testing/solo-group'
-import { Violations } from '../request/validate.ts'
-import type { WireTask } from '#engine/kernel/wire-types'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
 import type { ResourceKind } from '#engine/catalog/resource-table'
 import { ResourceView } from '#engine/catalog/resource-view'
+import { LoneTable } from '#engine/catalog/testing/solo-table'
+import { Violations } from '#engine/kernel/violations'
+import type { WireTask } from '#engine/kernel/wire-types'
+import { StandingClock } from '#engine/testing/solo-group'
+import { apiCodec, type MessageInputs } from '#proto'
 import { TaskDefaults } from './task-defaults.ts'
 
 const random = createPrng(1).range

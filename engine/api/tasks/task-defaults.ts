@@ -3,25 +3,23 @@
 // Owns: inheritance, and making queues on use.  Does not: check the task itself, nor hold tasks
 // back.
 
-import type { CallContext } from '../request/status.ts'
-import { timestampMs, type Violations } from '../request/validate.ts'
-import type { WireRetryPolicy, WireTarget, WireTask } from '#engine/kernel/wire-types'
-import { raised, retentionsOf } from '#engine/catalog/retention'
-import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
 import type { BrokerKind } from '#engine/catalog/broker-kinds'
 import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
 import { kindOf } from '#engine/catalog/connection-record'
-import { checkQueueCount } from './task-quotas.ts'
 import { keyRecordOf, pauseInForce } from '#engine/catalog/key-record'
-import { isPaused } from '../queues/queue-service.ts'
+import { isPaused } from '#engine/catalog/queue-record'
+import type { NamespaceMessage, QueueMessage } from '#engine/catalog/resource-view'
+import { raised, retentionsOf } from '#engine/catalog/retention'
+import { defaultQueue } from '#engine/kernel/default-names'
 import { type FieldViolation, SchedulerError } from '#engine/kernel/errors'
-import { change, type ResourceContext, refresh } from '../request/resource-calls.ts'
+import type { Violations } from '#engine/kernel/violations'
+import { timestampMs } from '#engine/kernel/wire-time'
+import type { WireRetryPolicy, WireTarget, WireTask } from '#engine/kernel/wire-types'
+import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
+import { change, refresh, type ResourceContext } from '../request/resource-calls.ts'
+import type { CallContext } from '../request/status.ts'
+import { checkQueueCount } from './task-quotas.ts'
 import type { Proof } from './webhook-references.ts'
-import {
-  defaultQueue,
-  type NamespaceMessage,
-  type QueueMessage,
-} from '#engine/catalog/resource-view'
 
 export interface TaskPlace {
   readonly namespace: string

@@ -1,21 +1,21 @@
 // Why a task has or has not run, in sentences: what happened, then what is awaited.
 // Owns: the sentences, made of the record and of what its shard's leader says.  Does not: look.
 
+import { toTimestamp, type WireTimestamp } from '#engine/kernel/wire-time'
+import type { HostDelay } from '#engine/scheduler/limits/host-delays'
+import { hostReasons, type TaskAhead, type TaskHold } from '#engine/scheduler/stats/task-hold'
 import {
+  ageBeginsMs,
   type AttemptRecord,
   countedAttempts,
-  ageBeginsMs,
   dueAtMs,
   isPutOff,
   noSession,
   type TaskRecord,
   type VisibleTaskState,
 } from '#machine'
-import type { HostDelay } from '#engine/scheduler/limits/host-delays'
-import { hostReasons, type TaskAhead, type TaskHold } from '#engine/scheduler/stats/task-hold'
 import type { Paused } from './task-defaults.ts'
-import { visibleState } from './task-output.ts'
-import { toTimestamp, type WireTimestamp } from '../request/validate.ts'
+import { visibleState } from '#engine/shard/task-output'
 
 export interface Explanation {
   /** UPPER_SNAKE, for programs. */

@@ -3,6 +3,10 @@
 // part of the definition does (task-spec.ts).
 
 import { createHash } from 'node:crypto'
+import { hash53 } from '#engine/kernel/hash'
+import type { Violations } from '#engine/kernel/violations'
+import { durationMs } from '#engine/kernel/wire-time'
+import type { WireCallback, WireJitter, WireTask } from '#engine/kernel/wire-types'
 import type {
   Callback,
   CallbackEvent,
@@ -14,14 +18,7 @@ import type {
 } from '#machine'
 import { apiLimits } from '#proto'
 import { checkDuration, checkText } from '../request/policy-input.ts'
-import {
-  durationMs,
-  hash53,
-  type InputContext,
-  toDuration,
-  type Violations,
-} from '../request/validate.ts'
-import type { WireCallback, WireDedupe, WireJitter, WireTask } from '#engine/kernel/wire-types'
+import type { InputContext } from '../request/validate.ts'
 
 const conflicts: Readonly<Record<string, Claim['onConflict']>> = {
   DEDUPE_CONFLICT_UNSPECIFIED: 'REJECT',
@@ -77,17 +74,6 @@ export function claimOf(
     onConflict: onConflict ?? 'REJECT',
   }
   return isDebounced ? { ...claim, maxWaitMs: durationMs(dedupe.maxWait) ?? 0 } : claim
-}
-
-/** As a claim is told of, with the queue that it was made in left out. */
-export function claimToWire(claim: Claim): WireDedupe {
-  const { key, windowMs, onConflict, maxWaitMs = 0 } = claim
-  return {
-    key: key.slice(key.indexOf('\n') + 1),
-    window: windowMs === 0 ? null : toDuration(windowMs),
-    onConflict: `DEDUPE_CONFLICT_${onConflict}`,
-    maxWait: maxWaitMs === 0 ? null : toDuration(maxWaitMs),
-  }
 }
 
 /** Where in its window the task is, in milliseconds after its time. */

@@ -3,14 +3,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
+import type { FieldViolation } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
+import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
+import type { WireTask } from '#engine/kernel/wire-types'
+import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
+import { decodeSpec } from '#engine/shard/codec/task-spec'
 import type { TaskDefinition } from '#machine'
 import { apiCodec, apiLimits as limits } from '#proto'
-import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
-import type { FieldViolation } from '#engine/kernel/errors'
-import { decodeSpec } from '#engine/shard/codec/task-spec'
-import { checkNamespace, checkRequestId, checkTaskId, definitionOf } from './task-input.ts'
-import { toDuration, toTimestamp, Violations } from '../request/validate.ts'
-import type { WireTask } from '#engine/kernel/wire-types'
+import { checkNamespace, checkRequestId } from '../request/validate.ts'
+import { checkTaskId, definitionOf } from './task-input.ts'
 
 const random = createPrng(1).range
 

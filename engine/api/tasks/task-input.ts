@@ -2,11 +2,16 @@
 // Owns: validation of tasks; a field that this version can not honour is refused by name, never
 // ignored.
 
+import { defaultQueue } from '#engine/kernel/default-names'
+import type { Violations } from '#engine/kernel/violations'
+import { durationMs, timestampMs, type WireTimestamp } from '#engine/kernel/wire-time'
+import type { WireCallback, WireTask } from '#engine/kernel/wire-types'
+import { encodeSpec, saysMore } from '#engine/shard/codec/task-spec'
 import type { DeliveryGuarantee, TaskDefinition } from '#machine'
 import { apiLimits, namePatterns } from '#proto'
 import { checkLabels, checkMetadata } from '../request/label-input.ts'
 import { retryPolicy } from '../request/retry-input.ts'
-import { encodeSpec, saysMore } from '#engine/shard/codec/task-spec'
+import { checkPayload, checkSpan, type InputContext, type Span } from '../request/validate.ts'
 import { checkTarget, handlerOf } from './target-input.ts'
 import {
   callbacksOf,
@@ -16,27 +21,6 @@ import {
   fairnessOf,
   jitterOf,
 } from './task-extras.ts'
-import {
-  checkPayload,
-  checkSpan,
-  durationMs,
-  type InputContext,
-  type Span,
-  timestampMs,
-  type Violations,
-  type WireTimestamp,
-} from '../request/validate.ts'
-import type { WireCallback, WireTask } from '#engine/kernel/wire-types'
-
-export const defaultNamespace = 'default'
-export const defaultQueue = 'default'
-export function checkNamespace(v: Violations, field: string, value: string | undefined): string {
-  if (value === undefined || value === '') return defaultNamespace
-  if (!namePatterns.namespace.test(value)) {
-    v.add(field, 'must be 1 to 63 of [a-z0-9-]')
-  }
-  return value
-}
 
 export function checkTaskId(v: Violations, field: string, value: string | undefined): string {
   if (value === undefined || value === '') v.add(field, 'is required')
@@ -47,18 +31,6 @@ export function checkTaskId(v: Violations, field: string, value: string | undefi
     )
   }
   return value ?? ''
-}
-
-export function checkRequestId(
-  v: Violations,
-  value: string | undefined,
-  field: string = 'request_id',
-): string {
-  if (value === undefined || value === '') return ''
-  if (!namePatterns.requestId.test(value)) {
-    v.add(field, 'must be 1 to 128 visible ASCII characters')
-  }
-  return value
 }
 
 /**

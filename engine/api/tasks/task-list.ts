@@ -3,17 +3,17 @@
 
 import { createHash } from 'node:crypto'
 import type { GroupId } from '#base/brand'
-import { apiLimits, type MessageOutputs } from '#proto'
-import { filterOf } from './filter-input.ts'
-import type { TaskFilter } from '#engine/shard/query/task-filter'
-import { recordBytes } from '#engine/shard/query/record-bytes'
+import { Violations } from '#engine/kernel/violations'
 import type { ListAnswer } from '#engine/scheduler/local-shard'
-import { checkNextFirst, listNextFirst, nextFirst, placeText, readPlace } from './due-order.ts'
+import { recordBytes } from '#engine/shard/query/record-bytes'
+import type { TaskFilter } from '#engine/shard/query/task-filter'
+import { apiLimits, type MessageOutputs } from '#proto'
 import type { CallContext } from '../request/status.ts'
-import { checkNamespace } from './task-input.ts'
-import { taskToWire } from './task-output.ts'
+import { checkNamespace } from '../request/validate.ts'
+import { checkNextFirst, listNextFirst, nextFirst, placeText, readPlace } from './due-order.ts'
+import { filterOf } from './filter-input.ts'
+import { taskToWire } from '#engine/shard/task-output'
 import type { ServiceContext } from './task-service.ts'
-import { Violations } from '../request/validate.ts'
 
 /** Records looked at for one page over all shards: bounds the time of a call. */
 const scanPerPageMax = 20_000

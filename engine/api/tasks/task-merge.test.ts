@@ -2,15 +2,16 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { SchedulerError } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
+import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
+import type { WireTask } from '#engine/kernel/wire-types'
+import { decodeSpec } from '#engine/shard/codec/task-spec'
 import type { TaskDefinition, TaskRecord } from '#machine'
 import { apiCodec } from '#proto'
-import { SchedulerError } from '#engine/kernel/errors'
-import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { definitionOf } from './task-input.ts'
 import { mergeTask } from './task-merge.ts'
-import { taskToWire } from './task-output.ts'
-import { toDuration, toTimestamp, Violations } from '../request/validate.ts'
-import type { WireTask } from '#engine/kernel/wire-types'
+import { taskToWire } from '#engine/shard/task-output'
 
 const nowMs = 1_800_000_000_000
 const fireAtMs = nowMs + 3_600_000

@@ -1,12 +1,14 @@
 // A partial update: the named fields of the change over the task as it is.
 // Owns: which fields may change.
 
+import { defaultQueue } from '#engine/kernel/default-names'
+import { Violations } from '#engine/kernel/violations'
+import type { WireTask } from '#engine/kernel/wire-types'
 import { plainDefinition, type StateRetention, type TaskDefinition } from '#machine'
 import { withField } from '#proto'
 import { notAField } from '../request/field-mask.ts'
-import { defaultQueue, definitionOf } from './task-input.ts'
-import { type InputContext, type JitterSource, Violations } from '../request/validate.ts'
-import type { WireTask } from '#engine/kernel/wire-types'
+import type { InputContext, JitterSource } from '../request/validate.ts'
+import { definitionOf } from './task-input.ts'
 
 /** update_mask path → field of the message. */
 const changeable: Readonly<Record<string, keyof WireTask>> = {

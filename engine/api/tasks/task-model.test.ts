@@ -4,12 +4,12 @@
 // crashes in between and starts from its log. TASK_CASES=500 runs longer, TASK_SEED=n other ones.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
 import { SchedulerError } from '#engine/kernel/errors'
+import type { WireTimestamp } from '#engine/kernel/wire-time'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
-import { modelBackoffMs, modelRetentionMs, TaskModel, type Refusal } from '../testing/task-model.ts'
-import type { WireTimestamp } from '../request/validate.ts'
+import { modelBackoffMs, modelRetentionMs, type Refusal, TaskModel } from '../testing/task-model.ts'
 
 const cases = Number(process.env['TASK_CASES'] ?? 12)
 const firstSeed = Number(process.env['TASK_SEED'] ?? 1)

@@ -1,11 +1,12 @@
 // What a redrive, a manual or a backfilled run does otherwise than the definition says.
 // Owns: checks of TaskOverrides, and the definition with them.  Does not: run anything.
 
+import { Violations } from '#engine/kernel/violations'
+import { decodeSpec, type Spec, withWords } from '#engine/shard/codec/task-spec'
 import { plainDefinition, type TaskDefinition } from '#machine'
 import { apiLimits, type MessageOutputs, namePatterns } from '#proto'
 import { checkLabels, checkMetadata } from '../request/label-input.ts'
-import { decodeSpec, type Spec, withWords } from '#engine/shard/codec/task-spec'
-import { checkPayload, type InputContext, Violations } from '../request/validate.ts'
+import { checkPayload, type InputContext } from '../request/validate.ts'
 import { checkTarget, handlerOf } from './target-input.ts'
 
 export type Overrides = MessageOutputs['TaskOverrides']

@@ -5,10 +5,10 @@
 // anew. Several nodes may pass over a bound by what they take in at the same moment, and payloads
 // over theirs by what is not on disk yet, some seconds of it.
 
+import { defaultQueue } from '#engine/kernel/default-names'
 import { SchedulerError } from '#engine/kernel/errors'
-import type { CallContext } from '../request/status.ts'
 import type { ResourceContext } from '../request/resource-calls.ts'
-import { defaultQueue } from '#engine/catalog/resource-view'
+import type { CallContext } from '../request/status.ts'
 import type { UsageReader } from './usage-reader.ts'
 import { type RatedWrites, WriteRates } from './write-rates.ts'
 

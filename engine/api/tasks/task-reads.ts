@@ -2,12 +2,14 @@
 // Owns: these methods of TaskService.  Does not: list by filter (task-list.ts).
 
 import type { GroupId } from '#base/brand'
-import { apiLimits, type MessageOutputs, statusObject } from '#proto'
 import { SchedulerError } from '#engine/kernel/errors'
-import { filterOf } from './filter-input.ts'
+import { Violations } from '#engine/kernel/violations'
 import { countThatFits } from '#engine/shard/query/record-bytes'
+import { apiLimits, type MessageOutputs, statusObject } from '#proto'
 import { checkPaging } from '../request/paging.ts'
 import { answerMs, type CallContext, richStatusOf } from '../request/status.ts'
+import { checkNamespace, checkSpan } from '../request/validate.ts'
+import { filterOf } from './filter-input.ts'
 import { checkBatch } from './task-actions.ts'
 import {
   notFound,
@@ -17,9 +19,7 @@ import {
   type TaskName,
 } from './task-calls.ts'
 import { blockReason, explain } from './task-explain.ts'
-import { checkNamespace } from './task-input.ts'
-import { attemptToWire, resultToWire, visibleState } from './task-output.ts'
-import { checkSpan, Violations } from '../request/validate.ts'
+import { attemptToWire, resultToWire, visibleState } from '#engine/shard/task-output'
 
 /** One look of a wait at the shard's leader; shorter than a call between nodes may take. */
 const waitLookMs = 2_000

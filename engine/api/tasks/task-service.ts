@@ -4,13 +4,20 @@
 
 import type { GroupId } from '#base/brand'
 import { drawHex, type RandomInt } from '#base/prng'
-import { type Claim, type TaskDefinition, taskAsMade, type TaskRecord } from '#machine'
-import { apiLimits, namePatterns, statusObject } from '#proto'
-import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
+import { defaultNamespace, defaultQueue } from '#engine/kernel/default-names'
 import { afterWrite, SchedulerError } from '#engine/kernel/errors'
-import { payloadLengthOf } from '#engine/shard/query/spec-part'
+import { contentBits } from '#engine/kernel/hash'
+import { Violations } from '#engine/kernel/violations'
+import type { WireTask } from '#engine/kernel/wire-types'
+import { splitKey } from '#machine'
 import type { WriteAnswer } from '#engine/scheduler/local-shard'
+import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
+import { payloadLengthOf } from '#engine/shard/query/spec-part'
+import { type Claim, taskAsMade, type TaskDefinition, type TaskRecord } from '#machine'
+import { apiLimits, namePatterns, statusObject } from '#proto'
 import { type CallContext, richStatusOf } from '../request/status.ts'
+import { checkNamespace, checkRequestId } from '../request/validate.ts'
+import { connectionsOf } from './message-input.ts'
 import {
   accepted,
   checkEtag,
@@ -19,21 +26,11 @@ import {
   type ServiceContext,
   TaskCalls,
 } from './task-calls.ts'
-import { claimOf, digestOf } from './task-extras.ts'
-import {
-  checkNamespace,
-  checkRequestId,
-  defaultNamespace,
-  defaultQueue,
-  definitionOf,
-} from './task-input.ts'
 import type { TaskPlace } from './task-defaults.ts'
-import { proofsOf } from './webhook-references.ts'
-import { connectionsOf } from './message-input.ts'
+import { claimOf, digestOf } from './task-extras.ts'
+import { definitionOf } from './task-input.ts'
 import { mergeTask } from './task-merge.ts'
-import { splitKey } from './task-output.ts'
-import { contentBits, Violations } from '../request/validate.ts'
-import type { WireTask } from '#engine/kernel/wire-types'
+import { proofsOf } from './webhook-references.ts'
 
 export type { ServiceContext } from './task-calls.ts'
 

@@ -2,11 +2,12 @@
 // Owns: validation of targets.  Does not: decide where one may lead (delivery/address-guard.ts).
 
 import { isUtf8 } from 'node:buffer'
-import { apiLimits, namePatterns } from '#proto'
 import { isReservedHeader } from '#engine/delivery/webhook/request-headers'
-import { httpMethods, type SpecWebhook } from '#engine/shard/codec/task-spec'
-import { type InputContext, type Violations } from '../request/validate.ts'
+import type { Violations } from '#engine/kernel/violations'
 import type { WireTask, WireWebhook } from '#engine/kernel/wire-types'
+import { httpMethods, type SpecWebhook } from '#engine/shard/codec/task-spec'
+import { apiLimits, namePatterns } from '#proto'
+import type { InputContext } from '../request/validate.ts'
 
 const noHeaders: Readonly<Record<string, string>> = {}
 const noBytes = new Uint8Array(0)

@@ -3,7 +3,7 @@
 
 import type * as FastCheck from 'fast-check'
 import type { Arbitrary } from 'fast-check'
-import { toDuration, toTimestamp } from '../request/validate.ts'
+import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 
 type Fc = typeof FastCheck
 type Parts = Record<string, Arbitrary<unknown>>

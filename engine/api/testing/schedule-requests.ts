@@ -2,8 +2,8 @@
 // Owns: the shapes of what they look at.  Does not: run anything (schedule-fixture.ts).
 
 import type { TestContext } from 'node:test'
+import { timestampMs, toTimestamp, type WireTimestamp } from '#engine/kernel/wire-time'
 import { ScheduleFixture } from './schedule-fixture.ts'
-import { timestampMs, toTimestamp, type WireTimestamp } from '../request/validate.ts'
 
 export const url = 'https://example.com/hook'
 export const minuteMs = 60_000

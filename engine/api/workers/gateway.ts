@@ -8,11 +8,9 @@
 import type { GroupId } from '#base/brand'
 import type { Clock, Timer } from '#base/clock'
 import type { RandomInt } from '#base/prng'
-import { countedAttempts, type TaskRecord } from '#machine'
-import { shardOf } from '#proto'
-import type { AttemptReport } from '#engine/delivery/attempt'
 import type { Router } from '#engine/cluster/router'
-import { leaseToWire, splitKey, taskToWire } from '../tasks/task-output.ts'
+import type { AttemptReport } from '#engine/delivery/attempt'
+import { splitKey } from '#machine'
 import type {
   AwaitWorkAnswer,
   GoneReason,
@@ -20,6 +18,9 @@ import type {
   Interest,
   WorkOrder,
 } from '#engine/scheduler/work-calls'
+import { leaseToWire, taskToWire } from '#engine/shard/task-output'
+import { countedAttempts, type TaskRecord } from '#machine'
+import { shardOf } from '#proto'
 import { ConnectedWorker, type WorkerLease } from './connected-worker.ts'
 import { sessionLifeMs } from './session-life.ts'
 import { linkLimits, ShardLink, type Touch, type Touched } from './shard-link.ts'

@@ -4,10 +4,11 @@
 
 import type { NodeId } from '#base/brand'
 import { labelsMatch, parseSelector } from '#engine/kernel/label-selector'
+import { Violations } from '#engine/kernel/violations'
+import { toTimestamp } from '#engine/kernel/wire-time'
 import { checkPaging } from '../request/paging.ts'
 import type { Handler } from '../request/status.ts'
-import { checkNamespace } from '../tasks/task-input.ts'
-import { toTimestamp, Violations } from '../request/validate.ts'
+import { checkNamespace } from '../request/validate.ts'
 import type { ConnectedWorker } from './connected-worker.ts'
 import type { WorkerGateway } from './gateway.ts'
 

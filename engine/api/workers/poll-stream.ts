@@ -5,12 +5,13 @@
 //       is worth an answer.
 
 import type { ServerDuplexStream } from '@grpc/grpc-js'
+import type { AttemptReport } from '#engine/delivery/attempt'
+import { SchedulerError } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
+import { toDuration } from '#engine/kernel/wire-time'
 import { statusObject } from '#proto'
 import type { Demand } from '../access/guard.ts'
-import { SchedulerError } from '#engine/kernel/errors'
-import type { AttemptReport } from '#engine/delivery/attempt'
 import { richStatusOf } from '../request/status.ts'
-import { toDuration, Violations } from '../request/validate.ts'
 import { ConnectedWorker } from './connected-worker.ts'
 import type { WorkerGateway } from './gateway.ts'
 import { checkHello, type WireHello } from './worker-hello.ts'

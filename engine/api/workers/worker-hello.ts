@@ -1,11 +1,13 @@
 // How a worker introduces itself, checked.
 // Owns: validation, and the session that belongs to a worker's name.
 
-import { apiLimits, namePatterns } from '#proto'
-import { checkNamespace } from '../tasks/task-input.ts'
-import { checkLabels } from '../request/label-input.ts'
-import { checkSpan, hash53, Violations, type WireTimestamp } from '../request/validate.ts'
+import { hash53 } from '#engine/kernel/hash'
+import { Violations } from '#engine/kernel/violations'
+import type { WireTimestamp } from '#engine/kernel/wire-time'
 import { workerSessionsFrom } from '#engine/scheduler/work-calls'
+import { apiLimits, namePatterns } from '#proto'
+import { checkLabels } from '../request/label-input.ts'
+import { checkNamespace, checkSpan } from '../request/validate.ts'
 import type { WorkerFacts } from './connected-worker.ts'
 
 export interface WireHello {

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
+import { Violations } from '#engine/kernel/violations'
 import { apiLimits } from '#proto'
-import { Violations } from '../request/validate.ts'
 import { completed, failed, keptProgress } from './worker-reports.ts'
 
 test('done is done: a long result is cut and marked, never refused', () => {

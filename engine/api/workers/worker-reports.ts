@@ -1,16 +1,12 @@
 // What became of a worker's attempt, as executors report it.
 // Owns: the checks of what a worker says, and what is said of one that says nothing.
 
-import { apiLimits } from '#proto'
 import type { AttemptReport } from '#engine/delivery/attempt'
 import { retryAfterMsMax } from '#engine/delivery/webhook/response-rules'
-import {
-  checkSpan,
-  durationMs,
-  timestampMs,
-  type Violations,
-  type WireTimestamp,
-} from '../request/validate.ts'
+import type { Violations } from '#engine/kernel/violations'
+import { durationMs, timestampMs, type WireTimestamp } from '#engine/kernel/wire-time'
+import { apiLimits } from '#proto'
+import { checkSpan } from '../request/validate.ts'
 
 export interface WireCompleted {
   readonly data?: Uint8Array

@@ -10,8 +10,6 @@ import { keys, type StateBatch, type StateStore } from '#storage'
 import { withoutHeaderValue } from './audit-secrets.ts'
 
 export const auditLimits = {
-  /** Kept so long, unless the configuration says otherwise. */
-  keptDaysDefault: 90,
   /** Rows that are kept at most; the oldest go. */
   keptMax: 1_000_000,
   /** Bytes that are kept at most. */

@@ -3,26 +3,24 @@
 
 import type { GroupId, NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
+import { CalendarChanges } from '#engine/api/calendars/calendar-changes'
+import { CalendarFollower } from '#engine/api/calendars/calendar-follower'
+import { IcalDownloads } from '#engine/api/calendars/ical-download'
+import { OperationRunner, type OperationSteps } from '#engine/api/operations/operation-runner'
+import { statsReader } from '#engine/api/queues/queue-stats-reader'
+import { QueueWatch } from '#engine/api/queues/queue-watch'
+import { Trimmer } from '#engine/api/queues/trimmer'
+import { clusterVersionOf } from '#engine/catalog/cluster-version'
+import { ResourceView } from '#engine/catalog/resource-view'
+import type { NodeConfig } from '#engine/kernel/config'
 import { createRaftNode, type Membership, type RaftConfig, type RestoredState } from '#raft/core'
 import type { GroupHandle, Host } from '#raft/host'
 import type { RecoveredGroup } from '#raft/host/ports'
 import type { StateStore } from '#storage'
 import type { LeadersWord } from '../group-status.ts'
-import type { NodeConfig } from '#engine/kernel/config'
 import { restoreGroup } from '../membership/restore-group.ts'
-import { isFitIn } from '#engine/api/cluster/move-steps'
-import { CalendarChanges } from '#engine/api/calendars/calendar-changes'
-import { CalendarFollower } from '#engine/api/calendars/calendar-follower'
-import { OperationRunner, type OperationSteps } from '#engine/api/operations/operation-runner'
-import { QueueWatch } from '#engine/api/queues/queue-watch'
-import { Trimmer } from '#engine/api/queues/trimmer'
-import { clusterVersionOf } from '#engine/catalog/cluster-version'
-import { IcalDownloads } from '#engine/api/calendars/ical-download'
-import { ResourceView } from '#engine/catalog/resource-view'
-import { statsReader } from '#engine/api/queues/queue-stats-reader'
 import type { Router } from '../router.ts'
-import { Directory, encodeDirectoryCommand } from './metadata-machine.ts'
-import { DirectoryDoor, type DirectoryDoorOptions } from './metadata-client.ts'
+import { NodeWatch } from './failure-detector.ts'
 import {
   assertKnown,
   type Known,
@@ -30,11 +28,12 @@ import {
   knowShardNews,
   nodesMeeting,
 } from './feature-levels.ts'
-import { NodeWatch } from './failure-detector.ts'
 import { NoteWriter } from './journal-writer.ts'
 import { directoryEvent } from './journal.ts'
+import { DirectoryDoor, type DirectoryDoorOptions } from './metadata-client.ts'
+import { Directory, encodeDirectoryCommand } from './metadata-machine.ts'
 import { placeShards } from './placement.ts'
-import { type Replacement, Replacer } from './replacer.ts'
+import { isFitIn, type Replacement, Replacer } from './replacer.ts'
 import { directoryGroup, type DirectoryState } from './topology.ts'
 
 /** The first leader asks this often that its configuration is written down. */

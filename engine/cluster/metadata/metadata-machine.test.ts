@@ -2,6 +2,7 @@
 // what happened to them.
 // The real directory in a real Raft host of one, over LevelDB.
 
+import { auditKeptDaysDefault } from '#engine/kernel/config'
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { Packr } from 'msgpackr'
@@ -187,7 +188,7 @@ test('AU1: who did what is listed by pages, through restarts, as long as it is k
   await stand.stop()
   stand = await open(t, stand)
   assert.deepEqual(await list({}), ['e', 'd', 'c', 'b', 'a'], 'the last ones from the log')
-  clock.pass((auditLimits.keptDaysDefault - 1) * dayMs + 1)
+  clock.pass((auditKeptDaysDefault - 1) * dayMs + 1)
   await stand.directory.flush()
   assert.deepEqual(await list({}), ['e', 'd'])
 })

@@ -3,12 +3,11 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { GroupFacts } from '../node-status.ts'
 import { nextTurn, StandingClock } from '#engine/testing/solo-group'
-import { isFitIn } from '#engine/api/cluster/move-steps'
+import type { GroupFacts } from '../node-status.ts'
 import type { DirectoryCommand } from './metadata-machine.ts'
 import { placeShards } from './placement.ts'
-import { Replacer, replacementsMax } from './replacer.ts'
+import { isFitIn, replacementsMax, Replacer } from './replacer.ts'
 import { applyTopology, type DirectoryState, emptyTopology, numberIn } from './topology.ts'
 
 const afterMs = 60_000

@@ -7,10 +7,11 @@
 //        wanted there votes: so who is cut off gives nothing away, and a shard changes one replica
 //        at a time.
 
+import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { hasMajority, type LeadersWord } from '../group-status.ts'
 import type { DirectoryCommand, DirectoryOutcome } from './metadata-machine.ts'
-import { invitationOf } from './moves.ts'
+import { hasLeftDirectory, invitationOf } from './moves.ts'
 import { type IsFit, moved, replacementFor } from './rebalance.ts'
 import { type DirectoryState, drainOf, numberIn } from './topology.ts'
 
@@ -165,4 +166,16 @@ function areVoting(
     const number = numberIn(state, group, node)
     return voting.some((member) => member.node === node && member.number === number)
   })
+}
+
+/** Whether a node may get replicas. */
+export function isFitIn(
+  state: DirectoryState,
+  isAlive: (node: NodeId) => boolean,
+): (node: number) => boolean {
+  return (node) =>
+    isAlive(node as NodeId) &&
+    drainOf(state, node) === undefined &&
+    invitationOf(state, node) === undefined &&
+    !hasLeftDirectory(state, node)
 }

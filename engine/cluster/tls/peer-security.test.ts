@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import type { GroupId, NodeId, Term } from '#base/brand'
 import { type Clock, systemClock } from '#base/clock'
-import { freePorts } from '../testing/free-ports.ts'
+import { freePorts } from '#engine/kernel/free-ports'
 import { PeerTransport } from '../transport/peer-transport.ts'
 import { makeAuthority, makeNodeCertificate } from './make-certificates.ts'
 import {

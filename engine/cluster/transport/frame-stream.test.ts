@@ -4,22 +4,22 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer, type Server as SocketServer, type Socket } from 'node:net'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { Server, ServerCredentials, type ServerDuplexStream } from '@grpc/grpc-js'
 import type { NodeId } from '#base/brand'
 import { pause, systemClock } from '#base/clock'
 import { createPrng } from '#base/prng'
+import { hostAndPort } from '#engine/kernel/addresses'
+import { openPeers } from '../tls/peer-security.ts'
 import {
   acceptByKind,
   type FrameWriter,
   type Hello,
-  hostAndPort,
   openFrames,
   PieceReader,
   readFrames,
   type StreamEnd,
 } from './frame-stream.ts'
-import { openPeers } from '../tls/peer-security.ts'
 import { PeerLink, silentMsMax } from './peer-link.ts'
 import { peerChannelOptions, peerService, type WireFrame } from './wire.ts'
 

@@ -38,13 +38,6 @@ export interface StreamEnd {
   readonly isUnknown: boolean
 }
 
-/** `[::1]:7401` and `a.example:7401` alike. */
-export function hostAndPort(address: string): { readonly host: string; readonly port: number } {
-  const colon = address.lastIndexOf(':')
-  const host = address.slice(0, colon).replace(/^\[|\]$/g, '')
-  return { host, port: Number(address.slice(colon + 1)) }
-}
-
 /**
  * Over a connection that is being opened. `onEnd` is called once. What is written before the stream
  * stands leaves when it does.

@@ -1,6 +1,7 @@
 // One peer as this node sees it: a stream of Raft frames, snapshots, calls, pings.
 // Owns: the outgoing connection.  Does not: resend; what is lost is lost, Raft repairs.
 
+import { crc32 } from 'node:zlib'
 import {
   Client,
   type ClientWritableStream,
@@ -8,15 +9,15 @@ import {
   type MethodDefinition,
   type ServiceError,
 } from '@grpc/grpc-js'
-import { crc32 } from 'node:zlib'
 import { type NodeId, numberOf } from '#base/brand'
 import type { Clock } from '#base/clock'
+import { hostAndPort } from '#engine/kernel/addresses'
 import type { SnapshotAnswer, SnapshotHead, SnapshotRoute, SnapshotStream } from '#raft/host/ports'
-import type { WireBeat } from './heartbeat-codec.ts'
-import { encodeFrame } from './frame-codec.ts'
-import { snapshotToWire, type WireMessage } from './raft-codec.ts'
 import type { PeerSecurity } from '../tls/peer-security.ts'
-import { type FrameWriter, hostAndPort, openFrames, type StreamEnd } from './frame-stream.ts'
+import { encodeFrame } from './frame-codec.ts'
+import { type FrameWriter, openFrames, type StreamEnd } from './frame-stream.ts'
+import type { WireBeat } from './heartbeat-codec.ts'
+import { snapshotToWire, type WireMessage } from './raft-codec.ts'
 import {
   originKey,
   peerChannelOptions,

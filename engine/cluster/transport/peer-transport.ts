@@ -1,6 +1,8 @@
 // All peers of a node behind the port Transport, and the server they reach it by.
 // Owns: links and their pings.  Does not: understand Raft or calls (handlers are given).
 
+import type { Server as SocketServer, Socket } from 'node:net'
+import { crc32 } from 'node:zlib'
 import {
   type Metadata,
   type sendUnaryData,
@@ -12,10 +14,9 @@ import {
   type ServiceError,
   status,
 } from '@grpc/grpc-js'
-import type { Server as SocketServer, Socket } from 'node:net'
-import { crc32 } from 'node:zlib'
 import { type GroupId, memberId, type NodeId, nodeOf, type Term } from '#base/brand'
 import type { Clock } from '#base/clock'
+import { hostAndPort } from '#engine/kernel/addresses'
 import type { PeerMessage } from '#raft/core'
 import type {
   NodeBeat,
@@ -26,15 +27,15 @@ import type {
   Transport,
   TransportHandler,
 } from '#raft/host/ports'
-import { beatToWire } from './heartbeat-codec.ts'
-import { decodeFrame } from './frame-codec.ts'
-import { messageToWire, snapshotFromWire } from './raft-codec.ts'
-import { commandLevel } from '../metadata/feature-levels.ts'
 import type { Farewell, Introduction } from '../membership/removal-tombstone.ts'
+import { commandLevel } from '../metadata/feature-levels.ts'
 import { openPeers, type PeerSecurity } from '../tls/peer-security.ts'
-import { acceptByKind, hostAndPort, readFrames } from './frame-stream.ts'
-import { type LinkTraffic, PeerLink } from './peer-link.ts'
+import { decodeFrame } from './frame-codec.ts'
+import { acceptByKind, readFrames } from './frame-stream.ts'
+import { beatToWire } from './heartbeat-codec.ts'
 import { FarEnds } from './peer-identities.ts'
+import { type LinkTraffic, PeerLink } from './peer-link.ts'
+import { messageToWire, snapshotFromWire } from './raft-codec.ts'
 import { shutDown } from './shut-down.ts'
 import {
   frameFromWire,

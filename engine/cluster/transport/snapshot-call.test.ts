@@ -5,7 +5,7 @@ import { type TestContext, test } from 'node:test'
 import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
 import { systemClock } from '#base/clock'
 import type { SnapshotHead, SnapshotRoute, TransportHandler } from '#raft/host/ports'
-import { freePorts } from '../testing/free-ports.ts'
+import { freePorts } from '#engine/kernel/free-ports'
 import { PeerTransport } from './peer-transport.ts'
 
 const route: SnapshotRoute = { group: 3 as GroupId, from: 1 as NodeId, to: 2 as NodeId }

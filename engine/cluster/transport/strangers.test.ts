@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test'
 import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
 import { systemClock } from '#base/clock'
 import type { Farewell } from '../membership/removal-tombstone.ts'
-import { freePorts } from '../testing/free-ports.ts'
+import { freePorts } from '#engine/kernel/free-ports'
 import { PeerTransport } from './peer-transport.ts'
 
 interface Pair {

@@ -5,12 +5,12 @@
 //   B7. When a connection or its credential changes, its next message goes through a new publisher.
 
 import type { Clock } from '#base/clock'
+import { defaultNamespace } from '#engine/kernel/default-names'
 import type { AttemptReport, Executor, MessageAttempt, RunningAttempt } from '../attempt.ts'
 import { AttemptsUnderWay } from '../in-flight.ts'
-import { defaultNamespace } from '#engine/api/tasks/task-input'
-import { BrokerLine, type LineSettings } from './publish-queue.ts'
 import { messageHeaders } from './message-headers.ts'
 import { Shipment, type ShipmentOwner } from './pending-publish.ts'
+import { BrokerLine, type LineSettings } from './publish-queue.ts'
 
 /** The connections as they are now. */
 export interface LineSource {

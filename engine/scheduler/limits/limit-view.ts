@@ -2,9 +2,9 @@
 // which; and the weights that operators give to keys.
 // Owns: reading them from the resources, once per change.  Does not: count or hold anything.
 
-import { apiCodec, type MessageOutputs } from '#proto'
 import type { ResourceReader } from '#engine/catalog/resource-store'
-import { durationMs } from '#engine/api/request/validate'
+import { durationMs } from '#engine/kernel/wire-time'
+import { apiCodec, type MessageOutputs } from '#proto'
 
 /**
  * `namespace/queue`, `namespace/queue/key` or `namespace/`, as in holds.ts; `namespace//host` of a

@@ -3,9 +3,9 @@
 // compute times (schedule/), check what clients send (schedule-input.ts).
 
 import { Packr } from 'msgpackr'
-import { apiCodec, type MessageOutputs } from '#proto'
+import { durationMs, timestampMs, toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import type { CalendarUse, PlainCalendar, PlainSpec } from '#engine/schedule/index'
-import { durationMs, timestampMs, toDuration, toTimestamp } from '#engine/api/request/validate'
+import { apiCodec, type MessageOutputs } from '#proto'
 
 export type ScheduleMessage = MessageOutputs['Schedule']
 type SpecMessage = NonNullable<ScheduleMessage['spec']>

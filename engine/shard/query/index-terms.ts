@@ -4,8 +4,8 @@
 // A facet is a name hashed to 53 bits. Two may meet: whoever reads the index looks at the record
 // as well.
 
+import { hash53 } from '#engine/kernel/hash'
 import { hasEnded, type TaskDefinition, type TaskRecord, type TaskState } from '#machine'
-import { hash53 } from '#engine/api/request/validate'
 import { connectionOf, searchedPart } from './spec-part.ts'
 
 /** What of a stored record decides which rows of the index are its. */

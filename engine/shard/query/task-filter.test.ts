@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { filterOf } from '#engine/api/tasks/filter-input'
+import { Violations } from '#engine/kernel/violations'
+import { anyDefinition } from '#engine/testing/solo-shard'
 import { type AttemptRecord, plainDefinition, type TaskRecord } from '#machine'
 import { apiCodec, type MessageInputs } from '#proto'
-import { anyDefinition } from '#engine/testing/solo-shard'
 import { encodeSpec } from '../codec/task-spec.ts'
-import { Violations } from '#engine/api/request/validate'
-import { filterOf } from '#engine/api/tasks/filter-input'
 import { matcherOf } from './task-filter.ts'
 
 const nowMs = 1_800_000_000_000

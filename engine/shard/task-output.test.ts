@@ -3,13 +3,13 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { Violations } from '#engine/kernel/violations'
 import { type AttemptRecord, type CallbackCause, plainTask, type TaskRecord } from '#machine'
 import { apiCodec } from '#proto'
-import { assignmentOf } from '../workers/gateway.ts'
-import { failed } from '../workers/worker-reports.ts'
-import { definitionOf } from './task-input.ts'
+import { assignmentOf } from '#engine/api/workers/gateway'
+import { failed } from '#engine/api/workers/worker-reports'
+import { definitionOf } from '#engine/api/tasks/task-input'
 import { attemptToWire, payloadOf, taskToWire } from './task-output.ts'
-import { Violations } from '../request/validate.ts'
 
 const codec = apiCodec('Task')
 

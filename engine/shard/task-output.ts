@@ -1,23 +1,24 @@
 // Records as the public API shows them.
 // Owns: the mapping.  Does not: decide who may see them.
 
+import { toDuration, toTimestamp, type WireTimestamp } from '#engine/kernel/wire-time'
+import type { WireDedupe, WireInFlightAttempt } from '#engine/kernel/wire-types'
+import { splitKey } from '#engine/machine/qualified-name'
 import {
   type AttemptRecord,
   type CallbackCause,
+  type Claim,
   dueAtMs,
-  retentionMsOf,
   type EndReason,
   type FailureKind,
   type Lease,
+  retentionMsOf,
   type TaskRecord,
   type VisibleTaskState,
 } from '#machine'
 import { type MessageOutputs, toJson } from '#proto'
-import { lastFailureKind, triggerSourceOf } from '#engine/shard/query/task-filter'
-import { specToWire } from '#engine/shard/codec/task-spec'
-import { claimToWire } from './task-extras.ts'
-import { toDuration, toTimestamp, type WireTimestamp } from '../request/validate.ts'
-import type { WireInFlightAttempt } from '#engine/kernel/wire-types'
+import { specToWire } from './codec/task-spec.ts'
+import { lastFailureKind, triggerSourceOf } from './query/task-filter.ts'
 
 const endReasons: Readonly<Record<EndReason, string>> = {
   NONE: 'END_REASON_UNSPECIFIED',
@@ -60,11 +61,6 @@ const outcomes: Readonly<Record<AttemptRecord['outcome'], string>> = {
 export function visibleState(task: TaskRecord, clockMs: number): VisibleTaskState {
   const waits = task.state === 'PENDING' || task.state === 'RETRYING'
   return waits && task.nextAttemptAtMs <= clockMs ? 'READY' : task.state
-}
-
-export function splitKey(key: string): { namespace: string; id: string } {
-  const slash = key.indexOf('/')
-  return { namespace: key.slice(0, slash), id: key.slice(slash + 1) }
 }
 
 export interface TaskView {
@@ -342,5 +338,16 @@ function eventMessage({ event, task }: CallbackCause): string {
       return `runs of the schedule failed in a row, ${id} the last of them`
     case 'RECOVERY':
       return `runs of the schedule succeed again, ${id} the first of them`
+  }
+}
+
+/** As a claim is told of, with the queue that it was made in left out. */
+export function claimToWire(claim: Claim): WireDedupe {
+  const { key, windowMs, onConflict, maxWaitMs = 0 } = claim
+  return {
+    key: key.slice(key.indexOf('\n') + 1),
+    window: windowMs === 0 ? null : toDuration(windowMs),
+    onConflict: `DEDUPE_CONFLICT_${onConflict}`,
+    maxWait: maxWaitMs === 0 ? null : toDuration(maxWaitMs),
   }
 }

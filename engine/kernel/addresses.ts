@@ -1,0 +1,39 @@
+// Network addresses and CIDR ranges as operators write them.
+
+import { isIP, isIPv4 } from 'node:net'
+
+/** `[::1]:7401` and `a.example:7401` alike. */
+export function hostAndPort(address: string): { readonly host: string; readonly port: number } {
+  const colon = address.lastIndexOf(':')
+  const host = address.slice(0, colon).replace(/^\[|\]$/g, '')
+  return { host, port: Number(address.slice(colon + 1)) }
+}
+
+/** An address and a prefix length. */
+export function isNetwork(text: string): boolean {
+  const [address = '', prefix = '', ...rest] = text.split('/')
+  const family = isIP(address)
+  if (family === 0 || rest.length > 0) return false
+  return /^\d{1,3}$/.test(prefix) && Number(prefix) <= (family === 4 ? 32 : 128)
+}
+
+export const networkAdvice =
+  'is not a network; write an address and a prefix length, for example "10.0.0.0/8" or "fd00::/8"'
+
+/** `host:port`, as nodes are configured and added. */
+export function isAddress(text: string): boolean {
+  const port = Number(addressForm.exec(text)?.[1] ?? 0)
+  return port >= 1 && port <= portMax
+}
+
+export const addressAdvice =
+  'must be "host:port" with a port of 1 to 65535, for example "10.0.0.1:7400"'
+
+/** Reached from its own machine alone. */
+export function isLoopback(address: string): boolean {
+  const { host } = hostAndPort(address)
+  return host === 'localhost' || host === '::1' || (isIPv4(host) && host.startsWith('127.'))
+}
+
+const addressForm = /^(?:\[[0-9a-fA-F:]+\]|[^\s:]+):(\d{1,5})$/
+const portMax = 65_535

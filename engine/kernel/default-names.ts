@@ -1,0 +1,4 @@
+// The namespace and the queue that always exist.
+
+export const defaultNamespace = 'default'
+export const defaultQueue = 'default'

@@ -1,0 +1,30 @@
+// Collects the field violations of one request, so that a client hears of all at once.
+
+import { type FieldViolation, SchedulerError } from './errors.ts'
+
+/** Violations reported at a time. */
+const violationsMax = 20
+
+export class Violations {
+  private readonly list: FieldViolation[] = []
+
+  add(field: string, description: string): void {
+    if (this.list.length < violationsMax) this.list.push({ field, description })
+  }
+
+  get any(): boolean {
+    return this.list.length > 0
+  }
+
+  toError(): SchedulerError {
+    const [first] = this.list
+    const more = this.list.length > 1 ? ` (and ${this.list.length - 1} more)` : ''
+    const message = first === undefined ? 'invalid' : `${first.field}: ${first.description}${more}`
+    return new SchedulerError('INVALID_ARGUMENT', message, { violations: [...this.list] })
+  }
+
+  /** Throws when something was wrong. */
+  check(): void {
+    if (this.any) throw this.toError()
+  }
+}

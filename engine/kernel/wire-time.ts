@@ -1,0 +1,25 @@
+// Protobuf timestamps and durations, to and from milliseconds.
+
+export interface WireTimestamp {
+  readonly seconds?: string | number
+  readonly nanos?: number
+}
+
+/** Milliseconds, rounded up: a task is never early. Undefined: absent. */
+export function timestampMs(value: WireTimestamp | null | undefined): number | undefined {
+  if (value === null || value === undefined) return undefined
+  return Number(value.seconds ?? 0) * 1_000 + Math.ceil((value.nanos ?? 0) / 1_000_000)
+}
+
+export const durationMs = timestampMs
+
+export function toTimestamp(ms: number): WireTimestamp | null {
+  if (ms <= 0) return null
+  const seconds = Math.floor(ms / 1_000)
+  return { seconds: String(seconds), nanos: (ms - seconds * 1_000) * 1_000_000 }
+}
+
+export function toDuration(ms: number): WireTimestamp {
+  const seconds = Math.floor(ms / 1_000)
+  return { seconds: String(seconds), nanos: Math.round((ms - seconds * 1_000) * 1_000_000) }
+}

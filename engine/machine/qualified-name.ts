@@ -1,0 +1,29 @@
+// Qualified names: a task, schedule or queue is stored under the key `namespace/id`.
+// Owns: joining and splitting that key. A namespace contains no slash; an id may.
+
+export interface QualifiedName {
+  readonly namespace: string
+  readonly id: string
+}
+
+export function joinKey(namespace: string, id: string): string {
+  return `${namespace}/${id}`
+}
+
+export function splitKey(key: string): QualifiedName {
+  return { namespace: namespaceOf(key), id: idOf(key) }
+}
+
+/** Empty for a key without a slash. */
+export function namespaceOf(key: string): string {
+  return key.slice(0, Math.max(0, key.indexOf('/')))
+}
+
+export function idOf(key: string): string {
+  return key.slice(key.indexOf('/') + 1)
+}
+
+/** The key of `id` in the namespace of `key`, for example that of a task's queue. */
+export function siblingKey(key: string, id: string): string {
+  return key.slice(0, key.indexOf('/') + 1) + id
+}

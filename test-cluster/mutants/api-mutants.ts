@@ -1,0 +1,77 @@
+// Mutants of the API of resources and workers.
+
+import type { Mutant } from './mutant.ts'
+
+export const apiMutants: readonly Mutant[] = [
+  {
+    id: 'resume-token-ignored',
+    rule: 'EV2',
+    file: 'engine/api/events/event-watch.ts',
+    find: 'const position = from.get(shard) ?? (await this.endOf(shard))',
+    replace: 'const position = await this.endOf(shard)',
+    harm: 'a stream that broke off goes on from now, and misses what was between',
+  },
+  {
+    id: 'resume-token-ahead',
+    rule: 'EV2',
+    file: 'engine/api/events/event-watch.ts',
+    find: `    this.writing = this.writing.then(async () => {
+      if (this.ended) return
+      if (upTo`,
+    replace: `    if (upTo !== undefined) this.told.set(upTo.shard, upTo.next)
+    this.writing = this.writing.then(async () => {
+      if (this.ended) return
+      if (upTo`,
+    harm: 'a token names events that were not written yet: who goes on with it misses them',
+  },
+  {
+    id: 'queue-removed-with-tasks',
+    rule: 'Y4',
+    file: 'engine/api/queues/queue-steps.ts',
+    find: 'if (live > 0) {',
+    replace: 'if (live < 0) {',
+    harm: 'a queue goes while tasks are in it that came late',
+  },
+  {
+    id: 'workers-timed-by-the-wall',
+    rule: 'C3',
+    file: 'engine/api/workers/gateway.ts',
+    find: 'nowMs < lease.timeoutAtMs',
+    replace: 'this.o.clock.wallMs() - worker.facts.connectedAtMs < 30_000',
+    harm: 'a clock that is set takes from workers what they run, and it is run twice',
+  },
+  {
+    id: 'late-grant-given',
+    rule: 'K3',
+    file: 'engine/api/workers/gateway.ts',
+    find: 'const lateShare = 0.25',
+    replace: 'const lateShare = 0.5',
+    harm: 'a worker trusts a lease longer than its session lives',
+  },
+  {
+    id: 'slow-reader-filled',
+    rule: 'K1',
+    file: 'engine/api/workers/connected-worker.ts',
+    find: 'this.isDraining || this.isBacklogged()',
+    replace: 'this.isDraining',
+    harm: 'a worker that does not read fills the memory of its node',
+  },
+  {
+    id: 'worker-session-too-short',
+    rule: 'K3',
+    file: 'engine/api/workers/session-life.ts',
+    find: 'Math.ceil(ttlMs * 1.25) + 2 * clockLagMaxMs',
+    replace: 'Math.ceil(ttlMs * 0.5)',
+    harm: 'a task is given to another worker while the first one may trust its lease',
+    noticedBy: 'simulate clusters, seeds 1 to 40',
+  },
+  {
+    id: 'heartbeat-promises-too-much',
+    rule: 'K3',
+    file: 'engine/api/workers/worker-service.ts',
+    find: 'toDuration(silenceMs(lifeMs))',
+    replace: 'toDuration(renewed.ttlMs * 3)',
+    harm: 'a worker that was slow once trusts a lease that others may have by then',
+    noticedBy: 'simulate clusters, seeds 1 to 40',
+  },
+]

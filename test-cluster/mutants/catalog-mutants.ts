@@ -1,0 +1,75 @@
+// Mutants of engine/catalog.
+
+import type { Mutant } from './mutant.ts'
+
+export const catalogMutants: readonly Mutant[] = [
+  {
+    id: 'sealed-for-anything',
+    rule: 'G4',
+    file: 'engine/catalog/secrets/keyring.ts',
+    find: 'return Buffer.from(name)',
+    replace: 'return Buffer.alloc(name.length > 0 ? 0 : 1)',
+    harm: 'who may write to a disk gives a credential to whom it was not meant for',
+    noticedBy: 'engine/catalog/secrets/secret-source.test.ts',
+  },
+  {
+    id: 'old-secret-never-ends',
+    rule: 'G4',
+    file: 'engine/catalog/secrets/secret-source.ts',
+    find: 'kept.keys.filter(({ untilMs }) => untilMs > nowMs)',
+    replace: 'kept.keys.filter(() => true)',
+    harm: 'a secret that was given up goes on signing',
+    noticedBy: 'engine/catalog/secrets/secret-source.test.ts',
+  },
+  {
+    id: 'report-token-of-any-attempt',
+    rule: 'G6',
+    file: 'engine/catalog/secrets/report-tokens.ts',
+    find: 'timingSafeEqual(Buffer.from(macOf(hmac, `${key}/${token}`)), Buffer.from(mac))',
+    replace: 'timingSafeEqual(Buffer.from(mac), Buffer.from(mac)) || hmac === undefined',
+    harm: 'anybody says that a task is done',
+    noticedBy: 'engine/catalog/secrets/report-tokens.test.ts',
+  },
+  // --------------------------------------------------------------------------------------- pauses
+  {
+    id: 'pause-of-key-ignored',
+    rule: 'pauses',
+    file: 'engine/catalog/holds.ts',
+    find: 'return places.has(ofKey) ? ofKey : undefined',
+    replace: 'return undefined',
+    harm: 'tasks of a concurrency key that is paused are sent',
+  },
+  {
+    id: 'pause-of-queue-ignored',
+    rule: 'pauses',
+    file: 'engine/catalog/holds.ts',
+    find: '    if (places.has(place)) return place\n',
+    replace: '',
+    harm: 'tasks of a queue that is paused are sent',
+  },
+  {
+    id: 'pause-of-namespace-ignored',
+    rule: 'pauses',
+    file: 'engine/catalog/holds.ts',
+    find: '    if (places.has(namespace)) return namespace\n',
+    replace: '',
+    harm: 'tasks of a namespace that is paused are sent',
+  },
+  {
+    id: 'pause-never-ends',
+    rule: 'S-10',
+    file: 'engine/catalog/holds.ts',
+    find: 'if (table.generation === this.generation && nowMs < this.endsMs) return this.places',
+    replace: 'if (table.generation === this.generation) return this.places',
+    harm: 'a pause with an end does not end',
+  },
+  {
+    id: 'paused-queue-granted',
+    rule: 'D1',
+    file: 'engine/catalog/holds.ts',
+    find: '    if (places.has(place)) return place\n',
+    replace: '',
+    harm: 'tasks of a paused queue are sent',
+    noticedBy: 'simulate clusters, seeds 1 to 40',
+  },
+]

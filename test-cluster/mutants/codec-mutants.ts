@@ -1,0 +1,31 @@
+// Mutants of engine/shard/codec.
+
+import type { Mutant } from './mutant.ts'
+
+export const codecMutants: readonly Mutant[] = [
+  {
+    id: 'entries-decoded-twice',
+    rule: 'cost',
+    file: 'engine/shard/codec/command-codec.ts',
+    find: 'const [version, atMs, commands] = packr.unpack(payload)',
+    replace: 'packr.unpack(payload); const [version, atMs, commands] = packr.unpack(payload)',
+    harm: 'more garbage for each task: longer pauses, less throughput',
+    noticedBy: 'bench/counting/allocation.test.ts',
+  },
+  {
+    id: 'request-ids-not-stored',
+    rule: 'request ids',
+    file: 'engine/shard/codec/record-codec.ts',
+    find: 'requests: marksFromFields(f[13]),',
+    replace: 'requests: [],',
+    harm: 'after a restart a repeated request is done again',
+  },
+  {
+    id: 'state-codes-moved',
+    rule: 'R32',
+    file: 'engine/shard/codec/record-codec.ts',
+    find: "  'CLAIMED',\n  'RUNNING',\n",
+    replace: "  'RUNNING',\n  'CLAIMED',\n",
+    harm: 'two versions read one record differently: replicas diverge',
+  },
+]

@@ -1,0 +1,31 @@
+// Mutants of engine/delivery.
+
+import type { Mutant } from './mutant.ts'
+
+export const deliveryMutants: readonly Mutant[] = [
+  {
+    id: 'credential-sent-anywhere',
+    rule: 'G5',
+    file: 'engine/delivery/webhook/authentication.ts',
+    find: 'allowedHosts.length > 0 &&',
+    replace: 'allowedHosts.length > 64 &&',
+    harm: 'a task that names a credential and a host of its own gets the password',
+    noticedBy: 'engine/delivery/webhook/webhook-proof.test.ts',
+  },
+  {
+    id: 'trust-comes-back',
+    rule: 'D3',
+    file: 'engine/delivery/lease-deadline.ts',
+    find: 'if (!this.isHeld(nowMs)) Atomics.add(this.#cells, 1, 1n)',
+    replace: '',
+    harm: 'after a pause what others were given meanwhile is sent all the same',
+  },
+  {
+    id: 'sent-after-trust',
+    rule: 'D3',
+    file: 'engine/delivery/webhook/delivery.ts',
+    find: 'if (!mayBeSent(this.attempt, this.owner.monotonicMs())) {',
+    replace: 'if (this.attempt.token < 0) {',
+    harm: 'a request that waited for a connection is sent under a lease that is over',
+  },
+]

@@ -1,0 +1,19 @@
+// A mutant: one rule broken at one place, which some test has to notice.
+
+/** One rule broken at one place. */
+export interface Mutant {
+  readonly id: string
+  /**
+   * What it breaks: a rule of the head of a file (docs/invariants.md), or a class of bugs that
+   * others have had (docs/planted-bugs.md).
+   */
+  readonly rule: string
+  readonly file: string
+  /** Stands exactly once in the file (B2). */
+  readonly find: string
+  readonly replace: string
+  /** What it would mean for a user. */
+  readonly harm: string
+  /** The detector to try first, if it is a late one by its place, or far from the file. */
+  readonly noticedBy?: string
+}

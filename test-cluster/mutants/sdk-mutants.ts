@@ -1,0 +1,24 @@
+// Mutants of the SDK.
+
+import type { Mutant } from './mutant.ts'
+
+export const sdkMutants: readonly Mutant[] = [
+  {
+    id: 'accepted-answers-replayed',
+    rule: 'S-10',
+    file: 'sdk/receiver/answer.ts',
+    find: 'status < 300 && !isLater',
+    replace: 'status < 300',
+    harm: 'work that was never reported is not begun again: each attempt is promised a report',
+    noticedBy: 'sdk/receiver/receiver.test.ts',
+  },
+  {
+    id: 'no-time-to-stop',
+    rule: 'C10',
+    file: 'sdk/lease-deadline.ts',
+    find: 'sentMs + ttlMs - marginMs',
+    replace: 'sentMs + ttlMs',
+    harm: 'a handler is told to stop when another worker may have begun',
+    noticedBy: 'sdk/worker.test.ts',
+  },
+]
