@@ -7,10 +7,11 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { findDownloadAddresses } from './scripts/tidy/addresses.ts'
+import { findCycles } from './scripts/tidy/cycle-rules.ts'
 import { checkNamedFiles } from './scripts/tidy/document-rules.ts'
-import { checkImports, findCycles, findDeadFiles } from './scripts/tidy/import-rules.ts'
+import { checkImports, findDeadFiles } from './scripts/tidy/import-rules.ts'
 import * as shape from './scripts/tidy/shape-rules.ts'
-import { readTextFiles, readTree, type Finding, type SourceFile } from './scripts/tidy/tree.ts'
+import { type Finding, readTextFiles, readTree, type SourceFile } from './scripts/tidy/tree.ts'
 import { checkMarks, checkWords } from './scripts/tidy/word-rules.ts'
 
 const root = import.meta.dirname

@@ -3,8 +3,8 @@
 // Owns: one machine on facts that never find anything (a new task's usual case).
 // Does not: flush to a disk (state.ts), replicate.
 
-import { type Command, createMachine, emptyShardMeta, type Machine } from '#machine'
 import { commandToFields, decodeBatch, encodeBatch } from '#engine/shard/codec/command-codec'
+import { type Command, createMachine, emptyShardMeta, type Machine } from '#machine'
 import type { Figure } from './distribution.ts'
 import type { MicroBench } from './micro.ts'
 import { creation, keyOf } from './sample-tasks.ts'
@@ -33,7 +33,7 @@ class Shard {
 
   constructor() {
     const nothing = (): undefined => undefined
-    const facts = { readTask: nothing, readSchedule: nothing, readClaim: nothing }
+    const facts = { readTask: nothing, readSchedule: nothing, readReservation: nothing }
     this.machine = createMachine({ facts, meta: emptyShardMeta })
     this.machine.beginLoad(startMs + 3_600_000)
     this.machine.endLoad()

@@ -5,8 +5,8 @@
 // and write-behind: nothing is written that does not outlive it.
 
 import type { Costs } from './cost-meter.ts'
-import type { ProfileSummary } from './profile.ts'
 import type { StepName } from './profile-steps.ts'
+import type { ProfileSummary } from './profile.ts'
 
 interface Budget {
   readonly name: string

@@ -2,7 +2,7 @@
 // Owns: the differences between two readings.  Does not: say over how many tasks (report.ts).
 
 import { loadavg } from 'node:os'
-import { type MachineTimes, machineTimes } from './machine-load.ts'
+import { machineTimes, type MachineTimes } from './machine-load.ts'
 import { type NodeMetrics, readMetrics, sumOf } from './node-metrics.ts'
 import {
   added,

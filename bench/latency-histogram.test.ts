@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { createPrng } from '#base/prng'
 import { percentilesOf } from './distribution.ts'
 import { LatencyHistogram } from './latency-histogram.ts'
-import { createPrng } from '#base/prng'
 
 test('a percentile is right to one per cent, whole or merged of parts', () => {
   const prng = createPrng(7)

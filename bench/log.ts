@@ -5,10 +5,9 @@ import { join } from 'node:path'
 import { type GroupId, logIndex, type NodeId, type Term } from '#base/brand'
 import type { GroupWrite } from '#raft/host/ports'
 import { openWal } from '#storage'
-import type { Figure } from './distribution.ts'
-import { percentilesOf } from './distribution.ts'
-import type { MicroBench } from './micro.ts'
+import { type Figure, percentilesOf } from './distribution.ts'
 import { machineTimes } from './machine-load.ts'
+import type { MicroBench } from './micro.ts'
 import { totalMs, usageOf } from './process-usage.ts'
 
 const rounds = 1_000

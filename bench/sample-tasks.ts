@@ -1,7 +1,7 @@
 // Task definitions as the API makes them from the tasks of the scenarios.
 
-import type { Command, TaskDefinition } from '#machine'
 import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
+import type { Command, TaskDefinition } from '#machine'
 
 /** Bytes of a packed spec with a short URL and a payload of 100 bytes. */
 const specBytes = 190

@@ -4,13 +4,13 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { GroupId } from '#base/brand'
 import { systemClock } from '#base/clock'
+import { encodeChanges, recordReader } from '#engine/shard/state-rows'
 import { createMachine, emptyShardMeta } from '#machine'
 import { openStateStore } from '#storage'
-import { encodeChanges, factReader } from '#engine/shard/state-rows'
 import type { Figure } from './distribution.ts'
+import { pause } from './lab.ts'
 import { machineTimes } from './machine-load.ts'
 import type { MicroBench } from './micro.ts'
-import { pause } from './lab.ts'
 import { usageOf } from './process-usage.ts'
 import { creation, keyOf } from './sample-tasks.ts'
 
@@ -37,7 +37,7 @@ export const stateBench: MicroBench = {
 async function run(parent: string): Promise<Figure[]> {
   const directory = mkdtempSync(join(parent, 'schedd-state-'))
   const store = await openStateStore(directory)
-  const machine = createMachine({ facts: factReader(store, group), meta: emptyShardMeta })
+  const machine = createMachine({ facts: recordReader(store, group), meta: emptyShardMeta })
   let index = 0
   let takeMs = 0
   let encodeMs = 0
@@ -73,7 +73,7 @@ async function run(parent: string): Promise<Figure[]> {
     const records = flushes * recordsPerFlush
     const us = (ms: number): number => (ms * 1_000) / records
     const written = (machineTimes().diskBytes - diskBytes) / records
-    const facts = factReader(store, group)
+    const facts = recordReader(store, group)
     const { hitUs, missUs } = readTimes((key) => facts.readTask(key), records)
     return [
       { name: 'take changes (freeze, sort)', value: us(takeMs), unit: 'µs/record' },

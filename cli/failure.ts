@@ -1,7 +1,7 @@
 // What goes wrong, in three lines and an exit code: what, why, what to do.
 // Owns: the words and the codes of docs/schedctl.md.  Does not: print (main.ts).
 
-import { exitCodes, exitCodeOf } from './exit-codes.ts'
+import { exitCodeOf, exitCodes } from './exit-codes.ts'
 
 /** Wrong arguments or settings; nothing was done. */
 export class UsageError extends Error {

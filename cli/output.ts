@@ -1,10 +1,10 @@
 // Data on stdout, in the format that was asked for. Everything else goes to stderr (note).
 // Owns: formats.  Does not: know tasks; it is given ProtoJSON and how to show it.
-//   J1. What json, jsonl and yaml print is the API's ProtoJSON, in all its fields.
+//   OUTPUT-1. What json, jsonl and yaml print is the API's ProtoJSON, in all its fields.
 
 import { styleText } from 'node:util'
-import type { OutputFormat, Settings } from './settings.ts'
 import { UsageError } from './failure.ts'
+import type { OutputFormat, Settings } from './settings.ts'
 import { formatPairs, formatTable } from './table.ts'
 import { formatTime } from './times.ts'
 

@@ -37,7 +37,8 @@ describe('output', () => {
   })
 
   test('JSON is ProtoJSON, a line each as jsonl, and names alone', async () => {
-    // J1: part of the API's contract: 64-bit integers are texts, bytes base64, times RFC 3339.
+    // OUTPUT-1: part of the API's contract: 64-bit integers are texts, bytes base64, times RFC
+    // 3339.
     node.answers = { ListTasks: { tasks: two } }
     const json = JSON.parse((await run(['task', 'list', '-o', 'json'])).stdout) as object[]
     assert.deepEqual(json[0], {

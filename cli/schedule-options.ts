@@ -7,8 +7,13 @@ import type { ScheduleSettings, ScheduleTimes } from '#sdk'
 import { collect, orEmpty } from './collect.ts'
 import { UsageError } from './failure.ts'
 import { setOf } from './pairs.ts'
-import { countOf, durationOf, taskFieldsOf, type TaskOptions } from './task-options.ts'
-import { withoutUndefined } from './task-options.ts'
+import {
+  countOf,
+  durationOf,
+  taskFieldsOf,
+  type TaskOptions,
+  withoutUndefined,
+} from './task-options.ts'
 import { parseDuration, parseTime } from './times.ts'
 
 export interface TimesOptions {

@@ -2,7 +2,7 @@
 // Owns: precedence (flag, environment, context, default) and where each value came from.
 // Does not: write the configuration (config-file.ts).
 
-import { type Configuration, configPath, type Context, readConfiguration } from './config-file.ts'
+import { configPath, type Configuration, type Context, readConfiguration } from './config-file.ts'
 import { UsageError } from './failure.ts'
 import { parseDuration, type TimeFormat, timeFormats } from './times.ts'
 

@@ -7,7 +7,7 @@ import { committedPage, invariantsPage, rulesOf } from './list-invariants.ts'
 test('the page is what the files say', () => {
   const page = invariantsPage()
   assert.equal(committedPage(), page, 'run: node docs/list-invariants.ts')
-  for (const rule of ['R1', 'H1', 'H2', 'H3', 'S1', 'W1', 'L1', 'C1', 'D1', 'D3']) {
+  for (const rule of ['HOST-1', 'STORAGE-1', 'WHEEL-1', 'LEASE-1', 'CLOCK-1', 'LEADER-1']) {
     assert.ok(page.includes(`| ${rule} |`), `${rule} is listed`)
   }
 })

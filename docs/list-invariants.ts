@@ -16,7 +16,7 @@ export interface Rule {
 }
 
 // `//   R1. text`, continued by lines that are indented further.
-const opening = /^\/\/ {2,}(?<number>[A-Z]\d{1,2})\.? +(?<text>.+)$/
+const opening = /^\/\/ {2,}(?<number>[A-Z]+-?\d{1,2})\.? +(?<text>.+)$/
 const continuation = /^\/\/ {4,}(?<text>\S.*)$/
 
 /** The rules in the comment that a file begins with. */
@@ -89,7 +89,7 @@ export function invariantsPage(): string {
 }
 
 function order({ number }: Rule): number {
-  return number.charCodeAt(0) * 100 + Number(number.slice(1))
+  return number.charCodeAt(0) * 100 + Number(/\d+/.exec(number)?.[0])
 }
 
 if (import.meta.main) writeFileSync(page, invariantsPage())

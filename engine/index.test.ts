@@ -6,7 +6,9 @@ import { once } from 'node:events'
 import { rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
+import { freePorts } from '#engine/kernel/free-ports'
+import { temporaryDirectory } from '#engine/testing/solo-shard'
 import {
   makeAuthority,
   makeNodeCertificate,
@@ -14,8 +16,6 @@ import {
   parseConfig,
   startNode,
 } from './index.ts'
-import { temporaryDirectory } from '#engine/testing/solo-shard'
-import { freePorts } from '#engine/kernel/free-ports'
 
 /** A node alone in its cluster, with TLS. */
 async function configIn(t: TestContext): Promise<NodeConfig> {

@@ -1,19 +1,19 @@
 // The engine as the daemon runs it: one call opens a node with all its ports.
 
-import { startWarnings } from '#engine/api/access/start-warnings'
-import { type AdminServer, startAdminServer } from '#engine/node/admin-server'
 import { systemClock } from '#base/clock'
+import { startWarnings } from '#engine/api/access/start-warnings'
+import { type GatewayOptions, RestGateway } from '#engine/api/rest/gateway'
+import { Routes } from '#engine/api/rest/routes'
+import { type PublicServer, serviceNames, startPublicServer } from '#engine/api/server'
+import { PeerTransport } from '#engine/cluster/transport/peer-transport'
 import type { NodeConfig } from '#engine/kernel/config'
+import { type AdminServer, startAdminServer } from '#engine/node/admin-server'
+import { type NodeEnvironment, realEnvironment } from '#engine/node/environment'
 import { tuneHeap } from '#engine/node/heap'
 import { createNodeLog, logEvent, type NodeLog } from '#engine/node/log'
 import type { SchedNode } from '#engine/node/node'
-import { type NodeDoors, realDoors } from '#engine/node/environment'
 import { openNode } from '#engine/node/open-node'
-import { type GatewayOptions, RestGateway } from '#engine/api/rest/gateway'
-import { Routes } from '#engine/api/rest/routes'
 import { type NodeSecurity, securityOf } from '#engine/node/port-security'
-import { PeerTransport } from '#engine/cluster/transport/peer-transport'
-import { type PublicServer, serviceNames, startPublicServer } from '#engine/api/server'
 import { removedExit } from '#engine/node/start-failure'
 
 export { BackupDamageError } from '#engine/cluster/backup/part-file'
@@ -70,8 +70,11 @@ async function openPorts(
   }
 }
 
-function doorsWith({ peers: security }: NodeSecurity): NodeDoors {
-  return { ...realDoors, connectPeers: (options) => new PeerTransport({ ...options, security }) }
+function doorsWith({ peers: security }: NodeSecurity): NodeEnvironment {
+  return {
+    ...realEnvironment,
+    connectPeers: (options) => new PeerTransport({ ...options, security }),
+  }
 }
 
 /** Opens a node and its ports; rejects when it must not run, with everything closed again. */

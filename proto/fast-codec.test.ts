@@ -7,9 +7,9 @@ import type { MessageTypeDefinition } from '@grpc/proto-loader'
 import * as fc from 'fast-check'
 import protobuf from 'protobufjs'
 import { internalCodec, internalType } from './index.ts'
-import { messageArbitrary } from './testing/random-messages.ts'
 import { hotMethods, loadPlain, loadSchedV1, serviceDefinition } from './sched-v1.ts'
 import { apiCodecByFullName, schemaRoot } from './schema.ts'
+import { messageArbitrary } from './testing/random-messages.ts'
 
 const plain = loadPlain()
 
@@ -20,7 +20,7 @@ function messagesOf(packageName: string): protobuf.Type[] {
 
 type Reference = MessageTypeDefinition<object, object>
 
-test('every message decodes to what proto-loader gives, and back (P2)', () => {
+test('every message decodes to what proto-loader gives, and back (PROTO-2)', () => {
   for (const type of messagesOf('sched.v1')) {
     const reference = plain[`sched.v1.${type.name}`] as Reference
     const codec = apiCodecByFullName(`sched.v1.${type.name}`)
@@ -91,7 +91,7 @@ test('a label named __proto__ is a label', () => {
   assert.equal(Object.getPrototypeOf(decoded.labels), Object.prototype)
 })
 
-describe('malformed bytes (P4)', () => {
+describe('malformed bytes (PROTO-4)', () => {
   const codec = apiCodecByFullName('sched.v1.BatchCreateTasksRequest')
   const whole = codec.encode({
     namespace: 'default',
@@ -137,7 +137,7 @@ describe('internal messages', () => {
     readonly messages: readonly object[]
   }
 
-  test('64-bit integers and enums are numbers, up to 2^53 (P3)', () => {
+  test('64-bit integers and enums are numbers, up to 2^53 (PROTO-3)', () => {
     const codec = internalCodec<Frame & Record<string, unknown>>('RaftFrame')
     const frame = { from: 1, to: 2, sequence: Number.MAX_SAFE_INTEGER, messages: [], beat: null }
     assert.deepStrictEqual(codec.decode(codec.encode(frame)), frame)

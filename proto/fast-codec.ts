@@ -1,18 +1,18 @@
 // Codecs for hot methods and for node-to-node frames: one pass between bytes and plain objects.
 // Owns: compiling a protobufjs Type into such a codec. Does not: know any message by name.
-//   P2. In the API mode the decoded object is deep-equal to what proto-loader gives with our
+//   PROTO-2. In the API mode the decoded object is deep-equal to what proto-loader gives with our
 //       options (longs and enums as strings, defaults, oneofs); what it encodes, proto-loader
 //       decodes to the same.
-//   P3. In the internal mode longs and enums are numbers; a long beyond 2^53 is an error,
+//   PROTO-3. In the internal mode longs and enums are numbers; a long beyond 2^53 is an error,
 //       never a rounding.
-//   P4. Malformed bytes throw; they never read past the message or loop.
+//   PROTO-4. Malformed bytes throw; they never read past the message or loop.
 // Why: proto-loader builds a message, then an object from it; measured 2.6 µs to decode a task of
 // 265 bytes against 1.2 µs here, 2.4 µs to encode one against 0.7 µs.
 
 import protobuf from 'protobufjs'
 import {
-  type Context,
   codecContext,
+  type Context,
   decoderSource,
   encoderSource,
   enumTables,

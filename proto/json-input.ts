@@ -3,16 +3,16 @@
 // Does not: encode (json.ts), judge what a service allows (engine).
 // protobufjs reads ProtoJSON, too, but stops at the first thing that is wrong, names its type
 // instead of its place, and renames the keys of maps in update masks.
-//   P7. All that is wrong is told at once, each with its path as the caller wrote it.
-//   P8. Keys of maps are data: nothing renames them, neither in values nor in update masks.
+//   PROTO-7. All that is wrong is told at once, each with its path as the caller wrote it.
+//   PROTO-8. Keys of maps are data: nothing renames them, neither in values nor in update masks.
 
 import protobuf from 'protobufjs'
 import protojson from 'protobufjs/ext/protojson.js'
+import { maskPath } from './field-path.ts'
+import { durationIn, timestampIn } from './json-span.ts'
 import type { JsonValue } from './json.ts'
 import { readBytes } from './read/bytes.ts'
-import { durationIn, timestampIn } from './json-span.ts'
 import { readChoice, type Reading, shown } from './read/index.ts'
-import { maskPath } from './field-path.ts'
 import { schemaRoot } from './schema.ts'
 
 export interface JsonProblem {

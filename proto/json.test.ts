@@ -5,8 +5,8 @@ import { test } from 'node:test'
 import * as fc from 'fast-check'
 import protobuf from 'protobufjs'
 import { fromJson, JsonProblems, type JsonValue, type MessageName, toJson } from './index.ts'
-import { messageArbitrary } from './testing/random-messages.ts'
 import { apiCodec, schemaRoot } from './schema.ts'
+import { messageArbitrary } from './testing/random-messages.ts'
 
 const golden = {
   task: {

@@ -5,8 +5,8 @@
 
 import type protobuf from 'protobufjs'
 import protojson from 'protobufjs/ext/protojson.js'
-import { type JsonProblem, JsonProblems, messageIn } from './json-input.ts'
 import type { MessageInputs, MessageOutputs } from './gen/types.ts'
+import { type JsonProblem, JsonProblems, messageIn } from './json-input.ts'
 import { apiCodec, type MessageName, schemaRoot } from './schema.ts'
 
 export type JsonValue =

@@ -17,8 +17,8 @@ import {
   type MethodOptions,
   protoDirectory,
 } from './index.ts'
-import { messageArbitrary } from './testing/random-messages.ts'
 import { schemaRoot } from './schema.ts'
+import { messageArbitrary } from './testing/random-messages.ts'
 
 interface Method {
   readonly path: string

@@ -39,7 +39,7 @@ function codecOf(fullName: string, mode: typeof apiMode): Codec {
   return codec
 }
 
-/** A fast codec for any message by its full name: objects as proto-loader gives them (P2). */
+/** A fast codec for any message by its full name: objects as proto-loader gives them (PROTO-2). */
 export function apiCodecByFullName(fullName: string): Codec {
   return codecOf(fullName, apiMode)
 }
@@ -55,7 +55,7 @@ export function apiCodec<Name extends MessageName>(
 }
 
 /**
- * A fast codec for a message of sched.internal.v1. 64-bit integers and enums are numbers (P3),
+ * A fast codec for a message of sched.internal.v1. 64-bit integers and enums are numbers (PROTO-3),
  * absent scalars have their zero, absent messages are null, absent members of oneofs are not
  * there.
  */

@@ -49,7 +49,7 @@ function modelShard(namespace: string, id: string, shardCount: number): number {
   return Number(hash % BigInt(shardCount)) + 1
 }
 
-test('any text is hashed as its UTF-8 bytes, lone surrogates as U+FFFD (P5)', () => {
+test('any text is hashed as its UTF-8 bytes, lone surrogates as U+FFFD (PROTO-5)', () => {
   const units = fc.array(fc.integer({ min: 0, max: 0xffff }), { maxLength: 12 })
   const text = fc.oneof(
     fc.string(),

@@ -9,7 +9,7 @@
 // FNV alone leaves the low bits of similar ids alike, hence the finalizer.
 // An occurrence `schedule@nominal` is therefore on its schedule's shard, and ids that the server
 // makes for dedupe and ordering keys (`route@unique`) are where the key is.
-//   P5. Never allocates; lone surrogates count as U+FFFD, as in every UTF-8 encoder.
+//   PROTO-5. Never allocates; lone surrogates count as U+FFFD, as in every UTF-8 encoder.
 
 const fnvOffset = 0x811c9dc5
 const fnvPrime = 0x01000193

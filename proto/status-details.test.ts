@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { decodeStatus, encodeStatus, type RichStatus, richStatus, statusObject } from './index.ts'
+import { decodeStatus, encodeStatus, richStatus, type RichStatus, statusObject } from './index.ts'
 
 const rich: RichStatus = {
   code: 8,
@@ -77,7 +77,7 @@ test('a delay is never shortened', () => {
   assert.deepStrictEqual(delayOf(86_400_001), { type: 'RetryInfo', retryDelayMs: 86_400_001 })
 })
 
-test('what is encoded fits a header; the first details stay (P6)', () => {
+test('what is encoded fits a header; the first details stay (PROTO-6)', () => {
   const violation = { field: 'tasks[1].target.webhook.url', description: 'x'.repeat(100) }
   const fieldViolations = Array.from({ length: 1_000 }, () => violation)
   const bytes = encodeStatus({

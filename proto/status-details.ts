@@ -1,7 +1,7 @@
 // Rich errors: google.rpc.Status with its standard details, in the trailer and inside batch
 // answers.
 // Owns: the bytes of `grpc-status-details-bin`.  Does not: choose codes (engine/kernel/errors.ts).
-//   P6. What is encoded fits a header: violations beyond the limit are left out, and details
+//   PROTO-6. What is encoded fits a header: violations beyond the limit are left out, and details
 //       from the end if that is not enough. The code and the start of the message always stay.
 
 import { apiCodecByFullName } from './schema.ts'

@@ -2,8 +2,18 @@
 // of its own. Owns: the layout of dist/ and its package.json.  Does not: publish; bundle
 // dependencies.
 
-import { chmodSync, cpSync, existsSync, globSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
-import { readdirSync, rmdirSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { dirname, join } from 'node:path'
 import { smokeSteps } from './build-smoke.ts'
 import { unreachedModules } from './reachable.ts'

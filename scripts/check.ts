@@ -1,8 +1,8 @@
 // What has to hold before a change lands; CI runs exactly this. `--static` leaves out the tests.
 
 import { buildSteps } from './build.ts'
-import { runSteps, seconds } from './steps.ts'
 import { staticChecks } from './static-checks.ts'
+import { runSteps, seconds } from './steps.ts'
 import { allPhases, runPhases, usualPhases } from './test-phases.ts'
 
 /** Returns whether all is green. Stops at the first thing that is not. */

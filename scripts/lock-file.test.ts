@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { missingEntries, type LockEntry } from './lock-file.ts'
+import { type LockEntry, missingEntries } from './lock-file.ts'
 
 const parent = (names: readonly string[], dev: boolean): LockEntry => ({
   version: '1.0.0',

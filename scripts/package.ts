@@ -3,8 +3,18 @@
 // what a system knows a program by (package-manuals.ts); and the SDK as npm installs it.
 // Owns: the choice and the place of each file.  Does not: compile (build.ts); install.
 
-import { chmodSync, cpSync, existsSync, globSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
-import { statSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
 import { brokerDrivers, buildSteps } from './build.ts'
 import { writeManuals } from './package-manuals.ts'

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
-import { count, isGreen, runPhase, seedLines, type FileResult, type Phase } from './test-files.ts'
+import { count, type FileResult, isGreen, type Phase, runPhase, seedLines } from './test-files.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schedd-runner-'))
 after(() => rmSync(folder, { recursive: true }))
@@ -46,7 +46,7 @@ describe('a test file', () => {
     assert.ok(seedLines(result).some((seed) => seed.includes('seed: 42')))
   })
 
-  test('is red if no test ran in it (T2)', async () => {
+  test('is red if no test ran in it (RUNNER-2)', async () => {
     assert.match((await run("console.log('hello')")).problem ?? '', /ran no test/)
     assert.match((await run("test.skip('x')")).problem ?? '', /ran no test/)
   })
@@ -71,7 +71,7 @@ describe('a test file', () => {
     assert.match((await run(spinning, { fileMsMax: 1000 })).problem ?? '', /longer than 1 s/)
   })
 
-  test('takes with it what it started (T1)', async () => {
+  test('takes with it what it started (RUNNER-1)', async () => {
     // The orphan holds our pipe: as long as it lives, the result does not come.
     const orphan = "spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)'], options).unref()"
     const result = await run(`import { spawn } from 'node:child_process'
@@ -80,7 +80,7 @@ describe('a test file', () => {
     assert.equal(isGreen(result), true)
   })
 
-  test('keeps a bounded part of its output, the end (T3)', async () => {
+  test('keeps a bounded part of its output, the end (RUNNER-3)', async () => {
     const text = "test('a', () => { console.log('x'.repeat(2 ** 20) + 'end') })"
     const result = await run(text)
     assert.ok(result.output.length <= 256 * 1024)

@@ -1,11 +1,11 @@
 // Runs test files, each in a process group of its own, and says what happened in each.
 // Owns: the processes of tests, their time limits, the lines on the screen.  Does not: choose
 // files.
-//   T1. A file that takes longer than its limit is ended, with every process it started.
-//   T2. A file in which no test ran is a failure: a test that was not run proved nothing.
-//   T3. The text kept of one file is bounded.
+//   RUNNER-1. A file that takes longer than its limit is ended, with every process it started.
+//   RUNNER-2. A file in which no test ran is a failure: a test that was not run proved nothing.
+//   RUNNER-3. The text kept of one file is bounded.
 
-import { spawn, type ChildProcess } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
@@ -19,7 +19,7 @@ export interface Phase {
   readonly concurrency: number
   readonly testMsMax: number
   readonly fileMsMax: number
-  /** Only tests whose name matches; with it, T2 holds for the phase instead of the file. */
+  /** Only tests whose name matches; with it, RUNNER-2 holds for the phase instead of the file. */
   readonly namePattern?: string | undefined
 }
 
@@ -110,7 +110,7 @@ interface Ended {
 function runProcess(args: readonly string[], fileMsMax: number): Promise<Ended> {
   return new Promise((resolve, reject) => {
     // Detached: the file and what it starts form one process group, so that all of it can be ended
-    // (T1).
+    // (RUNNER-1).
     const child = spawn(process.execPath, args, {
       cwd: root,
       stdio: ['ignore', 'pipe', 'pipe'],

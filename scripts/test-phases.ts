@@ -6,8 +6,15 @@
 import { globSync } from 'node:fs'
 import { matchesGlob } from 'node:path'
 import { root, seconds } from './steps.ts'
-import { count, isGreen, runPhase, seedLines, stopAll } from './test-files.ts'
-import type { FileResult, Phase } from './test-files.ts'
+import {
+  count,
+  type FileResult,
+  isGreen,
+  type Phase,
+  runPhase,
+  seedLines,
+  stopAll,
+} from './test-files.ts'
 
 const minute = 60_000
 const seedLinesMax = 40

@@ -1,8 +1,8 @@
 // Reporter for node:test: one JSON line per fact that run-tests needs of a test file.
 // Owns: how an error becomes text.  Does not: print for humans.
 
-import { inspect } from 'node:util'
 import type { TestEvent } from 'node:test/reporters'
+import { inspect } from 'node:util'
 
 export type ReportLine =
   | { readonly kind: 'pass' | 'skip'; readonly name: string }

@@ -2,8 +2,8 @@
 // or not at all, or one of them holds up the others.
 
 import assert from 'node:assert/strict'
-import { status } from '@grpc/grpc-js'
 import { afterEach, beforeEach, describe, test } from 'node:test'
+import { status } from '@grpc/grpc-js'
 import { SchedulerClient, type SchedulerClientOptions, SchedulerError } from './index.ts'
 import {
   itemRefused,
@@ -135,7 +135,8 @@ describe('batchCreateTasks', () => {
   })
 
   test('only what failed for now is sent again, under the same request id', async () => {
-    // C7: under another request id a task that was maybe created would be refused as existing.
+    // CLIENT-7: under another request id a task that was maybe created would be refused as
+    // existing.
     let tries = 0
     cluster.on('BatchCreateTasks', (request) => {
       const answer = cluster.batchCreate(request)
@@ -230,7 +231,7 @@ describe('batchCreateTasks', () => {
     }
   })
 
-  test('C7: a task that the server names keeps its request id in any batch', async () => {
+  test('CLIENT-7: a task that the server names keeps its request id in any batch', async () => {
     // Its id follows from it: with one for all it would be made twice, or not at all.
     cluster.script('BatchCreateTasks', () => {
       throw outcomeUnknown()
@@ -307,7 +308,7 @@ describe('createTask', () => {
   })
 
   test('more calls than allowed are refused by name, and room comes back', async () => {
-    // C8: a caller faster than the cluster must notice before it runs out of memory.
+    // CLIENT-8: a caller faster than the cluster must notice before it runs out of memory.
     await restart({ batch: { queuedTasksMax: 20 } })
     const codes = await Promise.all(inputs(25).map((input) => codeOf(client.submitTask(input))))
     assert.deepEqual(codes.slice(0, 20), Array(20).fill('ok'))
@@ -316,7 +317,7 @@ describe('createTask', () => {
   })
 
   test('a deadline ends one call of a batch, not the others', async () => {
-    // C9: the impatient caller must not decide for the patient one.
+    // CLIENT-9: the impatient caller must not decide for the patient one.
     const { open, opened } = gate()
     cluster.on('BatchCreateTasks', async (request) => {
       await opened
@@ -356,7 +357,8 @@ describe('createTask', () => {
   })
 
   test('whatever fails for a while, each task is created once and each call resolves', async () => {
-    // C6 and C7 under faults before and after the task was created, for single tasks and batches.
+    // CLIENT-6 and CLIENT-7 under faults before and after the task was created, for single tasks
+    // and batches.
     await restart({ batch: { tasksMax: 40 }, deadlineMs: 60_000 })
     let turn = 0
     cluster.on('BatchCreateTasks', (request) => {
@@ -403,7 +405,7 @@ describe('createTask', () => {
   })
 
   test('closing settles what waits for its next try', async () => {
-    // C6 holds for a client that is going away, too: a promise that never settles is a leak.
+    // CLIENT-6 holds for a client that is going away, too: a promise that never settles is a leak.
     cluster.on('BatchCreateTasks', ({ tasks = [] }) => {
       client.close()
       return { results: tasks.map((task) => itemRefused(task.taskId, outcomeUnknown())) }

@@ -1,8 +1,8 @@
 // Single calls of createTask that become batches: those of one turn, and those that wait behind a
 // batch on its way to the same node.
 // Owns: what waits to be sent.  Does not: send or repeat (task-batch.ts).
-//   C8. What waits or is in flight is bounded; the next call is refused with OVERLOADED.
-//   C9. A call is settled by its own deadline or signal, whatever its batch is waiting for.
+//   CLIENT-8. What waits or is in flight is bounded; the next call is refused with OVERLOADED.
+//   CLIENT-9. A call is settled by its own deadline or signal, whatever its batch is waiting for.
 
 import { randomUUID } from 'node:crypto'
 import { monotonicMs } from './clock.ts'

@@ -1,7 +1,7 @@
 // What the calls of the client take and give, beside tasks and schedules themselves.
 
-import type { SchedulerEvent } from './event-codec.ts'
 import type { SchedulerError } from './errors.ts'
+import type { SchedulerEvent } from './event-codec.ts'
 import type { MessageInput } from './message-target.ts'
 import type { CallOptions } from './options.ts'
 import type { TaskFilterOptions } from './task-filter.ts'

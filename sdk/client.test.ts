@@ -2,9 +2,9 @@
 // or are given up when they need not be.
 
 import assert from 'node:assert/strict'
-import { status } from '@grpc/grpc-js'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { afterEach, beforeEach, describe, test } from 'node:test'
+import { status } from '@grpc/grpc-js'
 import { SchedulerClient, type SchedulerClientOptions, SchedulerError } from './index.ts'
 import { notLeader, outcomeUnknown, Refusal, ScriptedCluster } from './testing/scripted-cluster.ts'
 
@@ -120,7 +120,7 @@ describe('repetition', () => {
     assert.deepEqual([...cluster.tasks.keys()], [task.taskId])
   })
 
-  test('C14: who repeats a write under its request id makes no second task', async () => {
+  test('CLIENT-14: who repeats a write under its request id makes no second task', async () => {
     // Whether the id is its own and stored before, or that of an error.
     const taskIds = (): unknown[] =>
       cluster.of('CreateTask').map((call) => (call.request.task as { taskId: string }).taskId)
@@ -189,7 +189,7 @@ describe('repetition', () => {
   })
 
   test('a wait that the server asks for and that is too long ends the call at once', async () => {
-    // C4: waiting for a deadline that can not be met only takes the caller's time.
+    // CLIENT-4: waiting for a deadline that can not be met only takes the caller's time.
     cluster.on('CreateTask', () => {
       throw new Refusal(status.RESOURCE_EXHAUSTED, 'OVERLOADED', {
         tryAgain: 'yes',
@@ -274,7 +274,7 @@ describe('ends', () => {
   })
 
   test('a signal ends a call that waits for its answer', { timeout: 10_000 }, async () => {
-    // C5 and cancellation: a caller that has gone must not leave calls behind.
+    // CLIENT-5 and cancellation: a caller that has gone must not leave calls behind.
     client.close()
     cluster.stop()
     await start({ attemptTimeoutMs: 5e7, deadlineMs: 5e7 })

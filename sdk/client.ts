@@ -13,8 +13,8 @@ import type {
   ChangeOptions,
   DeadLetterOptions,
   DeleteScheduleOptions,
-  EventBatch,
   DeleteTaskOptions,
+  EventBatch,
   ListTasksOptions,
   NamespaceOptions,
   PageOptions,
@@ -25,20 +25,21 @@ import type {
   SubmittedTask,
   TaskCount,
   TaskPage,
-  WatchOptions,
   WaitOptions,
+  WatchOptions,
 } from './client-types.ts'
 import { monotonicMs } from './clock.ts'
-import { ConfigClient } from './config-client.ts'
-import { Cluster } from './cluster.ts'
 import { type ClusterStatus, clusterStatusOf, type ShardMap, shardMapOf } from './cluster-status.ts'
+import { Cluster } from './cluster.ts'
+import { ConfigClient } from './config-client.ts'
+import { ConnectionClient } from './connection-client.ts'
 import { answered, SchedulerError } from './errors.ts'
 import { eventOf } from './event-codec.ts'
 import { eventMessages } from './event-stream.ts'
 import type { MethodName, RequestOf, ResponseOf } from './methods.ts'
-import { ConnectionClient } from './connection-client.ts'
 import { NamespaceClient } from './namespace-client.ts'
 import { OperationClient } from './operation-client.ts'
+import { checkClientOptions } from './option-shapes.ts'
 import {
   type CallOptions,
   checkedDeadlineMs,
@@ -49,14 +50,11 @@ import {
   type SchedulerClientOptions,
 } from './options.ts'
 import { failedResult, PlacedEntry } from './placed-entry.ts'
-import { checkClientOptions } from './option-shapes.ts'
 import { Places } from './places.ts'
-import { policyOf } from './retry.ts'
-import { ReportClient } from './report-client.ts'
 import { QueueClient } from './queue-client.ts'
+import { ReportClient } from './report-client.ts'
+import { policyOf } from './retry.ts'
 import { ScheduleClient } from './schedule-client.ts'
-import { securityOf } from './security.ts'
-import { CredentialClient, SecretClient } from './secret-client.ts'
 import type {
   MatchingTime,
   Schedule,
@@ -64,6 +62,8 @@ import type {
   SchedulePage,
   ScheduleTimes,
 } from './schedule-types.ts'
+import { CredentialClient, SecretClient } from './secret-client.ts'
+import { securityOf } from './security.ts'
 import { type Created, type Entry, TaskBatches } from './task-batch.ts'
 import { attemptOf, inFlightOf, resultOf, taskOf, wireChangesOf, wireTaskOf } from './task-codec.ts'
 import { filterOf } from './task-filter.ts'

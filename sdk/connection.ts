@@ -1,7 +1,7 @@
 // One gRPC client of one node.
 // Owns: the connection, how many batches are in flight on it, and whether it seems to be down.
 // Does not: choose nodes (cluster.ts) or repeat calls (calls.ts).
-//   C5. Every call has a deadline.
+//   CLIENT-5. Every call has a deadline.
 
 import { type ChannelOptions, Client, type ClientDuplexStream, type Metadata } from '@grpc/grpc-js'
 import { monotonicMs, wallMs } from './clock.ts'

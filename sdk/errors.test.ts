@@ -1,8 +1,8 @@
 // If a test in here breaks, a caller is told "no" where it is "unknown", or repeats in vain.
 
 import assert from 'node:assert/strict'
-import { Metadata, status } from '@grpc/grpc-js'
 import { test } from 'node:test'
+import { Metadata, status } from '@grpc/grpc-js'
 import { encodeStatus, statusDetailsKey, statusObject } from '../proto/index.ts'
 import { errorOfCall, errorOfItem, finalError, SchedulerError } from './errors.ts'
 import { Refusal } from './testing/scripted-cluster.ts'
@@ -18,7 +18,7 @@ function failure(
 }
 
 test('a connection that broke leaves a write unknown and a read undone', () => {
-  // C2: the request may have arrived before the connection broke.
+  // CLIENT-2: the request may have arrived before the connection broke.
   const broken = [
     failure(status.UNAVAILABLE, 'Connection dropped'),
     failure(status.CANCELLED, 'Call cancelled'),

@@ -1,10 +1,10 @@
 // Errors as callers of the SDK see them: a stable code, and whether to try again.
 // Owns: gRPC failures and the errors inside batch answers → SchedulerError.  Does not: retry.
-//   C2. `tryAgain` is 'no' only if it is certain that a repetition would not help or was not done:
-//       a write whose answer is missing says 'sameRequestId'.
+//   CLIENT-2. `tryAgain` is 'no' only if it is certain that a repetition would not help or was not
+//       done: a write whose answer is missing says 'sameRequestId'.
 
 import { type Metadata, status } from '@grpc/grpc-js'
-import { decodeStatus, type RichStatus, richStatus, statusDetailsKey } from '../proto/index.ts'
+import { decodeStatus, richStatus, type RichStatus, statusDetailsKey } from '../proto/index.ts'
 
 /** `sameRequestId`: it was maybe done; repeat it under the same request id to find out. */
 export type TryAgain = 'yes' | 'no' | 'sameRequestId'

@@ -1,7 +1,7 @@
 // The events of a cluster as one stream that outlives the nodes that send it.
 // Owns: going on behind the last token, with another node.  Does not: read events (event-codec.ts).
-//   C6. What was yielded is behind the token that the next node is asked with: no event is left
-//       out, and one may come twice only if its message did not arrive whole.
+//   CLIENT-6. What was yielded is behind the token that the next node is asked with: no event is
+//       left out, and one may come twice only if its message did not arrive whole.
 
 import type { WatchEventsRequest, WatchEventsResponse__Output } from '../proto/index.ts'
 import type { Cluster } from './cluster.ts'

@@ -1,7 +1,7 @@
 // What a handler gave back, as bytes that can be kept. The work is done by then: whatever it is, it
 // becomes a result, cut where it is long, or a note that says why there is none.
 // Owns: bytes, media type and bound of results.  Does not: run handlers, send anything.
-//   C13. No result makes done work a failure.
+//   CLIENT-13. No result makes done work a failure.
 
 import { apiLimits } from '../proto/limits.ts'
 

@@ -5,7 +5,7 @@ import test from 'node:test'
 import { SchedulerError } from './errors.ts'
 import { createOutboxRelay } from './outbox-relay.ts'
 
-test('only what is wrong with a task itself is refused for good (O3)', async () => {
+test('only what is wrong with a task itself is refused for good (OUTBOX-3)', async () => {
   const codes = [
     'UNAUTHENTICATED',
     'PERMISSION_DENIED',

@@ -1,9 +1,10 @@
 // Forwards the outbox to the cluster. Any number may run at the same time, and die at any moment.
 // Owns: the order of its steps, what becomes of each row.  Does not: write rows (outbox.ts).
-//   O1. A row is deleted after its task was acknowledged, never before.
-//   O2. A row that is forwarded again makes no second task: its task id and its request id are the
-//       same as the first time, whichever rows it travels with.
-//   O3. What the cluster refuses for good stays in the table with the reason, and stops nobody.
+//   OUTBOX-1. A row is deleted after its task was acknowledged, never before.
+//   OUTBOX-2. A row that is forwarded again makes no second task: its task id and its request id
+//       are the same as the first time, whichever rows it travels with.
+//   OUTBOX-3. What the cluster refuses for good stays in the table with the reason, and stops
+//       nobody.
 
 import { setTimeout as delay } from 'node:timers/promises'
 import type { SchedulerClient } from './client.ts'
@@ -45,7 +46,10 @@ const rowsMaxDefault = 500
 const pollMsDefault = 200
 const backoffMsMax = 5_000
 
-/** One for all batches: tasks are told apart by their ids, in whichever batch they travel (O2). */
+/**
+ * One for all batches: tasks are told apart by their ids, in whichever batch they travel
+ * (OUTBOX-2).
+ */
 const requestId = 'outbox'
 
 interface Row {

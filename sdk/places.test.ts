@@ -2,8 +2,8 @@
 // own; or all clients are at one shard.
 
 import assert from 'node:assert/strict'
-import { setImmediate as nextTurn } from 'node:timers/promises'
 import { test } from 'node:test'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { shardOf } from '../proto/index.ts'
 import { Places } from './places.ts'
 import { idUnder } from './task-id.ts'

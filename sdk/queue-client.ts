@@ -10,10 +10,10 @@ import type { CallOptions } from './options.ts'
 import { keyOf, queueOf, queueStatsOf, wireLimitOf, wireQueueOf } from './queue-codec.ts'
 import type {
   DeadLetterFilter,
-  Limit,
-  ListQueuesOptions,
   DrainedQueue,
   DrainQueueOptions,
+  Limit,
+  ListQueuesOptions,
   PauseQueueOptions,
   Queue,
   QueueChangeOptions,

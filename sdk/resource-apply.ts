@@ -1,8 +1,8 @@
 // Any number of resources made to be as they are given: all are checked first, then made.
 // Owns: the calls, their order, and one answer for all of them.  Does not: split
 // (resource-parts.ts), compare (the server does).
-//   C7. Nothing is changed before everything was found right. What came of a resource is told by
-//       that check: a call that had to be repeated would not know what its first try did.
+//   CLIENT-7. Nothing is changed before everything was found right. What came of a resource is told
+//       by that check: a call that had to be repeated would not know what its first try did.
 
 import { invalidArgument, SchedulerError } from './errors.ts'
 import type { ApplyRequest, Ask, Change } from './resource-changes.ts'

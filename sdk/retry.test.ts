@@ -60,7 +60,8 @@ test('the bound of the delay grows until its maximum', () => {
 })
 
 test('what is repeated is allowed to be, in time, and not too often', () => {
-  // C3 and C4: a repetition that is not safe does things twice; one too late helps nobody.
+  // CLIENT-3 and CLIENT-4: a repetition that is not safe does things twice; one too late helps
+  // nobody.
   fc.assert(
     fc.property(policies, failures, attempts, (policy, failure, so) => {
       const decision = decide(policy, failure, so)

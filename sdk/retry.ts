@@ -1,7 +1,8 @@
 // Whether and when to try again, and for how long: pure functions.
 // Owns: the decision.  Does not: wait, read a clock, or make a random number.
-//   C3. A write is repeated only under its request id, so a repetition never does anything twice.
-//   C4. No wait reaches beyond the deadline: what can not succeed any more fails at once.
+//   CLIENT-3. A write is repeated only under its request id, so a repetition never does anything
+//       twice.
+//   CLIENT-4. No wait reaches beyond the deadline: what can not succeed any more fails at once.
 
 import type { TryAgain } from './errors.ts'
 

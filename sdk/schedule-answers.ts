@@ -2,7 +2,7 @@
 // Owns: names and units of what comes back.  Does not: make requests (schedule-codec.ts).
 
 import type { Schedule__Output } from '../proto/index.ts'
-import { explanationOf } from './task-life-codec.ts'
+import { messageOf } from './message-target.ts'
 import type { ResponseOf } from './methods.ts'
 import type {
   BegunOperation,
@@ -19,9 +19,9 @@ import type {
   ScheduleStats,
   SkipReason,
 } from './schedule-types.ts'
-import type { TaskState } from './task-types.ts'
-import { messageOf } from './message-target.ts'
 import { webhookOf } from './task-codec.ts'
+import { explanationOf } from './task-life-codec.ts'
+import type { TaskState } from './task-types.ts'
 import { dateOf, msOf, optionalName, shortName } from './wire-values.ts'
 
 export function scheduleOf(wire: Schedule__Output): Schedule {

@@ -27,8 +27,8 @@ import {
 } from './schedule-codec.ts'
 import type {
   BackfillOptions,
-  BulkScheduleOptions,
   BegunOperation,
+  BulkScheduleOptions,
   ListSchedulesOptions,
   MatchingTime,
   Occurrence,
@@ -50,10 +50,10 @@ import type {
 } from './schedule-types.ts'
 import { taskOf } from './task-codec.ts'
 import { assertMeans } from './task-filter.ts'
+import { newRequestId } from './task-id.ts'
 import { overridesOf } from './task-life-codec.ts'
 import type { Task } from './task-types.ts'
 import { type TimeInput, wireDuration, wireTime } from './wire-values.ts'
-import { newRequestId } from './task-id.ts'
 
 export class ScheduleClient {
   private readonly calls: Calls

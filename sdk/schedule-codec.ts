@@ -7,6 +7,7 @@ import type {
   ScheduleSpec as WireSpec,
 } from '../proto/index.ts'
 import { invalidArgument } from './errors.ts'
+import { checkSchedule, checkScheduleSettings, checkTimes } from './schedule-shape.ts'
 import type {
   ScheduleCallback,
   ScheduleFilterOptions,
@@ -15,7 +16,6 @@ import type {
   ScheduleTimes,
   TaskTemplate,
 } from './schedule-types.ts'
-import { checkSchedule, checkScheduleSettings, checkTimes } from './schedule-shape.ts'
 import { wireChangesOf, wireTaskOf } from './task-codec.ts'
 import { targetOf } from './task-extras.ts'
 import { idUnder, newRequestId } from './task-id.ts'

@@ -1,9 +1,9 @@
 // How a client proves who it is, and that it talks to the right cluster.
 // Owns: TLS and API keys as gRPC takes them.  Does not: decide what a caller may do.
 
-import { type ChannelCredentials, type ChannelOptions, credentials, Metadata } from '@grpc/grpc-js'
 import { isIP } from 'node:net'
 import { checkServerIdentity, createSecureContext, type PeerCertificate } from 'node:tls'
+import { type ChannelCredentials, type ChannelOptions, credentials, Metadata } from '@grpc/grpc-js'
 
 export interface SecurityOptions {
   /** With the authority that signed the nodes' certificates; `true`: with any that Node trusts. */

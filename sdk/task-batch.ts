@@ -1,8 +1,8 @@
 // Tasks written in batches: split by leader, sent under one request id, the rest of a batch again.
 // Owns: the split, the limits of a batch, repeating what failed for now.  Does not: gather calls
 // (batcher.ts).
-//   C6. Every entry is settled exactly once, by its own result.
-//   C7. An entry keeps its request id and its task id over all its tries.
+//   CLIENT-6. Every entry is settled exactly once, by its own result.
+//   CLIENT-7. An entry keeps its request id and its task id over all its tries.
 
 import type {
   BatchCreateTasksResponse__Output,
@@ -29,7 +29,7 @@ export interface Created {
 export interface Entry {
   readonly wire: WireTask & { readonly taskId: string }
   readonly namespace: string
-  /** Its own: it may come again in another batch (C7). */
+  /** Its own: it may come again in another batch (CLIENT-7). */
   readonly requestId: string
   readonly bytes: number
   /** Where it is in the caller's request, for the names of its fields: `task.`, `tasks[3].`. */

@@ -194,7 +194,7 @@ test('the rough size is not far below the true one', () => {
 })
 
 test('ids are new, valid, and sort by time', () => {
-  // C1: lists by id are lists by time; two tasks with one id would be one task.
+  // CLIENT-1: lists by id are lists by time; two tasks with one id would be one task.
   const ids = Array.from({ length: 2_000 }, (_, i) => newTaskId(1.7e12 + i))
   assert.deepEqual([...ids].sort(), ids)
   const sameMs = Array.from({ length: 5_000 }, () => newTaskId(1.7e12))

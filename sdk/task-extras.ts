@@ -5,12 +5,12 @@ import type { Task as WireTask } from '../proto/index.ts'
 import { invalidArgument } from './errors.ts'
 import { wireMessageOf } from './message-target.ts'
 import type {
+  JitterInput,
   RetryInput,
   RetryRule,
   TaskChanges,
   TaskInput,
   Webhook,
-  JitterInput,
 } from './task-types.ts'
 import { wireDuration } from './wire-values.ts'
 

@@ -1,7 +1,8 @@
 // Ids that the client makes, so that a repeated call names the same task.
 // Owns: their form: 26 characters of Crockford's base32, 48 bits of milliseconds, 80 random bits.
-//   C1. Ids sort by the millisecond in which they were made.
-//   C14. What is made without an id has one that follows from its request id: whoever repeats the
+//   CLIENT-1. Ids sort by the millisecond in which they were made.
+//   CLIENT-14. What is made without an id has one that follows from its request id: whoever repeats
+//       the
 //        request names the same task, also after the death of the first process.
 
 import { randomFillSync } from 'node:crypto'
@@ -56,7 +57,7 @@ function placed(id: string, { namespace, shard, shardCount }: Place): string | u
   return idOnShard(namespace, id.slice(0, -chosenChars), { shard, shardCount, alphabet })
 }
 
-/** The id of what is made under a request id (C14); '' : the server derives it. */
+/** The id of what is made under a request id (CLIENT-14); '' : the server derives it. */
 export function idUnder(requestId: string): string {
   return ownRequestId.exec(requestId)?.[1] ?? ''
 }

@@ -32,7 +32,7 @@ test('a result is that of all later attempts, whatever it is', async () => {
   }
 })
 
-test('a result that can not be remembered leaves a note; the work is done once (C13)', async () => {
+test('a result that can not be remembered leaves a note; the work is done once (CLIENT-13)', async () => {
   const odd: readonly [result: unknown, kept: unknown][] = [
     [{ rows: 12n }, /^the result was left out: .*BigInt/],
     [new Response('sent'), /^sent$/],

@@ -2,8 +2,8 @@
 // Owns: results as text that can be stored.  Does not: remember (receiver/store.ts).
 
 import { isUnread, keptResultOf, leftOut } from './kept-result.ts'
-import { takeTurn } from './receiver/turn.ts'
 import type { DedupeStore } from './receiver/store.ts'
+import { takeTurn } from './receiver/turn.ts'
 import { RetryAfter } from './worker-outcomes.ts'
 import type { WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
 
@@ -64,7 +64,7 @@ interface Stored {
   readonly base64?: string
 }
 
-/** Never rejects: the work is done, and would be undone with its transaction (C13). */
+/** Never rejects: the work is done, and would be undone with its transaction (CLIENT-13). */
 async function textOf(result: unknown): Promise<string> {
   const bytes = isUnread(result) ? (await keptResultOf(result)).data : bytesOf(result)
   const stored: Stored =

@@ -83,7 +83,7 @@ const stackCharsMax = 8 * 1024
 const messageCharsMax = 4 * 1024
 const errorTypeCharsMax = 128
 
-/** What a handler returned: the work is done, whatever that is (C13). */
+/** What a handler returned: the work is done, whatever that is (CLIENT-13). */
 export async function outcomeOfResult(result: unknown): Promise<ReportedOutcome> {
   return { completed: await keptResultOf(result) }
 }

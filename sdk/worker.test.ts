@@ -2,7 +2,7 @@
 // more than it can do.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import {
   AttemptAborted,
   NonRetryableError,
@@ -13,7 +13,7 @@ import {
   type WorkerOptions,
   type WorkerTask,
 } from './index.ts'
-import { LeaseTrust } from './lease-deadline.ts'
+import { LeaseDeadline } from './lease-deadline.ts'
 import { ScriptedGateway, type ScriptedStream, until } from './testing/scripted-gateway.ts'
 
 interface Fixture {
@@ -105,7 +105,7 @@ test('what is thrown says what follows', async (t) => {
   assert.equal(Number(stream.reports('snooze')[0]?.snoozed?.delay?.seconds), 5)
 })
 
-test('done is done: what was returned is kept, cut or left out with a note (C13)', async (t) => {
+test('done is done: what was returned is kept, cut or left out with a note (CLIENT-13)', async (t) => {
   const cycle: Record<string, unknown> = {}
   cycle['self'] = cycle
   const endless = new ReadableStream({ pull: (into) => into.enqueue(Buffer.alloc(40_000, 'y')) })
@@ -138,7 +138,7 @@ test('done is done: what was returned is kept, cut or left out with a note (C13)
   }
 })
 
-test('an end that a node refuses is told plainly, and done stays done (C13)', async (t) => {
+test('an end that a node refuses is told plainly, and done stays done (CLIENT-13)', async (t) => {
   const { stream } = await start(t, () => 'x')
   stream.refusal = { code: 3, message: 'completed.data: is odd', details: [] }
   stream.assign('a')
@@ -149,7 +149,7 @@ test('an end that a node refuses is told plainly, and done stays done (C13)', as
   await until(() => stream.credits === 3)
 })
 
-test('an end that a node fails to take is told again as it is (C12)', async (t) => {
+test('an end that a node fails to take is told again as it is (CLIENT-12)', async (t) => {
   const { stream } = await start(t, () => 'x')
   stream.refusal = { code: 13, message: 'internal error: a disk is odd', details: [] }
   stream.assign('a')
@@ -177,7 +177,7 @@ test('a lost node is tried again with pauses that grow, however long it was ther
   assert.equal(worker['failures'], tries)
 })
 
-test('it asks for as much as it can do at the same time (C11)', async (t) => {
+test('it asks for as much as it can do at the same time (CLIENT-11)', async (t) => {
   const { handler, contexts, end } = held()
   const { stream } = await start(t, handler)
   await until(() => stream.credits === 2)
@@ -220,8 +220,8 @@ test('a run that is to make room: its handler hears so, and its end is reported'
   assert.ok(stream.reports('a')[0]?.completed)
 })
 
-test('trust ends before the lease does, counted from when it was renewed (C10)', () => {
-  const trust = new LeaseTrust()
+test('trust ends before the lease does, counted from when it was renewed (CLIENT-10)', () => {
+  const trust = new LeaseDeadline()
   assert.ok(trust.leftMs(0) <= 0)
   trust.renewed(1_000, 10_000)
   assert.equal(trust.leftMs(1_000), 9_000)
@@ -246,7 +246,7 @@ test('without renewals its handlers are told to stop', async (t) => {
   end(undefined)
 })
 
-test('a node goes: the next one hears what it holds, and has to tell (C12)', async (t) => {
+test('a node goes: the next one hears what it holds, and has to tell (CLIENT-12)', async (t) => {
   const { handler, contexts, end } = held()
   const { gateway, stream } = await start(t, handler)
   stream.assign('a')

@@ -1,9 +1,11 @@
 // Worker: pulls tasks from a schedd cluster and runs them with your handlers.
 // Owns: what it holds, how much it asks for, the way from node to node.  Does not: speak the
 // protocol (worker-stream.ts), run a handler (worker-attempt.ts).
-//   C11. It never runs more than `concurrency` attempts, and holds at most so many results that no
+//   CLIENT-11. It never runs more than `concurrency` attempts, and holds at most so many results
+//       that no
 //        node has taken.
-//   C12. What became of an attempt is told until a node has taken it or refused it for good, over
+//   CLIENT-12. What became of an attempt is told until a node has taken it or refused it for good,
+//       over
 //        any number of connections: its token makes that the same report.
 
 import { randomUUID } from 'node:crypto'
@@ -12,10 +14,10 @@ import { monotonicMs } from './clock.ts'
 import { Cluster } from './cluster.ts'
 import type { Connection } from './connection.ts'
 import { errorOfItem, invalidArgument, SchedulerError } from './errors.ts'
-import { LeaseTrust } from './lease-deadline.ts'
+import { LeaseDeadline } from './lease-deadline.ts'
+import { checkWorkerOptions } from './option-shapes.ts'
 import { defaultBatchLimits } from './options.ts'
 import { defaultRetryPolicy, delayMs } from './retry.ts'
-import { checkWorkerOptions } from './option-shapes.ts'
 import { securityOf } from './security.ts'
 import { wireDuration } from './wire-values.ts'
 import { WorkerAttempt } from './worker-attempt.ts'
@@ -61,7 +63,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   private readonly o: WorkerOptions<Payloads>
   private readonly concurrency: number
   private readonly cluster: Cluster
-  private readonly trust = new LeaseTrust()
+  private readonly trust = new LeaseDeadline()
   /** By task and token: those that run, and those of which no node has taken the end. */
   private readonly attempts = new Map<string, WorkerAttempt>()
   /** Attempts by the number of the report that is on its way in the stream of now. */
@@ -219,7 +221,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.watchTrust()
   }
 
-  /** Timers may fire early: the clock decides (C10). */
+  /** Timers may fire early: the clock decides (CLIENT-10). */
   private watchTrust(): void {
     clearTimeout(this.trustTimer)
     const leftMs = this.trust.leftMs(monotonicMs())
@@ -278,7 +280,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
   // ---- reports
 
-  /** What became of it, if it has ended (C12). */
+  /** What became of it, if it has ended (CLIENT-12). */
   private tell(attempt: WorkerAttempt): void {
     if (attempt.outcome !== undefined) this.report(attempt, attempt.outcome, true)
   }

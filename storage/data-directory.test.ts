@@ -43,7 +43,7 @@ test('created once, then opened by the same node', (t) => {
   assert.equal(readDataIdentity(temporaryDirectory(t)), undefined)
 })
 
-test('another node, another cluster, a newer format: refused, nothing changed (S16)', (t) => {
+test('another node, another cluster, a newer format: refused, nothing changed (STORAGE-16)', (t) => {
   // If this breaks, a mistyped path merges two nodes' votes.
   const path = temporaryDirectory(t)
   openDataDirectory(requestFor(path)).release()
@@ -60,7 +60,7 @@ test('another node, another cluster, a newer format: refused, nothing changed (S
   assert.deepEqual(readdirSync(path).sort(), ['node.json', 'state', 'wal'])
 })
 
-test('every flipped bit of node.json is refused, or changes nothing (S17)', (t) => {
+test('every flipped bit of node.json is refused, or changes nothing (STORAGE-17)', (t) => {
   // If this breaks, a node comes back under another id.
   const path = temporaryDirectory(t)
   openDataDirectory(requestFor(path)).release()
@@ -94,7 +94,7 @@ test('a file with a CRC of its own making is still checked for its fields', (t) 
   refuses(requestFor(path), 'DATA_DIR_DAMAGED', /node\.json/)
 })
 
-test('a directory with something else in it is refused (S16)', (t) => {
+test('a directory with something else in it is refused (STORAGE-16)', (t) => {
   // If this breaks, schedd writes into a home directory, or over the data of a lost node.json.
   const path = temporaryDirectory(t)
   writeFileSync(join(path, 'holiday.jpg'), 'x')

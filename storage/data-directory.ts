@@ -1,8 +1,10 @@
 // A node's data directory: who it belongs to and who uses it now. Owns: its layout, node.json and
 // the pid file.  Does not: read or write what is inside wal/ and state/ (wal.ts, state-store.ts).
-//   S16. A directory is only ever opened by the node it was created for, in the same cluster, and
+//   STORAGE-16. A directory is only ever opened by the node it was created for, in the same
+//       cluster, and
 //        by a build that knows its format. Everything else is refused before a byte is changed.
-//   S17. node.json is whole or absent: temporary file, fsync, rename, fsync of the directory.
+//   STORAGE-17. node.json is whole or absent: temporary file, fsync, rename, fsync of the
+//       directory.
 // The pid file refuses a second process early and by name. The lock that cannot be fooled is
 // LevelDB's own on state/, which the kernel drops with the process: open the state before writing
 // to the log.
@@ -166,11 +168,11 @@ export function readDataIdentity(path: string): (DataIdentity & { createdMs: num
 
 // ---------------------------------------------------------------------------------------- identity
 
-interface NodeFacts extends DataIdentity {
+interface NodeReport extends DataIdentity {
   readonly createdMs: number
 }
 
-function createNodeFile(path: string, request: DataDirectoryRequest): NodeFacts {
+function createNodeFile(path: string, request: DataDirectoryRequest): NodeReport {
   const { clusterId, nodeId, nowMs } = request
   const facts = { format: dataFormat, clusterId, nodeId, createdMs: nowMs }
   const text = JSON.stringify({ ...facts, crc: crc32(JSON.stringify(facts)) })
@@ -178,7 +180,7 @@ function createNodeFile(path: string, request: DataDirectoryRequest): NodeFacts 
   return { clusterId, nodeId, createdMs: nowMs }
 }
 
-function readNodeFile(path: string): NodeFacts | undefined {
+function readNodeFile(path: string): NodeReport | undefined {
   const file = join(path, names.node)
   const text = readIfPresent(file)
   if (text === undefined) return undefined
@@ -220,7 +222,7 @@ function damagedNodeFile(file: string, cause?: unknown): DataDirectoryError {
   )
 }
 
-function assertSameNode(path: string, found: NodeFacts, request: DataIdentity): void {
+function assertSameNode(path: string, found: NodeReport, request: DataIdentity): void {
   if (found.clusterId === request.clusterId && found.nodeId === request.nodeId) return
   throw new DataDirectoryError(
     'DATA_DIR_IDENTITY',

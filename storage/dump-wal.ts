@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { unreachable } from '#base/assert'
 import type { HardState, SnapshotMeta } from '#raft/core'
 import { type FilePort, nodeFiles, type OpenFile } from './files.ts'
+import { type EndMarker, endMarkerName, readEndMarker } from './wal-end-marker.ts'
 import {
   type ChainPoint,
   decodeBody,
@@ -21,7 +22,6 @@ import {
 import type { WalPart } from './wal-parts.ts'
 import { damagedSuffix } from './wal-quarantine.ts'
 import { SegmentReader } from './wal-reader.ts'
-import { type RollCall, readRollCall, rollCallName } from './wal-end-marker.ts'
 
 export type WalFinding =
   | {
@@ -58,7 +58,7 @@ export type WalFinding =
       readonly isZero: boolean
       readonly reason: string
     }
-  | { readonly type: 'rollCall'; readonly name: string; readonly rollCall: RollCall }
+  | { readonly type: 'rollCall'; readonly name: string; readonly rollCall: EndMarker }
   | { readonly type: 'failure'; readonly name: string; readonly reason: string }
 
 /** Everything there is in the log of `directory`, in the order of the files. */
@@ -81,8 +81,8 @@ export async function* walFindings(
       yield { type: 'failure', name, reason: textOf(error) }
     }
   }
-  const rollCall = (await readRollCall(files, directory))?.latest
-  if (rollCall !== undefined) yield { type: 'rollCall', name: rollCallName, rollCall }
+  const rollCall = (await readEndMarker(files, directory))?.latest
+  if (rollCall !== undefined) yield { type: 'rollCall', name: endMarkerName, rollCall }
 }
 
 /** What was put aside is printed as well: it is kept to be looked at. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import { compareBytes } from '#base/order'
 import type { GroupId } from '#base/brand'
+import { compareBytes } from '#base/order'
 import * as keys from './keys.ts'
 
 const group = fc.integer({ min: 0, max: keys.groupMax }).map((value) => value as GroupId)
@@ -51,7 +51,7 @@ function build(key: keys.StateKey): Uint8Array {
     case 'dead':
       return keys.deadKey(key.group, key)
     case 'claim':
-      return keys.claimKey(key.group, key.key)
+      return keys.reservationKey(key.group, key.key)
     case 'lease':
       return keys.leaseKey(key.group, key.number)
     case 'meta':
@@ -65,7 +65,7 @@ function build(key: keys.StateKey): Uint8Array {
     case 'audit':
       return keys.auditKey(key.group, key)
     case 'facet':
-      return keys.facetKey(key.group, key.facet, key.number)
+      return keys.indexEntryKey(key.group, key.facet, key.number)
     case 'staged':
       return keys.stagedKey(key.group, key.row)
     case 'counts':
@@ -73,7 +73,7 @@ function build(key: keys.StateKey): Uint8Array {
     case 'install':
       return keys.installKey(key.group)
     case 'node':
-      return keys.nodeFactKey(key.name)
+      return keys.nodeMetadataKey(key.name)
   }
 }
 
@@ -132,7 +132,7 @@ function compareTuples(a: readonly Field[], b: readonly Field[]): number {
   return 0
 }
 
-test('keys sort as their tuples (S2)', () => {
+test('keys sort as their tuples (STORAGE-2)', () => {
   // If this breaks, a scan returns timers in the wrong order or misses some of a range.
   fc.assert(
     fc.property(anyKey, anyKey, (a, b) => {
@@ -143,7 +143,7 @@ test('keys sort as their tuples (S2)', () => {
   )
 })
 
-test('a key is read back to what it was built from (S4)', () => {
+test('a key is read back to what it was built from (STORAGE-4)', () => {
   // If this breaks, a restart rebuilds its timers and leases under other names.
   fc.assert(
     fc.property(anyKey, (key) => assert.deepEqual(keys.parseKey(build(key)), key)),
@@ -151,7 +151,7 @@ test('a key is read back to what it was built from (S4)', () => {
   )
 })
 
-test('what is no key is refused, and what is read is exactly one key (S4)', () => {
+test('what is no key is refused, and what is read is exactly one key (STORAGE-4)', () => {
   // If this breaks, two byte strings stand for one task.
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 24 }), fc.nat(), (bytes, at) => {
@@ -238,7 +238,7 @@ test('what does not fit a key is a bug, not another key', () => {
   assert.throws(() => keys.metaKey((keys.groupMax + 1) as GroupId), /group/)
 })
 
-test('dead letters are found by queue, the newest first, from any time on (S2)', () => {
+test('dead letters are found by queue, the newest first, from any time on (STORAGE-2)', () => {
   // If this breaks, a page of dead letters is of another queue, or one is missing between two
   // pages.
   const place = fc.record({ queueHash: fc.constantFrom(6, 7, 8), endedMs: u48, number: u53 })

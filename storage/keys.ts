@@ -1,8 +1,9 @@
 // Every key of the state store: builders, parsers, ranges. Owns: the key layout, which is a format
 // (never change a kind, add the next).  Does not: values (the engine's records), except the two
 // index values whose only content is a key.
-//   S2. Keys sort as their tuples: numbers are big-endian, text is UTF-8 and always the last field.
-//   S4. A key is read back to exactly the tuple it was built from; anything else is refused.
+//   STORAGE-2. Keys sort as their tuples: numbers are big-endian, text is UTF-8 and always the last
+//       field.
+//   STORAGE-4. A key is read back to exactly the tuple it was built from; anything else is refused.
 //
 //   group u16 | kind u8 | fields                | what it holds
 //   g         | 'a'     | index u64, place u32  | audit: who did what, and when
@@ -32,6 +33,7 @@ import {
   groupPrefix,
   headBytes,
   isByte,
+  type KeyRange,
   nodeLevel,
   rangeOfKind,
   rangeOfPrefix,
@@ -41,12 +43,11 @@ import {
   stagingBit,
   textBytes,
   textKey,
+  type TextPage,
   textRange,
   withGroup,
   writeDueMs,
   writeNumber,
-  type KeyRange,
-  type TextPage,
 } from './key-bytes.ts'
 
 export { groupMax, keyBytesMax, type KeyRange, type TextPage } from './key-bytes.ts'
@@ -131,7 +132,7 @@ export function scheduleKey(group: GroupId, key: string): Uint8Array {
   return textKey(checkedGroup(group), kinds.schedule, key)
 }
 
-export function claimKey(group: GroupId, key: string): Uint8Array {
+export function reservationKey(group: GroupId, key: string): Uint8Array {
   return textKey(checkedGroup(group), kinds.claim, key)
 }
 
@@ -201,7 +202,7 @@ export function eventsRange(group: GroupId, fromIndex: number = 0): KeyRange {
 }
 
 /** A task of this number has this facet; the value is its key, as in the lease index. */
-export function facetKey(group: GroupId, facet: number, number: number): Uint8Array {
+export function indexEntryKey(group: GroupId, facet: number, number: number): Uint8Array {
   const key = allocateKey(group, kinds.facet, 16)
   writeNumber(key, headBytes, facet)
   writeNumber(key, headBytes + 8, number)
@@ -263,7 +264,7 @@ export function allFactsRange(): KeyRange {
 }
 
 /** A fact of the node itself, outside every group. */
-export function nodeFactKey(name: string): Uint8Array {
+export function nodeMetadataKey(name: string): Uint8Array {
   return textKey(nodeLevel, nodeKinds.fact, name)
 }
 
@@ -317,14 +318,14 @@ export function leaseRange(group: GroupId): KeyRange {
 }
 
 /** Tasks with a facet, in ascending order of number, from `fromNumber` on. */
-export function facetRange(group: GroupId, facet: number, fromNumber: number = 0): KeyRange {
+export function indexTermRange(group: GroupId, facet: number, fromNumber: number = 0): KeyRange {
   const until = allocateKey(group, kinds.facet, 8)
   writeNumber(until, headBytes, facet + 1)
-  return { from: facetKey(group, facet, fromNumber), until }
+  return { from: indexEntryKey(group, facet, fromNumber), until }
 }
 
 /** Every row of the task index. */
-export function facetsRange(group: GroupId): KeyRange {
+export function indexEntriesRange(group: GroupId): KeyRange {
   return rangeOfKind(group, kinds.facet)
 }
 
@@ -383,7 +384,7 @@ function parseGroupKey(key: Buffer, group: GroupId, kind: number): StateKey | un
     const number = key.length === headBytes + 8 ? readNumber(key, headBytes) : undefined
     return number === undefined ? undefined : { type: 'lease', group, number }
   }
-  if (kind === kinds.facet) return parseFacetKey(key, group)
+  if (kind === kinds.facet) return parseIndexEntryKey(key, group)
   if (kind === kinds.events) return parseEventsKey(key, group)
   if (kind === kinds.audit) return parseAuditKey(key, group)
   if (kind === kinds.dead) return parseDeadKey(key, group)
@@ -429,7 +430,7 @@ function parseAuditKey(key: Buffer, group: GroupId): StateKey | undefined {
   return { type: 'audit', group, index, place: key.readUInt32BE(headBytes + 8) }
 }
 
-function parseFacetKey(key: Buffer, group: GroupId): StateKey | undefined {
+function parseIndexEntryKey(key: Buffer, group: GroupId): StateKey | undefined {
   if (key.length !== headBytes + 16) return undefined
   const facet = readNumber(key, headBytes)
   const number = readNumber(key, headBytes + 8)

@@ -8,11 +8,11 @@ import * as fc from 'fast-check'
 import { groupId } from '#base/brand'
 import { createPrng, type Prng } from '#base/prng'
 import type { LogStore } from '#raft/host/ports'
-import { acknowledged, open, type Run, record, restart } from './testing/log-fixture.ts'
+import { acknowledged, open, record, restart, type Run } from './testing/log-fixture.ts'
 import { LogModel } from './testing/memory-store.ts'
 import {
-  type CrashPolicy,
   crashImage,
+  type CrashPolicy,
   type DiskStep,
   keepEverything,
   loseEverything,
@@ -24,8 +24,8 @@ import { emptyHardState, emptySnapshot } from './wal-ledger.ts'
 
 describe('the log and crashes', () => {
   // An acknowledged task, vote or membership change is gone after a power loss; or the node refuses
-  // to start after an ordinary one; or a half-written round comes back (S1).
-  it('S1: a power loss at every byte of every write leaves the acknowledged rounds', async () => {
+  // to start after an ordinary one; or a half-written round comes back (STORAGE-1).
+  it('STORAGE-1: a power loss at every byte of every write leaves the acknowledged rounds', async () => {
     const run = await record({ seed: 7, rounds: 18, neverReleased: [1] })
     let images = 0
     for (let steps = 1; steps <= run.disk.steps.length; steps += 1) {
@@ -38,7 +38,7 @@ describe('the log and crashes', () => {
   })
 
   // The same, for disks that write sectors in any order.
-  it('S1: a power loss that keeps any sectors leaves the acknowledged rounds', async () => {
+  it('STORAGE-1: a power loss that keeps any sectors leaves the acknowledged rounds', async () => {
     for (let seed = 0; seed < 12; seed += 1) {
       const run = await record({
         seed,

@@ -248,7 +248,7 @@ describe('the log and a process that may not read it', () => {
   })
 })
 
-describe('the log and a disk that refuses while damage is put aside (S20)', () => {
+describe('the log and a disk that refuses while damage is put aside (STORAGE-20)', () => {
   // A disk that is worn fails at the worst time; or it fills up with the copy of what is sound.
   it('whatever refuses and is lost, the next start comes to the same groups', async () => {
     let struck = 0

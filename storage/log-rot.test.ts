@@ -6,18 +6,19 @@ import { basename, join } from 'node:path'
 import { describe, it } from 'node:test'
 import { groupId, logIndex, term } from '#base/brand'
 import { createPrng } from '#base/prng'
-import { walFindings } from './dump-wal.ts'
 import type { Entry } from '#raft/core'
+import { walFindings } from './dump-wal.ts'
 import { directory, HandClock, open, record, segmentsIn } from './testing/log-fixture.ts'
 import { byGroup, logShapes, recordHistory } from './testing/log-histories.ts'
-import { judgeStart, type RotOutcome } from './testing/log-rot.ts'
 import { count, type RotTally, runRotCases } from './testing/log-rot-cases.ts'
+import { judgeStart, type RotOutcome } from './testing/log-rot.ts'
 import {
   crashImage,
   type DiskImage,
   loseSectors,
   SimulatedDisk,
 } from './testing/simulated-files.ts'
+import { endMarkerName } from './wal-end-marker.ts'
 import { WalDamageError } from './wal-errors.ts'
 import {
   decodeSegmentHeader,
@@ -28,7 +29,6 @@ import {
 } from './wal-format.ts'
 import { emptySnapshot } from './wal-ledger.ts'
 import { groupsOf, type WalPart } from './wal-parts.ts'
-import { rollCallName } from './wal-end-marker.ts'
 
 /** What a start makes of a disk. */
 async function foundIn(disk: SimulatedDisk) {
@@ -99,7 +99,7 @@ describe('rot (R21)', () => {
   })
 })
 
-describe('damage and groups (S18)', () => {
+describe('damage and groups (STORAGE-18)', () => {
   // One rotten sector costs a node every replica that it has.
   it('condemns the groups of a lost frame and no others', async () => {
     const groupCount = 8
@@ -122,7 +122,7 @@ describe('damage and groups (S18)', () => {
   })
 
   // Damage in a part of the log that nobody needs any more takes groups out of service.
-  it('a checkpoint behind the damage is a new beginning (S19)', async () => {
+  it('a checkpoint behind the damage is a new beginning (STORAGE-19)', async () => {
     const disk = new SimulatedDisk()
     const clock = new HandClock()
     const store = await open(disk, { clock, sealedSegmentsMax: 100 })
@@ -234,7 +234,7 @@ describe('the end of a log that nobody vouches for', () => {
   })
 })
 
-describe('putting a log aside (S20)', () => {
+describe('putting a log aside (STORAGE-20)', () => {
   // A power loss while a damaged log is put aside leaves one that is worse, or another verdict.
   it('survives a power loss at every step', async () => {
     let steps = 0
@@ -363,7 +363,7 @@ describe('the log and its files', () => {
           : part,
     })
     // The roll call remembers the last frame as well, so it is left out of this case.
-    const rollCall = join(directory, rollCallName)
+    const rollCall = join(directory, endMarkerName)
     assert.deepEqual(await condemned(without(changed, rollCall), /the checkpoint says/), [1])
   })
 
@@ -427,7 +427,7 @@ describe('the log and its files', () => {
   // A log is condemned because a file that only vouches for it is gone.
   it('a lost or damaged roll call harms nobody', async () => {
     const run = await whole()
-    const path = join(directory, rollCallName)
+    const path = join(directory, endMarkerName)
     const image = run.disk.image()
     const garbled = new Map([...image, [path, new Uint8Array(50).fill(7)]])
     for (const changed of [without(image, path), garbled]) {
@@ -435,7 +435,7 @@ describe('the log and its files', () => {
       const { groups, damaged } = await foundIn(disk)
       assert.equal(damaged.size, 0)
       assert.equal([...groups.values()].join('\n'), run.states.at(-1))
-      assert.ok([...disk.image().keys()].some((name) => basename(name) === rollCallName))
+      assert.ok([...disk.image().keys()].some((name) => basename(name) === endMarkerName))
     }
   })
 })

@@ -1,7 +1,8 @@
 // The second home of the node's facts: a small file beside the state.
 // Owns: its bytes and its writing.  Does not: know what a fact means; the engine's are rows of the
 // state like any other, under keys of their own (keys.ts), and the state is their first home.
-//   S21. A fact that was written is in both homes before the write returns: the state may be lost
+//   STORAGE-21. A fact that was written is in both homes before the write returns: the state may be
+//       lost
 //        or salvaged, and what the node knows of itself and of its peers is still there.
 //   The file is whole or the one before: temporary file, fsync, rename, fsync of the directory.
 

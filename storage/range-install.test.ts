@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import { type TestContext, test } from 'node:test'
-import { type GroupId, groupId } from '#base/brand'
+import { test, type TestContext } from 'node:test'
+import { groupId, type GroupId } from '#base/brand'
 import { groupRange, metaKey, stagedKey, stagedRange, taskKey } from './keys.ts'
 import {
   discardStaged,
@@ -13,8 +13,8 @@ import {
 } from './range-install.ts'
 import { encodeRange } from './range-stream.ts'
 import { StateDamageError } from './state-errors.ts'
-import { group1, readAll, rowsOf, temporaryDirectory, writeRows } from './testing/state-fixture.ts'
 import { openStateStore, type StateBatch, type StateStore } from './state-store.ts'
+import { group1, readAll, rowsOf, temporaryDirectory, writeRows } from './testing/state-fixture.ts'
 
 const small = { rowsPerBatch: 7, bytesPerBatch: 4_096, chunksPerNote: 4 }
 const group2 = groupId(2)
@@ -124,7 +124,7 @@ test('staged beside the live rows, then swapped in', async (t) => {
   await store.close()
 })
 
-test('a crash before any write leaves the old rows or all new ones (S14, S15)', async (t) => {
+test('a crash before any write leaves the old rows or all new ones (STORAGE-14, STORAGE-15)', async (t) => {
   // If this breaks, a node that dies during an install wakes up with a mixture of two states.
   const source = await sourceOf(t)
   const seen = { old: 0, new: 0 }
@@ -214,7 +214,7 @@ test('a second snapshot replaces a staged one, and a staged one can be discarded
   await store.close()
 })
 
-test('staged rows that changed on disk are never installed (S14)', async (t) => {
+test('staged rows that changed on disk are never installed (STORAGE-14)', async (t) => {
   // If this breaks, damage between staging and installing becomes the state.
   const source = await sourceOf(t)
   const directory = temporaryDirectory(t)

@@ -1,11 +1,14 @@
 // Puts a streamed snapshot beside a group's live rows and swaps it in. Owns: staged rows and the
 // install marker of each group.  Does not: decide which snapshot is wanted (Raft) or what its rows
 // mean.
-//   S14. The live rows of a group are untouched until a marker says "installing"; from then on only
+//   STORAGE-14. The live rows of a group are untouched until a marker says "installing"; from then
+//       on only
 //        the staged rows count, and whoever opens the store finishes the copy.
-//   S15. Every step can be repeated: a crash between any two writes leaves a state from which
+//   STORAGE-15. Every step can be repeated: a crash between any two writes leaves a state from
+//       which
 //        recoverInstalls() reaches either the old rows or all of the new ones, never a mixture.
-//   S25. What is staged of a stream that broke off is the beginning of that stream, and stays on
+//   STORAGE-25. What is staged of a stream that broke off is the beginning of that stream, and
+//       stays on
 //        disk up to a chunk that is noted with its rows. Only the same stream goes on behind it;
 //        any other begins with nothing.
 //
@@ -24,7 +27,7 @@ import {
   groupRange,
   installKey,
   liveKey,
-  nodeFactKey,
+  nodeMetadataKey,
   parseKey,
   rowOfKey,
   stagedKey,
@@ -262,7 +265,7 @@ async function finishInstall(
   } catch (error) {
     if (!(error instanceof StateDamageError) || store.failure !== undefined) throw error
     const batch = store.batch()
-    batch.put(nodeFactKey(damagedFact(group)), Buffer.from(error.what))
+    batch.put(nodeMetadataKey(damagedFact(group)), Buffer.from(error.what))
     batch.del(installKey(group))
     await store.write(batch)
     await store.clear(stagedRange(group))

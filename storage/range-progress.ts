@@ -3,7 +3,7 @@
 //
 //   progress = name length u8, name, chunks u32, crc u32, meta length u16, meta, rest (to the end)
 //   chunks   good ones, all rows that they complete are on disk
-//   crc      of the last chunk: the next one continues it (S12)
+//   crc      of the last chunk: the next one continues it (STORAGE-12)
 //   rest     the beginning of the row that the next chunk goes on with
 
 import { assert } from '#base/assert'

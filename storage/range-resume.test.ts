@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { groupRange, metaKey, stagedRange } from './keys.ts'
 import {
   installStaged,
@@ -13,8 +13,8 @@ import {
   stageRange,
 } from './range-install.ts'
 import { encodeRange } from './range-stream.ts'
-import { group1, readAll, rowsOf, temporaryDirectory, writeRows } from './testing/state-fixture.ts'
 import { openStateStore, type StateBatch, type StateStore } from './state-store.ts'
+import { group1, readAll, rowsOf, temporaryDirectory, writeRows } from './testing/state-fixture.ts'
 
 const options = { rowsPerBatch: 200, bytesPerBatch: 512 * 1024, chunksPerNote: 4 }
 
@@ -58,7 +58,7 @@ async function assertInstalls(store: StateStore, source: Source): Promise<void> 
   assert.deepEqual(await readAll(store, stagedRange(group1)), [])
 }
 
-test('a stream goes on behind its last chunk, wherever it broke (S25)', async (t) => {
+test('a stream goes on behind its last chunk, wherever it broke (STORAGE-25)', async (t) => {
   const source = await sourceOf(t, 0)
   for (const step of [1, 2, 5, 7]) {
     const directory = temporaryDirectory(t)
@@ -96,7 +96,7 @@ function dying(store: StateStore, writes: number): StateStore {
   }) as StateStore
 }
 
-test('a crash between two writes costs the chunks since the last note (S25)', async (t) => {
+test('a crash between two writes costs the chunks since the last note (STORAGE-25)', async (t) => {
   const source = await sourceOf(t, 0)
   let resumed = 0
   for (let writes = 0; ; writes += 1) {

@@ -11,8 +11,8 @@ import {
   RangeReader,
   RangeStreamError,
 } from './range-stream.ts'
-import { group1, hex, row, rowsOf, temporaryDirectory, writeRows } from './testing/state-fixture.ts'
 import { openStateStore, type Row, type StateStore } from './state-store.ts'
+import { group1, hex, row, rowsOf, temporaryDirectory, writeRows } from './testing/state-fixture.ts'
 
 const header = { group: group1, index: 2 ** 40 + 1, term: 7, meta: Buffer.from('membership') }
 
@@ -70,7 +70,7 @@ test('a stream carries exactly the rows of its group, whatever their size', asyn
   await store.close()
 })
 
-test('equal rows give equal checksums, different rows do not (S13)', async (t) => {
+test('equal rows give equal checksums, different rows do not (STORAGE-13)', async (t) => {
   // If this breaks, replicas that agree are called different, or the other way round.
   const rows = [...rowsOf({ from: 0, until: 50 })]
   const end = async (list: readonly Row[]): Promise<RangeEnd> => {
@@ -90,7 +90,7 @@ test('equal rows give equal checksums, different rows do not (S13)', async (t) =
   assert.equal((await end([])).rows, 0)
 })
 
-test('any altered, missing, doubled or swapped chunk is refused (S12)', async (t) => {
+test('any altered, missing, doubled or swapped chunk is refused (STORAGE-12)', async (t) => {
   // If this breaks, a damaged snapshot replaces a healthy state.
   const store = await storeWith(t, [...rowsOf({ from: 0, until: 2_500, bytes: 300 })])
   const { chunks } = await chunksOf(store)
@@ -125,7 +125,7 @@ test('any altered, missing, doubled or swapped chunk is refused (S12)', async (t
   refused([...chunks, chunks.at(-1) as Uint8Array])
 })
 
-test('a chunk of another stream is refused (S12)', async (t) => {
+test('a chunk of another stream is refused (STORAGE-12)', async (t) => {
   // If this breaks, two snapshots that were sent at once become one.
   const one = await storeWith(t, [...rowsOf({ from: 0, until: 2_500 })])
   const other = await storeWith(t, [...rowsOf({ from: 1, until: 2_501 })])

@@ -1,8 +1,10 @@
 // A group's rows as a stream of checked chunks: the body of a Raft snapshot. Owns: the format,
 // writer and reader.  Does not: know where the stream goes (transport) or lands (range-install.ts).
-//   S12. A chunk's checksum continues that of the chunk before: a chunk that is missing, doubled,
+//   STORAGE-12. A chunk's checksum continues that of the chunk before: a chunk that is missing,
+//       doubled,
 //        out of order or from another stream is refused, not only an altered one.
-//   S13. The checksum of all rows depends on the rows alone, not on how they were cut into chunks:
+//   STORAGE-13. The checksum of all rows depends on the rows alone, not on how they were cut into
+//       chunks:
 //        two replicas with equal rows give equal checksums.
 //
 //   chunk  = type u8, position u32, body, crc u32 (over all before, continuing the last chunk's)
@@ -122,7 +124,7 @@ class RowBuffer {
   }
 }
 
-/** Counts rows and sums them up (S13). */
+/** Counts rows and sums them up (STORAGE-13). */
 export class RowSum {
   rows = 0
   checksum = 0

@@ -1,13 +1,13 @@
 // One atomic batch, and how a value stands on disk. Owns: the value's frame and its check, the
 // limits of keys, values and batches.  Does not: write (state-store.ts).
-//   S7. No value leaves unless its checksum (over version, key and payload) holds. LevelDB itself
-//       returns flipped bits without a word (docs/storage-layout-state.md).
+//   STORAGE-7. No value leaves unless its checksum (over version, key and payload) holds. LevelDB
+//       itself returns flipped bits without a word (docs/storage-layout-state.md).
 //
 //   value = version u8 (1), crc u32 (crc32 of key and payload, started with the version), payload
 
 import { crc32 } from 'node:zlib'
-import { assert } from '#base/assert'
 import type { ClassicLevel } from 'classic-level'
+import { assert } from '#base/assert'
 import { countsKey, keyBytesMax, nodePrefix, ownerOf, parseKey, prefixOf } from './keys.ts'
 import { StateDamageError } from './state-errors.ts'
 
@@ -15,7 +15,7 @@ export const stateLimits = {
   valueBytesMax: 16 * 1024 * 1024,
   /** One batch is one record of LevelDB's log and sits in memory twice while it is written. */
   batchBytesMax: 64 * 1024 * 1024,
-  /** Batches that wait for their turn (S6). */
+  /** Batches that wait for their turn (STORAGE-6). */
   writesQueuedMax: 256,
   pageRowsMax: 1_000,
   /** Of a range that is copied or sent as a whole; `pageBytesMax` holds for it as well. */
@@ -102,7 +102,7 @@ export class LevelBatch implements StateBatch {
     this.note(key, undefined)
   }
 
-  /** Adds what every batch carries, once it is known what it touches (S22). */
+  /** Adds what every batch carries, once it is known what it touches (STORAGE-22). */
   seal(counts: Uint8Array): void {
     const key = countsKey()
     this.chained.put(key, storedValue(key, counts))

@@ -1,7 +1,8 @@
 // Checks the files of a LevelDB directory, which LevelDB itself does not: before it may open them,
 // and later while it runs. Owns: which files count, and what must hold between them.
 // Does not: change anything.  Throws StateDamageError.
-//   S11. Before an open: CURRENT names a MANIFEST, it lists every live table at its size, the write
+//   STORAGE-11. Before an open: CURRENT names a MANIFEST, it lists every live table at its size,
+//       the write
 //        logs continue each other without a missing sequence number, and only the last may be torn.
 
 import { type FileHandle, open, readdir, readFile } from 'node:fs/promises'

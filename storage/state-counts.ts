@@ -1,6 +1,7 @@
 // How many batches each group has had: a row that every batch carries.
 // Owns: its bytes, and the counting.  Does not: know what is in a batch.
-//   S22. Each batch says of every group how many batches it has had. When a part of the write log
+//   STORAGE-22. Each batch says of every group how many batches it has had. When a part of the
+//       write log
 //        is lost, the next batch so tells which groups lost something, and which did not.
 
 import { assert } from '#base/assert'

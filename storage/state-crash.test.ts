@@ -6,8 +6,8 @@ import { createInterface } from 'node:readline'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
 import { taskKey } from './keys.ts'
-import { group1, temporaryDirectory } from './testing/state-fixture.ts'
 import { openStateStore, type StateStore } from './state-store.ts'
+import { group1, temporaryDirectory } from './testing/state-fixture.ts'
 
 const rowsPerBatch = 25
 
@@ -61,7 +61,7 @@ function rowsOfBatch(store: StateStore, n: number): number {
   return found
 }
 
-test('killed while writing: what was acknowledged is there, batches are whole (S1)', async (t) => {
+test('killed while writing: what was acknowledged is there, batches are whole (STORAGE-1)', async (t) => {
   // If this breaks, an acknowledged task is lost, or the applied index and the state disagree
   // (R24).
   const directory = join(temporaryDirectory(t), 'state')

@@ -11,12 +11,15 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { basename, join } from 'node:path'
-import { type TestContext, test } from 'node:test'
-import { createPrng } from '#base/prng'
+import { test, type TestContext } from 'node:test'
 import { ClassicLevel } from 'classic-level'
+import { createPrng } from '#base/prng'
 import { checkStateFiles, findDropped } from './state-check.ts'
 import { crc32c, unmaskCrc } from './state-crc32c.ts'
 import { StateDamageError } from './state-errors.ts'
+import { type LogFile, readLogFile } from './state-log-file.ts'
+import { openStateStore } from './state-store.ts'
+import { checkData, checkStructure } from './state-table-file.ts'
 import {
   copyOf,
   everything,
@@ -29,9 +32,6 @@ import {
   temporaryDirectory,
   writeRows,
 } from './testing/state-fixture.ts'
-import { type LogFile, readLogFile } from './state-log-file.ts'
-import { openStateStore } from './state-store.ts'
-import { checkData, checkStructure } from './state-table-file.ts'
 
 const batchRows = 20
 
@@ -120,7 +120,7 @@ test('the CRC is that of LevelDB', () => {
   assert.equal(unmaskCrc(masked), 0x12345678)
 })
 
-test('every bit of a write log: refused, or the batches are the same (S9)', async (t) => {
+test('every bit of a write log: refused, or the batches are the same (STORAGE-9)', async (t) => {
   // If this breaks, one flipped bit silently drops acknowledged batches, as it does in LevelDB.
   const { directory } = await sampleInLog(t, 1)
   const [file] = filesOf(directory, /\.log$/)
@@ -148,7 +148,7 @@ function isRefused(read: () => LogFile, whole: LogFile): boolean {
   }
 }
 
-test('every bit of a table: refused, but for the padding of its footer (S10)', async (t) => {
+test('every bit of a table: refused, but for the padding of its footer (STORAGE-10)', async (t) => {
   // If this breaks, a flipped bit hides rows from get() while every value still checks out.
   for (const compression of [true, false]) {
     const directory = join(temporaryDirectory(t), 'state')
@@ -234,7 +234,7 @@ for (const compression of [true, false]) {
   })
 }
 
-test('a log cut anywhere opens with a prefix of the batches (S1, S9)', async (t) => {
+test('a log cut anywhere opens with a prefix of the batches (STORAGE-1, STORAGE-9)', async (t) => {
   // If this breaks, a crash leaves half a batch, or a healthy node is refused after a crash.
   const batches = 30
   const sample = await sampleInLog(t, batches)
@@ -260,7 +260,7 @@ test('a log cut anywhere opens with a prefix of the batches (S1, S9)', async (t)
   }
 })
 
-test('files that are missing or do not belong together are noticed (S11)', async (t) => {
+test('files that are missing or do not belong together are noticed (STORAGE-11)', async (t) => {
   // If this breaks, LevelDB starts an empty database over a node's state.
   const sample = await sampleInTables(t, true)
   const copy = join(temporaryDirectory(t), 'copy')
@@ -291,7 +291,7 @@ test('files that are missing or do not belong together are noticed (S11)', async
   }, /middle of a batch/)
 })
 
-test('a batch taken out of the middle of a log is missed (S11)', async (t) => {
+test('a batch taken out of the middle of a log is missed (STORAGE-11)', async (t) => {
   // If this breaks, a lost write goes unseen when each record that is left is sound.
   const directory = temporaryDirectory(t)
   const store = await openStateStore(directory)
@@ -308,7 +308,7 @@ test('a batch taken out of the middle of a log is missed (S11)', async (t) => {
   assert.match(damagedGroups[0]?.reason ?? '', /batches before/)
 })
 
-test('an emptied record is not the end of a log (S9)', async (t) => {
+test('an emptied record is not the end of a log (STORAGE-9)', async (t) => {
   // If this breaks, LevelDB skips the rest of a block and nobody notices.
   const { directory } = await sampleInLog(t, 1)
   const bytes = readFileSync(filesOf(directory, /\.log$/)[0] ?? '')
@@ -317,7 +317,7 @@ test('an emptied record is not the end of a log (S9)', async (t) => {
   assert.deepEqual(readLogFile(bytes.fill(0), 'x.log'), { records: [], torn: true })
 })
 
-test('a table whose footer points elsewhere is refused (S10)', async (t) => {
+test('a table whose footer points elsewhere is refused (STORAGE-10)', async (t) => {
   // If this breaks, rows hide behind a sound block that is not the one it should be.
   const { directory } = await sampleInTables(t, true)
   const bytes = readFileSync(filesOf(directory, /\.ldb$/)[0] ?? '')
@@ -403,7 +403,7 @@ test('a database whose making was cut off is begun anew, if it never held anythi
     return folder
   }
   const openIn = (folder: string) =>
-    openStateStore(join(folder, 'state'), { factsFile: join(folder, 'facts.json') })
+    openStateStore(join(folder, 'state'), { metadataCopyFile: join(folder, 'facts.json') })
   const folder = halfMade()
   const store = await openIn(folder)
   assert.deepEqual([store.damagedGroups, await readAll(store)], [[], []])

@@ -1,7 +1,8 @@
 // Opens the LevelDB database of a state, sound, whatever has become of its files.
 // Owns: what happens before LevelDB may touch them, and when it refuses them.  Does not: judge
 // files (state-check.ts), or say whom a damage condemns (state-salvage.ts).
-//   S26. Damage of any file ends in an open state, with the groups that it harms named, as long as
+//   STORAGE-26. Damage of any file ends in an open state, with the groups that it harms named, as
+//       long as
 //        the node's facts are left in one of their homes. What LevelDB refuses or drops, though the
 //        files looked sound, condemns all groups: it may have changed them while it did so.
 
@@ -10,9 +11,9 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClassicLevel } from 'classic-level'
 import { isLost } from './files.ts'
+import { readFactSheet } from './node-metadata.ts'
 import { checkStateFiles, findDropped, isHalfMade } from './state-check.ts'
 import { StateDamageError, toStateFailure } from './state-errors.ts'
-import { readFactSheet } from './node-metadata.ts'
 import {
   beginSalvage,
   finishSalvage,
@@ -65,11 +66,12 @@ async function makeSound(directory: string, options: StateStoreOptions): Promise
   const data = options.verify !== 'structure' || suspicion !== undefined
   const problem = await problemOf(checkStateFiles(directory, { data }))
   if (problem === undefined && suspicion === undefined) return
-  const { factsFile } = options
-  const hasPast = suspicion !== undefined || factsFile === undefined || existsSync(factsFile)
+  const { metadataCopyFile } = options
+  const hasPast =
+    suspicion !== undefined || metadataCopyFile === undefined || existsSync(metadataCopyFile)
   // Without CURRENT LevelDB begins anew, as after a crash a moment earlier.
   if (!hasPast && (await isHalfMade(directory))) return rm(join(directory, 'CURRENT'))
-  const sheet = factsFile === undefined ? undefined : await readFactSheet(factsFile)
+  const sheet = metadataCopyFile === undefined ? undefined : await readFactSheet(metadataCopyFile)
   const condemned = suspicion?.startsWith(refusal) === true ? suspicion : undefined
   const findings = await examineState(directory, sheet, condemned)
   if (problem === undefined && findings.isSound) return forgetSuspicion(directory)

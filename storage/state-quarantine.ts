@@ -1,7 +1,8 @@
 // Puts a damaged state aside and a fresh one, with what is sound of it, in its place.
 // Owns: the names of the directories and the order of the renames.  Does not: judge or copy
 // (state-salvage.ts).
-//   S24. A crash at any step leaves the damaged state as it was, or the fresh one: `.salvaged` is
+//   STORAGE-24. A crash at any step leaves the damaged state as it was, or the fresh one:
+//       `.salvaged` is
 //        whole, and whoever finds it goes on. The damaged state is kept as `.damaged-<n>`, to be
 //        looked at; it is never opened again.
 //
@@ -10,7 +11,7 @@
 //   <state>.salvaged   a fresh state that is whole and waits for its place
 //   <state>.suspect    a value was read that is not what was written: look at everything
 
-import { existsSync, closeSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from 'node:fs'
+import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from 'node:fs'
 import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { syncFolder } from './node-metadata.ts'
@@ -35,7 +36,7 @@ export function discardUnfinished(directory: string): void {
 export async function resumeQuarantine(directory: string): Promise<void> {
   await rm(salvagingOf(directory), { recursive: true, force: true })
   if (!existsSync(salvagedOf(directory))) return
-  if (existsSync(directory)) await putAside(directory)
+  if (existsSync(directory)) await moveToQuarantine(directory)
   await rename(salvagedOf(directory), directory)
   await syncFolder(dirname(directory))
 }
@@ -58,7 +59,7 @@ export async function finishSalvage(directory: string): Promise<void> {
   await forgetSuspicion(directory)
 }
 
-async function putAside(directory: string): Promise<void> {
+async function moveToQuarantine(directory: string): Promise<void> {
   // A start after a crash made the directory anew, and looked whether its lock is free.
   const names = await readdir(directory)
   if (names.every((name) => /^(?:LOCK|LOG|LOG\.old)$/.test(name))) {

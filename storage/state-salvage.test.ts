@@ -15,9 +15,9 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { basename, join } from 'node:path'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { ClassicLevel } from 'classic-level'
-import { type GroupId, groupId } from '#base/brand'
+import { groupId, type GroupId } from '#base/brand'
 import { createPrng, type Prng } from '#base/prng'
 import {
   dueKey,
@@ -25,18 +25,18 @@ import {
   installKey,
   memberFact,
   metaKey,
-  nodeFactKey,
+  nodeMetadataKey,
   rowOfKey,
   stagedKey,
   stagedRange,
   startedFact,
   taskKey,
 } from './keys.ts'
+import { readFactSheet, writeFactSheet } from './node-metadata.ts'
 import { crc32c } from './state-crc32c.ts'
 import { StateDamageError } from './state-errors.ts'
-import { readFactSheet, writeFactSheet } from './node-metadata.ts'
-import { copyOf, filesOf, flipBit, readAll, temporaryDirectory } from './testing/state-fixture.ts'
 import { openStateStore, type StateStore } from './state-store.ts'
+import { copyOf, filesOf, flipBit, readAll, temporaryDirectory } from './testing/state-fixture.ts'
 
 const groups = [0, 1, 2, 3, 7].map(groupId)
 const small = { writeBufferBytes: 64 * 1024, maxFileBytes: 1024 * 1024 }
@@ -57,12 +57,12 @@ const stateIn = (folder: string): string => join(folder, 'state')
 const factsIn = (folder: string): string => join(folder, 'facts.json')
 
 function openIn(folder: string): Promise<StateStore> {
-  return openStateStore(stateIn(folder), { ...small, factsFile: factsIn(folder) })
+  return openStateStore(stateIn(folder), { ...small, metadataCopyFile: factsIn(folder) })
 }
 
 /** Everything in one log, then in one table, readable as it is. */
 function openPlain(folder: string): Promise<StateStore> {
-  return openStateStore(stateIn(folder), { compression: false, factsFile: factsIn(folder) })
+  return openStateStore(stateIn(folder), { compression: false, metadataCopyFile: factsIn(folder) })
 }
 
 async function rowsIn(store: StateStore, group: GroupId): Promise<string> {
@@ -71,7 +71,7 @@ async function rowsIn(store: StateStore, group: GroupId): Promise<string> {
 
 async function writeFact(store: StateStore, name: string, value: string): Promise<void> {
   const batch = store.batch()
-  batch.put(nodeFactKey(name), Buffer.from(value))
+  batch.put(nodeMetadataKey(name), Buffer.from(value))
   await store.write(batch)
 }
 
@@ -154,10 +154,10 @@ async function judge(sample: Sample, folder: string): Promise<Map<string, number
       outcome = 'older'
     }
     outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + 1)
-    const started = store.get(nodeFactKey(ownFact(group)))
+    const started = store.get(nodeMetadataKey(ownFact(group)))
     assert.equal(Buffer.from(started ?? []).toString(), '1', 'a fact is lost')
   }
-  assert.equal(Buffer.from(store.get(nodeFactKey('incarnation')) ?? []).toString(), '4711')
+  assert.equal(Buffer.from(store.get(nodeMetadataKey('incarnation')) ?? []).toString(), '4711')
   const first = [...store.damagedGroups]
   await store.close()
   const again = await openIn(folder)
@@ -166,7 +166,7 @@ async function judge(sample: Sample, folder: string): Promise<Map<string, number
   return outcomes
 }
 
-test('any injury: every group is whole, or older and whole, or named (S23)', async (t) => {
+test('any injury: every group is whole, or older and whole, or named (STORAGE-23)', async (t) => {
   // If this breaks, a replica serves rows that never were, or one bad block takes all groups along.
   const total = new Map<string, number>()
   const copy = join(temporaryDirectory(t), 'copy')
@@ -190,7 +190,7 @@ test('any injury: every group is whole, or older and whole, or named (S23)', asy
   for (const outcome of ['equal', 'named']) assert.ok((total.get(outcome) ?? 0) > 30, outcome)
 })
 
-test('a flipped bit or a cut in any file of a state: it opens (S26)', async (t) => {
+test('a flipped bit or a cut in any file of a state: it opens (STORAGE-26)', async (t) => {
   // If this breaks, a node with one bad bit never starts again, though its peers have everything.
   const sample = await sampleOf(t, 3)
   const copy = join(temporaryDirectory(t), 'copy')
@@ -214,7 +214,7 @@ test('a flipped bit or a cut in any file of a state: it opens (S26)', async (t) 
   }
 })
 
-test('what LevelDB refuses though it looks sound condemns all groups (S26)', async (t) => {
+test('what LevelDB refuses though it looks sound condemns all groups (STORAGE-26)', async (t) => {
   // If this breaks, a node ends at each start, with files of which our own check knows nothing bad.
   const sample = await sampleOf(t, 4)
   const [manifest] = filesOf(stateIn(sample.folder), /^MANIFEST/)
@@ -228,7 +228,7 @@ test('what LevelDB refuses though it looks sound condemns all groups (S26)', asy
   assert.deepEqual([...(await judge(sample, sample.folder))], [['named', groups.length]])
 })
 
-test('a damaged block condemns the groups of its keys and no others (S23)', async (t) => {
+test('a damaged block condemns the groups of its keys and no others (STORAGE-23)', async (t) => {
   // If this breaks, one bad sector costs a node all of its replicas, or a group's loss goes unseen.
   const folder = temporaryDirectory(t)
   let store = await openPlain(folder)
@@ -267,7 +267,7 @@ test('a damaged block condemns the groups of its keys and no others (S23)', asyn
   }
 })
 
-test('a lost batch condemns its group and no others (S22)', async (t) => {
+test('a lost batch condemns its group and no others (STORAGE-22)', async (t) => {
   // If this breaks, damage of the write log, which holds the last writes of all groups, condemns
   // all of them, or none.
   const sample = await sampleOf(t, 9)
@@ -290,13 +290,13 @@ test('a lost batch condemns its group and no others (S22)', async (t) => {
   assert.ok(alone > 6)
 })
 
-test("the node's facts outlive the state, and the state their second home (S21)", async (t) => {
+test("the node's facts outlive the state, and the state their second home (STORAGE-21)", async (t) => {
   // If this breaks, a node forgets which peers it knows, or that it ever had a log.
   const sample = await sampleOf(t, 5)
   const isWhole = async (folder: string): Promise<void> => {
     const store = await openIn(folder)
-    assert.equal(Buffer.from(store.get(nodeFactKey('incarnation')) ?? []).toString(), '4711')
-    for (const group of groups) assert.ok(store.get(nodeFactKey(ownFact(group))) !== undefined)
+    assert.equal(Buffer.from(store.get(nodeMetadataKey('incarnation')) ?? []).toString(), '4711')
+    for (const group of groups) assert.ok(store.get(nodeMetadataKey(ownFact(group))) !== undefined)
     await store.close()
   }
   const withoutState = copyOf(sample.folder, `${sample.folder}-a`)
@@ -332,14 +332,14 @@ test("the node's facts outlive the state, and the state their second home (S21)"
   assert.equal(existsSync(`${stateIn(both)}.damaged-1`), false, 'nothing was changed')
 })
 
-test('who has read a damaged value looks at everything at its next start (S7)', async (t) => {
+test('who has read a damaged value looks at everything at its next start (STORAGE-7)', async (t) => {
   // If this breaks, a node stops at the same value again and again, and its peers rebuild nothing.
   const folder = temporaryDirectory(t)
   const open = (): Promise<StateStore> =>
     openStateStore(stateIn(folder), {
       compression: false,
       verify: 'structure',
-      factsFile: factsIn(folder),
+      metadataCopyFile: factsIn(folder),
     })
   let store = await open()
   const two = [groupId(1), groupId(2)]
@@ -449,7 +449,7 @@ test('a state that could not be saved is saved by the next try of the same proce
   await saved.close()
 })
 
-test('a crash at any step of putting a state aside (S24)', async (t) => {
+test('a crash at any step of putting a state aside (STORAGE-24)', async (t) => {
   // If this breaks, a power loss in the middle leaves a node without a state, or with two.
   const sample = await sampleOf(t, 8)
   const [table] = filesOf(stateIn(sample.folder), /\.ldb$/)

@@ -1,12 +1,13 @@
 // Saves the sound groups of a damaged state into a fresh one.
 // Owns: whom a damage condemns, and the fresh state.  Does not: read the files (state-survey.ts),
 // or give the fresh state its place (state-quarantine.ts).
-//   S23. A group is saved only if none of its rows can have been where nothing can be read: not
+//   STORAGE-23. A group is saved only if none of its rows can have been where nothing can be read:
+//       not
 //        between the keys of a damaged block, and not in a batch that is missing, by the counts
 //        that each batch carries. Every value of it matches its checksum. Of all others no row is
 //        kept, and they are named until they are erased.
-//   What ends before its last batches is an older state, but a whole one (S1): the log proves
-//   whether it reaches back to it.
+//   What ends before its last batches is an older state, but a whole one (STORAGE-1): the log
+//   proves whether it reaches back to it.
 
 import type { ClassicLevel } from 'classic-level'
 import type { GroupId } from '#base/brand'
@@ -16,16 +17,16 @@ import {
   countsKey,
   groupOfFact,
   isStagedPrefix,
-  nodeFactKey,
+  nodeMetadataKey,
   nodePrefix,
   ownerOf,
   parseKey,
   prefixOf,
 } from './keys.ts'
+import type { FactSheet } from './node-metadata.ts'
 import { openValue, storedValue } from './state-batch.ts'
 import { type BatchCounts, countsAfter, decodeCounts, encodeCounts } from './state-counts.ts'
 import { StateDamageError } from './state-errors.ts'
-import type { FactSheet } from './node-metadata.ts'
 import { type SurveyListener, surveyState } from './state-survey.ts'
 import type { TableGap, TableRow } from './state-table-file.ts'
 
@@ -302,11 +303,11 @@ class Saver implements SurveyListener {
     const put = (key: Uint8Array, payload: Uint8Array): void => {
       batch.put(key, storedValue(key, payload))
     }
-    for (const [name, value] of facts) put(nodeFactKey(name), value)
+    for (const [name, value] of facts) put(nodeMetadataKey(name), value)
     for (const { group, reason } of damaged) {
-      put(nodeFactKey(damagedFact(group)), Buffer.from(reason))
+      put(nodeMetadataKey(damagedFact(group)), Buffer.from(reason))
     }
-    put(nodeFactKey(generationFact), encodeGeneration(generationOf(facts) + 1))
+    put(nodeMetadataKey(generationFact), encodeGeneration(generationOf(facts) + 1))
     put(countsKey(), encodeCounts(new Map()))
     await batch.write({ sync: true })
   }

@@ -8,9 +8,11 @@ import { createInterface } from 'node:readline'
 import { test } from 'node:test'
 import { ClassicLevel } from 'classic-level'
 import * as fc from 'fast-check'
-import { type GroupId, groupId } from '#base/brand'
+import { groupId, type GroupId } from '#base/brand'
 import { compareBytes, sortedTextKeys } from '#base/order'
 import { dueKey, groupRange, installKey, metaKey, rowOfKey, stagedKey, taskKey } from './keys.ts'
+import { DiskFailure, StateDamageError, StateLockedError } from './state-errors.ts'
+import { openStateStore, type Row, stateLimits, type StateStore } from './state-store.ts'
 import {
   copyOf,
   everything,
@@ -24,8 +26,6 @@ import {
   temporaryDirectory,
   writeRows,
 } from './testing/state-fixture.ts'
-import { DiskFailure, StateDamageError, StateLockedError } from './state-errors.ts'
-import { openStateStore, type Row, type StateStore, stateLimits } from './state-store.ts'
 
 test('batches against a sorted map, reopened in between', async (t) => {
   // If this breaks, the store returns something else than what was written last.
@@ -114,7 +114,7 @@ test('a view and a running scan keep the state of one moment', async (t) => {
   await store.close()
 })
 
-test('writes called together land in the order of the calls (S6)', async (t) => {
+test('writes called together land in the order of the calls (STORAGE-6)', async (t) => {
   // If this breaks, an older record overwrites a newer one.
   const store = await openStateStore(temporaryDirectory(t))
   const writes = Array.from({ length: 200 }, (_, n) =>
@@ -125,7 +125,7 @@ test('writes called together land in the order of the calls (S6)', async (t) => 
   await store.close()
 })
 
-test('a flipped bit in a value is found, and the store stays failed (S7, S8)', async (t) => {
+test('a flipped bit in a value is found, and the store stays failed (STORAGE-7, STORAGE-8)', async (t) => {
   // If this breaks, a node executes a task that nobody registered.
   const directory = temporaryDirectory(t)
   let store = await openStateStore(directory, { compression: false })
@@ -180,7 +180,7 @@ function breakNextLog(directory: string): void {
   }
 }
 
-test('a write whose fsync fails is refused, and so is every call after it (S5, S8)', async (t) => {
+test('a write whose fsync fails is refused, and so is every call after it (STORAGE-5, STORAGE-8)', async (t) => {
   // If this breaks, the node promises what a power loss takes back (R20).
   const attempts: Readonly<Record<string, (store: StateStore) => Promise<void>>> = {
     write: async (store) => {
@@ -209,7 +209,7 @@ test('a write whose fsync fails is refused, and so is every call after it (S5, S
   }
 })
 
-test('a value that stands under another key is damage (S7)', async (t) => {
+test('a value that stands under another key is damage (STORAGE-7)', async (t) => {
   // If this breaks, a damaged key makes one task's record answer for another.
   const directory = temporaryDirectory(t)
   await (await openStateStore(directory)).close()
@@ -331,8 +331,8 @@ test('a group is as large as its rows, and others do not count', async (t) => {
 test('a store that could not start gives its files back', async (t) => {
   // If this breaks, the next try in the same process meets its own lock, and the node ends.
   const directory = temporaryDirectory(t)
-  const factsFile = join(directory, 'missing', 'facts.json')
+  const metadataCopyFile = join(directory, 'missing', 'facts.json')
   const path = join(directory, 'state')
-  await assert.rejects(openStateStore(path, { factsFile }), /ENOENT/)
+  await assert.rejects(openStateStore(path, { metadataCopyFile }), /ENOENT/)
   await (await openStateStore(path)).close()
 })

@@ -1,32 +1,41 @@
 // The state of all groups of a node, on LevelDB. Owns: the order and the durability of writes,
 // reads, views.  Does not: know what a value means (the engine's records) or how it is checked
-// (state-batch.ts, S7).
-//   S1. A crash at any byte leaves a prefix of the written batches, each whole or absent.
-//   S5. Every batch is synced before write() resolves. LevelDB starts a new log file now and then;
-//       an unsynced batch in the old file could be lost while a younger one in the new file
+// (state-batch.ts, STORAGE-7).
+//   STORAGE-1. A crash at any byte leaves a prefix of the written batches, each whole or absent.
+//   STORAGE-5. Every batch is synced before write() resolves. LevelDB starts a new log file now and
+//       then; an unsynced batch in the old file could be lost while a younger one in the new file
 //       survives.
-//   S6. Writes reach LevelDB one at a time, in the order of the calls: two in its thread pool may
-//       swap.
-//   S8. The first failure is the last: from then on every call throws it, and the node stops.
+//   STORAGE-6. Writes reach LevelDB one at a time, in the order of the calls: two in its thread
+//       pool may swap.
+//   STORAGE-8. The first failure is the last: from then on every call throws it, and the node
+//       stops.
 
 import { resolve } from 'node:path'
+import type { Iterator, IteratorOptions, Snapshot } from 'classic-level'
 import { assert } from '#base/assert'
 import type { GroupId } from '#base/brand'
-import type { DamagedGroup } from '#raft/host/ports'
-import type { Iterator, IteratorOptions, Snapshot } from 'classic-level'
 import { pause, systemClock } from '#base/clock'
+import type { DamagedGroup } from '#raft/host/ports'
 import {
   allFactsRange,
   countsKey,
   groupRange,
   installKey,
-  nodeFactKey,
+  nodeMetadataKey,
   parseKey,
   stagedRange,
 } from './keys.ts'
-import { LevelBatch, openValue, Scratch, type StateBatch, stateLimits } from './state-batch.ts'
-import { countsAfter, decodeCounts, encodeCounts } from './state-counts.ts'
 import { readFactSheet, writeFactSheet } from './node-metadata.ts'
+import { LevelBatch, openValue, Scratch, type StateBatch, stateLimits } from './state-batch.ts'
+import { type CheckReport, checkTablesOnline } from './state-check.ts'
+import { countsAfter, decodeCounts, encodeCounts } from './state-counts.ts'
+import {
+  StateDamageError,
+  type StateFailure,
+  StateLockedError,
+  toStateFailure,
+} from './state-errors.ts'
+import { type Database, openSound } from './state-opening.ts'
 import { noteSuspicion } from './state-quarantine.ts'
 import {
   damagedFact,
@@ -35,14 +44,6 @@ import {
   generationFact,
   generationOf,
 } from './state-salvage.ts'
-import { checkTablesOnline, type CheckReport } from './state-check.ts'
-import {
-  StateDamageError,
-  type StateFailure,
-  StateLockedError,
-  toStateFailure,
-} from './state-errors.ts'
-import { type Database, openSound } from './state-opening.ts'
 
 export { type StateBatch, stateLimits } from './state-batch.ts'
 
@@ -68,12 +69,13 @@ export interface ReadView {
 
 export interface StateStore {
   /**
-   * The payload; undefined: absent. Throws StateDamageError when it is not what was written (S7).
+   * The payload; undefined: absent. Throws StateDamageError when it is not what was written
+   * (STORAGE-7).
    */
   get(key: Uint8Array): Uint8Array | undefined
   /** An empty batch. Hand each one to {@link write}: an abandoned one stays in memory. */
   batch(): StateBatch
-  /** Atomic, and on disk when it resolves (S5). The batch is used up. */
+  /** Atomic, and on disk when it resolves (STORAGE-5). The batch is used up. */
   write(batch: StateBatch): Promise<void>
   /** Rows in `[from, until)` in key order, in pages, all of one moment. */
   scan(range: ScanRange, view?: ReadView): AsyncIterable<readonly Row[]>
@@ -92,7 +94,7 @@ export interface StateStore {
   eraseGroup(group: GroupId): Promise<void>
   /** Reads every live table file and checks every block; fails the store if one is damaged. */
   scrub(options?: ScrubOptions): Promise<CheckReport>
-  /** Set once (S8): the node has to stop. */
+  /** Set once (STORAGE-8): the node has to stop. */
   readonly failure: StateFailure | undefined
   close(): Promise<void>
 }
@@ -104,7 +106,7 @@ export interface ScrubOptions {
 
 export interface StateStoreOptions {
   /** The second home of the node's facts (node-metadata.ts). */
-  readonly factsFile?: string
+  readonly metadataCopyFile?: string
   /** Measured with 273-byte records: 140 bytes a row on disk instead of 302. */
   readonly compression?: boolean
   /** Whose it is. Absent: nobody else has the same state. */
@@ -146,7 +148,7 @@ const openHere = new Set<string>()
 
 async function open(directory: string, options: StateStoreOptions): Promise<StateStore> {
   const db = await openSound(directory, options)
-  const store = new LevelStateStore(db, directory, options.factsFile)
+  const store = new LevelStateStore(db, directory, options.metadataCopyFile)
   try {
     await store.start()
     return store
@@ -164,21 +166,21 @@ class LevelStateStore implements StateStore {
   failure: StateFailure | undefined
   private readonly db: Database
   private readonly directory: string
-  private readonly factsFile: string | undefined
+  private readonly metadataCopyFile: string | undefined
   private facts = new Map<string, Uint8Array>()
   private counts = new Map<number, number>()
   private readonly scratch = new Scratch()
-  /** Ends when every write called so far has ended (S6). */
+  /** Ends when every write called so far has ended (STORAGE-6). */
   private lastWrite: Promise<void> = Promise.resolve()
   private writesQueued = 0
   private writing = false
   private viewsOpen = 0
   private isClosed = false
 
-  constructor(db: Database, directory: string, factsFile: string | undefined) {
+  constructor(db: Database, directory: string, metadataCopyFile: string | undefined) {
     this.db = db
     this.directory = directory
-    this.factsFile = factsFile
+    this.metadataCopyFile = metadataCopyFile
   }
 
   /** Reads what every batch goes on from, and sees that both homes know the same facts. */
@@ -192,7 +194,7 @@ class LevelStateStore implements StateStore {
         this.facts.set(parsed.name, value.slice())
       }
     }
-    if (this.factsFile !== undefined) await this.settleFacts(this.factsFile)
+    if (this.metadataCopyFile !== undefined) await this.settleFacts(this.metadataCopyFile)
   }
 
   get damagedGroups(): readonly DamagedGroup[] {
@@ -208,7 +210,7 @@ class LevelStateStore implements StateStore {
     } else if (sheet.generation > generation) {
       // The state is older than it was: the log decides what that means for each group.
       const batch = new LevelBatch(this.db, this.scratch)
-      for (const [name, value] of sheet.facts) batch.put(nodeFactKey(name), value)
+      for (const [name, value] of sheet.facts) batch.put(nodeMetadataKey(name), value)
       await this.writeBatch(batch)
       this.facts = new Map(sheet.facts)
     }
@@ -228,7 +230,7 @@ class LevelStateStore implements StateStore {
     assert(this.writesQueued < stateLimits.writesQueuedMax, 'writes stay within writesQueuedMax')
     this.writesQueued += 1
     const result = this.lastWrite.then(() => this.writeNow(batch))
-    // The caller has `result`; the writes behind it are stopped by S8.
+    // The caller has `result`; the writes behind it are stopped by STORAGE-8.
     this.lastWrite = result.catch(() => {})
     return result
   }
@@ -262,7 +264,7 @@ class LevelStateStore implements StateStore {
 
   async clear(range: { from: Uint8Array; until: Uint8Array }): Promise<void> {
     this.assertSound()
-    // Not LevelDB's own clear: its deletions are unsynced (S5).
+    // Not LevelDB's own clear: its deletions are unsynced (STORAGE-5).
     const keys = this.db.keys({ gte: range.from, lt: range.until, highWaterMarkBytes: 1 << 20 })
     try {
       for (;;) {
@@ -280,7 +282,7 @@ class LevelStateStore implements StateStore {
   }
 
   async eraseGroup(group: GroupId): Promise<void> {
-    // The marker goes first: without it, what is staged is nothing but remains (S15).
+    // The marker goes first: without it, what is staged is nothing but remains (STORAGE-15).
     const batch = this.batch()
     batch.del(installKey(group))
     await this.write(batch)
@@ -289,7 +291,7 @@ class LevelStateStore implements StateStore {
     await this.clear(groupRange(group))
     if (!this.facts.has(damaged)) return
     const last = this.batch()
-    last.del(nodeFactKey(damaged))
+    last.del(nodeMetadataKey(damaged))
     await this.write(last)
   }
 
@@ -328,7 +330,7 @@ class LevelStateStore implements StateStore {
   private async writeNow(batch: LevelBatch): Promise<void> {
     try {
       this.assertSound()
-      assert(!this.writing, 'one write is in flight at a time (S6)')
+      assert(!this.writing, 'one write is in flight at a time (STORAGE-6)')
       this.writing = true
       await this.writeBatch(batch)
     } catch (error) {
@@ -347,8 +349,8 @@ class LevelStateStore implements StateStore {
     this.counts = counts
     if (facts === undefined) return
     this.facts = facts
-    if (this.factsFile === undefined) return
-    await writeFactSheet(this.factsFile, { generation: generationOf(facts), facts })
+    if (this.metadataCopyFile === undefined) return
+    await writeFactSheet(this.metadataCopyFile, { generation: generationOf(facts), facts })
   }
 
   /** Undefined: the batch changes none. Otherwise it gets their next generation. */
@@ -356,7 +358,7 @@ class LevelStateStore implements StateStore {
     if (batch.facts.size === 0) return undefined
     if (!batch.facts.has(generationFact)) {
       const generation = encodeGeneration(generationOf(this.facts) + 1)
-      batch.put(nodeFactKey(generationFact), generation)
+      batch.put(nodeMetadataKey(generationFact), generation)
     }
     const facts = new Map(this.facts)
     for (const [name, value] of batch.facts) {
@@ -407,7 +409,7 @@ class LevelStateStore implements StateStore {
     if (this.failure !== undefined) throw this.failure
   }
 
-  /** Remembers a failure of the disk (S8); anything else is our bug and passes through. */
+  /** Remembers a failure of the disk (STORAGE-8); anything else is our bug and passes through. */
   private fail(error: unknown, key?: Uint8Array): unknown {
     const place = key === undefined ? {} : { key }
     const failure = toStateFailure(error, { directory: this.directory, ...place })

@@ -2,11 +2,12 @@
 // Does not: read rows.  LevelDB reads tables without looking at their checksums: a flipped bit in a
 // filter or an index makes rows vanish, one in a row's trailer turns it into a deletion or revives
 // an older value, and none of that touches a value's own checksum.
-//   S10. Blocks lie side by side from the first byte to the footer, and each matches its CRC.
+//   STORAGE-10. Blocks lie side by side from the first byte to the footer, and each matches its
+//       CRC.
 
+import { ByteReader } from './state-bytes.ts'
 import { crc32c, unmaskCrc } from './state-crc32c.ts'
 import { StateDamageError } from './state-errors.ts'
-import { ByteReader } from './state-bytes.ts'
 
 const footerBytes = 48
 const trailerBytes = 5

@@ -9,7 +9,7 @@
 //                  once
 
 import { assert, defined } from '#base/assert'
-import { logIndex, type NodeId, nodeId, term } from '#base/brand'
+import { logIndex, nodeId, type NodeId, term } from '#base/brand'
 import type { Entry, EntryKind, HardState, Membership, SnapshotMeta } from '#raft/core'
 import { type ByteReader, type ByteWriter, DecodeError } from './wal-bytes.ts'
 

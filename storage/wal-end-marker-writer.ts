@@ -4,17 +4,17 @@
 
 import { assert } from '#base/assert'
 import type { Clock, Timer } from '#base/clock'
-import type { RollCall, RollCallFile } from './wal-end-marker.ts'
+import type { EndMarker, EndMarkerFile } from './wal-end-marker.ts'
 
 export interface RollCallerOptions {
-  readonly file: RollCallFile
+  readonly file: EndMarkerFile
   readonly clock: Clock
   readonly delayMs: number
   /** What is durable; undefined while a frame is being written. */
-  readonly now: () => RollCall | undefined
+  readonly now: () => EndMarker | undefined
 }
 
-export class RollCaller {
+export class EndMarkerWriter {
   readonly #options: RollCallerOptions
   #timer: Timer | undefined
   /** The delay has passed, and what is durable could not be asked since. */
@@ -39,7 +39,7 @@ export class RollCaller {
   }
 
   /** The last roll call; afterwards nothing is written any more. */
-  async close(last: RollCall | undefined): Promise<void> {
+  async close(last: EndMarker | undefined): Promise<void> {
     assert(!this.#isClosed, 'closed once')
     this.#isClosed = true
     this.#timer?.cancel()

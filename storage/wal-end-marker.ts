@@ -17,7 +17,7 @@ import { type FilePort, isLost, type OpenFile } from './files.ts'
 import { ByteReader, ByteWriter, DecodeError } from './wal-bytes.ts'
 import type { Trail } from './wal-format.ts'
 
-export const rollCallName = 'roll-call'
+export const endMarkerName = 'roll-call'
 
 const magic = Buffer.from('SCHEDROL', 'latin1')
 const version = 1
@@ -28,7 +28,7 @@ export const rollCallSlotBytes = 8 * 1024
 /** With more groups the roll call only says how far the log goes. */
 export const rollCallGroupsMax: number = Math.floor((rollCallSlotBytes - headBytes - 4) / rowBytes)
 
-export interface RollCall {
+export interface EndMarker {
   /** The last durable frame. */
   readonly number: number
   readonly crc: number
@@ -37,22 +37,22 @@ export interface RollCall {
 }
 
 /** What the file says; undefined: there is none, or it can not be read. */
-export async function readRollCall(
+export async function readEndMarker(
   files: FilePort,
   directory: string,
-): Promise<{ readonly latest: RollCall; readonly slot: 0 | 1 } | undefined> {
-  const bytes = await readWhole(files, join(directory, rollCallName))
+): Promise<{ readonly latest: EndMarker; readonly slot: 0 | 1 } | undefined> {
+  const bytes = await readWhole(files, join(directory, endMarkerName))
   if (bytes === undefined) return undefined
   const first = decode(bytes.subarray(0, rollCallSlotBytes))
   const second = decode(bytes.subarray(rollCallSlotBytes))
   if (first === undefined && second === undefined) return undefined
   if (second === undefined || (first !== undefined && first.number >= second.number)) {
-    return { latest: first as RollCall, slot: 0 }
+    return { latest: first as EndMarker, slot: 0 }
   }
   return { latest: second, slot: 1 }
 }
 
-export class RollCallFile {
+export class EndMarkerFile {
   readonly #file: OpenFile
   #nextSlot: 0 | 1
 
@@ -65,14 +65,14 @@ export class RollCallFile {
   static async open(
     files: FilePort,
     directory: string,
-    now: () => RollCall,
-  ): Promise<RollCallFile> {
-    const path = join(directory, rollCallName)
-    const found = await readRollCall(files, directory)
+    now: () => EndMarker,
+  ): Promise<EndMarkerFile> {
+    const path = join(directory, endMarkerName)
+    const found = await readEndMarker(files, directory)
     if (found !== undefined) {
-      return new RollCallFile(await files.open(path, 'update'), found.slot === 0 ? 1 : 0)
+      return new EndMarkerFile(await files.open(path, 'update'), found.slot === 0 ? 1 : 0)
     }
-    const fresh = new RollCallFile(await files.open(`${path}.new`, 'create'), 0)
+    const fresh = new EndMarkerFile(await files.open(`${path}.new`, 'create'), 0)
     try {
       await fresh.write(now())
       await files.rename(`${path}.new`, path)
@@ -85,7 +85,7 @@ export class RollCallFile {
   }
 
   /** Durable when it resolves. The slot with the roll call before stays as it is. */
-  async write(rollCall: RollCall): Promise<void> {
+  async write(rollCall: EndMarker): Promise<void> {
     const slot = this.#nextSlot
     this.#nextSlot = slot === 0 ? 1 : 0
     await this.#file.writeDurably([encode(rollCall)], slot * rollCallSlotBytes)
@@ -96,7 +96,7 @@ export class RollCallFile {
   }
 }
 
-function encode({ number, crc, frames }: RollCall): Uint8Array {
+function encode({ number, crc, frames }: EndMarker): Uint8Array {
   const rows: Trail = frames !== undefined && frames.size <= rollCallGroupsMax ? frames : new Map()
   const writer = new ByteWriter(headBytes + rows.size * rowBytes + 4)
   writer.raw(magic)
@@ -115,7 +115,7 @@ function encode({ number, crc, frames }: RollCall): Uint8Array {
 /** Stands for the count where the groups are not told. */
 const noRows = 0xffff_ffff
 
-function decode(slot: Uint8Array): RollCall | undefined {
+function decode(slot: Uint8Array): EndMarker | undefined {
   try {
     const reader = new ByteReader(slot)
     if (!magic.equals(reader.raw(8)) || reader.u32() !== version) return undefined

@@ -10,8 +10,6 @@ import type { GroupWrite } from '#raft/host/ports'
 import { dumpWal } from './dump-wal.ts'
 import { HandClock } from './testing/log-fixture.ts'
 import { SimulatedDisk } from './testing/simulated-files.ts'
-import { openWal } from './wal.ts'
-import { recover } from './wal-recovery.ts'
 import { ByteReader, ByteWriter, DecodeError } from './wal-bytes.ts'
 import {
   decodeBody,
@@ -23,6 +21,8 @@ import {
   segmentSequence,
 } from './wal-format.ts'
 import { readPart, type WalPart } from './wal-parts.ts'
+import { recover } from './wal-recovery.ts'
+import { openWal } from './wal.ts'
 
 const layoutDocument = new URL('../docs/storage-layout-wal.md', import.meta.url)
 

@@ -2,8 +2,8 @@
 // Owns: segment header, frame, and their checks.  Does not: touch files (wal-reader.ts).
 //
 //   segment  = header, checkpoint frame, frames …, zeros (space laid out ahead)
-//   frame    = one round: head (32 bytes), parts …, trail   Valid as a whole or not at all (S3).
-//   part     = what the round did to one group (wal-parts.ts)
+//   frame    = one round: head (32 bytes), parts …, trail   Valid as a whole or not at all
+//   (STORAGE-3). part     = what the round did to one group (wal-parts.ts)
 //   trail    = for each group of the frame, the number of the frame before that spoke of it
 //
 // A frame is valid by itself (mark, length, CRC) and in its place (number, previous CRC). The mark
@@ -14,7 +14,7 @@
 
 import { crc32 } from 'node:zlib'
 import { assert } from '#base/assert'
-import { type GroupId, groupId } from '#base/brand'
+import { groupId, type GroupId } from '#base/brand'
 import { ByteReader, ByteWriter, DecodeError } from './wal-bytes.ts'
 import { readPart, type WalPart, writePart } from './wal-parts.ts'
 

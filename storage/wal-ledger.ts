@@ -9,7 +9,7 @@
 //   (a breach is damage), so they are answers here, not assertions.
 
 import { assert, unreachable } from '#base/assert'
-import { type GroupId, type LogIndex, logIndex, term } from '#base/brand'
+import { type GroupId, logIndex, type LogIndex, term } from '#base/brand'
 import { sortedNumberKeys } from '#base/order'
 import type { Entry, HardState, SnapshotMeta } from '#raft/core'
 import { entryRowBytes } from './values.ts'

@@ -4,7 +4,7 @@
 //   part = kind u8, 3 zero bytes, group u32, then what the kind says
 
 import { assert, unreachable } from '#base/assert'
-import { type GroupId, groupId, type LogIndex, logIndex } from '#base/brand'
+import { groupId, type GroupId, logIndex, type LogIndex } from '#base/brand'
 import type { Entry, HardState, SnapshotMeta } from '#raft/core'
 import {
   readEntries,

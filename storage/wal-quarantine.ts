@@ -1,7 +1,8 @@
 // Puts a damaged log aside: what is sound of it goes into a new beginning, the old files are kept
 // under other names for whoever wants to look, and are never read again.
 // Owns: the order of these steps.  Does not: judge (wal-trust.ts).
-//   S20. A crash at any step leaves either the damaged log as it was, or the new beginning with the
+//   STORAGE-20. A crash at any step leaves either the damaged log as it was, or the new beginning
+//       with the
 //        old files beside it: the name of the new segment is what decides. Whoever opens the log
 //        next goes on from there and comes to the same groups.
 
@@ -10,8 +11,8 @@ import type { Entry } from '#raft/core'
 import type { RecoveredGroup } from '#raft/host/ports'
 import type { FilePort } from './files.ts'
 import {
-  FrameEncoder,
   formatVersion,
+  FrameEncoder,
   type SegmentHeader,
   segmentName,
   segmentSequence,
@@ -49,11 +50,11 @@ export async function beginAnew(place: QuarantinePlace, recovery: Recovery): Pro
     writeSound(segment, recovery, place.inlineBytesMax),
   )
   await writer.seal()
-  await putAside(files, directory, old)
+  await moveToQuarantine(files, directory, old)
 }
 
 /** Gives segments their other name. Repeated after a crash. */
-export async function putAside(
+export async function moveToQuarantine(
   files: FilePort,
   directory: string,
   sequences: readonly number[],

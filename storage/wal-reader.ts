@@ -2,12 +2,12 @@
 // Owns: which bytes are a valid frame, and where validity ends.  Does not: judge what that means
 // (torn tail or damage: wal-recovery.ts), or know what groups are.
 
-import { DecodeError } from './wal-bytes.ts'
 import { isLost, type OpenFile } from './files.ts'
+import { DecodeError } from './wal-bytes.ts'
 import {
   decodeFrameHead,
-  type FrameHead,
   frameCrc,
+  type FrameHead,
   frameHeadBytes,
   segmentHeaderBytes,
 } from './wal-format.ts'

@@ -10,8 +10,8 @@ import { directory, open, record, restart, segmentsIn, segmentsOf } from './test
 import { LogModel } from './testing/memory-store.ts'
 import { SimulatedDisk } from './testing/simulated-files.ts'
 import { describeGroups, Workload } from './testing/store-workload.ts'
-import type { WalOptions } from './wal.ts'
 import { emptySnapshot } from './wal-ledger.ts'
+import type { WalOptions } from './wal.ts'
 
 const segmentBytesMax = 2048
 

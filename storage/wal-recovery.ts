@@ -8,9 +8,9 @@
 
 import type { DamagedGroup, RecoveredGroup } from '#raft/host/ports'
 import type { FilePort } from './files.ts'
+import { type EndMarker, readEndMarker } from './wal-end-marker.ts'
 import { segmentSequence } from './wal-format.ts'
 import type { WalLedger } from './wal-ledger.ts'
-import { type RollCall, readRollCall } from './wal-end-marker.ts'
 import { scanLog, type ScanResult } from './wal-scan.ts'
 import { LogReading } from './wal-trust.ts'
 
@@ -20,7 +20,7 @@ export interface Recovery extends ScanResult {
   readonly ledger: WalLedger
   /** Why the log can not go on in these files; undefined: they are whole. */
   readonly finding: string | undefined
-  readonly rollCall: RollCall | undefined
+  readonly rollCall: EndMarker | undefined
 }
 
 export async function recover(files: FilePort, directory: string): Promise<Recovery> {
@@ -28,7 +28,7 @@ export async function recover(files: FilePort, directory: string): Promise<Recov
     .map(segmentSequence)
     .filter((sequence) => sequence !== undefined)
     .sort((a, b) => a - b)
-  const rollCall = (await readRollCall(files, directory))?.latest
+  const rollCall = (await readEndMarker(files, directory))?.latest
   const reading = new LogReading(rollCall)
   const scan = await scanLog({ files, directory }, sequences, reading)
   return { ...scan, ...reading.finish(scan), rollCall }

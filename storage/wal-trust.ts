@@ -1,10 +1,12 @@
 // Reads a log group by group and decides of which groups it may be believed.
 // Owns: the verdict on each group, and the ledger and entries of the sound ones.  Does not: read
 // files (wal-scan.ts), or write (wal-quarantine.ts).
-//   S18. A group is sound only if it is proven that none of its frames is lost: each frame names
+//   STORAGE-18. A group is sound only if it is proven that none of its frames is lost: each frame
+//       names
 //        the one before that spoke of the group, a checkpoint and the roll call name the last one.
 //        What nobody vouches for is damaged.
-//   S19. A checkpoint behind a loss is a beginning, as it is when older segments were removed: the
+//   STORAGE-19. A checkpoint behind a loss is a beginning, as it is when older segments were
+//       removed: the
 //        group is sound again if everything the checkpoint promises is found behind it.
 // A breach of the log's rules inside sound frames is damage of that group; files that contradict
 // each other make every group damaged.
@@ -14,11 +16,11 @@ import type { GroupId } from '#base/brand'
 import { sortedNumberKeys } from '#base/order'
 import type { DamagedGroup, RecoveredGroup } from '#raft/host/ports'
 import { DecodeError } from './wal-bytes.ts'
+import type { EndMarker } from './wal-end-marker.ts'
 import { decodeBody, type FrameBody, segmentName, type Trail } from './wal-format.ts'
 import { checkpointOf, type GroupLedger, missingSegment, WalLedger } from './wal-ledger.ts'
 import { groupsOf, type WalPart } from './wal-parts.ts'
 import { WalReplay } from './wal-replay.ts'
-import type { RollCall } from './wal-end-marker.ts'
 import type { FoundFrame, Loss, ScanListener, ScanResult } from './wal-scan.ts'
 
 interface Suspicion {
@@ -37,7 +39,7 @@ export interface Verdict {
 }
 
 export class LogReading implements ScanListener {
-  readonly #rollCall: RollCall | undefined
+  readonly #rollCall: EndMarker | undefined
   readonly #ledger = new WalLedger()
   readonly #replay = new WalReplay()
   readonly #losses: Loss[] = []
@@ -50,7 +52,7 @@ export class LogReading implements ScanListener {
   #contradiction: string | undefined
   #finding: string | undefined
 
-  constructor(rollCall: RollCall | undefined) {
+  constructor(rollCall: EndMarker | undefined) {
     this.#rollCall = rollCall
   }
 

@@ -2,29 +2,30 @@
 // Owns: the order of writing, rotation, and the first failure.  Does not: know bytes
 // (wal-format.ts), the rules of a log (wal-ledger.ts), how damage is told from a torn tail
 // (wal-scan.ts), which groups it condemns (wal-trust.ts).
-//   S1  A crash at any byte leaves every acknowledged round readable, and the round in flight whole
+//   STORAGE-1  A crash at any byte leaves every acknowledged round readable, and the round in
+//   flight whole
 //       or not at all.
-//   S3  One round, one frame, one write that is durable when it returns.
+//   STORAGE-3  One round, one frame, one write that is durable when it returns.
 //   H2  One write in flight.
 //   R20 The first failure is the last write: nothing is retried, all later writes are refused.
 
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
-import { AssertionFailure, assert } from '#base/assert'
+import { assert, AssertionFailure } from '#base/assert'
 import type { GroupId } from '#base/brand'
+import { type Clock, systemClock } from '#base/clock'
 import type { SnapshotMeta } from '#raft/core'
 import type { DamagedGroup, GroupWrite, LogStore, RecoveredGroup } from '#raft/host/ports'
-import { type Clock, systemClock } from '#base/clock'
 import { type FilePort, nodeFiles } from './files.ts'
+import { EndMarkerWriter } from './wal-end-marker-writer.ts'
+import { type EndMarker, EndMarkerFile } from './wal-end-marker.ts'
 import { WalDamageError, WalFormatError, WalReadError, WalWriteError } from './wal-errors.ts'
-import { FrameEncoder, formatVersion, segmentSequence } from './wal-format.ts'
+import { formatVersion, FrameEncoder, segmentSequence } from './wal-format.ts'
 import { lastIndexOf, type WalLedger } from './wal-ledger.ts'
 import { groupsOf, type WalPart } from './wal-parts.ts'
-import { beginAnew, putAside } from './wal-quarantine.ts'
+import { beginAnew, moveToQuarantine } from './wal-quarantine.ts'
 import { WalReclaimer } from './wal-reclaim.ts'
-import { type Recovery, recover } from './wal-recovery.ts'
-import { type RollCall, RollCallFile } from './wal-end-marker.ts'
-import { RollCaller } from './wal-end-marker-writer.ts'
+import { recover, type Recovery } from './wal-recovery.ts'
 import { SegmentWriter, unfinishedSuffix } from './wal-segment.ts'
 
 export interface WalOptions {
@@ -78,7 +79,7 @@ export async function openWal(options: WalOptions): Promise<LogStore> {
   })
   const recovery = await recoverSound(settings)
   return guardWrites(directory, async () => {
-    await putAside(files, directory, recovery.abandoned)
+    await moveToQuarantine(files, directory, recovery.abandoned)
     return Wal.start(settings, recovery)
   })
 }
@@ -142,7 +143,7 @@ class Wal implements LogStore {
   readonly #ledger: WalLedger
   readonly #reclaimer: WalReclaimer
   readonly #encoder: FrameEncoder
-  readonly #rollCaller: RollCaller
+  readonly #rollCaller: EndMarkerWriter
   #segment: SegmentWriter
   #recovered: readonly RecoveredGroup[] | undefined
   readonly #damaged: readonly DamagedGroup[]
@@ -156,10 +157,10 @@ class Wal implements LogStore {
   private constructor(
     settings: Settings,
     recovery: Recovery,
-    open: { readonly segment: SegmentWriter; readonly rollCallFile: RollCallFile },
+    open: { readonly segment: SegmentWriter; readonly rollCallFile: EndMarkerFile },
   ) {
     this.#settings = settings
-    this.#rollCaller = new RollCaller({
+    this.#rollCaller = new EndMarkerWriter({
       file: open.rollCallFile,
       clock: settings.clock,
       delayMs: settings.rollCallDelayMs,
@@ -185,8 +186,8 @@ class Wal implements LogStore {
         : await SegmentWriter.resume(settings, tail)
     // A segment of an older version is closed with the first write.
     recovery.ledger.settleFrames(segment.point.nextNumber)
-    const now = (): RollCall => rollCallOf(segment, recovery.ledger)
-    const rollCallFile = await RollCallFile.open(settings.files, settings.directory, now)
+    const now = (): EndMarker => rollCallOf(segment, recovery.ledger)
+    const rollCallFile = await EndMarkerFile.open(settings.files, settings.directory, now)
     const wal = new Wal(settings, recovery, { segment, rollCallFile })
     // A crash may have left rounds that the roll call does not know.
     wal.#rollCaller.frameIsDurable()
@@ -287,7 +288,7 @@ class Wal implements LogStore {
     this.#segment = next
   }
 
-  #rollCall(): RollCall {
+  #rollCall(): EndMarker {
     return rollCallOf(this.#segment, this.#ledger)
   }
 
@@ -315,7 +316,7 @@ function partsOfRound(round: readonly GroupWrite[]): readonly WalPart[] {
   return parts
 }
 
-function rollCallOf({ point }: SegmentWriter, ledger: WalLedger): RollCall {
+function rollCallOf({ point }: SegmentWriter, ledger: WalLedger): EndMarker {
   return { number: point.nextNumber - 1, crc: point.crc, frames: ledger.fullTrail() }
 }
 

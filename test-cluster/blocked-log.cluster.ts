@@ -8,8 +8,8 @@ import { join } from 'node:path'
 import test, { type TestContext } from 'node:test'
 import { clientFor, clusterFor, eventually, within } from './cluster-fixture.ts'
 import type { ProcessCluster } from './cluster.ts'
-import { openTasks } from './records-check.ts'
 import { startReceiver } from './receiver.ts'
+import { openTasks } from './records-check.ts'
 
 const taskCount = 300
 

@@ -10,8 +10,8 @@ import { clientFor, clusterFor, eventually, within } from './cluster-fixture.ts'
 import type { ProcessCluster } from './cluster.ts'
 import { checkDeliveries, some } from './delivery-check.ts'
 import { Load } from './load.ts'
-import { openTasks } from './records-check.ts'
 import { type Receiver, startReceiver } from './receiver.ts'
+import { openTasks } from './records-check.ts'
 import { readStoredShards, type StoredShard } from './stored-state.ts'
 
 const shardCount = 2

@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict'
 import test, { type TestContext } from 'node:test'
 import type { Attempt } from '#sdk'
-import type { ClusterOptions } from './cluster.ts'
 import { eventually, type Fixture, startFixture } from './cluster-fixture.ts'
+import type { ClusterOptions } from './cluster.ts'
 import { checkDeliveries, some } from './delivery-check.ts'
 import { openTasks } from './records-check.ts'
 

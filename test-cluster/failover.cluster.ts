@@ -7,8 +7,8 @@ import type { SchedulerClient } from '#sdk'
 import { eventually, startFixture, within } from './cluster-fixture.ts'
 import { checkDeliveries, type Kill, some } from './delivery-check.ts'
 import { Load } from './load.ts'
-import { openTasks, repetitionFaults } from './records-check.ts'
 import type { Receiver } from './receiver.ts'
+import { openTasks, repetitionFaults } from './records-check.ts'
 
 const taskCount = 20_000
 const perSecond = 600

@@ -1,11 +1,11 @@
 // If this breaks: a leader that should give way does not, or gives way to one who is no better.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import type { NodeId } from '#base/brand'
+import { restMsMin } from '#engine/node/disk-health'
 import { balanceLeaders, giveWay, Leaderships, type Replica } from '#engine/node/leaderships'
 import { StandingClock } from '#engine/testing/solo-group'
-import { restMsMin } from '#engine/node/disk-health'
 import { nextTurn, nodeIds, until } from '../raft/host/testing/memory-ports.ts'
 import { propose, Trio, type TrioNode } from '../raft/host/testing/trio.ts'
 

@@ -2,7 +2,7 @@
 // Owns: the child and its output.  Does not: know the cluster (cluster.ts).
 
 import { type ChildProcess, spawn } from 'node:child_process'
-import { createWriteStream, mkdirSync, type WriteStream, writeFileSync } from 'node:fs'
+import { createWriteStream, mkdirSync, writeFileSync, type WriteStream } from 'node:fs'
 import { dirname, extname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'

@@ -3,8 +3,13 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { Pool, type PoolClient } from 'pg'
-import { createOutboxRelay, enqueueTasks, outboxSchema } from '#sdk'
-import type { SchedulerClient, TaskInput } from '#sdk'
+import {
+  createOutboxRelay,
+  enqueueTasks,
+  outboxSchema,
+  type SchedulerClient,
+  type TaskInput,
+} from '#sdk'
 import { startFixture } from './cluster-fixture.ts'
 import { startPostgres } from './servers/postgresql.ts'
 import { serverFor } from './servers/server-for.ts'
@@ -79,7 +84,7 @@ const checks: Readonly<Record<string, (outbox: Outbox) => Promise<void>>> = {
     assert.equal((await client.countTasks()).count, 2)
   },
 
-  // If it broke, each death of a relay would double tasks, or leave them behind (O1, O2).
+  // If it broke, each death of a relay would double tasks, or leave them behind (LOAD-1, O2).
   'a relay that dies after the cluster said yes, before it could note it': async (outbox) => {
     const { client, webhook, connect } = outbox
     const before = (await client.countTasks()).count

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import { eventually, type Fixture, startFixture, within } from './cluster-fixture.ts'
 import { checkDeliveries, type Kill, some } from './delivery-check.ts'
-import { type PlannedTask, Load } from './load.ts'
+import { Load, type PlannedTask } from './load.ts'
 import { listAll, openTasks, repetitionFaults } from './records-check.ts'
 
 const taskCount = 9_000

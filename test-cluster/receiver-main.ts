@@ -5,8 +5,8 @@
 // POST /answer with an Answer as JSON, for all requests from then on.
 
 import { parseArgs } from 'node:util'
-import { type Answer, type Receiver, startReceiver } from './receiver.ts'
 import type { ReceivedRequest } from './receiver-request.ts'
+import { type Answer, type Receiver, startReceiver } from './receiver.ts'
 
 const { values } = parseArgs({
   options: {

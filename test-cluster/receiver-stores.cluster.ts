@@ -4,8 +4,14 @@ import assert from 'node:assert/strict'
 import test, { type TestContext } from 'node:test'
 import { Redis } from 'ioredis'
 import { Pool, type PoolClient } from 'pg'
-import type { Claim, DedupeStore, Done } from '#sdk/receiver'
-import { postgresStore, postgresStoreSchema, redisStore } from '#sdk/receiver'
+import {
+  type Claim,
+  type DedupeStore,
+  type Done,
+  postgresStore,
+  postgresStoreSchema,
+  redisStore,
+} from '#sdk/receiver'
 import { type OpenStore, suiteLeaseMs, testStore } from '../sdk/testing/store-suite.ts'
 import { startPostgres } from './servers/postgresql.ts'
 import { startRedis } from './servers/redis.ts'

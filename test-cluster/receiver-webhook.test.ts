@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import { systemClock } from '#base/clock'
 import { createPrng, type Prng } from '#base/prng'
-import type { WebhookAttempt, AttemptReport } from '#engine/delivery/attempt'
+import type { AttemptReport, WebhookAttempt } from '#engine/delivery/attempt'
 import { createWebhookExecutor } from '#engine/delivery/webhook/webhook'
 import { type Answer, startReceiver } from './receiver.ts'
 

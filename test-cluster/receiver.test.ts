@@ -116,7 +116,7 @@ test("an ordinary client's request is understood, mixed case and all", async (t)
   assert.equal(receiver.connections, 1)
 })
 
-// If it broke, a sender that pipelines would take one task's answer for another's (V2).
+// If it broke, a sender that pipelines would take one task's answer for another's (TESTRECEIVER-2).
 test('answers keep the order of their requests, late ones too', async (t) => {
   const receiver = await receiverFor(t, {
     respond: ({ taskId }) =>

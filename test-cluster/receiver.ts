@@ -1,7 +1,7 @@
 // A receiver of webhooks that costs next to nothing and misbehaves as told.
 // Owns: its server and connections, and who waits for arrivals.  Does not: know schedd; it only
 // looks at headers. By its own clock it is the witness of what was delivered when.
-//   V1. An arrival is recorded when its last byte is read, before any answer.
+//   TESTRECEIVER-1. An arrival is recorded when its last byte is read, before any answer.
 
 import { createServer, type Server, type Socket } from 'node:net'
 import { type Answer, AnswerLine } from './receiver-answers.ts'

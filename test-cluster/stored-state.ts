@@ -2,10 +2,10 @@
 // Owns: reading.  Does not: start or stop anything; the node must not run.
 
 import type { GroupId } from '#base/brand'
-import type { TaskRecord } from '#machine'
-import { keys, openStateStore } from '#storage'
 import { decodeMeta, decodeTask } from '#engine/shard/codec/record-codec'
 import { lastInstall } from '#engine/shard/shard-snapshot'
+import type { TaskRecord } from '#machine'
+import { keys, openStateStore } from '#storage'
 
 export interface StoredShard {
   readonly appliedIndex: number

@@ -6,8 +6,8 @@ import { createPrng } from '#base/prng'
 import { type ChangedTask, type SchedulerClient, SchedulerError } from '#sdk'
 import { eventually, type Fixture, startFixture, within } from './cluster-fixture.ts'
 import { some } from './delivery-check.ts'
-import { listAll } from './records-check.ts'
 import type { Arrival } from './receiver.ts'
+import { listAll } from './records-check.ts'
 
 const raceCount = 800
 /**

@@ -2,11 +2,11 @@
 // alone, and outlives the nodes between them and the shards.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { pause, systemClock } from '#base/clock'
 import type { SchedulerClient } from '#sdk'
-import type { ProcessCluster } from './cluster.ts'
 import { clientFor, clusterFor, eventually as answered } from './cluster-fixture.ts'
+import type { ProcessCluster } from './cluster.ts'
 import { type Assigned, RawWorker } from './raw-worker.ts'
 
 async function eventually(what: string, look: () => boolean, timeoutMs = 15_000): Promise<void> {

@@ -2,14 +2,14 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import * as format from './format.ts'
 import { mergeSteps } from './activity-steps.ts'
-import { specOf } from './schedule-times.ts'
+import * as format from './format.ts'
 import { linkTo, parseRoute } from './route.ts'
+import { specOf } from './schedule-times.ts'
 import { specText } from './spec-text.ts'
 import { targetText } from './target-text.ts'
-import { nextFirst } from './task-order.ts'
 import { stateTiles } from './task-counts.ts'
+import { nextFirst } from './task-order.ts'
 import { timeOf } from './task-time.ts'
 
 test('spans have at most two units and are never longer than they are', () => {

@@ -3,8 +3,8 @@
 
 import { h, render } from 'preact'
 import { useCallback, useEffect, useState } from 'preact/hooks'
-import { ApiError, get, strangers } from './api.ts'
 import { apiKey, keepKey, keyChanges, leave, shareKey } from './api-key.ts'
+import { ApiError, get, strangers } from './api.ts'
 import { clusterBanner, health, InNamespace, useStatus } from './banner.ts'
 import { trouble, waiting } from './controls.ts'
 import type { Drawn } from './drawn.ts'

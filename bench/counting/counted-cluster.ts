@@ -2,7 +2,7 @@
 // and is the same in every run, however busy the machine is.
 // Owns: the cluster and the counts.  Does not: choose a load, judge the counts.
 
-import { type NodeId, nodeId } from '#base/brand'
+import { nodeId, type NodeId } from '#base/brand'
 import { createPrng } from '#base/prng'
 import { parseConfig } from '#engine/kernel/config'
 import { EventQueue } from '../../test-cluster/sim/event-queue.ts'

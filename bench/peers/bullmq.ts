@@ -1,12 +1,12 @@
 // BullMQ on one Redis.
 // Owns: its best documented settings for this work.  Does not: measure.
 
-import type { ServerProcess } from '../../test-cluster/servers/server-process.ts'
 import { startRedis } from '../../test-cluster/servers/redis.ts'
+import type { ServerProcess } from '../../test-cluster/servers/server-process.ts'
 import { payload } from '../registration.ts'
 import type { DueTask } from '../subject.ts'
-import type { Deliver, Peer, PeerClient } from './peer.ts'
 import { peerPackage } from './peer-packages.ts'
+import type { Deliver, Peer, PeerClient } from './peer.ts'
 
 interface JobData extends DueTask {
   readonly payload: string

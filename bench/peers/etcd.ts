@@ -7,8 +7,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Client, credentials, loadPackageDefinition, type ServiceError } from '@grpc/grpc-js'
 import { loadSync } from '@grpc/proto-loader'
-import { debianPackages } from '../../test-cluster/servers/debian-packages.ts'
 import { freePorts } from '#engine/kernel/free-ports'
+import { debianPackages } from '../../test-cluster/servers/debian-packages.ts'
 
 /** What a transaction of etcd may hold by its defaults (`--max-txn-ops`). */
 export const putsPerTransactionMax = 128

@@ -4,8 +4,8 @@
 import { Pool } from 'pg'
 import { payload } from '../registration.ts'
 import type { DueTask } from '../subject.ts'
-import type { Deliver, Peer, PeerClient } from './peer.ts'
 import { peerPackage } from './peer-packages.ts'
+import type { Deliver, Peer, PeerClient } from './peer.ts'
 import { postgresAddress, startTunedPostgres } from './postgresql.ts'
 
 interface Job extends DueTask {

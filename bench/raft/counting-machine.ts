@@ -2,11 +2,11 @@
 // keeps a digest of every byte. Its state is a file, fsynced before the log behind it may go.
 // Owns: apply, the file.  Does not: snapshots; no replica is away for long enough to need one.
 
-import { assert } from '#base/assert'
-import type { GroupId, LogIndex } from '#base/brand'
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
+import { assert } from '#base/assert'
+import type { GroupId, LogIndex } from '#base/brand'
 import type { Entry } from '#raft/core'
 import type { GroupHandle } from '#raft/host'
 import type { SnapshotAnswer, StateMachine } from '#raft/host/ports'

@@ -5,11 +5,11 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { groupId, type LogIndex, type NodeId, type Term } from '#base/brand'
 import { systemClock } from '#base/clock'
+import { PeerTransport } from '#engine/cluster/transport/peer-transport'
+import { tuneHeap } from '#engine/node/heap'
 import { createRaftNode, defaultRaftConfig, type Membership } from '#raft/core'
 import { createHost, type GroupHandle } from '#raft/host'
 import { openWal } from '#storage'
-import { tuneHeap } from '#engine/node/heap'
-import { PeerTransport } from '#engine/cluster/transport/peer-transport'
 import { LatencyHistogram } from '../latency-histogram.ts'
 import { CountingMachine } from './counting-machine.ts'
 import { GroupLoad } from './group-load.ts'
@@ -58,8 +58,8 @@ const transport = new PeerTransport({
   surplus: () => [],
   incarnation: 0,
   admit: () => Promise.resolve(undefined),
-  farewellTo: () => undefined,
-  onFarewell: () => {},
+  tombstoneFor: () => undefined,
+  onTombstone: () => {},
   onPong: () => {},
   warn: (message, fields) => console.error(message, fields),
 })

@@ -2,12 +2,12 @@
 // Owns: their life, the judgement of a run.  Does not: choose loads (main.ts).
 
 import { type ChildProcess, fork } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { once } from 'node:events'
 import { freePorts } from '#engine/kernel/free-ports'
 import { LatencyHistogram } from '../latency-histogram.ts'
-import { nothingUsed, type ProcessUsage, added, since, totalMs, usageOf } from '../process-usage.ts'
+import { added, nothingUsed, type ProcessUsage, since, totalMs, usageOf } from '../process-usage.ts'
 import type { Ask, GroupSum, LoadShape, ReplicaOptions, Told } from './protocol.ts'
 
 const nodes = [1, 2, 3] as const

@@ -1,7 +1,7 @@
 // Nodes are killed one after the other under a steady load: how late the tasks are that fell due
 // meanwhile, and whether all of them come.
 
-import { type Delivered, type DueIds, delivered } from '../delivered.ts'
+import { delivered, type Delivered, type DueIds } from '../delivered.ts'
 import { type Figure, percentilesOf } from '../distribution.ts'
 import type { Exactness } from '../id-bitmap.ts'
 import { type Lab, pause } from '../lab.ts'

@@ -5,7 +5,7 @@ import { latencyFigures } from '../distribution.ts'
 import { Lab, pause } from '../lab.ts'
 import { watchLeadership } from '../leadership.ts'
 import { register } from '../registration.ts'
-import { type ComparedScenario, type ScenarioOptions, type ScenarioResult } from '../scenario.ts'
+import type { ComparedScenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
 import type { Subject } from '../subject.ts'
 import { warmUp } from '../warm-up.ts'
 

@@ -4,7 +4,7 @@ import { delivered } from '../delivered.ts'
 import { percentilesOf } from '../distribution.ts'
 import { watchLeadership } from '../leadership.ts'
 import { openLoop, type OpenLoopOptions, type OpenLoopResult } from '../open-loop.ts'
-import { type ComparedScenario, type ScenarioOptions, type ScenarioResult } from '../scenario.ts'
+import type { ComparedScenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
 import type { Subject } from '../subject.ts'
 import { warmUp } from '../warm-up.ts'
 

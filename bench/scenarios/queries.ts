@@ -5,8 +5,7 @@ import { type Figure, percentilesOf } from '../distribution.ts'
 import { IdBitmap } from '../id-bitmap.ts'
 import type { Lab } from '../lab.ts'
 import { register } from '../registration.ts'
-import type { Scenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
-import { faultsOf } from '../scenario.ts'
+import { faultsOf, type Scenario, type ScenarioOptions, type ScenarioResult } from '../scenario.ts'
 
 const tasksDefault = 200_000
 /** Tasks of one customer, one page of them. */

@@ -5,7 +5,7 @@ import { delivered } from '../delivered.ts'
 import type { Figure } from '../distribution.ts'
 import { pause } from '../lab.ts'
 import { openLoop } from '../open-loop.ts'
-import { type ComparedScenario, type ScenarioOptions, type ScenarioResult } from '../scenario.ts'
+import type { ComparedScenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
 import type { Subject } from '../subject.ts'
 
 /** Tasks a second. */

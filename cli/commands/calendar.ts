@@ -1,16 +1,16 @@
 // `schedctl calendar …`: create, get, list, update, refresh, delete.
 
+import type { Command } from 'commander'
 import type { MessageOutputs } from '#proto'
 import { calendarText } from '../calendar-file.ts'
 import { collect, orEmpty } from '../collect.ts'
-import type { Command } from 'commander'
 import { exitCodes } from '../exit-codes.ts'
 import { UsageError } from '../failure.ts'
 import { jsonOf } from '../message-json.ts'
 import { pagesOf } from '../pages.ts'
 import { calendarKind } from '../resource-kinds.ts'
-import { listOf } from '../task-options.ts'
 import { runCommand, type Session } from '../session.ts'
+import { listOf } from '../task-options.ts'
 
 interface DefinitionOptions {
   readonly description?: string

@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander'
 import { jsonOf } from '../message-json.ts'
-import { type PauseOptions, pauseEndOf } from '../pause-options.ts'
+import { pauseEndOf, type PauseOptions } from '../pause-options.ts'
 import { runCommand, type Session } from '../session.ts'
 
 const examples = `

@@ -4,11 +4,11 @@
 
 import type { Command } from 'commander'
 import type { Resource__Output, ResourceChange__Output } from '#proto'
+import type { SchedulerError } from '#sdk'
 import { collect } from '../collect.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { UsageError } from '../failure.ts'
 import type { Json, Kind } from '../output.ts'
-import type { SchedulerError } from '#sdk'
 import { runCommand, type Session } from '../session.ts'
 import { countOf } from '../task-options.ts'
 

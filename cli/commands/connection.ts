@@ -1,15 +1,15 @@
 // `schedctl connection …`: create, update, get, list, delete, test.
 
-import { clearing, collect, orEmpty } from '../collect.ts'
 import type { Command } from 'commander'
 import type { Connection } from '#proto'
+import { clearing, collect, orEmpty } from '../collect.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { UsageError } from '../failure.ts'
 import { jsonOf } from '../message-json.ts'
 import { pagesOf } from '../pages.ts'
+import { mapOf } from '../pairs.ts'
 import { connectionKind } from '../resource-kinds.ts'
 import { runCommand, type Session } from '../session.ts'
-import { mapOf } from '../pairs.ts'
 
 interface DefinitionOptions {
   readonly kind?: string

@@ -1,9 +1,9 @@
 // `schedctl credential …`: create, update, get, list, delete what webhooks and connections prove
 // themselves with.
 
-import { collect, orEmpty } from '../collect.ts'
 import type { Command } from 'commander'
 import type { Credential } from '#proto'
+import { collect, orEmpty } from '../collect.ts'
 import { UsageError } from '../failure.ts'
 import { jsonOf } from '../message-json.ts'
 import { pagesOf } from '../pages.ts'

@@ -2,17 +2,17 @@
 // Owns: these commands.  Does not: follow operations (operation-wait.ts).
 
 import type { Command } from 'commander'
-import { addBulkOptions, type BulkOptions, bulkOf } from '../bulk-options.ts'
 import { sayTasks } from '../bulk-count.ts'
+import { addBulkOptions, bulkOf, type BulkOptions } from '../bulk-options.ts'
 import { collect, orEmpty } from '../collect.ts'
 import { UsageError } from '../failure.ts'
-import { messageOf } from '../message-option.ts'
 import { deadLetterKind, taskKind } from '../kinds.ts'
+import { messageOf } from '../message-option.ts'
 import { followOperation } from '../operation-wait.ts'
 import type { Json } from '../output.ts'
 import { limitedPages } from '../pages.ts'
-import { runCommand, type Session } from '../session.ts'
 import { mapOf } from '../pairs.ts'
+import { runCommand, type Session } from '../session.ts'
 import { countOf, payloadOf } from '../task-options.ts'
 import { afterNow, whenOf } from './task-life.ts'
 

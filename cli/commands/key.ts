@@ -1,8 +1,8 @@
 // `schedctl key …`, `subject …` and `whoami`: who may do what.
 
-import { collect, orEmpty } from '../collect.ts'
 import type { Command } from 'commander'
 import { callerKind, grantOf, keyKind, subjectKind } from '../access-kinds.ts'
+import { collect, orEmpty } from '../collect.ts'
 import { UsageError } from '../failure.ts'
 import { jsonOf } from '../message-json.ts'
 import { pagesOf } from '../pages.ts'

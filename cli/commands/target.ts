@@ -5,7 +5,7 @@ import { UsageError } from '../failure.ts'
 import { jsonOf } from '../message-json.ts'
 import type { Json } from '../output.ts'
 import { pagesOf } from '../pages.ts'
-import { type RateLimitOptions, rateLimitOf } from '../rate-limit.ts'
+import { rateLimitOf, type RateLimitOptions } from '../rate-limit.ts'
 import { hostLimitKind, targetKind } from '../resource-kinds.ts'
 import { runCommand, type Session } from '../session.ts'
 

@@ -3,18 +3,18 @@
 // What is done to many names its filter: nothing is done to all tasks because an option was
 // forgotten.
 
-import { collect } from '../collect.ts'
 import type { Command } from 'commander'
 import type { TaskState } from '#sdk'
-import { addBulkOptions, type BulkOptions, bulkOf } from '../bulk-options.ts'
 import { ended, live, sayTasks, waiting } from '../bulk-count.ts'
+import { addBulkOptions, bulkOf, type BulkOptions } from '../bulk-options.ts'
+import { collect } from '../collect.ts'
 import { UsageError } from '../failure.ts'
 import { taskKind } from '../kinds.ts'
 import { jsonOf } from '../message-json.ts'
 import { followOperation } from '../operation-wait.ts'
+import { mapOf } from '../pairs.ts'
 import { runCommand, type Session } from '../session.ts'
 import { addFilterOptions, type FilterOptions, givenFilters, taskFilterOf } from '../task-filter.ts'
-import { mapOf } from '../pairs.ts'
 
 interface ManyOptions extends FilterOptions, BulkOptions {
   /** By ids only. */

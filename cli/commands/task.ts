@@ -12,6 +12,15 @@ import type { Json } from '../output.ts'
 import { limitedPages, pagesOf } from '../pages.ts'
 import { runCommand, type Session } from '../session.ts'
 import {
+  addDedupeOptions,
+  addExtraOptions,
+  dedupeOf,
+  type DedupeOptions,
+  type ExtraOptions,
+  extrasOf,
+} from '../task-extra-options.ts'
+import { addFilterOptions, type FilterOptions, taskFilterOf } from '../task-filter.ts'
+import {
   addTaskOptions,
   assertNew,
   countOf,
@@ -21,15 +30,6 @@ import {
   type TaskOptions,
   withoutUndefined,
 } from '../task-options.ts'
-import {
-  addDedupeOptions,
-  addExtraOptions,
-  dedupeOf,
-  type DedupeOptions,
-  type ExtraOptions,
-  extrasOf,
-} from '../task-extra-options.ts'
-import { addFilterOptions, type FilterOptions, taskFilterOf } from '../task-filter.ts'
 import { parseMoment } from '../times.ts'
 import { noteInFlight, registerTaskEnds } from './task-ends.ts'
 import { registerTaskLife } from './task-life.ts'

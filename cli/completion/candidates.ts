@@ -7,7 +7,7 @@ import { isRepeatable } from '../arguments.ts'
 import { readConfiguration } from '../config-file.ts'
 import { type GlobalFlags, type Settings, settingsOf } from '../settings.ts'
 import { wordsOf } from './known-words.ts'
-import { type Candidate, isLiveKind, type LiveKind, liveIds, type Wanted } from './live-ids.ts'
+import { type Candidate, isLiveKind, liveIds, type LiveKind, type Wanted } from './live-ids.ts'
 import { lineOf, type Place, placeOf } from './place.ts'
 
 /** `files`: the shell knows those better. */

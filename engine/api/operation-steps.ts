@@ -1,17 +1,17 @@
 // What each kind of operation does, for whoever runs them.
 // Owns: the table.  Does not: do anything itself.
 
-import { type BackupContext, backupStep } from './backup/backup-steps.ts'
-import { statsReader } from './queues/queue-stats-reader.ts'
-import type { ResourceContext } from './request/resource-calls.ts'
-import { backfillStep } from './schedules/schedule-backfill.ts'
 import { calendarsOf } from '#engine/scheduler/schedules/schedule-times'
-import { bulkScheduleSteps } from './schedules/bulk-schedules.ts'
-import type { OperationSteps } from './operations/operation-runner.ts'
+import { type BackupContext, backupStep } from './backup/backup-steps.ts'
 import { type DrainContext, drainNodeStep } from './cluster/drain-step.ts'
 import { type MoveContext, moveSteps } from './cluster/move-steps.ts'
-import { deleteQueueStep } from './queues/queue-steps.ts'
 import { type ScrubContext, scrubStep } from './cluster/scrub-step.ts'
+import type { OperationSteps } from './operations/operation-runner.ts'
+import { statsReader } from './queues/queue-stats-reader.ts'
+import { deleteQueueStep } from './queues/queue-steps.ts'
+import type { ResourceContext } from './request/resource-calls.ts'
+import { bulkScheduleSteps } from './schedules/bulk-schedules.ts'
+import { backfillStep } from './schedules/schedule-backfill.ts'
 import { taskSteps, type TaskStepsContext } from './tasks/task-steps.ts'
 
 export function operationSteps(

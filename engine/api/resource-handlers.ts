@@ -2,17 +2,17 @@
 // Owns: the table, and what a namespace holds.  Does not: implement methods.
 
 import type { GroupId } from '#base/brand'
-import { OperationService } from './operations/operation-service.ts'
-import type { CallContext, Handler } from './request/status.ts'
-import type { ServiceContext } from './tasks/task-service.ts'
-import { calendarUsers } from './calendars/calendar-users.ts'
 import { CalendarService } from './calendars/calendar-service.ts'
+import { calendarUsers } from './calendars/calendar-users.ts'
 import { ConnectionService } from './connections/connection-service.ts'
 import { connectionUsers } from './connections/connection-users.ts'
 import { NamespaceService } from './namespaces/namespace-service.ts'
-import { usageReader } from './tasks/usage-reader.ts'
+import { OperationService } from './operations/operation-service.ts'
 import { queueHandlers } from './queues/queue-handlers.ts'
 import type { ResourceContext } from './request/resource-calls.ts'
+import type { CallContext, Handler } from './request/status.ts'
+import type { ServiceContext } from './tasks/task-service.ts'
+import { usageReader } from './tasks/usage-reader.ts'
 
 export function resourceHandlers(
   resources: ResourceContext,

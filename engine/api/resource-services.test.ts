@@ -4,13 +4,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
-import { apiCodec, type MessageInputs, type MessageName, type MessageOutputs } from '#proto'
-import { SchedulerError } from '#engine/kernel/errors'
-import { StandingClock } from '#engine/testing/solo-group'
-import { sumOfUsage } from '#engine/shard/query/usage'
-import { combined } from '#engine/scheduler/stats/queue-stats'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
 import { ResourceView } from '#engine/catalog/resource-view'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
+import { SchedulerError } from '#engine/kernel/errors'
+import { combined } from '#engine/scheduler/stats/queue-stats'
+import { sumOfUsage } from '#engine/shard/query/usage'
+import { StandingClock } from '#engine/testing/solo-group'
+import { apiCodec, type MessageInputs, type MessageName, type MessageOutputs } from '#proto'
 import { CalendarService } from './calendars/calendar-service.ts'
 import { NamespaceService } from './namespaces/namespace-service.ts'
 import { QueueService } from './queues/queue-service.ts'
@@ -20,7 +20,7 @@ const random = createPrng(1).range
 const call = { timeoutMs: 1_000 }
 
 function services() {
-  const door = new LoneTable()
+  const door = new SoloTable()
   const clock = new StandingClock()
   const context = { door, view: new ResourceView(door), clock, random }
   const held = new Map<string, number>()

@@ -12,9 +12,9 @@ import { HealthImplementation } from 'grpc-health-check'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { AuditRecord } from '#engine/cluster/metadata/audit-log'
-import { DirectoryReader } from '#engine/cluster/metadata/metadata-reader'
+import { MetadataReader } from '#engine/cluster/metadata/metadata-reader'
 import { certifiedName, createPort, type PortSecurity } from '#engine/cluster/tls/secure-port'
-import { FarEnds } from '#engine/cluster/transport/peer-identities'
+import { PeerIdentities } from '#engine/cluster/transport/peer-identities'
 import { shutDown } from '#engine/cluster/transport/shut-down'
 import { hostAndPort } from '#engine/kernel/addresses'
 import { ConfigError } from '#engine/kernel/config'
@@ -123,7 +123,7 @@ export function handlersOf(node: SchedNode): Handlers {
   const door = node.resources
   const { random } = node.doors
   const guard = guardOf(node)
-  const { router, keptClock: clock } = node
+  const { router, quorumBoundedClock: clock } = node
   const { payloadBytesMax } = node.config.tasks
   const resources = { door, view: new ResourceView(door), clock, random, payloadBytesMax }
   const parts = { router, clock, random, shardCount: () => shardCountOf(node) }
@@ -142,7 +142,7 @@ export function handlersOf(node: SchedNode): Handlers {
   const workers = new WorkerGateway({ ...parts, nodeId: node.self })
   node.cluster.workersHere = () => workersHere(workers)
   node.cluster.rootKeyId = guard?.callers.rootKeyId ?? ''
-  const directory = new DirectoryReader(() => node.part, clock)
+  const directory = new MetadataReader(() => node.part, clock)
   const events = new EventService({ ...parts, directory })
   const audits = new AuditService(directory)
   const operations = new OperationService(resources)
@@ -189,7 +189,7 @@ export function handlersOf(node: SchedNode): Handlers {
 }
 
 function guardOf(node: SchedNode): Guard | undefined {
-  const { config, doors, resources: door, keptClock: clock } = node
+  const { config, doors, resources: door, quorumBoundedClock: clock } = node
   if (config.access === undefined) return undefined
   const { rootKeyFile, tokens: rules } = config.access
   const readFile = (path: string): string => doors.readKeyFile(path)
@@ -208,7 +208,7 @@ function guardOf(node: SchedNode): Guard | undefined {
 
 /** Until the directory is bootstrapped nobody knows which shard a task belongs to. */
 function shardCountOf(node: SchedNode): number {
-  const { shards } = node.directoryState
+  const { shards } = node.topology
   if (shards > 0) return shards
   throw new SchedulerError(
     'NO_LEADER',
@@ -247,7 +247,7 @@ export async function startPublicServer(
     'grpc.enable_channelz': 0,
   })
   const handlers = handlersOf(node)
-  const certificates = new FarEnds<string>()
+  const certificates = new PeerIdentities<string>()
   const proofOf = (call: Shown): Proof => ({
     authorization: String(call.metadata.get('authorization')[0] ?? ''),
     certificate: certificates.of(call),

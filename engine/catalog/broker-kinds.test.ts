@@ -6,10 +6,10 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'node:test'
 import { createAddressGuard } from '#engine/delivery/address-guard'
-import type { Resolve } from '#engine/delivery/resolver'
 import { createEndpoints } from '#engine/delivery/brokers/endpoints'
-import { type BrokerKind, brokerKinds, parseAddress } from './broker-kinds.ts'
 import { OpenError } from '#engine/delivery/brokers/publisher'
+import type { Resolve } from '#engine/delivery/resolver'
+import { type BrokerKind, brokerKinds, parseAddress } from './broker-kinds.ts'
 
 test('addresses are host and port, with the ports of their kind', () => {
   const good: readonly (readonly [BrokerKind, string, boolean, string, number])[] = [
@@ -54,7 +54,7 @@ test('an authority is one or more certificates', () => {
   }
 })
 
-test('only allowed addresses are connected to, whatever a name leads to (G1)', async () => {
+test('only allowed addresses are connected to, whatever a name leads to (EGRESS-1)', async () => {
   const names: Readonly<Record<string, readonly string[]>> = {
     'mixed.example': ['10.0.0.1', '192.0.2.7', '8.8.8.8'],
     'inner.example': ['169.254.169.254'],

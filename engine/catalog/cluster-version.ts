@@ -1,6 +1,6 @@
 // What the nodes of the cluster agreed to be able to do, once somebody has said so.
-// Owns: the record.  Does not: hold back what is newer (cluster/metadata/feature-levels.ts), change it
-// (api/cluster/upgrade-service.ts).
+// Owns: the record.  Does not: hold back what is newer (cluster/metadata/feature-levels.ts), change
+// it (api/cluster/upgrade-service.ts).
 
 import { Packr } from 'msgpackr'
 import type { ResourceReader } from './resource-store.ts'
@@ -9,7 +9,7 @@ import type { ResourceChange } from './resource-table.ts'
 export interface ClusterVersion {
   /** Of schedd, for people. */
   readonly version: string
-  /** Commands that are newer wait (B18). */
+  /** Commands that are newer wait (TOPOLOGY-18). */
   readonly level: number
 }
 

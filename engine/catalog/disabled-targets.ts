@@ -1,13 +1,13 @@
 // Which targets are disabled, and the way from an answer that says so to the directory.
 // Owns: the records, their names, a bounded number of changes on their way.  Does not: judge
 // answers (delivery/retry-rules.ts), serve the API (target-service.ts).
-//   T1. A target is disabled for all nodes, until somebody enables it. An answer that disables it
-//       and is lost with its node comes again with the next task.
+//   TARGET-1. A target is disabled for all nodes, until somebody enables it. An answer that
+//       disables it and is lost with its node comes again with the next task.
 
 import type { Clock } from '#base/clock'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { apiCodec, type MessageOutputs } from '#proto'
-import type { ResourceDoor, ResourceReader } from './resource-store.ts'
+import type { ResourceReader, ResourceStore } from './resource-store.ts'
 import type { ResourceChange } from './resource-table.ts'
 
 export type DisabledTargetMessage = MessageOutputs['DisabledTarget']
@@ -40,14 +40,14 @@ export function plainUrl(url: string): string {
 }
 
 export class DisabledTargets {
-  private readonly door: () => ResourceDoor
+  private readonly door: () => ResourceStore
   private readonly clock: Clock
   private readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
   private readonly disabling = new Set<string>()
 
   constructor(options: {
     /** There once the node has its directory; asked when attempts run. */
-    readonly door: () => ResourceDoor
+    readonly door: () => ResourceStore
     readonly clock: Clock
     readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
   }) {

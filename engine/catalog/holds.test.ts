@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { apiCodec } from '#proto'
 import { StandingClock } from '#engine/testing/solo-group'
-import { putClusterPause, clusterPauseOf, type ClusterPause } from './cluster-pause.ts'
+import { apiCodec } from '#proto'
+import { type ClusterPause, clusterPauseOf, putClusterPause } from './cluster-pause.ts'
 import { clusterPlace, Holds } from './holds.ts'
-import { LoneTable } from './testing/solo-table.ts'
+import { SoloTable } from './testing/solo-table.ts'
 
-function put(door: LoneTable, kind: 'namespace' | 'queue', key: string, message: object): void {
+function put(door: SoloTable, kind: 'namespace' | 'queue', key: string, message: object): void {
   const value = apiCodec(kind === 'namespace' ? 'Namespace' : 'Queue').encode(message as never)
   const expected = door.table.get(kind, key) === undefined ? 'absent' : 'any'
   const set = { changes: [{ kind, key, expected, value } as const], requestHash: 0, atMs: 1 }
@@ -16,7 +16,7 @@ function put(door: LoneTable, kind: 'namespace' | 'queue', key: string, message:
 }
 
 test('a namespace holds all of its tasks back, a queue its own, and others none', () => {
-  const door = new LoneTable()
+  const door = new SoloTable()
   const holds = new Holds({ table: () => door.table }, new StandingClock())
   assert.equal(holds.placeOf('n/t', 'mail'), undefined)
   put(door, 'queue', 'n/mail', { state: 'QUEUE_STATE_PAUSED', pause: {} })
@@ -34,7 +34,7 @@ test('a namespace holds all of its tasks back, a queue its own, and others none'
 })
 
 test('a pause ends when it said, without anybody changing anything', () => {
-  const door = new LoneTable()
+  const door = new SoloTable()
   const clock = new StandingClock()
   const holds = new Holds({ table: () => door.table }, clock)
   const endMs = clock.wallMs() + 5_000
@@ -49,7 +49,7 @@ test('a pause ends when it said, without anybody changing anything', () => {
 })
 
 test('a node that was away starts nothing until it has heard whether the cluster is paused', () => {
-  const door = new LoneTable()
+  const door = new SoloTable()
   let isCurrent = false
   const source = { table: () => door.table, isCurrent: () => isCurrent }
   const holds = new Holds(source, new StandingClock())
@@ -58,7 +58,7 @@ test('a node that was away starts nothing until it has heard whether the cluster
   assert.deepEqual([holds.placeOf('n/t', 'x'), holds.isHeld(clusterPlace)], [undefined, false])
 })
 
-function pauseCluster(door: LoneTable, untilMs: number, resumedMs: number): void {
+function pauseCluster(door: SoloTable, untilMs: number, resumedMs: number): void {
   const until = untilMs === 0 ? null : { seconds: String(untilMs / 1_000), nanos: 0 }
   const pause = { reason: '', pausedBy: '', pauseTime: null, until } as ClusterPause['pause']
   const change = putClusterPause(clusterPauseOf(door.table), { pause, resumedMs })
@@ -66,7 +66,7 @@ function pauseCluster(door: LoneTable, untilMs: number, resumedMs: number): void
 }
 
 test('a paused cluster holds everything back, until its end or until it is resumed', () => {
-  const door = new LoneTable()
+  const door = new SoloTable()
   const clock = new StandingClock()
   const holds = new Holds({ table: () => door.table }, clock)
   put(door, 'queue', 'n/mail', { state: 'QUEUE_STATE_PAUSED', pause: {} })

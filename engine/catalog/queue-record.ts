@@ -1,9 +1,8 @@
 // A queue as the directory keeps it.
 // Owns: what of a queue is kept.  Does not: check it (queue-input.ts).
 
-import type { MessageOutputs } from '#proto'
 import { timestampMs } from '#engine/kernel/wire-time'
-import { apiCodec } from '#proto'
+import { apiCodec, type MessageOutputs } from '#proto'
 import { keyRemovals } from './key-record.ts'
 import type { ResourceReader } from './resource-store.ts'
 import type { ResourceChange } from './resource-table.ts'

@@ -1,7 +1,11 @@
 // The way to the resources of the cluster: read here, changed through the directory's leader.
 
-import type { ChangeResources, ResourceKind, ResourceOutcome } from './resource-table.ts'
-import type { ResourceTable } from './resource-table.ts'
+import type {
+  ChangeResources,
+  ResourceKind,
+  ResourceOutcome,
+  ResourceTable,
+} from './resource-table.ts'
 
 /** What is in force as far as this node knows: a moment old at most. */
 export type ResourceReader = Pick<ResourceTable, 'get' | 'list' | 'countOf' | 'generation'>
@@ -9,7 +13,7 @@ export type ResourceReader = Pick<ResourceTable, 'get' | 'list' | 'countOf' | 'g
 /** What a node of an older version takes away when it changes the resource. */
 export type ResourceField = 'ics_url'
 
-export interface ResourceDoor {
+export interface ResourceStore {
   readonly table: ResourceReader
   /** Resolves once `table` has everything that was acknowledged before the call. */
   refresh(timeoutMs: number): Promise<void>

@@ -1,5 +1,5 @@
 // If this broke: two deployments that apply at the same time overwrite each other, a repeated
-// request makes a second queue, or replicas of the directory differ (Y1–Y3).
+// request makes a second queue, or replicas of the directory differ (RESOURCE-1–RESOURCE-3).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -23,7 +23,7 @@ const set = (changes: readonly ResourceChange[], requestHash = 0, atMs = 1) => (
   atMs,
 })
 
-test('Y1: a set that is refused in its last change has changed nothing', () => {
+test('RESOURCE-1: a set that is refused in its last change has changed nothing', () => {
   const table = new ResourceTable()
   assert.equal(table.apply(set([put('a/x', '1', 'absent')])).ok, true)
   const before = table.stored()
@@ -43,7 +43,7 @@ test('Y1: a set that is refused in its last change has changed nothing', () => {
   assert.deepEqual(table.stored(), before)
 })
 
-test('Y2: a repeated request is answered as before, also after its resource is gone', () => {
+test('RESOURCE-2: a repeated request is answered as before, also after its resource is gone', () => {
   const table = new ResourceTable()
   const first = table.apply(set([put('a/x', '1', 'absent')], 11))
   const removal: ResourceChange = { kind: 'queue', key: 'a/x', expected: 'any', value: undefined }
@@ -55,7 +55,7 @@ test('Y2: a repeated request is answered as before, also after its resource is g
   assert.equal(table.get('queue', 'a/x'), undefined)
 })
 
-test('Y2: no more requests are remembered than the limit says, the newest stay', () => {
+test('RESOURCE-2: no more requests are remembered than the limit says, the newest stay', () => {
   const table = new ResourceTable()
   const { requestsRememberedMax } = resourceLimits
   for (let hash = 1; hash <= requestsRememberedMax + 1; hash += 1) {
@@ -101,7 +101,7 @@ test('each kind has its limit, and so have all values together', () => {
   assert.equal(!tooLarge.ok && tooLarge.limit, 'valueBytesMax')
 })
 
-test('Y3: whatever happened, a table made of what another one stored goes on like it', () => {
+test('RESOURCE-3: whatever happened, a table made of what another one stored goes on like it', () => {
   for (let seed = 1; seed <= 200; seed += 1) {
     const prng = createPrng(seed)
     let table = new ResourceTable()

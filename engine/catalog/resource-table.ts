@@ -2,11 +2,11 @@
 // opaque values with versions, replicated in the directory group.
 // Owns: conditional changes, their answers, the limits.  Does not: know what a value means
 // (services/, resource-view.ts), read a clock or draw anything (it is in the change).
-//   Y1. A change set happens as a whole or not at all; each change names the version it is based
-//       on.
-//   Y2. A request that was answered before gets the same answer and changes nothing.
-//   Y3. Every replica has the same table at the same index, in the same order: what is listed,
-//       stored and forgotten follows keys and the log, never the history of a Map.
+//   RESOURCE-1. A change set happens as a whole or not at all; each change names the version it is
+//       based on.
+//   RESOURCE-2. A request that was answered before gets the same answer and changes nothing.
+//   RESOURCE-3. Every replica has the same table at the same index, in the same order: what is
+//       listed, stored and forgotten follows keys and the log, never the history of a Map.
 
 import { assert } from '#base/assert'
 import { compareText } from '#base/order'
@@ -179,7 +179,7 @@ export class ResourceTable {
     return found.sort((a, b) => compareText(a.key, b.key))
   }
 
-  /** Y1, Y2. The only door through which the table changes. */
+  /** RESOURCE-1, RESOURCE-2. The only door through which the table changes. */
   apply(set: ChangeResources): ResourceOutcome {
     const answered = set.requestHash === 0 ? undefined : this.#requests.get(set.requestHash)
     if (answered !== undefined) return { ok: true, repeated: true, versions: answered }
@@ -256,7 +256,7 @@ export class ResourceTable {
   #remember(hash: number, versions: readonly number[]): void {
     this.#requests.set(hash, versions)
     if (this.#requests.size <= resourceLimits.requestsRememberedMax) return
-    // Insertion order is the order of the log here, and stored as such (Y3).
+    // Insertion order is the order of the log here, and stored as such (RESOURCE-3).
     const [oldest] = this.#requests.keys()
     if (oldest !== undefined) this.#requests.delete(oldest)
   }

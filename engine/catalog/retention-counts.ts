@@ -1,5 +1,6 @@
 // How many finished tasks a queue or a schedule may keep: what they say, else their namespace.
-// Owns: which bound holds.  Does not: count (shard/query/retained-tasks.ts), remove (api/queues/trimmer.ts).
+// Owns: which bound holds.  Does not: count (shard/query/retained-tasks.ts), remove
+// (api/queues/trimmer.ts).
 
 import { apiLimits, type MessageOutputs } from '#proto'
 import type { ResourceView } from './resource-view.ts'
@@ -15,7 +16,7 @@ export interface KeptPlace {
 
 type Policy = Pick<MessageOutputs['RetentionPolicy'], 'maxCount'> | null | undefined
 
-export class KeptBounds {
+export class RetentionCounts {
   private readonly view: Pick<ResourceView, 'queue' | 'namespace'>
 
   constructor(view: Pick<ResourceView, 'queue' | 'namespace'>) {

@@ -2,13 +2,10 @@
 // Owns: what a lost answer means.  Does not: encode (peer-calls.ts) or route (router.ts).
 
 import type { GroupId, NodeId } from '#base/brand'
-import type { DirectoryDoor } from './metadata/metadata-client.ts'
 import { SchedulerError } from '#engine/kernel/errors'
-import { answerLocally, type ShardAnswer, type ShardRequest } from './router.ts'
 import type { LocalShard } from '#engine/scheduler/local-shard'
-import type { PeerDoor } from './transport/peer-transport.ts'
-import type { WireCall, WireCallAnswer } from './transport/wire.ts'
 import { serveCheckIn } from './membership/admission-handler.ts'
+import type { MetadataClient } from './metadata/metadata-client.ts'
 import {
   answerFromWire,
   bodyFromWire,
@@ -17,10 +14,13 @@ import {
   encodeRequest,
   errorToWire,
 } from './peer-calls.ts'
+import { answerLocally, type ShardAnswer, type ShardRequest } from './router.ts'
+import type { PeerNetwork } from './transport/peer-transport.ts'
+import type { WireCall, WireCallAnswer } from './transport/wire.ts'
 
 /** Without an answer nobody knows whether it was done: OUTCOME_UNKNOWN. */
 export async function askPeer(
-  transport: PeerDoor,
+  transport: PeerNetwork,
   self: NodeId,
   asked: {
     readonly node: NodeId
@@ -57,7 +57,7 @@ interface Asked {
 
 /** Asks the node that leads the directory; the body is the directory's own. */
 export function askDirectory(
-  transport: PeerDoor,
+  transport: PeerNetwork,
   self: NodeId,
   { leader, ...asked }: Asked & { readonly leader: NodeId },
 ): Promise<Uint8Array> {
@@ -67,7 +67,7 @@ export function askDirectory(
 
 /** Asks a node about itself and what it leads; the body is cluster/'s own. */
 export function askCluster(
-  transport: PeerDoor,
+  transport: PeerNetwork,
   self: NodeId,
   asked: Asked & { readonly node: NodeId },
 ): Promise<Uint8Array> {
@@ -75,7 +75,7 @@ export function askCluster(
 }
 
 async function askNode(
-  transport: PeerDoor,
+  transport: PeerNetwork,
   self: NodeId,
   asked: Asked & { readonly kind: string; readonly node: NodeId; readonly as: string },
 ): Promise<Uint8Array> {
@@ -97,7 +97,7 @@ async function askNode(
 /** `shards` is undefined while the node stops. */
 export async function serveCall(
   shards: ReadonlyMap<GroupId, LocalShard> | undefined,
-  directory: DirectoryDoor | undefined,
+  directory: MetadataClient | undefined,
   call: WireCall,
   cluster: () => Promise<Uint8Array>,
 ): Promise<WireCallAnswer> {

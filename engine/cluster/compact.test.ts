@@ -5,19 +5,19 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import type { GroupId, NodeId } from '#base/brand'
 import { StandingClock } from '#engine/testing/solo-group'
-import { ClusterDoor, type ClusterDoorOptions } from './node-calls.ts'
+import { NodeCalls, type NodeCallsOptions } from './node-calls.ts'
 
 const self = 1 as NodeId
 
-function doorWith(cutSnapshot: () => Promise<object | undefined>, done: string[]): ClusterDoor {
+function doorWith(cutSnapshot: () => Promise<object | undefined>, done: string[]): NodeCalls {
   const shard = { handle: {}, replica: { cutSnapshot } }
-  const options: Partial<ClusterDoorOptions> = {
+  const options: Partial<NodeCallsOptions> = {
     self,
     clock: new StandingClock(),
     shards: () => new Map([[2 as GroupId, shard as never]]),
     settleLog: async () => void done.push('log'),
   }
-  return new ClusterDoor(options as ClusterDoorOptions)
+  return new NodeCalls(options as NodeCallsOptions)
 }
 
 test('the state is on disk before the log is let go of, and nothing is kept open', async () => {

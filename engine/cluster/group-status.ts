@@ -2,21 +2,20 @@
 // built on how a group is.
 // Owns: the question, and when a group is as the directory wants it.  Does not: change anything.
 
-import type { GroupId, NodeId } from '#base/brand'
-import { memberId } from '#base/brand'
-import { type DirectoryState, wantedIn } from './metadata/topology.ts'
-import type { ClusterDoor } from './node-calls.ts'
-import type { GroupFacts } from './node-status.ts'
+import { type GroupId, memberId, type NodeId } from '#base/brand'
+import { type Topology, wantedIn } from './metadata/topology.ts'
+import type { NodeCalls } from './node-calls.ts'
+import type { GroupReport } from './node-status.ts'
 
 /** By group; one without a leader that answers is not there. */
-export type LeadersWord = ReadonlyMap<number, GroupFacts>
+export type ReportedGroupStatus = ReadonlyMap<number, GroupReport>
 
-export async function leadersWord(
-  cluster: Pick<ClusterDoor, 'facts'>,
+export async function reportedGroupStatus(
+  cluster: Pick<NodeCalls, 'facts'>,
   nodes: readonly number[],
-): Promise<LeadersWord> {
+): Promise<ReportedGroupStatus> {
   const answers = await Promise.all(nodes.map((node) => cluster.facts(node as NodeId)))
-  const word = new Map<number, GroupFacts>()
+  const word = new Map<number, GroupReport>()
   for (const facts of answers.flatMap((answer) => answer?.groups ?? [])) {
     // An old leader that was not told yet is of an earlier term.
     const isNewer = facts.term > (word.get(facts.group)?.term ?? -1)
@@ -26,7 +25,7 @@ export async function leadersWord(
 }
 
 /** Those vote who are wanted, and nobody else. */
-export function isAsWanted(state: DirectoryState, group: number, word: LeadersWord): boolean {
+export function isAsWanted(state: Topology, group: number, word: ReportedGroupStatus): boolean {
   const facts = word.get(group)
   if (facts === undefined || facts.isChanging) return false
   const voting = facts.members.filter(({ votes }) => votes)
@@ -36,7 +35,7 @@ export function isAsWanted(state: DirectoryState, group: number, word: LeadersWo
 }
 
 /** A majority of its voters answers the leader. */
-export function hasMajority({ members }: GroupFacts, without: number = 0): boolean {
+export function hasMajority({ members }: GroupReport, without: number = 0): boolean {
   const voting = members.filter(({ votes }) => votes)
   const living = voting.filter(({ heard, node }) => heard && node !== without)
   return 2 * living.length > voting.length
@@ -48,8 +47,8 @@ export function hasMajority({ members }: GroupFacts, without: number = 0): boole
  * each says of the group; `best`: whose word counts.
  */
 export function isStillChanging(
-  best: GroupFacts | undefined,
-  told: readonly { readonly id: number; readonly facts: GroupFacts }[],
+  best: GroupReport | undefined,
+  told: readonly { readonly id: number; readonly facts: GroupReport }[],
 ): boolean {
   const voting = best?.members.filter(({ votes }) => votes).map(({ node }) => node) ?? []
   return told.some(({ id, facts }) => facts.isChanging && (facts === best || voting.includes(id)))

@@ -4,24 +4,24 @@
 import { Packr } from 'msgpackr'
 import { type GroupId, type NodeId, nodeOf } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
+import { SchedulerError } from '#engine/kernel/errors'
+import type { NodeExecutor } from '#engine/node/node-executor'
+import type { LocalShard } from '#engine/scheduler/local-shard'
+import type { IndexedDigest } from '#engine/shard/digest-ring'
 import type { RevokedLease } from '#machine'
 import type { GroupHandle } from '#raft/host'
 import type { DiskDamage } from '#storage'
 import {
-  BackupDesk,
   type BackupSource,
+  BackupWriter,
   type PartOrder,
   type PartState,
 } from './backup/backup-writer.ts'
-import type { DirectoryPart } from './metadata/metadata-group.ts'
-import { directoryGroup, drainOf } from './metadata/topology.ts'
-import { SchedulerError } from '#engine/kernel/errors'
-import type { IndexedDigest } from '#engine/shard/digest-ring'
-import type { NodeExecutor } from '#engine/node/node-executor'
+import type { MetadataGroup } from './metadata/metadata-group.ts'
+import { drainOf, metadataGroupId } from './metadata/topology.ts'
+import { type DiskReport, groupFacts, type NodeReport } from './node-status.ts'
 import type { RecoveryOrder } from './recovery/recovery-order.ts'
-import type { LocalShard } from '#engine/scheduler/local-shard'
-import { type DiskFacts, groupFacts, type NodeFacts } from './node-status.ts'
-import { ScrubDesk, type ScrubState } from './scrub-jobs.ts'
+import { ScrubJobs, type ScrubState } from './scrub-jobs.ts'
 
 /** A node that does not answer within this is left out of the picture. */
 export const factsTimeoutMs = 1_000
@@ -85,17 +85,17 @@ export interface TransferAnswer {
   readonly leader: number
 }
 
-export interface ClusterDoorOptions {
+export interface NodeCallsOptions {
   readonly self: NodeId
   readonly clock: Clock
   readonly startedMs: number
-  readonly directory: () => Pick<DirectoryPart, 'handle' | 'state' | 'directory'>
+  readonly directory: () => Pick<MetadataGroup, 'handle' | 'state' | 'directory'>
   readonly shards: () => ReadonlyMap<GroupId, LocalShard>
-  readonly measure: () => Promise<DiskFacts>
+  readonly measure: () => Promise<DiskReport>
   /** Of a group's state on disk, about. */
   readonly sizeOf: (group: GroupId) => Promise<number>
   readonly writeP99Ms: () => number | undefined
-  readonly heard: () => NonNullable<NodeFacts['heard']>
+  readonly heard: () => NonNullable<NodeReport['heard']>
   readonly healthWarnings: () => string[]
   readonly executor: () => Pick<NodeExecutor, 'facts' | 'revoke'>
   /** Resolves when it is on disk. */
@@ -113,35 +113,35 @@ export interface ClusterDoorOptions {
 
 /** What is looked up on the disk. */
 interface Measured {
-  readonly disk: DiskFacts
+  readonly disk: DiskReport
   /** Of the state of each group. */
   readonly sizes: ReadonlyMap<GroupId, number>
 }
 
-const unmeasured: DiskFacts = { diskFreeBytes: 0, diskUsedBytes: 0 }
+const unmeasured: DiskReport = { diskFreeBytes: 0, diskUsedBytes: 0 }
 
 const packr = new Packr({ useRecords: false })
 
-export class ClusterDoor {
-  private readonly o: ClusterDoorOptions
-  private readonly backups: BackupDesk
-  private readonly scrubs: ScrubDesk
+export class NodeCalls {
+  private readonly o: NodeCallsOptions
+  private readonly backups: BackupWriter
+  private readonly scrubs: ScrubJobs
   /** Workers that are connected to this node; set when they are served. */
   workersHere: () => readonly object[] = () => []
   /** Of the key that may do everything here; '' : everybody may; undefined until it is known. */
   rootKeyId: string | undefined
   private disk: { atMs: number; facts: Promise<Measured> } | undefined
 
-  constructor(options: ClusterDoorOptions) {
+  constructor(options: NodeCallsOptions) {
     this.o = options
-    this.backups = new BackupDesk(options.self, options.clock)
-    this.scrubs = new ScrubDesk(options.findDamage, options.onServedDamage)
+    this.backups = new BackupWriter(options.self, options.clock)
+    this.scrubs = new ScrubJobs(options.findDamage, options.onServedDamage)
   }
 
   /** Undefined: the node does not answer. */
-  async facts(node: NodeId): Promise<NodeFacts | undefined> {
+  async facts(node: NodeId): Promise<NodeReport | undefined> {
     try {
-      return (await this.ask(node, { type: 'facts' }, factsTimeoutMs)) as NodeFacts
+      return (await this.ask(node, { type: 'facts' }, factsTimeoutMs)) as NodeReport
     } catch {
       return undefined
     }
@@ -262,7 +262,7 @@ export class ClusterDoor {
     }
   }
 
-  private async ownFacts(): Promise<NodeFacts> {
+  private async ownFacts(): Promise<NodeReport> {
     const { self, startedMs, directory, shards } = this.o
     const { disk, sizes } = await this.ownDisk()
     const groups = [groupFacts(self, directory().handle)]
@@ -291,7 +291,7 @@ export class ClusterDoor {
 
   /** A folder may go while it is looked at: what else the node knows counts all the same. */
   private async measure(): Promise<Measured> {
-    const groups = [directoryGroup, ...this.o.shards().keys()]
+    const groups = [metadataGroupId, ...this.o.shards().keys()]
     const size = async (group: GroupId) => [group, await this.o.sizeOf(group)] as const
     const [disk, sizes] = await Promise.all([
       this.o.measure().catch(() => unmeasured),
@@ -312,7 +312,7 @@ export class ClusterDoor {
 
   private handleOf(group: number): GroupHandle {
     const { directory, shards } = this.o
-    if (group === directoryGroup) return directory().handle
+    if (group === metadataGroupId) return directory().handle
     const shard = shards().get(group as GroupId)
     if (shard !== undefined) return shard.handle
     throw new SchedulerError('NO_LEADER', `shard ${group} is not served by this node`)
@@ -321,7 +321,7 @@ export class ClusterDoor {
   private sourceOf(group: number): BackupSource {
     const { directory, shards } = this.o
     const handle = this.handleOf(group)
-    if (group === directoryGroup) {
+    if (group === metadataGroupId) {
       return { handle, cutSnapshot: () => directory().directory.cutSnapshot() }
     }
     const replica = shards().get(group as GroupId)?.replica

@@ -5,23 +5,23 @@
 import { readdir, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type NodeId, nodeOf, numberOf } from '#base/brand'
+import type { LocalShard } from '#engine/scheduler/local-shard'
+import type { IndexedDigest } from '#engine/shard/digest-ring'
 import { countedStates } from '#machine'
 import type { GroupHandle } from '#raft/host'
-import type { IndexedDigest } from '#engine/shard/digest-ring'
-import type { LocalShard } from '#engine/scheduler/local-shard'
 
-export interface DiskFacts {
+export interface DiskReport {
   /** Of the file system that holds the data. */
   readonly diskFreeBytes: number
   readonly diskUsedBytes: number
 }
 
-export interface NodeFacts extends DiskFacts {
+export interface NodeReport extends DiskReport {
   readonly startedMs: number
   readonly memoryBytes: number
   readonly tzdataVersion: string
   /** Absent: its build is older. */
-  readonly attempts?: AttemptFacts
+  readonly attempts?: ExecutorReport
   /** The id of its root key; '' : it lets everybody in. Absent: its build is older. */
   readonly rootKeyId?: string | undefined
   /** What 99 of 100 synced writes of its log took at most, lately. Absent: there were none. */
@@ -31,17 +31,17 @@ export interface NodeFacts extends DiskFacts {
   /** For people. */
   readonly warnings: readonly string[]
   /** Of every group with a replica there. */
-  readonly groups: readonly GroupFacts[]
+  readonly groups: readonly GroupReport[]
 }
 
-export interface AttemptFacts {
+export interface ExecutorReport {
   readonly running: number
   /** Of shards that other nodes lead. */
   readonly forOthers: number
   readonly slots: number
 }
 
-export interface GroupFacts {
+export interface GroupReport {
   readonly group: number
   readonly leads: boolean
   /** The node that it takes for the leader; 0: none. */
@@ -83,7 +83,7 @@ export interface ShardFacts {
   readonly countsSinceMs?: number
 }
 
-export function groupFacts(self: NodeId, handle: GroupHandle, shard?: LocalShard): GroupFacts {
+export function groupFacts(self: NodeId, handle: GroupHandle, shard?: LocalShard): GroupReport {
   const { status, peers, votes, members } = pictureOf(handle)
   return {
     group: handle.id,
@@ -147,7 +147,7 @@ export function clockLagMs({ clockMs, dueMs }: ShardFacts, wallMs: number): numb
 }
 
 /** Of the file system, and of all files below `path`. */
-export async function diskFacts(path: string): Promise<DiskFacts> {
+export async function diskFacts(path: string): Promise<DiskReport> {
   const { bsize, bavail } = await statfs(path)
   const entries = await readdir(path, { recursive: true, withFileTypes: true })
   const files = entries.filter((entry) => entry.isFile())

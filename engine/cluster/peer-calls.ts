@@ -2,14 +2,14 @@
 // Owns: the encoding.  Does not: route.
 
 import { Packr } from 'msgpackr'
-import type { ScheduleRecord, TaskRecord } from '#machine'
+import { type ErrorCode, errorTable, SchedulerError } from '#engine/kernel/errors'
 import {
   decodeSchedule,
   decodeTask,
   encodeSchedule,
   encodeTask,
 } from '#engine/shard/codec/record-codec'
-import { type ErrorCode, errorTable, SchedulerError } from '#engine/kernel/errors'
+import type { ScheduleRecord, TaskRecord } from '#machine'
 import type { ShardAnswer, ShardRequest } from './router.ts'
 import type { WireCallAnswer, WireCallError } from './transport/wire.ts'
 

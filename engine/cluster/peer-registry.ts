@@ -18,7 +18,7 @@ export interface PeerState {
   readonly commandLevel: number
 }
 
-export class PeerBook {
+export class PeerRegistry {
   private readonly self: NodeId
   private readonly sessionId: number
   private readonly clock: Clock

@@ -4,11 +4,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { GroupId, NodeId } from '#base/brand'
-import { StateDamageError } from '#storage'
-import { commandToFields } from '#engine/shard/codec/command-codec'
 import { type ErrorCode, errorTable, SchedulerError } from '#engine/kernel/errors'
+import type { LocalShard, WriteAnswer, WriteRequest } from '#engine/scheduler/local-shard'
+import { commandToFields } from '#engine/shard/codec/command-codec'
 import { nextTurn, StandingClock, until } from '#engine/testing/solo-group'
-import { anyDefinition, startLoneShard } from '#engine/testing/solo-shard'
+import { anyDefinition, startSoloShard } from '#engine/testing/solo-shard'
+import { StateDamageError } from '#storage'
 import {
   answerLocally,
   type RemoteCall,
@@ -16,7 +17,6 @@ import {
   type RouterOptions,
   type ShardRequest,
 } from './router.ts'
-import type { LocalShard, WriteAnswer, WriteRequest } from '#engine/scheduler/local-shard'
 
 const shard = 7 as GroupId
 const self = 9 as NodeId
@@ -167,7 +167,7 @@ test('a stopped router tries once more nowhere', async () => {
 })
 
 test('the leader here is asked here; without any replica known nobody leads', async (t) => {
-  const { local } = await startLoneShard(t)
+  const { local } = await startSoloShard(t)
   const { router, asked, clock } = routerTo(() => answer, new Map([[local.group, local]]))
   const create = commandToFields({
     type: 'CreateTask',
@@ -189,7 +189,7 @@ test('the leader here is asked here; without any replica known nobody leads', as
   await assert.rejects(lost.write(shard, write, clock.monotonicMs() + 1), { code: 'NO_LEADER' })
 })
 
-test('B17: a leader of an older build is not sent what it does not know', async () => {
+test('TOPOLOGY-17: a leader of an older build is not sent what it does not know', async () => {
   const claim = { key: 'k', windowMs: 0, onConflict: 'DEBOUNCE' } as const
   const named = { type: 'CreateTask', key: 'default/a', requestHash: 1 } as const
   const create = { ...named, definition: anyDefinition }
@@ -211,7 +211,7 @@ test('a node that stood still does not write what its client has given up', asyn
 })
 
 test('a disk that fails under a question is no answer to it', async (t) => {
-  const { local, store } = await startLoneShard(t)
+  const { local, store } = await startSoloShard(t)
   const place = { kind: 'schedule', namespace: '', afterId: '', filter: {} } as const
   const list = { ...place, scanMax: 10, limit: 10, stale: true }
   const ask = async (): Promise<unknown> =>

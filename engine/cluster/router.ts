@@ -4,11 +4,8 @@
 
 import { type GroupId, type NodeId, nodeOf } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
-import { DiskFailure, StateDamageError } from '#storage'
-import { asOlderKnow } from '#engine/shard/codec/downgrade'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { AllowanceRequest } from '#engine/scheduler/limits/rate-limiter-home'
-import type { KeptRequest } from '#engine/shard/query/retained-tasks'
 import type {
   AllowanceAnswer,
   CountAnswer,
@@ -30,9 +27,7 @@ import type {
   WriteAnswer,
   WriteRequest,
 } from '#engine/scheduler/local-shard'
-import type { EventsRequest } from '#engine/shard/read-events'
-
-import type { SurplusAnswer, SurplusOrder } from '#engine/scheduler/steal-calls'
+import type { StealAnswer, StealRequest } from '#engine/scheduler/steal-calls'
 import type {
   AwaitWorkAnswer,
   AwaitWorkRequest,
@@ -41,6 +36,10 @@ import type {
   TouchWorkAnswer,
   TouchWorkRequest,
 } from '#engine/scheduler/work-calls'
+import { downgrade } from '#engine/shard/codec/downgrade'
+import type { KeptRequest } from '#engine/shard/query/retained-tasks'
+import type { EventsRequest } from '#engine/shard/read-events'
+import { DiskFailure, StateDamageError } from '#storage'
 
 /** Wait between two tries while a shard has no leader; grows to the second value. */
 const retryDelayMinMs = 10
@@ -67,7 +66,7 @@ export type ShardRequest =
   | { readonly type: 'awaitWork'; readonly awaitWork: AwaitWorkRequest }
   | { readonly type: 'leaseWork'; readonly leaseWork: LeaseWorkRequest }
   | { readonly type: 'touchWork'; readonly touchWork: TouchWorkRequest }
-  | { readonly type: 'takeSurplus'; readonly takeSurplus: SurplusOrder }
+  | { readonly type: 'takeSurplus'; readonly takeSurplus: StealRequest }
 
 /** Their answer is what they are for: who has lost it must not have them done again. */
 const askedOnce: readonly ShardRequest['type'][] = ['leaseWork', 'takeSurplus']
@@ -86,7 +85,7 @@ export type ShardAnswer =
   | AwaitWorkAnswer
   | LeaseWorkAnswer
   | TouchWorkAnswer
-  | SurplusAnswer
+  | StealAnswer
 
 /**
  * Asks another node. Rejects with a SchedulerError; NOT_LEADER names the leader in its metadata.
@@ -120,14 +119,14 @@ export class Router {
     this.o = options
   }
 
-  /** Every node knows what is new in this build's commands (B17). */
+  /** Every node knows what is new in this build's commands (TOPOLOGY-17). */
   get hasNews(): boolean {
     return this.o.hasNews?.() ?? true
   }
 
   async write(group: GroupId, write: WriteRequest, deadlineMs: number): Promise<WriteAnswer> {
     // A leader of an older build would write down what it was sent, and not know it itself.
-    const known = this.hasNews ? write : { ...write, commands: write.commands.map(asOlderKnow) }
+    const known = this.hasNews ? write : { ...write, commands: write.commands.map(downgrade) }
     return (await this.ask(group, { type: 'write', write: known }, deadlineMs)) as WriteAnswer
   }
 
@@ -222,11 +221,11 @@ export class Router {
   /** Not asked again when its answer is lost, as `leaseWork`. */
   async takeSurplus(
     group: GroupId,
-    takeSurplus: SurplusOrder,
+    takeSurplus: StealRequest,
     deadlineMs: number,
-  ): Promise<SurplusAnswer> {
+  ): Promise<StealAnswer> {
     const request = { type: 'takeSurplus', takeSurplus } as const
-    return (await this.ask(group, request, deadlineMs)) as SurplusAnswer
+    return (await this.ask(group, request, deadlineMs)) as StealAnswer
   }
 
   stop(): void {

@@ -14,7 +14,7 @@ export interface ScrubState {
   readonly problem?: string
 }
 
-export class ScrubDesk {
+export class ScrubJobs {
   private readonly read: () => Promise<readonly DiskDamage[]>
   /** Told damage that harms what is served. */
   private readonly onServedDamage: () => void

@@ -54,7 +54,7 @@ test('what is no address is refused', () => {
   }
 })
 
-// If it broke, the forms that the URL parser knows would be a way around the table (G3).
+// If it broke, the forms that the URL parser knows would be a way around the table (EGRESS-3).
 test('hosts as the URL parser writes them are refused', () => {
   const hosts =
     '2130706433 0x7f000001 0x7f.1 0177.0.0.1 017700000001 127.1 127.0.1 0 0x0 %31%32%37.0.0.1 ' +

@@ -1,7 +1,7 @@
 // Which addresses a webhook may be sent to: a user's URL must not reach what only this machine can.
 // Owns: the refused networks and the operator's exceptions.  Does not: connect (connector.ts),
 // resolve names (resolver.ts).
-//   G3. Addresses are compared as numbers; how they were written does not matter.
+//   EGRESS-3. Addresses are compared as numbers; how they were written does not matter.
 
 import { BlockList, isIP } from 'node:net'
 import { isNetwork, networkAdvice } from '#engine/kernel/addresses'
@@ -124,7 +124,7 @@ class Networks {
  */
 function unmapped(address: string): string {
   if (isIP(address) !== 6) return address
-  // The URL parser writes addresses in one way only (G3).
+  // The URL parser writes addresses in one way only (EGRESS-3).
   const canonical = new URL(`http://[${address}]`).hostname
   const match = /^\[::ffff:([0-9a-f]{1,4}):([0-9a-f]{1,4})\]$/.exec(canonical)
   if (match === null) return address

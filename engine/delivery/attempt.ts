@@ -1,10 +1,10 @@
 // The port between the dispatcher and whoever runs attempts.
 
 import type { AttemptResult, ResultDetails } from '#machine'
-import type { LeaseTrust } from './lease-deadline.ts'
+import type { LeaseDeadline } from './lease-deadline.ts'
 
 /** Everything an executor needs to run one attempt: what is the same wherever it goes. */
-export interface AttemptFacts {
+export interface ExecutorReport {
   readonly namespace: string
   readonly taskId: string
   /** 1 for the first try. */
@@ -18,16 +18,16 @@ export interface AttemptFacts {
   /** The schedule that made the task, or ''. */
   readonly scheduleId: string
   readonly timeoutMs: number
-  /** Whether its lease can still be trusted (D3); absent: always. Asked by `mayBeSent`. */
-  readonly trust?: LeaseTrust
+  /** Whether its lease can still be trusted (LEADER-3); absent: always. Asked by `mayBeSent`. */
+  readonly trust?: LeaseDeadline
 }
 
-export interface WebhookAttempt extends AttemptFacts {
+export interface WebhookAttempt extends ExecutorReport {
   readonly webhook: WebhookRequest
   readonly message?: undefined
 }
 
-export interface MessageAttempt extends AttemptFacts {
+export interface MessageAttempt extends ExecutorReport {
   readonly webhook?: undefined
   readonly message: BrokerMessage
 }
@@ -114,7 +114,7 @@ export interface RunningAttempt {
 }
 
 /** `Carried`: an executor may run one kind of attempts only. */
-export interface Executor<Carried extends AttemptFacts = Attempt> {
+export interface Executor<Carried extends ExecutorReport = Attempt> {
   readonly inFlight: number
   /** Attempts that may be started now. */
   readonly room: number

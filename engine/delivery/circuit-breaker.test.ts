@@ -4,17 +4,17 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { HostGates, type HostPass, hostLimits, type HostSign } from './circuit-breaker.ts'
+import { CircuitBreakers, hostLimits, type HostPass, type HostSign } from './circuit-breaker.ts'
 
 const concurrency = 512
 const perHostMax = 64
 
-function gates(): HostGates {
-  return new HostGates({ concurrency, perHostMax })
+function gates(): CircuitBreakers {
+  return new CircuitBreakers({ concurrency, perHostMax })
 }
 
 /** Lets through all that there is room for, up to `max`. */
-function fill(all: HostGates, host: string, nowMs: number, max = Infinity): HostPass[] {
+function fill(all: CircuitBreakers, host: string, nowMs: number, max = Infinity): HostPass[] {
   const passes: HostPass[] = []
   while (passes.length < max) {
     const pass = all.enter(host, nowMs)
@@ -25,7 +25,12 @@ function fill(all: HostGates, host: string, nowMs: number, max = Infinity): Host
 }
 
 /** Ends attempts at a host, one after the other. */
-function end(all: HostGates, sign: HostSign, times: readonly [number, number], count = 1): void {
+function end(
+  all: CircuitBreakers,
+  sign: HostSign,
+  times: readonly [number, number],
+  count = 1,
+): void {
   const [fromMs, toMs] = times
   for (let i = 0; i < count; i += 1) {
     const pass = all.enter('h', fromMs)
@@ -34,7 +39,7 @@ function end(all: HostGates, sign: HostSign, times: readonly [number, number], c
   }
 }
 
-test('however many hosts hang, another one finds room (B7)', () => {
+test('however many hosts hang, another one finds room (LIMIT-7)', () => {
   const all = gates()
   for (let host = 0; host < 20; host += 1) fill(all, `hangs-${host}`, 0)
   assert.ok(all.roomAt('another', 0) >= 1)
@@ -43,7 +48,7 @@ test('however many hosts hang, another one finds room (B7)', () => {
   assert.equal(all.waitAt('another', 0), undefined)
 })
 
-test('one that answers fast soon has all there is; one that is slow never (B6)', () => {
+test('one that answers fast soon has all there is; one that is slow never (LIMIT-6)', () => {
   const inFlightAfter = (latencyMs: number): number => {
     const all = gates()
     const underWay: { pass: HostPass; endMs: number }[] = []
@@ -71,9 +76,9 @@ function defined<T>(value: T | undefined): T {
   return value
 }
 
-test('a host that is gone is tried one by one, less and less; its first answer opens (B8)', () => {
+test('a host that is gone is tried one by one, less and less; its first answer opens (LIMIT-8)', () => {
   const all = gates()
-  end(all, 'SILENT', [0, 0], hostLimits.strikesMax)
+  end(all, 'SILENT', [0, 0], hostLimits.failureThreshold)
   const since = { reason: 'SILENT', untilMs: hostLimits.pauseMs, sinceMs: 0 }
   assert.deepEqual(all.waitAt('h', 0), since)
   const pauses: number[] = []
@@ -94,7 +99,7 @@ test('a host that is gone is tried one by one, less and less; its first answer o
   assert.deepEqual(all.shutHosts(), [])
 })
 
-test('three attempts that hung shut the gate, and a try costs at most half of a slot (B8)', () => {
+test('three attempts that hung shut the gate, and a try costs at most half of a slot (LIMIT-8)', () => {
   const all = gates()
   const hung = fill(all, 'h', 0)
   assert.equal(hung.length, perHostMax)
@@ -115,7 +120,7 @@ test('a task that always fails does not shut out the others of its host', () => 
   }
 })
 
-test('a host that asks for less gets half; with each round of answers one more (B9)', () => {
+test('a host that asks for less gets half; with each round of answers one more (LIMIT-9)', () => {
   const all = gates()
   end(all, 'ANSWERED', [0, 0], 100)
   const first = fill(all, 'h', 1, 40)
@@ -130,7 +135,7 @@ test('a host that asks for less gets half; with each round of answers one more (
   assert.equal(all.roomAt('h', 4), after + 1)
 })
 
-test('what a host asks for is heeded, within bounds, if it asks again and again (B8)', () => {
+test('what a host asks for is heeded, within bounds, if it asks again and again (LIMIT-8)', () => {
   const all = gates()
   const under = fill(all, 'h', 0, 5)
   const [a, b, c, d, e] = under
@@ -158,7 +163,7 @@ test('an attempt that was not begun says nothing', () => {
 
 test('hosts are forgotten, those in trouble last', () => {
   const all = gates()
-  end(all, 'SILENT', [0, 0], hostLimits.strikesMax)
+  end(all, 'SILENT', [0, 0], hostLimits.failureThreshold)
   for (let host = 0; host < 2 * hostLimits.hostsMax; host += 1) {
     all.leave(defined(all.enter(`host-${host}`, 0)), 'NONE', 0)
     assert.ok(all.hostCount <= hostLimits.hostsMax)

@@ -2,13 +2,17 @@
 // is dead, hangs, is slow or asks for less costs the others nothing.
 // Owns: what is under way and what came of it lately, per host.  Does not: hold tasks back
 // (scheduler/leader-scheduler.ts), judge answers (delivery/retry-rules.ts), read a clock.
-//   B6. A host that answers may have as much under way as its connections carry and as it answered
+//   LIMIT-6. A host that answers may have as much under way as its connections carry and as it
+//       answered
 //     within the last second: one that is fast soon has all there is, one that is slow never has.
-//   B7. A host that has not answered lately has at most a quarter of what is free: however many
+//   LIMIT-7. A host that has not answered lately has at most a quarter of what is free: however
+//       many
 //     hang, another one finds room.
-//   B8. After enough failures in a row the gate is shut. Then one attempt at a time tries the host,
+//   LIMIT-8. After enough failures in a row the gate is shut. Then one attempt at a time tries the
+//       host,
 //     with growing pauses, until one is answered.
-//   B9. Of a host that asked for less half as much is under way, and one more with each round of
+//   LIMIT-9. Of a host that asked for less half as much is under way, and one more with each round
+//       of
 //     answers.
 
 import { assert } from '#base/assert'
@@ -42,7 +46,7 @@ export interface HostPass {
   isElsewhere: boolean
 }
 
-export interface HostGatesOptions {
+export interface CircuitBreakerOptions {
   /** Attempts under way at the same time, over all hosts. */
   readonly concurrency: number
   /** Connections to one host. */
@@ -51,7 +55,7 @@ export interface HostGatesOptions {
 
 export const hostLimits = {
   /** Strikes in a row that shut a gate. A quick failure is one, a slow one or a refusal up to 7. */
-  strikesMax: 20,
+  failureThreshold: 20,
   strikesOfOneMax: 7,
   /** A failure that took so long is one strike more. */
   strikeMs: 1_000,
@@ -98,13 +102,13 @@ interface Shut {
   isTried: boolean
 }
 
-export class HostGates {
-  private readonly o: HostGatesOptions
+export class CircuitBreakers {
+  private readonly o: CircuitBreakerOptions
   private readonly hosts = new Map<string, Host>()
   private inFlight = 0
   private tries = 0
 
-  constructor(options: HostGatesOptions) {
+  constructor(options: CircuitBreakerOptions) {
     this.o = options
   }
 
@@ -267,7 +271,7 @@ function answered(host: Host, pass: HostPass, nowMs: number): void {
 /** A share that holds nobody back any more is forgotten. */
 const wideShare = 32
 
-/** Once for all that were under way when it first asked (B9). */
+/** Once for all that were under way when it first asked (LIMIT-9). */
 function halve(host: Host, pass: HostPass, nowMs: number): void {
   if (pass.atMs <= host.sharedAtMs) return
   host.share = Math.max(1, Math.floor(Math.min(host.share, host.inFlight + 1) / 2))
@@ -287,10 +291,10 @@ function struck(host: Host, { sign, pauseMs, tookMs, isTry, nowMs }: Strike): vo
   const { shut } = host
   // Of attempts that were under way when the gate shut nothing new is learned.
   if (shut !== undefined && !isTry) return
-  const { strikesMax, strikesOfOneMax, strikeMs } = hostLimits
+  const { failureThreshold, strikesOfOneMax, strikeMs } = hostLimits
   const slow = 1 + Math.floor(tookMs / strikeMs)
   host.strikes += sign === 'THROTTLED' ? strikesOfOneMax : Math.min(slow, strikesOfOneMax)
-  if (shut === undefined && host.strikes < strikesMax) return
+  if (shut === undefined && host.strikes < failureThreshold) return
   const pauses = (shut?.pauses ?? 0) + 1
   const growingMs = Math.min(
     hostLimits.pauseMs * 2 ** Math.min(pauses - 1, 16),

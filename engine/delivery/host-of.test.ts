@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { AttemptRecord, FailureKind } from '#machine'
 import { encodeSpec, type Spec } from '#engine/shard/codec/task-spec'
+import type { AttemptRecord, FailureKind } from '#machine'
 import { hostOfTask, signOf } from './host-of.ts'
 
 const attempt = (

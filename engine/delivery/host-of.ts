@@ -1,9 +1,9 @@
 // Which host an attempt burdens, and what its end says of that host.
 // Owns: names of hosts for the gates (delivery/circuit-breaker.ts).  Does not: count.
 
+import { addressOf } from '#engine/shard/query/spec-part'
 import type { AttemptRecord, FailureKind } from '#machine'
 import type { HostSign } from './circuit-breaker.ts'
-import { addressOf } from '#engine/shard/query/spec-part'
 
 const knownMax = 4_096
 const origins = new Map<string, string>()

@@ -1,8 +1,8 @@
 // The attempts that one executor has under way, of whatever kind.
 // Owns: the limit, the deadlines of all of them, telling their reports, stopping.  Does not: send
 // anything, say what came of it (each attempt does).
-//   X1. Exactly one report for each attempt, never within `start`.
-//   X6. Never more than `max` attempts under way.
+//   DELIVERY-1. Exactly one report for each attempt, never within `start`.
+//   DELIVERY-6. Never more than `max` attempts under way.
 
 import type { Clock } from '#base/clock'
 
@@ -71,7 +71,7 @@ export class AttemptsUnderWay<One extends Underway> {
       this.running[one.position] = last
       last.position = one.position
     }
-    // Not here: this may be within the call of a client that catches what is thrown (X1).
+    // Not here: this may be within the call of a client that catches what is thrown (DELIVERY-1).
     if (this.finished.push(one) === 1) queueMicrotask(this.tell)
   }
 

@@ -1,12 +1,12 @@
 // Until when what runs under a session may still be sent, readable from every thread.
 // Owns: that time.  Does not: renew (scheduler/executor-session.ts).
-//   D3. Nothing is sent under a lease that the shard may have given away: trust that has ended once
-//       comes back for what is started afterwards only.
+//   LEADER-3. Nothing is sent under a lease that the shard may have given away: trust that has
+//       ended once comes back for what is started afterwards only.
 
-import type { AttemptFacts } from './attempt.ts'
+import type { ExecutorReport } from './attempt.ts'
 
 /** Written by the session's own thread; times are by its monotonic clock. */
-export class SessionTrust {
+export class SessionDeadline {
   /** Microseconds until which it lasts, and how often it began anew. */
   readonly shared: SharedArrayBuffer
   readonly #cells: BigInt64Array
@@ -30,7 +30,7 @@ export class SessionTrust {
   }
 
   /** What is started now can be sent as long as this holds. */
-  lease(): LeaseTrust {
+  lease(): LeaseDeadline {
     return { session: this, run: this.#run() }
   }
 
@@ -43,8 +43,8 @@ export class SessionTrust {
   }
 }
 
-export interface LeaseTrust {
-  readonly session: SessionTrust
+export interface LeaseDeadline {
+  readonly session: SessionDeadline
   readonly run: number
 }
 
@@ -52,6 +52,6 @@ export interface LeaseTrust {
  * To be asked right before the first byte leaves: it may have waited for a connection, or the
  * process stood still.
  */
-export function mayBeSent({ trust }: Pick<AttemptFacts, 'trust'>, monotonicMs: number): boolean {
+export function mayBeSent({ trust }: Pick<ExecutorReport, 'trust'>, monotonicMs: number): boolean {
   return trust === undefined || trust.session.holds(trust.run, monotonicMs)
 }

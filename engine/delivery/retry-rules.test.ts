@@ -94,7 +94,7 @@ test('rules by kind and by type of error', () => {
   assert.equal(judge(rules, report('FAILED_RETRYABLE', 0, 'CONNECT')).outcome, 'FAILED_RETRYABLE')
 })
 
-test('what nobody knows stays so unless it is ended; what never began is not judged (X7)', () => {
+test('what nobody knows stays so unless it is ended; what never began is not judged (DELIVERY-7)', () => {
   const kinds = { statuses: [], kinds: ['TIMEOUT' as const, 'NONE' as const], errorTypes: [] }
   const by = (action: RetryAction): AttemptRules => {
     return { ...plain, rules: [{ ...kinds, action, backoffMs: undefined }] }

@@ -1,7 +1,7 @@
 // What follows from an attempt: the task's own rules, in order, then the default ones.
 // Owns: the judgement.  Does not: count attempts or compute waits (engine/machine).
-//   X7. Of an attempt whose outcome nobody knows a rule may only make an end: what is repeated
-//       stays known as unknown, so that an AT_MOST_ONCE task is not repeated.
+//   DELIVERY-7. Of an attempt whose outcome nobody knows a rule may only make an end: what is
+//       repeated stays known as unknown, so that an AT_MOST_ONCE task is not repeated.
 
 import type { FailureKind } from '#machine'
 import type { AttemptReport } from './attempt.ts'

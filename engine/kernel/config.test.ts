@@ -6,8 +6,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { stringify } from 'yaml'
-import { ConfigError, loadConfig, type NodeConfig, parseConfig } from './config.ts'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
+import { ConfigError, loadConfig, type NodeConfig, parseConfig } from './config.ts'
 
 /** The least that a configuration has to say, as fresh objects. */
 function least(): Record<string, Record<string, unknown>> {

@@ -4,7 +4,6 @@
 import { readFileSync } from 'node:fs'
 import { parse as parseYaml, parseDocument, visit } from 'yaml'
 import { z } from 'zod'
-import { auditLimits } from '#engine/cluster/metadata/audit-log'
 import { apiLimits, readText } from '#proto'
 import { addressAdvice, isAddress, isNetwork, networkAdvice } from './addresses.ts'
 

@@ -1,6 +1,6 @@
 // The one way in which the log changes a shard: an entry's commands, in order.
 // Owns: the entry's frame (index, bounds) and the switch.  Does not: what a command does.
-//   M1. Entries are applied once, in order, whole.
+//   APPLY-1. Entries are applied once, in order, whole.
 
 import { assert, unreachable } from '#base/assert'
 import { completeAttempts, touchLeases } from './attempts.ts'
@@ -29,10 +29,14 @@ export interface EntryPosition {
 }
 
 export function applyEntry(state: State, entry: EntryPosition, batch: CommandBatch): Outcome[] {
-  assert(entry.index === state.appliedIndex + 1, 'M1: entries are applied once, in order', () => ({
-    applied: state.appliedIndex,
-    index: entry.index,
-  }))
+  assert(
+    entry.index === state.appliedIndex + 1,
+    'APPLY-1: entries are applied once, in order',
+    () => ({
+      applied: state.appliedIndex,
+      index: entry.index,
+    }),
+  )
   const needed = loadNeeded(state, batch)
   assert(needed === undefined, 'the due index is loaded ahead of the clock', () => needed)
   state.appliedIndex = entry.index
@@ -67,7 +71,7 @@ export function loadNeeded(state: State, batch: CommandBatch): number | undefine
   return reached + 1
 }
 
-/** O8: who comes before whom is known when all that is due is loaded. Only after a restart. */
+/** ORDER-8: who comes before whom is known when all that is due is loaded. Only after a restart. */
 function isOrdered(state: State, keys: readonly string[]): boolean {
   if (state.clockMs < state.timers.loadedUntilMs) return false
   return keys.some((key) => state.tasks.read(key)?.definition.extra?.orderingKey !== undefined)

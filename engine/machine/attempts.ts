@@ -1,8 +1,9 @@
 // How an attempt ends: by its result, or because its lease is lost.
 // Owns: results, lost leases, what follows from them.  Does not: begin attempts (grants.ts), know
 // sessions (sessions.ts), hold the lease index (leases.ts).
-//   L4. A result counts only under the lease in force: same task, session and token.
-//   A2. An AT_MOST_ONCE task has at most one attempt; if its outcome is unknown the task says so.
+//   LEASE-4. A result counts only under the lease in force: same task, session and token.
+//   ATTEMPT-2. An AT_MOST_ONCE task has at most one attempt; if its outcome is unknown the task
+//       says so.
 
 import { assert } from '#base/assert'
 import { tellFailure } from './callbacks.ts'
@@ -54,7 +55,7 @@ export function touchLeases(state: State, command: TouchLeases): Outcome {
 
 function touch(state: State, task: TaskRecord, { started, progress }: TouchedLease): void {
   const { lease } = task
-  assert(lease !== undefined, 'L5: a task in the lease index has a lease')
+  assert(lease !== undefined, 'LEASE-5: a task in the lease index has a lease')
   const starts = started && task.state === 'CLAIMED'
   const moves = progress !== undefined && progress !== lease.progress
   // Said again: nothing changes.
@@ -67,7 +68,7 @@ function touch(state: State, task: TaskRecord, { started, progress }: TouchedLea
 
 function complete(state: State, task: TaskRecord, result: AttemptResult): void {
   const { lease } = task
-  assert(lease !== undefined, 'L5: a task in the lease index has a lease')
+  assert(lease !== undefined, 'LEASE-5: a task in the lease index has a lease')
   const { outcome } = result
   if (outcome === 'ACCEPTED') {
     handOver(state, task, lease, result)
@@ -121,7 +122,9 @@ function complete(state: State, task: TaskRecord, result: AttemptResult): void {
   }
 }
 
-/** The receiver holds the lease itself from now on; said again, until another deadline (L6). */
+/**
+ * The receiver holds the lease itself from now on; said again, until another deadline (LEASE-6).
+ */
 function handOver(state: State, task: TaskRecord, lease: Lease, result: AttemptResult): void {
   const deadlineMs = state.clockMs + (result.backoffMs ?? 0)
   const startedAtMs = lease.startedAtMs ?? result.startedAtMs
@@ -130,7 +133,7 @@ function handOver(state: State, task: TaskRecord, lease: Lease, result: AttemptR
   })
 }
 
-/** It took the attempt over, and never told what became of it (L6). */
+/** It took the attempt over, and never told what became of it (LEASE-6). */
 function notReported(state: State, task: TaskRecord, { token, startedAtMs }: Lease): AttemptResult {
   return {
     task: task.number,
@@ -208,7 +211,7 @@ function decide(
 export function loseLease(state: State, key: string): void {
   const task = leasedTask(state, key)
   const { lease } = task
-  assert(lease !== undefined, 'L5: a task in the lease index has a lease')
+  assert(lease !== undefined, 'LEASE-5: a task in the lease index has a lease')
   if (lease.sessionId === noSession) {
     complete(state, task, notReported(state, task, lease))
     return
@@ -296,7 +299,7 @@ export function withAttempt(task: TaskRecord, attempt: AttemptRecord): void {
 
 function leasedTask(state: State, key: string): TaskRecord {
   const task = state.tasks.read(key)
-  assert(task !== undefined, 'L5: a leased task exists', () => key)
+  assert(task !== undefined, 'LEASE-5: a leased task exists', () => key)
   return task
 }
 

@@ -1,5 +1,5 @@
 // If this breaks: what a task tells of its end grows with every end that it is told of, until it
-// fits in no entry (K1).
+// fits in no entry (CALLBACK-1).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -7,9 +7,9 @@ import { defined } from '#base/assert'
 import { createPrng } from '#base/prng'
 import type { Command } from './command.ts'
 import { createMachine } from './create-machine.ts'
-import { MemoryFacts } from './testing/memory-facts.ts'
-import { randomDefinition } from './testing/random-definition.ts'
 import type { Callback, TaskDefinition } from './records.ts'
+import { MemoryRecords } from './testing/memory-facts.ts'
+import { randomDefinition } from './testing/random-definition.ts'
 
 const plain = { ...randomDefinition(createPrng(1), 1_000), retentionMs: 60_000 }
 const asked = { expectedVersion: 0, requestHash: 0 }
@@ -26,7 +26,7 @@ function tellingDefinition(depth: number): TaskDefinition {
 }
 
 test('a callback tells of one task, not of what that one told', () => {
-  const facts = new MemoryFacts()
+  const facts = new MemoryRecords()
   const machine = createMachine({ facts, meta: facts.meta })
   machine.beginLoad(100_000)
   machine.endLoad()

@@ -1,8 +1,8 @@
 // Callbacks: what became of a task, told by a task of its own.
 // Owns: when one is made and what it is given.  Does not: write the message (the executor does,
 // from the record of the event).
-//   K1. A callback is inserted by the entry in which its event happens, or not at all: none is
-//       lost, none is made twice.
+//   CALLBACK-1. A callback is inserted by the entry in which its event happens, or not at all: none
+//       is lost, none is made twice.
 
 import type {
   AttemptRecord,
@@ -62,7 +62,7 @@ export function insertCallback(
   insertTask(state, {
     key: callbackKey(task.key, state.nextNumber),
     // Its retries have their time from now on: the shard's clock may lag by days when nothing was
-    // due, and the proposer's is kept near to what a majority shows (C3).
+    // due, and the proposer's is kept near to what a majority shows (CLOCK-3).
     definition: { ...callback.definition, fireAtMs: atMs },
     requests: [],
     origin: undefined,

@@ -2,19 +2,19 @@
 // Owns: the order of it. Sessions expire first, then upkeep: leases past their deadline, records
 // past their retention, claims past their window.  Does not: fire tasks; they are due by the clock
 // alone, at no cost.
-//   W1. The clock never goes back.
-//   W4. One entry acts on at most `upkeepPerEntryMax` timers, oldest first; the rest stay due.
+//   WHEEL-1. The clock never goes back.
+//   WHEEL-4. One entry acts on at most `upkeepPerEntryMax` timers, oldest first; the rest stay due.
 // A replica that was restored has only the current timer of each record; one that replayed may have
 // stale ones as well. So a timer is judged by its record, and only those that count are counted.
 
 import { loseLease } from './attempts.ts'
-import { removeClaim } from './idempotency.ts'
 import type { AdvanceClock, Outcome } from './command.ts'
 import { mix } from './digest.ts'
+import { removeClaim } from './idempotency.ts'
 import type { DueRow } from './machine.ts'
 import { expireSessions, spareSessions } from './sessions.ts'
 import { ok, removeTask, type State } from './state.ts'
-import { isSameRow, isTimerOf, timerOfClaim, timerOfSchedule } from './tasks.ts'
+import { isSameRow, isTimerOf, timerOfReservation, timerOfSchedule } from './tasks.ts'
 
 export function advanceClock(state: State, command: AdvanceClock): Outcome {
   const jumpMs = Math.max(0, command.clockMs - state.clockMs)
@@ -44,7 +44,7 @@ function actOn(state: State, row: DueRow): boolean {
   }
   if (row.kind === 'CLAIM') {
     const claim = state.claims.read(row.key)
-    if (claim === undefined || !isSameRow(timerOfClaim(claim), row)) return false
+    if (claim === undefined || !isSameRow(timerOfReservation(claim), row)) return false
     removeClaim(state, claim)
     return true
   }
@@ -69,7 +69,7 @@ export function isKnownStale(state: State, row: DueRow): boolean {
   if (row.kind === 'CLAIM') {
     const claim = state.claims.readMemory(row.key)
     if (claim === undefined) return state.claims.isChanged(row.key)
-    return !isSameRow(timerOfClaim(claim), row)
+    return !isSameRow(timerOfReservation(claim), row)
   }
   const task = state.tasks.readMemory(row.key)
   if (task === undefined) return state.tasks.isChanged(row.key)

@@ -5,7 +5,7 @@
 
 import type {
   AttemptOutcome,
-  Claim,
+  Reservation,
   ResultDetails,
   RunSource,
   SkipReason,
@@ -26,7 +26,7 @@ export interface AdvanceClock {
   readonly clockMs: number
   /**
    * The first of a leader's term: sessions live on for as long as they had left. Nobody could renew
-   * them while there was no leader. Their executors' trust ends earlier all the same (D3).
+   * them while there was no leader. Their executors' trust ends earlier all the same (LEADER-3).
    */
   readonly sparesSessions: boolean
 }
@@ -38,7 +38,7 @@ export interface CreateTask {
   /** 0: the client gave no request id. */
   readonly requestHash: number
   /** Absent: its key alone makes the task unique. */
-  readonly claim?: Claim | undefined
+  readonly claim?: Reservation | undefined
   /**
    * That the holder of its claim was the answer is remembered so long, beyond the holder's end.
    * Absent in what older versions wrote, and where the holder never is.
@@ -110,7 +110,8 @@ export interface DeleteTask {
 
 /**
  * What is removed was made by a request of which a try may still be on its way. For so long after
- * the creation such a try is known, and makes nothing (T4). Absent in what older versions wrote.
+ * the creation such a try is known, and makes nothing (TASK-4). Absent in what older versions
+ * wrote.
  */
 export type CreationMemory = number | undefined
 
@@ -154,7 +155,10 @@ export interface TouchedLease {
   readonly progress?: string | undefined
 }
 
-/** What executors say of attempts that go on. A lease that is not in force stays untouched (L4). */
+/**
+ * What executors say of attempts that go on. A lease that is not in force stays untouched
+ * (LEASE-4).
+ */
 export interface TouchLeases {
   readonly type: 'TouchLeases'
   readonly sessionId: number
@@ -185,7 +189,9 @@ export interface AttemptResult {
   /** The task's number. */
   readonly task: number
   readonly token: number
-  /** ACCEPTED: no end yet. The receiver goes on by itself, and reports within `backoffMs` (L6). */
+  /**
+   * ACCEPTED: no end yet. The receiver goes on by itself, and reports within `backoffMs` (LEASE-6).
+   */
   readonly outcome: 'ACCEPTED' | EndedOutcome
   readonly status: number
   readonly error: string
@@ -426,7 +432,7 @@ export type Outcome =
        * of `items`.
        */
       readonly granted?: readonly number[]
-      /** CompleteAttempts, TouchLeases: indexes of those that were refused as stale (L4). */
+      /** CompleteAttempts, TouchLeases: indexes of those that were refused as stale (LEASE-4). */
       readonly stale?: readonly number[]
       /** Update, cancel: an attempt was under way already; it may still reach its target. */
       readonly inFlightAttempt?: number

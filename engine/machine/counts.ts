@@ -1,7 +1,7 @@
 // How many tasks there are, by namespace, queue and stored state.
 // Owns: the counters, facts of the shard that are written with its meta.  Does not: know which of
 // the waiting ones are due; that changes with the clock alone (READY costs no write).
-//   N1. Every task is counted once, under its queue and state as they are now.
+//   COUNT-1. Every task is counted once, under its queue and state as they are now.
 
 import { assert } from '#base/assert'
 import { sortedTextKeys } from '#base/order'
@@ -43,7 +43,7 @@ export class TaskCounts {
     const { counts } = this.#of(task.key, task.definition.queue)
     const left = stateCode[from] - 1
     const count = counts[left] as number
-    assert(count > 0, 'N1: only what was counted leaves', () => [task.key, from])
+    assert(count > 0, 'COUNT-1: only what was counted leaves', () => [task.key, from])
     counts[left] = count - 1
     const entered = stateCode[task.state] - 1
     counts[entered] = (counts[entered] as number) + 1
@@ -52,7 +52,7 @@ export class TaskCounts {
   remove(task: { readonly key: string }, queue: string, state: TaskState): void {
     const { counts } = this.#of(task.key, queue)
     const count = counts[stateCode[state] - 1] as number
-    assert(count > 0, 'N1: only what was counted leaves', () => [task.key, state])
+    assert(count > 0, 'COUNT-1: only what was counted leaves', () => [task.key, state])
     counts[stateCode[state] - 1] = count - 1
   }
 

@@ -7,7 +7,7 @@ import type { MachineEvent } from './events.ts'
 import * as leader from './leader-view.ts'
 import { noSession } from './leases.ts'
 import { limits } from './limits.ts'
-import type { FactReader, Machine } from './machine.ts'
+import type { Machine, RecordReader } from './machine.ts'
 import { restoreHolder, taskAhead } from './order-view.ts'
 import type { ShardMeta } from './records.ts'
 import { type Bounds, createState, type State } from './state.ts'
@@ -16,7 +16,7 @@ import * as watching from './watching.ts'
 import * as behind from './write-behind.ts'
 
 export interface MachineOptions {
-  readonly facts: FactReader
+  readonly facts: RecordReader
   readonly meta: ShardMeta
   /** For tests only: narrower bounds. All replicas of a shard must have the same. */
   readonly bounds?: Partial<Bounds>
@@ -54,7 +54,7 @@ export function createMachine(options: MachineOptions): Machine {
     takeEvents: () => takeEvents(state),
     readTask: (key) => state.tasks.read(key),
     readSchedule: (key) => state.schedules.read(key),
-    readClaim: (key) => state.claims.read(key),
+    readReservation: (key) => state.claims.read(key),
     stateOf: (task) => stateAt(task, state.clockMs),
     leasesOf: (sessionId) => state.leases.of(sessionId),
     leasesAt: (place) => state.leases.countAt(place),
@@ -100,7 +100,7 @@ type Places =
   | 'holdReady'
   | 'heldAt'
   | 'aheadOf'
-  | 'heldPlaces'
+  | 'waitLists'
   | 'heldCount'
   | 'releasedCount'
   | 'cameBack'
@@ -115,7 +115,7 @@ function placesOf(state: State): Pick<Machine, Places> {
     isTakenOver: (task) => state.leases.get(task)?.sessionId === noSession,
     holdReady: (key, place) => leader.holdReady(state, key, place),
     heldAt: (key) => state.ready.placeOf(key),
-    heldPlaces: () => state.ready.heldPlaces(),
+    waitLists: () => state.ready.waitLists(),
     aheadOf: (task) => taskAhead(state, task),
     heldCount: (place, queue) => state.ready.heldCount(place, queue),
     releasedCount: (place) => state.ready.releasedCount(place),

@@ -3,14 +3,14 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { createPrng } from '#base/prng'
 import type { Command, CommandBatch } from './command.ts'
 import { createMachine } from './create-machine.ts'
-import type { FactReader, Machine } from './machine.ts'
-import { MemoryFacts } from './testing/memory-facts.ts'
-import { randomDefinition } from './testing/random-definition.ts'
-import { createPrng } from '#base/prng'
+import type { Machine, RecordReader } from './machine.ts'
 import type { TaskRecord } from './records.ts'
 import type { ScheduleRecord } from './schedule-records.ts'
+import { MemoryRecords } from './testing/memory-facts.ts'
+import { randomDefinition } from './testing/random-definition.ts'
 
 const untouched = { requestHash: 0, expectedVersion: 0 }
 const definition = {
@@ -38,15 +38,15 @@ const setup: CommandBatch = {
 }
 
 /** One replica's facts after the same entries; some of them may have rotted. */
-function replica(rot: Partial<FactReader> = {}): Machine {
-  const facts = new MemoryFacts()
+function replica(rot: Partial<RecordReader> = {}): Machine {
+  const facts = new MemoryRecords()
   const first = createMachine({ facts, meta: facts.meta })
   for (const outcome of first.apply({ index: 1, term: 1 }, setup)) assert.ok(outcome.ok)
   facts.write(first.takeChanges())
-  const reader: FactReader = {
+  const reader: RecordReader = {
     readTask: (name) => facts.readTask(name),
     readSchedule: (name) => facts.readSchedule(name),
-    readClaim: (name) => facts.readClaim(name),
+    readReservation: (name) => facts.readReservation(name),
     ...rot,
   }
   return createMachine({ facts: reader, meta: facts.meta })

@@ -1,8 +1,8 @@
 // What follows from the end of a task.
 // Owns: the one place that hears of every end.  Does not: end tasks (`changeTask` makes a note of
 // each that it ends). It is told after the command, so that what follows meets whole records.
-//   T3. Every end is told here once, in the order of the ends, before the next command. A FAILED
-//       task that was started anew ends again, and is told again.
+//   TASK-3. Every end is told here once, in the order of the ends, before the next command. A
+//       FAILED task that was started anew ends again, and is told again.
 
 import { tellEnd } from './callbacks.ts'
 import { releaseClaim } from './idempotency.ts'

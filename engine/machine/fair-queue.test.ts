@@ -127,7 +127,7 @@ function takeOne(fixture: Fixture, told: readonly Told[], begin: () => void): vo
   assert.ok(from !== undefined, `${taken} is the first of its key`)
   from.waiting.shift()
   from.taken += 1
-  // Q5: rounds that each had, while the same keys were waiting.
+  // READY-5: rounds that each had, while the same keys were waiting.
   const rounds = told
     .filter((one) => one === from || one.waiting.length > 0)
     .map((one) => one.taken / one.weight)
@@ -135,7 +135,7 @@ function takeOne(fixture: Fixture, told: readonly Told[], begin: () => void): vo
   if (from.waiting.length === 0) begin()
 }
 
-test('Q5: keys are taken in proportion to their weights, each first in, first out', () => {
+test('READY-5: keys are taken in proportion to their weights, each first in, first out', () => {
   for (let seed = 1; seed <= 300; seed += 1) {
     try {
       play(createPrng(seed))

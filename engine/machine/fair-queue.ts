@@ -4,7 +4,7 @@
 // Owns: whose turn it is.  Does not: know which keys wait; who owns the line says so by `where`.
 // What is not there any more is a dead entry that goes when it reaches the front, or when the dead
 // are more than the living.
-//   Q5. While two keys of a queue have tasks waiting, they have turns by their weights.
+//   READY-5. While two keys of a queue have tasks waiting, they have turns by their weights.
 // Tasks that name no key share one flow, whatever their queue is: they cost nothing more.
 
 import { assert } from '#base/assert'
@@ -185,7 +185,7 @@ export class Line {
     if (flow === undefined) return undefined
     for (;;) {
       const key = flow.keys.first()
-      assert(key !== undefined, 'Q2: a waiting key has an entry', () => flow.name)
+      assert(key !== undefined, 'READY-2: a waiting key has an entry', () => flow.name)
       if (this.#where.get(key) === flow) return flow
       flow.keys.shift()
     }

@@ -1,15 +1,15 @@
 // The beginning of an attempt: the leader's grants, each judged again by the record when applied.
 // Owns: grants, and the ends of tasks that waited for one too long.  Does not: choose tasks or
 // executors (the leader did), end attempts.
-//   A1. No attempt begins before its task is due by the shard clock (never early).
-//   L2. A task's token only grows: it is the log index of the grant.
+//   ATTEMPT-1. No attempt begins before its task is due by the shard clock (never early).
+//   LEASE-2. A task's token only grows: it is the log index of the grant.
 
 import { assert } from '#base/assert'
 import { cutText } from './attempts.ts'
 import type { EndWaits, ExpireTasks, GrantLeases, Outcome } from './command.ts'
 import { limits } from './limits.ts'
-import { lineUpAgain } from './queue-assignment.ts'
 import { isOutOfTurn } from './order-view.ts'
+import { lineUpAgain } from './queue-assignment.ts'
 import type { SessionRecord, TaskRecord } from './records.ts'
 import { liveSession } from './sessions.ts'
 import { addExtra, changeTask, markEnded, ok, type State } from './state.ts'
@@ -40,9 +40,9 @@ function tryGrant(
   if (isOutOfTurn(state, task, state.clockMs)) return false
   const token = state.appliedIndex
   const lastToken = task.attempts.at(-1)?.token ?? 0
-  // Lost or failed within this very entry: a second grant would have the same token (L2).
+  // Lost or failed within this very entry: a second grant would have the same token (LEASE-2).
   if (lastToken === token) return false
-  assert(lastToken < token, 'L2: tokens grow', () => ({ key, lastToken, token }))
+  assert(lastToken < token, 'LEASE-2: tokens grow', () => ({ key, lastToken, token }))
   const { definition } = task
   const { id, nodeId } = session
   const { start, worker } = command

@@ -1,27 +1,27 @@
 // Names that are held in a shard: dedupe keys, and requests whose record is gone.
 // Owns: who holds a name, and until when.  Does not: decide what a second one gets
 // (task-commands.ts).
-//   C1. A name has one holder at a time; it is free when its time has passed by the shard clock, or
-//       its task has ended, whichever the claim says.
-//   T4. What was made and removed is not made again by a late try of the same request.
+//   DEDUPE-1. A name has one holder at a time; it is free when its time has passed by the shard
+//       clock, or its task has ended, whichever the claim says.
+//   TASK-4. What was made and removed is not made again by a late try of the same request.
 // A claim with a time is looked at when its name is asked for and removed by its timer, so that an
 // entry's bound of upkeep never keeps a name held too long.
 
 import type { CreationMemory } from './command.ts'
 import { mix } from './digest.ts'
-import type { Claim, ClaimRecord, RequestMark, TaskRecord } from './records.ts'
+import type { IdempotencyRecord, Reservation, ReservationRecord, TaskRecord } from './records.ts'
 import { type State, takeNumber } from './state.ts'
-import { timerOfClaim } from './tasks.ts'
+import { timerOfReservation } from './tasks.ts'
 
 /** Who holds the name now. */
-export function holderOf(state: State, key: string): ClaimRecord | undefined {
+export function holderOf(state: State, key: string): ReservationRecord | undefined {
   const claim = state.claims.read(key)
   if (claim === undefined) return undefined
   return claim.untilMs === 0 || claim.untilMs > state.clockMs ? claim : undefined
 }
 
 /** The task takes the name that it was made with. */
-export function holdClaim(state: State, claim: Claim, task: string): void {
+export function holdClaim(state: State, claim: Reservation, task: string): void {
   hold(state, { key: claim.key, task, windowMs: claim.windowMs })
 }
 
@@ -47,12 +47,12 @@ export function rememberRequest(
 }
 
 /** What a request before removed or changed, with the attempt of then; undefined: nothing. */
-export function remembered(state: State, key: string, hash: number): ClaimRecord | undefined {
+export function remembered(state: State, key: string, hash: number): ReservationRecord | undefined {
   return hash === 0 ? undefined : holderOf(state, requestName(key, hash))
 }
 
 /**
- * What is removed may be asked for once more, by a try that stood still all the while (T4).
+ * What is removed may be asked for once more, by a try that stood still all the while (TASK-4).
  * `requests`: those that may have made it.
  */
 export function rememberCreation(
@@ -60,7 +60,7 @@ export function rememberCreation(
   removed: {
     readonly key: string
     readonly createdAtMs: number
-    readonly requests: readonly RequestMark[]
+    readonly requests: readonly IdempotencyRecord[]
   },
   memoryMs: CreationMemory = 0,
 ): void {
@@ -85,7 +85,7 @@ export function releaseClaim(state: State, task: TaskRecord): void {
   if (held?.task === task.key && held.untilMs === 0) removeClaim(state, held)
 }
 
-export function removeClaim(state: State, claim: ClaimRecord): void {
+export function removeClaim(state: State, claim: ReservationRecord): void {
   state.claims.remove(claim)
   mix(state.digest, claim.number)
   mix(state.digest, 0)
@@ -105,13 +105,13 @@ function hold(
   const untilMs = windowMs === 0 ? 0 : nowMs(state) + windowMs
   const old = state.claims.read(key)
   if (old !== undefined) removeClaim(state, old)
-  const plain: ClaimRecord = { key, number: takeNumber(state), task, untilMs }
+  const plain: ReservationRecord = { key, number: takeNumber(state), task, untilMs }
   const told = attempt === 0 ? plain : { ...plain, attempt }
   const claim = cancelled === 0 ? told : { ...told, attempt, cancelled }
   state.claims.insert(claim)
   mix(state.digest, claim.number)
   mix(state.digest, untilMs)
-  const timer = timerOfClaim(claim)
+  const timer = timerOfReservation(claim)
   if (timer !== undefined) state.timers.set(timer)
 }
 

@@ -6,14 +6,14 @@ export { countedStates, countTasks, TaskCounts } from './counts.ts'
 export { mix } from './digest.ts'
 export { noSession } from './leases.ts'
 export { limits } from './limits.ts'
-export { orderPlace } from './order-view.ts'
-export { workPlace } from './ready.ts'
+export { orderWaitList } from './order-view.ts'
+export { workerWaitList } from './ready.ts'
 export { requestSpan } from './state.ts'
 export type {
   ChangeSet,
   DeadRow,
   DueRow,
-  FactReader,
+  RecordReader,
   LeasedTask,
   Machine,
   RecordChange,

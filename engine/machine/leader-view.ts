@@ -3,9 +3,9 @@
 // Owns: the way from the fire wheel to the ready lanes.  Does not: grant.
 
 import { isKnownStale } from './clock.ts'
-import { heldSpot, lineUpAgain, lineUpTask } from './queue-assignment.ts'
 import type { DueRow } from './machine.ts'
 import { holdForTurn, isOutOfTurn, lineUpInTurn } from './order-view.ts'
+import { heldPosition, lineUpAgain, lineUpTask } from './queue-assignment.ts'
 import type { DueSample } from './ready.ts'
 import type { TaskRecord } from './records.ts'
 import type { ScheduleRecord } from './schedule-records.ts'
@@ -162,7 +162,7 @@ export function putBackReady(state: State, key: string): void {
 export function holdReady(state: State, key: string, place: string): void {
   const task = state.tasks.read(key)
   if (task === undefined) state.ready.forget(key)
-  else state.ready.hold(key, place, heldSpot(task))
+  else state.ready.hold(key, place, heldPosition(task))
 }
 
 /** As takeReady, from a place: the most urgent first. */

@@ -1,13 +1,14 @@
 // The lease index: which attempts are under way, by task and by session.
 // Owns: an index over the `lease` field of task records.  Does not: grant or end leases
 // (attempts.ts, sessions.ts), hold records, choose executors.
-//   L1. A task has at most one lease.
-//   L2. A task's token only grows: it is the log index of the grant.
-//   L3. A lease ends by a command only: complete, cancel, close, or an AdvanceClock that passed it.
-//   L4. A result counts only under the lease in force: same task, session and token.
-//   L5. The index can be rebuilt from the records at any moment.
-//   L6. A lease that its receiver took over has no session: it outlives whoever sent the attempt,
-//       and ends by a report under its token, or at its deadline.
+//   LEASE-1. A task has at most one lease.
+//   LEASE-2. A task's token only grows: it is the log index of the grant.
+//   LEASE-3. A lease ends by a command only: complete, cancel, close, or an AdvanceClock that
+//       passed it.
+//   LEASE-4. A result counts only under the lease in force: same task, session and token.
+//   LEASE-5. The index can be rebuilt from the records at any moment.
+//   LEASE-6. A lease that its receiver took over has no session: it outlives whoever sent the
+//       attempt, and ends by a report under its token, or at its deadline.
 
 import { assert } from '#base/assert'
 import { compareNumbers } from '#base/order'
@@ -16,7 +17,7 @@ import type { LeasedTask } from './machine.ts'
 import type { TaskRecord } from './records.ts'
 import { orderOf } from './tasks.ts'
 
-/** Stands for the session of a lease that its receiver took over (L6). */
+/** Stands for the session of a lease that its receiver took over (LEASE-6). */
 export const noSession = 0
 
 interface Held extends LeasedTask {
@@ -45,7 +46,7 @@ export class LeaseIndex {
   add(task: TaskRecord): void {
     const { lease, key, number } = task
     assert(lease !== undefined, 'the task has a lease')
-    assert(!this.#byTask.has(number), 'L1: a task has at most one lease', () => key)
+    assert(!this.#byTask.has(number), 'LEASE-1: a task has at most one lease', () => key)
     const { sessionId, token, attempt, deadlineMs } = lease
     const places = placesOf(task)
     this.#byTask.set(number, { key, number, sessionId, token, attempt, deadlineMs, places })
@@ -117,7 +118,7 @@ export class LeaseIndex {
     const numbers = [...(this.#bySession.get(sessionId) ?? [])].sort(compareNumbers)
     return numbers.map((number) => {
       const held = this.#byTask.get(number)
-      assert(held !== undefined, 'L5: both sides of the index agree')
+      assert(held !== undefined, 'LEASE-5: both sides of the index agree')
       return {
         key: held.key,
         number,

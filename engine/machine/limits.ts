@@ -8,7 +8,7 @@ export const limits = {
   /** Attempts kept in a task's record; older ones are dropped, the count stays. */
   attemptsKeptMax: 10,
   /** Answered requests remembered per record, so that a repetition is recognised. */
-  requestMarksMax: 8,
+  idempotencyRecordsMax: 8,
   /** Characters of an attempt's error text that are kept. */
   errorCharsMax: 512,
   /** Characters of what an executor says of its progress. */
@@ -17,7 +17,9 @@ export const limits = {
   responseBytesMax: 64 * 1024,
   /** Bytes of the responses of the attempts before it. */
   olderResponseBytesMax: 1024,
-  /** LEASE, RETENTION and CLAIM timers that one AdvanceClock acts on; the rest stay due (W4). */
+  /**
+   * LEASE, RETENTION and CLAIM timers that one AdvanceClock acts on; the rest stay due (WHEEL-4).
+   */
   upkeepPerEntryMax: 1_000,
   /** Leases of expired sessions given back per AdvanceClock; the rest follow with the next. */
   leasesLostPerEntryMax: 1_000,

@@ -1,7 +1,7 @@
 // The face of the replicated scheduler of one shard, pure and synchronous.
 //
 // How it sits in its shell: `apply` runs on memory. Facts that are not in memory are read through
-// `FactReader` (synchronously, from the state store). What changed since the last flush is the
+// `RecordReader` (synchronously, from the state store). What changed since the last flush is the
 // overlay; the shell takes it (`takeChanges`), writes it in one atomic batch together with `meta`,
 // and reports back (`changesWritten`). Coarse timers live in the due index on disk;
 // `beginLoad/addLoaded/endLoad` move a window of it into the wheel, ahead of the clock.
@@ -11,8 +11,8 @@ import type { MachineEvent } from './events.ts'
 import type { Turn } from './order.ts'
 import type { DueSample } from './ready.ts'
 import type {
-  ClaimRecord,
   QueueCounts,
+  ReservationRecord,
   SessionRecord,
   ShardMeta,
   TaskDefinition,
@@ -23,10 +23,10 @@ import type {
 import type { ScheduleRecord } from './schedule-records.ts'
 
 /** The durable facts, without what the overlay holds. Absent: never existed or was removed. */
-export interface FactReader {
+export interface RecordReader {
   readTask(key: string): TaskRecord | undefined
   readSchedule(key: string): ScheduleRecord | undefined
-  readClaim(key: string): ClaimRecord | undefined
+  readReservation(key: string): ReservationRecord | undefined
 }
 
 /** What a timer is for. FIRE and SCHEDULE are hints to the leader; the others act in apply. */
@@ -85,7 +85,7 @@ export type RecordChange =
   | {
       readonly type: 'claim'
       readonly key: string
-      readonly record: ClaimRecord | undefined
+      readonly record: ReservationRecord | undefined
       readonly removeDue: DueRow | undefined
       readonly putDue: DueRow | undefined
     }
@@ -100,7 +100,7 @@ export type RecordChange =
 /** A consistent cut: everything up to `meta.appliedIndex`, nothing after it. */
 export interface ChangeSet {
   readonly meta: ShardMeta
-  /** Ascending by key. They stay as they are now until the set is written (O5). */
+  /** Ascending by key. They stay as they are now until the set is written (OVERLAY-5). */
   readonly changes: readonly RecordChange[]
 }
 
@@ -130,7 +130,7 @@ export interface Machine {
   readonly sessions: ReadonlyMap<number, SessionRecord>
   /** Leases in force. */
   readonly leaseCount: number
-  /** Of those the ones whose session has to be kept alive (L6). */
+  /** Of those the ones whose session has to be kept alive (LEASE-6). */
   readonly sessionLeaseCount: number
   /** Records and bytes that wait to be flushed. */
   readonly dirtyCount: number
@@ -151,12 +151,12 @@ export interface Machine {
 
   readTask(key: string): TaskRecord | undefined
   readSchedule(key: string): ScheduleRecord | undefined
-  readClaim(key: string): ClaimRecord | undefined
+  readReservation(key: string): ReservationRecord | undefined
   stateOf(task: TaskRecord): VisibleTaskState
   leasesOf(sessionId: number): LeasedTask[]
   /** The token of the lease that a task has, by its number; undefined: it has none. */
   leaseTokenOf(task: number): number | undefined
-  /** Its lease is its receiver's own (L6). */
+  /** Its lease is its receiver's own (LEASE-6). */
   isTakenOver(task: number): boolean
   /** Leases of tasks of `namespace/queue`, or of a key of it, `namespace/queue/key`. */
   leasesAt(place: string): number
@@ -211,7 +211,7 @@ export interface Machine {
   heldAt(key: string): string | undefined
   /** The key of the task that comes before it, of those with the same ordering key. */
   aheadOf(task: TaskRecord): string | undefined
-  heldPlaces(): string[]
+  waitLists(): string[]
   /** `queue`: of those of `namespace/queue` only. */
   heldCount(place: string, queue?: string): number
   /** Of the tasks that were released from a place, those that still wait in the lanes. */

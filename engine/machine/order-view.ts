@@ -2,14 +2,14 @@
 // Owns: when a task is known to wait, whether it is its turn, who comes next.  Does not: keep the
 // order (order.ts).
 
-import { heldSpot, heldSpotOf, lineUp } from './queue-assignment.ts'
 import type { DueRow } from './machine.ts'
+import { heldPosition, heldPositionOf, lineUp } from './queue-assignment.ts'
 import type { TaskRecord } from './records.ts'
 import type { State } from './state.ts'
 import { dueExtraOf, timerOfTask } from './tasks.ts'
 
 /** Due tasks wait here until it is their turn. No namespace has such a name. */
-export const orderPlace = 'order|'
+export const orderWaitList = 'order|'
 
 /** A record has this timer now; what is due beyond the window is known when its row is loaded. */
 export function noteTurn(state: State, row: DueRow): void {
@@ -23,7 +23,7 @@ export function restoreHolder(state: State, task: TaskRecord): void {
   else state.leases.add(task)
 }
 
-/** O7: another task of its key is under way, or comes before it. */
+/** ORDER-7: another task of its key is under way, or comes before it. */
 export function isOutOfTurn(state: State, task: TaskRecord, clockMs: number): boolean {
   if (task.definition.extra?.orderingKey === undefined) return false
   const turn = dueExtraOf(task)?.turn
@@ -51,14 +51,14 @@ export function lineUpInTurn(state: State, row: DueRow, asOfMs: number): void {
   const isFree = state.leases.countAt(turn.among) === 0
   if (isFree && !state.order.isBehind(turn, row.number, asOfMs)) lineUp(state.ready, row)
   else {
-    state.ready.park(row.key, orderPlace, heldSpotOf(row))
+    state.ready.park(row.key, orderWaitList, heldPositionOf(row))
     state.order.lastDueMs = Math.max(state.order.lastDueMs, row.dueMs)
   }
 }
 
 /** A task that was taken out of turn waits aside. */
 export function holdForTurn(state: State, task: TaskRecord): void {
-  state.ready.hold(task.key, orderPlace, heldSpot(task))
+  state.ready.hold(task.key, orderWaitList, heldPosition(task))
   state.order.lastDueMs = Math.max(state.order.lastDueMs, task.nextAttemptAtMs)
 }
 
@@ -66,7 +66,7 @@ export function holdForTurn(state: State, task: TaskRecord): void {
 export function callNext(state: State, among: string | undefined): void {
   if (among === undefined || state.leases.countAt(among) > 0) return
   for (const row of state.order.of(among)) {
-    if (state.ready.placeOf(row.key) === orderPlace) {
+    if (state.ready.placeOf(row.key) === orderWaitList) {
       state.ready.unhold(row.key)
       lineUp(state.ready, row)
       return

@@ -4,12 +4,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
 import type { Command } from './command.ts'
+import type { TaskRecord } from './records.ts'
+import { plainDefinition } from './tasks.ts'
 import { ModelShell } from './testing/model-shell.ts'
 import { isItsTurn } from './testing/order-model.ts'
 import { anyDefinition } from './testing/plain-definition.ts'
 import { randomBatch } from './testing/random-commands.ts'
-import type { TaskRecord } from './records.ts'
-import { plainDefinition } from './tasks.ts'
 
 const seeds = Number(process.env['SEEDS'] ?? 60)
 
@@ -36,7 +36,7 @@ function play(seed: number): number {
         const task = before[at]
         if (task === undefined) continue
         if (outcome.granted?.includes(position) === true) {
-          assert.ok(isItsTurn(task, before, clockMs), `O7: ${key} began out of turn`)
+          assert.ok(isItsTurn(task, before, clockMs), `ORDER-7: ${key} began out of turn`)
           if (task.definition.extra?.orderingKey !== undefined) granted += 1
         }
         // What missed its start ends by the grant, and the next one of its key may begin.
@@ -57,7 +57,7 @@ function pick(task: TaskRecord): Partial<TaskRecord> {
   return { lease: task.lease, state: task.state, nextAttemptAtMs: task.nextAttemptAtMs }
 }
 
-test('O7: no attempt begins out of turn, whatever the leader offers and whoever restarts', () => {
+test('ORDER-7: no attempt begins out of turn, whatever the leader offers and whoever restarts', () => {
   let granted = 0
   for (let seed = 1; seed <= seeds; seed += 1) {
     try {

@@ -2,11 +2,11 @@
 // of creation.
 // Owns: for each key, which of its tasks wait for an attempt.  Does not: know what is under way
 // (the leases do), hold records.
-//   O7. An attempt begins only if no task of the same key is under way and none waits that comes
-//       before it: in grants.ts, on every replica alike, whatever the leader thought.
-//   O8. What waits between two attempts is known from the start on (its row says that it holds up
-//       others); what waits for its first one is known when it is due: its row is in the wheel by
-//       then. So all replicas know the same of all that is due.
+//   ORDER-7. An attempt begins only if no task of the same key is under way and none waits that
+//       comes before it: in grants.ts, on every replica alike, whatever the leader thought.
+//   ORDER-8. What waits between two attempts is known from the start on (its row says that it holds
+//       up others); what waits for its first one is known when it is due: its row is in the wheel
+//       by then. So all replicas know the same of all that is due.
 
 import { assert } from '#base/assert'
 import type { DueRow } from './machine.ts'
@@ -85,7 +85,11 @@ export class Order {
         const next = rows[at + 1]
         if (next === undefined) continue
         const { atMs } = next.extra.turn
-        assert(isBefore(row, atMs, next.number), 'O7: tasks of a key are in order', () => among)
+        assert(
+          isBefore(row, atMs, next.number),
+          'ORDER-7: tasks of a key are in order',
+          () => among,
+        )
       }
     }
   }

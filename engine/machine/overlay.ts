@@ -2,12 +2,13 @@
 // Owns: what changed since the last flush (dirty), what a flush under way writes (frozen), and a
 // bounded cache of records that equal their facts (clean).  Does not: change records (state.ts) or
 // write them.
-//   O1. A read sees dirty, then frozen, then clean, then the facts; the newest wins.
-//   O2. A record that was created and removed between two flushes is never written.
-//   O3. `storedDue` is the row that the index holds once the flush under way has been written.
-//   O4. What the cache holds or forgets changes no outcome.
-//   O5. A flush writes records as they were when it began, however late it comes to them: one that
-//       changes meanwhile leaves a copy behind.
+//   OVERLAY-1. A read sees dirty, then frozen, then clean, then the facts; the newest wins.
+//   OVERLAY-2. A record that was created and removed between two flushes is never written.
+//   OVERLAY-3. `storedDue` is the row that the index holds once the flush under way has been
+//       written.
+//   OVERLAY-4. What the cache holds or forgets changes no outcome.
+//   OVERLAY-5. A flush writes records as they were when it began, however late it comes to them:
+//       one that changes meanwhile leaves a copy behind.
 
 import { assert } from '#base/assert'
 import { SlotMap } from '#base/slot-map'
@@ -40,7 +41,7 @@ export interface CleanBounds {
 export interface OverlayChange<R, P, T extends string> {
   readonly type: T
   readonly key: string
-  /** Undefined: remove. It is replaced by a copy when the live one changes (O5). */
+  /** Undefined: remove. It is replaced by a copy when the live one changes (OVERLAY-5). */
   record: R | undefined
   /** `partOf` of the record that is stored now; undefined: none is. */
   readonly stored: P | undefined
@@ -49,8 +50,8 @@ export interface OverlayChange<R, P, T extends string> {
 }
 
 /**
- * The same before it is flushed: `removeDue` is the row that the index holds (O3), `putDue` the
- * record's timer, the same or not.
+ * The same before it is flushed: `removeDue` is the row that the index holds (OVERLAY-3), `putDue`
+ * the record's timer, the same or not.
  */
 interface Unwritten<R, P, T extends string> extends OverlayChange<R, P, T> {
   /** Whether the facts hold a record under this key, the flush under way included. */
@@ -141,7 +142,7 @@ export class Overlay<
     return due
   }
 
-  /** A stored record lies on disk as it is now, or is on its way there (O3). */
+  /** A stored record lies on disk as it is now, or is on its way there (OVERLAY-3). */
   #mark(record: R, { due, isStored }: { readonly due: D; readonly isStored: boolean }): void {
     const bytes = this.#kind.bytesOf(record)
     this.#dirty.set(record.key, {
@@ -236,7 +237,7 @@ export class Overlay<
       bytes += change.bytes
       const expected = record === undefined ? 0 : this.#kind.bytesOf(record)
       assert(change.bytes === expected, 'a change knows its bytes', () => key)
-      assert(record !== undefined || isStored, 'O2: only stored records are removed')
+      assert(record !== undefined || isStored, 'OVERLAY-2: only stored records are removed')
       const due = record === undefined ? undefined : this.#kind.timerOf(record)
       assert(isSameRow(putDue, due), 'a change knows the timer of its record', () => key)
       assert(this.#readClean(key) === undefined, 'a dirty record is not clean', () => key)

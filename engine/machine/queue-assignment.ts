@@ -3,7 +3,7 @@
 
 import { noShare, type Share } from './fair-queue.ts'
 import type { DueExtra, DueRow } from './machine.ts'
-import type { ReadyLanes, Spot } from './ready.ts'
+import type { QueuePosition, ReadyLanes } from './ready.ts'
 import type { TaskRecord } from './records.ts'
 import { dueExtraOf, laneOf } from './tasks.ts'
 
@@ -22,7 +22,7 @@ export function lineUpAgain(ready: ReadyLanes, task: TaskRecord): void {
 }
 
 /** At a place a task shares with others of its queue, whether it names a key or not. */
-export function heldSpot(task: TaskRecord): Spot {
+export function heldPosition(task: TaskRecord): QueuePosition {
   const { key, definition } = task
   const { queue, priority } = definition
   const { fairnessKey = '', weight = 1 } = dueExtraOf(task) ?? {}
@@ -31,7 +31,7 @@ export function heldSpot(task: TaskRecord): Spot {
 }
 
 /** The same, for a task whose record was not read. */
-export function heldSpotOf({ key, priority, extra }: DueRow): Spot {
+export function heldPositionOf({ key, priority, extra }: DueRow): QueuePosition {
   const { queue = '', fairnessKey = '', weight = 1 } = extra ?? {}
   return { lane: priority, share: { among: queueOf(key, queue), key: fairnessKey, weight } }
 }

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
 import { noShare } from './fair-queue.ts'
-import { ReadyLanes, workPlace } from './ready.ts'
+import { ReadyLanes, workerWaitList } from './ready.ts'
 
 const spot = { lane: 0, share: noShare }
 
@@ -31,22 +31,22 @@ test('what waits for a worker is no pause: counted as free, taken from its place
   const lanes = new ReadyLanes(1)
   for (const key of ['a', 'b', 'c']) lanes.add(key, 0)
   for (const key of ['a', 'b', 'c']) assert.equal(lanes.take(0), key)
-  lanes.hold('a', `${workPlace}n/q/`, spot)
+  lanes.hold('a', `${workerWaitList}n/q/`, spot)
   lanes.hold('b', 'n/q', spot)
-  lanes.hold('c', `${workPlace}n/q/`, spot)
+  lanes.hold('c', `${workerWaitList}n/q/`, spot)
   const sample = lanes.sample(10)
   assert.deepEqual([sample.freeCount, sample.free], [2, ['a', 'c']])
   assert.deepEqual([sample.heldCount, sample.held], [1, ['b']])
-  assert.equal(lanes.takeHeld(`${workPlace}n/q/`, 0), 'a')
+  assert.equal(lanes.takeHeld(`${workerWaitList}n/q/`, 0), 'a')
   lanes.checkInvariants()
-  assert.equal(lanes.takeHeld(`${workPlace}n/q/`, 0), 'c')
-  assert.equal(lanes.takeHeld(`${workPlace}n/q/`, 0), undefined)
+  assert.equal(lanes.takeHeld(`${workerWaitList}n/q/`, 0), 'c')
+  assert.equal(lanes.takeHeld(`${workerWaitList}n/q/`, 0), undefined)
   assert.equal(lanes.settle('c'), true, 'it was out')
   lanes.checkInvariants()
 })
 
 // A follower adds what is due and forgets what the leader's grants name; it never takes.
-test('a follower keeps about as many entries as keys that wait (Q3)', () => {
+test('a follower keeps about as many entries as keys that wait (READY-3)', () => {
   const lanes = new ReadyLanes(10)
   const prng = createPrng(1)
   const waiting: string[] = []
@@ -100,7 +100,7 @@ test('lanes against a list: first in, first out, whatever was forgotten in betwe
   }
 })
 
-test('Q4: what is held waits at its place until that is released, or its record changes', () => {
+test('READY-4: what is held waits at its place until that is released, or its record changes', () => {
   const lanes = new ReadyLanes(2)
   for (const key of ['a', 'b', 'c', 'd']) lanes.add(key, 1)
   const hold = (key: string, place: string): void => {
@@ -112,13 +112,13 @@ test('Q4: what is held waits at its place until that is released, or its record 
   hold('c', 'x')
   lanes.add('a', 1)
   lanes.checkInvariants()
-  assert.deepEqual([lanes.size, lanes.heldPlaces(), lanes.heldCount('x')], [1, ['x', 'y'], 2])
+  assert.deepEqual([lanes.size, lanes.waitLists(), lanes.heldCount('x')], [1, ['x', 'y'], 2])
   lanes.forget('b')
-  assert.deepEqual(lanes.heldPlaces(), ['x'])
+  assert.deepEqual(lanes.waitLists(), ['x'])
   assert.equal(lanes.release({ place: 'x', lane: 1 }, 1), 1)
   assert.deepEqual([lanes.size, lanes.heldCount('x'), lanes.releasedCount('x')], [2, 1, 1])
   lanes.leave('c')
-  assert.deepEqual(lanes.heldPlaces(), [])
+  assert.deepEqual(lanes.waitLists(), [])
   assert.equal(lanes.unhold('c'), false)
   lanes.add('c', 1)
   assert.deepEqual([lanes.take(1), lanes.take(1), lanes.take(1)], ['d', 'a', 'c'])

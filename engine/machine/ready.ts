@@ -1,10 +1,11 @@
 // What is due and waits to be handed out by the leader: lanes by urgency, each a line with turns.
 // Owns: hints.  Does not: know what is true; who takes a key judges it by the record.
 // A follower never takes: keys leave the set when their grant applies.
-//   Q1. A key is ready, or taken, or held, or none of it; never two of them.
-//   Q2. Every ready or held key has an entry in a lane.
-//   Q3. A flow has at most twice as many entries as keys that wait, and a constant.
-//   Q4. A held key is at one place, and comes back when that is released or its record changes.
+//   READY-1. A key is ready, or taken, or held, or none of it; never two of them.
+//   READY-2. Every ready or held key has an entry in a lane.
+//   READY-3. A flow has at most twice as many entries as keys that wait, and a constant.
+//   READY-4. A held key is at one place, and comes back when that is released or its record
+//       changes.
 
 import { assert } from '#base/assert'
 import { deadKept, type Flow, Line, noShare, type Share, type Whereabouts } from './fair-queue.ts'
@@ -23,13 +24,13 @@ export interface DueSample {
  * Places that begin so hold nothing back: what is there waits for a worker that asks for it. No
  * namespace has such a character, and places of pauses begin with one.
  */
-export const workPlace = 'work|/'
+export const workerWaitList = 'work|/'
 
 /** What comes back from a place takes turns with the rest as if it were a queue of its own. */
 const backFrom = 'back|'
 
 /** Where a key stands in line. */
-export interface Spot {
+export interface QueuePosition {
   readonly lane: number
   readonly share: Share
   /** Held there, it comes back to this lane; absent: to the same one. */
@@ -123,16 +124,16 @@ export class ReadyLanes {
   }
 
   /** A key that was taken waits at `place` until that is released. */
-  hold(key: string, name: string, { lane, share, home = lane }: Spot): void {
+  hold(key: string, name: string, { lane, share, home = lane }: QueuePosition): void {
     const origin = this.#taken.get(key)
-    assert(origin !== undefined, 'Q1: what is held was taken', () => key)
+    assert(origin !== undefined, 'READY-1: what is held was taken', () => key)
     this.#taken.delete(key)
     let place = this.#places.get(name)
     if (place === undefined) {
       place = this.#newPlace(name, this.#held)
       this.#places.set(name, place)
     }
-    const atWork = name.startsWith(workPlace)
+    const atWork = name.startsWith(workerWaitList)
     if (atWork) this.#atWork += 1
     // A worker that asks for it later gets it as what it is: released already.
     const kept = atWork && origin !== '' ? { ...share, among: backFrom + origin } : share
@@ -142,7 +143,7 @@ export class ReadyLanes {
   }
 
   /** A key that does not wait yet waits at a place from now on. */
-  park(key: string, name: string, spot: Spot): void {
+  park(key: string, name: string, spot: QueuePosition): void {
     if (this.has(key)) return
     this.#taken.set(key, '')
     this.hold(key, name, spot)
@@ -154,7 +155,7 @@ export class ReadyLanes {
   }
 
   /** Places at which keys are held. */
-  heldPlaces(): string[] {
+  waitLists(): string[] {
     return [...this.#places.keys()]
   }
 
@@ -199,7 +200,7 @@ export class ReadyLanes {
     if (flow === undefined) return false
     this.#homes.delete(key)
     const { place } = flow.group.line
-    if (place.startsWith(workPlace)) this.#atWork -= 1
+    if (place.startsWith(workerWaitList)) this.#atWork -= 1
     if (this.heldCount(place) === 0) this.#places.delete(place)
     return true
   }
@@ -221,19 +222,23 @@ export class ReadyLanes {
     checkFlows(this.#held)
     assert(this.#lanes.size === this.#ready.size, 'the lanes count their keys')
     for (const key of this.#ready.keys()) {
-      assert(!this.#taken.has(key) && !this.#held.has(key), 'Q1: ready and nothing else', () => key)
+      assert(
+        !this.#taken.has(key) && !this.#held.has(key),
+        'READY-1: ready and nothing else',
+        () => key,
+      )
     }
     let held = 0
     let atWork = 0
     for (const [name, place] of this.#places) {
-      assert(place.size > 0, 'Q4: a place is there while keys are', () => name)
+      assert(place.size > 0, 'READY-4: a place is there while keys are', () => name)
       held += place.size
-      if (name.startsWith(workPlace)) atWork += place.size
+      if (name.startsWith(workerWaitList)) atWork += place.size
     }
     for (const key of this.#held.keys()) {
-      assert(!this.#taken.has(key), 'Q1: held and nothing else', () => key)
+      assert(!this.#taken.has(key), 'READY-1: held and nothing else', () => key)
     }
-    assert(held === this.#held.size, 'Q4: a held key is at one place')
+    assert(held === this.#held.size, 'READY-4: a held key is at one place')
     for (const key of this.#homes.keys()) {
       assert(this.#held.has(key), 'only what is held comes back', () => key)
     }
@@ -251,7 +256,7 @@ export class ReadyLanes {
 
   *#keysAt(work: boolean): Iterable<string> {
     for (const [key, flow] of this.#held) {
-      if (flow.group.line.place.startsWith(workPlace) === work) yield key
+      if (flow.group.line.place.startsWith(workerWaitList) === work) yield key
     }
   }
 }
@@ -299,10 +304,10 @@ function checkFlows(where: Whereabouts): void {
   for (const flow of where.values()) live.set(flow, (live.get(flow) ?? 0) + 1)
   for (const [flow, count] of live) {
     assert(flow.live === count, 'a flow counts its keys', () => flow.name)
-    assert(flow.keys.length <= 2 * count + deadKept, 'Q3: dead entries go', () => flow.name)
+    assert(flow.keys.length <= 2 * count + deadKept, 'READY-3: dead entries go', () => flow.name)
     let found = 0
     for (const key of new Set(flow.keys)) if (where.get(key) === flow) found += 1
-    assert(found === count, 'Q2: a waiting key has an entry', () => flow.name)
+    assert(found === count, 'READY-2: a waiting key has an entry', () => flow.name)
   }
 }
 

@@ -176,11 +176,13 @@ export interface AttemptDetails extends ResultDetails {
   readonly nextAttemptAtMs: number
 }
 
-/** The right to run one attempt (L1–L3). */
+/** The right to run one attempt (LEASE-1–LEASE-3). */
 export interface Lease {
   readonly sessionId: number
   readonly nodeId: number
-  /** Fencing token: the log index of the entry that granted it. Grows with every grant (L2). */
+  /**
+   * Fencing token: the log index of the entry that granted it. Grows with every grant (LEASE-2).
+   */
   readonly token: number
   readonly attempt: number
   readonly grantedAtMs: number
@@ -212,7 +214,7 @@ export type EndReason =
   | 'SKIPPED'
 
 /** A write that was answered, so that its repetition gets the same answer. */
-export interface RequestMark {
+export interface IdempotencyRecord {
   /** 53-bit hash of kind and `request_id`. */
   readonly hash: number
   /** The task's version after it. */
@@ -279,7 +281,7 @@ export interface TaskRecord {
   /** 0 until the task ended. */
   endedAtMs: number
   endReason: EndReason
-  requests: readonly RequestMark[]
+  requests: readonly IdempotencyRecord[]
   readonly origin: TaskOrigin | undefined
   /** What few tasks have. Absent: `plainTask`. */
   extra?: TaskExtra | undefined
@@ -294,7 +296,7 @@ export interface TaskExtra {
   /** Attempts up to the last redrive: they do not count for the retry policy. */
   readonly attemptsBefore: number
   /** The dedupe key that it was made with. */
-  readonly claim: Claim | undefined
+  readonly claim: Reservation | undefined
   /** What it tells of; undefined: it is no callback. */
   readonly cause: CallbackCause | undefined
   /** A later occurrence is to take its place: no attempt follows the one under way. */
@@ -302,12 +304,12 @@ export interface TaskExtra {
   /**
    * The last attempt that a worker put off or gave back: without a record, it may be told again.
    */
-  readonly undone?: UndoneAttempt | undefined
+  readonly undone?: ReleasedAttempt | undefined
   /** When it was put off to at the last time; absent: never, or by who did not say how it ages. */
   readonly agesFromMs?: number | undefined
 }
 
-export interface UndoneAttempt {
+export interface ReleasedAttempt {
   readonly token: number
   readonly outcome: 'NOT_SENT' | 'SNOOZED'
 }
@@ -315,7 +317,7 @@ export interface UndoneAttempt {
 export type DedupeConflict = 'REJECT' | 'RETURN_EXISTING' | 'REPLACE' | 'DEBOUNCE'
 
 /** A dedupe key as a task asks for it. */
-export interface Claim {
+export interface Reservation {
   /** Names the claim in its shard: namespace, queue and dedupe key. */
   readonly key: string
   /** Held this long after the creation; 0: until the task has ended. */
@@ -340,7 +342,7 @@ export interface CallbackCause {
  * A name that is held in the shard: a dedupe key by the task that was made with it, or the request
  * that deleted a task, so that its repetition is known.
  */
-export interface ClaimRecord {
+export interface ReservationRecord {
   readonly key: string
   readonly number: number
   /** Key of the task. */

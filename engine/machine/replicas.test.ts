@@ -6,15 +6,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
 import { tellsOf } from './callbacks.ts'
+import type { AttemptResult, CommandBatch, Outcome } from './command.ts'
 import { countTasks } from './counts.ts'
 import { noSession } from './leases.ts'
 import { limits } from './limits.ts'
-import type { AttemptResult, CommandBatch, Outcome } from './command.ts'
 import type { Machine } from './machine.ts'
-import { ModelShell } from './testing/model-shell.ts'
-import { isItsTurn } from './testing/order-model.ts'
-import { randomBatch, taskKeys } from './testing/random-commands.ts'
-import { startMs } from './testing/random-definition.ts'
 import type { TaskRecord } from './records.ts'
 import { lifeOf } from './schedule-records.ts'
 import {
@@ -23,10 +19,14 @@ import {
   isReady,
   isWaiting,
   scheduleDueMs,
-  timerOfClaim,
+  timerOfReservation,
   timerOfSchedule,
   timerOfTask,
 } from './tasks.ts'
+import { ModelShell } from './testing/model-shell.ts'
+import { isItsTurn } from './testing/order-model.ts'
+import { randomBatch, taskKeys } from './testing/random-commands.ts'
+import { startMs } from './testing/random-definition.ts'
 
 const bounds = {
   upkeepPerEntryMax: 3,
@@ -127,7 +127,7 @@ function playRandomly(world: World, afterEntry: (entry: Entry) => void): void {
   follow(world, Infinity)
 }
 
-test('replicas agree at every index, whatever their history (W4, W5, O4)', () => {
+test('replicas agree at every index, whatever their history (WHEEL-4, WHEEL-5, OVERLAY-4)', () => {
   forEachSeed((world) => {
     playRandomly(world, () => {})
     for (const shell of [world.leader, world.replica]) {
@@ -144,19 +144,19 @@ test('replicas agree at every index, whatever their history (W4, W5, O4)', () =>
   })
 })
 
-/** What a flush left behind: each index has its row per record, the counters fit (N1). */
+/** What a flush left behind: each index has its row per record, the counters fit (COUNT-1). */
 function assertFactsAreWhole({ facts, machine }: ModelShell): void {
   const tasks = facts.tasks()
   const rows = [
     ...tasks.map(timerOfTask),
     ...facts.schedules().flatMap((schedule) => timerOfSchedule(schedule) ?? []),
-    ...facts.claims().flatMap((claim) => timerOfClaim(claim) ?? []),
+    ...facts.claims().flatMap((claim) => timerOfReservation(claim) ?? []),
   ]
   rows.sort((a, b) => a.dueMs - b.dueMs || a.number - b.number)
-  assert.deepEqual(facts.dueRows(0, Infinity), rows, 'T2: one row per record')
+  assert.deepEqual(facts.dueRows(0, Infinity), rows, 'TASK-2: one row per record')
   const dead = tasks.flatMap((task) => deadRowOf(task.key, task) ?? [])
   assert.deepEqual(facts.deadRows(), dead, 'one row per dead letter')
-  assert.deepEqual(machine.counts(), countTasks(tasks), 'N1: counted as they are')
+  assert.deepEqual(machine.counts(), countTasks(tasks), 'COUNT-1: counted as they are')
   assertClaimsHold(facts)
   assertRunsAreCounted(facts)
   assert.equal(machine.taskCount, tasks.length)
@@ -164,7 +164,7 @@ function assertFactsAreWhole({ facts, machine }: ModelShell): void {
   assert.equal(machine.dirtyBytes, 0)
 }
 
-/** J3, the slow way: what a schedule says of its runs is what their records say. */
+/** SCHEDULE-3, the slow way: what a schedule says of its runs is what their records say. */
 function assertRunsAreCounted(facts: ModelShell['facts']): void {
   const tasks = facts.tasks()
   for (const schedule of facts.schedules()) {
@@ -173,29 +173,31 @@ function assertRunsAreCounted(facts: ModelShell['facts']): void {
       .filter(({ origin }) => origin?.run?.scheduleNumber === schedule.number)
       .filter((task) => !hasEnded(task) && (task.extra?.redriveCount ?? 0) === 0)
       .map((task) => task.origin?.nominalMs)
-    assert.equal(life.runningCount, running.length, `J3: runs of ${schedule.key}`)
-    assert.deepEqual(new Set(life.runs), new Set(running), `J3: runs of ${schedule.key}`)
+    assert.equal(life.runningCount, running.length, `SCHEDULE-3: runs of ${schedule.key}`)
+    assert.deepEqual(new Set(life.runs), new Set(running), `SCHEDULE-3: runs of ${schedule.key}`)
     const { counts } = life
     const over = counts.completed + counts.failed + counts.cancelled
     const isNew = schedule.life !== undefined && counts.runs === schedule.firedCount
-    if (isNew) assert.ok(over + life.runningCount <= counts.runs, 'J3: counted once')
+    if (isNew) assert.ok(over + life.runningCount <= counts.runs, 'SCHEDULE-3: counted once')
   }
 }
 
-/** C1, the slow way: what was made until its end holds its key, alone, as long as it lives. */
+/**
+ * DEDUPE-1, the slow way: what was made until its end holds its key, alone, as long as it lives.
+ */
 function assertClaimsHold(facts: ModelShell['facts']): void {
   const holders = new Map<string, string>()
   for (const task of facts.tasks()) {
     const claim = task.extra?.claim
     if (claim === undefined || claim.windowMs > 0 || hasEnded(task)) continue
-    assert.equal(holders.get(claim.key), undefined, `C1: one holder of ${claim.key}`)
+    assert.equal(holders.get(claim.key), undefined, `DEDUPE-1: one holder of ${claim.key}`)
     holders.set(claim.key, task.key)
-    const held = facts.readClaim(claim.key)
+    const held = facts.readReservation(claim.key)
     assert.equal(held?.task, task.key)
     assert.equal(held?.untilMs, 0)
   }
   for (const { key, task, untilMs } of facts.claims()) {
-    if (untilMs === 0) assert.equal(holders.get(key), task, 'C1: an end sets its key free')
+    if (untilMs === 0) assert.equal(holders.get(key), task, 'DEDUPE-1: an end sets its key free')
   }
 }
 
@@ -231,7 +233,7 @@ function assertAllReadyAreOffered({ facts, machine }: ModelShell): void {
 // ---- what no entry may
 // break
 
-test('one terminal result, growing tokens, never early (T1, L2, A1, A2)', () => {
+test('one terminal result, growing tokens, never early (TASK-1, LEASE-2, ATTEMPT-1, ATTEMPT-2)', () => {
   const met = new Set<string>()
   forEachSeed((world) => {
     playRandomly(world, (entry) => {
@@ -293,7 +295,7 @@ function checkEntry(world: World, entry: Entry): void {
   world.seen = now
 }
 
-/** K1: what ended since the last entry, and was to be told, is told. */
+/** CALLBACK-1: what ended since the last entry, and was to be told, is told. */
 function checkCallbacks(world: World, now: ReadonlyMap<string, TaskRecord>): void {
   for (const [key, task] of now) {
     const before = world.seen.get(key)
@@ -305,11 +307,11 @@ function checkCallbacks(world: World, now: ReadonlyMap<string, TaskRecord>): voi
     const expected = (task.definition.extra?.callbacks ?? []).filter((callback) => {
       return callback.events.some((event) => tellsOf(task).includes(event))
     })
-    assert.ok(told.length >= expected.length, `K1: the end of ${key} is told`)
+    assert.ok(told.length >= expected.length, `CALLBACK-1: the end of ${key} is told`)
   }
 }
 
-/** T1: an end is immutable, and stays readable as long as promised. */
+/** TASK-1: an end is immutable, and stays readable as long as promised. */
 function checkFate(
   world: World,
   entry: Entry,
@@ -339,9 +341,9 @@ function checkFate(
     const asked = entry.batch.commands.some((command, position) => {
       return command.type === 'RetryTask' && command.key === before.key && isOk(entry, position)
     })
-    assert.ok(asked, 'T1: only a client starts a task anew')
+    assert.ok(asked, 'TASK-1: only a client starts a task anew')
   } else if (hasEnded(before)) {
-    assert.deepEqual(task, before, 'T1: a terminal result is immutable')
+    assert.deepEqual(task, before, 'TASK-1: a terminal result is immutable')
   }
   assert.ok(task.version >= before.version)
   // An attempt counts from its grant, and no more when it turns out that nothing was sent.
@@ -360,14 +362,14 @@ function checkAttempts(world: World, task: TaskRecord): void {
   const token = task.lease?.token ?? task.attempts.at(-1)?.token ?? 0
   const last = world.lastTokens.get(task.number) ?? 0
   // Without a lease the last one may have left no trace: it was never used.
-  assert.ok(token >= last || task.lease === undefined, 'L2: tokens grow')
+  assert.ok(token >= last || task.lease === undefined, 'LEASE-2: tokens grow')
   world.lastTokens.set(task.number, Math.max(token, last))
   const before = world.seen.get(task.key)
   if (before === undefined || before.number !== task.number) return
   if (task.version !== before.version + 1 || before.lease === undefined) return
   const isOnce = before.definition.guarantee === 'AT_MOST_ONCE'
   const again = task.state === 'RETRYING' && task.attempts.length > before.attempts.length
-  assert.ok(!isOnce || !again, 'A2: not attempted twice')
+  assert.ok(!isOnce || !again, 'ATTEMPT-2: not attempted twice')
 }
 
 function checkResults(world: World, entry: Entry): void {
@@ -381,7 +383,7 @@ function checkResults(world: World, entry: Entry): void {
   }
 }
 
-/** L4: what counted is recorded under the very lease that the result named. */
+/** LEASE-4: what counted is recorded under the very lease that the result named. */
 function checkResult(world: World, sessionId: number, result: AttemptResult): void {
   const before = [...world.seen.values()].find((task) => task.number === result.task)
   const task = before === undefined ? undefined : world.leader.machine.readTask(before.key)
@@ -389,7 +391,7 @@ function checkResult(world: World, sessionId: number, result: AttemptResult): vo
   const recorded = task.attempts.find((attempt) => attempt.token === result.token)
   if (result.outcome === 'ACCEPTED') {
     const isOver = recorded !== undefined || task.lease?.token !== result.token
-    assert.ok(isOver || task.lease?.sessionId === noSession, 'L6: its receiver has it')
+    assert.ok(isOver || task.lease?.sessionId === noSession, 'LEASE-6: its receiver has it')
     return
   }
   if (result.outcome === 'NOT_SENT' || result.outcome === 'SNOOZED') {
@@ -397,11 +399,11 @@ function checkResult(world: World, sessionId: number, result: AttemptResult): vo
     assert.ok(recorded === undefined || hasEnded(task), 'what was not sent is no attempt')
     return
   }
-  assert.equal(recorded?.outcome, result.outcome, 'L4: only the lease in force counts')
-  assert.equal(recorded?.sessionId, sessionId, 'L4: only its session reports')
+  assert.equal(recorded?.outcome, result.outcome, 'LEASE-4: only the lease in force counts')
+  assert.equal(recorded?.sessionId, sessionId, 'LEASE-4: only its session reports')
 }
 
-/** A1: what was granted was due by the clock of that moment. */
+/** ATTEMPT-1: what was granted was due by the clock of that moment. */
 function checkGrants(world: World, entry: Entry): void {
   const { machine } = world.leader
   const index = machine.appliedIndex
@@ -415,8 +417,8 @@ function checkGrants(world: World, entry: Entry): void {
       if (before === undefined || task?.lease?.token !== index) continue
       if (task.version !== before.version + 1) continue
       assert.ok(isWaiting(before))
-      assert.ok(before.nextAttemptAtMs <= machine.clockMs, 'A1: never early')
-      assert.ok(before.definition.fireAtMs <= machine.clockMs, 'A1: never early')
+      assert.ok(before.nextAttemptAtMs <= machine.clockMs, 'ATTEMPT-1: never early')
+      assert.ok(before.definition.fireAtMs <= machine.clockMs, 'ATTEMPT-1: never early')
       assert.equal(task.attemptCount, before.attemptCount + 1)
     }
   }

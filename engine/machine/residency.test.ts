@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Slab } from '#base/slab'
-import { keepNear } from './residency.ts'
 import type { TaskRecord } from './records.ts'
+import { keepNear } from './residency.ts'
 import { plainDefinition, taskAsMade } from './tasks.ts'
 
 const entry = Buffer.alloc(1 << 20, 7)

@@ -1,5 +1,6 @@
 // Which tasks stay in memory when they are written, and without what.
-// Owns: the choice.  Does not: bound how many there are (overlay.ts). It changes no outcome (O4).
+// Owns: the choice.  Does not: bound how many there are (overlay.ts). It changes no outcome
+// (OVERLAY-4).
 
 import type { Slab } from '#base/slab'
 import type { TaskRecord } from './records.ts'

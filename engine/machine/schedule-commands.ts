@@ -1,11 +1,10 @@
 // What is said about schedules: define, step, pause, resume, trigger, remove.
 // Owns: conditions and answers of these commands.  Does not: compute times (the leader does), know
 // what an overlap policy means (schedule-runs.ts).
-//   J4. A step is taken once: only by the version, the next time and the last end that it was made
-//       for. So none is missed and none doubled, whoever leads.
-//   J5. What was due by the old definition is done by the change that replaces it.
+//   SCHEDULE-4. A step is taken once: only by the version, the next time and the last end that it
+//       was made for. So none is missed and none doubled, whoever leads.
+//   SCHEDULE-5. What was due by the old definition is done by the change that replaces it.
 
-import { remembered, rememberCreation, rememberRequest, wasMade } from './idempotency.ts'
 import type {
   DefineSchedule,
   Outcome,
@@ -18,9 +17,10 @@ import type {
   TriggerSchedule,
 } from './command.ts'
 import { settleEnded } from './ended.ts'
+import { rememberCreation, remembered, rememberRequest, wasMade } from './idempotency.ts'
 import { limits } from './limits.ts'
 import { occurrenceKey } from './occurrence-name.ts'
-import type { ClaimRecord, TaskDefinition, TaskRecord } from './records.ts'
+import type { ReservationRecord, TaskDefinition, TaskRecord } from './records.ts'
 import {
   freshLife,
   lifeOf,
@@ -46,8 +46,8 @@ import {
   findMark,
   insertSchedule,
   ok,
-  reuseRefusal,
   removeSchedule,
+  reuseRefusal,
   type State,
   takeNumber,
   withMark,
@@ -69,7 +69,7 @@ export function stepSchedule(state: State, { key, step }: StepSchedule): Outcome
   return isTaken ? ok(version) : { ok: false, code: 'STALE_OCCURRENCE', version }
 }
 
-/** J4. */
+/** SCHEDULE-4. */
 function isCurrent(schedule: ScheduleRecord, step: ScheduleStep): boolean {
   const life = lifeOf(schedule)
   if (schedule.version !== step.expectedVersion) return false
@@ -338,7 +338,7 @@ export function removeScheduleRecord(state: State, command: RemoveSchedule): Out
 }
 
 /** What the request was told when it removed the schedule. */
-function repeatedRemoval({ task, attempt = 0, cancelled = 0 }: ClaimRecord): Outcome {
+function repeatedRemoval({ task, attempt = 0, cancelled = 0 }: ReservationRecord): Outcome {
   const changed = { ...ok(0, true), changedCount: cancelled }
   return attempt === 0 ? changed : { ...changed, inFlightAttempt: attempt, inFlightTask: task }
 }
@@ -370,7 +370,7 @@ export function triggerSchedule(state: State, command: TriggerSchedule): Outcome
   })
   if (hash !== 0) {
     const made = runs.map(({ nominalMs }) => ({ hash, nominalMs }))
-    const triggers = [...lifeOf(schedule).triggers, ...made].slice(-limits.requestMarksMax)
+    const triggers = [...lifeOf(schedule).triggers, ...made].slice(-limits.idempotencyRecordsMax)
     changeLife(state, schedule, { triggers })
   }
   settleEnd(state, schedule)

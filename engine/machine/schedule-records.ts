@@ -1,7 +1,13 @@
 // The record of a schedule: its definition, how far it is, its runs, its counts.
 // Owns: the types.  Does not: change them (schedules.ts, schedule-runs.ts).
 
-import type { Callback, RequestMark, RunSource, SkipReason, TaskDefinition } from './records.ts'
+import type {
+  Callback,
+  IdempotencyRecord,
+  RunSource,
+  SkipReason,
+  TaskDefinition,
+} from './records.ts'
 
 export type OverlapPolicy =
   | 'SKIP'
@@ -151,7 +157,7 @@ export interface ScheduleRecord {
   firedCount: number
   readonly createdAtMs: number
   updatedAtMs: number
-  requests: readonly RequestMark[]
+  requests: readonly IdempotencyRecord[]
   /** Absent: made by an older build, and not touched since: `oldLife`. */
   life?: ScheduleLife | undefined
 }

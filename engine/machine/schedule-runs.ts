@@ -1,17 +1,17 @@
 // Runs of schedules: what becomes of an occurrence, and what follows when a run is over.
 // Owns: overlap policies, the buffer, the counts, pausing after failures.  Does not: know when an
 // occurrence is (the leader does), what clients say (schedule-commands.ts).
-//   J1. An occurrence is one task, named for its schedule and its nominal time: decided twice, it
-//       is made once.
-//   J2. An occurrence that does not run is a SKIPPED record with its reason, or within the range of
-//       one.
-//   J3. Each run is counted once when it starts and once when it is over; what is redriven later is
-//       not the schedule's any more.
+//   SCHEDULE-1. An occurrence is one task, named for its schedule and its nominal time: decided
+//       twice, it is made once.
+//   SCHEDULE-2. An occurrence that does not run is a SKIPPED record with its reason, or within the
+//       range of one.
+//   SCHEDULE-3. Each run is counted once when it starts and once when it is over; what is redriven
+//       later is not the schedule's any more.
 
 import { insertCallback } from './callbacks.ts'
+import type { RunAnswer, StepItem } from './command.ts'
 import { limits } from './limits.ts'
 import { occurrenceKey } from './occurrence-name.ts'
-import type { RunAnswer, StepItem } from './command.ts'
 import type { RunOrigin, RunSource, SkipReason, TaskDefinition, TaskRecord } from './records.ts'
 import {
   type BufferedRun,
@@ -207,7 +207,9 @@ export function skipOffer(
   return 'SKIPPED'
 }
 
-/** J2. One record for a range of more than one, named for its last; its times can be told. */
+/**
+ * SCHEDULE-2. One record for a range of more than one, named for its last; its times can be told.
+ */
 export function skip(
   state: State,
   schedule: ScheduleRecord,

@@ -13,18 +13,17 @@ import {
   noteSchedule,
   noteScheduleChanged,
 } from './events.ts'
-import { keepNear } from './residency.ts'
 import { LeaseIndex } from './leases.ts'
 import { limits } from './limits.ts'
-import { lineUpTask } from './queue-assignment.ts'
-import type { DueRow, FactReader, Outcome, RevokedLease, StoredTaskPart } from './machine.ts'
-import { Order } from './order.ts'
+import type { DueRow, Outcome, RecordReader, RevokedLease, StoredTaskPart } from './machine.ts'
 import { callNext, noteTurn } from './order-view.ts'
+import { Order } from './order.ts'
 import { Overlay } from './overlay.ts'
+import { lineUpTask } from './queue-assignment.ts'
 import { ReadyLanes } from './ready.ts'
 import type {
-  ClaimRecord,
-  RequestMark,
+  IdempotencyRecord,
+  ReservationRecord,
   SessionRecord,
   ShardMeta,
   TaskDefinition,
@@ -32,6 +31,7 @@ import type {
   TaskRecord,
   TaskState,
 } from './records.ts'
+import { keepNear } from './residency.ts'
 import type { BufferedRun, ScheduleRecord } from './schedule-records.ts'
 import { SessionTable } from './session-table.ts'
 import * as tasks from './tasks.ts'
@@ -63,7 +63,7 @@ export interface State {
   readonly digest: Digest
   readonly tasks: Overlay<TaskRecord, StoredTaskPart, DueRow, 'task'>
   readonly schedules: Overlay<ScheduleRecord, undefined, DueRow | undefined, 'schedule'>
-  readonly claims: Overlay<ClaimRecord, undefined, DueRow | undefined, 'claim'>
+  readonly claims: Overlay<ReservationRecord, undefined, DueRow | undefined, 'claim'>
   readonly counts: TaskCounts
   readonly sessions: SessionTable
   readonly leases: LeaseIndex
@@ -79,7 +79,7 @@ export interface State {
   atMs: number
   upkeepLeft: number
   leasesLostLeft: number
-  /** Tasks that the command being applied has ended (T3). */
+  /** Tasks that the command being applied has ended (TASK-3). */
   readonly ended: TaskRecord[]
   /** Leases that the entry has taken from their executors. */
   revoked: RevokedLease[]
@@ -88,7 +88,7 @@ export interface State {
   touched: string[]
 }
 
-export function createState(facts: FactReader, meta: ShardMeta, bounds: Bounds): State {
+export function createState(facts: RecordReader, meta: ShardMeta, bounds: Bounds): State {
   const sessions = new SessionTable()
   for (const session of meta.sessions) sessions.put({ ...session })
   const timers = new Timers(bounds.sweepFromTimers)
@@ -124,13 +124,13 @@ export function createState(facts: FactReader, meta: ShardMeta, bounds: Bounds):
       },
       { recordsMax: bounds.cleanRecordsMax, bytesMax },
     ),
-    claims: new Overlay<ClaimRecord, undefined, DueRow | undefined, 'claim'>(
+    claims: new Overlay<ReservationRecord, undefined, DueRow | undefined, 'claim'>(
       {
         type: 'claim',
-        timerOf: tasks.timerOfClaim,
+        timerOf: tasks.timerOfReservation,
         partOf: () => undefined,
         bytesOf: () => claimBytes,
-        readFact: (key) => facts.readClaim(key),
+        readFact: (key) => facts.readReservation(key),
         keep: () => true,
       },
       { recordsMax: bounds.cleanRecordsMax, bytesMax },
@@ -298,7 +298,7 @@ export function addExtra(task: TaskRecord, more: Partial<TaskExtra>): void {
   task.extra = { ...(task.extra ?? tasks.plainTask), ...more }
 }
 
-/** Ends a task for good (T1); called inside `changeTask`. */
+/** Ends a task for good (TASK-1); called inside `changeTask`. */
 export function markEnded(state: State, task: TaskRecord, reason: TaskRecord['endReason']): void {
   task.nextAttemptAtMs = 0
   // The shard clock may lag behind when nothing was due for long; retention counts from the later.
@@ -397,9 +397,9 @@ export function ok(version: number, repeated = false): Done {
 
 /** The mark of a request that was answered before; hash 0 stands for no request id. */
 export function findMark(
-  record: { readonly requests: readonly RequestMark[] },
+  record: { readonly requests: readonly IdempotencyRecord[] },
   hash: number,
-): RequestMark | undefined {
+): IdempotencyRecord | undefined {
   return hash === 0 ? undefined : record.requests.find((mark) => mark.hash === hash)
 }
 
@@ -408,7 +408,7 @@ export const requestSpan: number = 2 ** 32
 
 /** The same request id as one that was answered before, and other content: nobody meant that. */
 export function reuseRefusal(
-  record: { readonly requests: readonly RequestMark[]; readonly version: number },
+  record: { readonly requests: readonly IdempotencyRecord[]; readonly version: number },
   hash: number,
 ): Outcome | undefined {
   if (hash === 0) return undefined
@@ -418,9 +418,12 @@ export function reuseRefusal(
   return isReused ? { ok: false, code: 'REQUEST_REUSED', version: record.version } : undefined
 }
 
-export function withMark(marks: readonly RequestMark[], mark: RequestMark): readonly RequestMark[] {
+export function withMark(
+  marks: readonly IdempotencyRecord[],
+  mark: IdempotencyRecord,
+): readonly IdempotencyRecord[] {
   if (mark.hash === 0) return marks
-  return [...marks, mark].slice(-limits.requestMarksMax)
+  return [...marks, mark].slice(-limits.idempotencyRecordsMax)
 }
 
 function digestTask(state: State, task: TaskRecord): void {

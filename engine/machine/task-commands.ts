@@ -4,7 +4,6 @@
 // A request that was answered before gets the same answer, whatever became of the task since.
 
 import { attemptEnded, withAttempt } from './attempts.ts'
-import { holdClaim, holderOf, remembered, rememberRequest, wasMade } from './idempotency.ts'
 import type {
   CancelTask,
   CreateTask,
@@ -13,7 +12,14 @@ import type {
   RunTask,
   UpdateTask,
 } from './command.ts'
-import type { Claim, ClaimRecord, EndReason, TaskDefinition, TaskRecord } from './records.ts'
+import { holdClaim, holderOf, remembered, rememberRequest, wasMade } from './idempotency.ts'
+import type {
+  EndReason,
+  Reservation,
+  ReservationRecord,
+  TaskDefinition,
+  TaskRecord,
+} from './records.ts'
 import {
   addExtra,
   assertDefinition,
@@ -61,7 +67,11 @@ export function createTask(state: State, command: CreateTask): Outcome {
 /** Another task holds the dedupe key. */
 function meetHolder(
   state: State,
-  met: { readonly command: CreateTask; readonly claim: Claim; readonly holder: ClaimRecord },
+  met: {
+    readonly command: CreateTask
+    readonly claim: Reservation
+    readonly holder: ReservationRecord
+  },
 ): Outcome {
   const { command, claim, holder } = met
   const task = state.tasks.read(holder.task)
@@ -110,12 +120,16 @@ function meetHolder(
 }
 
 /** The last edit of a debounced task is delivered, whatever became of the tasks before. */
-function isFollowed({ onConflict, maxWaitMs }: Claim): boolean {
+function isFollowed({ onConflict, maxWaitMs }: Reservation): boolean {
   return onConflict === 'DEBOUNCE' && maxWaitMs !== undefined
 }
 
 /** What came too late for the holder of the key is a task of its own, and holds it from now on. */
-function follow(state: State, { key, definition, requestHash }: CreateTask, claim: Claim): Outcome {
+function follow(
+  state: State,
+  { key, definition, requestHash }: CreateTask,
+  claim: Reservation,
+): Outcome {
   const requests = withMark([], { hash: requestHash, version: 1, attempt: 0 })
   const extra = { ...plainTask, claim }
   const task = insertTask(state, { key, definition, requests, origin: undefined, extra })
@@ -134,11 +148,11 @@ function bounded(
   return { ...definition, fireAtMs: latestMs }
 }
 
-/** The holder of the dedupe key was the answer, and is for every repetition (C1). */
+/** The holder of the dedupe key was the answer, and is for every repetition (DEDUPE-1). */
 function rememberAnswer(
   state: State,
   { requestHash: hash, memoryMs = 0 }: CreateTask,
-  { key }: Claim,
+  { key }: Reservation,
   task: string,
 ): void {
   rememberRequest(state, { key, task, hash, memoryMs })

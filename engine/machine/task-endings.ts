@@ -1,14 +1,14 @@
 // What clients say about tasks that have ended: start one anew, remove its record.
 // Owns: conditions and answers of retry and delete.  Does not: live tasks (task-commands.ts).
 
+import type { DeleteTask, Outcome, RetryTask } from './command.ts'
 import {
   holdClaim,
   holderOf,
-  remembered,
   rememberCreation,
+  remembered,
   rememberRequest,
 } from './idempotency.ts'
-import type { DeleteTask, Outcome, RetryTask } from './command.ts'
 import type { TaskRecord } from './records.ts'
 import {
   addExtra,
@@ -29,7 +29,7 @@ import {
 } from './task-commands.ts'
 import { dueAtMs, hasEnded } from './tasks.ts'
 
-/** FAILED → PENDING, the only way back from an end (T1). Its attempts stay on record. */
+/** FAILED → PENDING, the only way back from an end (TASK-1). Its attempts stay on record. */
 export function retryTask(state: State, command: RetryTask): Outcome {
   const task = state.tasks.read(command.key)
   if (task === undefined) return notFound

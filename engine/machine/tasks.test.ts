@@ -6,19 +6,19 @@ import { AssertionFailure } from '#base/assert'
 import { createPrng } from '#base/prng'
 import type { Command, ScheduleStep } from './command.ts'
 import { createMachine } from './create-machine.ts'
-import { MemoryFacts } from './testing/memory-facts.ts'
-import { ModelShell } from './testing/model-shell.ts'
 import { emptyShardMeta, type TaskState } from './records.ts'
-import { anyDefinition as definition } from './testing/plain-definition.ts'
 import { oldPolicy } from './schedule-records.ts'
 import { isLegal, stateCode } from './tasks.ts'
+import { MemoryRecords } from './testing/memory-facts.ts'
+import { ModelShell } from './testing/model-shell.ts'
+import { anyDefinition as definition } from './testing/plain-definition.ts'
 
 const waiting: readonly TaskState[] = ['PENDING', 'RETRYING']
 const leased: readonly TaskState[] = ['CLAIMED', 'RUNNING']
 const ended: readonly TaskState[] = ['COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED', 'SKIPPED']
 const states = Object.keys(stateCode) as TaskState[]
 
-test('only FAILED leaves its end (T1); leases lead to results, only the untried expire', () => {
+test('only FAILED leaves its end (TASK-1); leases lead to results, only the untried expire', () => {
   assert.equal(states.length, waiting.length + leased.length + ended.length)
   for (const from of states) {
     for (const to of states) {
@@ -39,8 +39,8 @@ test('only FAILED leaves its end (T1); leases lead to results, only the untried 
 
 // If these break: an entry is applied twice or skipped after a restart, or upkeep acts on half its
 // timers.
-test('entries are applied once, in order, with the due index loaded ahead (M1)', () => {
-  const machine = createMachine({ facts: new MemoryFacts(), meta: emptyShardMeta })
+test('entries are applied once, in order, with the due index loaded ahead (APPLY-1)', () => {
+  const machine = createMachine({ facts: new MemoryRecords(), meta: emptyShardMeta })
   const empty = { atMs: 0, commands: [] }
   machine.apply({ index: 1, term: 1 }, empty)
   assert.throws(() => machine.apply({ index: 1, term: 1 }, empty), AssertionFailure)
@@ -62,7 +62,7 @@ test('entries are applied once, in order, with the due index loaded ahead (M1)',
 
 // If this breaks: an upgrade loses what waits for workers, or leaves it behind webhooks for ever.
 test('a row from before there was a lane of work leads there', () => {
-  const facts = new MemoryFacts()
+  const facts = new MemoryRecords()
   const machine = createMachine({ facts, meta: emptyShardMeta })
   const extra = { jitterMs: 0, callbacks: [], basicSpec: new Uint8Array(0), handler: 'mail' }
   const create = { type: 'CreateTask', key: 'n/a', requestHash: 1 } as const
@@ -85,7 +85,7 @@ test('a row from before there was a lane of work leads there', () => {
 
 // If this breaks: what is kept of attempts and requests grows without bound.
 test('a record keeps the last attempts, texts and request marks only', () => {
-  const machine = createMachine({ facts: new MemoryFacts(), meta: emptyShardMeta })
+  const machine = createMachine({ facts: new MemoryRecords(), meta: emptyShardMeta })
   machine.beginLoad(10 ** 9)
   machine.endLoad()
   const retry = { ...definition.retry, maxAttempts: 0 }
@@ -133,8 +133,8 @@ test('a record keeps the last attempts, texts and request marks only', () => {
 })
 
 // If this breaks: a flush is too small or too large, or an evicted record changes what happens.
-test('what waits to be written is counted (O2)', () => {
-  const machine = createMachine({ facts: new MemoryFacts(), meta: emptyShardMeta })
+test('what waits to be written is counted (OVERLAY-2)', () => {
+  const machine = createMachine({ facts: new MemoryRecords(), meta: emptyShardMeta })
   const create = (index: number, key: string): void => {
     const command = { type: 'CreateTask', key, definition, requestHash: 0 } as const
     machine.apply({ index, term: 1 }, { atMs: 0, commands: [command] })
@@ -157,7 +157,7 @@ test('what waits to be written is counted (O2)', () => {
 
 // If this breaks: a leader whose clock is ahead puts off what is due now.
 test('a late run starts by the agreed clock, whatever the proposer shows', () => {
-  const machine = createMachine({ facts: new MemoryFacts(), meta: emptyShardMeta })
+  const machine = createMachine({ facts: new MemoryRecords(), meta: emptyShardMeta })
   machine.beginLoad(10 ** 9)
   machine.endLoad()
   const lyingMs = 500_000

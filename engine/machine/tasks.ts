@@ -1,14 +1,14 @@
 // What a task record means: its legal transitions, its visible state, its one timer.
 // Owns: the table and the pure functions over one record.  Does not: change records (state.ts).
-//   T1. One terminal result, recorded once, never changed: but for a FAILED task that a client
+//   TASK-1. One terminal result, recorded once, never changed: but for a FAILED task that a client
 //       starts anew, which the record counts (`redriveCount`) and which goes on with higher attempt
 //       numbers and tokens. Every other end is for ever.
-//   T2. A record has exactly one timer, a pure function of the record.
+//   TASK-2. A record has exactly one timer, a pure function of the record.
 
 import type { DeadRow, DueExtra, DueRow, StoredTaskPart, TimerKind } from './machine.ts'
 import type {
-  ClaimRecord,
   DefinitionExtra,
+  ReservationRecord,
   TaskDefinition,
   TaskExtra,
   TaskRecord,
@@ -227,7 +227,7 @@ export function timerOfSchedule(schedule: ScheduleRecord): DueRow | undefined {
 }
 
 /** A claim that its task's end sets free has no timer. */
-export function timerOfClaim(claim: ClaimRecord): DueRow | undefined {
+export function timerOfReservation(claim: ReservationRecord): DueRow | undefined {
   if (claim.untilMs === 0) return undefined
   return {
     dueMs: claim.untilMs,

@@ -3,8 +3,8 @@
 // shell hands its rows in), judge whether a timer still means something (its record does).
 // `fire` holds FIRE and SCHEDULE, hints for the leader; popping them changes no fact. `upkeep`
 // holds LEASE, RETENTION and CLAIM, which act in apply.
-//   W6. Every timer of a record that is due before `boundMs` is in a wheel, or was popped; while a
-//       load is under way the rows it has not brought yet are the exception.
+//   WHEEL-6. Every timer of a record that is due before `boundMs` is in a wheel, or was popped;
+//       while a load is under way the rows it has not brought yet are the exception.
 
 import { assert } from '#base/assert'
 import type { DueRow } from './machine.ts'

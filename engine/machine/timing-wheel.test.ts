@@ -87,7 +87,7 @@ function popSome(play: Play): void {
   assert.deepEqual(popped, model.popDue(play.clockMs, limit))
 }
 
-test('the wheel pops what a sorted list would (W3, W5)', () => {
+test('the wheel pops what a sorted list would (WHEEL-3, WHEEL-5)', () => {
   for (let seed = 1; seed <= 150; seed += 1) {
     const prng = createPrng(seed)
     const play: Play = {
@@ -139,7 +139,7 @@ function drain(play: Play): DueRow[] {
 }
 
 // If this breaks: a herd of tasks at midnight stalls the event loop once per slice.
-test('a herd in one millisecond is sorted once, whatever the slices (W5)', () => {
+test('a herd in one millisecond is sorted once, whatever the slices (WHEEL-5)', () => {
   const wheel = new TimingWheel()
   const count = 20_000
   for (let number = count; number > 0; number -= 1) wheel.insert(row(startMs, number))
@@ -152,7 +152,7 @@ test('a herd in one millisecond is sorted once, whatever the slices (W5)', () =>
 })
 
 // If this breaks: a timer set for a time that has passed waits for ever, or jumps the queue.
-test('what is inserted behind the clock is due at once, in its order (W5)', () => {
+test('what is inserted behind the clock is due at once, in its order (WHEEL-5)', () => {
   const wheel = new TimingWheel()
   for (const number of [1, 3, 5]) wheel.insert(row(startMs, number))
   assert.equal(wheel.pop(startMs)?.number, 1)
@@ -168,7 +168,7 @@ test('what is inserted behind the clock is due at once, in its order (W5)', () =
 })
 
 // If this breaks: storage of popped timers is not used again and memory grows with every task.
-test('timers that were popped leave their place to others (W2)', () => {
+test('timers that were popped leave their place to others (WHEEL-2)', () => {
   const wheel = new TimingWheel()
   for (let round = 0; round < 50; round += 1) {
     for (let number = 0; number < 1_000; number += 1) wheel.insert(row(round, number))

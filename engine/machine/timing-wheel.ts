@@ -9,9 +9,9 @@
 //   level 3     64 slots of    17 min    holds what is next. `base` is the first millisecond that
 //   overflow    beyond this block        was not gathered yet.
 //
-//   W2. A timer is in exactly one place: a slot, the run, the late heap or the free list.
-//   W3. pop(clockMs) never yields a timer due after clockMs.
-//   W5. Timers are popped in the order (dueMs, number), whatever the order of insertion.
+//   WHEEL-2. A timer is in exactly one place: a slot, the run, the late heap or the free list.
+//   WHEEL-3. pop(clockMs) never yields a timer due after clockMs.
+//   WHEEL-5. Timers are popped in the order (dueMs, number), whatever the order of insertion.
 
 import { assert } from '#base/assert'
 import type { DueExtra, DueRow, TimerKind } from './machine.ts'
@@ -140,17 +140,20 @@ export class TimingWheel {
     return this.#everywhere().map((timer) => this.#row(timer))
   }
 
-  /** Throws unless every timer is where it belongs (W2) and what is derived agrees. */
+  /** Throws unless every timer is where it belongs (WHEEL-2) and what is derived agrees. */
   checkInvariants(): void {
     const seen = new Set<number>(this.#everywhere())
-    assert(seen.size === this.#count, 'W2: a timer is in one place')
+    assert(seen.size === this.#count, 'WHEEL-2: a timer is in one place')
     for (let slot = 0; slot < slotCount; slot += 1) {
       let earliest = Infinity
       let latest = 0
       for (const timer of this.#slots[slot] as number[]) {
         const due = this.#dueOf(timer)
         assert(due >= this.#base, 'slots hold nothing behind the base')
-        assert(this.#slotFor(due) === slot, 'W2: a timer is in its slot', () => ({ slot, due }))
+        assert(this.#slotFor(due) === slot, 'WHEEL-2: a timer is in its slot', () => ({
+          slot,
+          due,
+        }))
         earliest = Math.min(earliest, due)
         latest = Math.max(latest, due)
       }

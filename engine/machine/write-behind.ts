@@ -1,13 +1,13 @@
 // How the shell flushes what changed and moves the due index into memory.
 // Owns: change sets and the loading window over a State.  Does not: touch a disk.
-//   W7. A row of the index that a newer record contradicts is not loaded: the overlay wins.
+//   WHEEL-7. A row of the index that a newer record contradicts is not loaded: the overlay wins.
 
 import { compareText, sortedNumberKeys } from '#base/order'
 import type { ChangeSet, DueRow, RecordChange } from './machine.ts'
 import { noteTurn } from './order-view.ts'
 import type { SessionRecord, ShardMeta } from './records.ts'
 import type { State } from './state.ts'
-import { isSameRow, isTimerOf, timerOfClaim, timerOfSchedule, timerOfTask } from './tasks.ts'
+import { isSameRow, isTimerOf, timerOfReservation, timerOfSchedule, timerOfTask } from './tasks.ts'
 
 export function metaOf(state: State): ShardMeta {
   const sessions: SessionRecord[] = []
@@ -58,7 +58,7 @@ export function beginLoad(state: State, untilMs: number): void {
     if (timer !== undefined) state.timers.load(timer)
   }
   for (const claim of state.claims.changedRecords()) {
-    const timer = timerOfClaim(claim)
+    const timer = timerOfReservation(claim)
     if (timer !== undefined) state.timers.load(timer)
   }
 }
@@ -88,7 +88,7 @@ function isContradicted(state: State, row: DueRow): boolean {
   if (row.kind === 'CLAIM') {
     if (!state.claims.isChanged(row.key)) return false
     const claim = state.claims.readMemory(row.key)
-    return claim === undefined || !isSameRow(timerOfClaim(claim), row)
+    return claim === undefined || !isSameRow(timerOfReservation(claim), row)
   }
   if (!state.tasks.isChanged(row.key)) return false
   const task = state.tasks.readMemory(row.key)

@@ -1,6 +1,6 @@
 // The HTTP port: liveness, readiness, metrics, the API as REST, and the dashboard that uses it.
-// Owns: which path is whose.  Does not: know the API (api/rest/gateway.ts), the page (dashboard.ts) or
-// connections (http-port.ts).
+// Owns: which path is whose.  Does not: know the API (api/rest/gateway.ts), the page (dashboard.ts)
+// or connections (http-port.ts).
 
 import { X509Certificate } from 'node:crypto'
 import { Resolver } from 'node:dns/promises'
@@ -28,7 +28,9 @@ export type AdminServer = HttpPort
 export interface AdminOptions {
   readonly log: NodeLog
   readonly api: RestGateway
-  /** Counts them. Undefined: nobody is refused, so that only pages of this node may ask (A6). */
+  /**
+   * Counts them. Undefined: nobody is refused, so that only pages of this node may ask (ACCESS-6).
+   */
   readonly refusals: Refusals | undefined
   readonly security: PortSecurity | undefined
 }

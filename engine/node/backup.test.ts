@@ -5,18 +5,10 @@ import assert from 'node:assert/strict'
 import { readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type TestContext, test } from 'node:test'
-import { type GroupId, type LogIndex, logIndex, type NodeId, type Term } from '#base/brand'
-import { systemClock } from '#base/clock'
-import { keys, openStateStore, openWal, type StateStore } from '#storage'
-import { decodeMeta, encodeMeta } from '#engine/shard/codec/record-codec'
-import { parseConfig } from '#engine/kernel/config'
-import { emptyTopology } from '#engine/cluster/metadata/topology'
-import { temporaryDirectory } from '#engine/testing/solo-shard'
-import { membershipOf } from '#engine/cluster/membership/member-record'
-import { snapshotOf } from '#engine/shard/shard-snapshot'
+import { test, type TestContext } from 'node:test'
 import { Packr } from 'msgpackr'
-import { emptyShardMeta } from '#machine'
+import { type GroupId, logIndex, type LogIndex, type NodeId, type Term } from '#base/brand'
+import { systemClock } from '#base/clock'
 import {
   beginBackup,
   completeBackup,
@@ -26,7 +18,15 @@ import {
   readManifest,
   verifyPart,
 } from '#engine/cluster/backup/backup-folder'
-import { type PartFacts, partName, readPart, writePart } from '#engine/cluster/backup/part-file'
+import { partName, type PartSummary, readPart, writePart } from '#engine/cluster/backup/part-file'
+import { membershipOf } from '#engine/cluster/membership/member-record'
+import { emptyTopology } from '#engine/cluster/metadata/topology'
+import { parseConfig } from '#engine/kernel/config'
+import { decodeMeta, encodeMeta } from '#engine/shard/codec/record-codec'
+import { snapshotOf } from '#engine/shard/shard-snapshot'
+import { temporaryDirectory } from '#engine/testing/solo-shard'
+import { emptyShardMeta } from '#machine'
+import { keys, openStateStore, openWal, type StateStore } from '#storage'
 import { indexRaise, restoreBackup } from './restore-backup.ts'
 
 const backupId = '20261127T132600Z-1a2b3c4d'
@@ -56,10 +56,10 @@ async function sourceOf(t: TestContext): Promise<StateStore> {
 async function backUp(
   t: TestContext,
   store: StateStore,
-): Promise<{ location: string; parts: PartFacts[] }> {
+): Promise<{ location: string; parts: PartSummary[] }> {
   const location = temporaryDirectory(t)
   await beginBackup(location, begun)
-  const parts: PartFacts[] = []
+  const parts: PartSummary[] = []
   for (const group of [0, 1, 2] as GroupId[]) {
     const at = {
       index: logIndex(group === 0 ? 40 : 70 + group),
@@ -112,7 +112,7 @@ test('any flipped bit, and any missing or further byte, is found', async (t) => 
   }
 })
 
-test('a part that breaks off has no name, and leaves nothing (BK1)', async (t) => {
+test('a part that breaks off has no name, and leaves nothing (BACKUP-1)', async (t) => {
   const location = temporaryDirectory(t)
   async function* broken(): AsyncGenerator<Uint8Array> {
     yield* await Promise.reject<Uint8Array[]>(new Error('the disk is full'))
@@ -123,7 +123,7 @@ test('a part that breaks off has no name, and leaves nothing (BK1)', async (t) =
   assert.deepEqual(await readdir(location), [])
 })
 
-test('a backup without manifest, or with a damaged one, is not whole (BK2, BK3)', async (t) => {
+test('a backup without manifest, or with a damaged one, is not whole (BACKUP-2, BACKUP-3)', async (t) => {
   const { location, parts } = await backUp(t, await sourceOf(t))
   assert.deepEqual(await listBackups(location), [backupId])
   assert.equal(await readManifest(location, backupId), undefined)
@@ -137,7 +137,7 @@ test('a backup without manifest, or with a damaged one, is not whole (BK2, BK3)'
 
 test('a part that is whole, but not the one of the manifest, is found', async (t) => {
   const { location, manifest } = await wholeBackup(t)
-  const part = manifest.parts[1] as PartFacts
+  const part = manifest.parts[1] as PartSummary
   await verifyPart(location, manifest, part)
   await assert.rejects(
     verifyPart(location, manifest, { ...part, checksum: part.checksum + 1 }),
@@ -163,13 +163,15 @@ async function restore(t: TestContext, location: string, node = 1, more = {}): P
   return path
 }
 
-test('nodes restore the same, above all that was given out (BK6, BK7)', async (t) => {
+test('nodes restore the same, above all that was given out (BACKUP-6, BACKUP-7)', async (t) => {
   const { location } = await wholeBackup(t)
   const seen = new Map<number, string>()
   const holders = new Map<number, number>()
   for (const node of [1, 2, 3, 4]) {
     const path = await restore(t, location, node)
-    const store = await openStateStore(join(path, 'state'), { factsFile: join(path, 'facts') })
+    const store = await openStateStore(join(path, 'state'), {
+      metadataCopyFile: join(path, 'facts'),
+    })
     const log = await openWal({ directory: join(path, 'wal') })
     for (const { group, snapshot, hardState, entries } of log.recovered()) {
       const bytes = store.get(keys.metaKey(group)) as Uint8Array
@@ -224,7 +226,7 @@ test('what does not fit is refused, and the data stays as it was', async (t) => 
   await assert.rejects(restoreBackup({ config: fresh, location, backupId: other }), /there is no/)
 })
 
-test('a restoration that did not end leaves nothing that starts (BK8)', async (t) => {
+test('a restoration that did not end leaves nothing that starts (BACKUP-8)', async (t) => {
   const { location } = await wholeBackup(t)
   truncateSync(join(folderOf(location, backupId), partName(2)), 900)
   const path = join(temporaryDirectory(t), 'data')

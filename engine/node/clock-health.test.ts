@@ -41,7 +41,7 @@ class Desk {
   }
 }
 
-describe('a wrong clock is noticed by its own node (C4)', () => {
+describe('a wrong clock is noticed by its own node (CLOCK-4)', () => {
   for (const jumpMs of [clockOffsetMsMax * 2, -clockOffsetMsMax * 2, 3_600_000]) {
     test(`a jump of ${jumpMs} ms, at once, until it is right again for a while`, () => {
       const desk = new Desk(3)

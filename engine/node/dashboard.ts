@@ -1,7 +1,7 @@
 // The dashboard's files, as browsers take them: what lies in web/, and the two packages it uses.
 // Owns: which paths there are, and the headers that bind the page.  Does not: know what it shows.
-//   H2. The page runs no code but its own, talks to nobody but the node that it came from, and is
-//       in nobody's frame.
+//   HTTP-2. The page runs no code but its own, talks to nobody but the node that it came from, and
+//       is in nobody's frame.
 
 import { createHash } from 'node:crypto'
 import { readdirSync } from 'node:fs'

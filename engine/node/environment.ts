@@ -6,6 +6,20 @@ import { randomInt } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { type Clock, systemClock } from '#base/clock'
 import type { RandomInt } from '#base/prng'
+import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
+import type { SecretSource } from '#engine/catalog/secrets/secret-source'
+import { diskFacts, type DiskReport } from '#engine/cluster/node-status'
+import {
+  type PeerNetwork,
+  PeerTransport,
+  type PeerTransportOptions,
+} from '#engine/cluster/transport/peer-transport'
+import type { Executor } from '#engine/delivery/attempt'
+import { AttemptRouter } from '#engine/delivery/attempt-router'
+import type { ConnectionRegistry } from '#engine/delivery/brokers/connection-registry'
+import { MessageExecutor } from '#engine/delivery/brokers/message-executor'
+import { WebhookThread } from '#engine/delivery/webhook/webhook-thread'
+import type { NodeConfig } from '#engine/kernel/config'
 import type { LogStore } from '#raft/host/ports'
 import {
   type DataDirectory,
@@ -15,26 +29,12 @@ import {
   openWal,
   type StateStore,
 } from '#storage'
-import type { ConnectionBook } from '#engine/delivery/brokers/connection-registry'
-import { MessageExecutor } from '#engine/delivery/brokers/message-executor'
-import { type DiskFacts, diskFacts } from '#engine/cluster/node-status'
-import type { NodeConfig } from '#engine/kernel/config'
-import type { Executor } from '#engine/delivery/attempt'
-import { AttemptRouter } from '#engine/delivery/attempt-router'
-import { WebhookThread } from '#engine/delivery/webhook/webhook-thread'
-import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
-import type { SecretSource } from '#engine/catalog/secrets/secret-source'
-import {
-  type PeerDoor,
-  PeerTransport,
-  type PeerTransportOptions,
-} from '#engine/cluster/transport/peer-transport'
 
 export interface NodeSecrets extends SecretSource {
   readonly reportTokens: ReportTokens
 }
 
-export interface NodeDoors {
+export interface NodeEnvironment {
   readonly clock: Clock
   /** Unforeseeable: ids are made of it that nobody may guess. */
   readonly random: RandomInt
@@ -42,8 +42,8 @@ export interface NodeDoors {
   openState(directory: DataDirectory): Promise<StateStore>
   openLog(directory: DataDirectory): Promise<LogStore>
   /** How much room there is, and how much the files take. */
-  measure(directory: DataDirectory): Promise<DiskFacts>
-  connectPeers(options: PeerTransportOptions): PeerDoor
+  measure(directory: DataDirectory): Promise<DiskReport>
+  connectPeers(options: PeerTransportOptions): PeerNetwork
   /** The text of a file of secrets.keyFile or secrets.oldKeyFiles. */
   readKeyFile(path: string): string
   /** The directory is not there yet: `secrets` may be asked once attempts are run. */
@@ -51,16 +51,16 @@ export interface NodeDoors {
     config: NodeConfig,
     clock: Clock,
     secrets: NodeSecrets,
-    connections: ConnectionBook,
+    connections: ConnectionRegistry,
   ): Executor
 }
 
-export const realDoors: NodeDoors = {
+export const realEnvironment: NodeEnvironment = {
   clock: systemClock,
   random: randomInt,
   openDirectory: openDataDirectory,
   openState: ({ state, facts, nodeId }) =>
-    openStateStore(state, { factsFile: facts, node: nodeId }),
+    openStateStore(state, { metadataCopyFile: facts, node: nodeId }),
   openLog: (directory) => openWal({ directory: directory.wal }),
   measure: (directory) => diskFacts(directory.path),
   connectPeers: (options) => new PeerTransport(options),

@@ -17,7 +17,7 @@ const lookMs = 20
  * Hands the leaderships over, lets attempts end, and has every result recorded: by our own duties
  * while we lead, by whoever leads afterwards.
  */
-export async function windDown(node: {
+export async function shutDownGracefully(node: {
   readonly self: NodeId
   readonly clock: Clock
   readonly executor: Executor

@@ -1,6 +1,7 @@
 // An HTTP server behind a port that may have TLS (cluster/tls/secure-port.ts).
 // Owns: its connections: how many, how long one may take to ask, and their end.  Does not: answer.
-//   HP1. Who does not finish a request loses the connection, and so does everybody when the port is
+//   PORT-1. Who does not finish a request loses the connection, and so does everybody when the port
+//       is
 //        closed: an open page never holds up the end of a node.
 
 import { createServer, type RequestListener } from 'node:http'

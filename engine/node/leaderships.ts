@@ -1,16 +1,16 @@
 // Which of its leaderships a node gives away: those that belong elsewhere, when that node is well;
-// and all of them while its own disk is slow and others' are not (R26), its clock is wrong (C4), or
-// an operator drains it.
-//   N6. Who sends a snapshot goes on leading until it has come: the next leader would begin anew,
-//       and a replica that takes longer than a leader lasts would never be whole. Only a disk that
-//       hangs, a wrong clock and an operator do not wait for that.
+// and all of them while its own disk is slow and others' are not (R26), its clock is wrong
+// (CLOCK-4), or an operator drains it.
+//   NODE-6. Who sends a snapshot goes on leading until it has come: the next leader would begin
+//       anew, and a replica that takes longer than a leader lasts would never be whole. Only a disk
+//       that hangs, a wrong clock and an operator do not wait for that.
 // Owns: the decisions, and how often they are made.  Does not: force anything; a transfer that
 // fails is tried again later. Nobody is deposed: where all disks are slow, everybody stays.
 
 import { type NodeId, nodeOf } from '#base/brand'
 import type { Clock } from '#base/clock'
+import { metadataGroupId } from '#engine/cluster/metadata/topology'
 import type { GroupHandle } from '#raft/host'
-import { directoryGroup } from '#engine/cluster/metadata/topology'
 import type { ClockHealth } from './clock-health.ts'
 import { DiskHealth } from './disk-health.ts'
 
@@ -75,7 +75,7 @@ export class Leaderships {
     balanceLeaders(self, this.settled(), isFit)
   }
 
-  /** Without those that send a snapshot (N6). */
+  /** Without those that send a snapshot (NODE-6). */
   private settled(): readonly Replica[] {
     return this.o.replicas().filter(({ handle }) => {
       if (!handle.isLeader) return false
@@ -130,7 +130,7 @@ export function leadAlone(replicas: readonly Replica[]): void {
     return handle.leader === 0 && handle.isOnlyVoter && handle.status().role === 'follower'
   })
   if (waiting.length === 0) return
-  const directory = replicas.find(({ handle }) => handle.id === directoryGroup)?.handle
+  const directory = replicas.find(({ handle }) => handle.id === metadataGroupId)?.handle
   if (directory?.isLeader !== true || !directory.isOnlyVoter) return
   const { applied, lastIndex } = directory.status()
   if (applied === lastIndex) for (const { handle } of waiting) handle.campaign()

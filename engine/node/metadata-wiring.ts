@@ -3,15 +3,15 @@
 // Owns: putting their parts together.  Does not: run them (cluster/metadata/metadata-group.ts).
 
 import type { NodeId } from '#base/brand'
-import { leadersWord } from '#engine/cluster/group-status'
-import type { DirectoryPartOptions } from '#engine/cluster/metadata/metadata-group'
-import { commandLevel } from '#engine/cluster/metadata/feature-levels'
 import { operationSteps } from '#engine/api/operation-steps'
 import { ResourceView } from '#engine/catalog/resource-view'
+import { reportedGroupStatus } from '#engine/cluster/group-status'
+import { commandLevel } from '#engine/cluster/metadata/feature-levels'
+import type { MetadataGroupOptions } from '#engine/cluster/metadata/metadata-group'
 import type { SchedNode } from './node.ts'
 
 type DirectoryWork = Pick<
-  DirectoryPartOptions,
+  MetadataGroupOptions,
   | 'cluster'
   | 'allowNetworks'
   | 'clock'
@@ -20,21 +20,21 @@ type DirectoryWork = Pick<
   | 'router'
   | 'isAlive'
   | 'clockOffsetMs'
-  | 'leadersWord'
+  | 'reportedGroupStatus'
   | 'levelOf'
   | 'warn'
 >
 
 export function directoryWork(node: SchedNode): DirectoryWork {
-  const { router, cluster, doors, keptClock } = node
+  const { router, cluster, doors, quorumBoundedClock } = node
   const { random } = doors
-  const shardCount = (): number => node.directoryState.shards
+  const shardCount = (): number => node.topology.shards
   return {
     steps: (door) =>
       operationSteps({
         ...{ router, random, shardCount, door, view: new ResourceView(door), cluster },
-        clock: keptClock,
-        directoryState: () => node.directoryState,
+        clock: quorumBoundedClock,
+        topology: () => node.topology,
         isAlive: (other) => node.isAlive(other),
         propose: (command, timeoutMs) => door.propose(command, timeoutMs),
       }),
@@ -45,7 +45,7 @@ export function directoryWork(node: SchedNode): DirectoryWork {
     self: node.self,
     router,
     isAlive: (other) => other === node.self || node.isAlive(other as NodeId),
-    leadersWord: (nodes) => leadersWord(cluster, nodes),
+    reportedGroupStatus: (nodes) => reportedGroupStatus(cluster, nodes),
     levelOf: (other) =>
       other === node.self ? commandLevel : node.peers.get(other as NodeId)?.commandLevel,
     clockOffsetMs: (other) => node.clocks.peers().find((peer) => peer.node === other)?.offsetMs,

@@ -1,11 +1,11 @@
 // What the door to other nodes needs of a node: what they may ask it about itself.
 // Owns: putting it together.  Does not: ask or answer (cluster/node-calls.ts).
 
-import type { ClusterDoorOptions } from '#engine/cluster/node-calls'
-import { noteOrder } from '#engine/cluster/recovery/recovery-order'
-import { type DataDirectory, findDamage, keys, type StateStore } from '#storage'
-import type { PeerDoor } from '#engine/cluster/transport/peer-transport'
 import { askCluster } from '#engine/cluster/ask-peer'
+import type { NodeCallsOptions } from '#engine/cluster/node-calls'
+import { noteOrder } from '#engine/cluster/recovery/recovery-order'
+import type { PeerNetwork } from '#engine/cluster/transport/peer-transport'
+import { type DataDirectory, findDamage, keys, type StateStore } from '#storage'
 import type { Leaderships } from './leaderships.ts'
 import type { SchedNode } from './node.ts'
 import { heedPause } from './pause-barrier.ts'
@@ -16,11 +16,11 @@ export function clusterWork(
   own: {
     readonly files: DataDirectory
     readonly store: StateStore
-    readonly transport: PeerDoor
+    readonly transport: PeerNetwork
     readonly leaderships: Leaderships
     readonly scrubber: Scrubber
   },
-): ClusterDoorOptions {
+): NodeCallsOptions {
   const { self, clock, startedMs, doors, shards } = node
   const { files, store, transport, leaderships, scrubber } = own
   return {

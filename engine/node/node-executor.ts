@@ -1,18 +1,18 @@
 // This node as an executor: of the shards that it leads, and of those that others lead.
 // Owns: its slots, its session with each shard, and that what runs here is known to whoever leads.
 // Does not: choose tasks (scheduler/leader-scheduler.ts, work-stealer.ts) or send (executor/).
-//   E1. A result is told until a leader has recorded it, or says that it does not count any more:
-//       the leader that granted the lease may be gone.
+//   STEAL-1. A result is told until a leader has recorded it, or says that it does not count any
+//       more: the leader that granted the lease may be gone.
 
 import type { GroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
-import type { RevokedLease } from '#machine'
-import type { AttemptFacts } from '#engine/cluster/node-status'
-import type { Executor } from '#engine/delivery/attempt'
+import type { ExecutorReport } from '#engine/cluster/node-status'
 import type { Router } from '#engine/cluster/router'
-import type { AdaptiveRate } from './adaptive-rate.ts'
-import type { Slots } from '#engine/scheduler/leader-options'
+import type { Executor } from '#engine/delivery/attempt'
 import { ExecutorSession, type TargetDoor } from '#engine/scheduler/executor-session'
+import type { Slots } from '#engine/scheduler/leader-options'
+import type { RevokedLease } from '#machine'
+import type { AdaptiveRate } from './adaptive-rate.ts'
 
 /** A result that could not be told to the shard's leader is told again after so long. */
 const reportTimeoutMs = 3_000
@@ -88,7 +88,7 @@ export class NodeExecutor {
     return [...this.sessions.values()].some(({ hasWork }) => hasWork)
   }
 
-  facts(): AttemptFacts {
+  facts(): ExecutorReport {
     let forOthers = 0
     for (const { group, runningCount } of this.sessions.values()) {
       if (!this.o.isLedHere(group)) forOthers += runningCount

@@ -4,53 +4,53 @@
 import { defined } from '#base/assert'
 import type { GroupId, NodeId } from '#base/brand'
 import { type Clock, pause, type Timer } from '#base/clock'
+import { withinAllowedHosts } from '#engine/api/access/allowed-hosts'
+import { Holds } from '#engine/catalog/holds'
+import { ResourceView } from '#engine/catalog/resource-view'
+import { Keyring } from '#engine/catalog/secrets/keyring'
+import { StoredSecrets } from '#engine/catalog/secrets/secret-source'
+import { askDirectory, askPeer, serveCall } from '#engine/cluster/ask-peer'
+import { awaitAdmission, PeerIncarnations } from '#engine/cluster/membership/admission'
+import { type AskDirectory, askerOf } from '#engine/cluster/membership/admission-handler'
+import { MemberRecords, membershipOf } from '#engine/cluster/membership/member-record'
+import { MembershipDriver } from '#engine/cluster/membership/membership-driver'
+import { canBeginAnew, isElsewhere } from '#engine/cluster/membership/rebuildable'
+import type { MetadataClient } from '#engine/cluster/metadata/metadata-client'
+import { MetadataGroup } from '#engine/cluster/metadata/metadata-group'
+import {
+  drainOf,
+  metadataGroupId,
+  metadataMembers,
+  type Topology,
+  wantedIn,
+} from '#engine/cluster/metadata/topology'
+import { NodeCalls } from '#engine/cluster/node-calls'
+import { PeerRegistry } from '#engine/cluster/peer-registry'
+import { RecoveryNews } from '#engine/cluster/recovery/recovery-reporter'
+import { Router } from '#engine/cluster/router'
+import type { PeerNetwork } from '#engine/cluster/transport/peer-transport'
+import type { Executor } from '#engine/delivery/attempt'
+import { ConnectionRegistry } from '#engine/delivery/brokers/connection-registry'
+import type { NodeConfig } from '#engine/kernel/config'
+import { ClockQuorum, quorumBoundedClock } from '#engine/scheduler/clock-quorum'
+import { ScheduleCache, sourcesOf } from '#engine/scheduler/schedules/schedule-times'
 import type { RaftConfig } from '#raft/core'
 import { createHost, type Host } from '#raft/host'
 import type { LogStore, RecoveredGroup } from '#raft/host/ports'
 import type { DataDirectory, StateStore } from '#storage'
-import { withinAllowedHosts } from '#engine/api/access/allowed-hosts'
-import { ClockQuorum, keptClock } from '#engine/scheduler/clock-quorum'
-import { ClusterDoor } from '#engine/cluster/node-calls'
-import type { NodeConfig } from '#engine/kernel/config'
-import type { DirectoryDoor } from '#engine/cluster/metadata/metadata-client'
-import { directoryWork } from './metadata-wiring.ts'
-import { DirectoryPart } from '#engine/cluster/metadata/metadata-group'
-import {
-  directoryGroup,
-  directoryMembers,
-  type DirectoryState,
-  drainOf,
-  wantedIn,
-} from '#engine/cluster/metadata/topology'
-import { ConnectionBook } from '#engine/delivery/brokers/connection-registry'
-import type { Executor } from '#engine/delivery/attempt'
-import { RecoveryNews } from '#engine/cluster/recovery/recovery-reporter'
-import { Holds } from '#engine/catalog/holds'
-import { ResourceView } from '#engine/catalog/resource-view'
-import { Router } from '#engine/cluster/router'
-import { Keyring } from '#engine/catalog/secrets/keyring'
-import { StoredSecrets } from '#engine/catalog/secrets/secret-source'
-import { ScheduleCache, sourcesOf } from '#engine/scheduler/schedules/schedule-times'
-import type { PeerDoor } from '#engine/cluster/transport/peer-transport'
-import { awaitAdmission, PeerIncarnations } from '#engine/cluster/membership/admission'
-import { type AskDirectory, askerOf } from '#engine/cluster/membership/admission-handler'
-import { askDirectory, askPeer, serveCall } from '#engine/cluster/ask-peer'
-import { clusterWork } from './node-call-wiring.ts'
-import type { NodeDoors } from './environment.ts'
 import { ClockHealth } from './clock-health.ts'
+import type { NodeEnvironment } from './environment.ts'
+import { shutDownGracefully } from './graceful-shutdown.ts'
 import { Leaderships } from './leaderships.ts'
+import { directoryWork } from './metadata-wiring.ts'
+import { clusterWork } from './node-call-wiring.ts'
 import type { NodeEvent } from './node-events.ts'
-import { MemberRecords, membershipOf } from '#engine/cluster/membership/member-record'
-import { MembershipDriver } from '#engine/cluster/membership/membership-driver'
-import { PeerBook } from '#engine/cluster/peer-registry'
-import { peerWork } from './transport-wiring.ts'
-import { Pulse } from './wakeup-scheduler.ts'
 import { raftConfigOf } from './raft-options.ts'
-import { canBeginAnew, isElsewhere } from '#engine/cluster/membership/rebuildable'
+import { ReplicaManager, type RunningMember } from './replica-manager.ts'
 import { Scrubber } from './scrub.ts'
-import { type RunningMember, ShardKeeper } from './replica-manager.ts'
 import { ShardSet } from './shard-set.ts'
-import { windDown } from './graceful-shutdown.ts'
+import { peerWork } from './transport-wiring.ts'
+import { WakeupScheduler } from './wakeup-scheduler.ts'
 
 const maintenanceMs = 100
 const refreshTimeoutMs = 3_000
@@ -61,26 +61,26 @@ export class SchedNode {
   readonly config: NodeConfig
   readonly clock: Clock
   readonly clocks: ClockQuorum
-  /** By which moments are written down (C3). */
-  readonly keptClock: Clock
+  /** By which moments are written down (CLOCK-3). */
+  readonly quorumBoundedClock: Clock
   private known = { of: [] as readonly unknown[], ids: [] as readonly NodeId[] }
   readonly router: Router
   readonly shards: ShardSet
   readonly executor: Executor
   /** Seals secrets, and opens them. */
   readonly keyring: Keyring
-  readonly connections: ConnectionBook
+  readonly connections: ConnectionRegistry
   readonly startedMs: number
-  readonly peers: PeerBook
-  readonly cluster: ClusterDoor
+  readonly peers: PeerRegistry
+  readonly cluster: NodeCalls
   readonly host: Host
   private readonly directoryFiles: DataDirectory
   private readonly store: StateStore
   private readonly log: LogStore
   private readonly onEvent: (event: NodeEvent) => void
-  readonly doors: NodeDoors
-  private readonly transport: PeerDoor
-  private readonly pulse: Pulse
+  readonly doors: NodeEnvironment
+  private readonly transport: PeerNetwork
+  private readonly pulse: WakeupScheduler
   private readonly scrubber: Scrubber
   private readonly news: RecoveryNews
   private readonly members: MembershipDriver
@@ -91,9 +91,9 @@ export class SchedNode {
   private readonly records: MemberRecords
   private readonly incarnation: number
   private readonly incarnations: PeerIncarnations
-  private readonly keeper: ShardKeeper
+  private readonly keeper: ReplicaManager
   private readonly checkIn: AskDirectory
-  private directory: DirectoryPart | undefined
+  private directory: MetadataGroup | undefined
   private wasBootstrapped = false
   private maintenance: Timer | undefined
   private ready = false
@@ -102,7 +102,7 @@ export class SchedNode {
 
   constructor(options: {
     readonly config: NodeConfig
-    readonly doors: NodeDoors
+    readonly doors: NodeEnvironment
     readonly onEvent: (event: NodeEvent) => void
     readonly directory: DataDirectory
     readonly store: StateStore
@@ -123,15 +123,15 @@ export class SchedNode {
     // Unique per process: the node, and the millisecond of its start (of a span of 34 years).
     this.sessionId = this.self * 2 ** 40 + (this.startedMs % 2 ** 40)
     this.clocks = new ClockQuorum(this.self, clock)
-    this.keptClock = keptClock(clock, this.clocks, this)
-    this.peers = new PeerBook(this.self, this.sessionId, clock)
+    this.quorumBoundedClock = quorumBoundedClock(clock, this.clocks, this)
+    this.peers = new PeerRegistry(this.self, this.sessionId, clock)
     this.raftConfig = raftConfigOf(config, doors.random(0, 2 ** 31))
-    this.pulse = new Pulse(clock, (error) => this.fatal(error))
+    this.pulse = new WakeupScheduler(clock, (error) => this.fatal(error))
     this.scrubber = new Scrubber({ store: options.store, clock, onDamage: (e) => this.fatal(e) })
     this.news = new RecoveryNews(options.store, clock, (error) => this.fatal(error))
     this.keyring = new Keyring(config.secrets, (path) => doors.readKeyFile(path), doors.random)
     const secrets = this.openSecrets()
-    this.connections = new ConnectionBook({
+    this.connections = new ConnectionRegistry({
       clock,
       resources: () => this.resources.table,
       allowNetworks: config.webhook.allowNetworks,
@@ -172,30 +172,30 @@ export class SchedNode {
   }
 
   private openSecrets(): StoredSecrets {
-    const { keyring, keptClock: clock } = this
+    const { keyring, quorumBoundedClock: clock } = this
     return new StoredSecrets({ keyring, clock, table: () => this.resources.table })
   }
 
   private createExecutor(secrets: StoredSecrets): Executor {
-    const { config, doors, connections, keptClock: clock } = this
+    const { config, doors, connections, quorumBoundedClock: clock } = this
     const executor = doors.createExecutor(config, clock, secrets, connections)
     return withinAllowedHosts(executor, { resources: () => this.resources, clock })
   }
 
   private createShards(): ShardSet {
-    const { self, sessionId, host, store, recovered, clock, clocks, keptClock } = this
+    const { self, sessionId, host, store, recovered, clock, clocks, quorumBoundedClock } = this
     const { pulse, executor, raftConfig } = this
     const { random } = this.doors
     return new ShardSet({
-      ...{ self, sessionId, host, store, recovered, clock, clocks, keptClock, random },
+      ...{ self, sessionId, host, store, recovered, clock, clocks, quorumBoundedClock, random },
       ...{ pulse, executor, raftConfig, hasNews: this.hasNews },
       sessionTtlMs: this.config.timing.sessionTtlMs,
       holds: new Holds(
         { table: () => this.resources.table, isCurrent: () => this.part.isCurrent },
-        this.keptClock,
+        this.quorumBoundedClock,
       ),
       resources: () => this.resources.table,
-      shardCount: () => this.directoryState.shards,
+      shardCount: () => this.topology.shards,
       isAlone: () => this.nodeIds().length === 1,
       router: () => this.router,
       isDrained: () => this.stopping || this.isDrained(),
@@ -213,8 +213,8 @@ export class SchedNode {
     })
   }
 
-  private createKeeper(): ShardKeeper {
-    return new ShardKeeper({
+  private createKeeper(): ReplicaManager {
+    return new ReplicaManager({
       self: this.self,
       clock: this.clock,
       store: this.store,
@@ -236,18 +236,18 @@ export class SchedNode {
     })
   }
 
-  private createClusterDoor(): ClusterDoor {
+  private createClusterDoor(): NodeCalls {
     const { directoryFiles: files, store, transport, leaderships, scrubber } = this
-    return new ClusterDoor(clusterWork(this, { files, store, transport, leaderships, scrubber }))
+    return new NodeCalls(clusterWork(this, { files, store, transport, leaderships, scrubber }))
   }
 
   private createMembershipDriver(): MembershipDriver {
     return new MembershipDriver({
       self: this.self,
       clock: this.clock,
-      wanted: (group) => wantedIn(this.directoryState, group),
+      wanted: (group) => wantedIn(this.topology, group),
       onStep: (group, step) => this.onEvent({ type: 'members', group, step }),
-      leaving: () => this.directoryState.leaving ?? [],
+      leaving: () => this.topology.leaving ?? [],
       propose: (command, timeoutMs) => this.resources.propose(command, timeoutMs),
     })
   }
@@ -288,7 +288,7 @@ export class SchedNode {
     })
   }
 
-  private createTransport(): PeerDoor {
+  private createTransport(): PeerNetwork {
     const { store, incarnation, incarnations } = this
     const onFatal = (error: unknown): void => this.fatal(error)
     return this.doors.connectPeers({
@@ -354,14 +354,14 @@ export class SchedNode {
         joins: joinToken !== undefined,
         say: (message) => this.onEvent({ type: 'warning', message, fields: {} }),
       })
-      const { voters, learners } = directoryMembers(this.config.cluster.nodes)
+      const { voters, learners } = metadataMembers(this.config.cluster.nodes)
       await this.keeper.startDirectory(membershipOf(voters, learners), (member) =>
         this.startDirectory(member),
       )
       let entries = 0
       for (const group of this.recovered.values()) entries += group.entries.length
       this.onEvent({ type: 'recovered', groups: this.recovered.size, entries })
-      await this.follow(this.directoryState)
+      await this.follow(this.topology)
       this.host.start()
       this.maintainLater()
     } catch (error) {
@@ -370,20 +370,20 @@ export class SchedNode {
     }
   }
 
-  get part(): DirectoryPart {
+  get part(): MetadataGroup {
     return defined(this.directory, 'the directory is started before anything is served')
   }
 
-  get directoryState(): DirectoryState {
+  get topology(): Topology {
     return this.part.state
   }
 
-  get traffic(): ReturnType<PeerDoor['traffic']> {
+  get traffic(): ReturnType<PeerNetwork['traffic']> {
     return this.transport.traffic()
   }
 
   /** Reads and changes what the whole cluster agrees on. */
-  get resources(): DirectoryDoor {
+  get resources(): MetadataClient {
     return this.part.door
   }
 
@@ -392,12 +392,12 @@ export class SchedNode {
   }
 
   private async startDirectory({ id, bootstrap }: RunningMember): Promise<void> {
-    this.directory = await DirectoryPart.start({
+    this.directory = await MetadataGroup.start({
       store: this.store,
       host: this.host,
       raftConfig: { ...this.raftConfig, self: id },
       bootstrap,
-      recovered: this.recovered.get(directoryGroup),
+      recovered: this.recovered.get(metadataGroupId),
       askLeader: (leader, body, timeoutMs) =>
         askDirectory(this.transport, this.self, { leader, body, timeoutMs }),
       ...directoryWork(this),
@@ -407,7 +407,7 @@ export class SchedNode {
     })
   }
 
-  private directoryChanged(state: DirectoryState): void {
+  private directoryChanged(state: Topology): void {
     if (state.clusterName !== '' && !this.wasBootstrapped) {
       this.wasBootstrapped = true
       this.onEvent({ type: 'bootstrapped', shards: state.shards })
@@ -416,7 +416,7 @@ export class SchedNode {
   }
 
   /** Peers, and replicas of this node, are what the directory says. */
-  private async follow(state: DirectoryState): Promise<void> {
+  private async follow(state: Topology): Promise<void> {
     if (state.clusterName === '') return
     this.wasBootstrapped = true
     this.transport.setPeers(
@@ -424,7 +424,7 @@ export class SchedNode {
     )
     await this.incarnations.learn(state.admissions ?? [], this.self)
     await this.keeper.follow(
-      () => this.directoryState,
+      () => this.topology,
       () => this.part.directory.appliedIndex,
     )
   }
@@ -438,7 +438,7 @@ export class SchedNode {
 
   private maintain(): void {
     if (this.failed || this.stopping) return
-    // Whoever met the failure may have been told of it and gone on (S8).
+    // Whoever met the failure may have been told of it and gone on (STORAGE-8).
     if (this.store.failure !== undefined) return this.fatal(this.store.failure)
     try {
       this.part.maintain()
@@ -448,7 +448,7 @@ export class SchedNode {
       this.shards.maintain()
       this.scrubber.maintain()
       this.leaderships.maintain()
-      if (!this.ready && this.shards.areLed(this.directoryState)) {
+      if (!this.ready && this.shards.areLed(this.topology)) {
         this.ready = true
         this.onEvent({ type: 'ready' })
       }
@@ -462,7 +462,7 @@ export class SchedNode {
   }
 
   private replicasOf(group: GroupId): readonly NodeId[] {
-    return (this.directoryState.placement[group - 1] ?? []) as NodeId[]
+    return (this.topology.placement[group - 1] ?? []) as NodeId[]
   }
 
   private fatal(error: unknown): void {
@@ -479,7 +479,7 @@ export class SchedNode {
       const { self, clock, executor, shards } = this
       const isAlone = this.nodeIds().length === 1
       const goesOn = (): boolean => !this.failed
-      await windDown({ self, clock, executor, shards, isAlone, goesOn })
+      await shutDownGracefully({ self, clock, executor, shards, isAlone, goesOn })
     }
     this.maintenance?.cancel()
     this.pulse.stop()

@@ -2,21 +2,21 @@
 // Owns: that order.  Does not: compose the node (node.ts).
 
 import type { NodeId } from '#base/brand'
-import type { LogStore } from '#raft/host/ports'
-import { discardStaged, recoverInstalls, type StateStore } from '#storage'
-import type { NodeConfig } from '#engine/kernel/config'
+import { assertRestored, ownIncarnation } from '#engine/cluster/membership/node-identity'
+import { assertNotGone } from '#engine/cluster/membership/removal-tombstone'
 import { carryOut } from '#engine/cluster/recovery/force-recovery'
 import { storedOrder } from '#engine/cluster/recovery/recovery-order'
-import { type NodeDoors, realDoors } from './environment.ts'
-import { assertNotGone } from '#engine/cluster/membership/removal-tombstone'
+import type { NodeConfig } from '#engine/kernel/config'
+import type { LogStore } from '#raft/host/ports'
+import { discardStaged, recoverInstalls, type StateStore } from '#storage'
+import { type NodeEnvironment, realEnvironment } from './environment.ts'
 import type { NodeEvent } from './node-events.ts'
-import { assertRestored, ownIncarnation } from '#engine/cluster/membership/node-identity'
 import { SchedNode } from './node.ts'
 
 export interface NodeOptions {
   readonly config: NodeConfig
   /** The world; the real one unless a simulation gives its own. */
-  readonly doors?: NodeDoors
+  readonly doors?: NodeEnvironment
   readonly onEvent: (event: NodeEvent) => void
 }
 
@@ -25,7 +25,7 @@ export interface NodeOptions {
  * port).
  */
 export async function openNode(options: NodeOptions): Promise<SchedNode> {
-  const { config, doors = realDoors } = options
+  const { config, doors = realEnvironment } = options
   const directory = doors.openDirectory({
     path: config.node.dataDirectory,
     clusterId: config.cluster.name,

@@ -2,17 +2,17 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { createWork, startLoneDesk } from '#engine/testing/solo-matcher'
 import { nextTurn } from '#engine/testing/solo-group'
-import { heedPause, type HeedingNode } from './pause-barrier.ts'
+import { createWork, startSoloMatcher } from '#engine/testing/solo-matcher'
+import { type HeedingNode, heedPause } from './pause-barrier.ts'
 
 /** Many turns: whatever could come has come. */
 async function turns(): Promise<void> {
   for (let i = 0; i < 200; i += 1) await nextTurn()
 }
 
-test('P1, P2, P3: it is on disk, what was planned and ordered before is over', async (t) => {
-  const shard = await startLoneDesk(t)
+test('PAUSE-1, PAUSE-2, PAUSE-3: it is on disk, what was planned and ordered before is over', async (t) => {
+  const shard = await startSoloMatcher(t)
   const { clock, duties, log } = shard
   t.after(() => clock.pass(60_000))
   const order = {}

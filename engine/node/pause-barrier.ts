@@ -1,26 +1,28 @@
 // When a node heeds what the directory says of a pause: from then on nothing begins there.
-// Owns: what has to be over for that.  Does not: pause (api/cluster/pause-service.ts), hold tasks back
-// (catalog/holds.ts).
-//   P1. It knows the pause, and so does its disk: a process that follows this one begins with it.
-//   P2. What it had planned before as a leader is granted or dropped, and its attempts have begun.
-//   P3. What it had ordered of leaders, for itself or for workers, has come, and has begun.
+// Owns: what has to be over for that.  Does not: pause (api/cluster/pause-service.ts), hold tasks
+// back (catalog/holds.ts).
+//   PAUSE-1. It knows the pause, and so does its disk: a process that follows this one begins with
+//       it.
+//   PAUSE-2. What it had planned before as a leader is granted or dropped, and its attempts have
+//       begun.
+//   PAUSE-3. What it had ordered of leaders, for itself or for workers, has come, and has begun.
 // An order may be answered with what was planned before the pause: who asks all nodes twice knows
 // that no answer of that kind is on its way any more.
 
 import { type Clock, pause } from '#base/clock'
-import type { DirectoryPart } from '#engine/cluster/metadata/metadata-group'
-import { SchedulerError } from '#engine/kernel/errors'
+import type { MetadataGroup } from '#engine/cluster/metadata/metadata-group'
 import type { Router } from '#engine/cluster/router'
-import type { ShardDuties } from '#engine/scheduler/leader-scheduler'
+import { SchedulerError } from '#engine/kernel/errors'
+import type { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
 
 /** Between two looks at what is on its way: an entry takes some milliseconds. */
 const lookMs = 2
 
 export interface HeedingNode {
   readonly clock: Clock
-  readonly part: Pick<DirectoryPart, 'door' | 'directory'>
+  readonly part: Pick<MetadataGroup, 'door' | 'directory'>
   readonly shards: {
-    readonly shards: ReadonlyMap<unknown, { readonly duties: Pick<ShardDuties, 'underWay'> }>
+    readonly shards: ReadonlyMap<unknown, { readonly duties: Pick<LeaderScheduler, 'underWay'> }>
   }
   readonly router: Pick<Router, 'orders'>
 }

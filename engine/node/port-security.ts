@@ -2,10 +2,10 @@
 // Owns: one certificate for all of them.  Does not: open ports.
 
 import type { Clock } from '#base/clock'
-import type { NodeConfig } from '#engine/kernel/config'
 import { NodeCertificate } from '#engine/cluster/tls/node-certificate'
 import { certifiedPeers, type PeerSecurity } from '#engine/cluster/tls/peer-security'
 import type { PortSecurity } from '#engine/cluster/tls/secure-port'
+import type { NodeConfig } from '#engine/kernel/config'
 
 export interface NodeSecurity {
   /** Undefined, like the others: without TLS. */

@@ -3,8 +3,8 @@
 
 import type { NodeId } from '#base/brand'
 import type { RandomInt } from '#base/prng'
-import { defaultRaftConfig, type RaftConfig } from '#raft/core'
 import type { NodeConfig } from '#engine/kernel/config'
+import { defaultRaftConfig, type RaftConfig } from '#raft/core'
 
 /** As the node itself; in a group it may be another member. */
 export function raftConfigOf({ node, timing }: NodeConfig, seed: number): RaftConfig {

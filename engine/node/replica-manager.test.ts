@@ -2,22 +2,22 @@
 // so few members that it takes itself for a majority.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { type GroupId, type LogIndex, memberId, type NodeId, type Term } from '#base/brand'
-import type { RecoveredGroup } from '#raft/host/ports'
-import { type DirectoryState, emptyTopology } from '#engine/cluster/metadata/topology'
+import { MemberRecords, membershipOf, noMembership } from '#engine/cluster/membership/member-record'
+import { emptyTopology, type Topology } from '#engine/cluster/metadata/topology'
 import { StandingClock, until } from '#engine/testing/solo-group'
 import { temporaryStore } from '#engine/testing/solo-shard'
-import { MemberRecords, membershipOf, noMembership } from '#engine/cluster/membership/member-record'
-import { type RunningMember, ShardKeeper } from './replica-manager.ts'
+import type { RecoveredGroup } from '#raft/host/ports'
+import { ReplicaManager, type RunningMember } from './replica-manager.ts'
 
 const shard = 1 as GroupId
 const self = 3 as NodeId
 
 const stateOf = (
   placement: readonly (readonly number[])[],
-  more: Partial<DirectoryState> = {},
-): DirectoryState => ({
+  more: Partial<Topology> = {},
+): Topology => ({
   ...emptyTopology,
   clusterName: 'test',
   shards: placement.length,
@@ -46,7 +46,7 @@ async function open(t: TestContext) {
   const isConfirmed = new Promise<void>((resolve) => {
     confirm = resolve
   })
-  const keeper = new ShardKeeper({
+  const keeper = new ReplicaManager({
     ...{ self, clock: new StandingClock(), store, records, recovered },
     write: async () => {},
     canRebuild: () => true,
@@ -63,7 +63,7 @@ async function open(t: TestContext) {
     say: (message) => void said.push(message),
   })
   let current = stateOf([])
-  const follow = (state: DirectoryState): Promise<void> => {
+  const follow = (state: Topology): Promise<void> => {
     current = state
     return keeper.follow(
       () => current,
@@ -73,7 +73,7 @@ async function open(t: TestContext) {
   return { keeper, records, recovered, started, ended, said, confirm, follow }
 }
 
-test('B9: a replica that came back is not thrown away by an old directory', async (t) => {
+test('TOPOLOGY-9: a replica that came back is not thrown away by an old directory', async (t) => {
   const { keeper, records, recovered, started, ended, said, confirm, follow } = await open(t)
   await records.begin(shard, 2, noMembership)
   recovered.set(shard, logOf(shard))
@@ -101,7 +101,7 @@ test('B9: a replica that came back is not thrown away by an old directory', asyn
   assert.deepEqual([ended, records.find(shard)?.state], [[shard], 'lost'])
 })
 
-test('B14: who begins late begins with those that the others began with', async (t) => {
+test('TOPOLOGY-14: who begins late begins with those that the others began with', async (t) => {
   const { started, follow } = await open(t)
   await follow(stateOf([[3]], { founders: [{ group: shard, nodes: [2, 1, 3] }] }))
   const all = [1, 2, 3] as NodeId[]

@@ -5,32 +5,32 @@
 
 import { type GroupId, memberId, type NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
-import type { Membership } from '#raft/core'
-import type { DamagedGroup, RecoveredGroup } from '#raft/host/ports'
-import type { StateStore } from '#storage'
-import { isLeaving } from '#engine/cluster/metadata/moves'
 import {
-  type AdmissionOutcome,
-  directoryGroup,
-  type DirectoryState,
-  foundersOf,
-  numberIn,
-} from '#engine/cluster/metadata/topology'
-import { replacedError } from '#engine/cluster/membership/removal-tombstone'
-import {
+  type MemberPlan,
   type MemberRecords,
   membershipOf,
   noMembership,
-  type MemberPlan,
   planMember,
 } from '#engine/cluster/membership/member-record'
 import { readmittedAt } from '#engine/cluster/membership/node-identity'
+import { replacedError } from '#engine/cluster/membership/removal-tombstone'
 import {
   beginGroup,
   DataLossError,
   unrebuildable,
   type WriteLog,
 } from '#engine/cluster/membership/restore-group'
+import { isLeaving } from '#engine/cluster/metadata/moves'
+import {
+  type AdmissionOutcome,
+  foundersOf,
+  metadataGroupId,
+  numberIn,
+  type Topology,
+} from '#engine/cluster/metadata/topology'
+import type { Membership } from '#raft/core'
+import type { DamagedGroup, RecoveredGroup } from '#raft/host/ports'
+import type { StateStore } from '#storage'
 
 /** The directory is asked this often until it has answered. */
 const checkInEveryMs = 1_000
@@ -42,7 +42,7 @@ export interface RunningMember {
   readonly bootstrap: Membership
 }
 
-export interface ShardKeeperOptions {
+export interface ReplicaManagerOptions {
   readonly self: NodeId
   readonly clock: Clock
   readonly store: StateStore
@@ -72,8 +72,8 @@ export interface ShardKeeperOptions {
   readonly say: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
-export class ShardKeeper {
-  private readonly o: ShardKeeperOptions
+export class ReplicaManager {
+  private readonly o: ReplicaManagerOptions
   private readonly running = new Map<GroupId, number>()
   /** Groups that wait until the directory has raised the number that they were lost under. */
   private readonly lost = new Map<GroupId, number>()
@@ -87,11 +87,11 @@ export class ShardKeeper {
   private isConfirmed = false
   private confirming = false
 
-  constructor(options: ShardKeeperOptions) {
+  constructor(options: ReplicaManagerOptions) {
     this.o = options
   }
 
-  /** N3: what the disk has lost is noted before anything else happens to it. */
+  /** NODE-3: what the disk has lost is noted before anything else happens to it. */
   async noteDamage(damaged: readonly DamagedGroup[]): Promise<void> {
     const { records, canRebuild } = this.o
     const onlyHere = damaged.filter(({ group }) => !canRebuild(group))
@@ -109,7 +109,7 @@ export class ShardKeeper {
     await records.lose([{ group, number, reason }])
     recovered.delete(group)
     this.lost.set(group, number)
-    const what = group === directoryGroup ? 'the directory' : `shard ${group}`
+    const what = group === metadataGroupId ? 'the directory' : `shard ${group}`
     say(`the replica of ${what} is lost here and is rebuilt from its peers: ${reason}`, { group })
   }
 
@@ -123,7 +123,7 @@ export class ShardKeeper {
     bootstrap: Membership,
     start: (member: RunningMember) => Promise<void>,
   ): Promise<void> {
-    const group = directoryGroup
+    const group = metadataGroupId
     const { records, self } = this.o
     let wanted = 0
     for (;;) {
@@ -148,7 +148,7 @@ export class ShardKeeper {
   // --------------------------------------------------------------------------------------- shards
 
   /** Starts what is placed here and can be started; also when the directory has changed. */
-  follow(state: () => DirectoryState, appliedIndex: () => number): Promise<void> {
+  follow(state: () => Topology, appliedIndex: () => number): Promise<void> {
     this.isNewsWaiting = true
     this.again = undefined
     this.starting ??= this.startAll(state, appliedIndex).then(() => {
@@ -159,7 +159,7 @@ export class ShardKeeper {
     return this.starting
   }
 
-  private async startAll(state: () => DirectoryState, appliedIndex: () => number): Promise<void> {
+  private async startAll(state: () => Topology, appliedIndex: () => number): Promise<void> {
     while (this.isNewsWaiting) {
       this.isNewsWaiting = false
       await this.assertCurrent(state())
@@ -182,8 +182,11 @@ export class ShardKeeper {
     }
   }
 
-  /** Throws away what was moved to other nodes and has left its group (B9); false: not all yet. */
-  private async dismiss(state: DirectoryState): Promise<boolean> {
+  /**
+   * Throws away what was moved to other nodes and has left its group (TOPOLOGY-9); false: not all
+   * yet.
+   */
+  private async dismiss(state: Topology): Promise<boolean> {
     const { recovered, endShard, isStopping } = this.o
     // Until its leader was asked the directory here may be older than this disk, and replay how a
     // replica left that has come again since.
@@ -191,15 +194,15 @@ export class ShardKeeper {
     let areGone = true
     for (const group of new Set([...this.running.keys(), ...recovered.keys()])) {
       if (isStopping()) return true
-      if (group === directoryGroup || this.isHere(state, group)) continue
+      if (group === metadataGroupId || this.isHere(state, group)) continue
       if (isSure && (await endShard(group))) await this.discard(group)
       else areGone = false
     }
     return areGone
   }
 
-  /** It is placed here, or may still be needed for a majority (B9). */
-  private isHere(state: DirectoryState, group: GroupId): boolean {
+  /** It is placed here, or may still be needed for a majority (TOPOLOGY-9). */
+  private isHere(state: Topology, group: GroupId): boolean {
     const { self: node } = this.o
     return state.placement[group - 1]?.includes(node) === true || isLeaving(state, { group, node })
   }
@@ -207,7 +210,7 @@ export class ShardKeeper {
   private async discard(group: GroupId): Promise<void> {
     const { records, recovered, write, store, say } = this.o
     const number = this.running.get(group) ?? records.find(group)?.number ?? 0
-    // N3. Should the group come here again, then under another number.
+    // NODE-3. Should the group come here again, then under another number.
     await records.lose([{ group, number, reason: 'it was moved to another node' }])
     this.running.delete(group)
     await beginGroup({ group, afresh: true, write, store })
@@ -296,7 +299,7 @@ export class ShardKeeper {
    * The directory wants another member than the one that runs here: this data directory is a copy
    * of one that went on, or was replaced. It must not go on, and not as that member either.
    */
-  private async assertCurrent(state: DirectoryState): Promise<void> {
+  private async assertCurrent(state: Topology): Promise<void> {
     for (const [group, number] of this.running) {
       const wanted = numberIn(state, group, this.o.self)
       if (wanted <= number) continue

@@ -1,17 +1,35 @@
 // The data directory of one node of a new cluster, filled from a backup before the node is started
 // for the first time.
 // Owns: what is new about the new cluster.  Does not: start anything.
-//   BK5. The new cluster has another name: nodes of the old one refuse it, and are refused.
-//   BK6. Indexes and terms begin 2^32 above those of the backup: what the old cluster acknowledged
+//   BACKUP-5. The new cluster has another name: nodes of the old one refuse it, and are refused.
+//   BACKUP-6. Indexes and terms begin 2^32 above those of the backup: what the old cluster
+//       acknowledged
 //        after the backup was made had lower ones, so no fencing token is ever given twice, and a
 //        message of the old cluster is of an old term (R30).
-//   BK7. Each node restores its own replicas, and all of them the same: rows, index, term, digest
+//   BACKUP-7. Each node restores its own replicas, and all of them the same: rows, index, term,
+//       digest
 //        and members follow from the backup and the configuration alone.
-//   BK8. A restoration that did not come to its end leaves a data directory that no node starts
+//   BACKUP-8. A restoration that did not come to its end leaves a data directory that no node
+//       starts
 //        with.
 
 import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
 import { type Clock, systemClock } from '#base/clock'
+import {
+  type Manifest,
+  readBegun,
+  readManifest,
+  verifyPart,
+} from '#engine/cluster/backup/backup-folder'
+import { createOverdueEnder, withOverdueEnded } from '#engine/cluster/backup/overdue-tasks'
+import type { PartSummary } from '#engine/cluster/backup/part-file'
+import { MemberRecords, membershipOf } from '#engine/cluster/membership/member-record'
+import { beginsRestoration, endsRestoration } from '#engine/cluster/membership/node-identity'
+import { restoredDirectory } from '#engine/cluster/metadata/metadata-machine'
+import { placeShards } from '#engine/cluster/metadata/placement'
+import { metadataGroupId, metadataMembers, type Topology } from '#engine/cluster/metadata/topology'
+import type { NodeConfig } from '#engine/kernel/config'
+import { decodeMeta, encodeMeta } from '#engine/shard/codec/record-codec'
 import type { Membership, SnapshotMeta } from '#raft/core'
 import type { LogStore } from '#raft/host/ports'
 import {
@@ -22,27 +40,8 @@ import {
   type Row,
   type StateStore,
 } from '#storage'
-import { decodeMeta, encodeMeta } from '#engine/shard/codec/record-codec'
-import type { NodeConfig } from '#engine/kernel/config'
-import { restoredDirectory } from '#engine/cluster/metadata/metadata-machine'
-import { placeShards } from '#engine/cluster/metadata/placement'
-import {
-  directoryGroup,
-  directoryMembers,
-  type DirectoryState,
-} from '#engine/cluster/metadata/topology'
-import { MemberRecords, membershipOf } from '#engine/cluster/membership/member-record'
-import { beginsRestoration, endsRestoration } from '#engine/cluster/membership/node-identity'
-import {
-  type Manifest,
-  readBegun,
-  readManifest,
-  verifyPart,
-} from '#engine/cluster/backup/backup-folder'
-import { createOverdueEnder, withOverdueEnded } from '#engine/cluster/backup/overdue-tasks'
-import type { PartFacts } from '#engine/cluster/backup/part-file'
 
-/** BK6. A cluster that is restored over and over has room for two million times. */
+/** BACKUP-6. A cluster that is restored over and over has room for two million times. */
 export const indexRaise: number = 2 ** 32
 const rowsPerBatch = 4_000
 
@@ -57,7 +56,7 @@ export interface RestoreRequest {
   readonly backupId: string
   /**
    * Tasks that became due since the backup, until then, are EXPIRED instead of run. The same on all
-   * nodes (BK7). Absent: they run.
+   * nodes (BACKUP-7). Absent: they run.
    */
   readonly expireUntilMs?: number | undefined
   /** Tells how far it is. */
@@ -94,7 +93,7 @@ export async function restoreBackup(request: RestoreRequest): Promise<Restored> 
         `${directory.path} has data already: a backup is restored into an empty data directory`,
       )
     }
-    store = await openStateStore(directory.state, { factsFile: directory.facts })
+    store = await openStateStore(directory.state, { metadataCopyFile: directory.facts })
     await beginsRestoration(store, backupId)
     log = await openWal({ directory: directory.wal })
     const groups = groupsOf(config)
@@ -157,8 +156,8 @@ interface RestoredGroup {
 /** As the first leader of a new cluster would place them. */
 function groupsOf({ cluster, node }: NodeConfig): RestoredGroup[] {
   const { nodes, shards, replicationFactor } = cluster
-  const { voters, learners } = directoryMembers(nodes)
-  const groups = [{ id: directoryGroup, membership: membershipOf(voters, learners) }]
+  const { voters, learners } = metadataMembers(nodes)
+  const groups = [{ id: metadataGroupId, membership: membershipOf(voters, learners) }]
   for (const [i, placed] of placeShards(nodes, shards, replicationFactor).entries()) {
     if (!placed.includes(node.id)) continue
     groups.push({ id: (i + 1) as GroupId, membership: membershipOf(placed as NodeId[]) })
@@ -169,7 +168,7 @@ function groupsOf({ cluster, node }: NodeConfig): RestoredGroup[] {
 async function restoreGroup(parts: {
   readonly location: string
   readonly manifest: Manifest
-  readonly part: PartFacts
+  readonly part: PartSummary
   readonly group: RestoredGroup
   readonly store: StateStore
   readonly log: LogStore
@@ -178,7 +177,7 @@ async function restoreGroup(parts: {
 }): Promise<void> {
   const { location, manifest, part, group, store, log, config, expireUntilMs } = parts
   const { id, membership } = group
-  const isEnding = expireUntilMs !== undefined && id !== directoryGroup
+  const isEnding = expireUntilMs !== undefined && id !== metadataGroupId
   const restored = isEnding ? createOverdueEnder(id, expireUntilMs) : (row: Row) => row
   let batch = store.batch()
   await verifyPart(location, manifest, part, async (rows) => {
@@ -199,7 +198,7 @@ async function restoreGroup(parts: {
   const last = store.batch()
   last.put(
     key,
-    id === directoryGroup
+    id === metadataGroupId
       ? restoredDirectory(stored, { meta, state: newState(config, manifest) })
       : restoredShard(stored, meta, expireUntilMs),
   )
@@ -220,7 +219,7 @@ function restoredShard(
 }
 
 /** Who was admitted, drained or lost in the old cluster is nobody in the new one. */
-function newState({ cluster }: NodeConfig, { completedMs }: Manifest): DirectoryState {
+function newState({ cluster }: NodeConfig, { completedMs }: Manifest): Topology {
   const { name, shards, replicationFactor, nodes } = cluster
   return {
     clusterName: name,

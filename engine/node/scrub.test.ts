@@ -1,13 +1,13 @@
 // Rot that nobody reads is found within a day, and a node that is well is left alone.
 
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
-import { createPrng } from '#base/prng'
-import { readdirSync, readFileSync, writeFileSync, mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { keys, openStateStore, StateDamageError } from '#storage'
+import { test } from 'node:test'
+import { createPrng } from '#base/prng'
 import { nextTurn, StandingClock, until } from '#engine/testing/solo-group'
+import { keys, openStateStore, StateDamageError } from '#storage'
 import { Scrubber } from './scrub.ts'
 
 const hourMs = 60 * 60 * 1000

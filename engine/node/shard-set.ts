@@ -7,29 +7,33 @@ import type { Clock } from '#base/clock'
 import type { RandomInt } from '#base/prng'
 import { DisabledTargets } from '#engine/catalog/disabled-targets'
 import type { Holds } from '#engine/catalog/holds'
-import type { ResourceDoor, ResourceReader } from '#engine/catalog/resource-store'
+import type { ResourceReader, ResourceStore } from '#engine/catalog/resource-store'
 import { type QueueMessage, ResourceView } from '#engine/catalog/resource-view'
-import { KeptBounds } from '#engine/catalog/retention-counts'
-import type { ClockQuorum } from '#engine/scheduler/clock-quorum'
+import { RetentionCounts } from '#engine/catalog/retention-counts'
 import { restoreGroup } from '#engine/cluster/membership/restore-group'
-import type { DirectoryState } from '#engine/cluster/metadata/topology'
+import type { Topology } from '#engine/cluster/metadata/topology'
 import type { Router } from '#engine/cluster/router'
 import type { Executor } from '#engine/delivery/attempt'
-import { HostGates } from '#engine/delivery/circuit-breaker'
+import { CircuitBreakers } from '#engine/delivery/circuit-breaker'
 import { durationMs } from '#engine/kernel/wire-time'
+import type { ClockQuorum } from '#engine/scheduler/clock-quorum'
 import type { ExecutorSession } from '#engine/scheduler/executor-session'
-import { ShardDuties } from '#engine/scheduler/leader-scheduler'
+import { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
 import { GrantLimits } from '#engine/scheduler/limits/grant-limits'
 import { LimitView } from '#engine/scheduler/limits/limit-view'
 import { allowanceLimits } from '#engine/scheduler/limits/rate-limiter'
-import { type Burden, concurrencyKeys, HostTurns } from '#engine/scheduler/limits/resource-queues'
-import { waitingPlace } from '#engine/scheduler/limits/wait-list-names'
+import {
+  concurrencyKeys,
+  type LimitedResource,
+  ResourceQueues,
+} from '#engine/scheduler/limits/resource-queues'
+import { limitWaitList } from '#engine/scheduler/limits/wait-list-names'
 import { LocalShard } from '#engine/scheduler/local-shard'
 import type { ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
 import type { WaitReasons } from '#engine/scheduler/stats/task-hold'
 import { isWorkerSession } from '#engine/scheduler/work-calls'
-import { SurplusDesk } from '#engine/scheduler/work-stealing'
-import { WorkDesk, type WorkDeskOptions } from '#engine/scheduler/worker-matcher'
+import { WorkStealingSource } from '#engine/scheduler/work-stealing'
+import { WorkerMatcher, type WorkerMatcherOptions } from '#engine/scheduler/worker-matcher'
 import { FlushTurns } from '#engine/shard/flush-scheduler'
 import { Proposer } from '#engine/shard/proposer'
 import { asMembership, ShardReplica } from '#engine/shard/replica'
@@ -45,8 +49,8 @@ import { NodeExecutor } from './node-executor.ts'
 import { raftConfigOfShard } from './raft-options.ts'
 import type { RunningMember } from './replica-manager.ts'
 import { SlowStart } from './slow-start.ts'
-import type { Pulse } from './wakeup-scheduler.ts'
-import { SurplusTaker } from './work-stealer.ts'
+import type { WakeupScheduler } from './wakeup-scheduler.ts'
+import { WorkStealer } from './work-stealer.ts'
 
 /** Leases that nothing runs under are looked for this often. */
 const sweepIntervalMs = 2_000
@@ -61,24 +65,24 @@ export interface ShardSetOptions {
   readonly clock: Clock
   readonly random: RandomInt
   readonly clocks: ClockQuorum
-  readonly keptClock: Clock
+  readonly quorumBoundedClock: Clock
   readonly holds: Holds
   readonly resources: () => ResourceReader
   readonly shardCount: () => number
   /** There is no other node. */
   readonly isAlone: () => boolean
   readonly router: () => Router
-  readonly pulse: Pulse
+  readonly pulse: WakeupScheduler
   readonly executor: Executor
   /** An operator wants this node to take no more. */
   readonly isDrained: () => boolean
   readonly webhook: { readonly concurrency: number; readonly connectionsPerOrigin: number }
   /** There once the node has its directory. */
-  readonly door: () => ResourceDoor
+  readonly door: () => ResourceStore
   /** Tells another node that leases of its executor are gone. */
   readonly revoke: (node: NodeId, group: GroupId, leases: readonly RevokedLease[]) => void
   readonly raftConfig: RaftConfig
-  /** Every node knows what is new in the commands of shards (B17). */
+  /** Every node knows what is new in the commands of shards (TOPOLOGY-17). */
   readonly hasNews: () => boolean
   readonly currentSession: (node: NodeId) => number | undefined
   readonly schedules: ScheduleCache
@@ -89,9 +93,9 @@ export interface ShardSetOptions {
 
 export interface RunningShard {
   readonly local: LocalShard
-  readonly duties: ShardDuties
+  readonly duties: LeaderScheduler
   readonly session: ExecutorSession
-  readonly surplus: SurplusDesk
+  readonly surplus: WorkStealingSource
   /** The nodes of its first placement; the first is the preferred leader. */
   readonly nodes: readonly NodeId[]
 }
@@ -103,13 +107,13 @@ export class ShardSet {
   private readonly limits: LimitView
   private readonly queues: ResourceView
   /** How much of the executor each host may have. */
-  readonly gates: HostGates
+  readonly gates: CircuitBreakers
   /** How much each concurrency key may have, as far as answers lowered it. */
-  private readonly keyGates = new HostGates({ concurrency: Infinity, perHostMax: Infinity })
+  private readonly keyGates = new CircuitBreakers({ concurrency: Infinity, perHostMax: Infinity })
   /** How many attempts it starts while clients wait. */
   private readonly rate: AdaptiveRate
   readonly executing: NodeExecutor
-  readonly taker: SurplusTaker
+  readonly taker: WorkStealer
   private sweptAtMs = 0
   private flushFrom = 0
   private readonly flushTurns = new FlushTurns()
@@ -119,9 +123,9 @@ export class ShardSet {
   constructor(options: ShardSetOptions) {
     this.o = options
     const { concurrency, connectionsPerOrigin: perHostMax } = options.webhook
-    this.gates = new HostGates({ concurrency, perHostMax })
-    const { clock, isAlone, holds, keptClock } = options
-    const slowStart = new SlowStart(keptClock, () => holds.clusterResumedMs)
+    this.gates = new CircuitBreakers({ concurrency, perHostMax })
+    const { clock, isAlone, holds, quorumBoundedClock } = options
+    const slowStart = new SlowStart(quorumBoundedClock, () => holds.clusterResumedMs)
     this.rate = new AdaptiveRate(clock, { waiting: () => this.dueCount(), isAlone, slowStart })
     options.pulse.watch(() => {
       let calls = 0
@@ -144,7 +148,7 @@ export class ShardSet {
   }
 
   /** All that are placed here are started and have a leader. */
-  areLed({ shards, placement }: DirectoryState): boolean {
+  areLed({ shards, placement }: Topology): boolean {
     const here = placement.filter((nodes) => nodes.includes(this.o.self)).length
     if (shards === 0 || this.shards.size < here) return false
     return [...this.shards.values()].every(({ local }) => local.handle.leader !== 0)
@@ -166,7 +170,7 @@ export class ShardSet {
     const restored = await this.restore(replica, bootstrap)
     const core = createRaftNode(raftConfigOfShard(o, id), restored)
     // No turn passes between here and the end: no leadership is announced before the duties exist.
-    const parts: { duties?: ShardDuties } = {}
+    const parts: { duties?: LeaderScheduler } = {}
     const handle = o.host.addGroup({
       id: group,
       core,
@@ -179,7 +183,7 @@ export class ShardSet {
         if (parts.duties !== undefined) o.pulse.soon(parts.duties)
       },
     })
-    const proposer = new Proposer(handle, o.keptClock, o.hasNews)
+    const proposer = new Proposer(handle, o.quorumBoundedClock, o.hasNews)
     const session = this.executing.sessionWith(group)
     const pump = (): void => {
       if (parts.duties !== undefined) o.pulse.soon(parts.duties)
@@ -188,7 +192,7 @@ export class ShardSet {
     const hosts = this.turnsAt(this.gates)
     const keys = this.turnsAt(this.keyGates, concurrencyKeys)
     const desks = this.desksOf(handle, replica, { pump, limits: grants, keys })
-    const duties = new ShardDuties({
+    const duties = new LeaderScheduler({
       ...desks,
       handle,
       replica,
@@ -215,7 +219,7 @@ export class ShardSet {
       },
     })
     o.pulse.add(duties)
-    const more = { limits: this.limits, bounds: new KeptBounds(this.queues), ...desks }
+    const more = { limits: this.limits, bounds: new RetentionCounts(this.queues), ...desks }
     const local = new LocalShard({
       ...{ handle, replica, proposer, store, clock, ...more },
       reasons: this.reasonsOf(replica, grants, { hosts, keys }),
@@ -246,7 +250,7 @@ export class ShardSet {
   private limitsOf(
     group: GroupId,
     replica: ShardReplica,
-    duties: () => ShardDuties | undefined,
+    duties: () => LeaderScheduler | undefined,
   ): GrantLimits {
     const { o } = this
     const { clock } = o
@@ -255,7 +259,7 @@ export class ShardSet {
       clock,
       homeOf: (place) => shardOf('', place, o.shardCount()) as GroupId,
       used: (place) => replica.machine.leasesAt(place),
-      waiting: (place) => replica.machine.heldCount(waitingPlace(place)),
+      waiting: (place) => replica.machine.heldCount(limitWaitList(place)),
       placeLeases: (placeOf) => replica.machine.placeLeases(placeOf),
       ask: async (home, asks) => {
         const deadlineMs = clock.monotonicMs() + allowanceLimits.timeoutMs
@@ -273,11 +277,11 @@ export class ShardSet {
   private desksOf(
     handle: GroupHandle,
     replica: ShardReplica,
-    of: Pick<WorkDeskOptions, 'pump' | 'limits' | 'keys'>,
-  ): { readonly work: WorkDesk; readonly surplus: SurplusDesk } {
+    of: Pick<WorkerMatcherOptions, 'pump' | 'limits' | 'keys'>,
+  ): { readonly work: WorkerMatcher; readonly surplus: WorkStealingSource } {
     const { clock, holds, random, pulse } = this.o
     const machine = (): ShardReplica['machine'] => replica.machine
-    const work = new WorkDesk({
+    const work = new WorkerMatcher({
       handle,
       machine,
       clock,
@@ -287,7 +291,7 @@ export class ShardSet {
       wakeAt: (wallMs) => pulse.wakeAt(wallMs),
     })
     const isFull = (): boolean => this.executing.room <= 0
-    const surplus = new SurplusDesk({ handle, machine, clock, isFull, pump: of.pump })
+    const surplus = new WorkStealingSource({ handle, machine, clock, isFull, pump: of.pump })
     return { work, surplus }
   }
 
@@ -335,9 +339,9 @@ export class ShardSet {
     })
   }
 
-  private createTaker(): SurplusTaker {
+  private createTaker(): WorkStealer {
     const { o } = this
-    return new SurplusTaker({
+    return new WorkStealer({
       sessionId: o.sessionId,
       nodeId: o.self,
       ttlMs: o.sessionTtlMs,
@@ -418,7 +422,7 @@ export class ShardSet {
   private reasonsOf(
     replica: ShardReplica,
     limits: GrantLimits,
-    { hosts, keys }: { readonly hosts: HostTurns; readonly keys: HostTurns },
+    { hosts, keys }: { readonly hosts: ResourceQueues; readonly keys: ResourceQueues },
   ): WaitReasons {
     return {
       isThrottledKey: (place) => keys.reasonAt(place) !== undefined,
@@ -433,10 +437,10 @@ export class ShardSet {
     }
   }
 
-  private turnsAt(gates: HostGates, of?: Burden): HostTurns {
+  private turnsAt(gates: CircuitBreakers, of?: LimitedResource): ResourceQueues {
     const monotonicMs = (): number => this.o.clock.monotonicMs()
     const options = { gates, monotonicMs, onRoom: () => this.roomCame() }
-    return new HostTurns(of === undefined ? options : { ...options, of })
+    return new ResourceQueues(of === undefined ? options : { ...options, of })
   }
 
   /** A host or a key has room for more: tasks of any shard may wait for it. */

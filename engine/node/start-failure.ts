@@ -2,9 +2,9 @@
 // Owns: the exit codes, by which a supervisor knows whether another start is of use.
 // Does not: say what is wrong (the errors do), or start anything.
 
-import { DiskFailure } from '#storage'
-import { ConfigError } from '#engine/kernel/config'
 import { RemovedError } from '#engine/cluster/membership/removal-tombstone'
+import { ConfigError } from '#engine/kernel/config'
+import { DiskFailure } from '#storage'
 
 /** The node was removed from the cluster: starting it again is of no use. */
 export const removedExit = 77

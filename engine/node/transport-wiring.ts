@@ -3,17 +3,17 @@
 // Owns: putting it together.  Does not: carry anything (transport/).
 
 import type { NodeId } from '#base/brand'
-import type { StateStore } from '#storage'
+import {
+  type RemovalTombstone,
+  storeTombstone,
+  tombstoneError,
+  tombstoneFor,
+} from '#engine/cluster/membership/removal-tombstone'
 import { storedTopology } from '#engine/cluster/metadata/metadata-machine'
-import type { DirectoryState } from '#engine/cluster/metadata/topology'
+import type { Topology } from '#engine/cluster/metadata/topology'
 import type { PeerTransportOptions } from '#engine/cluster/transport/peer-transport'
 import { version } from '#engine/kernel/version'
-import {
-  type Farewell,
-  farewellError,
-  farewellTo,
-  noteFarewell,
-} from '#engine/cluster/membership/removal-tombstone'
+import type { StateStore } from '#storage'
 import type { SchedNode } from './node.ts'
 
 type PeerWork = Omit<PeerTransportOptions, 'incarnation' | 'admit' | 'onCall' | 'isDraining'>
@@ -23,7 +23,7 @@ export function peerWork(
   own: {
     readonly store: StateStore
     /** As it runs; undefined: not yet. */
-    readonly directory: () => DirectoryState | undefined
+    readonly directory: () => Topology | undefined
     readonly onFatal: (error: unknown) => void
   },
 ): PeerWork {
@@ -31,9 +31,9 @@ export function peerWork(
   const { store, directory, onFatal } = own
   const stored = storedTopology(store)
   let isTold = false
-  const told = async (farewell: Farewell): Promise<void> => {
-    await noteFarewell(store, farewell)
-    const error = farewellError(self, farewell)
+  const told = async (farewell: RemovalTombstone): Promise<void> => {
+    await storeTombstone(store, farewell)
+    const error = tombstoneError(self, farewell)
     // It may still run what others have given it, and ends that first.
     if (farewell === 'removed') node.tell({ type: 'removed', message: error.message })
     else onFatal(error)
@@ -49,8 +49,8 @@ export function peerWork(
       .map(({ id, peer }) => ({ node: id as NodeId, address: peer })),
     clock,
     surplus: () => node.shards.surplus(),
-    farewellTo: (peer, theirs) => farewellTo(directory() ?? stored, peer, theirs),
-    onFarewell: (farewell) => {
+    tombstoneFor: (peer, theirs) => tombstoneFor(directory() ?? stored, peer, theirs),
+    onTombstone: (farewell) => {
       if (isTold) return
       isTold = true
       told(farewell).catch(onFatal)

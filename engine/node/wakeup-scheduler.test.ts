@@ -4,10 +4,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemClock } from '#base/clock'
 import { nextTurn } from '#engine/testing/solo-group'
-import { Pulse } from './wakeup-scheduler.ts'
+import { WakeupScheduler } from './wakeup-scheduler.ts'
 
 test('each of those that are pumped together is first now and then', async () => {
-  const pulse = new Pulse(systemClock, (error) => assert.fail(String(error)))
+  const pulse = new WakeupScheduler(systemClock, (error) => assert.fail(String(error)))
   const first = new Set<string>()
   let order: string[] = []
   const shards = ['a', 'b', 'c'].map((name) => ({ pump: () => void order.push(name) }))

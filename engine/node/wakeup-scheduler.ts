@@ -22,7 +22,7 @@ export interface Pumped {
   pump(): void
 }
 
-export class Pulse {
+export class WakeupScheduler {
   private readonly clock: Clock
   private readonly onError: (error: unknown) => void
   private readonly due = new Set<Pumped>()

@@ -1,19 +1,19 @@
 // What this node's executor does with free slots: it runs what other leaders have no room for.
 // Owns: where there is a surplus, as far as it was heard; the orders under way.  Does not: grant
 // (scheduler/work-stealing.ts), run or report (node-executor.ts).
-//   E2. An order is never asked again when its answer was lost: what was granted would run twice as
-//       much as there is room for. The next one asks what stands, and gives back what nothing runs
-//       under.
-//   E3. Trust in the leases of an answer counts from when the order left (D3).
-//   E4. Own shards come first: nothing is ordered while a task of theirs waits for a slot, and some
-//       slots stay free for them.
+//   STEAL-2. An order is never asked again when its answer was lost: what was granted would run
+//       twice as much as there is room for. The next one asks what stands, and gives back what
+//       nothing runs under.
+//   STEAL-3. Trust in the leases of an answer counts from when the order left (LEADER-3).
+//   STEAL-4. Own shards come first: nothing is ordered while a task of theirs waits for a slot, and
+//       some slots stay free for them.
 
 import type { GroupId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
-import type { TaskRecord } from '#machine'
-import { SchedulerError } from '#engine/kernel/errors'
 import type { Router } from '#engine/cluster/router'
-import type { SurplusAnswer } from '#engine/scheduler/steal-calls'
+import { SchedulerError } from '#engine/kernel/errors'
+import type { StealAnswer } from '#engine/scheduler/steal-calls'
+import type { TaskRecord } from '#machine'
 import type { NodeExecutor } from './node-executor.ts'
 
 export const takerLimits = {
@@ -28,7 +28,7 @@ export const takerLimits = {
   orderTimeoutMs: 3_000,
 } as const
 
-export interface SurplusTakerOptions {
+export interface WorkStealerOptions {
   readonly nodeId: number
   readonly sessionId: number
   readonly ttlMs: number
@@ -45,8 +45,8 @@ export interface SurplusTakerOptions {
   readonly onFatal: (error: unknown) => void
 }
 
-export class SurplusTaker {
-  private readonly o: SurplusTakerOptions
+export class WorkStealer {
+  private readonly o: WorkStealerOptions
   /** Until when there is a surplus, as far as is known. */
   private readonly heard = new Map<GroupId, number>()
   private readonly doubts = new Set<GroupId>()
@@ -56,7 +56,7 @@ export class SurplusTaker {
   /** Attempts that were taken since the start. */
   takenCount = 0
 
-  constructor(options: SurplusTakerOptions) {
+  constructor(options: WorkStealerOptions) {
     this.o = options
   }
 
@@ -127,7 +127,7 @@ export class SurplusTaker {
         this.begin(group, answer)
         if (isInDoubt) this.doubts.delete(group)
       } else {
-        // This node led meanwhile: what it found without a run it gave back (E2).
+        // This node led meanwhile: what it found without a run it gave back (STEAL-2).
         for (const { number, lease } of answer.tasks) session.giveBack(number, lease?.token ?? 0)
       }
       if (!answer.hasMore) this.heard.delete(group)
@@ -143,7 +143,7 @@ export class SurplusTaker {
     }
   }
 
-  private begin(group: GroupId, { tasks, standing, clockMs }: SurplusAnswer): void {
+  private begin(group: GroupId, { tasks, standing, clockMs }: StealAnswer): void {
     const session = this.o.executor.sessionWith(group)
     for (const { task, token } of standing) {
       if (!session.isRunning(task, token)) session.giveBack(task, token)

@@ -2,28 +2,28 @@
 // due waits though somebody could run it, or two run it, or one under a lease that it has lost.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import type { GroupId, NodeId } from '#base/brand'
-import type { Command, TaskRecord } from '#machine'
-import { ClockQuorum } from '#engine/scheduler/clock-quorum'
-import { commandToFields } from '#engine/shard/codec/command-codec'
-import { SchedulerError } from '#engine/kernel/errors'
+import { decodeAnswer, encodeAnswer } from '#engine/cluster/peer-calls'
+import { answerLocally, Router } from '#engine/cluster/router'
 import type { Attempt, AttemptReport, Executor } from '#engine/delivery/attempt'
 import { mayBeSent } from '#engine/delivery/lease-deadline'
-import { loneGroup, loneNode, nextTurn, until } from '#engine/testing/solo-group'
-import { anyDefinition, type LoneShard, startLoneShard } from '#engine/testing/solo-shard'
-import { answerLocally, Router } from '#engine/cluster/router'
-import { encodeSpec } from '#engine/shard/codec/task-spec'
-import { ShardDuties } from '#engine/scheduler/leader-scheduler'
+import { SchedulerError } from '#engine/kernel/errors'
+import { ClockQuorum } from '#engine/scheduler/clock-quorum'
 import { ExecutorSession } from '#engine/scheduler/executor-session'
+import { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
 import { LocalShard } from '#engine/scheduler/local-shard'
 import { plainSources, ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
-import { SurplusDesk } from '#engine/scheduler/work-stealing'
 import { WaitReports } from '#engine/scheduler/wait-reports'
+import { WorkStealingSource } from '#engine/scheduler/work-stealing'
+import { commandToFields } from '#engine/shard/codec/command-codec'
+import { encodeSpec } from '#engine/shard/codec/task-spec'
+import { nextTurn, soloGroup, soloNode, until } from '#engine/testing/solo-group'
+import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
+import type { Command, TaskRecord } from '#machine'
 import { AdaptiveRate } from './adaptive-rate.ts'
 import { NodeExecutor } from './node-executor.ts'
-import { decodeAnswer, encodeAnswer } from '#engine/cluster/peer-calls'
-import { SurplusTaker } from './work-stealer.ts'
+import { WorkStealer } from './work-stealer.ts'
 
 const ttlMs = 6_000
 const leaderSession = 5
@@ -94,11 +94,11 @@ class HeldExecutor implements Executor {
   async stop(): Promise<void> {}
 }
 
-interface Fixture extends LoneShard {
+interface Fixture extends SoloShard {
   /** Of the leader's node, which has no room unless a test gives it some. */
   readonly own: HeldExecutor
   readonly elsewhere: HeldExecutor
-  readonly taker: SurplusTaker
+  readonly taker: WorkStealer
   readonly executor: NodeExecutor
   readonly session: ExecutorSession
   /** Takes the answers on their way: what it returns false for is lost. */
@@ -113,23 +113,23 @@ interface Fixture extends LoneShard {
 }
 
 async function start(t: TestContext): Promise<Fixture> {
-  const shard = await startLoneShard(t)
+  const shard = await startSoloShard(t)
   const { clock, handle, replica, proposer, store } = shard
   const own = new HeldExecutor(0)
   const pump = (): void => void setImmediate(() => duties.pump())
-  const surplus = new SurplusDesk({
+  const surplus = new WorkStealingSource({
     ...{ handle, machine: () => replica.machine, clock, pump },
     isFull: () => own.room <= 0,
   })
-  const duties: ShardDuties = new ShardDuties({
+  const duties: LeaderScheduler = new LeaderScheduler({
     ...{ handle, replica, proposer, clock, surplus, holds: unheld, limits: unlimited },
     session: new ExecutorSession({
-      ...{ group: loneGroup, sessionId: leaderSession, nodeId: loneNode, ttlMs, clock },
+      ...{ group: soloGroup, sessionId: leaderSession, nodeId: soloNode, ttlMs, clock },
       ...{ executor: own, random: () => 0, onResult: () => {} },
     }),
-    clocks: new ClockQuorum(loneNode, clock),
+    clocks: new ClockQuorum(soloNode, clock),
     slots: { reserve: (wanted) => Math.min(wanted, own.room), release: () => {} },
-    currentSession: (node) => (node === loneNode ? leaderSession : otherSession),
+    currentSession: (node) => (node === soloNode ? leaderSession : otherSession),
     schedules: new ScheduleCache(plainSources),
     warn: () => {},
     agingMsOf: () => 60_000,
@@ -139,7 +139,7 @@ async function start(t: TestContext): Promise<Fixture> {
   duties.lead(replica.appliedTerm)
   const local = new LocalShard({ handle, replica, proposer, store, clock, surplus })
   const router = new Router({
-    ...{ self: other, clock, shards: new Map(), replicasOf: () => [loneNode] },
+    ...{ self: other, clock, shards: new Map(), replicasOf: () => [soloNode] },
     remote: async (_node, _group, request, timeoutMs) => {
       if (request.type === 'takeSurplus') fixture.orders += 1
       if (request.type === 'write' && fixture.refusals > 0) {
@@ -160,7 +160,7 @@ async function start(t: TestContext): Promise<Fixture> {
     ...{ ...facts, executor: elsewhere, isLedHere, random: () => 0, onResult: () => {} },
     rate: new AdaptiveRate(clock, { waiting: () => 0, isAlone: () => false }),
   })
-  const taker = new SurplusTaker({
+  const taker = new WorkStealer({
     ...{ ...facts, executor, isLedHere, isSettled: () => true, isBusy: () => fixture.isBusy },
     newest: (_group: GroupId, task: TaskRecord) => task,
     onFatal: (error) => shard.fatal.push(error),
@@ -169,7 +169,7 @@ async function start(t: TestContext): Promise<Fixture> {
     taker.stop()
     router.stop()
   })
-  const session = executor.sessionWith(loneGroup)
+  const session = executor.sessionWith(soloGroup)
   const task = (id: string): TaskRecord => replica.machine.readTask(`default/${id}`) as TaskRecord
   const state = { onAnswer: () => true, orders: 0, refusals: 0, isBusy: false }
   const fixture: Fixture = { ...shard, ...state, own, elsewhere, taker, executor, session, task }
@@ -189,7 +189,7 @@ async function createTasks(fixture: Fixture, ids: readonly string[], more = {}):
   assert.equal(error, undefined)
 }
 
-const hear = ({ taker }: Fixture): void => taker.hear([loneGroup])
+const hear = ({ taker }: Fixture): void => taker.hear([soloGroup])
 
 test('what its leader has no room for is run elsewhere, and its result counts', async (t) => {
   const fixture = await start(t)
@@ -207,7 +207,7 @@ test('what its leader has no room for is run elsewhere, and its result counts', 
   assert.equal(task('a').attempts[0]?.nodeId, other, 'the history names who ran it')
 })
 
-test('a result is told until it is recorded (E1)', async (t) => {
+test('a result is told until it is recorded (STEAL-1)', async (t) => {
   const fixture = await start(t)
   const { elsewhere, executor, task } = fixture
   await createTasks(fixture, ['a'])
@@ -223,7 +223,7 @@ test('a result is told until it is recorded (E1)', async (t) => {
   await until(() => task('a').state === 'COMPLETED')
 })
 
-test('D10: what failed elsewhere waits from when it was told, however long it took', async (t) => {
+test('LEADER-10: what failed elsewhere waits from when it was told, however long it took', async (t) => {
   const fixture = await start(t)
   const { clock, elsewhere, executor, task } = fixture
   const retryAfterMs = 3_000
@@ -244,7 +244,7 @@ test('D10: what failed elsewhere waits from when it was told, however long it to
 })
 
 test('what waits for the duties is refused when it is late, or nobody leads', async (t) => {
-  const { handle, clock } = await startLoneShard(t)
+  const { handle, clock } = await startSoloShard(t)
   const reports = new WaitReports({ handle, clock, pump: () => {} })
   const told = (deadlineMs: number): Promise<string | undefined> =>
     new Promise((resolve) =>
@@ -257,7 +257,7 @@ test('what waits for the duties is refused when it is late, or nobody leads', as
   assert.equal(reports.plan(), undefined)
 })
 
-test('nothing goes elsewhere while its leader has room (D8)', async (t) => {
+test('nothing goes elsewhere while its leader has room (LEADER-8)', async (t) => {
   const fixture = await start(t)
   const { own, elsewhere } = fixture
   own.slots = 1
@@ -272,7 +272,7 @@ test('nothing goes elsewhere while its leader has room (D8)', async (t) => {
   assert.equal(own.started.length, 1)
 })
 
-test('nothing is told before its grant is committed (D2)', async (t) => {
+test('nothing is told before its grant is committed (LEADER-2)', async (t) => {
   const fixture = await start(t)
   const { log, core, elsewhere } = fixture
   await createTasks(fixture, ['a'])
@@ -286,7 +286,7 @@ test('nothing is told before its grant is committed (D2)', async (t) => {
   await until(() => elsewhere.started.length === 1)
 })
 
-test('a grant whose answer was lost goes back, uncounted, and runs once (E2)', async (t) => {
+test('a grant whose answer was lost goes back, uncounted, and runs once (STEAL-2)', async (t) => {
   const fixture = await start(t)
   const { elsewhere, task } = fixture
   await createTasks(fixture, ['a'], { guarantee: 'AT_MOST_ONCE' })
@@ -305,7 +305,7 @@ test('a grant whose answer was lost goes back, uncounted, and runs once (E2)', a
   await until(() => task('a').state === 'COMPLETED')
 })
 
-test('trust counts from when the order left, not from its answer (E3)', async (t) => {
+test('trust counts from when the order left, not from its answer (STEAL-3)', async (t) => {
   const fixture = await start(t)
   const { clock, elsewhere, task } = fixture
   await createTasks(fixture, ['a'])
@@ -321,7 +321,7 @@ test('trust counts from when the order left, not from its answer (E3)', async (t
   assert.equal(elsewhere.started.length, 0, 'the lease may be another one’s by then')
 })
 
-test('what this node found without a run while it led is not begun any more (E2)', async (t) => {
+test('what this node found without a run while it led is not begun any more (STEAL-2)', async (t) => {
   const fixture = await start(t)
   const { elsewhere, session, task } = fixture
   await createTasks(fixture, ['a'])
@@ -338,7 +338,7 @@ test('what this node found without a run while it led is not begun any more (E2)
   assert.equal(elsewhere.started.length, 0)
 })
 
-test('own tasks come first, and some slots stay free for them (E4)', async (t) => {
+test('own tasks come first, and some slots stay free for them (STEAL-4)', async (t) => {
   const fixture = await start(t)
   const { elsewhere } = fixture
   fixture.isBusy = true
@@ -379,7 +379,7 @@ test('several nodes get parts as their room is', async (t) => {
   assert.deepEqual(answers, [3, 1])
 })
 
-test('what its own node has room for stays, however much one entry leaves over (D8)', async (t) => {
+test('what its own node has room for stays, however much one entry leaves over (LEADER-8)', async (t) => {
   const fixture = await start(t)
   const { desk, order } = deskOf(fixture, { isFull: false })
   await createTasks(fixture, ['a'])
@@ -393,7 +393,7 @@ test('what its own node has room for stays, however much one entry leaves over (
   assert.equal(fixture.replica.machine.readyCount, 1)
 })
 
-test('an order that nobody waits for is not granted anything (E2)', async (t) => {
+test('an order that nobody waits for is not granted anything (STEAL-2)', async (t) => {
   const { desk, order } = deskOf(await start(t))
   const replaced = order(2, 100)
   const [second, third] = [order(2, 9), order(3, 3)]
@@ -408,13 +408,13 @@ test('an order that nobody waits for is not granted anything (E2)', async (t) =>
 
 /** A desk whose duties a test does. An order becomes the number of its tasks, or its refusal. */
 function deskOf(
-  { handle, replica, clock }: LoneShard,
+  { handle, replica, clock }: SoloShard,
   { isFull } = { isFull: true },
 ): {
-  readonly desk: SurplusDesk
+  readonly desk: WorkStealingSource
   readonly order: (nodeId: number, count: number) => Promise<number | string>
 } {
-  const desk = new SurplusDesk({
+  const desk = new WorkStealingSource({
     ...{ handle, machine: () => replica.machine, clock, isFull: () => isFull, pump: () => {} },
   })
   const order = async (nodeId: number, count: number): Promise<number | string> => {

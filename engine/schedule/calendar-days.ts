@@ -1,8 +1,8 @@
 // Calendars as sets of days, and what they do to the times of a schedule.
 // Owns: which days are in a calendar; which days are left out, and where the times of a closed day
 // go.  Does not: know times of a day (evaluator.ts), keep calendars (resources/).
-//   D1. A closed day's times go to the next day that is not closed; what is left out is left out
-//       after that.
+//   CALENDAR-1. A closed day's times go to the next day that is not closed; what is left out is
+//       left out after that.
 
 import { daySeconds, firstDayOf, monthIndexOf, monthOf, weekdayOf } from './months.ts'
 import type { Zone } from './zone.ts'

@@ -69,7 +69,7 @@ function naive(listed: readonly number[], uses: readonly CalendarUse[]): number[
   return [...new Set(placed.filter((ms) => ms > 0 && isKept(ms)))].sort((a, b) => a - b)
 }
 
-test(`calendars leave out, keep and move what a naive model does, in ${cases} cases (D1)`, () => {
+test(`calendars leave out, keep and move what a naive model does, in ${cases} cases (CALENDAR-1)`, () => {
   const prng = createPrng(seed)
   for (let left = cases; left > 0; left -= 1) {
     const hours = [...new Set([prng.range(0, 24), prng.range(0, 24)])]

@@ -1,9 +1,9 @@
 // What a cron expression may look like, and what is said about one that may not.
 // Owns: grammar, ranges, aliases, error texts.  Does not: compute times; turn text into sets of
 // values (cron.ts, by cron-parser).
-//   C1. What passes here means to cron-parser what it means to the person who wrote it. cron-parser
-//       itself takes '' for every minute, '0' for every minute on Sundays and '*/90' for every
-//       hour.
+//   CRON-1. What passes here means to cron-parser what it means to the person who wrote it.
+//       cron-parser itself takes '' for every minute, '0' for every minute on Sundays and '*/90'
+//       for every hour.
 
 import { foreignFault } from './cron-dialects.ts'
 import { yearMax, yearMin } from './months.ts'

@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { parseCron } from './cron.ts'
 import { CronError } from './cron-syntax.ts'
+import { parseCron } from './cron.ts'
 
 const range = (from: number, until: number): number[] =>
   Array.from({ length: until - from + 1 }, (_, at) => from + at)
 
-describe('what is taken (C1)', () => {
+describe('what is taken (CRON-1)', () => {
   test('five, six and seven fields', () => {
     // If this breaks, a schedule written for one field runs by another.
     const five = parseCron('1 2 3 4 5')
@@ -138,7 +138,7 @@ describe('what is taken (C1)', () => {
   })
 })
 
-describe('what is refused, and how (C1)', () => {
+describe('what is refused, and how (CRON-1)', () => {
   const refused: readonly (readonly [string, RegExp])[] = [
     ['', /is empty; write 5 fields/],
     ['   ', /is empty/],

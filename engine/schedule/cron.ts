@@ -4,7 +4,7 @@
 // nothing else: its next() repeats and misses times around clock changes.
 
 import { CronExpressionParser } from 'cron-parser'
-import { CronError, checkCron, type CronSyntax } from './cron-syntax.ts'
+import { checkCron, CronError, type CronSyntax } from './cron-syntax.ts'
 
 /** Which days match: `EITHER` is Vixie's OR of day of month and day of week; `BOTH` is AND. */
 export type DayRule = 'EITHER' | 'BOTH'

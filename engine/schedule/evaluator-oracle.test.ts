@@ -58,7 +58,7 @@ function minuteIn(prng: Prng): number {
   return Math.floor(prng.range(from2026, until2031) / 60_000) * 60_000
 }
 
-test(`equals the oracle in ${cases} cases, from any start (V1, V2, T1, T2, T3, E1)`, () => {
+test(`equals the oracle in ${cases} cases, from any start (EVALUATOR-1, EVALUATOR-2, DST-1, DST-2, DST-3, WALLTIME-1)`, () => {
   // If this breaks, some schedule misses an occurrence or has one twice when clocks change, or
   // when a new leader goes on where the old one was.
   const prng = createPrng(seed)
@@ -73,7 +73,7 @@ test(`equals the oracle in ${cases} cases, from any start (V1, V2, T1, T2, T3, E
   assert.ok(totals.inGaps > cases / 100, 'some of them lie in gaps')
 })
 
-test('walking for two years passes every change of every strange zone, always forward (V2)', () => {
+test('walking for two years passes every change of every strange zone, always forward (EVALUATOR-2)', () => {
   // If this breaks, next() can stand still or go backwards, and the leader fires in a loop.
   for (const timeZone of strangeZones) {
     for (const overlap of ['FIRST', 'LAST', 'BOTH'] as const) {

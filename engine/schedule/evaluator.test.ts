@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { parseCron } from './cron.ts'
 import { compileSpec, previewMax } from './evaluator.ts'
-import { SpecError, type PlainSpec } from './spec.ts'
+import { type PlainSpec, SpecError } from './spec.ts'
 import { createWallPattern, Exclusions, searchBudget, WallTimes } from './wall-times.ts'
 
 const nothing: PlainSpec = {
@@ -37,7 +37,7 @@ describe('clocks that go forward and back, New York 2027', () => {
   const gapDay = '2027-03-14T05:00Z'
   const overlapDay = '2027-11-07T04:00Z'
 
-  test('a fixed hour in the gap is shifted, or skipped and reported (T3)', () => {
+  test('a fixed hour in the gap is shifted, or skipped and reported (DST-3)', () => {
     // If this breaks, the nightly job of the spring Sunday is lost without a trace.
     const daily = { cron: ['30 2 * * *'], timeZone }
     assert.deepEqual(timesOf(daily, gapDay, 2), ['2027-03-14T07:30', '2027-03-15T06:30'])
@@ -57,7 +57,7 @@ describe('clocks that go forward and back, New York 2027', () => {
     assert.deepEqual(timesOf(spec, gapDay, 2), ['2027-03-14T07:30', '2027-03-15T06:30'])
   })
 
-  test('a fixed hour in the overlap: first, last or both (T3)', () => {
+  test('a fixed hour in the overlap: first, last or both (DST-3)', () => {
     // If this breaks, the autumn Sunday charges twice.
     const spec = { cron: ['30 1 * * *'], timeZone }
     const [first, last, tomorrow] = ['2027-11-07T05:30', '2027-11-07T06:30', '2027-11-08T06:30']
@@ -66,7 +66,7 @@ describe('clocks that go forward and back, New York 2027', () => {
     assert.deepEqual(timesOf({ ...spec, overlap: 'BOTH' }, overlapDay, 3), [first, last, tomorrow])
   })
 
-  test('a wild hour goes on through both (T2)', () => {
+  test('a wild hour goes on through both (DST-2)', () => {
     // If this breaks, hourly jobs pause for an hour in autumn, or run twice at once in spring.
     const hourly = { cron: ['0 * * * *'], timeZone }
     const spring = ['2027-03-14T06:00', '2027-03-14T07:00', '2027-03-14T08:00']
@@ -75,7 +75,7 @@ describe('clocks that go forward and back, New York 2027', () => {
     assert.deepEqual(timesOf(hourly, '2027-11-07T05:00Z', 3), autumn)
   })
 
-  test('the instants at which cron-parser repeats or misses (V1)', () => {
+  test('the instants at which cron-parser repeats or misses (EVALUATOR-1)', () => {
     // If this breaks, a new leader that starts inside the change fires again, or never.
     const overlap = { cron: ['30 1 * * *'], timeZone }
     assert.equal(nextOf(overlap, '2027-11-07T06:00Z'), '2027-11-08T06:30:00.000Z')
@@ -89,7 +89,7 @@ describe('clocks that go forward and back, New York 2027', () => {
 })
 
 describe('exclusions', () => {
-  test('are wall times, in both passes of an overlap (E1)', () => {
+  test('are wall times, in both passes of an overlap (WALLTIME-1)', () => {
     // If this breaks, "never between one and two" lets one run through each autumn.
     const spec = { cron: ['0 * * * *'], excludeCron: ['* 1 * * *'], timeZone: 'America/New_York' }
     const times = ['2027-11-07T04:00', '2027-11-07T07:00']
@@ -224,7 +224,7 @@ describe('ends', () => {
   })
 })
 
-describe('nothing hangs (V2, E2)', () => {
+describe('nothing hangs (EVALUATOR-2, WALLTIME-2)', () => {
   const all = ['* * * * * *']
   const halves = ['0-29 * * * * *', '30-59 * * * * *']
   // Each day has another mixture of exclusions, and none leaves anything.

@@ -2,18 +2,18 @@
 // Owns: `next`.  Does not: read a clock, add jitter, know what happens at an occurrence. It uses
 // the zone data of this process, so the leader computes and writes the result into the log; it
 // never runs inside apply.
-//   V1. next(a) is the first time after a, whatever was asked before: for any b in [a, next(a)),
-//       next(b) is next(a). A new leader goes on where the old one was.
-//   V2. next(a) > a, and its work is bounded: a search that gives up says so, and the next one goes
-//       on from where it was.
-//   V3. At most one time in a second: of several the first.
+//   EVALUATOR-1. next(a) is the first time after a, whatever was asked before: for any b in [a,
+//       next(a)), next(b) is next(a). A new leader goes on where the old one was.
+//   EVALUATOR-2. next(a) > a, and its work is bounded: a search that gives up says so, and the next
+//       one goes on from where it was.
+//   EVALUATOR-3. At most one time in a second: of several the first.
 
 import { DayRules } from './calendar-days.ts'
 import { daySeconds, timeMaxSeconds } from './months.ts'
 import { RruleError } from './rrule-syntax.ts'
-import { checkSpec, type PlainSpec, SpecError } from './spec.ts'
 import { type Rule, rulesOf, type WallRule } from './spec-rules.ts'
-import { createWallPattern, Exclusions, searchBudget, type Budget } from './wall-times.ts'
+import { checkSpec, type PlainSpec, SpecError } from './spec.ts'
+import { type Budget, createWallPattern, Exclusions, searchBudget } from './wall-times.ts'
 
 /** Of looking at a day of a calendar. */
 const dayCost = 5
@@ -41,7 +41,10 @@ export interface SkippedTime {
 /** What a bounded search has found. */
 export interface Search {
   readonly timeMs: number | undefined
-  /** False: nothing was found within the budget, which does not say that there is nothing (E2). */
+  /**
+   * False: nothing was found within the budget, which does not say that there is nothing
+   * (WALLTIME-2).
+   */
   readonly isComplete: boolean
   /** There is no time between the one it began at and this one. */
   readonly searchedMs: number
@@ -116,7 +119,7 @@ export class Evaluator {
   }
 
   /** The first time after `afterMs`, or undefined when there is none until the year 2200, or
-   * none that a bounded search finds: exclusions can be made to hide times well (E2). */
+   * none that a bounded search finds: exclusions can be made to hide times well (WALLTIME-2). */
   next(afterMs: number): number | undefined {
     return this.search(afterMs).timeMs
   }
@@ -311,7 +314,7 @@ export class Evaluator {
     }
   }
 
-  /** V3. */
+  /** EVALUATOR-3. */
   private isFirstOfSecond(timeMs: number, look: Look): boolean {
     const secondMs = timeMs - (timeMs % 1000)
     if (secondMs === timeMs) return true

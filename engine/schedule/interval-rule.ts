@@ -7,11 +7,11 @@ import { everyDay } from './day-table.ts'
 import { createResidue } from './day-times.ts'
 import { daySeconds } from './months.ts'
 import {
-  segmentCost,
-  WallTimes,
   type Budget,
   type Exclusions,
+  segmentCost,
   type WallSource,
+  WallTimes,
 } from './wall-times.ts'
 import { offsetMaxSeconds, type Zone } from './zone.ts'
 

@@ -1,9 +1,9 @@
 // A recurrence rule in a time zone: when it fires.
 // Owns: the times of its days, BYSETPOS, COUNT and UNTIL.  Does not: know the grammar
 // (rrule-syntax.ts), its days (rrule-days.ts), what clock changes mean (zoned-rule.ts).
-//   U1. Periods are counted from the anchor (RFC 5545's DTSTART), so the next time never depends on
-//       the time before. What a rule leaves open is as the anchor's wall time has it.
-//   U2. Clock changes mean what they mean for a cron expression with fixed hours (T3).
+//   RRULE-1. Periods are counted from the anchor (RFC 5545's DTSTART), so the next time never
+//       depends on the time before. What a rule leaves open is as the anchor's wall time has it.
+//   RRULE-2. Clock changes mean what they mean for a cron expression with fixed hours (DST-3).
 
 import { timesOfWall } from './calendar-days.ts'
 import { everyDay } from './day-table.ts'

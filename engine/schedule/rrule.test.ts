@@ -240,7 +240,7 @@ function dateOf(day: Date, date: number): boolean {
   return day.getUTCDate() === (date > 0 ? date : length + 1 + date)
 }
 
-test(`equals a walk over all days in ${cases} cases, from any start (U1)`, () => {
+test(`equals a walk over all days in ${cases} cases, from any start (RRULE-1)`, () => {
   const prng = createPrng(seed)
   for (let left = cases; left > 0; left -= 1) {
     const { text, anchorMs, matches, hours } = draw(prng)

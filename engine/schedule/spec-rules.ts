@@ -1,11 +1,11 @@
 // The rules of a spec, all in milliseconds, so that the evaluator need not know their kinds.
 // Owns: which kind of rule stands for which part of a spec.  Does not: join them (evaluator.ts).
 
-import { daySeconds } from './months.ts'
 import { IntervalRule, ListRule, WholeDays } from './interval-rule.ts'
+import { daySeconds } from './months.ts'
 import { RruleRule } from './rrule-rule.ts'
 import type { CheckedSpec, PlainInterval, PlainSpec } from './spec.ts'
-import { createWallPattern, type Budget, type Exclusions, WallTimes } from './wall-times.ts'
+import { type Budget, createWallPattern, type Exclusions, WallTimes } from './wall-times.ts'
 import { ZonedRule } from './zoned-rule.ts'
 
 /** A rule of any kind. */

@@ -1,13 +1,13 @@
 // What a schedule's times are made of, as plain values, and what is wrong with such a description.
 // Owns: the type, its limits, the error texts.  Does not: compute times (evaluator.ts).
 
-import type { GapPolicy, OverlapPolicy } from './zoned-rule.ts'
-import { parseCron, type CronFields } from './cron.ts'
-import { CronError } from './cron-syntax.ts'
 import type { CalendarUse } from './calendar-days.ts'
+import { CronError } from './cron-syntax.ts'
+import { type CronFields, parseCron } from './cron.ts'
 import { timeMaxSeconds, yearMax } from './months.ts'
 import { parseRrule, type Rrule, RruleError } from './rrule-syntax.ts'
-import { zoneOf, ZoneError, type Zone } from './zone.ts'
+import { type Zone, ZoneError, zoneOf } from './zone.ts'
+import type { GapPolicy, OverlapPolicy } from './zoned-rule.ts'
 
 export interface PlainInterval {
   readonly everyMs: number

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { findChanges } from './testing/oracle.ts'
 import { tzdataVersion, utc, ZoneError, zoneOf } from './zone.ts'
 
-test('every clock change is seen exactly, from both sides, as far as it can be felt (Z2)', () => {
+test('every clock change is seen exactly, from both sides, as far as it can be felt (ZONE-2)', () => {
   // If this breaks, a schedule fires in both passes of an overlap, or not after a gap, in the rare
   // week in which the change lies at the border of what is loaded at once.
   let changesSeen = 0
@@ -29,7 +29,7 @@ test('every clock change is seen exactly, from both sides, as far as it can be f
   assert.ok(changesSeen > 1_000)
 })
 
-test('segments cover time without holes, whatever was asked before (Z1)', () => {
+test('segments cover time without holes, whatever was asked before (ZONE-1)', () => {
   // If this breaks, next() depends on the path, or never comes back.
   for (const name of ['Africa/Casablanca', 'Pacific/Apia', 'Pacific/Chatham']) {
     const zone = zoneOf(name)

@@ -1,10 +1,11 @@
 // Time zones: what a wall clock shows, as runs of constant offset.
 // Owns: offsets from Intl and their cache.  Does not: decide what a clock change means
 // (zoned-rule.ts).
-//   Z1. Answers depend on the zone and the time alone, never on what was asked before.
-//   Z2. A segment knows the clock changes within two days of it. One further away cannot be felt:
-//       the longest known moved the clock by 24 hours (Samoa, 2011).
-//   Z3. Clock changes of one zone are at least a day apart; within a day only one would be seen.
+//   ZONE-1. Answers depend on the zone and the time alone, never on what was asked before.
+//   ZONE-2. A segment knows the clock changes within two days of it. One further away cannot be
+//       felt: the longest known moved the clock by 24 hours (Samoa, 2011).
+//   ZONE-3. Clock changes of one zone are at least a day apart; within a day only one would be
+//       seen.
 
 import { defined } from '#base/assert'
 import { daySeconds } from './months.ts'

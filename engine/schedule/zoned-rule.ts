@@ -1,15 +1,15 @@
 // A rule of wall times in a time zone: when it fires, with a clock that goes forward and back.
 // Owns: the meaning of clock changes, for cron, recurrence rules and whole days alike.  Does not:
 // search wall times (wall-times.ts, rrule-rule.ts, interval-rule.ts).
-//   T1. Whether a second fires is a property of that second: of its segment, the clock changes at
-//       the segment's ends and the policies. So the next firing never depends on the firing
+//   DST-1. Whether a second fires is a property of that second: of its segment, the clock changes
+//       at the segment's ends and the policies. So the next firing never depends on the firing
 //       before.
-//   T2. A wild hour (`*`, a step) fires at every real wall time that matches: both passes of an
+//   DST-2. A wild hour (`*`, a step) fires at every real wall time that matches: both passes of an
 //       overlap, nothing for a gap.
-//   T3. Fixed hours: an overlap fires in its first pass, its last or both; a wall time inside a gap
-//       fires as much later as the gap is long, or not at all.
+//   DST-3. Fixed hours: an overlap fires in its first pass, its last or both; a wall time inside a
+//       gap fires as much later as the gap is long, or not at all.
 
-import { segmentCost, type Budget, type Exclusions, type WallSource } from './wall-times.ts'
+import { type Budget, type Exclusions, segmentCost, type WallSource } from './wall-times.ts'
 import { offsetMaxSeconds, type Segment, type Zone } from './zone.ts'
 
 export type GapPolicy = 'SHIFT_FORWARD' | 'SKIP'
@@ -17,7 +17,7 @@ export type OverlapPolicy = 'FIRST' | 'LAST' | 'BOTH'
 
 export interface ZonedRuleOptions {
   readonly walls: WallSource
-  /** Its hours are fixed: T3 holds for it, not T2. */
+  /** Its hours are fixed: DST-3 holds for it, not DST-2. */
   readonly isFixed: boolean
   readonly zone: Zone
   readonly gap: GapPolicy

@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import { plainDefinition, type TaskRecord } from '#machine'
 import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
 import { decodeSpec, encodeSpec, type SpecMessage } from '#engine/shard/codec/task-spec'
+import { plainDefinition, type TaskRecord } from '#machine'
 import { attemptOf } from './attempt-of.ts'
 
 function taskWith(message: Omit<SpecMessage, 'connection' | 'headers'>, orderingKey = '') {

@@ -1,16 +1,16 @@
 // A granted task as what an executor runs.
 
-import type { TaskRecord } from '#machine'
 import type { Attempt, Content, MessageDestination, WebhookRequest } from '#engine/delivery/attempt'
-import { apiLimits } from '#proto'
 import {
   httpMethods,
   type Spec,
   type SpecMessage,
   type SpecWebhook,
 } from '#engine/shard/codec/task-spec'
-import { filledIn } from './payload-template.ts'
 import { payloadOf } from '#engine/shard/task-output'
+import type { TaskRecord } from '#machine'
+import { apiLimits } from '#proto'
+import { filledIn } from './payload-template.ts'
 
 /** The attempt that the task's lease allows, or why it can never be made. */
 export function attemptOf(task: TaskRecord, spec: Spec, shard: number): Attempt | string {

@@ -1,10 +1,10 @@
 // If this breaks: what a living executor runs is given away when the agreed time leaps, or a dead
-// one keeps its leases for ever (D5).
+// one keeps its leases for ever (LEADER-5).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { afterAdvance, type Leaps, noted } from './clock-jumps.ts'
+import { afterAdvance, type ClockJumpTracker, noted } from './clock-jumps.ts'
 
 const lifeMs = 3_000
 const lossMaxMs = 1_000
@@ -16,7 +16,7 @@ class Model {
   expiresMs = this.clockMs + lifeMs
   renewedAtMs = this.atMs
   sparings = 0
-  leaps: Leaps | undefined
+  leaps: ClockJumpTracker | undefined
 
   advance(toMs: number): void {
     const to = { clockMs: toMs, atMs: this.atMs }

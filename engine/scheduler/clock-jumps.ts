@@ -1,12 +1,12 @@
 // How much of their life the sessions of a shard lose to leaps of its clock, beyond what passes on
 // the leader's monotonic clock.
-// Owns: the count behind D5 (leader-scheduler.ts), as a plain value.  Does not: read a clock, spare anyone.
-// What counts is the lead of the shard's clock over the monotonic one, less what was given back: a
-// session has lost as much as the lead has grown since it was renewed. Nobody that lives was
-// renewed longer than a life ago, so the least lead of so long is enough to know; older ones are
-// forgotten, or clocks that drift apart would have the sessions spared for ever.
+// Owns: the count behind LEADER-5 (leader-scheduler.ts), as a plain value.  Does not: read a clock,
+// spare anyone. What counts is the lead of the shard's clock over the monotonic one, less what was
+// given back: a session has lost as much as the lead has grown since it was renewed. Nobody that
+// lives was renewed longer than a life ago, so the least lead of so long is enough to know; older
+// ones are forgotten, or clocks that drift apart would have the sessions spared for ever.
 
-export interface Leaps {
+export interface ClockJumpTracker {
   /** Given back by sparing, all together. */
   readonly sparedMs: number
   /** The least lead since `sinceMs`, and in the life of a session before. */
@@ -33,9 +33,9 @@ export interface Advance {
 
 /** Whether an advance has to spare the sessions, and what is known after it. */
 export function afterAdvance(
-  leaps: Leaps | undefined,
+  leaps: ClockJumpTracker | undefined,
   { from, to, lifeMs, lossMaxMs }: Advance,
-): { readonly spares: boolean; readonly leaps: Leaps } {
+): { readonly spares: boolean; readonly leaps: ClockJumpTracker } {
   if (leaps === undefined) return { spares: true, leaps: beginAt(to) }
   const lostMs = leadOf(leaps, to) - Math.min(leaps.leastMs, leaps.leastBeforeMs)
   const spares = lostMs > lossMaxMs
@@ -44,7 +44,7 @@ export function afterAdvance(
 }
 
 /** The clock stands there: who is renewed now counts from it. */
-export function noted(leaps: Leaps, reading: Reading, lifeMs: number): Leaps {
+export function noted(leaps: ClockJumpTracker, reading: Reading, lifeMs: number): ClockJumpTracker {
   const leadMs = leadOf(leaps, reading)
   if (reading.atMs - leaps.sinceMs < lifeMs) {
     return { ...leaps, leastMs: Math.min(leaps.leastMs, leadMs) }
@@ -52,11 +52,11 @@ export function noted(leaps: Leaps, reading: Reading, lifeMs: number): Leaps {
   return { ...leaps, leastMs: leadMs, leastBeforeMs: leaps.leastMs, sinceMs: reading.atMs }
 }
 
-function beginAt({ clockMs, atMs }: Reading): Leaps {
+function beginAt({ clockMs, atMs }: Reading): ClockJumpTracker {
   const leadMs = clockMs - atMs
   return { sparedMs: 0, leastMs: leadMs, leastBeforeMs: leadMs, sinceMs: atMs }
 }
 
-function leadOf({ sparedMs }: Leaps, { clockMs, atMs }: Reading): number {
+function leadOf({ sparedMs }: ClockJumpTracker, { clockMs, atMs }: Reading): number {
   return clockMs - atMs - sparedMs
 }

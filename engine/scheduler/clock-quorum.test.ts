@@ -4,14 +4,14 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import type { NodeId } from '#base/brand'
+import { StandingClock } from '#engine/testing/solo-group'
 import {
-  ClockQuorum,
   clockErrorMaxMs,
-  keptClock,
+  ClockQuorum,
+  quorumBoundedClock,
   sampleAgeMaxMs,
   samplesKeptMax,
 } from './clock-quorum.ts'
-import { StandingClock } from '#engine/testing/solo-group'
 
 const self = 1 as NodeId
 
@@ -94,7 +94,7 @@ function play(
   }
 }
 
-test('what is approved a majority of the clocks has reached, whatever the delays (C1)', () => {
+test('what is approved a majority of the clocks has reached, whatever the delays (CLOCK-1)', () => {
   const clocks = fc.array(fc.oneof(honest, wild), { minLength: 1, maxLength: 7 })
   fc.assert(
     fc.property(clocks, pings, fc.integer({ min: 0, max: 12_000 }), (list, plan, laterMs) => {
@@ -110,7 +110,7 @@ test('what is approved a majority of the clocks has reached, whatever the delays
   )
 })
 
-test('a minority of clocks, however wrong, moves nothing into the future (C1)', () => {
+test('a minority of clocks, however wrong, moves nothing into the future (CLOCK-1)', () => {
   const worlds = fc.integer({ min: 1, max: 3 }).chain((wrong) =>
     fc.record({
       wrong: fc.array(wild, { minLength: wrong, maxLength: wrong }),
@@ -131,7 +131,7 @@ test('a minority of clocks, however wrong, moves nothing into the future (C1)', 
   )
 })
 
-test('no majority of a shard is past the moment that a delay counts from (C5)', () => {
+test('no majority of a shard is past the moment that a delay counts from (CLOCK-5)', () => {
   // If this breaks, a task that is to run in five seconds runs earlier, when the clock of the node
   // that took it in is behind those of its shard.
   const clocks = fc.array(fc.oneof(honest, wild), { minLength: 1, maxLength: 6 })
@@ -165,7 +165,7 @@ test('a slow minority does not hold the clock back', () => {
   assert.ok(approved <= world.trueMs && approved >= world.trueMs - 7, String(approved))
 })
 
-test('a sample that is too old counts no more; without a majority nothing is approved (C2)', () => {
+test('a sample that is too old counts no more; without a majority nothing is approved (CLOCK-2)', () => {
   const same: WorldClock = { offsetMs: 0, driftPpm: 0 }
   const world = new World([same, same, same])
   assert.equal(world.quorum.approvedMs(world.voters), undefined, 'one of three is no majority')
@@ -211,12 +211,12 @@ test('the offset of a peer comes from the shortest round trip, with its error', 
   assert.deepEqual(world.quorum.peers(), [])
 })
 
-test('C3: a clock that is minutes off is kept near to what a majority shows', () => {
+test('CLOCK-3: a clock that is minutes off is kept near to what a majority shows', () => {
   // A schedule that was changed through such a node passed over its occurrences of five minutes.
   const clock = new StandingClock()
   const quorum = new ClockQuorum(self, clock)
   const nodes = [1, 2, 3] as NodeId[]
-  const kept = keptClock(clock, quorum, { nodeIds: () => nodes, replicaCount: () => 3 })
+  const kept = quorumBoundedClock(clock, quorum, { nodeIds: () => nodes, replicaCount: () => 3 })
   assert.equal(kept.wallMs(), clock.wallMs(), 'nobody else is known')
   const askAll = (peerWallMs: number): void => {
     const at = clock.monotonicMs()

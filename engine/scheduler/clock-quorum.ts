@@ -2,17 +2,18 @@
 // Owns: the offsets of the peers' clocks, from the answers to pings.  Does not: move any clock; the
 // leader asks here before it proposes AdvanceClock (approval happens before proposing, never as a
 // veto).
-//   C1. A time is approved only when a majority of the voters' clocks has reached it, each peer's
-//       clock taken at the lower end of what its sample allows. So one fast clock can not fire a
-//       task early.
-//   C2. A sample is used for `sampleAgeMaxMs` at most; without a majority of samples nothing is
+//   CLOCK-1. A time is approved only when a majority of the voters' clocks has reached it, each
+//       peer's clock taken at the lower end of what its sample allows. So one fast clock can not
+//       fire a task early.
+//   CLOCK-2. A sample is used for `sampleAgeMaxMs` at most; without a majority of samples nothing
+//       is
 //     approved.
-//   C3. While a majority is known, no moment that a node writes down is more than `clockErrorMaxMs`
-//       ahead of what the majority shows, nor behind it.
-//   C4. A node whose own clock is far from a majority's says so, and hands what it leads to nodes
-//       that take leaderships, if there are any (node/clock-health.ts).
-//   C5. A delay counts from a moment that no majority of a shard's clocks has passed when it is
-//       taken in: what is to come in five seconds never comes earlier, whosever clocks decide.
+//   CLOCK-3. While a majority is known, no moment that a node writes down is more than
+//       `clockErrorMaxMs` ahead of what the majority shows, nor behind it.
+//   CLOCK-4. A node whose own clock is far from a majority's says so, and hands what it leads to
+//       nodes that take leaderships, if there are any (node/clock-health.ts).
+//   CLOCK-5. A delay counts from a moment that no majority of a shard's clocks has passed when it
+//       is taken in: what is to come in five seconds never comes earlier, whosever clocks decide.
 
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -196,7 +197,7 @@ function highestAt(sample: Sample, nowMs: number): number {
  * as that is known. So a clock that is minutes off does not pass over the occurrences of a schedule
  * that is changed through its node, put off what is to run now, or end a pause.
  */
-export function keptClock(
+export function quorumBoundedClock(
   clock: Clock,
   quorum: Pick<ClockQuorum, 'approvedMs' | 'latestMs'>,
   known: { nodeIds(): readonly NodeId[]; replicaCount(): number },

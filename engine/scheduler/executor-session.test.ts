@@ -3,11 +3,11 @@ import test from 'node:test'
 import { defined } from '#base/assert'
 import type { GroupId } from '#base/brand'
 import { systemClock } from '#base/clock'
-import type { Outcome, TaskRecord } from '#machine'
-import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
 import type { Attempt, AttemptReport, Executor } from '#engine/delivery/attempt'
 import { mayBeSent } from '#engine/delivery/lease-deadline'
+import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
+import type { Outcome, TaskRecord } from '#machine'
 import { clockLagMaxMs, ExecutorSession } from './executor-session.ts'
 
 const sessionId = 7
@@ -124,7 +124,8 @@ test('a task that was moved since its grant is given back, unsent', () => {
   assert.deepEqual(outcomes(), [])
 })
 
-// If it broke, an executor would act on a lease that the shard may have given to another (D3).
+// If it broke, an executor would act on a lease that the shard may have given to another
+// (LEADER-3).
 test('trust ends before the session does: at the start, and before the first byte', () => {
   const { session, started, clock, outcomes, canSend } = makeSession()
   session.start(grantedTask(dueMs), dueMs)
@@ -192,7 +193,7 @@ test('what is asked to end is cut off, and tells how it ended', () => {
 })
 
 // If it broke, an answer that was long on its way would have the executor send under a lease that
-// the shard, which counts from when it applied the renewal, has given to another (D3).
+// the shard, which counts from when it applied the renewal, has given to another (LEADER-3).
 test('trust counts from when a renewal was proposed, not from its answer', () => {
   const { session, clock, canSend } = makeSession()
   session.start(grantedTask(dueMs), dueMs)

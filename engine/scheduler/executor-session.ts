@@ -1,25 +1,28 @@
 // This node as an executor of one shard: what it runs under which lease, and what it has to report.
 // Owns: the session's trust, the attempts under way, the results not yet recorded.  Does not:
 // choose tasks (leader-scheduler.ts) or talk to receivers (executor/).
-//   D3. An attempt is started only while the session is trusted, and that ends before the shard can
-//       give its leases away: trust counts from when the renewal was proposed, by the monotonic
-//       clock.
+//   LEADER-3. An attempt is started only while the session is trusted, and that ends before the
+//       shard can give its leases away: trust counts from when the renewal was proposed, by the
+//       monotonic clock.
 
 import type { GroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { SlotMap } from '#base/slot-map'
-import type { AttemptResult, FailureKind, Machine, Outcome, TaskRecord } from '#machine'
-import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
-import type { Attempt, AttemptReport, Executor, RunningAttempt } from '#engine/delivery/attempt'
-import { SessionTrust } from '#engine/delivery/lease-deadline'
-import { type AttemptRules, judge } from '#engine/delivery/retry-rules'
-import { decodeSpec } from '#engine/shard/codec/task-spec'
 import type { DisabledTargets, TargetName } from '#engine/catalog/disabled-targets'
+import type { Attempt, AttemptReport, Executor, RunningAttempt } from '#engine/delivery/attempt'
+import { SessionDeadline } from '#engine/delivery/lease-deadline'
+import { type AttemptRules, judge } from '#engine/delivery/retry-rules'
+import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
+import { decodeSpec } from '#engine/shard/codec/task-spec'
+import type { AttemptResult, FailureKind, Machine, Outcome, TaskRecord } from '#machine'
 import { attemptOf } from './attempt-of.ts'
 import { plainRules, rulesOf } from './rules-of.ts'
 import { putOffIfUnsent } from './unsent-attempts.ts'
 
-/** While leases stand, the shard's clock lags behind by this much at most (D4, leader-scheduler.ts). */
+/**
+ * While leases stand, the shard's clock lags behind by this much at most (LEADER-4,
+ * leader-scheduler.ts).
+ */
 export const clockLagMaxMs = 1_000
 /** Results in one entry. */
 export const resultsPerEntryMax = 500
@@ -62,7 +65,7 @@ export class ExecutorSession {
   private results: AttemptResult[] = []
   /** Results on their way to the shard. */
   private readonly reporting = new Set<AttemptResult>()
-  private readonly trust = new SessionTrust()
+  private readonly trust = new SessionDeadline()
   private renewedAtMs = Number.NEGATIVE_INFINITY
   /**
    * Times that this node's own duties granted to it, or that leases were given back: what another

@@ -2,19 +2,19 @@
 // others, or are forgotten where they wait.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
+import type { AttemptReport, Executor } from '#engine/delivery/attempt'
+import { CircuitBreakers, hostLimits } from '#engine/delivery/circuit-breaker'
+import { hostOfTask } from '#engine/delivery/host-of'
+import { commandToFields } from '#engine/shard/codec/command-codec'
+import { encodeSpec } from '#engine/shard/codec/task-spec'
+import { nextTurn, soloGroup, soloNode } from '#engine/testing/solo-group'
+import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import type { TaskDefinition, TaskRecord } from '#machine'
 import { ClockQuorum } from './clock-quorum.ts'
-import { commandToFields } from '#engine/shard/codec/command-codec'
-import type { AttemptReport, Executor } from '#engine/delivery/attempt'
-import { hostOfTask } from '#engine/delivery/host-of'
-import { HostGates, hostLimits } from '#engine/delivery/circuit-breaker'
-import { concurrencyKeys, hostMovesPerStepMax, HostTurns } from './limits/resource-queues.ts'
-import { loneGroup, loneNode, nextTurn } from '#engine/testing/solo-group'
-import { anyDefinition, type LoneShard, startLoneShard } from '#engine/testing/solo-shard'
-import { encodeSpec } from '#engine/shard/codec/task-spec'
-import { ShardDuties } from './leader-scheduler.ts'
 import { ExecutorSession } from './executor-session.ts'
+import { LeaderScheduler } from './leader-scheduler.ts'
+import { concurrencyKeys, hostMovesPerStepMax, ResourceQueues } from './limits/resource-queues.ts'
 import { plainSources, ScheduleCache } from './schedules/schedule-times.ts'
 
 const concurrency = 64
@@ -26,17 +26,17 @@ interface Running {
   readonly done: (report: AttemptReport) => void
 }
 
-interface Fixture extends LoneShard {
-  readonly duties: ShardDuties
-  readonly gates: HostGates
-  readonly turns: HostTurns
+interface Fixture extends SoloShard {
+  readonly duties: LeaderScheduler
+  readonly gates: CircuitBreakers
+  readonly turns: ResourceQueues
   /** Under way, in the order in which they were started. */
   readonly running: Running[]
   readonly startedCount: () => number
 }
 
 async function startHosts(t: TestContext, ofHost = perHostMax): Promise<Fixture> {
-  const shard = await startLoneShard(t)
+  const shard = await startSoloShard(t)
   const { clock, handle, replica, proposer } = shard
   const running: Running[] = []
   let started = 0
@@ -55,19 +55,19 @@ async function startHosts(t: TestContext, ofHost = perHostMax): Promise<Fixture>
     stop: async () => {},
   }
   let reserved = 0
-  const gates = new HostGates({ concurrency, perHostMax: ofHost })
-  const free = new HostGates({ concurrency: Infinity, perHostMax: Infinity })
+  const gates = new CircuitBreakers({ concurrency, perHostMax: ofHost })
+  const free = new CircuitBreakers({ concurrency: Infinity, perHostMax: Infinity })
   const common = { monotonicMs: () => clock.monotonicMs(), onRoom: () => {} }
-  const turns = new HostTurns({ gates, ...common })
-  const keys = new HostTurns({ gates: free, of: concurrencyKeys, ...common })
-  const duties = new ShardDuties({
+  const turns = new ResourceQueues({ gates, ...common })
+  const keys = new ResourceQueues({ gates: free, of: concurrencyKeys, ...common })
+  const duties = new LeaderScheduler({
     ...{ handle, replica, proposer, clock },
     session: new ExecutorSession({
-      ...{ group: loneGroup, sessionId: 5, nodeId: loneNode, ttlMs: 60_000, clock, executor },
+      ...{ group: soloGroup, sessionId: 5, nodeId: soloNode, ttlMs: 60_000, clock, executor },
       random: () => 0,
       onResult: () => {},
     }),
-    clocks: new ClockQuorum(loneNode, clock),
+    clocks: new ClockQuorum(soloNode, clock),
     slots: {
       reserve: (wanted) => {
         const taken = Math.max(0, Math.min(wanted, executor.room - reserved))
@@ -155,7 +155,7 @@ function end(fixture: Fixture, host: string, outcome: AttemptReport['outcome']):
 const underWay = ({ running }: Fixture, host: string): string[] =>
   running.filter((one) => one.host === host).map(({ taskId }) => taskId)
 
-test('behind a thousand tasks for a host that hangs others start at once (B10)', async (t) => {
+test('behind a thousand tasks for a host that hangs others start at once (LIMIT-10)', async (t) => {
   const fixture = await startHosts(t)
   await create(fixture, ids('hangs', 1_000))
   await create(fixture, ids('answers', 3))
@@ -173,7 +173,7 @@ function task({ replica }: Fixture, id: string) {
   return found
 }
 
-test('who waits for a host is granted as room comes: in order, each once (B10)', async (t) => {
+test('who waits for a host is granted as room comes: in order, each once (LIMIT-10)', async (t) => {
   const fixture = await startHosts(t)
   const all = ids('h', 300)
   await create(fixture, all)
@@ -203,7 +203,7 @@ test('a dead host costs its tasks no attempt: one after the other tries it', asy
     await settle(fixture)
   }
   const before = startedCount()
-  assert.ok(before <= hostLimits.strikesMax + perHostMax, `${before} attempts until it shut`)
+  assert.ok(before <= hostLimits.failureThreshold + perHostMax, `${before} attempts until it shut`)
   for (let tries = 1; tries <= 3; tries += 1) {
     clock.pass(hostLimits.pauseMsMax)
     await settle(fixture)
@@ -232,7 +232,7 @@ async function stayDead(fixture: Fixture, host: string, forMs: number): Promise<
   }
 }
 
-test('who waits for a dead host ends when its time is over, and says for what (B11)', async (t) => {
+test('who waits for a dead host ends when its time is over, and says for what (LIMIT-11)', async (t) => {
   const fixture = await startHosts(t)
   await create(fixture, ids('dead', 600), agedBy(60_000))
   await create(fixture, ['dead-late'], { startDeadlineMs: 20_000 })
@@ -249,7 +249,7 @@ test('who waits for a dead host ends when its time is over, and says for what (B
   assert.ok(['PENDING', 'RETRYING', 'RUNNING'].includes(task(fixture, 'dead-patient').state))
 })
 
-test('a slow host ends nobody; nor does the time before the wait (B11)', async (t) => {
+test('a slow host ends nobody; nor does the time before the wait (LIMIT-11)', async (t) => {
   const fixture = await startHosts(t)
   const { clock } = fixture
   await create(fixture, ids('slow', 100), agedBy(10_000))
@@ -318,7 +318,7 @@ test('one step moves a bounded number of tasks aside', async (t) => {
   const { duties, replica } = fixture
   await create(fixture, ids('h', 1_000))
   duties.pump()
-  const held = replica.machine.heldPlaces().map((place) => replica.machine.heldCount(place))
+  const held = replica.machine.waitLists().map((place) => replica.machine.heldCount(place))
   const moved = held.reduce((sum, count) => sum + count, 0)
   assert.ok(moved > 0 && moved <= hostMovesPerStepMax + concurrency, `${moved}`)
 })
@@ -332,7 +332,7 @@ const sharing = (key: string): Partial<TaskDefinition> => ({
   extra: { jitterMs: 0, callbacks: [], basicSpec: noBytes, fairness: { key, weight: 1 } },
 })
 
-test('who shares a queue by turns keeps to them at a busy host (B15)', async (t) => {
+test('who shares a queue by turns keeps to them at a busy host (LIMIT-15)', async (t) => {
   const fixture = await startHosts(t, concurrency)
   // Two slots are left, and the host has room for many more.
   const others = Array.from({ length: concurrency - 2 }, (_, i) => `x${i}-0`)
@@ -352,7 +352,7 @@ test('who shares a queue by turns keeps to them at a busy host (B15)', async (t)
   // It answers when all of the few and some of the many were moved aside.
   const aside = (): number => {
     const { machine } = replica
-    return machine.heldPlaces().reduce((sum, place) => sum + machine.heldCount(place), 0)
+    return machine.waitLists().reduce((sum, place) => sum + machine.heldCount(place), 0)
   }
   while (aside() < 3 * few.length) await step()
   const order: string[] = []
@@ -367,7 +367,7 @@ test('who shares a queue by turns keeps to them at a busy host (B15)', async (t)
   }
 })
 
-test('a key whose targets ask for less has less, wherever they are (B13)', async (t) => {
+test('a key whose targets ask for less has less, wherever they are (LIMIT-13)', async (t) => {
   const fixture = await startHosts(t)
   const { running } = fixture
   const hosts = Array.from({ length: 10 }, (_, i) => `h${i}`)
@@ -393,7 +393,7 @@ test('a key whose targets ask for less has less, wherever they are (B13)', async
   assert.deepEqual([startedOf('a'), startedOf('b')], [0, 10], 'another key has what its hosts give')
 })
 
-test('what its receiver took over leaves room, however long it takes (B12)', async (t) => {
+test('what its receiver took over leaves room, however long it takes (LIMIT-12)', async (t) => {
   const fixture = await startHosts(t)
   const all = ids('slow', 100)
   await create(fixture, all)

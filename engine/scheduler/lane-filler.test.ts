@@ -5,9 +5,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemClock } from '#base/clock'
 import { createPrng } from '#base/prng'
-import type { Command, Machine } from '#machine'
 import { ModelShell } from '#engine/machine/testing/model-shell'
 import { anyDefinition } from '#engine/testing/solo-shard'
+import type { Command, Machine } from '#machine'
 import { collectAgainMs, collectAgainMsMax, LaneFiller } from './lane-filler.ts'
 
 const taskCount = 2_000

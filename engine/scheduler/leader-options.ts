@@ -2,17 +2,17 @@
 
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
+import type { Holds } from '#engine/catalog/holds'
+import type { Proposer } from '#engine/shard/proposer'
+import type { ShardReplica } from '#engine/shard/replica'
 import type { GroupHandle } from '#raft/host'
 import type { ClockQuorum } from './clock-quorum.ts'
-import type { GrantLimits } from './limits/grant-limits.ts'
-import type { HostTurns } from './limits/resource-queues.ts'
-import type { Proposer } from '#engine/shard/proposer'
-import type { Holds } from '#engine/catalog/holds'
 import type { ExecutorSession } from './executor-session.ts'
-import type { ShardReplica } from '#engine/shard/replica'
+import type { GrantLimits } from './limits/grant-limits.ts'
+import type { ResourceQueues } from './limits/resource-queues.ts'
 import type { ScheduleCache } from './schedules/schedule-times.ts'
-import type { SurplusDesk } from './work-stealing.ts'
-import type { WorkDesk } from './worker-matcher.ts'
+import type { WorkStealingSource } from './work-stealing.ts'
+import type { WorkerMatcher } from './worker-matcher.ts'
 
 /** Slots of the node's executor, shared by its shards. */
 export interface Slots {
@@ -21,7 +21,7 @@ export interface Slots {
   release(count: number): void
 }
 
-export interface DutiesOptions {
+export interface LeaderSchedulerOptions {
   readonly handle: GroupHandle
   readonly replica: ShardReplica
   readonly proposer: Proposer
@@ -33,9 +33,9 @@ export interface DutiesOptions {
   readonly currentSession: (node: NodeId) => number | undefined
   readonly schedules: ScheduleCache
   /** Absent: no workers are served. */
-  readonly work?: WorkDesk
+  readonly work?: WorkerMatcher
   /** Absent: nothing goes to other nodes. */
-  readonly surplus?: SurplusDesk
+  readonly surplus?: WorkStealingSource
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
   /** Whose tasks are held back now. */
   readonly holds: Pick<Holds, 'placeOf' | 'isHeld' | 'nextEndMs'>
@@ -53,9 +53,9 @@ export interface DutiesOptions {
     | 'askHomes'
   >
   /** Absent: no host is ever in the way of others. */
-  readonly hosts?: HostTurns
+  readonly hosts?: ResourceQueues
   /** Absent: no answer lowers the share of a concurrency key. */
-  readonly keys?: HostTurns
+  readonly keys?: ResourceQueues
   /** How long a task of a queue waits until its priority counts one higher. */
   readonly agingMsOf: (namespace: string, queue: string) => number
   /** Wants to be called again at this time (wall clock). */

@@ -2,21 +2,21 @@
 // is forgotten by the leader that would have to hand it out.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
-import { type Command, plainDefinition } from '#machine'
-import { ClockQuorum } from './clock-quorum.ts'
-import { commandToFields } from '#engine/shard/codec/command-codec'
+import { test, type TestContext } from 'node:test'
 import type { Attempt, Executor } from '#engine/delivery/attempt'
 import { mayBeSent } from '#engine/delivery/lease-deadline'
-import { AllowanceDesk } from './limits/rate-limiter-home.ts'
+import { commandToFields } from '#engine/shard/codec/command-codec'
+import { encodeSpec } from '#engine/shard/codec/task-spec'
+import { nextTurn, soloGroup, soloNode, until } from '#engine/testing/solo-group'
+import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
+import { type Command, plainDefinition } from '#machine'
+import { ClockQuorum } from './clock-quorum.ts'
+import { clockLagMaxMs, ExecutorSession } from './executor-session.ts'
+import { LeaderScheduler } from './leader-scheduler.ts'
 import { GrantLimits } from './limits/grant-limits.ts'
 import type { LimitView, PlaceLimit } from './limits/limit-view.ts'
-import { waitingPlace } from './limits/wait-list-names.ts'
-import { loneGroup, loneNode, nextTurn, until } from '#engine/testing/solo-group'
-import { anyDefinition, type LoneShard, startLoneShard } from '#engine/testing/solo-shard'
-import { encodeSpec } from '#engine/shard/codec/task-spec'
-import { ShardDuties } from './leader-scheduler.ts'
-import { clockLagMaxMs, ExecutorSession } from './executor-session.ts'
+import { RateLimiterHome } from './limits/rate-limiter-home.ts'
+import { limitWaitList } from './limits/wait-list-names.ts'
 import { plainSources, ScheduleCache } from './schedules/schedule-times.ts'
 
 const ttlMs = 3_000
@@ -29,8 +29,8 @@ const spec = encodeSpec({
   metadata: {},
 })
 
-interface Fixture extends LoneShard {
-  readonly duties: ShardDuties
+interface Fixture extends SoloShard {
+  readonly duties: LeaderScheduler
   readonly session: ExecutorSession
   readonly started: Attempt[]
   /** Slots that are reserved now. */
@@ -48,10 +48,10 @@ interface Fixture extends LoneShard {
 }
 
 /** This shard is the home of its own queues. */
-function limitsOf({ clock, replica }: LoneShard, limit: () => PlaceLimit | undefined): GrantLimits {
+function limitsOf({ clock, replica }: SoloShard, limit: () => PlaceLimit | undefined): GrantLimits {
   const limitOf = limit
   const placesOf = (): string[] => (limit() === undefined ? [] : ['default/default'])
-  const desk = new AllowanceDesk({ limitOf }, clock)
+  const desk = new RateLimiterHome({ limitOf }, clock)
   const { machine } = replica
   return new GrantLimits({
     view: {
@@ -59,8 +59,8 @@ function limitsOf({ clock, replica }: LoneShard, limit: () => PlaceLimit | undef
     } as unknown as LimitView,
     clock,
     used: (place) => machine.leasesAt(place),
-    waiting: (place) => machine.heldCount(waitingPlace(place)),
-    homeOf: () => loneGroup,
+    waiting: (place) => machine.heldCount(limitWaitList(place)),
+    homeOf: () => soloGroup,
     ask: async (shard, asks) => desk.answer({ shard, asks }),
     onNews: () => {},
   })
@@ -68,13 +68,13 @@ function limitsOf({ clock, replica }: LoneShard, limit: () => PlaceLimit | undef
 
 /** A shard that leads, with its duties: a test pumps them. */
 async function startDuties(t: TestContext): Promise<Fixture> {
-  const shard = await startLoneShard(t)
+  const shard = await startSoloShard(t)
   const { clock, handle, replica, proposer, core } = shard
   const started: Attempt[] = []
   const session = new ExecutorSession({
-    group: loneGroup,
+    group: soloGroup,
     sessionId: ownSession,
-    nodeId: loneNode,
+    nodeId: soloNode,
     ttlMs,
     clock,
     executor: executorInto(started),
@@ -91,13 +91,13 @@ async function startDuties(t: TestContext): Promise<Fixture> {
   const release = (count: number): void => {
     taken -= count
   }
-  const duties = new ShardDuties({
+  const duties = new LeaderScheduler({
     handle,
     replica,
     proposer,
     session,
     clock,
-    clocks: new ClockQuorum(loneNode, clock),
+    clocks: new ClockQuorum(soloNode, clock),
     slots: { reserve, release },
     currentSession: () => fixture.current,
     schedules: new ScheduleCache(plainSources),
@@ -155,7 +155,7 @@ async function someTurns(): Promise<void> {
   for (let turn = 0; turn < 20; turn += 1) await nextTurn()
 }
 
-test('sessions keep their life when the agreed time leaps (D5)', async (t) => {
+test('sessions keep their life when the agreed time leaps (LEADER-5)', async (t) => {
   const fixture = await startDuties(t)
   const { clock, replica, started } = fixture
   await createAndStart(fixture, 'default/a')
@@ -190,7 +190,7 @@ async function moveClock(fixture: Fixture): Promise<void> {
   await until(() => replica.machine.clockMs === clock.wallMs())
 }
 
-test('sessions keep their life when the agreed time leaps little by little (D5)', async (t) => {
+test('sessions keep their life when the agreed time leaps little by little (LEADER-5)', async (t) => {
   const fixture = await startDuties(t)
   await createAndStart(fixture, 'default/a')
   for (let leaps = 0; leaps < 5; leaps += 1) {
@@ -201,7 +201,7 @@ test('sessions keep their life when the agreed time leaps little by little (D5)'
   }
 })
 
-test('sessions that were renewed by a clock that stood keep their life (D5)', async (t) => {
+test('sessions that were renewed by a clock that stood keep their life (LEADER-5)', async (t) => {
   const fixture = await startDuties(t)
   const { clock, duties, proposed } = fixture
   await createAndStart(fixture, 'default/a')
@@ -219,7 +219,7 @@ test('sessions that were renewed by a clock that stood keep their life (D5)', as
   assert.equal(leasesIn(fixture), 1, 'it was renewed a third of its life ago')
 })
 
-test('a new leader spares the sessions, also when its first entry is dropped (D5)', async (t) => {
+test('a new leader spares the sessions, also when its first entry is dropped (LEADER-5)', async (t) => {
   const fixture = await startDuties(t)
   const { clock, duties, replica, log, proposed } = fixture
   await createAndStart(fixture, 'default/a')
@@ -291,7 +291,7 @@ test('a sweep finds leases of ours that nothing runs under', async (t) => {
   const { clock, duties, started, replica } = fixture
   await create(fixture, 'default/a')
   // As a leader of before might have granted them, and its answer was lost.
-  const open = { sessionId: ownSession, nodeId: loneNode, ttlMs: 10 * ttlMs }
+  const open = { sessionId: ownSession, nodeId: soloNode, ttlMs: 10 * ttlMs }
   await propose(fixture, { type: 'AdvanceClock', clockMs: clock.wallMs(), sparesSessions: false })
   await propose(fixture, { type: 'OpenSession', ...open })
   const keys = ['default/a']
@@ -326,7 +326,7 @@ test('a new leader closes the sessions of processes that are gone, and no others
   await createAndStart(fixture, 'default/a')
   const sessions = (): number[] => [...replica.machine.sessions.keys()].sort((a, b) => a - b)
   for (const sessionId of [ownSession - 1, ownSession + 1]) {
-    await propose(fixture, { type: 'OpenSession', sessionId, nodeId: loneNode, ttlMs: 60_000 })
+    await propose(fixture, { type: 'OpenSession', sessionId, nodeId: soloNode, ttlMs: 60_000 })
   }
   // Nobody knows yet which process runs: all of them are left alone.
   fixture.current = undefined
@@ -459,7 +459,7 @@ test('a limit holds tasks back, and lets one start when another ends', async (t)
     }
   }
   await pumped()
-  assert.equal(started.length, 0, 'a home that is new gives no share yet (B3)')
+  assert.equal(started.length, 0, 'a home that is new gives no share yet (LIMIT-3)')
   await pumped()
   assert.deepEqual(
     started.map(({ taskId }) => taskId),

@@ -1,16 +1,18 @@
 // What the leader of a shard does: moves its clock, hands out what is due, records what came back.
-// Owns: nothing that cannot be lost (D1): the machine's facts decide, this only proposes.
-//   D1. It holds nothing that cannot be lost.
-//   D2. An executor sees a task only after its grant is committed and applied here.
-//   D4. While leases stand the shard's clock is of now: a session is not found expired by a clock
-//       that stood still while it was renewed.
-//   D5. A session loses no more of its life than time has passed on the leader's monotonic clock,
-//       and clockLagMaxMs: where the approved time leaps (a late answer, a clock that was set),
-//       once or little by little, the sessions are spared (clock-jumps.ts).
+// Owns: nothing that cannot be lost (LEADER-1): the machine's facts decide, this only proposes.
+//   LEADER-1. It holds nothing that cannot be lost.
+//   LEADER-2. An executor sees a task only after its grant is committed and applied here.
+//   LEADER-4. While leases stand the shard's clock is of now: a session is not found expired by a
+//       clock that stood still while it was renewed.
+//   LEADER-5. A session loses no more of its life than time has passed on the leader's monotonic
+//       clock, and clockLagMaxMs: where the approved time leaps (a late answer, a clock that was
+//       set), once or little by little, the sessions are spared (clock-jumps.ts).
 // One entry of duties is on its way per shard at a time; what gathers meanwhile shares the next
 // one.
 
 import { type NodeId, nodeOf } from '#base/brand'
+import type { SchedulerError } from '#engine/kernel/errors'
+import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
 import {
   type Machine,
   missedStart,
@@ -18,16 +20,14 @@ import {
   type ScheduleRecord,
   type TaskRecord,
 } from '#machine'
-import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
-import type { SchedulerError } from '#engine/kernel/errors'
-import { type HostTurns, isHostPlace } from './limits/resource-queues.ts'
-import type { DutiesOptions } from './leader-options.ts'
+import { afterAdvance, type ClockJumpTracker, noted } from './clock-jumps.ts'
 import { clockLagMaxMs, type SessionReport } from './executor-session.ts'
-import { HostPatience } from './limits/wait-timeouts.ts'
-import { Gates, limitGate, otherPlaces, pauseGate } from './start-conditions.ts'
 import { LaneFiller } from './lane-filler.ts'
-import { afterAdvance, type Leaps, noted } from './clock-jumps.ts'
-import { type Poisoned, ScheduleDuties } from './schedules/schedule-driver.ts'
+import type { LeaderSchedulerOptions } from './leader-options.ts'
+import { isHostPlace, type ResourceQueues } from './limits/resource-queues.ts'
+import { WaitTimeouts } from './limits/wait-timeouts.ts'
+import { type Poisoned, ScheduleDriver } from './schedules/schedule-driver.ts'
+import { Gates, limitGate, otherPlaces, pauseGate } from './start-conditions.ts'
 import { isWorkerSession } from './work-calls.ts'
 import { joined, type WorkPlan } from './work-plan.ts'
 
@@ -62,12 +62,12 @@ interface Plan {
   work: WorkPlan | undefined
   workAt: number
   /** What is known of leaps once it is applied; undefined: what was known before. */
-  leaps: Leaps | undefined
+  leaps: ClockJumpTracker | undefined
   readonly startedMs: number
 }
 
-export class ShardDuties {
-  private readonly o: DutiesOptions
+export class LeaderScheduler {
+  private readonly o: LeaderSchedulerOptions
   private leading = false
   private term = 0
   private inFlight: Plan | undefined
@@ -75,27 +75,27 @@ export class ShardDuties {
   private reconcile = false
   /** The last due time of what waits aside: the clock has to come so far, though nothing starts. */
   private asideDueMs = 0
-  /** Undefined: the sessions were not spared in this term yet (D5). */
-  private leaps: Leaps | undefined
+  /** Undefined: the sessions were not spared in this term yet (LEADER-5). */
+  private leaps: ClockJumpTracker | undefined
 
   private readonly lanes: LaneFiller
-  private readonly schedules: ScheduleDuties
+  private readonly schedules: ScheduleDriver
   private readonly gates: Gates
-  private readonly patience: HostPatience | undefined
+  private readonly patience: WaitTimeouts | undefined
   /** What attempts burden: hosts, concurrency keys. */
-  private readonly turns: readonly HostTurns[]
+  private readonly turns: readonly ResourceQueues[]
 
-  constructor(options: DutiesOptions) {
+  constructor(options: LeaderSchedulerOptions) {
     this.o = options
     const { clock, warn, schedules: cache, wakeAt } = options
     const machine = (): Machine => options.replica.machine
     this.lanes = new LaneFiller({ machine, clock, wakeAt, isActive: () => this.active })
-    this.schedules = new ScheduleDuties({ machine, clock, cache, warn })
+    this.schedules = new ScheduleDriver({ machine, clock, cache, warn })
     const { holds, limits, hosts, keys } = options
     this.turns = [hosts, keys].filter((turns) => turns !== undefined)
     if (hosts !== undefined) {
       const troubleAt = (place: string): string | undefined => hosts.troubleAt(place)
-      this.patience = new HostPatience({ ...options, machine, troubleAt })
+      this.patience = new WaitTimeouts({ ...options, machine, troubleAt })
     }
     this.gates = new Gates([
       pauseGate(holds),
@@ -186,14 +186,18 @@ export class ShardDuties {
     this.inFlight = plan
     const { commands, bytes } = plan
     const deadlineMs = plan.startedMs + dutyTimeoutMs
-    this.o.proposer.propose(commands, { bytes, deadlineMs, isDuty: true }, (error, outcomes) => {
-      this.inFlight = undefined
-      this.settle(plan, error, outcomes)
-      for (const turns of this.turns) turns.settled(this.o.replica.machine)
-      // What was applied has asked for the next step already. After a refusal not at once: it would
-      // be refused again, in the same turn.
-      if (error !== undefined) this.o.wakeAt(this.o.clock.wallMs() + afterRefusalMs)
-    })
+    this.o.proposer.propose(
+      commands,
+      { bytes, deadlineMs, isLeaderCommand: true },
+      (error, outcomes) => {
+        this.inFlight = undefined
+        this.settle(plan, error, outcomes)
+        for (const turns of this.turns) turns.settled(this.o.replica.machine)
+        // What was applied has asked for the next step already. After a refusal not at once: it would
+        // be refused again, in the same turn.
+        if (error !== undefined) this.o.wakeAt(this.o.clock.wallMs() + afterRefusalMs)
+      },
+    )
   }
 
   /**
@@ -247,7 +251,7 @@ export class ShardDuties {
   /**
    * Moves the clock when something is due, and in front of everything else that is proposed: a
    * session that is opened or renewed counts its life from the shard's clock, so that must be of
-   * now (D4).
+   * now (LEADER-4).
    */
   private planClock(plan: Plan, nowMs: number | undefined): void {
     const { machine } = this.o.replica
@@ -273,7 +277,7 @@ export class ShardDuties {
       plan.leaps = noted(this.leaps, reading, this.lifeMs)
     }
     if (!moves && dueMs !== undefined && dueMs <= machine.clockMs) {
-      // One entry acts on a bounded number of timers: what stayed due needs another one (W4).
+      // One entry acts on a bounded number of timers: what stayed due needs another one (WHEEL-4).
       const again = { type: 'AdvanceClock', clockMs: machine.clockMs } as const
       plan.commands.push(commandToFields({ ...again, sparesSessions: false }))
       return
@@ -297,7 +301,7 @@ export class ShardDuties {
     return Math.max(session.ttlMs, work?.longestLifeMs ?? 0, surplus?.longestLifeMs ?? 0)
   }
 
-  /** D5. */
+  /** LEADER-5. */
   private sparesAt(clockMs: number, plan: Plan): boolean {
     const { spares, leaps } = afterAdvance(this.leaps, {
       from: this.o.replica.machine.clockMs,
@@ -411,13 +415,13 @@ export class ShardDuties {
   private releaseHeld(): void {
     const { machine } = this.o.replica
     const { holds, clock } = this.o
-    for (const place of machine.heldPlaces()) {
+    for (const place of machine.waitLists()) {
       const room = Math.min(Math.floor(this.gates.roomAt(place)), holdsPerStepMax)
       if (room < 1) continue
       const released = machine.releaseHeld(place, room, this.agingMsOf)
       if (released === holdsPerStepMax) this.o.wakeAt(clock.wallMs() + 1)
     }
-    if (machine.heldPlaces().length > 0 && holds.nextEndMs !== Number.POSITIVE_INFINITY) {
+    if (machine.waitLists().length > 0 && holds.nextEndMs !== Number.POSITIVE_INFINITY) {
       this.o.wakeAt(holds.nextEndMs)
     }
     const tryInMs = Math.min(...this.turns.map((turns) => turns.nextTryInMs(machine)))

@@ -2,27 +2,27 @@
 // more than one of them allows.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
+import type { AttemptReport, Executor } from '#engine/delivery/attempt'
+import { commandToFields } from '#engine/shard/codec/command-codec'
+import { nextTurn, soloGroup, soloNode } from '#engine/testing/solo-group'
+import { type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import { apiCodec } from '#proto'
 import { ClockQuorum } from './clock-quorum.ts'
-import { commandToFields } from '#engine/shard/codec/command-codec'
-import type { AttemptReport, Executor } from '#engine/delivery/attempt'
-import { AllowanceDesk } from './limits/rate-limiter-home.ts'
-import { GrantLimits } from './limits/grant-limits.ts'
-import { playPlaces, taskOfKey } from './testing/limit-simulation.ts'
-import { LimitView } from './limits/limit-view.ts'
-import { waitingPlace } from './limits/wait-list-names.ts'
-import { loneGroup, loneNode, nextTurn } from '#engine/testing/solo-group'
-import { type LoneShard, startLoneShard } from '#engine/testing/solo-shard'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
-import { ShardDuties } from './leader-scheduler.ts'
 import { ExecutorSession } from './executor-session.ts'
+import { LeaderScheduler } from './leader-scheduler.ts'
+import { GrantLimits } from './limits/grant-limits.ts'
+import { LimitView } from './limits/limit-view.ts'
+import { RateLimiterHome } from './limits/rate-limiter-home.ts'
+import { limitWaitList } from './limits/wait-list-names.ts'
 import { plainSources, ScheduleCache } from './schedules/schedule-times.ts'
+import { playPlaces, taskOfKey } from './testing/limit-simulation.ts'
 
 const taskCount = 3_000
 const attemptMs = 100
 const stepMs = 10
-/** Behind it a home that is new gives shares (B3). */
+/** Behind it a home that is new gives shares (LIMIT-3). */
 const settledMs = 3_000
 const measuredMs = 6_000
 
@@ -39,7 +39,7 @@ interface Limits {
 }
 
 function viewOf({ queue, key, host }: Limits): LimitView {
-  const { table } = new LoneTable()
+  const { table } = new SoloTable()
   const put = (kind: 'queue' | 'key' | 'hostLimit', place: string, value: Uint8Array): void => {
     const changes = [{ kind, key: place, expected: 'absent', value } as const]
     assert.ok(table.apply({ changes, requestHash: 0, atMs: 1 }).ok)
@@ -89,20 +89,20 @@ class SlowExecutor implements Executor {
   async stop(): Promise<void> {}
 }
 
-function dutiesOf(shard: LoneShard, limits: Limits, executor: Executor): ShardDuties {
+function dutiesOf(shard: SoloShard, limits: Limits, executor: Executor): LeaderScheduler {
   const { clock, handle, replica, proposer } = shard
   const view = viewOf(limits)
-  const desk = new AllowanceDesk(view, clock)
+  const desk = new RateLimiterHome(view, clock)
   const { machine } = replica
-  const session = { group: loneGroup, sessionId: 5, nodeId: loneNode, ttlMs: 60_000 }
-  return new ShardDuties({
+  const session = { group: soloGroup, sessionId: 5, nodeId: soloNode, ttlMs: 60_000 }
+  return new LeaderScheduler({
     ...{ handle, replica, proposer, clock },
     session: new ExecutorSession({
       ...{ ...session, clock, executor },
       random: () => 0,
       onResult: () => {},
     }),
-    clocks: new ClockQuorum(loneNode, clock),
+    clocks: new ClockQuorum(soloNode, clock),
     slots: { reserve: (wanted) => Math.min(wanted, executor.room), release: () => {} },
     currentSession: () => session.sessionId,
     schedules: new ScheduleCache(plainSources),
@@ -111,9 +111,9 @@ function dutiesOf(shard: LoneShard, limits: Limits, executor: Executor): ShardDu
     limits: new GrantLimits({
       ...{ view, clock },
       used: (place) => machine.leasesAt(place),
-      waiting: (place) => machine.heldCount(waitingPlace(place)),
+      waiting: (place) => machine.heldCount(limitWaitList(place)),
       placeLeases: (placeOf) => machine.placeLeases(placeOf),
-      homeOf: () => loneGroup,
+      homeOf: () => soloGroup,
       ask: async (group, asks) => desk.answer({ shard: group, asks }),
       onNews: () => {},
     }),
@@ -122,7 +122,7 @@ function dutiesOf(shard: LoneShard, limits: Limits, executor: Executor): ShardDu
   })
 }
 
-async function createAll({ clock, proposer }: LoneShard): Promise<void> {
+async function createAll({ clock, proposer }: SoloShard): Promise<void> {
   const { definition } = taskOfKey('k')
   const commands = Array.from({ length: taskCount }, (_, i) =>
     commandToFields({
@@ -138,7 +138,7 @@ async function createAll({ clock, proposer }: LoneShard): Promise<void> {
 
 /** Starts a second, and the most at a time. */
 async function measure(t: TestContext, limits: Limits): Promise<readonly [number, number]> {
-  const shard = await startLoneShard(t)
+  const shard = await startSoloShard(t)
   const { clock, replica } = shard
   const executor = new SlowExecutor(() => clock.monotonicMs())
   const duties = dutiesOf(shard, limits, executor)

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { startLoneShard } from '#engine/testing/solo-shard'
+import { startSoloShard } from '#engine/testing/solo-shard'
 import type { LocalShard } from './local-shard.ts'
 
 const timeoutMs = 5_000
@@ -31,7 +31,7 @@ const events = { limit: 10, waitMs: 0 }
 const position = { index: 0, place: 0 }
 
 test('who does not lead answers nothing as the present, and anything as it knows it', async (t) => {
-  const { local } = await startLoneShard(t, { leads: false })
+  const { local } = await startSoloShard(t, { leads: false })
   for (const [name, ask] of Object.entries(questions)) {
     await assert.rejects(ask(local, false), { code: 'NO_LEADER' }, name)
     await ask(local, true)
@@ -39,7 +39,7 @@ test('who does not lead answers nothing as the present, and anything as it knows
 })
 
 test('who does not lead says nothing of what happened', async (t) => {
-  const { local } = await startLoneShard(t, { leads: false })
+  const { local } = await startSoloShard(t, { leads: false })
   for (const [after, backwards] of [
     [undefined, true],
     [undefined, false],

@@ -4,26 +4,36 @@
 import { defined } from '#base/assert'
 import { type GroupId, nodeOf } from '#base/brand'
 import type { Clock } from '#base/clock'
-import type { Outcome, ScheduleRecord, TaskRecord } from '#machine'
-import type { GroupHandle } from '#raft/host'
-import { keys, type StateStore } from '#storage'
-import { type CommandFields, isWaitBegun } from '#engine/shard/codec/command-codec'
+import type { RetentionCounts } from '#engine/catalog/retention-counts'
 import { SchedulerError } from '#engine/kernel/errors'
-import type { Allowance } from './limits/rate-limiter.ts'
-import { AllowanceDesk, type AllowanceRequest } from './limits/rate-limiter-home.ts'
-import type { LimitView } from './limits/limit-view.ts'
+import { type CommandFields, isWaitBegun } from '#engine/shard/codec/command-codec'
 import type { Proposer } from '#engine/shard/proposer'
 import {
   type DeadCursor,
   type DeadLetterQuery,
   findDeadLetters,
 } from '#engine/shard/query/dead-letters'
-import { type CountedTasks, countTasks, type TaskCountQuery } from '#engine/shard/query/task-counts'
-import { type QueueKeys, type QueueKeysQuery, queueKeys } from './stats/queue-keys.ts'
-import { type KeptRequest, KeptScan, type KeptTasks } from '#engine/shard/query/retained-tasks'
-import { type Usage, type UsageQuery, usageOf } from '#engine/shard/query/usage'
 import { type DueOfQueue, DueTally } from '#engine/shard/query/due-tally'
-import { type QueueStatsQuery, type ShardQueueStats, shardQueueStats } from './stats/queue-stats.ts'
+import { scanOccurrences } from '#engine/shard/query/occurrence-scan'
+import { type KeptRequest, KeptScan, type KeptTasks } from '#engine/shard/query/retained-tasks'
+import { scanSchedules } from '#engine/shard/query/schedule-scan'
+import { type CountedTasks, countTasks, type TaskCountQuery } from '#engine/shard/query/task-counts'
+import type { TaskFilter } from '#engine/shard/query/task-filter'
+import type { TaskSource } from '#engine/shard/query/task-scan'
+import { searchTasks } from '#engine/shard/query/task-search'
+import { type Usage, usageOf, type UsageQuery } from '#engine/shard/query/usage'
+import { type EventsRequest, type FoundEvents, readEvents } from '#engine/shard/read-events'
+import type { ShardReplica } from '#engine/shard/replica'
+import { taskView } from '#engine/shard/task-view'
+import { type TaskWait, TaskWaits } from '#engine/shard/task-waits'
+import type { Outcome, ScheduleRecord, TaskRecord } from '#machine'
+import type { GroupHandle } from '#raft/host'
+import { keys, type StateStore } from '#storage'
+import type { LimitView } from './limits/limit-view.ts'
+import { type AllowanceRequest, RateLimiterHome } from './limits/rate-limiter-home.ts'
+import type { Allowance } from './limits/rate-limiter.ts'
+import { queueKeys, type QueueKeys, type QueueKeysQuery } from './stats/queue-keys.ts'
+import { type QueueStatsQuery, shardQueueStats, type ShardQueueStats } from './stats/queue-stats.ts'
 import {
   explainedHold,
   heldByReason,
@@ -32,16 +42,7 @@ import {
   type TaskHold,
   type WaitReasons,
 } from './stats/task-hold.ts'
-import type { TaskFilter } from '#engine/shard/query/task-filter'
-import type { TaskSource } from '#engine/shard/query/task-scan'
-import { scanOccurrences } from '#engine/shard/query/occurrence-scan'
-import { scanSchedules } from '#engine/shard/query/schedule-scan'
-import { searchTasks } from '#engine/shard/query/task-search'
-import type { KeptBounds } from '#engine/catalog/retention-counts'
-import { type EventsRequest, type FoundEvents, readEvents } from '#engine/shard/read-events'
-import type { ShardReplica } from '#engine/shard/replica'
-import type { SurplusAnswer, SurplusOrder } from './steal-calls.ts'
-import type { SurplusDesk } from './work-stealing.ts'
+import type { StealAnswer, StealRequest } from './steal-calls.ts'
 import type {
   AwaitWorkAnswer,
   AwaitWorkRequest,
@@ -50,9 +51,8 @@ import type {
   TouchWorkAnswer,
   TouchWorkRequest,
 } from './work-calls.ts'
-import type { WorkDesk } from './worker-matcher.ts'
-import { type TaskWait, TaskWaits } from '#engine/shard/task-waits'
-import { toldTask } from '#engine/shard/task-view'
+import type { WorkStealingSource } from './work-stealing.ts'
+import type { WorkerMatcher } from './worker-matcher.ts'
 
 export interface WriteRequest {
   readonly commands: readonly CommandFields[]
@@ -195,11 +195,11 @@ export class LocalShard {
   private readonly proposer: Proposer
   private readonly store: StateStore
   private readonly clock: Clock
-  private readonly work: WorkDesk | undefined
-  private readonly surplus: SurplusDesk | undefined
+  private readonly work: WorkerMatcher | undefined
+  private readonly surplus: WorkStealingSource | undefined
   private readonly waits: TaskWaits
   private readonly dueTally: DueTally
-  private readonly desk: AllowanceDesk
+  private readonly desk: RateLimiterHome
   private readonly kept: KeptScan | undefined
   private readonly reasons: WaitReasons
 
@@ -211,9 +211,9 @@ export class LocalShard {
     readonly clock: Clock
     /** Absent: nothing is limited. */
     readonly limits?: Pick<LimitView, 'limitOf'>
-    readonly work?: WorkDesk
-    readonly bounds?: KeptBounds
-    readonly surplus?: SurplusDesk
+    readonly work?: WorkerMatcher
+    readonly bounds?: RetentionCounts
+    readonly surplus?: WorkStealingSource
     /** Absent: nothing is known of why tasks wait. */
     readonly reasons?: WaitReasons
   }) {
@@ -227,7 +227,7 @@ export class LocalShard {
     this.surplus = options.surplus
     this.waits = new TaskWaits(() => this.replica.machine, this.clock)
     this.reasons = options.reasons ?? noReasons
-    this.desk = new AllowanceDesk(options.limits ?? { limitOf: () => undefined }, this.clock)
+    this.desk = new RateLimiterHome(options.limits ?? { limitOf: () => undefined }, this.clock)
     const { bounds } = options
     this.kept = bounds && new KeptScan(bounds, this.replica.endedRuns)
     this.dueTally = new DueTally(() => this.replica.machine, this.clock)
@@ -261,7 +261,7 @@ export class LocalShard {
     if (!request.stale) await this.readIndex(timeoutMs)
     if (request.wait !== undefined) await this.waits.until(request.wait)
     const { machine } = this.replica
-    const tasks = request.tasks.map((key) => toldTask(machine, key))
+    const tasks = request.tasks.map((key) => taskView(machine, key))
     const tell = request.explains === true ? explainedHold : holdOf
     return {
       outcomes: [],
@@ -373,12 +373,12 @@ export class LocalShard {
     return this.workDesk().touch(request, timeoutMs)
   }
 
-  takeSurplus(order: SurplusOrder, timeoutMs: number): Promise<SurplusAnswer> {
+  takeSurplus(order: StealRequest, timeoutMs: number): Promise<StealAnswer> {
     const desk = defined(this.surplus, 'a shard that is served has a desk for other nodes')
     return desk.order(order, timeoutMs)
   }
 
-  private workDesk(): WorkDesk {
+  private workDesk(): WorkerMatcher {
     return defined(this.work, 'a shard that is served has a desk for workers')
   }
 

@@ -3,20 +3,20 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ClockQuorum } from './clock-quorum.ts'
 import { commandToFields } from '#engine/shard/codec/command-codec'
+import { soloGroup, soloNode, until } from '#engine/testing/solo-group'
+import { anyDefinition, startSoloShard } from '#engine/testing/solo-shard'
+import { ClockQuorum } from './clock-quorum.ts'
+import { ExecutorSession } from './executor-session.ts'
+import { LeaderScheduler } from './leader-scheduler.ts'
 import { GrantLimits } from './limits/grant-limits.ts'
 import type { LimitView } from './limits/limit-view.ts'
-import { loneGroup, loneNode, until } from '#engine/testing/solo-group'
-import { anyDefinition, startLoneShard } from '#engine/testing/solo-shard'
-import { ShardDuties } from './leader-scheduler.ts'
-import { ExecutorSession } from './executor-session.ts'
 import { plainSources, ScheduleCache } from './schedules/schedule-times.ts'
 
 const taskCount = 10_000
 
 test('a herd without a free slot is collected, and costs no entries', async (t) => {
-  const shard = await startLoneShard(t)
+  const shard = await startSoloShard(t)
   const { clock, replica, proposer, handle, core } = shard
   const { machine } = replica
   const definition = { ...anyDefinition, fireAtMs: clock.wallMs() + 100 }
@@ -30,10 +30,10 @@ test('a herd without a free slot is collected, and costs no entries', async (t) 
   const none = { limitOf: () => undefined, placesOf: () => [], weightOf: () => 0 }
   const limitView = { ...none, limitedHosts: () => new Set() }
   let isWoken = true
-  const duties = new ShardDuties({
-    ...{ handle, replica, proposer, clock, clocks: new ClockQuorum(loneNode, clock) },
+  const duties = new LeaderScheduler({
+    ...{ handle, replica, proposer, clock, clocks: new ClockQuorum(soloNode, clock) },
     session: new ExecutorSession({
-      ...{ group: loneGroup, sessionId: 5, nodeId: loneNode, ttlMs: 3_000, clock },
+      ...{ group: soloGroup, sessionId: 5, nodeId: soloNode, ttlMs: 3_000, clock },
       executor: { start: () => assert.fail('nothing was to start') },
       ...{ random: () => 0, onResult: () => {} },
     }),
@@ -44,7 +44,7 @@ test('a herd without a free slot is collected, and costs no entries', async (t) 
     holds: { placeOf: () => undefined, isHeld: () => false, nextEndMs: Number.POSITIVE_INFINITY },
     limits: new GrantLimits({
       ...{ view: limitView as unknown as LimitView, clock, used: () => 0, waiting: () => 0 },
-      ...{ homeOf: () => loneGroup, ask: async () => assert.fail(), onNews: () => {} },
+      ...{ homeOf: () => soloGroup, ask: async () => assert.fail(), onNews: () => {} },
     }),
     agingMsOf: () => 60_000,
     wakeAt: () => {

@@ -3,8 +3,8 @@
 // Does not: hold tasks, decide (the record does, when the entry is applied).
 
 import type { Clock } from '#base/clock'
-import { dueAtMs, type Machine, missedStart, type TaskRecord } from '#machine'
 import { commandToFields } from '#engine/shard/codec/command-codec'
+import { dueAtMs, type Machine, missedStart, type TaskRecord } from '#machine'
 import { itemBytes, type WorkPlan } from './work-plan.ts'
 
 /** They are looked for this often at most. */

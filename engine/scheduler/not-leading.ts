@@ -1,8 +1,8 @@
 // What a desk says that only a leader has.
 
 import { nodeOf } from '#base/brand'
-import type { GroupHandle } from '#raft/host'
 import { SchedulerError } from '#engine/kernel/errors'
+import type { GroupHandle } from '#raft/host'
 
 /** Names the leader, if one is known. */
 export function notLeading(handle: GroupHandle): SchedulerError {

@@ -1,10 +1,10 @@
 // The retry rules of a task as its executor needs them.
 // Owns: reading them from the definition's words, with what is left unset filled in.
 
-import type { FailureKind } from '#machine'
-import { apiLimits } from '#proto'
 import type { AttemptRules, RetryAction, RetryRule } from '#engine/delivery/retry-rules'
 import type { Spec, SpecRetry } from '#engine/shard/codec/task-spec'
+import type { FailureKind } from '#machine'
+import { apiLimits } from '#proto'
 
 /** By their numbers in sched.v1.FailureKind. */
 const kinds: readonly FailureKind[] = [

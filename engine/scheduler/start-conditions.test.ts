@@ -3,13 +3,13 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type TaskRecord, workPlace } from '#machine'
 import { anyDefinition } from '#engine/testing/solo-shard'
-import { type Gate, Gates, pauseGate, otherPlaces } from './start-conditions.ts'
+import { type TaskRecord, workerWaitList } from '#machine'
+import { type Gate, Gates, otherPlaces, pauseGate } from './start-conditions.ts'
 
 const task = { key: 'work/t', definition: anyDefinition, state: 'PENDING' } as TaskRecord
 
-test('D9: who is held back by a later gate takes nothing from an earlier one', () => {
+test('LEADER-9: who is held back by a later gate takes nothing from an earlier one', () => {
   let tokens = 1
   let isFull = true
   const rate: Gate = {
@@ -45,5 +45,5 @@ test('a pause is over also for a namespace or a key whose name looks like anothe
     paused.delete(place)
     assert.equal(gates.roomAt(place), Number.POSITIVE_INFINITY, place)
   }
-  assert.equal(gates.roomAt(`${workPlace}n/q//0`), 0)
+  assert.equal(gates.roomAt(`${workerWaitList}n/q//0`), 0)
 })

@@ -1,14 +1,14 @@
 // What may keep a due task from starting, and where it waits meanwhile.
 // Owns: the order in which gates are asked, and who answers for a place.  Does not: hold tasks (the
 // machine's places do), release them (leader-scheduler.ts does, as far as `roomAt` says).
-// Another reason to wait is another gate in the list of leader-scheduler.ts: nothing else has to know of it.
-// Its places are named `kind|…`; those of pauses have no kind.
-//   D9. A gate takes what a start needs (`pass`) only when no gate holds the task back.
+// Another reason to wait is another gate in the list of leader-scheduler.ts: nothing else has to
+// know of it. Its places are named `kind|…`; those of pauses have no kind.
+//   LEADER-9. A gate takes what a start needs (`pass`) only when no gate holds the task back.
 
-import { type Machine, missedStart, orderPlace, type TaskRecord, workPlace } from '#machine'
-import type { GrantLimits } from './limits/grant-limits.ts'
-import { limitedAt, limitKind, waitingPlace } from './limits/wait-list-names.ts'
 import type { Holds } from '#engine/catalog/holds'
+import { type Machine, missedStart, orderWaitList, type TaskRecord, workerWaitList } from '#machine'
+import type { GrantLimits } from './limits/grant-limits.ts'
+import { limitedAt, limitKind, limitWaitList } from './limits/wait-list-names.ts'
 
 export interface Gate {
   /** Kinds of its places. */
@@ -77,7 +77,7 @@ export function pauseGate(holds: Pick<Holds, 'placeOf' | 'isHeld'>): Gate {
  * the machine itself finds that it is their turn.
  */
 export const otherPlaces: Gate = {
-  kinds: [workPlace, orderPlace].map((place) => place.slice(0, place.indexOf('|'))),
+  kinds: [workerWaitList, orderWaitList].map((place) => place.slice(0, place.indexOf('|'))),
   placeFor: () => undefined,
   roomAt: () => 0,
 }
@@ -103,7 +103,7 @@ export function limitGate(
     placeFor: (task, asOfMs) => {
       if (missedStart(task, asOfMs)) return undefined
       for (const place of placesOf(task)) {
-        const waiting = waitingPlace(place)
+        const waiting = limitWaitList(place)
         if (limits.blockedAt(place) !== undefined || isBehind(task, waiting)) return waiting
       }
       return undefined

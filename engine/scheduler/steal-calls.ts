@@ -5,7 +5,7 @@
 import type { TaskRecord } from '#machine'
 
 /** Of one node; it has at most one under way at each shard. */
-export interface SurplusOrder {
+export interface StealRequest {
   /** The session of the node's process. */
   readonly sessionId: number
   readonly nodeId: number
@@ -16,7 +16,7 @@ export interface SurplusOrder {
   readonly isInDoubt: boolean
 }
 
-export interface SurplusAnswer {
+export interface StealAnswer {
   /** Granted to the session, as they are now. */
   readonly tasks: readonly TaskRecord[]
   readonly schedules: readonly []

@@ -4,8 +4,8 @@
 // one that it has not. So its executor puts it off instead, and the attempt does not count; only
 // the task's age ends that.
 
-import type { TaskRecord } from '#machine'
 import type { AttemptReport } from '#engine/delivery/attempt'
+import type { TaskRecord } from '#machine'
 
 /** Doublings of the wait; the policy's longest wait bounds it before. */
 const doublingsMax = 16

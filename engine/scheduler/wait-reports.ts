@@ -1,14 +1,17 @@
 // What other nodes tell of attempts after which something waits, on its way into the shard's log.
-// Owns: these reports until they are in an entry of duties.  Does not: propose (leader-scheduler.ts does).
-//   D10. How long a task waits after an attempt counts from when that was told. The shard's clock
-//        stands still while nothing is due; in an entry of duties it moves first (D4, D5).
+// Owns: these reports until they are in an entry of duties.  Does not: propose (leader-scheduler.ts
+// does).
+//   LEADER-10. How long a task waits after an attempt counts from when that was told. The shard's
+//       clock
+//        stands still while nothing is due; in an entry of duties it moves first (LEADER-4,
+//        LEADER-5).
 // A node has one report of a shard on its way, so no more wait here than there are nodes.
 
 import type { Clock, Timer } from '#base/clock'
-import type { GroupHandle } from '#raft/host'
-import type { CommandFields } from '#engine/shard/codec/command-codec'
 import { SchedulerError } from '#engine/kernel/errors'
+import type { CommandFields } from '#engine/shard/codec/command-codec'
 import type { Proposer } from '#engine/shard/proposer'
+import type { GroupHandle } from '#raft/host'
 import { resultBytesPerEntryMax } from './executor-session.ts'
 import { notLeading } from './not-leading.ts'
 import { joined, type WorkPlan } from './work-plan.ts'

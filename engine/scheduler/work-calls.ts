@@ -1,8 +1,8 @@
 // What a gateway of workers asks the leader of a shard, and what it hears.
 // Owns: the words.  Does not: answer (worker-matcher.ts), ask (workers/).
 
-import type { TaskRecord } from '#machine'
 import type { AttemptReport } from '#engine/delivery/attempt'
+import type { TaskRecord } from '#machine'
 
 /**
  * Sessions of workers have ids of their own range: above all that a node's processes ever have, so

@@ -1,8 +1,8 @@
 // What a desk adds to an entry of duties: that of workers, and that of other nodes.
 
-import type { Outcome } from '#machine'
-import type { CommandFields } from '#engine/shard/codec/command-codec'
 import type { SchedulerError } from '#engine/kernel/errors'
+import type { CommandFields } from '#engine/shard/codec/command-codec'
+import type { Outcome } from '#machine'
 
 /** Rough bytes of a report or grant in an entry, without its texts. */
 export const itemBytes = 96

@@ -1,10 +1,10 @@
 // What a worker says of an attempt as what the shard is told.
 // Owns: the judgement by the task's own rules, and what a repeated report is.
 
-import type { AttemptResult, TaskRecord } from '#machine'
 import type { AttemptReport } from '#engine/delivery/attempt'
 import { judge } from '#engine/delivery/retry-rules'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
+import type { AttemptResult, TaskRecord } from '#machine'
 import { plainRules, rulesOf } from './rules-of.ts'
 
 /** `jitter` in [0, 65536): spreads the backoff. */

@@ -1,23 +1,24 @@
 // The desk at which other nodes get what this node has no room for: due tasks of a shard that it
 // leads, for executors elsewhere.
 // Owns: what other nodes have asked and is not answered yet.  Does not: propose or choose tasks
-// (leader-scheduler.ts does), know who is free (they ask: node/work-stealer.ts), hold what can not be lost.
-//   D8. Only what is left when this node's own slots are full goes elsewhere: the way to its own
-//       executor is the shortest.
-// What it tells is granted, committed and applied (D2).
+// (leader-scheduler.ts does), know who is free (they ask: node/work-stealer.ts), hold what can not
+// be lost.
+//   LEADER-8. Only what is left when this node's own slots are full goes elsewhere: the way to its
+//       own executor is the shortest.
+// What it tells is granted, committed and applied (LEADER-2).
 
 import type { Clock, Timer } from '#base/clock'
+import { SchedulerError } from '#engine/kernel/errors'
+import { commandToFields } from '#engine/shard/codec/command-codec'
 import { type Command, type Machine, missedStart, type Outcome, type TaskRecord } from '#machine'
 import type { GroupHandle } from '#raft/host'
-import { commandToFields } from '#engine/shard/codec/command-codec'
-import { SchedulerError } from '#engine/kernel/errors'
 import { notLeading } from './not-leading.ts'
-import type { SurplusAnswer, SurplusOrder } from './steal-calls.ts'
-import { isWorkerSession } from './work-calls.ts'
+import type { StealAnswer, StealRequest } from './steal-calls.ts'
 import { WaitReports } from './wait-reports.ts'
+import { isWorkerSession } from './work-calls.ts'
 import { itemBytes, joined, type WorkPlan } from './work-plan.ts'
 
-export const surplusLimits = {
+export const stealLimits = {
   /** Tasks that one entry grants to other nodes. */
   grantsPerEntryMax: 256,
   /** Rough bytes of the tasks in one answer; the last few may go beyond. */
@@ -26,7 +27,7 @@ export const surplusLimits = {
   tasksPerLook: 4,
 } as const
 
-export interface SurplusDeskOptions {
+export interface WorkStealingOptions {
   readonly handle: GroupHandle
   readonly machine: () => Machine
   readonly clock: Clock
@@ -40,21 +41,21 @@ export interface SurplusDeskOptions {
 type Take = (count: number) => readonly TaskRecord[]
 
 interface Waiting {
-  readonly order: SurplusOrder
-  readonly resolve: (answer: SurplusAnswer) => void
+  readonly order: StealRequest
+  readonly resolve: (answer: StealAnswer) => void
   readonly reject: (error: SchedulerError) => void
   readonly timer: Timer
 }
 
-export class SurplusDesk {
-  private readonly o: SurplusDeskOptions
+export class WorkStealingSource {
+  private readonly o: WorkStealingOptions
   /** By node: a newer order takes the place of one that nobody waits for any more. */
   private readonly waiting = new Map<number, Waiting>()
   private longestMs = 0
   /** Of attempts that were given away. */
   readonly reports: WaitReports
 
-  constructor(options: SurplusDeskOptions) {
+  constructor(options: WorkStealingOptions) {
     this.o = options
     this.reports = new WaitReports(options)
   }
@@ -76,7 +77,7 @@ export class SurplusDesk {
     this.reports.follow()
   }
 
-  /** The longest life of a node's session in this term (D5). */
+  /** The longest life of a node's session in this term (LEADER-5). */
   get longestLifeMs(): number {
     return this.longestMs
   }
@@ -86,7 +87,7 @@ export class SurplusDesk {
     return this.o.handle.isLeader && this.o.machine().readyCount > 0 && this.o.isFull()
   }
 
-  order(order: SurplusOrder, timeoutMs: number): Promise<SurplusAnswer> {
+  order(order: StealRequest, timeoutMs: number): Promise<StealAnswer> {
     return new Promise((resolve, reject) => {
       if (!this.o.handle.isLeader) {
         reject(this.notLeading())
@@ -125,7 +126,7 @@ export class SurplusDesk {
     const all = [...this.waiting.keys()].flatMap((node) => this.withdraw(node) ?? [])
     const wanted = all.reduce((sum, { order }) => sum + order.count, 0)
     const ready = this.o.isFull() ? this.o.machine().readyCount : 0
-    const given = Math.min(ready, wanted, surplusLimits.grantsPerEntryMax)
+    const given = Math.min(ready, wanted, stealLimits.grantsPerEntryMax)
     return joined(
       all.map((waiting) => {
         const part = wanted === 0 ? 0 : Math.ceil((given * waiting.order.count) / wanted)
@@ -137,8 +138,8 @@ export class SurplusDesk {
   private takeUpTo(count: number, take: Take): TaskRecord[] {
     const tasks: TaskRecord[] = []
     let bytes = 0
-    while (tasks.length < count && bytes < surplusLimits.answerBytesMax) {
-      const some = take(Math.min(count - tasks.length, surplusLimits.tasksPerLook))
+    while (tasks.length < count && bytes < stealLimits.answerBytesMax) {
+      const some = take(Math.min(count - tasks.length, stealLimits.tasksPerLook))
       if (some.length === 0) break
       for (const task of some) bytes += task.definition.spec.length + itemBytes
       tasks.push(...some)
@@ -180,7 +181,7 @@ export class SurplusDesk {
     }
   }
 
-  /** Only what is granted and applied is told (D2). */
+  /** Only what is granted and applied is told (LEADER-2). */
   private applied(granted: readonly TaskRecord[], outcome: Outcome | undefined): TaskRecord[] {
     const machine = this.o.machine()
     if (outcome?.ok !== true) {

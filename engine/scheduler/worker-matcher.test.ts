@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { explain } from '#engine/api/tasks/task-explain'
-import { attemptToWire, leaseToWire } from '#engine/shard/task-output'
 import { completed, failed, notBegun, snoozed } from '#engine/api/workers/worker-reports'
 import type { AttemptReport } from '#engine/delivery/attempt'
 import { Violations } from '#engine/kernel/violations'
+import { attemptToWire, leaseToWire } from '#engine/shard/task-output'
 import { until } from '#engine/testing/solo-group'
-import { createWork, type LoneDesk, startLoneDesk } from '#engine/testing/solo-matcher'
+import { createWork, type SoloMatcher, startSoloMatcher } from '#engine/testing/solo-matcher'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import type { TaskRecord } from '#machine'
 import { workerSessionsFrom } from './work-calls.ts'
@@ -20,12 +20,12 @@ const order = {
 }
 
 test('webhooks that fill the executor of the node hold up no worker', async (t) => {
-  const shard = await startLoneDesk(t, { room: 0 })
+  const shard = await startSoloMatcher(t, { room: 0 })
   const { desk, replica } = shard
   const toWebhook = { extra: undefined }
   for (const id of ['a', 'b', 'c']) await createWork(shard, id, toWebhook)
   await createWork(shard, 'work')
-  await until(() => replica.machine.readyCount > 0 || replica.machine.heldPlaces().length > 0)
+  await until(() => replica.machine.readyCount > 0 || replica.machine.waitLists().length > 0)
   const { waiting } = await desk.await({ interests, leases: [], after: undefined, waitMs: 1_000 })
   assert.deepEqual(waiting, [0])
   const { tasks } = await desk.lease({ orders: [order] }, 1_000)
@@ -35,14 +35,14 @@ test('webhooks that fill the executor of the node hold up no worker', async (t) 
   )
 })
 
-async function leased(shard: LoneDesk, taskId: string): Promise<TaskRecord> {
+async function leased(shard: SoloMatcher, taskId: string): Promise<TaskRecord> {
   const { tasks } = await shard.desk.lease({ orders: [order] }, 1_000)
   assert.equal(tasks[0]?.key, `default/${taskId}`)
   return tasks[0]
 }
 
 /** Whether it counts. */
-async function tell(shard: LoneDesk, task: TaskRecord, report: AttemptReport): Promise<boolean> {
+async function tell(shard: SoloMatcher, task: TaskRecord, report: AttemptReport): Promise<boolean> {
   const results = [{ key: task.key, token: task.lease?.token ?? 0, report }]
   const answer = await shard.desk.touch({ sessions: [], touches: [], results }, 1_000)
   return answer.results[0] === true
@@ -52,8 +52,8 @@ const now = 1_700_000_000_000
 const v = new Violations()
 const second = { seconds: '1', nanos: 0 }
 
-test('D7: told again, what was put off or given back is as it was', async (t) => {
-  const shard = await startLoneDesk(t)
+test('LEADER-7: told again, what was put off or given back is as it was', async (t) => {
+  const shard = await startSoloMatcher(t)
   await createWork(shard, 'a')
   const first = await leased(shard, 'a')
   assert.equal(await tell(shard, first, notBegun(now, '')), true)
@@ -70,7 +70,7 @@ test('D7: told again, what was put off or given back is as it was', async (t) =>
 })
 
 test('a worker that puts a task off may have its attempts counted anew', async (t) => {
-  const shard = await startLoneDesk(t)
+  const shard = await startSoloMatcher(t)
   const { clock, desk, duties } = shard
   const retry = { ...anyDefinition.retry, maxAttempts: 2, minBackoffMs: 1, maxBackoffMs: 1 }
   await createWork(shard, 'a', { retry })
@@ -89,7 +89,7 @@ test('a worker that puts a task off may have its attempts counted anew', async (
 })
 
 test('a worker may put a task off for longer than it is retried, and that is told', async (t) => {
-  const shard = await startLoneDesk(t)
+  const shard = await startSoloMatcher(t)
   await createWork(shard, 'a')
   const delay = { seconds: String(7 * 86_400), nanos: 0 }
   await tell(shard, await leased(shard, 'a'), snoozed({ delay }, v, now))
@@ -101,7 +101,7 @@ test('a worker may put a task off for longer than it is retried, and that is tol
 })
 
 test('a lease says when it runs out, and an attempt that has ended who had it', async (t) => {
-  const shard = await startLoneDesk(t)
+  const shard = await startSoloMatcher(t)
   await createWork(shard, 'a')
   const task = await leased(shard, 'a')
   const { lease } = task

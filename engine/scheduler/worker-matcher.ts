@@ -1,20 +1,23 @@
 // The desk at which workers get tasks of a shard: at its leader, for the gateways of all nodes.
-// Owns: what gateways have asked and is not answered yet.  Does not: propose (leader-scheduler.ts does, with
-// everything else of its entry), know streams (workers/), hold anything that cannot be lost: a new
-// leader's desk is empty.
-//   D6. A task is told to a gateway only after its grant is committed and applied here (as D2).
+// Owns: what gateways have asked and is not answered yet.  Does not: propose (leader-scheduler.ts
+// does, with everything else of its entry), know streams (workers/), hold anything that cannot be
+// lost: a new leader's desk is empty.
+//   LEADER-6. A task is told to a gateway only after its grant is committed and applied here (as
+//       LEADER-2).
 
 import type { Clock, Timer } from '#base/clock'
+import type { Holds } from '#engine/catalog/holds'
+import { SchedulerError } from '#engine/kernel/errors'
+import { commandToFields } from '#engine/shard/codec/command-codec'
+import { taskView } from '#engine/shard/task-view'
 import { type Command, type Machine, missedStart, type Outcome, type TaskRecord } from '#machine'
 import type { GroupHandle } from '#raft/host'
-import { commandToFields } from '#engine/shard/codec/command-codec'
-import { SchedulerError } from '#engine/kernel/errors'
 import type { GrantLimits } from './limits/grant-limits.ts'
-import type { HostTurns } from './limits/resource-queues.ts'
-import type { Holds } from '#engine/catalog/holds'
-import { Gates, limitGate, pauseGate } from './start-conditions.ts'
+import type { ResourceQueues } from './limits/resource-queues.ts'
+import { placeOfWork, WorkerWaitLists } from './limits/worker-wait-lists.ts'
 import { MissedStarts } from './missed-starts.ts'
 import { notLeading } from './not-leading.ts'
+import { Gates, limitGate, pauseGate } from './start-conditions.ts'
 import {
   type AwaitWorkAnswer,
   type AwaitWorkRequest,
@@ -26,8 +29,6 @@ import {
   type TouchWorkRequest,
   type WorkOrder,
 } from './work-calls.ts'
-import { placeOfWork, WorkPlaces } from './limits/worker-wait-lists.ts'
-import { toldTask } from '#engine/shard/task-view'
 import { itemBytes, joined, type WorkPlan } from './work-plan.ts'
 import { planTouch } from './worker-updates.ts'
 
@@ -46,7 +47,7 @@ export const workLimits = {
   pollsMax: 1_000,
 } as const
 
-export interface WorkDeskOptions {
+export interface WorkerMatcherOptions {
   readonly handle: GroupHandle
   readonly machine: () => Machine
   readonly clock: Clock
@@ -54,7 +55,7 @@ export interface WorkDeskOptions {
   /** Rates and concurrency of queues and keys. */
   readonly limits: Pick<GrantLimits, 'placesOf' | 'hostPlaceOf' | 'blockedAt' | 'take' | 'roomAt'>
   /** Shares of concurrency keys; absent: no answer lowers them. */
-  readonly keys?: HostTurns
+  readonly keys?: ResourceQueues
   /** Uniform in [0, 65536): the jitter of retries. */
   readonly random: () => number
   /** Has the duties run soon. */
@@ -84,8 +85,8 @@ interface Poll {
 
 type Granted = readonly { readonly at: number; readonly tasks: readonly TaskRecord[] }[]
 
-export class WorkDesk {
-  private readonly o: WorkDeskOptions
+export class WorkerMatcher {
+  private readonly o: WorkerMatcherOptions
   private readonly leases: Waiting<LeaseWorkRequest, LeaseWorkAnswer>[] = []
   private readonly touches: Waiting<TouchWorkRequest, TouchWorkAnswer>[] = []
   private readonly polls = new Set<Poll>()
@@ -97,10 +98,10 @@ export class WorkDesk {
   private readonly starts: MissedStarts
   private readonly gates: Gates
   private turn = 0
-  /** The longest life of a worker's session in this term (D5). */
+  /** The longest life of a worker's session in this term (LEADER-5). */
   private longestMs = 0
 
-  constructor(options: WorkDeskOptions) {
+  constructor(options: WorkerMatcherOptions) {
     this.o = options
     this.starts = new MissedStarts(options)
     const { holds, limits, keys, machine } = options
@@ -238,7 +239,7 @@ export class WorkDesk {
     this.waking = true
     this.o.clock.soon(() => {
       this.waking = false
-      const places = new WorkPlaces(this.o.machine().heldPlaces())
+      const places = new WorkerWaitLists(this.o.machine().waitLists())
       for (const poll of [...this.polls]) {
         const waiting = this.waitingFor(poll.request, places)
         if (waiting.length > 0) poll.finish({ ...this.nothing(), waiting })
@@ -253,7 +254,7 @@ export class WorkDesk {
 
   private look(request: AwaitWorkRequest): AwaitWorkAnswer {
     const machine = this.o.machine()
-    const places = new WorkPlaces(machine.heldPlaces())
+    const places = new WorkerWaitLists(machine.waitLists())
     const gone = request.leases.flatMap(({ key, token, isAsked }) => {
       const task = machine.readTask(key)
       if (task?.lease?.token !== token) return [{ key, token, reason: goneReason(task) }]
@@ -266,7 +267,7 @@ export class WorkDesk {
     return { ...this.nothing(), gone, waiting: this.waitingFor(request, places) }
   }
 
-  private waitingFor({ interests, after }: AwaitWorkRequest, places: WorkPlaces): number[] {
+  private waitingFor({ interests, after }: AwaitWorkRequest, places: WorkerWaitLists): number[] {
     const known = after?.term === this.term ? after.arrivals : -1
     return interests.flatMap((interest, at) => {
       const isNews = (name: string): boolean => (this.arrivedAt.get(name) ?? 0) > known
@@ -278,7 +279,7 @@ export class WorkDesk {
 
   private planLeases(asOfMs: number): WorkPlan[] {
     if (this.leases.length === 0) return []
-    const places = new WorkPlaces(this.o.machine().heldPlaces())
+    const places = new WorkerWaitLists(this.o.machine().waitLists())
     const plans: WorkPlan[] = []
     const left = { tasks: workLimits.grantsPerEntryMax as number, bytes: 0 }
     while (left.tasks > 0) {
@@ -295,7 +296,7 @@ export class WorkDesk {
 
   private planLease(
     { request, resolve, reject }: Waiting<LeaseWorkRequest, LeaseWorkAnswer>,
-    of: { readonly places: WorkPlaces; readonly asOfMs: number; readonly left: Left },
+    of: { readonly places: WorkerWaitLists; readonly asOfMs: number; readonly left: Left },
   ): WorkPlan {
     const commands: Command[] = []
     const granted: { at: number; tasks: TaskRecord[] }[] = []
@@ -326,7 +327,7 @@ export class WorkDesk {
   /** `isCut`: it came to a bound, and more may wait. */
   private takeFor(
     { interests, count }: WorkOrder,
-    { places, asOfMs, left }: Parameters<WorkDesk['planLease']>[1],
+    { places, asOfMs, left }: Parameters<WorkerMatcher['planLease']>[1],
   ): { readonly tasks: TaskRecord[]; readonly isCut: boolean } {
     const machine = this.o.machine()
     const tasks: TaskRecord[] = []
@@ -362,7 +363,7 @@ export class WorkDesk {
     return { tasks, isCut }
   }
 
-  /** Only what is granted and applied is told (D6); the rest waits again. */
+  /** Only what is granted and applied is told (LEADER-6); the rest waits again. */
   private settleGrants(
     granted: Granted,
     error: SchedulerError | undefined,
@@ -376,7 +377,7 @@ export class WorkDesk {
         return []
       }
       return (outcome.granted ?? []).flatMap((position) => {
-        const task = toldTask(machine, tasks[position]?.key ?? '')
+        const task = taskView(machine, tasks[position]?.key ?? '')
         // A cancellation may share the entry.
         return task?.lease === undefined ? [] : [task]
       })

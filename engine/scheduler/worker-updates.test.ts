@@ -2,14 +2,14 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Command, Outcome } from '#machine'
-import { commandToFields } from '#engine/shard/codec/command-codec'
-import { anyDefinition, startLoneShard } from '#engine/testing/solo-shard'
 import { completed } from '#engine/api/workers/worker-reports'
+import { commandToFields } from '#engine/shard/codec/command-codec'
+import { anyDefinition, startSoloShard } from '#engine/testing/solo-shard'
+import type { Command, Outcome } from '#machine'
 import { planTouch } from './worker-updates.ts'
 
-test('a report counts behind the answer that hands its attempt over (L6)', async (t) => {
-  const { replica, proposer, clock } = await startLoneShard(t)
+test('a report counts behind the answer that hands its attempt over (LEASE-6)', async (t) => {
+  const { replica, proposer, clock } = await startSoloShard(t)
   const propose = (commands: readonly Command[]): Promise<readonly Outcome[]> =>
     new Promise((resolve, reject) => {
       const options = { bytes: 100, deadlineMs: clock.monotonicMs() + 60_000 }

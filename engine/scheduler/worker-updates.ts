@@ -1,7 +1,7 @@
 // Renewals of workers' sessions, and what workers say of their attempts, as commands of one entry.
 // Owns: how they are put and answered.  Does not: queue them (worker-matcher.ts).
-//   D7. A report counts under the lease in the record (L4), at whichever node it came; one that was
-//       recorded before is taken as recorded, so that it can be told again.
+//   LEADER-7. A report counts under the lease in the record (LEASE-4), at whichever node it came;
+//       one that was recorded before is taken as recorded, so that it can be told again.
 
 import { type Command, limits, type Machine, noSession, type Outcome } from '#machine'
 import {
@@ -77,8 +77,8 @@ export function planTouch(
 
 /**
  * Task number 0: there is no such lease of a worker. A node's own attempts are its to report, or
- * their receivers': one that is fast reports before its answer has arrived (L6). That answer may
- * share the entry, and hand the lease over in front of the report: so it is tried as both.
+ * their receivers': one that is fast reports before its answer has arrived (LEASE-6). That answer
+ * may share the entry, and hand the lease over in front of the report: so it is tried as both.
  */
 function leaseOf(
   machine: Machine,

@@ -2,12 +2,12 @@
 // or memory holds what is due next year.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { createPrng } from '#base/prng'
-import type { Entry } from '#raft/core'
 import { append, DrivenReplica } from '#engine/testing/driven-replica'
 import { StandingClock } from '#engine/testing/solo-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
+import type { Entry } from '#raft/core'
 import { windowAheadMs, windowStepMs } from './due-index-loader.ts'
 
 interface Fixture {

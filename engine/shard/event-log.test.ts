@@ -1,12 +1,12 @@
 // If this breaks: who reads events misses some, or is not told that some are not kept any more
-// (EV2).
+// (EVENT-2).
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
+import { soloGroup as group } from '#engine/testing/solo-group'
+import { temporaryStore } from '#engine/testing/solo-shard'
 import type { MachineEvent } from '#machine'
 import type { StateStore } from '#storage'
-import { loneGroup as group } from '#engine/testing/solo-group'
-import { temporaryStore } from '#engine/testing/solo-shard'
 import { EventLog, type EventPosition, eventsKeptMs } from './event-log.ts'
 
 const named = (key: string, atMs = 1_000): MachineEvent => ({

@@ -2,8 +2,9 @@
 // the state store, one per flush.
 // Owns: positions, rows, what is kept.  Does not: make events (the machine), send them
 // (services/event-stream.ts).
-//   EV1. An event has the same position on every replica: index of its entry, place in it.
-//   EV2. Rows are written in the batch that writes what the events tell of; a snapshot brings them
+//   EVENT-1. An event has the same position on every replica: index of its entry, place in it.
+//   EVENT-2. Rows are written in the batch that writes what the events tell of; a snapshot brings
+//       them
 //        along. So whoever goes on from a position gets every event behind it, or is told that
 //        some are not kept any more.
 
@@ -157,7 +158,7 @@ export class EventLog {
     this.waiters.clear()
   }
 
-  /** EV2. Called in the turn in which the changes of a flush are taken. */
+  /** EVENT-2. Called in the turn in which the changes of a flush are taken. */
   flushInto(batch: StateBatch, appliedIndex: number): void {
     const { recent, group } = this
     if (recent.length === 0) return

@@ -1,7 +1,7 @@
 // How many bytes of payloads a shard keeps, by namespace: counted when records are written.
 // Owns: the sums, written with the records that they are of.  Does not: count what waits to be
 // written, some seconds of work; judge (api/tasks/task-quotas.ts).
-//   PB1. The sum is that of the records on disk, at every moment.
+//   PAYLOAD-1. The sum is that of the records on disk, at every moment.
 
 import type { RecordChange } from '#machine'
 import { payloadLengthOf } from './query/spec-part.ts'

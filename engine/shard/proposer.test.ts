@@ -2,16 +2,16 @@
 // fills the memory instead of being refused.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import fc from 'fast-check'
 import type { LogIndex } from '#base/brand'
+import type { SchedulerError } from '#engine/kernel/errors'
+import { nextTurn, type SoloGroup, startSoloGroup, until } from '#engine/testing/solo-group'
+import { anyDefinition } from '#engine/testing/solo-shard'
 import type { Command, Outcome } from '#machine'
 import type { Entry } from '#raft/core'
 import type { StateMachine } from '#raft/host/ports'
 import { commandToFields, decodeBatch } from './codec/command-codec.ts'
-import type { SchedulerError } from '#engine/kernel/errors'
-import { type LoneGroup, nextTurn, startLoneGroup, until } from '#engine/testing/solo-group'
-import { anyDefinition } from '#engine/testing/solo-shard'
 import {
   batchBytesMax,
   batchCommandsMax,
@@ -60,14 +60,14 @@ class NumberedAnswers implements StateMachine {
   async installSnapshot(): Promise<void> {}
 }
 
-interface Fixture extends LoneGroup {
+interface Fixture extends SoloGroup {
   readonly machine: NumberedAnswers
   readonly proposer: Proposer
 }
 
 async function start(t: TestContext, options: { readonly leads: boolean }): Promise<Fixture> {
   const machine = new NumberedAnswers()
-  const group = startLoneGroup(machine)
+  const group = startSoloGroup(machine)
   t.after(() => group.stop())
   if (options.leads) {
     group.handle.campaign()
@@ -84,15 +84,15 @@ interface Answer {
 interface Ask {
   readonly numbers: readonly number[]
   readonly bytes?: number
-  readonly isDuty?: boolean
+  readonly isLeaderCommand?: boolean
 }
 
 function ask({ proposer, clock }: Fixture, call: Ask, timeoutMs = 1e9): Promise<Answer> {
   const commands = call.numbers.map((sessionId) =>
     commandToFields({ type: 'RenewSession', sessionId }),
   )
-  const { bytes = 10, isDuty = false } = call
-  const options = { bytes, isDuty, deadlineMs: clock.monotonicMs() + timeoutMs }
+  const { bytes = 10, isLeaderCommand = false } = call
+  const options = { bytes, isLeaderCommand, deadlineMs: clock.monotonicMs() + timeoutMs }
   return new Promise((resolve) => {
     proposer.propose(commands, options, (error, outcomes) => {
       resolve({ error, numbers: outcomes.map((outcome) => outcome.version) })
@@ -162,7 +162,7 @@ test('clients and the duties of the leader do not wait for each other', limits, 
   const { proposer, core, log, clock } = fixture
   const cancel = { type: 'CancelTask', key: 'a/b', expectedVersion: 0, requestHash: 0 } as const
   log.hold()
-  const duty = ask(fixture, { numbers: [1], isDuty: true })
+  const duty = ask(fixture, { numbers: [1], isLeaderCommand: true })
   await until(() => core.lastIndex === 2)
   assert.equal(proposer.callCount, 0)
   const client = new Promise<void>((resolve) => {
@@ -175,7 +175,7 @@ test('clients and the duties of the leader do not wait for each other', limits, 
   const late = ask(fixture, { numbers: [3] })
   for (let turn = 0; turn < 20; turn += 1) await nextTurn()
   assert.equal(core.lastIndex, 3, 'clients share entries')
-  const next = ask(fixture, { numbers: [4], isDuty: true })
+  const next = ask(fixture, { numbers: [4], isLeaderCommand: true })
   await until(() => core.lastIndex === 4)
   log.letThrough()
   await Promise.all([duty, client, late, next])
@@ -227,7 +227,7 @@ test('a full queue refuses by name, and works again when it has drained', limits
   assert.ok(refused.error.retryAfterMs > 0)
   assert.equal(fixture.proposer.queued, commandsQueuedMax)
   // The leader's own duties pass: clients must not stop the clock.
-  const duty = ask(fixture, { numbers: [7], isDuty: true })
+  const duty = ask(fixture, { numbers: [7], isLeaderCommand: true })
   fixture.log.letThrough()
   for (const answer of await Promise.all(waiting)) assert.equal(answer.error, undefined)
   assert.deepEqual(await duty, { error: undefined, numbers: [7] })
@@ -295,7 +295,7 @@ test(
   },
 )
 
-test('B17: while an older node is there, the log says nothing that it does not know', async (t) => {
+test('TOPOLOGY-17: while an older node is there, the log says nothing that it does not know', async (t) => {
   const { handle, clock, machine } = await start(t, { leads: true })
   const claim = { key: 'k', windowMs: 0, onConflict: 'DEBOUNCE' } as const
   const named = { type: 'CreateTask', key: 'default/a', requestHash: 1 } as const

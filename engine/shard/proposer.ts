@@ -7,11 +7,11 @@
 
 import { nodeOf } from '#base/brand'
 import type { Clock } from '#base/clock'
+import { SchedulerError } from '#engine/kernel/errors'
 import type { Outcome } from '#machine'
 import type { GroupHandle, ProposalOutcome } from '#raft/host'
 import { type CommandFields, encodeBatch, isReport } from './codec/command-codec.ts'
-import { asOlderKnow } from './codec/downgrade.ts'
-import { SchedulerError } from '#engine/kernel/errors'
+import { downgrade } from './codec/downgrade.ts'
 
 /** Commands in one entry: bounds the work of one apply. */
 export const batchCommandsMax = 1_000
@@ -33,7 +33,7 @@ interface Waiting {
   readonly commands: readonly CommandFields[]
   readonly bytes: number
   readonly deadlineMs: number
-  readonly isDuty: boolean
+  readonly isLeaderCommand: boolean
   readonly settle: ProposeSettled
 }
 
@@ -51,7 +51,7 @@ export class Proposer {
   callCount = 0
   private scheduled = false
 
-  /** `hasNews`: every node knows what is new in this build's commands (B17). */
+  /** `hasNews`: every node knows what is new in this build's commands (TOPOLOGY-17). */
   constructor(handle: GroupHandle, clock: Clock, hasNews: () => boolean = () => true) {
     this.handle = handle
     this.clock = clock
@@ -74,20 +74,20 @@ export class Proposer {
       /**
        * The leader's own: first in the queue and never refused by it, clients must not starve it.
        */
-      readonly isDuty?: boolean
+      readonly isLeaderCommand?: boolean
     },
     settle: ProposeSettled,
   ): void {
-    const isDuty = options.isDuty === true
+    const isLeaderCommand = options.isLeaderCommand === true
     const tooMany = this.queuedCommands + commands.length > commandsQueuedMax
-    if (!isDuty && (tooMany || this.queuedBytes + options.bytes > bytesQueuedMax)) {
+    if (!isLeaderCommand && (tooMany || this.queuedBytes + options.bytes > bytesQueuedMax)) {
       settle(this.overloaded(tooMany), [])
       return
     }
     const { bytes, deadlineMs } = options
-    if (!isDuty && !isReport(commands)) this.callCount += 1
-    const waiting = { commands, bytes, deadlineMs, isDuty, settle }
-    if (isDuty) this.queue.unshift(waiting)
+    if (!isLeaderCommand && !isReport(commands)) this.callCount += 1
+    const waiting = { commands, bytes, deadlineMs, isLeaderCommand, settle }
+    if (isLeaderCommand) this.queue.unshift(waiting)
     else this.queue.push(waiting)
     this.queuedCommands += commands.length
     this.queuedBytes += bytes
@@ -112,8 +112,8 @@ export class Proposer {
       const full = this.queuedCommands >= batchCommandsMax
       // Clients wait for each other, to share an entry; not for the duties, of which a herd always
       // has some on the way, nor these for them.
-      const isDuty = this.queue[0]?.isDuty === true
-      if (this.clientsInFlight > 0 && !full && !isDuty) return
+      const isLeaderCommand = this.queue[0]?.isLeaderCommand === true
+      if (this.clientsInFlight > 0 && !full && !isLeaderCommand) return
       const batch = this.takeBatch().filter((waiting) => this.isInTime(waiting))
       if (batch.length > 0) this.send(batch)
     }
@@ -150,9 +150,9 @@ export class Proposer {
       for (const command of waiting.commands) commands.push(command)
       deadlineMs = Math.max(deadlineMs, waiting.deadlineMs)
     }
-    const known = this.hasNews() ? commands : commands.map(asOlderKnow)
+    const known = this.hasNews() ? commands : commands.map(downgrade)
     const payload = encodeBatch(this.clock.wallMs(), known)
-    const clients = batch.some(({ isDuty }) => !isDuty) ? 1 : 0
+    const clients = batch.some(({ isLeaderCommand }) => !isLeaderCommand) ? 1 : 0
     this.inFlight += 1
     this.clientsInFlight += clients
     this.handle.propose(payload, deadlineMs, (outcome) => {

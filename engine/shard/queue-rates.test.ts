@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { MachineEvent, TaskRecord } from '#machine'
 import { anyDefinition } from '#engine/testing/solo-shard'
+import type { MachineEvent, TaskRecord } from '#machine'
 import { bucketMaxMs, bucketOf, quantileMs } from './dispatch-delay.ts'
-import { RateBook, rateLimits } from './queue-rates.ts'
+import { QueueRateTracker, rateLimits } from './queue-rates.ts'
 
 const startMs = 1_800_000_000_000
 
@@ -18,7 +18,7 @@ const taskDue = (dueMs: number): TaskRecord =>
   ({ attempts: [], definition: { ...anyDefinition, fireAtMs: dueMs } }) as unknown as TaskRecord
 
 test('what is counted is of the last minute: a second older, and it is gone', () => {
-  const book = new RateBook(startMs)
+  const book = new QueueRateTracker(startMs)
   for (let second = 0; second < 100; second += 1) {
     const atMs = startMs + second * 1_000
     book.note([started(atMs), started(atMs)], () => taskDue(atMs - 500))
@@ -34,7 +34,7 @@ test('what is counted is of the last minute: a second older, and it is gone', ()
 })
 
 test('only attempts that failed are failures: not one that was never sent', () => {
-  const book = new RateBook(startMs)
+  const book = new QueueRateTracker(startMs)
   const ended = (outcome: string) => ({ attempts: [{ outcome }] }) as unknown as TaskRecord
   const retrying = { ...started(startMs), type: 'TASK_RETRYING', state: 'RETRYING' } as const
   for (const outcome of ['TIMED_OUT', 'LEASE_EXPIRED', 'NOT_SENT', 'SNOOZED']) {
@@ -53,7 +53,7 @@ test('buckets of lateness: each value is at most its bucket, and more than the o
 })
 
 test('of more queues than are followed the quietest is forgotten', () => {
-  const book = new RateBook(startMs)
+  const book = new QueueRateTracker(startMs)
   for (let i = 0; i <= rateLimits.queuesMax; i += 1) {
     book.note([started(startMs + i, `q-${i}`)], () => undefined)
   }
@@ -62,7 +62,7 @@ test('of more queues than are followed the quietest is forgotten', () => {
 })
 
 test('a worker that says that it has started does not start a second attempt', () => {
-  const book = new RateBook(startMs)
+  const book = new QueueRateTracker(startMs)
   const lease = { worker: 'w-1' }
   const task = { ...taskDue(startMs), lease } as unknown as TaskRecord
   const claimed = { ...started(startMs), type: 'TASK_CLAIMED', state: 'CLAIMED' } as const

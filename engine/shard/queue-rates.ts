@@ -59,7 +59,7 @@ const failures: ReadonlySet<string> = new Set([
   'TARGET_DISABLED',
 ])
 
-export class RateBook {
+export class QueueRateTracker {
   private readonly queues = new Map<string, Followed>()
   /** Of the shard as a whole, for longer. */
   readonly activity: Activity

@@ -2,14 +2,14 @@
 // tasks are lost, doubled, early or forgotten on it.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { defined } from '#base/assert'
-import { createPrng, type Prng } from '#base/prng'
 import type { Term } from '#base/brand'
-import type { Entry } from '#raft/core'
+import { createPrng, type Prng } from '#base/prng'
 import { append, DrivenReplica, nextCommands } from '#engine/testing/driven-replica'
 import { StandingClock } from '#engine/testing/solo-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
+import type { Entry } from '#raft/core'
 import { keys } from '#storage'
 import { decodeMeta, encodeMeta } from './codec/record-codec.ts'
 import { flushRecordsMax } from './replica.ts'
@@ -34,7 +34,7 @@ async function assertSame(a: DrivenReplica, b: DrivenReplica, what: string): Pro
   await a.replica.flush()
   await b.replica.flush()
   assert.deepEqual(await b.rows(), await a.rows(), `${what}: on disk`)
-  assert.deepEqual(await b.events(), await a.events(), `${what}: EV1, EV2`)
+  assert.deepEqual(await b.events(), await a.events(), `${what}: EVENT-1, EVENT-2`)
   assert.deepEqual([...a.fatal, ...b.fatal], [])
 }
 

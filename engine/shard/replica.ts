@@ -2,8 +2,8 @@
 // the wheel filled, cuts and installs snapshots.
 // Owns: the machine's life and the write-behind.  Does not: act as leader (leader.ts), route
 // (router.ts).
-//   S3. A flush is one atomic, synced batch of records, due rows, applied index and digest: state
-//       and applied index can not disagree after a crash.
+//   STORAGE-3. A flush is one atomic, synced batch of records, due rows, applied index and digest:
+//       state and applied index can not disagree after a crash.
 
 import { assert } from '#base/assert'
 import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
@@ -24,16 +24,16 @@ import type { SnapshotAnswer, SnapshotCut, SnapshotStream, StateMachine } from '
 import { keys, stagedChunks, type StateBatch, type StateStore } from '#storage'
 import { decodeBatch } from './codec/command-codec.ts'
 import { decodeMeta, decodeTask, type StoredMeta } from './codec/record-codec.ts'
-import { ensureIndex, ensureIndexOfSnapshot } from './query/task-index.ts'
 import { DigestRing } from './digest-ring.ts'
+import { DueWindow } from './due-index-loader.ts'
 import { EndedRuns } from './ended-runs.ts'
 import { EventLog } from './event-log.ts'
-import { DueWindow } from './due-index-loader.ts'
-import { encodeChanges, factReader, putDeadRows } from './state-rows.ts'
-import { type NamespaceBytes, payloadBytesAfter } from './payload-bytes.ts'
-import { RateBook } from './queue-rates.ts'
 import { FlushTurns } from './flush-scheduler.ts'
+import { type NamespaceBytes, payloadBytesAfter } from './payload-bytes.ts'
+import { ensureIndex, ensureIndexOfSnapshot } from './query/task-index.ts'
+import { QueueRateTracker } from './queue-rates.ts'
 import { installStream, snapshotOf, stageStream } from './shard-snapshot.ts'
+import { encodeChanges, putDeadRows, recordReader } from './state-rows.ts'
 
 /** Records that wait at most before a flush. */
 export const flushRecordsMax = 1_000
@@ -94,14 +94,14 @@ export class ShardReplica implements StateMachine {
   /** What the state was like after each of the last entries: replicas are compared by it. */
   readonly digests: DigestRing = new DigestRing()
   /** How fast attempts of each queue start and fail; outlives a snapshot. */
-  readonly rates: RateBook
+  readonly rates: QueueRateTracker
   readonly endedRuns: EndedRuns = new EndedRuns()
 
   private constructor(options: ReplicaOptions) {
     this.group = options.group
     this.store = options.store
     this.clock = options.clock
-    this.rates = new RateBook(options.clock.wallMs())
+    this.rates = new QueueRateTracker(options.clock.wallMs())
     this.onFatal = options.onFatal
     this.flushTurns = options.flushTurns ?? new FlushTurns()
   }
@@ -142,7 +142,7 @@ export class ShardReplica implements StateMachine {
     this.term = this.stored.shard.appliedTerm as Term
     await this.countOldTasks()
     this.current = createMachine({
-      facts: factReader(this.store, this.group),
+      facts: recordReader(this.store, this.group),
       meta: this.stored.shard,
     })
     for await (const page of this.store.scan(keys.leaseRange(this.group))) {

@@ -6,6 +6,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
+import { ModelShell } from '#engine/machine/testing/model-shell'
+import { compileSpec } from '#engine/schedule/index'
+import { planStep } from '#engine/scheduler/schedules/schedule-steps'
+import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
+import { ScheduleModel } from '#engine/scheduler/testing/schedule-model'
+import { anyDefinition } from '#engine/testing/solo-shard'
 import {
   type AttemptResult,
   type Command,
@@ -17,12 +23,6 @@ import {
   skipReasons,
   type TaskRecord,
 } from '#machine'
-import { ModelShell } from '#engine/machine/testing/model-shell'
-import { compileSpec } from '#engine/schedule/index'
-import { anyDefinition } from '#engine/testing/solo-shard'
-import { ScheduleModel } from '#engine/scheduler/testing/schedule-model'
-import { planStep } from '#engine/scheduler/schedules/schedule-steps'
-import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 
 const cases = Number(process.env['SCHEDULE_CASES'] ?? 40)
 const seed = Number(process.env['SCHEDULE_SEED'] ?? 1)
@@ -329,7 +329,7 @@ function byTime(a: readonly [number, string], b: readonly [number, string]): num
 function fatesOf(world: World): Map<number, string> {
   const fates = new Map<number, string>()
   const tell = (nominalMs: number, fate: string): void => {
-    assert.ok(!fates.has(nominalMs), `J1: ${nominalMs} is told once`)
+    assert.ok(!fates.has(nominalMs), `SCHEDULE-1: ${nominalMs} is told once`)
     fates.set(nominalMs, fate)
   }
   for (const { origin, state } of world.tasks()) {
@@ -357,7 +357,7 @@ function fatesOf(world: World): Map<number, string> {
   return fates
 }
 
-test(`equals the model in ${cases} lives, whatever the steps, restarts and leaders (J1–J7)`, () => {
+test(`equals the model in ${cases} lives, whatever the steps, restarts and leaders (SCHEDULE-1–SCHEDULE-7)`, () => {
   for (let at = 0; at < cases; at += 1) {
     const told: string[] = []
     const world = new World(seed * 1_000 + at)

@@ -67,12 +67,12 @@ export const installName = (group: GroupId): string => `installed/${group}`
 /** Remembers that a snapshot at `index` is being installed: its log may end before it. */
 async function noteInstall(store: StateStore, group: GroupId, index: LogIndex): Promise<void> {
   const batch = store.batch()
-  batch.put(keys.nodeFactKey(installName(group)), Buffer.from(String(index)))
+  batch.put(keys.nodeMetadataKey(installName(group)), Buffer.from(String(index)))
   await store.write(batch)
 }
 
 /** Index of the last snapshot that was installed, or 0. */
 export function lastInstall(store: StateStore, group: GroupId): number {
-  const bytes = store.get(keys.nodeFactKey(installName(group)))
+  const bytes = store.get(keys.nodeMetadataKey(installName(group)))
   return bytes === undefined ? 0 : Number(Buffer.from(bytes).toString())
 }

@@ -9,26 +9,26 @@ import {
   type ChangeSet,
   type DeadRow,
   deadRowOf,
-  type FactReader,
   isHolder,
   type RecordChange,
+  type RecordReader,
   type TaskRecord,
 } from '#machine'
 import { keys, type StateBatch, type StateStore } from '#storage'
 import { encodeDueValue } from './codec/due-codec.ts'
 import {
-  decodeClaim,
+  decodeReservation,
   decodeSchedule,
   decodeTask,
-  encodeClaim,
   encodeMeta,
+  encodeReservation,
   encodeSchedule,
   encodeTask,
   type StoredMeta,
 } from './codec/record-codec.ts'
 import { indexChange } from './query/task-index.ts'
 
-export function factReader(store: StateStore, group: GroupId): FactReader {
+export function recordReader(store: StateStore, group: GroupId): RecordReader {
   return {
     readTask(key) {
       const bytes = store.get(keys.taskKey(group, key))
@@ -38,9 +38,9 @@ export function factReader(store: StateStore, group: GroupId): FactReader {
       const bytes = store.get(keys.scheduleKey(group, key))
       return bytes === undefined ? undefined : decodeSchedule(bytes)
     },
-    readClaim(key) {
-      const bytes = store.get(keys.claimKey(group, key))
-      return bytes === undefined ? undefined : decodeClaim(bytes)
+    readReservation(key) {
+      const bytes = store.get(keys.reservationKey(group, key))
+      return bytes === undefined ? undefined : decodeReservation(bytes)
     },
   }
 }
@@ -84,9 +84,9 @@ function encodeChange(batch: StateBatch, group: GroupId, change: RecordChange): 
     }
   }
   if (change.type === 'claim') {
-    const key = keys.claimKey(group, change.key)
+    const key = keys.reservationKey(group, change.key)
     if (change.record === undefined) batch.del(key)
-    else batch.put(key, encodeClaim(change.record))
+    else batch.put(key, encodeReservation(change.record))
     return
   }
   if (change.type === 'task') {

@@ -3,12 +3,12 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { definitionOf } from '#engine/api/tasks/task-input'
+import { assignmentOf } from '#engine/api/workers/gateway'
+import { failed } from '#engine/api/workers/worker-reports'
 import { Violations } from '#engine/kernel/violations'
 import { type AttemptRecord, type CallbackCause, plainTask, type TaskRecord } from '#machine'
 import { apiCodec } from '#proto'
-import { assignmentOf } from '#engine/api/workers/gateway'
-import { failed } from '#engine/api/workers/worker-reports'
-import { definitionOf } from '#engine/api/tasks/task-input'
 import { attemptToWire, payloadOf, taskToWire } from './task-output.ts'
 
 const codec = apiCodec('Task')

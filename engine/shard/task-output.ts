@@ -3,16 +3,16 @@
 
 import { toDuration, toTimestamp, type WireTimestamp } from '#engine/kernel/wire-time'
 import type { WireDedupe, WireInFlightAttempt } from '#engine/kernel/wire-types'
-import { splitKey } from '#engine/machine/qualified-name'
 import {
   type AttemptRecord,
   type CallbackCause,
-  type Claim,
   dueAtMs,
   type EndReason,
   type FailureKind,
   type Lease,
+  type Reservation,
   retentionMsOf,
+  splitKey,
   type TaskRecord,
   type VisibleTaskState,
 } from '#machine'
@@ -97,7 +97,7 @@ export function taskToWire(task: TaskRecord, view: TaskView): object {
     startDeadline: definition.startDeadlineMs > 0 ? toDuration(definition.startDeadlineMs) : null,
     attemptTimeout: toDuration(definition.attemptTimeoutMs),
     deliveryGuarantee: `DELIVERY_GUARANTEE_${definition.guarantee}`,
-    dedupe: extra?.claim === undefined ? null : claimToWire(extra.claim),
+    dedupe: extra?.claim === undefined ? null : dedupeToWire(extra.claim),
     jitter: told.jitter,
     retention: toDuration(definition.retentionMs),
     callbacks: told.callbacks.map((callback) => ({
@@ -342,7 +342,7 @@ function eventMessage({ event, task }: CallbackCause): string {
 }
 
 /** As a claim is told of, with the queue that it was made in left out. */
-export function claimToWire(claim: Claim): WireDedupe {
+export function dedupeToWire(claim: Reservation): WireDedupe {
   const { key, windowMs, onConflict, maxWaitMs = 0 } = claim
   return {
     key: key.slice(key.indexOf('\n') + 1),

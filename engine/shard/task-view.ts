@@ -3,7 +3,7 @@
 
 import type { Machine, TaskRecord } from '#machine'
 
-export function toldTask(machine: Machine, key: string): TaskRecord | undefined {
+export function taskView(machine: Machine, key: string): TaskRecord | undefined {
   const task = machine.readTask(key)
   const lease = task?.lease
   const session = machine.sessions.get(lease?.sessionId ?? 0)

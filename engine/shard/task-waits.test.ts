@@ -4,12 +4,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Clock, systemClock } from '#base/clock'
+import { anyDefinition, startSoloShard } from '#engine/testing/solo-shard'
 import { commandToFields } from './codec/command-codec.ts'
-import { anyDefinition, startLoneShard } from '#engine/testing/solo-shard'
 import { TaskWaits } from './task-waits.ts'
 
-test('a waiter is woken by the entry that it waited for, and by no other (TW1)', async (t) => {
-  const { local, replica } = await startLoneShard(t)
+test('a waiter is woken by the entry that it waited for, and by no other (WAIT-1)', async (t) => {
+  const { local, replica } = await startSoloShard(t)
   const cancelled: number[] = []
   const still: Clock = {
     ...systemClock,

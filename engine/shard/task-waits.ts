@@ -1,10 +1,10 @@
 // Callers that wait until a task is in a state, woken by the entry that changes it.
 // Owns: who waits, and how many at most.  Does not: keep a caller beyond its time (each has one).
-//   TW1. A waiter is answered once: by a change that it waited for, its time, or the stop.
+//   WAIT-1. A waiter is answered once: by a change that it waited for, its time, or the stop.
 
 import type { Clock, Timer } from '#base/clock'
-import type { Machine, TaskRecord } from '#machine'
 import { SchedulerError } from '#engine/kernel/errors'
+import type { Machine, TaskRecord } from '#machine'
 
 /** Callers that wait on one shard at the same time. */
 export const waitersMax = 10_000

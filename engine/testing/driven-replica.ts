@@ -5,14 +5,14 @@
 import { defined } from '#base/assert'
 import type { LogIndex, Term } from '#base/brand'
 import type { Prng } from '#base/prng'
+import { commandToFields, encodeBatch } from '#engine/shard/codec/command-codec'
+import { asMembership, ShardReplica } from '#engine/shard/replica'
 import type { AttemptResult, Command, TaskDefinition } from '#machine'
 import type { Entry } from '#raft/core'
 import type { GroupHandle } from '#raft/host'
 import { keys, type StateStore } from '#storage'
-import { commandToFields, encodeBatch } from '#engine/shard/codec/command-codec'
-import { loneGroup, loneMembership, StandingClock } from './solo-group.ts'
+import { soloGroup, soloMembership, StandingClock } from './solo-group.ts'
 import { anyDefinition } from './solo-shard.ts'
-import { asMembership, ShardReplica } from '#engine/shard/replica'
 
 const term = 1 as Term
 
@@ -44,10 +44,10 @@ export class DrivenReplica {
     await this.store.write(this.store.batch())
     const store = this.storeOfLife()
     const replica = await ShardReplica.open({
-      group: loneGroup,
+      group: soloGroup,
       store,
       clock,
-      bootstrap: loneMembership,
+      bootstrap: soloMembership,
       onFatal: (error) => this.fatal.push(error),
     })
     const handle: Pick<GroupHandle, 'appliedMeta' | 'flushed'> = {
@@ -119,7 +119,7 @@ export class DrivenReplica {
   async rows(): Promise<string[]> {
     const rows: string[] = []
     const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
-    for await (const page of this.store.scan(keys.groupRange(loneGroup))) {
+    for await (const page of this.store.scan(keys.groupRange(soloGroup))) {
       for (const { key, value } of page) {
         // Rows of events are cut where flushes were: what is in them is compared by itself.
         if (keys.parseKey(key)?.type !== 'events') rows.push(`${hex(key)}=${hex(value)}`)

@@ -16,10 +16,10 @@ import {
 import { createHost, type GroupHandle, type Host } from '#raft/host'
 import type { GroupWrite, LogStore, StateMachine, Transport } from '#raft/host/ports'
 
-export const loneGroup = 1 as GroupId
-export const loneNode = 1 as NodeId
-export const loneMembership: Membership = {
-  voters: [loneNode],
+export const soloGroup = 1 as GroupId
+export const soloNode = 1 as NodeId
+export const soloMembership: Membership = {
+  voters: [soloNode],
   votersOutgoing: [],
   learners: [],
   learnersNext: [],
@@ -55,10 +55,10 @@ export class StandingClock implements Clock {
 
 const freshState: RestoredState = {
   hardState: { term: 0 as Term, vote: 0, commit: 0 as LogIndex },
-  snapshot: { index: 0 as LogIndex, term: 0 as Term, membership: loneMembership },
+  snapshot: { index: 0 as LogIndex, term: 0 as Term, membership: soloMembership },
   entries: [],
   applied: 0 as LogIndex,
-  membership: loneMembership,
+  membership: soloMembership,
 }
 
 /** Writes return when they are let through. What was written is kept for a later start. */
@@ -123,7 +123,7 @@ const nobody: Transport = {
   close: async () => {},
 }
 
-export interface LoneGroup {
+export interface SoloGroup {
   readonly host: Host
   readonly handle: GroupHandle
   readonly core: RaftNode
@@ -135,19 +135,19 @@ export interface LoneGroup {
 }
 
 /** Starts the group; `campaign()` of its handle makes it lead. */
-export function startLoneGroup(
+export function startSoloGroup(
   machine: StateMachine,
   options: { readonly clock?: StandingClock; readonly restored?: RestoredState } = {},
-): LoneGroup {
+): SoloGroup {
   const { clock = new StandingClock(), restored = freshState } = options
   const log = new HeldLog(restored)
   const fatal: unknown[] = []
   const core = createRaftNode(
-    { ...defaultRaftConfig, self: loneNode, seed: 1, electionTicks: 1_000_000 },
+    { ...defaultRaftConfig, self: soloNode, seed: 1, electionTicks: 1_000_000 },
     restored,
   )
   const host = createHost({
-    self: loneNode,
+    self: soloNode,
     log,
     transport: nobody,
     clock,
@@ -156,7 +156,7 @@ export function startLoneGroup(
     heartbeatTicks: defaultRaftConfig.heartbeatTicks,
     onFatal: (error) => fatal.push(error),
   })
-  const handle = host.addGroup({ id: loneGroup, core, machine, onLeadership: () => {} })
+  const handle = host.addGroup({ id: soloGroup, core, machine, onLeadership: () => {} })
   host.start()
   const stop = async (): Promise<void> => {
     log.letThrough()

@@ -2,17 +2,17 @@
 // Owns: the composition.  Does not: execute anything; gateways are the tests' own.
 
 import type { TestContext } from 'node:test'
-import { type Command, plainDefinition, type TaskDefinition } from '#machine'
 import { ClockQuorum } from '#engine/scheduler/clock-quorum'
-import { commandToFields } from '#engine/shard/codec/command-codec'
-import { loneGroup, loneNode } from './solo-group.ts'
-import { anyDefinition, type LoneShard, startLoneShard } from './solo-shard.ts'
-import { encodeSpec } from '#engine/shard/codec/task-spec'
-import { ShardDuties } from '#engine/scheduler/leader-scheduler'
 import { ExecutorSession } from '#engine/scheduler/executor-session'
+import { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
 import { LocalShard } from '#engine/scheduler/local-shard'
 import { plainSources, ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
-import { WorkDesk } from '#engine/scheduler/worker-matcher'
+import { WorkerMatcher } from '#engine/scheduler/worker-matcher'
+import { commandToFields } from '#engine/shard/codec/command-codec'
+import { encodeSpec } from '#engine/shard/codec/task-spec'
+import { type Command, plainDefinition, type TaskDefinition } from '#machine'
+import { soloGroup, soloNode } from './solo-group.ts'
+import { anyDefinition, type SoloShard, startSoloShard } from './solo-shard.ts'
 
 const unheld = {
   placeOf: () => undefined,
@@ -31,27 +31,27 @@ const unlimited = {
   askHomes: () => Number.POSITIVE_INFINITY,
 }
 
-export interface LoneDesk extends LoneShard {
-  readonly desk: WorkDesk
-  readonly duties: ShardDuties
+export interface SoloMatcher extends SoloShard {
+  readonly desk: WorkerMatcher
+  readonly duties: LeaderScheduler
 }
 
 /** `room`: of the node's executor, which runs nothing to its end. */
-export async function startLoneDesk(
+export async function startSoloMatcher(
   t: TestContext,
   { room = 10 }: { readonly room?: number } = {},
-): Promise<LoneDesk> {
-  const shard = await startLoneShard(t)
+): Promise<SoloMatcher> {
+  const shard = await startSoloShard(t)
   const { clock, handle, replica, proposer, store } = shard
   const machine = (): typeof replica.machine => replica.machine
   const pump = (): void => void setImmediate(() => duties.pump())
-  const desk = new WorkDesk({
+  const desk = new WorkerMatcher({
     ...{ handle, machine, clock, holds: unheld, limits: unlimited, pump },
     random: () => 0,
     wakeAt: () => {},
   })
   const session = new ExecutorSession({
-    ...{ group: loneGroup, sessionId: 5, nodeId: loneNode, ttlMs: 3_000, clock },
+    ...{ group: soloGroup, sessionId: 5, nodeId: soloNode, ttlMs: 3_000, clock },
     executor: { start: () => ({ cut: () => {} }) },
     random: () => 0,
     onResult: () => {},
@@ -67,9 +67,9 @@ export async function startLoneDesk(
       free += count
     },
   }
-  const duties: ShardDuties = new ShardDuties({
+  const duties: LeaderScheduler = new LeaderScheduler({
     ...{ handle, replica, proposer, session, clock, work: desk, holds: unheld, limits: unlimited },
-    clocks: new ClockQuorum(loneNode, clock),
+    clocks: new ClockQuorum(soloNode, clock),
     slots,
     currentSession: () => 5,
     schedules: new ScheduleCache(plainSources),
@@ -86,7 +86,7 @@ export async function startLoneDesk(
 
 /** Creates a task for workers that is due now. */
 export async function createWork(
-  shard: LoneShard,
+  shard: SoloShard,
   taskId: string,
   changes: Partial<TaskDefinition> = {},
 ): Promise<void> {
@@ -106,7 +106,7 @@ export function workDefinition(fireAtMs: number): TaskDefinition {
 }
 
 /** Resolves when it is applied. */
-export async function propose({ proposer, clock }: LoneShard, command: Command): Promise<void> {
+export async function propose({ proposer, clock }: SoloShard, command: Command): Promise<void> {
   const options = { bytes: 100, deadlineMs: clock.monotonicMs() + 60_000 }
   const error = await new Promise((resolve) => {
     proposer.propose([commandToFields(command)], options, resolve)

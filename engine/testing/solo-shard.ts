@@ -6,22 +6,22 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import type { LogIndex } from '#base/brand'
+import type { RetentionCounts } from '#engine/catalog/retention-counts'
+import { LocalShard } from '#engine/scheduler/local-shard'
+import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
+import { Proposer } from '#engine/shard/proposer'
+import { ShardReplica } from '#engine/shard/replica'
 import type { TaskDefinition } from '#machine'
 import type { RestoredState } from '#raft/core'
 import { openStateStore, type StateStore } from '#storage'
-import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
 import {
-  type LoneGroup,
-  loneGroup,
-  loneMembership,
+  soloGroup,
+  type SoloGroup,
+  soloMembership,
   StandingClock,
-  startLoneGroup,
+  startSoloGroup,
   until,
 } from './solo-group.ts'
-import { Proposer } from '#engine/shard/proposer'
-import type { KeptBounds } from '#engine/catalog/retention-counts'
-import { LocalShard } from '#engine/scheduler/local-shard'
-import { ShardReplica } from '#engine/shard/replica'
 
 /** An empty directory that is gone when the test ends. */
 export function temporaryDirectory(t: TestContext): string {
@@ -38,9 +38,9 @@ export async function temporaryStore(t: TestContext): Promise<StateStore> {
   return store
 }
 
-export interface LoneShard extends LoneGroup {
+export interface SoloShard extends SoloGroup {
   /** Of what queues and schedules keep; nothing is bounded without. */
-  readonly bounds: KeptBounds | undefined
+  readonly bounds: RetentionCounts | undefined
   readonly store: StateStore
   readonly replica: ShardReplica
   readonly proposer: Proposer
@@ -48,7 +48,7 @@ export interface LoneShard extends LoneGroup {
 }
 
 /** Starts the shard; it leads when this resolves, unless it is not to. */
-export async function startLoneShard(
+export async function startSoloShard(
   t: TestContext,
   {
     leads = true,
@@ -56,10 +56,10 @@ export async function startLoneShard(
     clock = new StandingClock(),
   }: {
     readonly leads?: boolean
-    readonly bounds?: KeptBounds
+    readonly bounds?: RetentionCounts
     readonly clock?: StandingClock
   } = {},
-): Promise<LoneShard> {
+): Promise<SoloShard> {
   const store = await temporaryStore(t)
   return await openShard(t, { store, clock, leads, bounds })
 }
@@ -68,11 +68,11 @@ export async function startLoneShard(
  * Ends the shard and starts it again from its log and from what of its state was written: as after
  * a crash, unless `flush` has everything written first.
  */
-export async function restartLoneShard(
+export async function restartSoloShard(
   t: TestContext,
-  shard: LoneShard,
+  shard: SoloShard,
   { flush }: { readonly flush: boolean },
-): Promise<LoneShard> {
+): Promise<SoloShard> {
   const { store, clock, log, replica, bounds } = shard
   if (flush) await replica.flush()
   await shard.stop()
@@ -85,21 +85,21 @@ async function openShard(
   options: {
     readonly store: StateStore
     readonly clock: StandingClock
-    readonly bounds: KeptBounds | undefined
+    readonly bounds: RetentionCounts | undefined
     readonly restored?: RestoredState
     readonly leads?: boolean
   },
-): Promise<LoneShard> {
+): Promise<SoloShard> {
   const { store, clock, bounds, leads = true } = options
   const failures: unknown[] = []
   const replica = await ShardReplica.open({
-    group: loneGroup,
+    group: soloGroup,
     store,
     clock,
-    bootstrap: loneMembership,
+    bootstrap: soloMembership,
     onFatal: (error) => failures.push(error),
   })
-  const group = startLoneGroup(replica, options)
+  const group = startSoloGroup(replica, options)
   replica.bind(group.handle, () => {})
   const proposer = new Proposer(group.handle, clock)
   const { handle } = group

@@ -1,7 +1,7 @@
 // Bytes as JSON has them: base64 in either alphabet, padded or not.
 // Owns: what is base64.  Does not: guess that a text was meant.
 
-import { type Reading, readAs, shown, unreadable } from './reading.ts'
+import { readAs, type Reading, shown, unreadable } from './reading.ts'
 
 /** The same bytes in the standard alphabet, padded. */
 export function readBytes(text: string): Reading<string> {

@@ -1,7 +1,7 @@
 // One of a list of names, as people spell it.
 // Owns: which spellings mean the same name.  Does not: know the lists.
 
-import { type Reading, readAs, shown, unreadable } from './reading.ts'
+import { readAs, type Reading, shown, unreadable } from './reading.ts'
 
 /**
  * The name that is meant. Case does not matter, nor whether words are joined by `-`, `_`, a blank

@@ -1,7 +1,7 @@
 // Durations as people write them.
 // Owns: spellings of a length of time.  Does not: know which lengths a field allows.
 
-import { type Reading, readAs, shown, unreadable } from './reading.ts'
+import { readAs, type Reading, shown, unreadable } from './reading.ts'
 
 const secondMs = 1_000
 const minuteMs = 60 * secondMs

@@ -2,7 +2,7 @@
 // Owns: the syntax, and numbers that JavaScript would round.  Does not: know messages
 // (json-input.ts).
 
-import { type Reading, readAs, unreadable } from './reading.ts'
+import { readAs, type Reading, unreadable } from './reading.ts'
 
 /** Any JSON. An id of 19 digits is refused: it would become another one, silently. */
 export function readJson(text: string): Reading<unknown> {

@@ -2,7 +2,7 @@
 // Owns: what is a number, a whole one, a size.  Does not: know the bounds of a field (they come
 // with the text).
 
-import { type Reading, readAs, shown, unreadable } from './reading.ts'
+import { readAs, type Reading, shown, unreadable } from './reading.ts'
 
 export interface Bounds {
   readonly min?: number

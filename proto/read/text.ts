@@ -1,7 +1,7 @@
 // The text of a file or a stream, whatever program has saved it.
 // Owns: byte-order marks and encodings.  Does not: guess: Latin-1 looks like any other bytes.
 
-import { type Reading, readAs, unreadable } from './reading.ts'
+import { readAs, type Reading, unreadable } from './reading.ts'
 
 /** UTF-8 with or without a byte-order mark, UTF-16 with one; the mark is not part of the text. */
 export function readText(bytes: Uint8Array): Reading<string> {

@@ -3,7 +3,7 @@
 // Does not: read a clock: what is relative to now comes back as a delay.
 
 import { readDuration } from './duration.ts'
-import { type Reading, readAs, shown, unreadable } from './reading.ts'
+import { readAs, type Reading, shown, unreadable } from './reading.ts'
 import { offsetsOf, utcMsOf, type WallTime } from './wall-time.ts'
 
 export interface TimeOptions {

@@ -11,7 +11,8 @@ export interface RaftConfig {
   readonly heartbeatTicks: number
   /**
    * Seed of election jitter and of the first read request id; the only randomness there is. It must
-   * be another one after each restart: an old answer to a read must not fit a new read (I1).
+   * be another one after each restart: an old answer to a read must not fit a new read
+   * (READINDEX-1).
    */
   readonly seed: number
   /** Ask before campaigning (thesis section 9.6). */

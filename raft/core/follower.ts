@@ -2,7 +2,7 @@
 // Owns: the follower's handlers.  Does not: promise anything before it is on disk; every acceptance
 // goes through Raft.send, which keeps it behind the write.
 
-import { logIndex, type Term, term } from '#base/brand'
+import { logIndex, term, type Term } from '#base/brand'
 import { isValidSlice } from './log-slice.ts'
 import { isMember } from './membership.ts'
 import type {
@@ -30,12 +30,12 @@ export function campaign(raft: Raft, _message: Campaign): void {
   if (mayAsk(raft)) startCampaign(raft, raft.config.preVote ? 'preVote' : 'election')
 }
 
-/** Nobody campaigns against a leader that it promised to stand by (L1). */
+/** Nobody campaigns against a leader that it promised to stand by (READLEASE-1). */
 function mayAsk(raft: Raft): boolean {
   return mayCampaign(raft) && !raft.leasePromise.isBound
 }
 
-/** Whoever counts on leases has promised more than the host may take back (L1). */
+/** Whoever counts on leases has promised more than the host may take back (READLEASE-1). */
 export function forgetLeader(raft: Raft, _message: ForgetLeader): void {
   if (raft.config.leaseMs === 0) raft.leader = 0
 }

@@ -1,7 +1,7 @@
 // The window of appends that one follower has not acknowledged: bounded in messages and in bytes.
 // Owns: a ring of (last index, bytes).  Does not: decide what to send (replication.ts).
-//   F1. At most `messagesMax` messages; nothing is added to a full window.
-//   F2. Indexes grow from the oldest to the newest.
+//   INFLIGHT-1. At most `messagesMax` messages; nothing is added to a full window.
+//   INFLIGHT-2. Indexes grow from the oldest to the newest.
 
 import { assert } from '#base/assert'
 
@@ -28,7 +28,7 @@ export class Inflights {
   }
 
   add(lastIndex: number, bytes: number): void {
-    assert(!this.isFull, 'a full window takes no message (F1)')
+    assert(!this.isFull, 'a full window takes no message (INFLIGHT-1)')
     const slot = (this.#oldest + this.#count) % this.#lastIndexes.length
     this.#lastIndexes[slot] = lastIndex
     this.#bytes[slot] = bytes

@@ -22,8 +22,11 @@ function checkLog({ log, term }: Raft): void {
   assert(applying <= committed, 'only committed entries are handed out (R3)')
   assert(committed <= lastIndex, 'committed is in the log (R3)')
   assert(snapshotIndex <= committed, 'a snapshot holds what is committed')
-  assert(tail.durable <= Math.max(tail.handedOut, snapshotIndex), 'durable was handed out (T2)')
-  assert(tail.handedOut <= lastIndex, 'handed out is in the log (T2)')
+  assert(
+    tail.durable <= Math.max(tail.handedOut, snapshotIndex),
+    'durable was handed out (UNSTABLE-2)',
+  )
+  assert(tail.handedOut <= lastIndex, 'handed out is in the log (UNSTABLE-2)')
   const snapshotPending = !log.snapshotIsDurable
   assert(snapshotPending || applying <= tail.durable, 'applied entries are on this disk')
   let before = log.snapshotTerm
@@ -48,25 +51,28 @@ function checkRole(raft: Raft): void {
   if (role !== 'follower') assert(isVoter(raft.membership, self), 'only voters campaign or lead')
   if (leadership === undefined) return
   const expected = members(raft.membership)
-  assert(leadership.peers.length === expected.length, 'all members are followed (D1)')
+  assert(leadership.peers.length === expected.length, 'all members are followed (LEADERSHIP-1)')
   for (const [i, peer] of leadership.peers.entries()) {
-    assert(peer.node === expected[i], 'members are followed in order (D1)')
+    assert(peer.node === expected[i], 'members are followed in order (LEADERSHIP-1)')
     checkPeer(raft, peer)
   }
   let waiting = 0
   for (let at = log.committed + 1; at <= log.lastIndex; at++) {
     waiting += entryBytes(log.entryAt(at))
   }
-  assert(leadership.uncommittedBytes === waiting, 'waiting bytes are counted (D2)')
+  assert(leadership.uncommittedBytes === waiting, 'waiting bytes are counted (LEADERSHIP-2)')
   const own = defined(leadership.peer(self), 'a leader follows itself')
   assert(own.match <= log.tail.durable, 'own entries count once they are on disk (R7)')
 }
 
 function checkPeer(raft: Raft, peer: Progress): void {
   const { lastIndex } = raft.log
-  assert(peer.match < peer.next, 'match is below next (P1)')
-  assert(peer.next <= lastIndex + 1, 'next is not beyond the log (P1)')
-  assert(peer.inflights.count <= raft.config.inflightMessagesMax, 'the window is bounded (F1)')
+  assert(peer.match < peer.next, 'match is below next (PROGRESS-1)')
+  assert(peer.next <= lastIndex + 1, 'next is not beyond the log (PROGRESS-1)')
+  assert(
+    peer.inflights.count <= raft.config.inflightMessagesMax,
+    'the window is bounded (INFLIGHT-1)',
+  )
   if (peer.state !== 'replicate') assert(peer.inflights.count === 0, 'only replicate has a window')
-  assert(peer.readContext <= raft.reads.ownContext, 'only given contexts come back (I1)')
+  assert(peer.readContext <= raft.reads.ownContext, 'only given contexts come back (READINDEX-1)')
 }

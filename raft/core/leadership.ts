@@ -2,10 +2,11 @@
 // Owns: the followers' progress, the transfer under way, the pending membership change, the bytes
 // that wait for a quorum.  Does not: act on them (leader.ts, replication.ts). It dies with the
 // leadership.
-//   D1. `peers` are exactly the members in force, this replica included, ascending by node.
-//   D2. `uncommittedBytes` is the cost of the entries above the commit index.
+//   LEADERSHIP-1. `peers` are exactly the members in force, this replica included, ascending by
+//       node.
+//   LEADERSHIP-2. `uncommittedBytes` is the cost of the entries above the commit index.
 
-import { type LogIndex, logIndex, type NodeId } from '#base/brand'
+import { logIndex, type LogIndex, type NodeId } from '#base/brand'
 import type { RaftConfig } from './config.ts'
 import { LeaderLease } from './lease.ts'
 import { members } from './membership.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { logIndex, type NodeId, nodeId, term } from '#base/brand'
+import { logIndex, nodeId, type NodeId, term } from '#base/brand'
 import { createPrng, type Prng } from '#base/prng'
 import { assertConfig, defaultRaftConfig, type RaftConfig } from './config.ts'
 import type { LocalMessage, PeerMessage } from './messages.ts'
@@ -232,7 +232,7 @@ function newsOfTerm(to: NodeId, { id, node }: Replica): PeerMessage {
   }
 }
 
-test('L1, L2, L3: no read under a lease is older than what anybody has committed', () => {
+test('READLEASE-1, READLEASE-2, READLEASE-3: no read under a lease is older than what anybody has committed', () => {
   // If this breaks, a client reads from a leader what another leader has changed already (R15).
   const seedsMax = Number(process.env['SEEDS'] ?? 300)
   let leaseReads = 0

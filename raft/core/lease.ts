@@ -2,17 +2,17 @@
 // set: a virtual machine that is paused may stop its clock too, and then a lease has no end.
 // Owns: a voter's promise and a leader's lease, both on monotonic clocks. Time is data here: it
 // comes with ticks and with reads.  Does not: count quorums (leader.ts), read a clock.
-//   L1. Who heard a leader, or has just started, neither votes nor campaigns until a tick shows
-//       that `leaseMs` have passed since, whatever terms it sees meanwhile. Only the leader's own
-//       order to take over is an exception (T 3.10).
-//   L2. A lease counts from before its heartbeat left, and ends `leaseDriftMs` earlier than the
-//       promises of the quorum that answered it.
-//   L3. A leader that told anybody to take over has no lease any more: the order may arrive at any
-//       time as long as the term lasts.
+//   READLEASE-1. Who heard a leader, or has just started, neither votes nor campaigns until a tick
+//       shows that `leaseMs` have passed since, whatever terms it sees meanwhile. Only the leader's
+//       own order to take over is an exception (T 3.10).
+//   READLEASE-2. A lease counts from before its heartbeat left, and ends `leaseDriftMs` earlier
+//       than the promises of the quorum that answered it.
+//   READLEASE-3. A leader that told anybody to take over has no lease any more: the order may
+//       arrive at any time as long as the term lasts.
 
 import { assert } from '#base/assert'
 
-/** How long this replica stands by the leader that it heard (L1). */
+/** How long this replica stands by the leader that it heard (READLEASE-1). */
 export class LeasePromise {
   readonly #leaseMs: number
   /**
@@ -55,7 +55,7 @@ interface Sent {
   readonly atMs: number
 }
 
-/** Until when this leader may answer reads by itself (L2). */
+/** Until when this leader may answer reads by itself (READLEASE-2). */
 export class LeaderLease {
   readonly #lengthMs: number
   /** Heartbeats whose answers still could prolong the lease: one per tick, none older than it. */
@@ -79,7 +79,7 @@ export class LeaderLease {
     if (newest !== undefined) this.#untilMs = Math.max(this.#untilMs, newest.atMs + this.#lengthMs)
   }
 
-  /** L3. */
+  /** READLEASE-3. */
   giveUp(): void {
     this.#isOver = true
   }

@@ -1,16 +1,16 @@
 // The log of one replica: a snapshot's place, the entries after it, and four cursors.
-// Owns: entries in memory and the order of the cursors.  Does not: talk to a disk; unstable-log.ts knows
-// what is there. Payloads are shared, never copied and never changed.
+// Owns: entries in memory and the order of the cursors.  Does not: talk to a disk; unstable-log.ts
+// knows what is there. Payloads are shared, never copied and never changed.
 //   R3.  applied <= handed out to apply <= committed <= last index.
 //   R4.  What is committed never changes: nothing at or below `committed` is ever replaced (R18).
 //   R6.  Same index and term, same prefix: `matches` is all a follower has to check.
 //   R19. Entries are contiguous from `snapshotIndex + 1`.
 
 import { assert, defined } from '#base/assert'
-import { type LogIndex, logIndex, type Term, term as toTerm } from '#base/brand'
+import { logIndex, type LogIndex, type Term, term as toTerm } from '#base/brand'
 import { entryBytes } from './log-slice.ts'
-import { Tail } from './unstable-log.ts'
 import type { Entry, RestoredState, SnapshotMeta } from './types.ts'
+import { UnstableLog } from './unstable-log.ts'
 
 const noEntries: readonly Entry[] = []
 
@@ -23,7 +23,7 @@ export class RaftLog {
   applied: LogIndex
   /** Set when a membership entry was committed; whoever writes the commit index resets it. */
   membershipCommitted = false
-  readonly tail: Tail
+  readonly tail: UnstableLog
   #entries: Entry[]
   #snapshotToWrite: SnapshotMeta | undefined = undefined
 
@@ -44,7 +44,7 @@ export class RaftLog {
     this.committed = logIndex(Math.max(applied, hardState.commit))
     this.applying = applied
     this.applied = applied
-    this.tail = new Tail(this.lastIndex, hardState)
+    this.tail = new UnstableLog(this.lastIndex, hardState)
   }
 
   get firstIndex(): LogIndex {

@@ -11,7 +11,7 @@
 // log without knowing the membership it began with; the wish alone would lead it elsewhere.
 
 import { assert, defined } from '#base/assert'
-import { type NodeId, nodeId } from '#base/brand'
+import { nodeId, type NodeId } from '#base/brand'
 import type { MembershipChange } from './messages.ts'
 import type { Membership } from './types.ts'
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import { type NodeId, nodeId } from '#base/brand'
-import { assertMembership, isJoint, leaveJoint, planChange } from './membership.ts'
+import { nodeId, type NodeId } from '#base/brand'
 import { decodeMembershipEntry, encodeMembershipEntry } from './membership-codec.ts'
+import { assertMembership, isJoint, leaveJoint, planChange } from './membership.ts'
 import type { MembershipChange } from './messages.ts'
 import type { Membership } from './types.ts'
 
@@ -60,7 +60,7 @@ function quorums({ voters, votersOutgoing }: Membership): readonly ReadonlySet<N
   return majorities(voters).flatMap((a) => outgoing.map((b) => new Set([...a, ...b])))
 }
 
-test('M1, M3, M4 hold after any sequence of changes', () => {
+test('MEMBERSHIP-1, MEMBERSHIP-3, MEMBERSHIP-4 hold after any sequence of changes', () => {
   // If this breaks, a group can end without voters, or with somebody who is two things at once.
   fc.assert(
     fc.property(fc.array(change, { maxLength: 6 }), (wishes) => {
@@ -73,7 +73,7 @@ test('M1, M3, M4 hold after any sequence of changes', () => {
   )
 })
 
-test('M2: two consecutive memberships share a quorum member', () => {
+test('MEMBERSHIP-2: two consecutive memberships share a quorum member', () => {
   // If this breaks, the old and the new group can decide without each other.
   fc.assert(
     fc.property(fc.array(change, { maxLength: 3 }), (wishes) => {

@@ -2,11 +2,12 @@
 // Owns: the arithmetic of changes (thesis section 4.3) and which wishes are refused.
 // Does not: decide when a change may be proposed (leader.ts) or takes effect (raft.ts: when
 // applied).
-//   M1. There is always a voter, in every half that counts.
-//   M2. Two consecutive memberships share a quorum: one voter differs, or the state between is
-//       joint.
-//   M3. Nobody is voter and learner of the same half.
-//   M4. All lists are ascending, so that equal memberships are equal bytes on every replica.
+//   MEMBERSHIP-1. There is always a voter, in every half that counts.
+//   MEMBERSHIP-2. Two consecutive memberships share a quorum: one voter differs, or the state
+//       between is joint.
+//   MEMBERSHIP-3. Nobody is voter and learner of the same half.
+//   MEMBERSHIP-4. All lists are ascending, so that equal memberships are equal bytes on every
+//       replica.
 
 import { assert } from '#base/assert'
 import type { NodeId } from '#base/brand'
@@ -64,7 +65,8 @@ function enter(current: Membership, change: MembershipChange): MembershipPlan {
   const next: Membership = {
     voters: ascending([...voters]),
     votersOutgoing: joint ? ascending(current.voters) : [],
-    // A voter of the outgoing half still votes there; it learns once the joint state is left (M3).
+    // A voter of the outgoing half still votes there; it learns once the joint state is left
+    // (MEMBERSHIP-3).
     learners: ascending([...learners].filter((node) => !demoted.includes(node))),
     learnersNext: ascending(demoted),
     autoLeave: joint && change.transition !== 'jointExplicit',
@@ -106,13 +108,14 @@ export function assertMembership(membership: Membership): void {
   const { voters, votersOutgoing, learners, learnersNext } = membership
   for (const list of [voters, votersOutgoing, learners, learnersNext]) {
     for (let i = 1; i < list.length; i++) {
-      assert((list[i - 1] ?? 0) < (list[i] ?? 0), 'membership lists are ascending (M4)')
+      assert((list[i - 1] ?? 0) < (list[i] ?? 0), 'membership lists are ascending (MEMBERSHIP-4)')
     }
   }
-  for (const node of learners) assert(!isVoter(membership, node), 'a learner has no vote (M3)')
+  for (const node of learners)
+    assert(!isVoter(membership, node), 'a learner has no vote (MEMBERSHIP-3)')
   for (const node of learnersNext) {
     assert(votersOutgoing.includes(node), 'who will learn is an outgoing voter')
-    assert(!voters.includes(node), 'who will learn is no incoming voter (M3)')
+    assert(!voters.includes(node), 'who will learn is no incoming voter (MEMBERSHIP-3)')
   }
   assert(!membership.autoLeave || isJoint(membership), 'only a joint state is left')
 }

@@ -15,7 +15,7 @@ function replicating(match: number): Progress {
   return peer
 }
 
-test('P2: late and repeated answers take nothing back (R23)', () => {
+test('PROGRESS-2: late and repeated answers take nothing back (R23)', () => {
   // If this breaks, an old acknowledgement makes the leader forget what a follower holds.
   const peer = replicating(5)
   peer.sent(3, 100)
@@ -65,7 +65,7 @@ test('a commit index is sent once, and only as far as it means something', () =>
   assert.equal(peer.isSendable(log, logIndex(11)), true)
 })
 
-test('F1: the window ends at its messages or its bytes, and opens as acknowledgements come', () => {
+test('INFLIGHT-1: the window ends at its messages or its bytes, and opens as acknowledgements come', () => {
   // If this breaks, one slow follower takes all of the leader's memory.
   const byCount = new Inflights({ messagesMax: 3, bytesMax: 1000 })
   for (let round = 0; round < 4; round++) {

@@ -9,11 +9,11 @@
 // probe: one append at a time until the logs are known to meet. replicate: appends are sent ahead
 // of their acknowledgements, as far as the window allows. snapshot: nothing until the stream is
 // over.
-//   P1. match < next <= leader's last index + 1.
-//   P2. match only grows: a late acknowledgement takes nothing back (R23).
+//   PROGRESS-1. match < next <= leader's last index + 1.
+//   PROGRESS-2. match only grows: a late acknowledgement takes nothing back (R23).
 
 import { assert } from '#base/assert'
-import { type LogIndex, logIndex, type NodeId } from '#base/brand'
+import { logIndex, type LogIndex, type NodeId } from '#base/brand'
 import type { RaftConfig } from './config.ts'
 import { Inflights } from './inflights.ts'
 

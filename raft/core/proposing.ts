@@ -1,16 +1,16 @@
 // What may enter a leader's log, and what a committed membership entry does.
 // Owns: proposals, refusals, the switch to a new membership.  Does not: compute memberships
 // (membership.ts). A refusal means that nothing entered the log.
-//   N1. One membership change at a time: the one before is applied.
-//   N2. None before an entry of the leader's own term is committed (Ongaro 2015).
-//   N3. Waiting bytes are bounded; one oversized command passes when nothing else waits.
+//   PROPOSAL-1. One membership change at a time: the one before is applied.
+//   PROPOSAL-2. None before an entry of the leader's own term is committed (Ongaro 2015).
+//   PROPOSAL-3. Waiting bytes are bounded; one oversized command passes when nothing else waits.
 
 import { assert } from '#base/assert'
 import { logIndex } from '#base/brand'
 import { advanceCommit } from './leader.ts'
 import { entryBytes } from './log-slice.ts'
-import { assertMembership, isJoint, isVoter, leaveJoint, planChange } from './membership.ts'
 import { decodeMembershipEntry, encodeMembershipEntry } from './membership-codec.ts'
+import { assertMembership, isJoint, isVoter, leaveJoint, planChange } from './membership.ts'
 import type { MembershipChange } from './messages.ts'
 import type { ProposeRefusal, ProposeResult } from './node.ts'
 import type { Progress } from './progress.ts'

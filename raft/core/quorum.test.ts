@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type NodeId, nodeId } from '#base/brand'
+import { nodeId, type NodeId } from '#base/brand'
 import { quorumIndex, voteResult } from './quorum.ts'
 
 // If these break, something is committed or elected by fewer than it needs. All small cases, not

@@ -1,8 +1,8 @@
 // What a majority, or two of them in a joint state, agrees on. Pure arithmetic over ids.
 // Owns: the two questions "which index do they share?" and "is the vote decided?".
 // Does not: know who counts; callers pass the voters of the membership in force, nobody else (R11).
-//   Q1. An empty half agrees to everything: the outgoing half outside a joint state.
-//   Q2. Every answer is that of both halves.
+//   QUORUM-1. An empty half agrees to everything: the outgoing half outside a joint state.
+//   QUORUM-2. Every answer is that of both halves.
 
 import type { NodeId } from '#base/brand'
 

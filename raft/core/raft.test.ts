@@ -195,7 +195,7 @@ test('election waits are drawn from [n, 2n) and differ between replicas with one
   assert(waits.size > 50, `only ${waits.size} pairs of waits`)
 })
 
-test('I1: read ids do not repeat after a restart with another seed', () => {
+test('READINDEX-1: read ids do not repeat after a restart with another seed', () => {
   // If this breaks, a late answer to a read of the former life answers a new read with an old
   // index.
   const idsOf = (seed: number): readonly number[] => {

@@ -16,7 +16,7 @@
 //       power cut, that its former members are gone, and wait for their votes for ever.
 
 import { assert, defined } from '#base/assert'
-import { type LogIndex, logIndex, type NodeId, type Term } from '#base/brand'
+import { logIndex, type LogIndex, type NodeId, type Term } from '#base/brand'
 import { createPrng, type Prng } from '#base/prng'
 import { assertConfig, type RaftConfig } from './config.ts'
 import { takeOverIfReady } from './follower.ts'
@@ -24,15 +24,15 @@ import { dispatch } from './handlers.ts'
 import { advanceCommit } from './leader.ts'
 import { Leadership } from './leadership.ts'
 import { LeasePromise } from './lease.ts'
-import { RaftLog } from './log.ts'
 import { entryBytes } from './log-slice.ts'
-import { assertMembership } from './membership.ts'
+import { RaftLog } from './log.ts'
 import { MembershipHistory } from './membership-history.ts'
+import { assertMembership } from './membership.ts'
 import type { MembershipChange, Message, PeerMessage, Tick } from './messages.ts'
 import type { ProposeResult, RaftNode, RaftStatus, ReadIndexResult } from './node.ts'
-import type { RaftOutput } from './output.ts'
 import { Outbox } from './outbox.ts'
 import { OutputState } from './output-state.ts'
+import type { RaftOutput } from './output.ts'
 import {
   appendEmpty,
   leaveJointIfDue,
@@ -40,13 +40,13 @@ import {
   proposeMembership,
   switchMembership,
 } from './proposing.ts'
-import { PendingReads } from './read-index.ts'
 import { isQuiet } from './quiescence.ts'
+import { PendingReads } from './read-index.ts'
 import { askForRead, releaseReads } from './reading.ts'
 import { statusOf } from './status.ts'
 import { hasOutput, takeOutput } from './take-output.ts'
-import type { EntryId, Membership, RestoredState, Role, SnapshotMeta } from './types.ts'
 import { admit } from './terms.ts'
+import type { EntryId, Membership, RestoredState, Role, SnapshotMeta } from './types.ts'
 import { countVote, termAfter } from './voting.ts'
 
 export function createRaftNode(config: RaftConfig, restored: RestoredState): RaftNode {
@@ -93,7 +93,8 @@ export class Raft implements RaftNode {
     assertMembership(this.membership)
     this.term = restored.hardState.term
     this.vote = restored.hardState.vote
-    // Half the safe integers are left for counting up; the start differs with the seed (I1).
+    // Half the safe integers are left for counting up; the start differs with the seed
+    // (READINDEX-1).
     this.reads = new PendingReads(this.#prng.range(1, 2 ** 52))
     this.leasePromise = new LeasePromise(config.leaseMs)
     this.#reported = new OutputState(restored.hardState)

@@ -5,11 +5,11 @@
 // Reads that arrive between two outputs share one context. A context is closed when it is sent with
 // a heartbeat: whoever answers it, or a newer one, took us for the leader after those reads had
 // come in.
-//   I1. Request ids and contexts are never used twice; ids not even after a restart, if the seed
-//       differs. Reuse let an old answer confirm a new read (etcd #20418).
-//   I2. A read's index is at least the commit index at the moment of the request.
-//   I3. A leader gives no index before it has committed an entry of its own term: until then it may
-//       not know what its predecessors committed (R14).
+//   READINDEX-1. Request ids and contexts are never used twice; ids not even after a restart, if
+//       the seed differs. Reuse let an old answer confirm a new read (etcd #20418).
+//   READINDEX-2. A read's index is at least the commit index at the moment of the request.
+//   READINDEX-3. A leader gives no index before it has committed an entry of its own term: until
+//       then it may not know what its predecessors committed (R14).
 
 import { assert } from '#base/assert'
 import type { LogIndex, NodeId } from '#base/brand'
@@ -142,7 +142,7 @@ export class PendingReads {
     this.#registered = []
     this.#beforeOwnCommit = []
     this.#forwarded = []
-    // A context that was open stays unused: it must not name other reads later (I1).
+    // A context that was open stays unused: it must not name other reads later (READINDEX-1).
     this.#openContext++
     return own
   }

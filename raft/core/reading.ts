@@ -32,7 +32,7 @@ function isCoveredByLease(raft: Raft, nowMs: number | undefined): boolean {
   return raft.leading().lease.covers(nowMs)
 }
 
-/** T 6.4, with I3: before the first own-term commit the read waits. */
+/** T 6.4, with READINDEX-3: before the first own-term commit the read waits. */
 function registerRead(raft: Raft, requestId: number, from: NodeId | 0): void {
   if (!raft.hasCommittedOwnTerm()) {
     raft.reads.keepUntilOwnCommit({ requestId, from })

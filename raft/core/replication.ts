@@ -2,7 +2,7 @@
 // Owns: building these messages.  Does not: decide when; appends leave with the next output, so
 // that many proposals share one message per follower.
 
-import { type LogIndex, logIndex } from '#base/brand'
+import { logIndex, type LogIndex } from '#base/brand'
 import type { Leadership } from './leadership.ts'
 import { entryBytes } from './log-slice.ts'
 import type { Progress } from './progress.ts'

@@ -2,8 +2,8 @@
 // Owns: the taking.  Does not: decide what is asked for; appends and heartbeats of the leader are
 // made here, last, so that everything since the output before shares them.
 
-import type { RaftOutput } from './output.ts'
 import type { OutputState } from './output-state.ts'
+import type { RaftOutput } from './output.ts'
 import type { Raft } from './raft.ts'
 import { hasAppendsToSend, sendAppends, sendHeartbeats } from './replication.ts'
 import type { EntryId } from './types.ts'

@@ -1,15 +1,16 @@
 // Which entries of the log are on this disk, and which are on their way there.
 // Owns: the durable and the handed-out cursor, the writes in flight.  Does not: hold entries
 // (log.ts).
-//   T1. Entries up to `durable` are on disk and are those of the log in memory.
-//   T2. durable <= handedOut <= last index. Only entries above `handedOut` go into the next output.
-//   T3. A write in flight claims nothing that the log has replaced since. Comparing index and term
-//       would not do: (12, term 1) may be replaced by (12, term 2) and that again by (12, term 1)
-//       while all three writes are in flight; after the first the disk still ends with the second
-//       (R17).
+//   UNSTABLE-1. Entries up to `durable` are on disk and are those of the log in memory.
+//   UNSTABLE-2. durable <= handedOut <= last index. Only entries above `handedOut` go into the next
+//       output.
+//   UNSTABLE-3. A write in flight claims nothing that the log has replaced since. Comparing index
+//       and term would not do: (12, term 1) may be replaced by (12, term 2) and that again by (12,
+//       term 1) while all three writes are in flight; after the first the disk still ends with the
+//       second (R17).
 
 import { assert } from '#base/assert'
-import { type LogIndex, logIndex, type NodeId, type Term } from '#base/brand'
+import { logIndex, type LogIndex, type NodeId, type Term } from '#base/brand'
 import type { EntryId, HardState } from './types.ts'
 
 interface Write {
@@ -22,7 +23,7 @@ interface Write {
 
 const zero: LogIndex = logIndex(0)
 
-export class Tail {
+export class UnstableLog {
   durable: LogIndex
   handedOut: LogIndex
   /** Term and vote as they are on disk. */

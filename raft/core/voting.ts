@@ -4,7 +4,7 @@
 //   R2. One vote per term, and it is on disk before anyone hears of it.
 
 import { defined } from '#base/assert'
-import { type LogIndex, type NodeId, type Term, term } from '#base/brand'
+import { type LogIndex, type NodeId, term, type Term } from '#base/brand'
 import { allVoters, isVoter } from './membership.ts'
 import type { RequestVote, RequestVoteReply } from './messages.ts'
 import { voteResult } from './quorum.ts'
@@ -15,7 +15,7 @@ export type CampaignKind = 'preVote' | 'election' | 'transfer'
 
 /**
  * Only voters campaign, and only with the membership they know to be committed: two memberships
- * that are more than one change apart need not share a quorum (R9, M2).
+ * that are more than one change apart need not share a quorum (R9, MEMBERSHIP-2).
  */
 export function mayCampaign(raft: Raft): boolean {
   if (!isVoter(raft.membership, raft.self)) return false
@@ -58,7 +58,7 @@ export function grantOrDeny(raft: Raft, message: RequestVote): void {
     raft.vote === message.from ||
     (raft.vote === 0 && raft.leader === 0) ||
     (message.preVote && message.term > raft.term)
-  // Also in a term that it joined without hearing of a leader there (L1).
+  // Also in a term that it joined without hearing of a leader there (READLEASE-1).
   const isBound = raft.leasePromise.isBound && !message.transfer
   const isComplete = raft.log.isUpToDate(message.lastIndex, message.lastTerm)
   const granted = isFree && isComplete && !isBound

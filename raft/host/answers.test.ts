@@ -1,11 +1,11 @@
 // If this breaks: a client is told "it will never happen" about a write that happens, waits for
-// ever, or is answered twice (H3).
+// ever, or is answered twice (HOST-3).
 // Leaders change, nodes are cut off, logs are compacted and snapshots installed, hosts stop; then
 // every answer is compared with what the state machines hold.
 
-import { systemClock } from '#base/clock'
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { systemClock } from '#base/clock'
 import { createPrng, type Prng } from '#base/prng'
 import type { ProposalOutcome, ReadOutcome } from './pending.ts'
 import { nextTurn, until } from './testing/memory-ports.ts'
@@ -112,7 +112,7 @@ function judge({ asks, reads }: Storm, texts: readonly string[]): void {
   for (const outcomes of reads) assert.equal(outcomes.length, 1, 'a read is answered once')
 }
 
-test('every answer comes once and is true (H3)', { timeout: 120_000 }, async (t) => {
+test('every answer comes once and is true (HOST-3)', { timeout: 120_000 }, async (t) => {
   const seen = new Map<string, number>()
   for (let seed = 1; seed <= seeds; seed += 1) {
     const prng = createPrng(seed)

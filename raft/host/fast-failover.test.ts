@@ -2,8 +2,8 @@
 // on a busy machine, whose ticks come late, for half a minute.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
-import { PacedTrio, pacedElectionTicks as electionTicks } from './testing/paced-trio.ts'
+import { test, type TestContext } from 'node:test'
+import { pacedElectionTicks as electionTicks, PacedTrio } from './testing/paced-trio.ts'
 import { propose, type TrioNode } from './testing/trio.ts'
 
 async function startTrio(t: TestContext, seed = 1): Promise<PacedTrio> {
@@ -70,7 +70,7 @@ test('who lacks entries lets the next one ask', async (t) => {
   }
 })
 
-test('a leader that still is heard stays, whoever can not reach it (H10)', async (t) => {
+test('a leader that still is heard stays, whoever can not reach it (HOST-10)', async (t) => {
   const trio = await startTrio(t)
   const leader = trio.leader()
   const { term } = leader.core

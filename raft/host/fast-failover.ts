@@ -3,7 +3,7 @@
 // counted in ticks, and those come late on a machine that has too much to do.
 // Owns: who of the voters asks first, and how often.  Does not: elect anybody (raft/core), or find
 // out that a process has ended (the transport does).
-//   H10. Nobody is deposed by it: who takes over asks first whether it could lead (T 9.6), and
+//   HOST-10. Nobody is deposed by it: who takes over asks first whether it could lead (T 9.6), and
 //        whoever still hears a leader lets it ask.
 
 import { type NodeId, nodeOf, type Term } from '#base/brand'
@@ -28,7 +28,7 @@ interface Orphan {
   term: Term
 }
 
-export class Succession {
+export class FastFailover {
   private readonly wake: (group: Group) => void
   private readonly orphans = new WeakMap<Group, Orphan>()
 

@@ -1,16 +1,16 @@
 // If this breaks: a promise is made that a power failure can break, or somebody waits for ever.
 
-import { defined } from '#base/assert'
-import { systemClock } from '#base/clock'
-import { Readable } from 'node:stream'
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
-import { createPrng } from '#base/prng'
+import { Readable } from 'node:stream'
+import { test, type TestContext } from 'node:test'
+import { defined } from '#base/assert'
 import type { NodeId } from '#base/brand'
+import { systemClock } from '#base/clock'
+import { createPrng } from '#base/prng'
 import { mailboxMessagesMax, proposalsQueuedMax, retainedBytesMax } from './group.ts'
-import { PacedTrio } from './testing/paced-trio.ts'
 import type { ProposalOutcome } from './pending.ts'
 import { group1, membership, nextTurn, until } from './testing/memory-ports.ts'
+import { PacedTrio } from './testing/paced-trio.ts'
 import { propose, read, Trio, type TrioNode } from './testing/trio.ts'
 
 const limits = { timeout: 60_000 }
@@ -53,7 +53,7 @@ test('proposals are applied everywhere, in one order', limits, async (t) => {
 })
 
 test(
-  'nothing that promises durability leaves before its write returned (H1)',
+  'nothing that promises durability leaves before its write returned (HOST-1)',
   limits,
   async (t) => {
     for (let seed = 1; seed <= 6; seed += 1) {
@@ -74,7 +74,7 @@ test(
   },
 )
 
-test('followers acknowledge only what is on their disks (H1)', limits, async (t) => {
+test('followers acknowledge only what is on their disks (HOST-1)', limits, async (t) => {
   const trio = startTrio(t)
   const leader = await trio.leading()
   await applied(trio, 'first')
@@ -95,7 +95,7 @@ test('followers acknowledge only what is on their disks (H1)', limits, async (t)
   trio.check()
 })
 
-test("a leader's own disk counts like any other (H1)", limits, async (t) => {
+test("a leader's own disk counts like any other (HOST-1)", limits, async (t) => {
   const trio = startTrio(t)
   const leader = await applied(trio, 'first')
   leader.disk.hold()
@@ -112,7 +112,7 @@ test("a leader's own disk counts like any other (H1)", limits, async (t) => {
   trio.check()
 })
 
-test('what comes during a write shares the next one (H2)', limits, async (t) => {
+test('what comes during a write shares the next one (HOST-2)', limits, async (t) => {
   const trio = startTrio(t)
   const leader = await applied(trio, 'first')
   leader.disk.hold()
@@ -234,7 +234,7 @@ test('a deadline that passes leaves the outcome unknown, not wrong', limits, asy
   trio.check()
 })
 
-test('a stop answers everything that waits (H3)', limits, async (t) => {
+test('a stop answers everything that waits (HOST-3)', limits, async (t) => {
   const trio = startTrio(t)
   const leader = await applied(trio, 'first')
   for (const { disk } of trio.nodes) disk.hold()
@@ -374,7 +374,7 @@ test(
 )
 
 test(
-  'what a snapshot overtook is answered: nobody knows what became of it (H3)',
+  'what a snapshot overtook is answered: nobody knows what became of it (HOST-3)',
   limits,
   async (t) => {
     const trio = startTrio(t)
@@ -399,7 +399,7 @@ test(
   },
 )
 
-test('a snapshot that broke off goes on, it does not begin anew (H9)', limits, async (t) => {
+test('a snapshot that broke off goes on, it does not begin anew (HOST-9)', limits, async (t) => {
   const trio = startTrio(t)
   const leader = await applied(trio, 'first')
   await applyEverywhere(trio, 1)

@@ -13,6 +13,7 @@ import type {
   RaftStatus,
   SnapshotMeta,
 } from '#raft/core'
+import { FastFailover } from './fast-failover.ts'
 import { Group, retainedBytesMin } from './group.ts'
 import { Outgoing } from './outgoing.ts'
 import type { ProposalOutcome, ReadOutcome } from './pending.ts'
@@ -30,7 +31,6 @@ import type {
 import { Quiescence } from './quiescence.ts'
 import { RoundRunner } from './round.ts'
 import { SnapshotMover } from './snapshots.ts'
-import { Succession } from './fast-failover.ts'
 import { createTicker, type Ticker } from './ticker.ts'
 
 /** Between two looks whether a removed group has come to its end. */
@@ -128,7 +128,7 @@ class MultiRaftHost implements Host {
   private readonly runner: RoundRunner
   private readonly snapshots: SnapshotMover
   private readonly sleep: Quiescence
-  private readonly succession: Succession
+  private readonly succession: FastFailover
   private readonly ticker: Ticker
   private failed = false
 
@@ -164,7 +164,7 @@ class MultiRaftHost implements Host {
       groupOf: ({ group }) => this.groups.get(group),
       wake: (group) => this.runner.wake(group),
     })
-    this.succession = new Succession((group) => this.runner.wake(group))
+    this.succession = new FastFailover((group) => this.runner.wake(group))
     this.ticker = createTicker({
       clock: options.clock,
       tickMs: options.tickMs,

@@ -1,10 +1,10 @@
 // If this breaks: with leases a deposed leader answers from the past, or leases save nothing.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { createPrng } from '#base/prng'
-import { PacedTrio, pacedElectionTicks } from './testing/paced-trio.ts'
 import type { ReadOutcome } from './pending.ts'
+import { pacedElectionTicks, PacedTrio } from './testing/paced-trio.ts'
 import { propose, read, type TrioNode } from './testing/trio.ts'
 
 /** A tick takes a millisecond. */

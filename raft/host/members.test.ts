@@ -2,13 +2,13 @@
 // place on the same node, and the new one would keep the promises of the old one, or break them.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { type LogIndex, memberId, type NodeId, type Term } from '#base/brand'
 import { systemClock } from '#base/clock'
 import { createRaftNode, defaultRaftConfig, type Membership, type PeerMessage } from '#raft/core'
 import { createHost } from './host.ts'
-import { group1, HeldLog, ListMachine, nextTurn, portOf, until } from './testing/memory-ports.ts'
 import type { TransportHandler } from './ports.ts'
+import { group1, HeldLog, ListMachine, nextTurn, portOf, until } from './testing/memory-ports.ts'
 
 const zero = 0 as LogIndex
 const one = 1 as NodeId

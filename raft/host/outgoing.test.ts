@@ -45,7 +45,7 @@ const messageOf = ({ type, node, number, term, commit, readContext }: Drawn): Pe
   return { type, ...head, ...body, ...(type === 'Heartbeat' ? { commit } : {}) } as PeerMessage
 }
 
-test('what arrives is what each core sent, in its order: one beat per node and round (H4)', () => {
+test('what arrives is what each core sent, in its order: one beat per node and round (HOST-4)', () => {
   fc.assert(
     fc.property(fc.array(fc.array(drawn, { maxLength: 30 }), { maxLength: 4 }), (rounds) => {
       const door = new Door()

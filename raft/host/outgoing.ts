@@ -2,8 +2,8 @@
 // one beat per peer, everything else as it comes.
 // Owns: the beats of the round.  Does not: change what a message says: each group's term, commit
 // and read context travel as they are, and as many times as its core said them.
-//   H4. A beat is a way to travel, no message of its own: what arrives in one is what every group's
-//       core sent, one by one.
+//   HOST-4. A beat is a way to travel, no message of its own: what arrives in one is what every
+//       group's core sent, one by one.
 
 import { type GroupId, type NodeId, nodeOf } from '#base/brand'
 import type { PeerMessage } from '#raft/core'

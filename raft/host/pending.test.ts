@@ -1,4 +1,4 @@
-// If this breaks: a client waits for ever, is answered twice, or is told the wrong fate (H3).
+// If this breaks: a client waits for ever, is answered twice, or is told the wrong fate (HOST-3).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -138,7 +138,7 @@ class Model {
   }
 }
 
-test('each proposal is answered once, by what became of its entry (H3)', () => {
+test('each proposal is answered once, by what became of its entry (HOST-3)', () => {
   fc.assert(
     fc.property(steps, (list) => {
       const model = new Model()
@@ -267,7 +267,7 @@ class ReadModel {
   }
 }
 
-test('a read is ready only when what it may see is applied, and answered once (H3)', () => {
+test('a read is ready only when what it may see is applied, and answered once (HOST-3)', () => {
   fc.assert(
     fc.property(readSteps, (list) => {
       const model = new ReadModel()

@@ -1,6 +1,6 @@
 // Proposals and reads on their way: who waits for which log position.
 // Owns: the waiters of one group.  Does not: decide anything; it matches outcomes to callbacks.
-//   H3. Every accepted proposal and every read is answered exactly once.
+//   HOST-3. Every accepted proposal and every read is answered exactly once.
 
 import { assert } from '#base/assert'
 import type { LogIndex, NodeId, Term } from '#base/brand'

@@ -52,8 +52,8 @@ export interface DamagedGroup {
 
 /**
  * One write-ahead log for all groups of a node. `write` resolves after the bytes are fsynced; it
- * must not be called again before that (H2). If it rejects, the node stops: a failed fsync is never
- * retried.
+ * must not be called again before that (HOST-2). If it rejects, the node stops: a failed fsync is
+ * never retried.
  */
 export interface LogStore {
   /** All groups found on disk, in ascending order of id. Valid once, right after opening. */

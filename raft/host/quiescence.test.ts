@@ -2,12 +2,12 @@
 // it does not know.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
-import { createPrng } from '#base/prng'
+import { test, type TestContext } from 'node:test'
 import type { LogIndex, NodeId, Term } from '#base/brand'
-import { group1 } from './testing/memory-ports.ts'
-import { PacedTrio, pacedElectionTicks as electionTicks } from './testing/paced-trio.ts'
+import { createPrng } from '#base/prng'
 import type { NodeBeat, SleepNote } from './ports.ts'
+import { group1 } from './testing/memory-ports.ts'
+import { pacedElectionTicks as electionTicks, PacedTrio } from './testing/paced-trio.ts'
 import { propose, read, type TrioNode } from './testing/trio.ts'
 
 async function startTrio(t: TestContext, seed = 1): Promise<PacedTrio> {
@@ -49,7 +49,7 @@ test('who has nothing to do sleeps: no message, no round, no election', async (t
   assert.equal(leader.core.term, term)
 })
 
-test('a proposal wakes the group, is applied everywhere, and it sleeps again (H8)', async (t) => {
+test('a proposal wakes the group, is applied everywhere, and it sleeps again (HOST-8)', async (t) => {
   const trio = await startTrio(t)
   const leader = await trio.asleep()
   const outcome = await propose(leader, 'woken')
@@ -59,7 +59,7 @@ test('a proposal wakes the group, is applied everywhere, and it sleeps again (H8
   for (const { machine } of trio.nodes) assert.deepEqual(machine.texts, ['woken'])
 })
 
-test('whatever is asked of a sleeping replica, it is awake when it looks at it (H8)', async (t) => {
+test('whatever is asked of a sleeping replica, it is awake when it looks at it (HOST-8)', async (t) => {
   const trio = await startTrio(t)
   const leader = await trio.asleep()
   const [heir] = trio.followers() as [TrioNode]
@@ -79,7 +79,7 @@ test('whatever is asked of a sleeping replica, it is awake when it looks at it (
   }
 })
 
-test('a read in a sleeping group asks a quorum, at any node (H7)', async (t) => {
+test('a read in a sleeping group asks a quorum, at any node (HOST-7)', async (t) => {
   const trio = await startTrio(t)
   await trio.asleep()
   for (const node of trio.nodes) {
@@ -98,7 +98,7 @@ test('a read in a sleeping group asks a quorum, at any node (H7)', async (t) => 
   assert.equal(isAnswered, false, 'what its members said in their sleep confirms nothing')
 })
 
-test('when the leader’s node falls silent another one leads (H6)', async (t) => {
+test('when the leader’s node falls silent another one leads (HOST-6)', async (t) => {
   for (let seed = 1; seed <= 5; seed += 1) {
     const trio = await startTrio(t, seed)
     const dead = await trio.asleep()
@@ -118,7 +118,7 @@ test('when the leader’s node falls silent another one leads (H6)', async (t) =
   }
 })
 
-test('a broken connection to the leader’s node wakes at once, to any other not (H8)', async (t) => {
+test('a broken connection to the leader’s node wakes at once, to any other not (HOST-8)', async (t) => {
   const trio = await startTrio(t)
   const leader = await trio.asleep()
   const [one, other] = trio.followers() as [TrioNode, TrioNode]
@@ -147,7 +147,7 @@ test('a follower that is behind keeps its leader awake', async (t) => {
   assert.deepEqual(behind.machine.texts, ['missed'])
 })
 
-test('a silent member wakes its leader; without a quorum it steps down (H7)', async (t) => {
+test('a silent member wakes its leader; without a quorum it steps down (HOST-7)', async (t) => {
   const trio = await startTrio(t)
   const leader = await trio.asleep()
   const [one, other] = trio.followers() as [TrioNode, TrioNode]
@@ -162,7 +162,7 @@ test('a silent member wakes its leader; without a quorum it steps down (H7)', as
   await trio.ticksUntil('it steps down', () => leader.core.role !== 'leader', 4 * electionTicks)
 })
 
-test('notes of another term, place or node put nobody to sleep (H6)', async (t) => {
+test('notes of another term, place or node put nobody to sleep (HOST-6)', async (t) => {
   const trio = await startTrio(t)
   const leader = await trio.asleep()
   const [follower, other] = trio.followers() as [TrioNode, TrioNode]
@@ -209,7 +209,7 @@ test('a sleeping follower refuses to depose a leader that it hears of (T 6.2)', 
   assert.equal(leader.core.role, 'leader')
 })
 
-test('a late answer to a heartbeat wakes no leader, a newer term does (H8)', async (t) => {
+test('a late answer to a heartbeat wakes no leader, a newer term does (HOST-8)', async (t) => {
   const trio = await startTrio(t)
   const leader = await trio.asleep()
   const [follower] = trio.followers() as [TrioNode]

@@ -2,20 +2,21 @@
 // nodes, three numbers long, stands for them.
 // Owns: who sleeps, how that is agreed, and who has to be woken.  Does not: judge whether a replica
 // has something to do (raft/core/quiescence.ts).
-//   H5. A note "sleep at this term and index" leaves a node only while its replica leads the group
-//       in this term and all of its log, up to this index, is committed, applied and on the disks
-//       of all members. It says what a heartbeat says, to whoever is in that term.
-//   H6. A follower sleeps only on a note of its own leader, term and last index, all of it applied
-//       and on its disk. It answers the note in its next beat. When electionTicks have passed
-//       without another one (the leader's node died, or stopped to lead) it wakes, its election
-//       timer as far as if those ticks had been counted one by one.
-//   H7. A leader falls asleep when all members, learners too, have answered its notes, and wakes
-//       when one of them has not done so for electionTicks. So its quorum check (T 6.2) goes on by
-//       other means. The answers confirm no read and prolong no lease: those are only promises to
-//       heartbeats.
-//   H8. Whatever comes for a sleeping replica wakes it before it is looked at: messages, proposals,
-//       reads, wishes, a broken connection to a node that it counts on. Only an answer to a
-//       heartbeat of before it fell asleep does not. A leader that wakes sends heartbeats at once.
+//   HOST-5. A note "sleep at this term and index" leaves a node only while its replica leads the
+//       group in this term and all of its log, up to this index, is committed, applied and on the
+//       disks of all members. It says what a heartbeat says, to whoever is in that term.
+//   HOST-6. A follower sleeps only on a note of its own leader, term and last index, all of it
+//       applied and on its disk. It answers the note in its next beat. When electionTicks have
+//       passed without another one (the leader's node died, or stopped to lead) it wakes, its
+//       election timer as far as if those ticks had been counted one by one.
+//   HOST-7. A leader falls asleep when all members, learners too, have answered its notes, and
+//       wakes when one of them has not done so for electionTicks. So its quorum check (T 6.2) goes
+//       on by other means. The answers confirm no read and prolong no lease: those are only
+//       promises to heartbeats.
+//   HOST-8. Whatever comes for a sleeping replica wakes it before it is looked at: messages,
+//       proposals, reads, wishes, a broken connection to a node that it counts on. Only an answer
+//       to a heartbeat of before it fell asleep does not. A leader that wakes sends heartbeats at
+//       once.
 //
 // Why nothing in Raft's safety rests on this: a sleeping replica keeps term, vote and log, and
 // answers votes, appends and reads as if it were awake, for then it is. What a sleep can do at most
@@ -98,7 +99,7 @@ export class Quiescence {
     return group.restTicks >= this.restTicks
   }
 
-  /** Since when nothing was heard of whom a replica counts on (H6, H7). */
+  /** Since when nothing was heard of whom a replica counts on (HOST-6, HOST-7). */
   private silentTicks(group: Group): number {
     const { core, heard, self } = group
     if (core.role !== 'leader') return this.now - (heard.get(nodeOf(core.leader) as NodeId) ?? 0)
@@ -116,7 +117,7 @@ export class Quiescence {
     if (this.silentTicks(group) >= this.o.electionTicks) this.rouse(group)
   }
 
-  /** Before anything is done with a group (H8). */
+  /** Before anything is done with a group (HOST-8). */
   rouse(group: Group): void {
     group.restTicks = 0
     if (!group.isAsleep) return

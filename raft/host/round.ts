@@ -1,8 +1,9 @@
 // The round: collect → step → send what promises nothing → apply → persist (one fsync for all
 // groups) → send what promised. Nothing reacts to a socket directly; inputs wait in mailboxes until
 // a round.
-//   H1. Nothing that promises durability leaves before its write returned.
-//   H2. One write is in flight; what the following rounds produce waits and shares the next one.
+//   HOST-1. Nothing that promises durability leaves before its write returned.
+//   HOST-2. One write is in flight; what the following rounds produce waits and shares the next
+//       one.
 
 import { assert } from '#base/assert'
 import { type Clock, nextTurn } from '#base/clock'
@@ -178,7 +179,9 @@ export class RoundRunner {
     this.promised.push({ group, mark: persistMark, messages: sendAfterPersist })
   }
 
-  /** Writes what no round produced, in its turn (H2). A failure ends the node, like any other. */
+  /**
+   * Writes what no round produced, in its turn (HOST-2). A failure ends the node, like any other.
+   */
   write(writes: readonly GroupWrite[]): Promise<void> {
     if (this.stopped) return Promise.reject(new Error('the log is not written any more'))
     return new Promise((resolve, reject) => {

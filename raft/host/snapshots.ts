@@ -1,12 +1,12 @@
 // Snapshots between replicas: cut at the leader, streamed beside the log, staged at the follower.
 // Owns: how many are under way, and how one goes on that broke off.  Does not: know what is in them
 // (the state machine does).
-//   H9. A stream goes on only with chunks of the very cut that it began with, sent by the leader of
-//       the term in which it was cut: its name says group, sender, term, place and which cut of
-//       this process. Another leader, another term or another cut begins with nothing.
+//   HOST-9. A stream goes on only with chunks of the very cut that it began with, sent by the
+//       leader of the term in which it was cut: its name says group, sender, term, place and which
+//       cut of this process. Another leader, another term or another cut begins with nothing.
 
-import { type Clock, pause } from '#base/clock'
 import type { NodeId } from '#base/brand'
+import { type Clock, pause } from '#base/clock'
 import type { PeerMessage } from '#raft/core'
 import type { Group } from './group.ts'
 import type {

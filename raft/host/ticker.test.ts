@@ -6,8 +6,8 @@ import type { LogIndex, Term } from '#base/brand'
 import type { Clock, Timer } from '#base/clock'
 import type { PeerMessage } from '#raft/core'
 import { group1, HeldLog, MemoryNetwork, nodeIds } from './testing/memory-ports.ts'
-import { createTicker } from './ticker.ts'
 import { startNode, type TrioNode } from './testing/trio.ts'
+import { createTicker } from './ticker.ts'
 
 /** An event loop by hand: timers, then sockets, then what asked for a later turn. */
 class HandLoop implements Clock {

@@ -1,9 +1,16 @@
-// Who may import whom, as a table; no cycles; no file that nobody reaches.
+// Who may import whom, as a table; and no file that nobody reaches.
 // Owns: the table and the resolution of specifiers.  Does not: read files (tree.ts).
 
 import { dirname, join, normalize } from 'node:path'
 import type { Import } from './imports.ts'
-import type { Finding, Manifest, SourceFile, Tree } from './tree.ts'
+import {
+  type Finding,
+  isProduct,
+  isTestSupport,
+  type Manifest,
+  type SourceFile,
+  type Tree,
+} from './tree.ts'
 
 interface FolderRule {
   /** Files, or folders with a `/` at the end, outside the folder itself. */
@@ -16,6 +23,34 @@ interface FolderRule {
 
 const everything: FolderRule = { mayImport: [''], outside: true }
 
+/** The layers above the pure state machine, lowest first. Each imports only those before it. */
+export const engineLayers: readonly string[] = [
+  'engine/schedule/',
+  'engine/kernel/',
+  'engine/catalog/',
+  'engine/shard/',
+  'engine/delivery/',
+  'engine/scheduler/',
+  'engine/cluster/',
+  'engine/api/',
+  'engine/node/',
+]
+
+function engineRule(height: number): FolderRule {
+  const foundations = [
+    'base/',
+    'raft/core/index.ts',
+    'raft/host/index.ts',
+    'raft/host/ports.ts',
+    'storage/index.ts',
+    'storage/dump.ts',
+    'proto/index.ts',
+    'proto/limits.ts',
+    'engine/machine/index.ts',
+  ]
+  return { mayImport: [...foundations, ...engineLayers.slice(0, height)], outside: true }
+}
+
 /** Longest prefix wins. STYLE.md section 3 explains the table. */
 export const importTable: Readonly<Record<string, FolderRule>> = {
   'base/': { mayImport: [], outside: false },
@@ -27,20 +62,9 @@ export const importTable: Readonly<Record<string, FolderRule>> = {
     typesOnly: ['raft/core/index.ts', 'raft/host/ports.ts'],
     outside: true,
   },
-  'engine/': {
-    mayImport: [
-      'base/',
-      'raft/core/index.ts',
-      'raft/host/index.ts',
-      'raft/host/ports.ts',
-      'storage/index.ts',
-      'storage/dump.ts',
-      'engine/machine/index.ts',
-      'proto/index.ts',
-      'proto/limits.ts',
-    ],
-    outside: true,
-  },
+  ...Object.fromEntries(engineLayers.map((layer, at) => [layer, engineRule(at)])),
+  'engine/testing/': everything,
+  'engine/': engineRule(engineLayers.length),
   'proto/': { mayImport: [], outside: true },
   'sdk/': { mayImport: ['proto/'], outside: true },
   'cli/': {
@@ -109,18 +133,21 @@ function judgeImport(file: SourceFile, statement: Import, manifest: Manifest): s
   const folder = folderOf(file.path)
   const rule = importTable[folder] ?? everything
   const target = resolveImport(file.path, specifier, manifest)
-  if (target === undefined)
-    return file.isTest ? undefined : judgeOutside(statement, rule, file, manifest)
+  const isForTests = file.isTest || isTestSupport(file.path)
+  if (target === undefined) {
+    return isForTests ? undefined : judgeOutside(statement, rule, file, manifest)
+  }
+  if (isProduct(file.path) && isTestSupport(target)) return `${target} is for tests only`
   const toFolder = folderOf(target)
   if (toFolder === folder) return judgeInside(specifier, folder)
   if (specifier.startsWith('.') && !relativeAcrossFolders.includes(folder)) {
     return `'${specifier}' leaves ${folder}; across folders use the imports of package.json`
   }
-  if (file.isTest) return undefined
+  if (isForTests) return undefined
   const isBench = toFolder === 'bench/'
   if (isBench) return 'nobody imports bench'
   if (!rule.mayImport.some((allowed) => target.startsWith(allowed))) {
-    return `${folder || 'the root'} may not import ${target}; see the table in STYLE.md section 3`
+    return `${folder || 'the root'} may not import ${target}; see the layers in ARCHITECTURE.md`
   }
   if (!statement.typeOnly && rule.typesOnly?.includes(target) === true) {
     return `${folder} may import only types of ${target}: write "import type"`
@@ -146,47 +173,11 @@ function judgeOutside(
     return `'${specifier}': this folder imports neither Node's modules nor packages`
   if (specifier.startsWith('node:')) return undefined
   const name = specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/')
-  const isShipped =
-    !/^(scripts|bench|test-cluster|examples|proto\/generate)|\/random-\w+\.ts$/.test(file.path)
+  const isShipped = !/^(scripts|bench|test-cluster|examples|proto\/generate)/.test(file.path)
   if (!isShipped || statement.dynamic || statement.typeOnly) return undefined
   if (manifest.dependencies[name] !== undefined) return undefined
   return `'${name}' is not a dependency in package.json (Node's own modules begin with node:)`
 }
-
-// ------------------------------------------------------------------------------------------ cycles
-
-/** Cycles of modules that run; types are gone by then, and may refer to each other. */
-export function findCycles(tree: Tree): Finding[] {
-  const graph = new Map(
-    tree.files.map((file) => [
-      file.path,
-      file.imports
-        .filter((statement) => !statement.typeOnly && !statement.dynamic)
-        .flatMap((statement) => resolveImport(file.path, statement.specifier, tree.manifest) ?? []),
-    ]),
-  )
-  const findings: Finding[] = []
-  const done = new Set<string>()
-  const path: string[] = []
-  function visit(node: string): void {
-    const seenAt = path.indexOf(node)
-    if (seenAt !== -1) {
-      const cycle = [...path.slice(seenAt), node].join(' → ')
-      findings.push({ path: node, line: 1, message: `import cycle: ${cycle}` })
-      return
-    }
-    if (done.has(node)) return
-    done.add(node)
-    path.push(node)
-    for (const next of graph.get(node) ?? []) visit(next)
-    path.pop()
-  }
-  for (const node of graph.keys()) visit(node)
-  return findings
-}
-
-// --------------------------------------------------------------------------------------- dead
-//   files
 
 /** Files that no test, script or public face reaches, not even over others. */
 export function findDeadFiles(tree: Tree): Finding[] {

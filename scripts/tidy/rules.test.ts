@@ -5,10 +5,11 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { findDownloadAddresses } from './addresses.ts'
+import { findCycles } from './cycle-rules.ts'
 import { checkNamedFiles } from './document-rules.ts'
-import { checkImports, findCycles, findDeadFiles } from './import-rules.ts'
+import { checkImports, findDeadFiles } from './import-rules.ts'
 import * as shape from './shape-rules.ts'
-import { sourceFile, type Finding, type Manifest, type Tree } from './tree.ts'
+import { type Finding, type Manifest, sourceFile, type Tree } from './tree.ts'
 import { checkMarks, checkWords } from './word-rules.ts'
 
 const manifest: Manifest = {

@@ -75,6 +75,8 @@ export function checkLineLengths(file: SourceFile): Finding[] {
   return file.lines.flatMap((text, i) => {
     const length = text.length
     if (length <= lineLengthMax) return []
+    // The formatter never breaks the line that holds a test's title.
+    if (file.isTest && /^\s*(test|describe)\(['"`]/.test(text)) return []
     const message = `the line has ${length} characters, ${lineLengthMax} are allowed`
     return [{ path: file.path, line: i + 1, message }]
   })

@@ -1,8 +1,9 @@
 // Splits TypeScript into tokens, so that rules about words never look into comments, strings or
 // patterns. Owns: where a comment, string, template or regular expression ends.  Does not: parse;
 // there is no JSX.
-//   T1. Every character that is not white space belongs to exactly one token, or to template text.
-//   T2. Tokens come in the order of the text.
+//   TOKENIZER-1. Every character that is not white space belongs to exactly one token, or to
+//       template text.
+//   TOKENIZER-2. Tokens come in the order of the text.
 
 export type TokenKind = 'word' | 'number' | 'punctuator' | 'string' | 'template' | 'pattern'
 

@@ -4,8 +4,8 @@
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { findFunctions, type FunctionSpan } from './functions.ts'
-import { parseImports, type Import } from './imports.ts'
-import { tokenize, type Comment, type Token } from './tokens.ts'
+import { type Import, parseImports } from './imports.ts'
+import { type Comment, type Token, tokenize } from './tokens.ts'
 
 export interface TextFile {
   /** From the root, with `/`. */
@@ -91,6 +91,12 @@ export function isTest(path: string): boolean {
 /** Fixtures, models and generators. Product code never imports them. */
 export function isTestSupport(path: string): boolean {
   return path.includes('/testing/')
+}
+
+/** Code that users run, as opposed to tests, their support and development tools. */
+export function isProduct(path: string): boolean {
+  const isShipped = /^(base|raft|storage|engine|proto|sdk|cli|web)\//.test(path)
+  return isShipped && !isTest(path) && !isTestSupport(path) && !isGenerated(path)
 }
 
 export function isGenerated(path: string): boolean {

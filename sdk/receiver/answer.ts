@@ -1,7 +1,7 @@
 // What a handler gives back, as it is sent and stored.
 // Owns: that whatever a handler returned can be sent by any server.  Does not: send it.
-//   E9. A handler that returned has done the work, unless its answer has a status from 300 on: what
-//       of the answer can not be sent is left out, and told to `onError`.
+//   RECEIVER-9. A handler that returned has done the work, unless its answer has a status from 300
+//       on: what of the answer can not be sent is left out, and told to `onError`.
 
 import { apiLimits } from '../../proto/limits.ts'
 import { isAnswer, keptResultOf } from '../kept-result.ts'

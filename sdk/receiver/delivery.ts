@@ -1,7 +1,7 @@
 // What a handler is given.
 // Owns: the headers of schedd as values.  Does not: verify, answer (answer.ts).
 
-import { type HeaderSource, headerOf } from './headers.ts'
+import { headerOf, type HeaderSource } from './headers.ts'
 
 /** One attempt of a task, as it came by HTTP. */
 export interface Delivery {

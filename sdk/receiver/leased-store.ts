@@ -1,10 +1,10 @@
 // A dedupe store over anything that can change one record at once: Redis, a map, a table.
 // Owns: when a claim is renewed, given up and let go.  Does not: keep records (ClaimTable).
-//   E7. Whoever died at work is followed after `leaseMs`, by an attempt with the same token or a
-//       higher one. It can not know how far the dead one had come: only a store whose transaction
-//       holds the effects as well can (postgres-store.ts).
-//   E8. Whoever can not renew its claim is told to stop before another can follow it; if it does
-//       not, its answer is refused.
+//   RECEIVER-7. Whoever died at work is followed after `leaseMs`, by an attempt with the same token
+//       or a higher one. It can not know how far the dead one had come: only a store whose
+//       transaction holds the effects as well can (postgres-store.ts).
+//   RECEIVER-8. Whoever can not renew its claim is told to stop before another can follow it; if it
+//       does not, its answer is refused.
 
 import { monotonicMs } from '../clock.ts'
 import type { Claim, DedupeStore, Done, Result } from './store.ts'
@@ -147,7 +147,7 @@ class Lease {
       if (await table.renew({ ...held, leaseMs })) this.renewedMs = askedMs
       else if (this.timer !== undefined) this.lose()
     } catch {
-      // The next one may succeed; without one in time the claim is given up (E8).
+      // The next one may succeed; without one in time the claim is given up (RECEIVER-8).
     } finally {
       this.isAsking = false
     }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
+import { type Ask, suiteLeaseMs, testStore } from '../testing/store-suite.ts'
 import { leasedStore } from './leased-store.ts'
 import { memoryStore } from './memory-store.ts'
-import { type Ask, suiteLeaseMs, testStore } from '../testing/store-suite.ts'
 
 test('it is a store', async (t) => {
   const ask: Ask = (question, check) => t.test(question, check)

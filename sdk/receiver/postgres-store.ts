@@ -1,13 +1,13 @@
 // Remembers in PostgreSQL, in the transaction of the work itself: what the handler wrote, and that
 // it was done, are committed together or not at all. This is exactly once, whatever dies when.
 // Owns: the table, the transaction around a handler.  Does not: connect.
-//   E10. One transaction at a time works on a key: it holds a lock that ends with it, and with its
+//   RECEIVER-10. One transaction at a time works on a key: it holds a lock that ends with it, and
+//       with its
 //        connection if the receiver dies.
-//   E11. Work that was given up can write nothing more: its connection is closed.
+//   RECEIVER-11. Work that was given up can write nothing more: its connection is closed.
 
 import { borrow, checkedTable, oneAtATime, type PostgresClient } from './postgres-client.ts'
-import type { Claim, DedupeStore, Done, Result } from './store.ts'
-import { keepMsDefault } from './store.ts'
+import { type Claim, type DedupeStore, type Done, keepMsDefault, type Result } from './store.ts'
 
 export interface PostgresStoreOptions<Client extends PostgresClient> {
   /** A connection for one transaction: `() => pool.connect()`. */
@@ -137,7 +137,9 @@ class Transaction<Client extends PostgresClient> {
     return token > claim.token ? { type: 'STALE', token } : { type: 'BUSY' }
   }
 
-  /** Undoes the work and keeps its token (E4). False if the connection is not fit for more. */
+  /**
+   * Undoes the work and keeps its token (RECEIVER-4). False if the connection is not fit for more.
+   */
   async end(): Promise<boolean> {
     try {
       await this.client.query(

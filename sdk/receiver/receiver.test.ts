@@ -99,7 +99,7 @@ test('a handler gets what was sent, once; later attempts get its answer', async 
   }
 })
 
-test('a handler that returned has done the work, whatever it returned (E9)', async (t) => {
+test('a handler that returned has done the work, whatever it returned (RECEIVER-9)', async (t) => {
   const cycle: Record<string, unknown> = {}
   cycle['self'] = cycle
   const headers = { 'x-odd': 'a\nb', 'Content-Length': '7', Connection: 'close', 'x-fine': 'yes' }

@@ -1,9 +1,9 @@
 // A receiver of webhooks that does each thing once: verify, know it again, work, answer.
 // Owns: the order of these steps, and what the sender is told.  Does not: read from connections
 // (node-http.ts, fetch-http.ts), remember (the stores), sign.
-//   E5. Nothing of a request is looked at by a handler before its signature is found right.
-//   E6. A sender that gives up changes nothing: the work goes on, and its next attempt is answered
-//       with what it came to.
+//   RECEIVER-5. Nothing of a request is looked at by a handler before its signature is found right.
+//   RECEIVER-6. A sender that gives up changes nothing: the work goes on, and its next attempt is
+//       answered with what it came to.
 
 import {
   type Answer,

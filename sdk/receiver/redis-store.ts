@@ -1,7 +1,8 @@
 // Remembers in Redis, for any number of receivers: one hash for each key, changed by scripts.
 // Owns: the scripts and the names of keys.  Does not: connect (whoever has the client does), time
 // leases (leased-store.ts).
-//   E9. Only the clock of Redis says when a lease has ended: those of the receivers may differ.
+//   RECEIVER-9. Only the clock of Redis says when a lease has ended: those of the receivers may
+//       differ.
 
 import { type ClaimTable, leasedStore, type LeaseOptions } from './leased-store.ts'
 import { type DedupeStore, keepMsDefault } from './store.ts'

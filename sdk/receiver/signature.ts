@@ -1,13 +1,19 @@
 // Who sent a webhook, and that it came as it was sent: Standard Webhooks 1.0.0.
 // Owns: secrets as they are handed out (`whsec_`, `whpk_`), signatures, the age of a request.
 // Does not: read a request from a connection (raw-request.ts), remember ids (store.ts).
-//   E1. What is signed is the id, the time and the raw bytes of the body: text that was parsed and
-//       written again is another text.
+//   RECEIVER-1. What is signed is the id, the time and the raw bytes of the body: text that was
+//       parsed and written again is another text.
 
-import { createHmac, createPublicKey, createSecretKey, timingSafeEqual, verify } from 'node:crypto'
-import type { KeyObject } from 'node:crypto'
+import {
+  createHmac,
+  createPublicKey,
+  createSecretKey,
+  type KeyObject,
+  timingSafeEqual,
+  verify,
+} from 'node:crypto'
 import { wallMs } from '../clock.ts'
-import { type HeaderSource, headerOf } from './headers.ts'
+import { headerOf, type HeaderSource } from './headers.ts'
 
 export interface VerifierOptions {
   /**

@@ -1,8 +1,10 @@
 // What a receiver needs of the place where it remembers what was done.
 // Owns: the port between receiver and stores.  Does not: keep anything.
-//   E2. At most one attempt of a key works at a time, as far as its store can know who lives.
-//   E3. An answer that is final is remembered, and is the answer to every later attempt.
-//   E4. An attempt with a lower fencing token than one that was seen does not begin to work.
+//   RECEIVER-2. At most one attempt of a key works at a time, as far as its store can know who
+//       lives.
+//   RECEIVER-3. An answer that is final is remembered, and is the answer to every later attempt.
+//   RECEIVER-4. An attempt with a lower fencing token than one that was seen does not begin to
+//       work.
 
 /** One attempt that asks to work. */
 export interface Claim {

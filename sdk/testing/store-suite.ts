@@ -1,4 +1,5 @@
-// What every dedupe store has to do, as tests: E2 to E4 and E7, E8 of store.ts and leased-store.ts.
+// What every dedupe store has to do, as tests: RECEIVER-2 to RECEIVER-4 and RECEIVER-7, RECEIVER-8
+// of store.ts and leased-store.ts.
 // Owns: the questions.  Does not: know a store; each has a test file that asks them of it.
 
 import assert from 'node:assert/strict'

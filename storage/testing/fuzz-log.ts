@@ -8,8 +8,8 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { parseArgs } from 'node:util'
 import { systemClock } from '#base/clock'
-import type { RotKind, RotOutcome } from './log-rot.ts'
 import { count, type RotTally, runRotCases, tallyText } from './log-rot-cases.ts'
+import type { RotKind, RotOutcome } from './log-rot.ts'
 
 /** A worker reports after so many cases. */
 const casesPerReport = 500

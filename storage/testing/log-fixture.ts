@@ -6,11 +6,11 @@ import { basename } from 'node:path'
 import { type Clock, nextTurn, systemClock, type Timer } from '#base/clock'
 import { createPrng } from '#base/prng'
 import type { LogStore } from '#raft/host/ports'
+import { segmentSequence } from '../wal-format.ts'
+import { openWal, type WalOptions } from '../wal.ts'
 import { LogModel } from './memory-store.ts'
 import { type DiskImage, SimulatedDisk } from './simulated-files.ts'
 import { describeGroups, Workload } from './store-workload.ts'
-import { segmentSequence } from '../wal-format.ts'
-import { openWal, type WalOptions } from '../wal.ts'
 
 export const directory = '/log'
 export const growthBytes = 512

@@ -6,11 +6,11 @@ import type { GroupId } from '#base/brand'
 import { nextTurn } from '#base/clock'
 import { createPrng } from '#base/prng'
 import type { RecoveredGroup } from '#raft/host/ports'
+import { openWal, type WalOptions } from '../wal.ts'
 import { directory, HandClock } from './log-fixture.ts'
 import { LogModel } from './memory-store.ts'
 import { type DiskImage, SimulatedDisk } from './simulated-files.ts'
 import { describeGroups, Workload, type WorkloadOptions } from './store-workload.ts'
-import { openWal, type WalOptions } from '../wal.ts'
 
 export interface LogShape extends WorkloadOptions {
   readonly name: string

@@ -8,14 +8,14 @@
 // nothing valid is left behind them. Of a log that came to rest there are none.
 
 import { basename } from 'node:path'
-import { type GroupId, groupId, logIndex, term } from '#base/brand'
+import { groupId, type GroupId, logIndex, term } from '#base/brand'
 import type { Prng } from '#base/prng'
 import type { GroupWrite } from '#raft/host/ports'
+import { endMarkerName } from '../wal-end-marker.ts'
+import { openWal } from '../wal.ts'
 import { segmentsIn } from './log-fixture.ts'
 import { byGroup, type LogHistory } from './log-histories.ts'
 import { type DiskImage, SimulatedDisk } from './simulated-files.ts'
-import { openWal } from '../wal.ts'
-import { rollCallName } from '../wal-end-marker.ts'
 
 /** The files after the damage, and pages that can not be read. */
 export interface Rot {
@@ -162,7 +162,7 @@ function frameOffsets(bytes: Buffer): readonly number[] {
 export function drawRot(prng: Prng, history: RotPlace, kind: RotKind): Rot {
   const segments = segmentsIn(history.image)
   const isRollCall = prng.range(0, 20) === 0
-  const rollCalls = [...history.image.keys()].filter((path) => basename(path) === rollCallName)
+  const rollCalls = [...history.image.keys()].filter((path) => basename(path) === endMarkerName)
   return rotKinds[kind](prng, history, prng.pick(isRollCall ? rollCalls : segments))
 }
 

@@ -1,7 +1,7 @@
 // What raft/host asks of a log, drawn from a seed: rounds and releases that obey the rules of Raft.
 // Owns: the generator and the text form in which two logs are compared.  Does not: check anything.
 
-import { type GroupId, groupId, logIndex, nodeId, type Term, term } from '#base/brand'
+import { groupId, type GroupId, logIndex, nodeId, term, type Term } from '#base/brand'
 import type { Prng, Ratio } from '#base/prng'
 import type { Entry, EntryKind, HardState, SnapshotMeta } from '#raft/core'
 import type { GroupWrite, RecoveredGroup } from '#raft/host/ports'

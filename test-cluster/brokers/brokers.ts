@@ -2,8 +2,8 @@
 // Owns: the queues and streams that tests publish to, and reading them.  Does not: publish.
 
 import type { TestContext } from 'node:test'
-import type { BrokerCredential } from '#engine/delivery/brokers/publisher'
 import type { MessageDestination } from '#engine/delivery/attempt'
+import type { BrokerCredential } from '#engine/delivery/brokers/publisher'
 import { NoPackages } from '../servers/debian-packages.ts'
 import { startKafka } from '../servers/kafka.ts'
 import { startNats } from '../servers/nats.ts'

@@ -3,16 +3,16 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { MessageDestination } from '#engine/delivery/attempt'
 import { loadDriver } from '#engine/delivery/brokers/drivers'
 import {
   OpenError,
   type OutgoingMessage,
-  PublishError,
-  type PublishOutcome,
   type Publisher,
   type PublisherOptions,
+  PublishError,
+  type PublishOutcome,
 } from '#engine/delivery/brokers/publisher'
-import type { MessageDestination } from '#engine/delivery/attempt'
 import { freePorts } from '#engine/kernel/free-ports'
 import type { ServerProcess } from '../servers/server-process.ts'
 import {

@@ -3,10 +3,10 @@
 
 import type { TestContext } from 'node:test'
 import { systemClock } from '#base/clock'
+import type { AttemptReport, MessageAttempt, MessageDestination } from '#engine/delivery/attempt'
 import { loadDriver } from '#engine/delivery/brokers/drivers'
 import { MessageExecutor } from '#engine/delivery/brokers/message-executor'
 import type { BrokerCredential } from '#engine/delivery/brokers/publisher'
-import type { AttemptReport, MessageAttempt, MessageDestination } from '#engine/delivery/attempt'
 
 export interface TestConnection {
   readonly kind: MessageDestination['type']

@@ -3,7 +3,7 @@
 // key.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { type KafkaTopic, startKafkaAnswers } from '../servers/kafka-answers.ts'
 import { deliveryTo, told } from './delivery.ts'
 

@@ -2,7 +2,7 @@
 // every task fails while a server that takes messages is there.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { Redis } from 'ioredis'
 import { freePorts } from '#engine/kernel/free-ports'
 import { eventually } from '../cluster-fixture.ts'

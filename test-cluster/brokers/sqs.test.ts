@@ -3,8 +3,8 @@
 // its length.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
-import { type SqsServer, sqsKey, startSqs } from '../servers/sqs.ts'
+import { test, type TestContext } from 'node:test'
+import { sqsKey, type SqsServer, startSqs } from '../servers/sqs.ts'
 import { deliveryTo, told } from './delivery.ts'
 
 async function started(t: TestContext, options?: { readonly hasFairQueues: boolean }) {

@@ -1,14 +1,14 @@
 // What each kind of fault does to a cluster, how it ends, and what shows that it took effect.
 // Owns: the table.  Does not: know when (nemesis.ts).
 
-import type { Fault, FaultType } from './scenario.ts'
 import { damage, damageApart, lostDisk } from './harms/files.ts'
 import { churn } from './harms/leaders.ts'
 import { badLinks, cutDirections, flap, isolate } from './harms/links.ts'
 import { brokenDisk, clock, power, slowDisk } from './harms/machines.ts'
-import { moves } from './harms/replicas.ts'
 import { kill, restart, starve, stop, version } from './harms/processes.ts'
+import { moves } from './harms/replicas.ts'
 import type { Rig } from './rig.ts'
+import type { Fault, FaultType } from './scenario.ts'
 
 export interface Harm {
   /** Ends it. Answers with what shows that it took effect; undefined: nothing does. */

@@ -3,8 +3,6 @@
 // Owns: what arrived.  Does not: judge it.
 
 import type { Prng } from '#base/prng'
-import { epochMs } from '../sim/machine-clock.ts'
-import { type Arrival, type Manner, reportWithinMs } from '../sim/receivers.ts'
 import {
   type Answer,
   headerOf,
@@ -12,6 +10,8 @@ import {
   type Receiver,
   startReceiver,
 } from '../receiver.ts'
+import { epochMs } from '../sim/machine-clock.ts'
+import { type Arrival, type Manner, reportWithinMs } from '../sim/receivers.ts'
 import type { Recorder } from './recorder.ts'
 
 export interface TargetOptions {

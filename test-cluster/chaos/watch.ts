@@ -6,7 +6,7 @@ import type { GroupId } from '#base/brand'
 import { SchedulerClient } from '#sdk'
 import { EntryTimes } from '../sim/checkers/entry-times.ts'
 import { ReplicaChecker } from '../sim/checkers/replicas.ts'
-import { type Recorder } from './recorder.ts'
+import type { Recorder } from './recorder.ts'
 import { type Rig, shardCount } from './rig.ts'
 
 const lookEveryMs = 500

@@ -1,9 +1,10 @@
 // What Raft allows a leader and a follower to send, whether or not the core sends it.
 // Owns: those messages.  Does not: know which were sent.
-//   X11. Every append, heartbeat and acknowledgement that the core sends is among them, or does
+//   EXPLORE-11. Every append, heartbeat and acknowledgement that the core sends is among them, or
+//       does
 //        what some of them do one after the other; one that is not (a bug would do that) is kept.
 
-import { type LogIndex, logIndex, type NodeId, nodeId, term } from '#base/brand'
+import { logIndex, type LogIndex, nodeId, type NodeId, term } from '#base/brand'
 import type { AppendEntries, PeerMessage } from '../../raft/core/index.ts'
 import type { Raft } from '../../raft/core/raft.ts'
 

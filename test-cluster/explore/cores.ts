@@ -1,18 +1,18 @@
 // Every state in which one replica was ever seen, under a number, and what each input makes of it.
 // Owns: the numbers, and the memory of transitions: the core runs once for each state and input.
 // Does not: know what is under way (locals.ts), or which states occur together (explorer.ts).
-//   X7. A state is known by all fields of the replica, and by what it ever knew to be committed: by
-//       SHA-1 of that text, which no two of a few million texts share.
-//   X8. A state is brought to life by its inputs, from the start, on the real core. Where it came
-//       about by renaming the nodes of another one, that must lead to the same text: it shows that
-//       the core treats all nodes alike, which the reduction by symmetry rests on.
+//   EXPLORE-7. A state is known by all fields of the replica, and by what it ever knew to be
+//       committed: by SHA-1 of that text, which no two of a few million texts share.
+//   EXPLORE-8. A state is brought to life by its inputs, from the start, on the real core. Where it
+//       came about by renaming the nodes of another one, that must lead to the same text: it shows
+//       that the core treats all nodes alike, which the reduction by symmetry rests on.
 
 import { createHash } from 'node:crypto'
 import { assert } from '#base/assert'
 import { logIndex, nodeId, term } from '#base/brand'
 import { leaderMessages } from './any-flow.ts'
 import { termOfText } from './entry-text.ts'
-import { factsOf, type Facts } from './facts.ts'
+import { type Facts, factsOf } from './facts.ts'
 import { decodeInput, encodeInput, inputsMax } from './inputs.ts'
 import { Life, NotEnabled } from './life.ts'
 import { MessageTable } from './message-table.ts'
@@ -137,7 +137,7 @@ export class Cores {
     return new Life(this.#core, this.#scope, this.messages, self)
   }
 
-  /** Lives it again, input by input (X8). */
+  /** Lives it again, input by input (EXPLORE-8). */
   revive(id: number): Life {
     const inputs: number[] = []
     let at = id
@@ -154,7 +154,10 @@ export class Cores {
     const life = this.#newLife(renaming[this.at(at).self] as number)
     for (let i = inputs.length - 1; i >= 0; i--) life.take(inputs[i] as number)
     if (isRenamed) {
-      assert(this.#ids.get(this.#text(life, 0)) === id, 'the core treats all nodes alike (X8)')
+      assert(
+        this.#ids.get(this.#text(life, 0)) === id,
+        'the core treats all nodes alike (EXPLORE-8)',
+      )
     }
     return life
   }

@@ -5,16 +5,16 @@
 // A state of the group is three states of replicas and what is left of the budgets. What is under
 // way is all that the replicas ever sent, so it needs no place of its own. A step changes one
 // replica; that this is the step of the real core is looked up, not computed anew.
-//   X9. A scope is complete if its queue ran empty; else the share that was seen is named.
+//   EXPLORE-9. A scope is complete if its queue ran empty; else the share that was seen is named.
 
 import { assert, AssertionFailure } from '#base/assert'
+import { Cores, Violation } from './cores.ts'
 import { checkFacts, type Facts } from './facts.ts'
 import { encodeInput } from './inputs.ts'
-import { Cores, Violation } from './cores.ts'
 import { Locals } from './locals.ts'
 import { TripleTable } from './number-table.ts'
-import { cutsMax, Possibilities } from './possibilities.ts'
 import type { Core } from './open-core.ts'
+import { cutsMax, Possibilities } from './possibilities.ts'
 import type { Scope } from './scope.ts'
 
 export interface ExploreLimits {

@@ -3,8 +3,8 @@
 // Owns: one check each.  Does not: look at what a replica does by itself (raft/core/invariants.ts).
 
 import { assert } from '#base/assert'
-import type { Life } from './life.ts'
 import { entryText, termOfText } from './entry-text.ts'
+import type { Life } from './life.ts'
 
 /** A log as texts of its entries, from the first one on. */
 type Log = readonly number[]

@@ -1,7 +1,8 @@
 // One replica through its lives: the real core on its disk, and what it ever said and knew.
 // Owns: carrying out an input, whole or up to a crash.  Does not: choose inputs.
-//   X5. After an input the host has taken every output and applied what it was handed out.
-//   X6. What it sent, led and knew to be committed outlives its crashes: nobody can take it back.
+//   EXPLORE-5. After an input the host has taken every output and applied what it was handed out.
+//   EXPLORE-6. What it sent, led and knew to be committed outlives its crashes: nobody can take it
+//       back.
 
 import { assert } from '#base/assert'
 import { logIndex, nodeId, term } from '#base/brand'

@@ -2,11 +2,12 @@
 // Owns: which messages are forgotten.  Does not: run the core (cores.ts).
 // A message is under way from when it is sent, for ever: it may arrive never, once or as often as
 // it likes, in any order. So loss, repetition and reordering need no steps of their own.
-//   X10. A message is forgotten only if it can never again do anything that a refusal can not do:
+//   EXPLORE-10. A message is forgotten only if it can never again do anything that a refusal can
+//       not do:
 //        its receiver has a later term on its disk, and stale messages are at most refused.
 
 import type { PeerMessage } from '../../raft/core/index.ts'
-import { type CoreState, type Cores, type Effect } from './cores.ts'
+import type { Cores, CoreState, Effect } from './cores.ts'
 import { decodeInput, encodeInput } from './inputs.ts'
 import { NumberTable, TripleTable } from './number-table.ts'
 import type { Renaming } from './picture.ts'

@@ -5,7 +5,7 @@
 // Ends with 1 if something is violated, with 2 if a scope was not finished.
 
 import { parseArgs } from 'node:util'
-import { type ExploreResult, Explorer } from './explorer.ts'
+import { Explorer, type ExploreResult } from './explorer.ts'
 import { type Core, openCore } from './open-core.ts'
 import { scenarioOf } from './scenario.ts'
 import type { Scope } from './scope.ts'

@@ -3,8 +3,8 @@
 // A message is in the network once it was sent, for ever: it may arrive never, once or as often as
 // it likes, in any order. So loss, repetition and reordering need no steps of their own.
 
-import type { PeerMessage } from '../../raft/core/index.ts'
 import { nodeId } from '#base/brand'
+import type { PeerMessage } from '../../raft/core/index.ts'
 import { picture, type Renaming } from './picture.ts'
 
 /** The texts of what a snapshot stands for travel with the message, as its image would. */

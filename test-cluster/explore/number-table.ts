@@ -1,6 +1,6 @@
 // Open addressing on typed arrays: what a Map of numbers would be, at a quarter of its memory.
 // Owns: two tables. Does not: forget; nothing is taken out again.
-//   X4. Keys are compared whole: nothing is held for visited because of a hash.
+//   EXPLORE-4. Keys are compared whole: nothing is held for visited because of a hash.
 
 const fullAt = 0.7
 const free = -1

@@ -1,6 +1,7 @@
 // The core of Raft as it is, with its private names opened, so that a state can be read whole.
 // Owns: how it is loaded.  Does not: change what it does; `#name` becomes `private_name`, no more.
-//   X1. Every field is read: one that is added tomorrow is a part of the fingerprint by itself.
+//   EXPLORE-1. Every field is read: one that is added tomorrow is a part of the fingerprint by
+//       itself.
 // A function inside the core that lists its fields would forget the next one, and the explorer
 // would then take two states for one and miss what follows from the other.
 
@@ -48,7 +49,7 @@ async function load(): Promise<Core> {
     const player = await import('../../raft/core/testing/scenario-player.ts')
     const lines = await import('../../raft/core/testing/message-line.ts')
     const { PendingReads } = await import('../../raft/core/read-index.ts')
-    assert('private_registered' in new PendingReads(1), 'private names are open (X1)')
+    assert('private_registered' in new PendingReads(1), 'private names are open (EXPLORE-1)')
     return { core, replica, player, lines }
   } finally {
     hooks.deregister()

@@ -1,9 +1,10 @@
 // The whole state of one replica as a line of text: equal lines, equal states.
 // Owns: the walk over all fields, and how it reads with the nodes renamed.  Does not: know what
 // the fields mean, but for the names below.
-//   X2. Left out is only what can make no difference to what happens next, and is named here.
-//   X3. The picture under a renaming is the picture of the renamed replica: node ids are renamed
-//       wherever they stand, and lists that are ordered by node are ordered anew.
+//   EXPLORE-2. Left out is only what can make no difference to what happens next, and is named
+//       here.
+//   EXPLORE-3. The picture under a renaming is the picture of the renamed replica: node ids are
+//       renamed wherever they stand, and lists that are ordered by node are ordered anew.
 
 /** `renaming[id]` is the new id of a node; `renaming[0]` is 0, nobody. */
 export type Renaming = readonly number[]

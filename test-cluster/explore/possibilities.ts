@@ -1,6 +1,7 @@
 // What can happen next in a state of the group, and what of it is left in the budgets.
 // Owns: the inputs of each replica.  Does not: carry them out (cores.ts).
-//   X12. Timeouts come whenever they like, messages that were sent too; only what a scope counts is
+//   EXPLORE-12. Timeouts come whenever they like, messages that were sent too; only what a scope
+//       counts is
 //        bounded: terms, entries, crashes, reads, changes, compactions.
 
 import { encodeInput, type InputKind } from './inputs.ts'

@@ -1,5 +1,6 @@
 // A way to a violation as a scenario of raft/core/testdata, to be kept there once it is mended.
-// Owns: the lines.  Does not: find the way (explorer.ts), play it (raft/core/testing/scenario-player.ts).
+// Owns: the lines.  Does not: find the way (explorer.ts), play it
+// (raft/core/testing/scenario-player.ts).
 
 import type { Found } from './explorer.ts'
 import { decodeInput } from './inputs.ts'

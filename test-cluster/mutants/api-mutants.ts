@@ -5,7 +5,7 @@ import type { Mutant } from './mutant.ts'
 export const apiMutants: readonly Mutant[] = [
   {
     id: 'resume-token-ignored',
-    rule: 'EV2',
+    rule: 'EVENT-2',
     file: 'engine/api/events/event-watch.ts',
     find: 'const position = from.get(shard) ?? (await this.endOf(shard))',
     replace: 'const position = await this.endOf(shard)',
@@ -13,7 +13,7 @@ export const apiMutants: readonly Mutant[] = [
   },
   {
     id: 'resume-token-ahead',
-    rule: 'EV2',
+    rule: 'EVENT-2',
     file: 'engine/api/events/event-watch.ts',
     find: `    this.writing = this.writing.then(async () => {
       if (this.ended) return
@@ -26,7 +26,7 @@ export const apiMutants: readonly Mutant[] = [
   },
   {
     id: 'queue-removed-with-tasks',
-    rule: 'Y4',
+    rule: 'RESOURCE-4',
     file: 'engine/api/queues/queue-steps.ts',
     find: 'if (live > 0) {',
     replace: 'if (live < 0) {',
@@ -34,7 +34,7 @@ export const apiMutants: readonly Mutant[] = [
   },
   {
     id: 'workers-timed-by-the-wall',
-    rule: 'C3',
+    rule: 'CLOCK-3',
     file: 'engine/api/workers/gateway.ts',
     find: 'nowMs < lease.timeoutAtMs',
     replace: 'this.o.clock.wallMs() - worker.facts.connectedAtMs < 30_000',
@@ -42,7 +42,7 @@ export const apiMutants: readonly Mutant[] = [
   },
   {
     id: 'late-grant-given',
-    rule: 'K3',
+    rule: 'WORKER-3',
     file: 'engine/api/workers/gateway.ts',
     find: 'const lateShare = 0.25',
     replace: 'const lateShare = 0.5',
@@ -50,7 +50,7 @@ export const apiMutants: readonly Mutant[] = [
   },
   {
     id: 'slow-reader-filled',
-    rule: 'K1',
+    rule: 'WORKER-1',
     file: 'engine/api/workers/connected-worker.ts',
     find: 'this.isDraining || this.isBacklogged()',
     replace: 'this.isDraining',
@@ -58,7 +58,7 @@ export const apiMutants: readonly Mutant[] = [
   },
   {
     id: 'worker-session-too-short',
-    rule: 'K3',
+    rule: 'WORKER-3',
     file: 'engine/api/workers/session-life.ts',
     find: 'Math.ceil(ttlMs * 1.25) + 2 * clockLagMaxMs',
     replace: 'Math.ceil(ttlMs * 0.5)',
@@ -67,7 +67,7 @@ export const apiMutants: readonly Mutant[] = [
   },
   {
     id: 'heartbeat-promises-too-much',
-    rule: 'K3',
+    rule: 'WORKER-3',
     file: 'engine/api/workers/worker-service.ts',
     find: 'toDuration(silenceMs(lifeMs))',
     replace: 'toDuration(renewed.ttlMs * 3)',

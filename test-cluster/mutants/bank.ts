@@ -1,7 +1,9 @@
 // The bank of planted bugs: what one is, and how it gets into a text.
 // Owns: looking one up, and the rule that its place is found exactly once.
-//   B1. There is no switch in the code itself: a bug lives only in a process that asked for it.
-//   B2. A bug whose place is not found exactly once is stale, and everything is red until it fits.
+//   MUTANT-1. There is no switch in the code itself: a bug lives only in a process that asked for
+//       it.
+//   MUTANT-2. A bug whose place is not found exactly once is stale, and everything is red until it
+//       fits.
 
 import { apiMutants } from './api-mutants.ts'
 import { catalogMutants } from './catalog-mutants.ts'

@@ -5,7 +5,7 @@ import type { Mutant } from './mutant.ts'
 export const catalogMutants: readonly Mutant[] = [
   {
     id: 'sealed-for-anything',
-    rule: 'G4',
+    rule: 'EGRESS-4',
     file: 'engine/catalog/secrets/keyring.ts',
     find: 'return Buffer.from(name)',
     replace: 'return Buffer.alloc(name.length > 0 ? 0 : 1)',
@@ -14,7 +14,7 @@ export const catalogMutants: readonly Mutant[] = [
   },
   {
     id: 'old-secret-never-ends',
-    rule: 'G4',
+    rule: 'EGRESS-4',
     file: 'engine/catalog/secrets/secret-source.ts',
     find: 'kept.keys.filter(({ untilMs }) => untilMs > nowMs)',
     replace: 'kept.keys.filter(() => true)',
@@ -23,7 +23,7 @@ export const catalogMutants: readonly Mutant[] = [
   },
   {
     id: 'report-token-of-any-attempt',
-    rule: 'G6',
+    rule: 'EGRESS-6',
     file: 'engine/catalog/secrets/report-tokens.ts',
     find: 'timingSafeEqual(Buffer.from(macOf(hmac, `${key}/${token}`)), Buffer.from(mac))',
     replace: 'timingSafeEqual(Buffer.from(mac), Buffer.from(mac)) || hmac === undefined',

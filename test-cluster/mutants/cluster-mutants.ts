@@ -5,7 +5,7 @@ import type { Mutant } from './mutant.ts'
 export const clusterMutants: readonly Mutant[] = [
   {
     id: 'strangers-are-heard',
-    rule: 'BK5',
+    rule: 'BACKUP-5',
     file: 'engine/cluster/transport/peer-transport.ts',
     find: 'if (theirs === this.o.clusterId) return undefined',
     replace: 'if (theirs !== this.o.clusterId) return undefined',
@@ -14,7 +14,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'part-not-compared',
-    rule: 'BK3',
+    rule: 'BACKUP-3',
     file: 'engine/cluster/backup/backup-folder.ts',
     find: 'if (found[field] === part[field]) continue',
     replace: 'if (found[field] !== undefined) continue',
@@ -23,7 +23,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'manifest-not-checked',
-    rule: 'BK3',
+    rule: 'BACKUP-3',
     file: 'engine/cluster/backup/backup-folder.ts',
     find: 'if (crc !== crc32(JSON.stringify(body))) {',
     replace: 'if (crc === undefined) {',
@@ -32,7 +32,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'part-ends-early',
-    rule: 'BK3',
+    rule: 'BACKUP-3',
     file: 'engine/cluster/backup/part-file.ts',
     find: "if (bytesRead !== 0) throw flaw(path, 'something follows its end')",
     replace: "if (bytesRead < 0) throw flaw(path, 'something follows its end')",
@@ -66,7 +66,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'left-before-it-left',
-    rule: 'B9',
+    rule: 'TOPOLOGY-9',
     file: 'engine/cluster/membership/membership-driver.ts',
     find: "if (step.reason === 'settled') this.departures.settled(handle.id)",
     replace: 'this.departures.settled(handle.id)',
@@ -74,7 +74,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'mover-keeps-its-number',
-    rule: 'B10',
+    rule: 'TOPOLOGY-10',
     file: 'engine/cluster/metadata/moves.ts',
     find: '{ ...each, number: each.number + 1 }',
     replace: '{ ...each }',
@@ -82,7 +82,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'mover-begins-the-group',
-    rule: 'B10',
+    rule: 'TOPOLOGY-10',
     file: 'engine/cluster/metadata/moves.ts',
     find: 'next.push({ group, node, number: 1 })',
     replace: 'next.push({ group, node, number: 0 })',
@@ -90,7 +90,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'moved-onto-its-own-remains',
-    rule: 'B9',
+    rule: 'TOPOLOGY-9',
     file: 'engine/cluster/metadata/moves.ts',
     find: 'if (added.some((node) => hasTraceOf(state, { group, node }))) return refused(state)',
     replace: '',
@@ -98,7 +98,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'join-token-unread',
-    rule: 'B11',
+    rule: 'TOPOLOGY-11',
     file: 'engine/cluster/metadata/topology.ts',
     find: 'invited.secretHash === invitation.secretHash',
     replace: 'invited !== undefined',
@@ -106,7 +106,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'old-nodes-forgotten',
-    rule: 'B13',
+    rule: 'TOPOLOGY-13',
     file: 'engine/cluster/metadata/feature-levels.ts',
     find: '?.level ?? 0',
     replace: '?.level ?? commandLevel',
@@ -114,7 +114,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'founders-change',
-    rule: 'B14',
+    rule: 'TOPOLOGY-14',
     file: 'engine/cluster/metadata/moves.ts',
     find: 'if (known.some(({ group }) => group === first.group)) return known',
     replace: 'known = known.filter(({ group }) => group !== first.group)',
@@ -122,7 +122,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'gives-away-what-is-heard',
-    rule: 'B15',
+    rule: 'TOPOLOGY-15',
     file: 'engine/cluster/metadata/replacer.ts',
     find: 'if (isHeard || !hasMajority(facts)',
     replace: 'if (!hasMajority(facts)',
@@ -130,7 +130,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'cut-off-gives-away',
-    rule: 'B15',
+    rule: 'TOPOLOGY-15',
     file: 'engine/cluster/metadata/replacer.ts',
     find: 'if (2 * living.length <= all.length || ',
     replace: 'if (',
@@ -138,7 +138,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'two-replacements-at-once',
-    rule: 'B15',
+    rule: 'TOPOLOGY-15',
     file: 'engine/cluster/metadata/replacer.ts',
     find: '|| !areVoting(state, others)',
     replace: '',
@@ -146,7 +146,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'the-removed-vote',
-    rule: 'N5',
+    rule: 'NODE-5',
     file: 'engine/cluster/transport/peer-transport.ts',
     find: 'return farewell === undefined ? undefined : `node ${node} was ${farewell}`',
     replace: 'return undefined',
@@ -154,7 +154,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'farewell-forgotten',
-    rule: 'N5',
+    rule: 'NODE-5',
     file: 'engine/cluster/membership/removal-tombstone.ts',
     find: 'if (bytes !== undefined) throw',
     replace: 'if (false) throw',
@@ -162,7 +162,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'longest-log-goes-on',
-    rule: 'RC2',
+    rule: 'RECOVERY-2',
     file: 'engine/cluster/recovery/recovery-plan.ts',
     find: 'return terms || b.facts.last',
     replace: 'return b.facts.last',
@@ -170,7 +170,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'recovered-tail-dropped',
-    rule: 'RC3',
+    rule: 'RECOVERY-3',
     file: 'engine/cluster/recovery/force-recovery.ts',
     find: 'if (!isRaised) await applyAll(',
     replace: 'if (isRaised) await applyAll(',
@@ -178,7 +178,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'given-up-disk-welcome',
-    rule: 'B16',
+    rule: 'TOPOLOGY-16',
     file: 'engine/cluster/metadata/recovery.ts',
     find: 'const admissions = away.reduce(withoutData, state.admissions ?? [])',
     replace:
@@ -187,7 +187,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'refusal-not-noted',
-    rule: 'N2',
+    rule: 'NODE-2',
     file: 'engine/cluster/membership/admission.ts',
     find: 'if (readmit !== undefined) await noteRefusal(store)',
     replace: '',
@@ -195,7 +195,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'admitted-before-it-is-known',
-    rule: 'N2',
+    rule: 'NODE-2',
     file: 'engine/cluster/membership/admission.ts',
     find: '} else if (missing.length === 0) break',
     replace: '} else if (missing.length < peers.length) break',
@@ -203,7 +203,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'peer-known-until-restart',
-    rule: 'N2',
+    rule: 'NODE-2',
     file: 'engine/cluster/membership/admission.ts',
     find: `    await writeNumber(this.store, peerName(peer), incarnation)
     return incarnation`,
@@ -212,7 +212,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'lost-number-begun-again',
-    rule: 'N4',
+    rule: 'NODE-4',
     file: 'engine/cluster/membership/admission.ts',
     find: '    number: number - 1,',
     replace: '    number,',
@@ -220,7 +220,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'check-in-as-old',
-    rule: 'N2',
+    rule: 'NODE-2',
     file: 'engine/cluster/membership/admission-handler.ts',
     find: "const type = isNew ? 'ReadmitNode' : 'RecordNode'",
     replace: "const type = 'RecordNode'",
@@ -277,7 +277,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'unremembered-peer-stays',
-    rule: 'N2',
+    rule: 'NODE-2',
     file: 'engine/cluster/membership/admission.ts',
     find: 'remembered.catch(this.onFatal)',
     replace: 'remembered.catch(() => {})',
@@ -285,7 +285,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'late-readmission-counts',
-    rule: 'B8',
+    rule: 'TOPOLOGY-8',
     file: 'engine/cluster/metadata/topology.ts',
     find: 'if ((command.replaces ?? current) !== current) {',
     replace: 'if ((command.replaces ?? current) < 0) {',
@@ -293,7 +293,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'learner-promoted-behind',
-    rule: 'B6',
+    rule: 'TOPOLOGY-6',
     file: 'engine/cluster/membership/membership-step.ts',
     find: 'return peer?.recentActive === true && peer.match + promotionLagMax >= lastIndex',
     replace: 'return peer?.recentActive === true && peer.match >= 0',
@@ -301,7 +301,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'disk-failure-is-an-answer',
-    rule: 'S8',
+    rule: 'STORAGE-8',
     file: 'engine/cluster/router.ts',
     find: 'if (!(error instanceof StateDamageError || error instanceof DiskFailure)) throw error',
     replace: 'if (error !== undefined) throw error',

@@ -5,7 +5,7 @@ import type { Mutant } from './mutant.ts'
 export const deliveryMutants: readonly Mutant[] = [
   {
     id: 'credential-sent-anywhere',
-    rule: 'G5',
+    rule: 'EGRESS-5',
     file: 'engine/delivery/webhook/authentication.ts',
     find: 'allowedHosts.length > 0 &&',
     replace: 'allowedHosts.length > 64 &&',
@@ -14,7 +14,7 @@ export const deliveryMutants: readonly Mutant[] = [
   },
   {
     id: 'trust-comes-back',
-    rule: 'D3',
+    rule: 'LEADER-3',
     file: 'engine/delivery/lease-deadline.ts',
     find: 'if (!this.isHeld(nowMs)) Atomics.add(this.#cells, 1, 1n)',
     replace: '',
@@ -22,7 +22,7 @@ export const deliveryMutants: readonly Mutant[] = [
   },
   {
     id: 'sent-after-trust',
-    rule: 'D3',
+    rule: 'LEADER-3',
     file: 'engine/delivery/webhook/delivery.ts',
     find: 'if (!mayBeSent(this.attempt, this.owner.monotonicMs())) {',
     replace: 'if (this.attempt.token < 0) {',

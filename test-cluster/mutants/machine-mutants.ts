@@ -14,7 +14,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'first-key-has-all-turns',
-    rule: 'Q5',
+    rule: 'READY-5',
     file: 'engine/machine/fair-queue.ts',
     find: `    this.#ring.shift()
     this.#ring.push(member)
@@ -33,7 +33,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'stale-token-accepted',
-    rule: 'L4, S-07',
+    rule: 'LEASE-4, S-07',
     file: 'engine/machine/attempts.ts',
     find: 'held?.sessionId === command.sessionId && held.token === result.token',
     replace: 'held?.sessionId === command.sessionId',
@@ -41,7 +41,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'foreign-session-accepted',
-    rule: 'L4, S-07',
+    rule: 'LEASE-4, S-07',
     file: 'engine/machine/attempts.ts',
     find: 'held?.sessionId === command.sessionId && held.token === result.token',
     replace: 'held?.token === result.token',
@@ -49,7 +49,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'grant-before-due',
-    rule: 'A1',
+    rule: 'ATTEMPT-1',
     file: 'engine/machine/tasks.ts',
     find: 'return isWaiting(task) && task.nextAttemptAtMs <= clockMs',
     replace: 'return isWaiting(task)',
@@ -57,7 +57,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'retry-before-moved-time',
-    rule: 'A1, S-15',
+    rule: 'ATTEMPT-1, S-15',
     file: 'engine/machine/retry.ts',
     find: 'const atMs = Math.max(notBeforeMs, dueAtMs(task.definition))',
     replace: 'const atMs = notBeforeMs',
@@ -65,7 +65,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'at-most-once-repeated',
-    rule: 'A2',
+    rule: 'ATTEMPT-2',
     file: 'engine/machine/attempts.ts',
     find: `if (guarantee === 'AT_MOST_ONCE') return { again: false, reason: ifOnce }
 `,
@@ -74,7 +74,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'at-most-once-lost-repeated',
-    rule: 'A2',
+    rule: 'ATTEMPT-2',
     file: 'engine/machine/attempts.ts',
     find: `task.definition.guarantee === 'AT_MOST_ONCE'
       ?`,
@@ -127,7 +127,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'token-does-not-grow',
-    rule: 'L2',
+    rule: 'LEASE-2',
     file: 'engine/machine/grants.ts',
     find: 'const token = state.appliedIndex',
     replace: 'const token = 1_000_000 - state.appliedIndex',
@@ -135,7 +135,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'two-grants-one-token',
-    rule: 'L2',
+    rule: 'LEASE-2',
     file: 'engine/machine/grants.ts',
     find: `  if (lastToken === token) return false
 `,
@@ -254,7 +254,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'retention-by-lagging-clock',
-    rule: 'T1',
+    rule: 'TASK-1',
     file: 'engine/machine/state.ts',
     find: 'task.endedAtMs = Math.max(state.clockMs, state.atMs)',
     replace: 'task.endedAtMs = state.clockMs',
@@ -262,7 +262,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'loaded-row-lost',
-    rule: 'S-12, W7',
+    rule: 'S-12, WHEEL-7',
     file: 'engine/machine/write-behind.ts',
     find: `  const task = state.tasks.readMemory(row.key)
   return task === undefined || !isTimerOf(task, row)`,
@@ -271,7 +271,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'start-deadline-ignored',
-    rule: 'A1',
+    rule: 'ATTEMPT-1',
     file: 'engine/machine/grants.ts',
     find: `if (missedStart(task, state.clockMs)) {
     expireTask(state, task)
@@ -282,7 +282,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'callback-twice',
-    rule: 'K1',
+    rule: 'CALLBACK-1',
     file: 'engine/machine/ended.ts',
     find: `  ended.length = 0
 `,
@@ -291,7 +291,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'dedupe-key-free-too-soon',
-    rule: 'C1',
+    rule: 'DEDUPE-1',
     file: 'engine/machine/idempotency.ts',
     find: 'return claim.untilMs === 0 || claim.untilMs > state.clockMs ? claim : undefined',
     replace: 'return claim.untilMs > state.clockMs ? claim : undefined',
@@ -299,7 +299,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'begins-out-of-turn',
-    rule: 'O7',
+    rule: 'ORDER-7',
     file: 'engine/machine/grants.ts',
     find: '  if (isOutOfTurn(state, task, state.clockMs)) return false\n',
     replace: '',
@@ -308,7 +308,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'retries-forgotten-by-restarts',
-    rule: 'O8',
+    rule: 'ORDER-8',
     file: 'engine/machine/order-view.ts',
     find: 'if (turn.isBetween || row.dueMs < state.timers.boundMs)',
     replace: 'if (row.dueMs < state.timers.boundMs)',
@@ -317,7 +317,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'next-in-order-not-called',
-    rule: 'O7',
+    rule: 'ORDER-7',
     file: 'engine/machine/state.ts',
     find: '  callNext(state, wasOrder)\n',
     replace: '',
@@ -326,7 +326,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'debounced-state-retried',
-    rule: 'C1',
+    rule: 'DEDUPE-1',
     file: 'engine/machine/task-commands.ts',
     find: 'addExtra(t, { isReplaced: true, claim: undefined })',
     replace: 'addExtra(t, { claim: undefined })',
@@ -335,7 +335,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'receiver-dies-with-sender',
-    rule: 'L6',
+    rule: 'LEASE-6',
     file: 'engine/machine/attempts.ts',
     find: 't.lease = { ...lease, sessionId: noSession, deadlineMs, startedAtMs }',
     replace: 't.lease = { ...lease, deadlineMs, startedAtMs }',
@@ -344,7 +344,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'dead-letter-untold',
-    rule: 'K1',
+    rule: 'CALLBACK-1',
     file: 'engine/machine/callbacks.ts',
     find: 'if (event !== undefined && task.definition.extra !== undefined) tell(',
     replace: "if (event === 'SUCCESS' && task.definition.extra !== undefined) tell(",
@@ -352,7 +352,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'callbacks-tell-all-before',
-    rule: 'K1',
+    rule: 'CALLBACK-1',
     file: 'engine/machine/callbacks.ts',
     find: 'extra: { ...extra, cause: undefined } }',
     replace: 'extra }',
@@ -360,7 +360,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'run-end-untold',
-    rule: 'T3',
+    rule: 'TASK-3',
     file: 'engine/machine/ended.ts',
     find: '  if (task.origin?.run !== undefined) runEnded(state, task, task.origin.run)\n',
     replace: '',
@@ -368,7 +368,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'dedupe-window-by-lagging-clock',
-    rule: 'C1',
+    rule: 'DEDUPE-1',
     file: 'engine/machine/idempotency.ts',
     find: 'nowMs(state) + windowMs',
     replace: 'state.clockMs + windowMs',
@@ -376,7 +376,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'deleted-made-again',
-    rule: 'T4',
+    rule: 'TASK-4',
     file: 'engine/machine/task-commands.ts',
     find: '  if (wasMade(state, key, requestHash)) return ok(0, true)\n',
     replace: '',
@@ -384,7 +384,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'creations-forgotten',
-    rule: 'T4',
+    rule: 'TASK-4',
     file: 'engine/machine/state.ts',
     find: 'creationsUntilMs: meta.creationsUntilMs ?? 0',
     replace: 'creationsUntilMs: 0',
@@ -392,7 +392,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'end-frees-window',
-    rule: 'C1',
+    rule: 'DEDUPE-1',
     file: 'engine/machine/idempotency.ts',
     find: 'if (held?.task === task.key && held.untilMs === 0) removeClaim',
     replace: 'if (held?.task === task.key) removeClaim',
@@ -400,7 +400,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'end-frees-foreign-key',
-    rule: 'C1',
+    rule: 'DEDUPE-1',
     file: 'engine/machine/idempotency.ts',
     find: 'if (held?.task === task.key && held.untilMs === 0) removeClaim',
     replace: 'if (held?.untilMs === 0) removeClaim',
@@ -408,7 +408,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'redriven-onto-held-key',
-    rule: 'C1',
+    rule: 'DEDUPE-1',
     file: 'engine/machine/task-endings.ts',
     find: ' ?? claimRefusal(state, task)',
     replace: '',
@@ -426,8 +426,8 @@ export const machineMutants: readonly Mutant[] = [
     id: 'newest-request-forgotten',
     rule: 'request ids',
     file: 'engine/machine/state.ts',
-    find: 'return [...marks, mark].slice(-limits.requestMarksMax)',
-    replace: 'return [...marks, mark].slice(0, limits.requestMarksMax)',
+    find: 'return [...marks, mark].slice(-limits.idempotencyRecordsMax)',
+    replace: 'return [...marks, mark].slice(0, limits.idempotencyRecordsMax)',
     harm: 'on a task that was changed often a repeated change is done twice',
   },
   {
@@ -442,7 +442,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'redrive-without-attempts',
-    rule: 'T1',
+    rule: 'TASK-1',
     file: 'engine/machine/task-endings.ts',
     find: 'attemptsBefore: t.attemptCount',
     replace: 'attemptsBefore: 0',
@@ -450,7 +450,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'expired-in-time',
-    rule: 'A1',
+    rule: 'ATTEMPT-1',
     file: 'engine/machine/grants.ts',
     find: 'if (task !== undefined && missedStart(task, state.clockMs)) {',
     replace: "if (task?.state === 'PENDING') {",
@@ -458,7 +458,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'start-deadline-at-retry',
-    rule: 'A1',
+    rule: 'ATTEMPT-1',
     file: 'engine/machine/tasks.ts',
     find: "if (startDeadlineMs === 0 || task.state !== 'PENDING') return false",
     replace: 'if (startDeadlineMs === 0) return false',
@@ -474,7 +474,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'cancelled-stays-held',
-    rule: 'Q4',
+    rule: 'READY-4',
     file: 'engine/machine/ready.ts',
     find: `    this.#taken.delete(key)
     this.leave(key)`,
@@ -484,7 +484,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'due-row-left-behind',
-    rule: 'T2',
+    rule: 'TASK-2',
     file: 'engine/machine/overlay.ts',
     find: 'if (!isSameRow(change.removeDue, change.putDue)) continue',
     replace:
@@ -494,7 +494,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'flush-writes-later-records',
-    rule: 'O5',
+    rule: 'OVERLAY-5',
     file: 'engine/machine/overlay.ts',
     find: 'if (frozen?.record === record) frozen.record = { ...record }',
     replace: '',
@@ -512,7 +512,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'cancel-of-running-ignored',
-    rule: 'T1',
+    rule: 'TASK-1',
     file: 'engine/machine/task-commands.ts',
     find: "  const { requestHash: hash, reason = '' } = command\n  return inFlight",
     replace: `  const { requestHash: hash, reason = '' } = command
@@ -523,7 +523,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'redrive-of-before',
-    rule: 'T1',
+    rule: 'TASK-1',
     file: 'engine/machine/task-endings.ts',
     find: '{ ...(command.definition ?? task.definition), fireAtMs }',
     replace: '{ ...task.definition, fireAtMs }',
@@ -547,7 +547,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'callback-by-shard-clock',
-    rule: 'K1',
+    rule: 'CALLBACK-1',
     file: 'engine/machine/callbacks.ts',
     find: 'fireAtMs: atMs }',
     replace: 'fireAtMs: state.clockMs }',
@@ -556,7 +556,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'retry-loses-its-place',
-    rule: 'O8',
+    rule: 'ORDER-8',
     file: 'engine/machine/order.ts',
     find: 'if (row.extra.turn.isBetween || row.dueMs <= clockMs) return row',
     replace: 'if (row.dueMs <= clockMs) return row',
@@ -565,7 +565,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'taken-over-and-sent-again',
-    rule: 'L6',
+    rule: 'LEASE-6',
     file: 'engine/machine/attempts.ts',
     find: 't.lease = { ...lease, sessionId: noSession, deadlineMs, startedAtMs }',
     replace: 't.lease = { ...lease, deadlineMs, startedAtMs }',

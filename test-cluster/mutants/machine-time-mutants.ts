@@ -5,7 +5,7 @@ import type { Mutant } from './mutant.ts'
 export const machineTimeMutants: readonly Mutant[] = [
   {
     id: 'clock-goes-back',
-    rule: 'W1',
+    rule: 'WHEEL-1',
     file: 'engine/machine/clock.ts',
     find: 'const jumpMs = Math.max(0, command.clockMs - state.clockMs)',
     replace: 'const jumpMs = command.clockMs - state.clockMs',
@@ -38,7 +38,7 @@ export const machineTimeMutants: readonly Mutant[] = [
   },
   {
     id: 'upkeep-unbounded',
-    rule: 'W4',
+    rule: 'WHEEL-4',
     file: 'engine/machine/clock.ts',
     find: 'if (actOn(state, row)) state.upkeepLeft -= 1',
     replace: 'actOn(state, row)',
@@ -46,7 +46,7 @@ export const machineTimeMutants: readonly Mutant[] = [
   },
   {
     id: 'slot-order-firing',
-    rule: 'W3',
+    rule: 'WHEEL-3',
     file: 'engine/machine/timing-wheel.ts',
     find: 'if (number < last) {',
     replace: 'if (number < 0) {',
@@ -54,7 +54,7 @@ export const machineTimeMutants: readonly Mutant[] = [
   },
   {
     id: 'late-timers-last',
-    rule: 'W3',
+    rule: 'WHEEL-3',
     file: 'engine/machine/timing-wheel.ts',
     find: 'return run === none || this.#isBefore(late, run) ? late : run',
     replace: 'return run === none ? late : run',
@@ -62,7 +62,7 @@ export const machineTimeMutants: readonly Mutant[] = [
   },
   {
     id: 'window-edge-lost',
-    rule: 'W6',
+    rule: 'WHEEL-6',
     file: 'engine/machine/timers.ts',
     find: 'if (row.dueMs >= this.#loadedUntilMs && row.dueMs < this.#boundMs)',
     replace: 'if (row.dueMs > this.#loadedUntilMs && row.dueMs < this.#boundMs)',
@@ -70,7 +70,7 @@ export const machineTimeMutants: readonly Mutant[] = [
   },
   {
     id: 'template-of-before',
-    rule: 'J5',
+    rule: 'SCHEDULE-5',
     file: 'engine/machine/schedule-commands.ts',
     find: '    s.template = template\n',
     replace: '',
@@ -79,7 +79,7 @@ export const machineTimeMutants: readonly Mutant[] = [
   },
   {
     id: 'pause-forgotten-on-resume',
-    rule: 'J5',
+    rule: 'SCHEDULE-5',
     file: 'engine/machine/schedule-commands.ts',
     find: 'pauses: catchUp ? life.pauses : withSpan(life.pauses, span)',
     replace: 'pauses: life.pauses',
@@ -88,7 +88,7 @@ export const machineTimeMutants: readonly Mutant[] = [
   },
   {
     id: 'one-run-too-many',
-    rule: 'J1',
+    rule: 'SCHEDULE-1',
     file: 'engine/machine/schedule-runs.ts',
     find: 'const isFree = life.runningCount < life.policy.concurrentRunsMax',
     replace: 'const isFree = life.runningCount <= life.policy.concurrentRunsMax',
@@ -97,7 +97,7 @@ export const machineTimeMutants: readonly Mutant[] = [
   },
   {
     id: 'backfill-passes-skipped',
-    rule: 'J10',
+    rule: 'SCHEDULE-10',
     file: 'engine/machine/schedule-runs.ts',
     find: "existing === undefined || (run.source === 'BACKFILL' && existing.state",
     replace: "existing === undefined || (run.source === 'MANUAL' && existing.state",

@@ -9,7 +9,7 @@ export interface Mutant {
    */
   readonly rule: string
   readonly file: string
-  /** Stands exactly once in the file (B2). */
+  /** Stands exactly once in the file (MUTANT-2). */
   readonly find: string
   readonly replace: string
   /** What it would mean for a user. */

@@ -23,7 +23,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'restored-under-the-old-name',
-    rule: 'BK5',
+    rule: 'BACKUP-5',
     file: 'engine/node/restore-backup.ts',
     find: 'if (cluster.name === manifest.clusterName) {',
     replace: 'if (false as boolean) {',
@@ -32,7 +32,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'half-restored-starts',
-    rule: 'BK8',
+    rule: 'BACKUP-8',
     file: 'engine/node/open-node.ts',
     find: '    assertRestored(store)\n',
     replace: '',
@@ -41,7 +41,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'one-clock-judges',
-    rule: 'C4',
+    rule: 'CLOCK-4',
     file: 'engine/node/clock-health.ts',
     find: 'if (side.length < majority) continue',
     replace: 'if (side.length === 0) continue',
@@ -50,9 +50,9 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'attempts-by-own-clock',
-    rule: 'C3',
+    rule: 'CLOCK-3',
     file: 'engine/node/node.ts',
-    find: 'const { config, doors, connections, keptClock: clock } = this',
+    find: 'const { config, doors, connections, quorumBoundedClock: clock } = this',
     replace: 'const { config, doors, connections, clock } = this',
     harm: 'receivers refuse what a node with a wrong clock has signed',
     noticedBy: 'test-cluster/sim/simulation.test.ts',
@@ -68,7 +68,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'leaving-replica-ended',
-    rule: 'B9',
+    rule: 'TOPOLOGY-9',
     file: 'engine/node/replica-manager.ts',
     find: '=== true || isLeaving(state, { group, node })',
     replace: '=== true',
@@ -76,7 +76,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'late-founder-alone',
-    rule: 'B14',
+    rule: 'TOPOLOGY-14',
     file: 'engine/node/replica-manager.ts',
     find: 'membershipOf(known.founders)',
     replace: 'membershipOf(nodes)',
@@ -84,7 +84,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'old-directory-dismisses',
-    rule: 'B9',
+    rule: 'TOPOLOGY-9',
     file: 'engine/node/replica-manager.ts',
     find: 'const isSure = this.isConfirmed',
     replace: 'const isSure = true',
@@ -133,7 +133,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'lone-shard-hurries',
-    rule: 'B11',
+    rule: 'TOPOLOGY-11',
     file: 'engine/node/leaderships.ts',
     find: 'if (applied === lastIndex) for',
     replace: 'for',
@@ -193,7 +193,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'state-failure-goes-on',
-    rule: 'S8',
+    rule: 'STORAGE-8',
     file: 'engine/node/node.ts',
     find: 'if (this.store.failure !== undefined) return this.fatal(this.store.failure)',
     replace: '',
@@ -202,7 +202,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'surplus-trusted-from-answer',
-    rule: 'E3',
+    rule: 'STEAL-3',
     file: 'engine/node/work-stealer.ts',
     find: 'session.renewed(askedAtMs)',
     replace: 'session.renewed(clock.monotonicMs())',
@@ -210,7 +210,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'lost-answer-forgotten',
-    rule: 'E2',
+    rule: 'STEAL-2',
     file: 'engine/node/work-stealer.ts',
     find: "if (error.tryAgain === 'sameRequestId') this.doubts.add(group)",
     replace: "if (error.tryAgain === 'sameRequestId') this.doubts.delete(group)",
@@ -218,7 +218,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'late-answer-begun',
-    rule: 'E2',
+    rule: 'STEAL-2',
     file: 'engine/node/work-stealer.ts',
     find: 'if (session.settledCount === settledCount) {',
     replace: 'if (session.settledCount >= settledCount) {',
@@ -226,7 +226,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'others-before-own',
-    rule: 'E4',
+    rule: 'STEAL-4',
     file: 'engine/node/work-stealer.ts',
     find: 'if (isBusy()) return 0',
     replace: '',
@@ -234,7 +234,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'result-elsewhere-forgotten',
-    rule: 'E1',
+    rule: 'STEAL-1',
     file: 'engine/node/node-executor.ts',
     find: 'session.reported(report, undefined)',
     replace: 'session.reported(report, [])',

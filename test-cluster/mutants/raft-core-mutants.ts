@@ -454,7 +454,7 @@ export const raftCoreMutants: readonly Mutant[] = [
     // Neither half of the question that is asked of each alone: who is replicated to and holds less
     // than the log has something under way, and who has nothing under way holds all.
     id: 'sleeps-while-behind',
-    rule: 'H5',
+    rule: 'HOST-5',
     file: 'raft/core/quiescence.ts',
     find: 'return leadership.peers.every((peer) => peer.node === raft.self || hasAll(raft, peer))',
     replace: 'return hasAll(raft, leadership.peer(raft.self) as Progress)',
@@ -462,7 +462,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'sleeps-on-uncommitted',
-    rule: 'H6',
+    rule: 'HOST-6',
     file: 'raft/core/quiescence.ts',
     find: 'if (log.committed !== lastIndex || log.applied !== lastIndex) return false',
     replace: 'if (log.applied > lastIndex) return false',
@@ -470,7 +470,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'wakes-with-a-fresh-timer',
-    rule: 'H6',
+    rule: 'HOST-6',
     file: 'raft/core/follower.ts',
     find: 'raft.electionElapsed = slept ?? raft.electionElapsed + 1',
     replace: 'raft.electionElapsed = slept === undefined ? raft.electionElapsed + 1 : 0',
@@ -478,7 +478,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'waking-leader-says-nothing',
-    rule: 'H8',
+    rule: 'HOST-8',
     file: 'raft/core/leader.ts',
     find: 'if (!isDue && slept === undefined) return',
     replace: 'if (!isDue) return',

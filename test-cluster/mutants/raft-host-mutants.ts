@@ -5,7 +5,7 @@ import type { Mutant } from './mutant.ts'
 export const raftHostMutants: readonly Mutant[] = [
   {
     id: 'dead-leader-waited-for',
-    rule: 'H10',
+    rule: 'HOST-10',
     file: 'raft/host/host.ts',
     find: 'if (isRefused) this.runner.guard(',
     replace: 'if (isRefused && node === 0) this.runner.guard(',
@@ -34,7 +34,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'wrong-entry-acknowledged',
-    rule: 'H3',
+    rule: 'HOST-3',
     file: 'raft/host/pending.ts',
     find: "else if (first.term === term) first.settle({ type: 'applied', index, result })",
     replace: "else if (first.term <= term) first.settle({ type: 'applied', index, result })",
@@ -42,7 +42,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'unknown-told-as-dropped',
-    rule: 'H3',
+    rule: 'HOST-3',
     file: 'raft/host/pending.ts',
     find: `assert(overtaken.term < term, 'an index is proposed once per term')
       overtaken.settle({ type: 'unknown' })`,
@@ -116,7 +116,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'beat-forgotten-when-full',
-    rule: 'H4',
+    rule: 'HOST-4',
     file: 'raft/host/outgoing.ts',
     find: `      this.sendBeat(node, gathered)
       gathered = undefined`,
@@ -142,7 +142,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'resume-begins-anew',
-    rule: 'H9',
+    rule: 'HOST-9',
     file: 'raft/host/snapshots.ts',
     find: 'const stream = { ...head, first, chunks: cut.chunks(first) }',
     replace: 'const stream = { ...head, first: 0, chunks: cut.chunks(0) }',
@@ -150,7 +150,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'snapshot-of-deposed-leader',
-    rule: 'H9',
+    rule: 'HOST-9',
     file: 'raft/host/snapshots.ts',
     find: 'if (stream.term < group.core.term) return refused',
     replace: '',
@@ -168,7 +168,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'sleeps-through-leader-death',
-    rule: 'H6',
+    rule: 'HOST-6',
     file: 'raft/host/quiescence.ts',
     find: 'if (this.silentTicks(group) >= this.o.electionTicks) this.rouse(group)',
     replace: 'if (this.silentTicks(group) < 0) this.rouse(group)',
@@ -176,7 +176,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'sleeps-under-old-term',
-    rule: 'H6',
+    rule: 'HOST-6',
     file: 'raft/host/quiescence.ts',
     find: 'if (core.term !== note.term || core.lastIndex !== note.index) return',
     replace: 'if (core.lastIndex !== note.index) return',
@@ -184,7 +184,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'sleeps-under-anybody',
-    rule: 'H6',
+    rule: 'HOST-6',
     file: 'raft/host/quiescence.ts',
     find: 'core.leader === 0 || nodeOf(core.leader) !== from) return',
     replace: 'core.leader === 0) return',
@@ -192,7 +192,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'leader-sleeps-alone',
-    rule: 'H7',
+    rule: 'HOST-7',
     file: 'raft/host/quiescence.ts',
     find: 'return this.silentTicks(group) < this.o.electionTicks',
     replace: 'return true',
@@ -200,7 +200,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'proposal-does-not-wake',
-    rule: 'H8',
+    rule: 'HOST-8',
     file: 'raft/host/host.ts',
     find: `        sleep.rouse(group)
         group.queueProposal`,
@@ -209,7 +209,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'message-does-not-wake',
-    rule: 'H8',
+    rule: 'HOST-8',
     file: 'raft/host/host.ts',
     find: 'if (!isRoutine(group, message)) this.sleep.rouse(group)',
     replace: 'if (isRoutine(group, message)) this.sleep.rouse(group)',
@@ -217,7 +217,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'broken-link-does-not-wake',
-    rule: 'H8',
+    rule: 'HOST-8',
     file: 'raft/host/quiescence.ts',
     find: 'if (group.isAsleep && countsOn(group, node)) this.rouse(group)',
     replace: 'if (group.isAsleep && node < 0 && countsOn(group, node)) this.rouse(group)',

@@ -5,7 +5,7 @@ import type { Mutant } from './mutant.ts'
 export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'shares-of-others-forgotten',
-    rule: 'B2',
+    rule: 'LIMIT-2',
     file: 'engine/scheduler/limits/rate-limiter.ts',
     find: '      if (id !== shard) others += Math.max(share, used)\n',
     replace: '',
@@ -13,7 +13,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'new-bank-gives-at-once',
-    rule: 'B3',
+    rule: 'LIMIT-3',
     file: 'engine/scheduler/limits/rate-limiter.ts',
     find: '    if (nowMs - this.bornMs < validMs + graceMs) return asking.used\n',
     replace: '',
@@ -21,7 +21,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'rate-begins-anew',
-    rule: 'B14',
+    rule: 'LIMIT-14',
     file: 'engine/scheduler/limits/rate-limiter.ts',
     find: '    this.goOn(place, ask.growsForMs ?? 0, nowMs)\n',
     replace: '',
@@ -30,7 +30,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'tokens-not-taken',
-    rule: 'B4',
+    rule: 'LIMIT-4',
     file: 'engine/scheduler/limits/grant-limits.ts',
     find: '      hand.tokens -= 1\n',
     replace: '',
@@ -38,7 +38,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'rest-stays-with-one',
-    rule: 'B2',
+    rule: 'LIMIT-2',
     file: 'engine/scheduler/limits/rate-limiter.ts',
     find: 'const rank = (at + turn) % demands.length',
     replace: 'const rank = at',
@@ -46,7 +46,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'bank-of-before',
-    rule: 'B3',
+    rule: 'LIMIT-3',
     file: 'engine/scheduler/limits/rate-limiter-home.ts',
     find: '    this.bank = undefined\n',
     replace: '',
@@ -54,7 +54,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'first-places-only',
-    rule: 'B4',
+    rule: 'LIMIT-4',
     file: 'engine/scheduler/limits/grant-limits.ts',
     find: '        this.inHand.delete(place)\n        this.inHand.set(place, hand)\n',
     replace: '',
@@ -62,7 +62,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'gates-take-as-they-open',
-    rule: 'D9',
+    rule: 'LEADER-9',
     file: 'engine/scheduler/start-conditions.ts',
     find: '      const place = gate.placeFor(task, asOfMs)\n',
     replace: '      const place = gate.placeFor(task, asOfMs)\n      gate.pass?.(task, asOfMs)\n',
@@ -70,7 +70,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'dead-host-waited-for',
-    rule: 'B11',
+    rule: 'LIMIT-11',
     file: 'engine/scheduler/limits/wait-timeouts.ts',
     find: 'const startMs = isUntried ? dueMs + startDeadlineMs : Infinity',
     replace: 'const startMs = Infinity',
@@ -78,7 +78,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'slow-host-given-up',
-    rule: 'B11',
+    rule: 'LIMIT-11',
     file: 'engine/scheduler/limits/wait-timeouts.ts',
     find: "(trouble !== '' && isTooOld(task, asOfMs))",
     replace: 'isTooOld(task, asOfMs)',
@@ -86,7 +86,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'old-before-the-wait',
-    rule: 'B11',
+    rule: 'LIMIT-11',
     file: 'engine/scheduler/limits/wait-timeouts.ts',
     find: 'ageMs >= asOfMs ? ageMs : asOfMs + retry.maxAgeMs',
     replace: 'ageMs',
@@ -94,7 +94,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'turns-passed-at-a-host',
-    rule: 'B15',
+    rule: 'LIMIT-15',
     file: 'engine/scheduler/limits/resource-queues.ts',
     find: 'if (hasRoom && !this.wouldOvertake(task, place, ready)) return undefined',
     replace: 'if (hasRoom) return undefined',
@@ -102,7 +102,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'taken-over-fills-the-host',
-    rule: 'B12',
+    rule: 'LIMIT-12',
     file: 'engine/scheduler/limits/resource-queues.ts',
     find: 'if (!machine.isTakenOver(task)) continue',
     replace: 'continue',
@@ -111,7 +111,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'key-deaf-to-throttling',
-    rule: 'B13',
+    rule: 'LIMIT-13',
     file: 'engine/scheduler/limits/resource-queues.ts',
     find: "return sign === 'SILENT' ? 'NONE' : sign",
     replace: "return sign === 'SILENT' || sign === 'THROTTLED' ? 'NONE' : sign",
@@ -137,7 +137,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'catchup-unbounded',
-    rule: 'J6',
+    rule: 'SCHEDULE-6',
     file: 'engine/scheduler/schedules/schedule-steps.ts',
     find: 'return this.newest(windowFromMs, missedUntilMs, catchupRunsMax) ?? missedUntilMs',
     replace: 'return windowFromMs',
@@ -154,7 +154,7 @@ export const schedulerMutants: readonly Mutant[] = [
   // --------------------------------------------------------------------------------------- leases
   {
     id: 'slow-leap-unseen',
-    rule: 'D5',
+    rule: 'LEADER-5',
     file: 'engine/scheduler/clock-jumps.ts',
     find: 'leastMs: Math.min(leaps.leastMs, leadMs) }',
     replace: 'leastMs: leadMs }',
@@ -162,7 +162,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'drift-spares-for-ever',
-    rule: 'D5',
+    rule: 'LEADER-5',
     file: 'engine/scheduler/clock-jumps.ts',
     find: 'if (reading.atMs - leaps.sinceMs < lifeMs) {',
     replace: 'if (lifeMs > 0) {',
@@ -170,7 +170,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'standing-clock-forgotten',
-    rule: 'D5',
+    rule: 'LEADER-5',
     file: 'engine/scheduler/leader-scheduler.ts',
     find: 'plan.leaps = noted(this.leaps, reading, this.lifeMs)',
     replace: '',
@@ -178,7 +178,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'sparing-lost-with-entry',
-    rule: 'D5',
+    rule: 'LEADER-5',
     file: 'engine/scheduler/leader-scheduler.ts',
     find: 'plan.leaps = leaps\n    return spares',
     replace: 'this.leaps = leaps\n    return spares',
@@ -204,7 +204,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'clock-leap-ends-sessions',
-    rule: 'D5',
+    rule: 'LEADER-5',
     file: 'engine/scheduler/clock-jumps.ts',
     find: 'const spares = lostMs > lossMaxMs',
     replace: 'const spares = false',
@@ -227,7 +227,7 @@ export const schedulerMutants: readonly Mutant[] = [
     id: 'poison-schedule',
     rule: 'S-04',
     file: 'engine/scheduler/schedules/schedule-driver.ts',
-    find: 'this.putAside({ key, version, error })',
+    find: 'this.moveToQuarantine({ key, version, error })',
     replace: 'throw cause',
     harm: 'one schedule that can not be evaluated stops all others',
   },
@@ -274,7 +274,7 @@ export const schedulerMutants: readonly Mutant[] = [
     // Not at the place where the duties start what was granted: a task whose grant was refused has
     // no lease of this session that nothing runs under, so nothing would start there either.
     id: 'foreign-lease-started',
-    rule: 'D2, S-06',
+    rule: 'LEADER-2, S-06',
     file: 'engine/scheduler/executor-session.ts',
     find: 'if (lease === undefined || lease.sessionId !== this.sessionId) return',
     replace: 'if (lease === undefined) return',
@@ -306,7 +306,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'trust-outlives-session',
-    rule: 'D3',
+    rule: 'LEADER-3',
     file: 'engine/scheduler/executor-session.ts',
     find: 'const trustMs = (this.ttlMs - clockLagMaxMs) * 0.89',
     replace: 'const trustMs = this.ttlMs * 2',
@@ -314,7 +314,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'trust-from-answer',
-    rule: 'D3',
+    rule: 'LEADER-3',
     file: 'engine/scheduler/executor-session.ts',
     find: 'if (report.renews && outcomes.at(-1)?.ok === true) this.renewed(report.atMonotonicMs)',
     replace:
@@ -324,7 +324,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'starts-without-trust',
-    rule: 'D3',
+    rule: 'LEADER-3',
     file: 'engine/scheduler/executor-session.ts',
     find: 'if (!this.trust.isHeld(this.clock.monotonicMs())) {',
     replace: 'if (this.clock.monotonicMs() < 0) {',
@@ -349,7 +349,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'fast-clock-decides',
-    rule: 'C1',
+    rule: 'CLOCK-1',
     file: 'engine/scheduler/clock-quorum.ts',
     find: 'return Math.floor(walls[majority - 1] as number)',
     replace: 'return Math.floor(walls[0] as number)',
@@ -357,7 +357,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'no-majority-of-clocks',
-    rule: 'C2',
+    rule: 'CLOCK-2',
     file: 'engine/scheduler/clock-quorum.ts',
     find: 'if (walls.length < majority) return undefined',
     replace: 'if (walls.length === 0) return undefined',
@@ -365,7 +365,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'old-clock-samples',
-    rule: 'C2',
+    rule: 'CLOCK-2',
     file: 'engine/scheduler/clock-quorum.ts',
     find: `      if (nowMs - sample.atMonotonicMs > sampleAgeMaxMs) continue
       const isBetter`,
@@ -383,7 +383,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'surplus-while-there-is-room',
-    rule: 'D8',
+    rule: 'LEADER-8',
     file: 'engine/scheduler/work-stealing.ts',
     find: 'const ready = this.o.isFull() ? this.o.machine().readyCount : 0',
     replace: 'const ready = this.o.machine().readyCount',
@@ -401,7 +401,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'late-occurrence-lost',
-    rule: 'J6',
+    rule: 'SCHEDULE-6',
     file: 'engine/scheduler/schedules/schedule-steps.ts',
     find: '    const isDue = timeMs !== 0 && timeMs <= nowMs\n',
     replace: `    if (timeMs !== 0 && timeMs < nowMs - 1_500) timeMs = this.nextAfter(nowMs - 1_500)
@@ -412,7 +412,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'result-of-before-counts',
-    rule: 'D7',
+    rule: 'LEADER-7',
     file: 'engine/scheduler/worker-updates.ts',
     find: 'lease?.token === token && isWorkerSession(',
     replace: 'lease !== undefined && isWorkerSession(',
@@ -421,7 +421,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'batch-reported-as-one',
-    rule: 'D7',
+    rule: 'LEADER-7',
     file: 'engine/scheduler/worker-updates.ts',
     find: 'const told = record === undefined ? []',
     replace: 'const told = record === undefined || reported !== results[0] ? []',
@@ -430,7 +430,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'given-back-forgotten',
-    rule: 'D7',
+    rule: 'LEADER-7',
     file: 'engine/scheduler/work-results.ts',
     find: '  if (undone?.token === token) return undone.outcome === report.outcome\n',
     replace: '',

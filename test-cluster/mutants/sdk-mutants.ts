@@ -14,7 +14,7 @@ export const sdkMutants: readonly Mutant[] = [
   },
   {
     id: 'no-time-to-stop',
-    rule: 'C10',
+    rule: 'CLIENT-10',
     file: 'sdk/lease-deadline.ts',
     find: 'sentMs + ttlMs - marginMs',
     replace: 'sentMs + ttlMs',

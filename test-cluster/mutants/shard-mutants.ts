@@ -16,8 +16,8 @@ export const shardMutants: readonly Mutant[] = [
     id: 'entries-do-not-grow',
     rule: 'cost',
     file: 'engine/shard/proposer.ts',
-    find: 'if (this.clientsInFlight > 0 && !full && !isDuty) return',
-    replace: 'if (this.clientsInFlight > entriesInFlightMax && !full && !isDuty) return',
+    find: 'if (this.clientsInFlight > 0 && !full && !isLeaderCommand) return',
+    replace: 'if (this.clientsInFlight > entriesInFlightMax && !full && !isLeaderCommand) return',
     harm: 'what comes while an entry is on its way does not share the next one',
     noticedBy: 'bench/counting/costs.test.ts',
   },
@@ -34,16 +34,16 @@ export const shardMutants: readonly Mutant[] = [
   },
   {
     id: 'news-to-old-nodes',
-    rule: 'B17',
+    rule: 'TOPOLOGY-17',
     file: 'engine/shard/proposer.ts',
-    find: 'this.hasNews() ? commands : commands.map(asOlderKnow)',
+    find: 'this.hasNews() ? commands : commands.map(downgrade)',
     replace: 'commands',
     harm: 'while a cluster is upgraded, replicas of two builds make different things of one entry',
   },
   // --------------------------------------------------------------------------------------- events
   {
     id: 'event-missed-in-flush',
-    rule: 'EV2',
+    rule: 'EVENT-2',
     file: 'engine/shard/event-log.ts',
     find: 'take(placed([...this.flushing, ...this.recent], position.index)',
     replace: 'take(placed(this.recent, position.index)',
@@ -51,7 +51,7 @@ export const shardMutants: readonly Mutant[] = [
   },
   {
     id: 'event-row-passed-over',
-    rule: 'EV2',
+    rule: 'EVENT-2',
     file: 'engine/shard/event-log.ts',
     find: 'if (row.index < position.index) continue',
     replace: 'if (row.index <= position.index) continue',
@@ -59,7 +59,7 @@ export const shardMutants: readonly Mutant[] = [
   },
   {
     id: 'events-gone-untold',
-    rule: 'EV2',
+    rule: 'EVENT-2',
     file: 'engine/shard/event-log.ts',
     find: 'return position.index >= this.floor',
     replace: 'return position.index >= 0',
@@ -67,7 +67,7 @@ export const shardMutants: readonly Mutant[] = [
   },
   {
     id: 'events-before-snapshot-promised',
-    rule: 'EV2',
+    rule: 'EVENT-2',
     file: 'engine/shard/event-log.ts',
     find: 'log.floor = first === undefined ? appliedIndex : await log.floorOf(first)',
     replace: 'log.floor = 0',
@@ -75,7 +75,7 @@ export const shardMutants: readonly Mutant[] = [
   },
   {
     id: 'dead-row-believed',
-    rule: 'DL1',
+    rule: 'DLQ-1',
     file: 'engine/shard/query/dead-letters.ts',
     find: "if (task?.state !== 'FAILED' || task.number !== number) continue",
     replace: 'if (task === undefined) continue',
@@ -101,8 +101,8 @@ export const shardMutants: readonly Mutant[] = [
     id: 'queue-unbounded',
     rule: 'R28',
     file: 'engine/shard/proposer.ts',
-    find: 'if (!isDuty && (tooMany || this.queuedBytes + options.bytes > bytesQueuedMax)) {',
-    replace: 'if (!isDuty && options.bytes < 0) {',
+    find: 'if (!isLeaderCommand && (tooMany || this.queuedBytes + options.bytes > bytesQueuedMax)) {',
+    replace: 'if (!isLeaderCommand && options.bytes < 0) {',
     harm: 'a spike eats all memory',
   },
   {
@@ -115,7 +115,7 @@ export const shardMutants: readonly Mutant[] = [
   },
   {
     id: 'stored-leases-forgotten',
-    rule: 'L5',
+    rule: 'LEASE-5',
     file: 'engine/shard/replica.ts',
     find: `        this.current.restoreHolder(decodeTask(task))
 `,
@@ -143,7 +143,7 @@ export const shardMutants: readonly Mutant[] = [
   },
   {
     id: 'flush-hides-tasks',
-    rule: 'X2',
+    rule: 'INDEX-2',
     file: 'engine/shard/query/task-search.ts',
     find: "  await written(query.after === '')\n",
     replace: "  if (source.machine.dirtyCount > 0) await written(query.after === '')\n",

@@ -105,7 +105,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'lost-frame-believed',
-    rule: 'S18',
+    rule: 'STORAGE-18',
     file: 'storage/wal-trust.ts',
     find: `    if (said !== undefined && said === known) return
     const isUnknown`,
@@ -115,7 +115,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'roll-call-ignored',
-    rule: 'S18',
+    rule: 'STORAGE-18',
     file: 'storage/wal-trust.ts',
     find: `    if (number < nextNumber) return
 `,
@@ -141,16 +141,16 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'put-aside-too-early',
-    rule: 'S20',
+    rule: 'STORAGE-20',
     file: 'storage/wal-quarantine.ts',
     find: '  const writer = await SegmentWriter.create(place, header, (segment) =>',
-    replace: `  await putAside(files, directory, old)
+    replace: `  await moveToQuarantine(files, directory, old)
   const writer = await SegmentWriter.create(place, header, (segment) =>`,
     harm: 'a power loss while damage is put aside takes what was sound with it',
   },
   {
     id: 'streams-mixed',
-    rule: 'S25',
+    rule: 'STORAGE-25',
     file: 'storage/range-install.ts',
     find: 'known?.name !== stream.name || known.point.chunks !== stream.first',
     replace: 'known?.point.chunks !== stream.first',
@@ -158,7 +158,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'row-across-break-lost',
-    rule: 'S25',
+    rule: 'STORAGE-25',
     file: 'storage/range-stream.ts',
     find: 'this.rest = Buffer.from(from.rest)',
     replace: '',
@@ -166,7 +166,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'gap-condemns-nobody',
-    rule: 'S23',
+    rule: 'STORAGE-23',
     file: 'storage/state-salvage.ts',
     find: 'if (group >= first && group <= last) this.condemn(group, what)',
     replace: 'if (group > first && group < last) this.condemn(group, what)',
@@ -174,7 +174,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'missing-batches-unseen',
-    rule: 'S23',
+    rule: 'STORAGE-23',
     file: 'storage/state-salvage.ts',
     find: 'if (said.get(group) === expected.get(group)) continue',
     replace: 'if (said.get(group) !== undefined) continue',
@@ -182,7 +182,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'condemned-group-saved',
-    rule: 'S23',
+    rule: 'STORAGE-23',
     file: 'storage/state-salvage.ts',
     find: 'if (owner === undefined || this.condemned.has(owner)) return false',
     replace: 'if (owner === undefined) return false',
@@ -190,15 +190,15 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'damage-forgotten',
-    rule: 'S23',
+    rule: 'STORAGE-23',
     file: 'storage/state-salvage.ts',
-    find: '      put(nodeFactKey(damagedFact(group)), Buffer.from(reason))\n',
+    find: '      put(nodeMetadataKey(damagedFact(group)), Buffer.from(reason))\n',
     replace: '',
     harm: 'the next start takes a group that lost its rows for one that had none',
   },
   {
     id: 'damaged-marker-believed',
-    rule: 'S23',
+    rule: 'STORAGE-23',
     file: 'storage/state-salvage.ts',
     find: 'this.nodeProblem === undefined && this.markers.get(group)?.[0] !== installing',
     replace: 'this.markers.get(group)?.[0] !== installing',
@@ -206,7 +206,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'older-row-wins',
-    rule: 'S23',
+    rule: 'STORAGE-23',
     file: 'storage/state-survey.ts',
     find: 'if (a.level !== b.level) return b.level - a.level',
     replace: 'if (a.level !== b.level) return a.level - b.level',
@@ -214,15 +214,15 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'damaged-state-deleted',
-    rule: 'S24',
+    rule: 'STORAGE-24',
     file: 'storage/state-quarantine.ts',
-    find: 'if (existsSync(directory)) await putAside(directory)',
+    find: 'if (existsSync(directory)) await moveToQuarantine(directory)',
     replace: 'await rm(directory, { recursive: true, force: true })',
     harm: 'nobody can look any more at what was damaged',
   },
   {
     id: 'half-saved-state-used',
-    rule: 'S24',
+    rule: 'STORAGE-24',
     file: 'storage/state-quarantine.ts',
     find: `  await rm(salvagingOf(directory), { recursive: true, force: true })
   if (!existsSync(`,
@@ -233,7 +233,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'suspicion-not-noted',
-    rule: 'S7',
+    rule: 'STORAGE-7',
     file: 'storage/state-store.ts',
     find: 'if (this.failure === undefined && failure instanceof StateDamageError) {',
     replace: 'if (this.failure === undefined && failure === undefined) {',
@@ -241,7 +241,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'suspicion-ignored',
-    rule: 'S7',
+    rule: 'STORAGE-7',
     file: 'storage/state-opening.ts',
     find: 'if (problem === undefined && suspicion === undefined) return',
     replace: 'if (problem === undefined) return',
@@ -249,7 +249,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'missing-log-accepted',
-    rule: 'S11',
+    rule: 'STORAGE-11',
     file: 'storage/state-check.ts',
     find: "if (needed > 0 && Number.parseInt(logs[0] ?? '', 10) !== needed) {",
     replace: 'if (needed < 0) {',
@@ -257,7 +257,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'sequence-gap-accepted',
-    rule: 'S11',
+    rule: 'STORAGE-11',
     file: 'storage/state-check.ts',
     find: 'if (!isNext) throw new StateDamageError(`batches',
     replace: 'if (next === undefined && !isNext) throw new StateDamageError(`batches',
@@ -281,15 +281,15 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'second-home-not-written',
-    rule: 'S21',
+    rule: 'STORAGE-21',
     file: 'storage/state-store.ts',
-    find: 'await writeFactSheet(this.factsFile, { generation: generationOf(facts), facts })',
+    find: 'await writeFactSheet(this.metadataCopyFile, { generation: generationOf(facts), facts })',
     replace: '',
     harm: 'a node whose state is lost does not know any more what it promised',
   },
   {
     id: 'older-facts-win',
-    rule: 'S21',
+    rule: 'STORAGE-21',
     file: 'storage/state-store.ts',
     find: '} else if (sheet.generation > generation) {',
     replace: '} else if (sheet.generation < 0) {',
@@ -297,7 +297,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'fact-sheet-checksum-ignored',
-    rule: 'S21',
+    rule: 'STORAGE-21',
     file: 'storage/node-metadata.ts',
     find: 'if (crc !== crc32(JSON.stringify(sheet))) return undefined',
     replace: '',
@@ -313,7 +313,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'state-not-synced',
-    rule: 'S5',
+    rule: 'STORAGE-5',
     file: 'storage/state-store.ts',
     find: 'await batch.chained.write({ sync: true })',
     replace: 'await batch.chained.write({ sync: false })',
@@ -321,7 +321,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'install-without-marker',
-    rule: 'S14',
+    rule: 'STORAGE-14',
     file: 'storage/range-install.ts',
     find: `  await writeMarker(store, installing)
 `,
@@ -330,7 +330,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'staged-not-verified',
-    rule: 'S15',
+    rule: 'STORAGE-15',
     file: 'storage/range-install.ts',
     find: 'if (sum.rows !== staged.rows || sum.checksum !== staged.checksum) {',
     replace: 'if (sum.rows < 0) {',

@@ -6,7 +6,7 @@ export const taskApiMutants: readonly Mutant[] = [
   // --------------------------------------------------------------------------------- dead letters
   {
     id: 'dead-letter-twice',
-    rule: 'DL1',
+    rule: 'DLQ-1',
     file: 'engine/api/tasks/dead-letter-order.ts',
     find: 'endedMs: shard > from.shard ? endedMs : Math.max(0, endedMs - 1)',
     replace: 'endedMs',
@@ -14,7 +14,7 @@ export const taskApiMutants: readonly Mutant[] = [
   },
   {
     id: 'dead-letter-missed',
-    rule: 'DL1',
+    rule: 'DLQ-1',
     file: 'engine/api/tasks/dead-letter-order.ts',
     find: 'all.filter(({ place }) => frontier === undefined || isBefore(place, frontier))',
     replace: 'all',
@@ -22,7 +22,7 @@ export const taskApiMutants: readonly Mutant[] = [
   },
   {
     id: 'redriven-twice',
-    rule: 'OP2',
+    rule: 'OPERATION-2',
     file: 'engine/api/tasks/task-steps.ts',
     find: 'const expectedVersion = task.version\n',
     replace: 'const expectedVersion = 0\n',
@@ -30,7 +30,7 @@ export const taskApiMutants: readonly Mutant[] = [
   },
   {
     id: 'purge-counts-the-living',
-    rule: 'OP2',
+    rule: 'OPERATION-2',
     file: 'engine/api/tasks/task-steps.ts',
     find: '  if (task.endedAtMs === 0) return undefined\n',
     replace: '',
@@ -39,7 +39,7 @@ export const taskApiMutants: readonly Mutant[] = [
   // ----------------------------------------------------------------------------------- operations
   {
     id: 'operation-counts-twice',
-    rule: 'OP2',
+    rule: 'OPERATION-2',
     file: 'engine/api/tasks/task-steps.ts',
     find: 'if (outcome.ok && !outcome.repeated) succeeded += 1',
     replace: 'if (outcome.ok || harmless.includes(outcome.code)) succeeded += 1',
@@ -47,7 +47,7 @@ export const taskApiMutants: readonly Mutant[] = [
   },
   {
     id: 'operation-leaves-out-pages',
-    rule: 'OP1',
+    rule: 'OPERATION-1',
     file: 'engine/api/tasks/task-steps.ts',
     find: 'if (nextAfterId === undefined) next.shard += 1',
     replace: 'next.shard += 1',
@@ -55,7 +55,7 @@ export const taskApiMutants: readonly Mutant[] = [
   },
   {
     id: 'schedules-left-out',
-    rule: 'OP1',
+    rule: 'OPERATION-1',
     file: 'engine/api/schedules/bulk-schedules.ts',
     find: 'const after = isCut ? splitKey(last.key).id : page.nextAfterId',
     replace: 'const after = page.nextAfterId',
@@ -63,7 +63,7 @@ export const taskApiMutants: readonly Mutant[] = [
   },
   {
     id: 'bound-ignored',
-    rule: 'OP1',
+    rule: 'OPERATION-1',
     file: 'engine/api/operations/operation-runner.ts',
     find: 'if (request.maxAffected > 0 && Number(totalCount) > request.maxAffected) {',
     replace: 'if (request.maxAffected < 0) {',
@@ -71,7 +71,7 @@ export const taskApiMutants: readonly Mutant[] = [
   },
   {
     id: 'dry-run-changes',
-    rule: 'OP1',
+    rule: 'OPERATION-1',
     file: 'engine/api/operations/operation-runner.ts',
     find: 'if (request.dryRun) {',
     replace: "if (request.dryRun && totalCount === '') {",
@@ -79,7 +79,7 @@ export const taskApiMutants: readonly Mutant[] = [
   },
   {
     id: 'overtaken-runner-goes-on',
-    rule: 'OP3',
+    rule: 'OPERATION-3',
     file: 'engine/api/operations/operation-runner.ts',
     find: 'key: id, expected: version, value }',
     replace: "key: id, expected: 'any', value }",
@@ -87,7 +87,7 @@ export const taskApiMutants: readonly Mutant[] = [
   },
   {
     id: 'operation-not-taken-up',
-    rule: 'OP1',
+    rule: 'OPERATION-1',
     file: 'engine/api/operations/operation-runner.ts',
     find: 'if (!hasEnded(operation)) this.begin(key)',
     replace: "if (operation.state === 'OPERATION_STATE_PENDING') this.begin(key)",
@@ -95,7 +95,7 @@ export const taskApiMutants: readonly Mutant[] = [
   },
   {
     id: 'operation-begun-anew',
-    rule: 'OP1',
+    rule: 'OPERATION-1',
     file: 'engine/api/operations/operation-runner.ts',
     find: '{ record, version: found.version }',
     replace: "{ record: { ...record, cursor: '' }, version: found.version }",
@@ -103,7 +103,7 @@ export const taskApiMutants: readonly Mutant[] = [
   },
   {
     id: 'failed-page-is-the-end',
-    rule: 'OP1',
+    rule: 'OPERATION-1',
     file: 'engine/api/operations/operation-runner.ts',
     find: 'if (!isHopeless(error) && failedPages <= operationLimits.pageFailuresMax) {',
     replace: 'if (failedPages < 0) {',
@@ -111,7 +111,7 @@ export const taskApiMutants: readonly Mutant[] = [
   },
   {
     id: 'labels-lost-to-attempt',
-    rule: 'OP2',
+    rule: 'OPERATION-2',
     file: 'engine/api/tasks/task-steps.ts',
     find: "return code === 'VERSION_MISMATCH' && kind ===",
     replace: "return code === '' && kind ===",
@@ -129,7 +129,7 @@ export const taskApiMutants: readonly Mutant[] = [
   },
   {
     id: 'bulk-cancel-spares-running',
-    rule: 'OP2',
+    rule: 'OPERATION-2',
     file: 'engine/api/tasks/task-steps.ts',
     find: `  if (task.endedAtMs !== 0) return undefined
   const { key } = task

@@ -1,6 +1,6 @@
 // Tries a planted bug: one detector after the other, until one goes red.
 // Owns: the processes of a trial, and that a detector counts only if it is green without the bug.
-//   B3. A detector that is red without any bug proves nothing, and is named.
+//   MUTANT-3. A detector that is red without any bug proves nothing, and is named.
 
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
@@ -42,7 +42,7 @@ export class Trials {
       const ran = await run(detector, mutant.id)
       if (!ran.isRed) continue
       if (!(await this.isGreen(detector))) {
-        console.log(`  ${detector.name} is red without any bug: it proves nothing (B3)`)
+        console.log(`  ${detector.name} is red without any bug: it proves nothing (MUTANT-3)`)
         continue
       }
       return { mutant, caughtBy: detector.name, ms: ran.ms, said: wordsOf(ran.output), tried }

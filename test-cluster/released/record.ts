@@ -7,9 +7,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { eventually } from '../cluster-fixture.ts'
-import { readStoredShards } from '../stored-state.ts'
 import { some } from '../delivery-check.ts'
 import { headerOf } from '../receiver.ts'
+import { readStoredShards } from '../stored-state.ts'
 import { startAnswering } from './answering.ts'
 import { differences } from './differences.ts'
 import { editorKey, resources } from './fill/resources.ts'
@@ -23,12 +23,12 @@ import {
   tasks,
   workerTasks,
 } from './fill/tasks.ts'
-import { work } from './work.ts'
-import { startNodeAt, shardCount } from './node-at.ts'
+import { shardCount, startNodeAt } from './node-at.ts'
 import { type Answers, answersTo, askEverything } from './questions.ts'
 import { unpackReleased } from './released-program.ts'
 import { ask, textOf } from './rest.ts'
 import { writeRecording } from './stored.ts'
+import { work } from './work.ts'
 
 const fridayMs = Date.parse('2027-03-26T08:10:00Z')
 const mondayMs = Date.parse('2027-03-29T08:10:00Z')

@@ -19,10 +19,10 @@ import { resourceKinds } from './fill/resources.ts'
 import { schedules } from './fill/schedules.ts'
 import type { Step } from './fill/step.ts'
 import { lateTasks, tasks, workerTasks } from './fill/tasks.ts'
-import { work } from './work.ts'
 import { rootKey, writeRootKey } from './node-at.ts'
 import { unpackReleased } from './released-program.ts'
 import { ask, Refused } from './rest.ts'
+import { work } from './work.ts'
 
 const shardCount = 4
 const fridayMs = Date.parse('2027-03-26T08:10:00Z')

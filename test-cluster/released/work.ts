@@ -1,9 +1,9 @@
 // What a worker without a stream does with the tasks that are for it.
 
 import { eventually } from '../cluster-fixture.ts'
+import { workerTasks } from './fill/tasks.ts'
 import { listOf } from './questions.ts'
 import { ask, type JsonObject, textOf } from './rest.ts'
-import { workerTasks } from './fill/tasks.ts'
 
 /** Afterwards one of the tasks is still under way. */
 export async function work(address: string, namespace = 'default'): Promise<void> {

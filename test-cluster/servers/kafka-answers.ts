@@ -5,9 +5,8 @@
 //   Requests and answers are those of kafka.apache.org/protocol, in versions before the compact
 //   ones.
 
+import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { Reader, readRecordsBatch } from '@platformatic/kafka'
-import { createServer, type Socket } from 'node:net'
-import type { AddressInfo } from 'node:net'
 
 /** Codes of the protocol. */
 export const kafkaErrors = {

@@ -5,7 +5,7 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { debianPackages } from './debian-packages.ts'
-import { ServerProcess, serverFolder } from './server-process.ts'
+import { serverFolder, ServerProcess } from './server-process.ts'
 
 const run = promisify(execFile)
 

@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 import { freePorts } from '#engine/kernel/free-ports'
 import { debianPackages } from './debian-packages.ts'
-import { ServerProcess, serverFolder } from './server-process.ts'
+import { serverFolder, ServerProcess } from './server-process.ts'
 
 /** Started; `args` are added to its command line. It keeps its streams over a crash. */
 export async function startNats(args: readonly string[] = []): Promise<ServerProcess> {

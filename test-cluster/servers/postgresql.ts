@@ -6,7 +6,7 @@ import { chmodSync, chownSync, existsSync, mkdirSync, readdirSync } from 'node:f
 import { join } from 'node:path'
 import { freePorts } from '#engine/kernel/free-ports'
 import { debianPackages } from './debian-packages.ts'
-import { ServerProcess, serverFolder } from './server-process.ts'
+import { serverFolder, ServerProcess } from './server-process.ts'
 
 /** `nobody`, which every machine has. */
 const otherUser = 65_534

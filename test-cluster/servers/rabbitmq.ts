@@ -6,7 +6,7 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { freePorts } from '#engine/kernel/free-ports'
 import { debianPackages } from './debian-packages.ts'
-import { ServerProcess, serverFolder } from './server-process.ts'
+import { serverFolder, ServerProcess } from './server-process.ts'
 
 /**
  * Started; user `guest` with password `guest`. It keeps durable queues over a crash. `settings` are

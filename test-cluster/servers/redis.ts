@@ -2,7 +2,7 @@
 
 import { freePorts } from '#engine/kernel/free-ports'
 import { debianPackages } from './debian-packages.ts'
-import { ServerProcess, serverFolder } from './server-process.ts'
+import { serverFolder, ServerProcess } from './server-process.ts'
 
 /** Started; `args` are added to its command line. It keeps what it was given over a crash. */
 export async function startRedis(args: readonly string[] = []): Promise<ServerProcess> {

@@ -10,7 +10,7 @@ import { compareBytes } from '#base/order'
 import type { Prng } from '#base/prng'
 import type { DamagedGroup } from '#raft/host/ports'
 import type { Row, StateBatch, StateStore } from '#storage'
-import { installKey, groupRange, ownerOf, stagedRange } from '../../storage/keys.ts'
+import { groupRange, installKey, ownerOf, stagedRange } from '../../storage/keys.ts'
 import { stateLimits } from '../../storage/state-batch.ts'
 import { StateDamageError } from '../../storage/state-errors.ts'
 
@@ -128,7 +128,7 @@ export class StateRows {
   }
 
   /** A start that looks at all values: rows of harmed groups go, the groups are named. */
-  putAside(): void {
+  moveToQuarantine(): void {
     for (const { key } of this.rows.filter((row) => this.rotten.has(row))) {
       this.damaged.set(ownerOf(key) as GroupId, 'a value is not what was written')
     }

@@ -2,16 +2,16 @@
 // Owns: that look from outside.  Does not: know what was lost, or when.
 
 import type { GroupId } from '#base/brand'
-import type { GroupHandle } from '#raft/host'
 import { isLeaving } from '#engine/cluster/metadata/moves'
-import { directoryGroup } from '#engine/cluster/metadata/topology'
+import { metadataGroupId } from '#engine/cluster/metadata/topology'
+import type { GroupHandle } from '#raft/host'
 import type { VirtualMachine } from './virtual-machine.ts'
 
 /** The replicas of a machine that runs, the directory's included; undefined: it is not up. */
 export function handlesOf({ process }: VirtualMachine): Map<GroupId, GroupHandle> | undefined {
   const node = process?.node
   if (node?.isReady !== true) return undefined
-  const handles = new Map<GroupId, GroupHandle>([[directoryGroup, node.part.handle]])
+  const handles = new Map<GroupId, GroupHandle>([[metadataGroupId, node.part.handle]])
   for (const [group, { local }] of node.shards.shards) handles.set(group, local.handle)
   return handles
 }
@@ -21,13 +21,13 @@ export function isRebuilt(machine: VirtualMachine, all: readonly VirtualMachine[
   const own = handlesOf(machine)
   const node = machine.process?.node
   if (own === undefined || node === undefined || machine.disk.hidesHarm) return false
-  const state = node.directoryState
+  const state = node.topology
   // What is to go counts until it is gone: a majority may need it, and nobody makes it anew.
   const needed = state.placement.flatMap((nodes, i) => {
     const place = { group: i + 1, node: machine.id }
     return nodes.includes(machine.id) || isLeaving(state, place) ? [place.group as GroupId] : []
   })
-  return [directoryGroup, ...needed].every((group) => {
+  return [metadataGroupId, ...needed].every((group) => {
     const handle = own.get(group)
     return handle !== undefined && isVoterIn(handle, all)
   })

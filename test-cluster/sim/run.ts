@@ -4,13 +4,13 @@
 
 import type { TaskRecord } from '#machine'
 import { checkEndings, checkRecord, endStates } from './checkers/endings.ts'
-import { nameOfRun } from './schedule-story.ts'
 import { type TaskStory, wasAsked } from './history.ts'
 import { epochMs } from './machine-clock.ts'
 import { drawPlan, type WorldPlan } from './plan.ts'
 import { isRebuilt } from './rebuilt.ts'
-import { setTrap } from './trap.ts'
+import { nameOfRun } from './schedule-story.ts'
 import { jumpMsMax } from './storm.ts'
+import { setTrap } from './trap.ts'
 import { callSlackMs, World } from './world.ts'
 
 /** After the heal everything has to be settled within this much virtual time. */
@@ -198,7 +198,7 @@ function waitsForWrongClock(world: World, story: TaskStory, record: TaskRecord):
 }
 
 function directoryOf(machine: World['machines'][number] | undefined): string {
-  return JSON.stringify(machine?.process?.node?.directoryState)
+  return JSON.stringify(machine?.process?.node?.topology)
 }
 
 /** Of schedules that go on: all but what they made within the last moments. */
@@ -228,7 +228,7 @@ function whatIsOpenIn(world: World, shard: number): string {
     }
   }
   if (led !== 1) return `${led} leaders`
-  const { placement = [] } = world.machines[0]?.process?.node?.directoryState ?? {}
+  const { placement = [] } = world.machines[0]?.process?.node?.topology ?? {}
   return count === placement[shard - 1]?.length ? '' : `${count} replicas`
 }
 

@@ -3,8 +3,8 @@
 // Owns: the record, and what a rule means, second by second.  Does not: share a line with
 // engine/schedule: it is what that is compared with.
 
-import { epochMs } from './machine-clock.ts'
 import type { WriteOutcome } from './history.ts'
+import { epochMs } from './machine-clock.ts'
 
 /** Times of a schedule, as plain as can be. */
 export type Rule =

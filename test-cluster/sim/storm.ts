@@ -6,8 +6,8 @@ import type { Prng } from '#base/prng'
 import type { EventQueue } from './event-queue.ts'
 import { type FaultKind, maskCount, type WorldPlan } from './plan.ts'
 import type { Trace } from './trace.ts'
-import type { VirtualMachine } from './virtual-machine.ts'
 import { lies, logRots } from './virtual-disk.ts'
+import type { VirtualMachine } from './virtual-machine.ts'
 import { fairWeather, type VirtualNetwork } from './virtual-network.ts'
 
 export interface StormWorld {
@@ -284,7 +284,7 @@ export class Storm {
     const { process } = machine
     const { node } = process ?? {}
     if (process === undefined || node?.isReady !== true) return false
-    const { placement, nodes } = node.directoryState
+    const { placement, nodes } = node.topology
     const position = this.prng.range(0, placement.length)
     const before = placement[position] ?? []
     const from = this.prng.pick(before)

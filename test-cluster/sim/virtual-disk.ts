@@ -1,13 +1,14 @@
 // The disk of one simulated machine: log files and state rows behind one latency and one fate.
 // Owns: delays, failing and full disks, what a crash leaves, rot, writes that are acknowledged and
-// not done.  Does not: choose any of it (storm.ts); the files are storage/testing/simulated-files.ts, the
-// log on them is the real one.
+// not done.  Does not: choose any of it (storm.ts); the files are
+// storage/testing/simulated-files.ts, the log on them is the real one.
 
 import { basename } from 'node:path'
 import type { Clock } from '#base/clock'
 import type { Prng } from '#base/prng'
 import type { LogStore } from '#raft/host/ports'
 import { type FilePort, inTwoSteps, type OpenFile } from '../../storage/files.ts'
+import { DiskFailure, type StateDamageError } from '../../storage/state-errors.ts'
 import { segmentsIn } from '../../storage/testing/log-fixture.ts'
 import { drawRot, type Rot, type RotKind, rotKinds } from '../../storage/testing/log-rot.ts'
 import {
@@ -18,9 +19,8 @@ import {
   sectorBytes,
   SimulatedDisk,
 } from '../../storage/testing/simulated-files.ts'
-import { DiskFailure, type StateDamageError } from '../../storage/state-errors.ts'
+import { endMarkerName } from '../../storage/wal-end-marker.ts'
 import { openWal } from '../../storage/wal.ts'
-import { rollCallName } from '../../storage/wal-end-marker.ts'
 import { MemoryStateStore, StateRows } from './memory-state.ts'
 
 export type DiskMood = 'well' | 'full' | 'failing'
@@ -97,7 +97,7 @@ export class VirtualDisk {
   }
 
   openState(process: DiskProcess): MemoryStateStore {
-    if (this.rows.isSuspect || this.coin()) this.rows.putAside()
+    if (this.rows.isSuspect || this.coin()) this.rows.moveToQuarantine()
     this.store = new MemoryStateStore({
       rows: this.rows,
       sync: async () => {
@@ -122,7 +122,7 @@ export class VirtualDisk {
       open: async (path, mode) => {
         const file = this.slowed(await files.open(path, mode), process)
         const name = basename(path)
-        if (name === rollCallName) return watched(file, onRollCall)
+        if (name === endMarkerName) return watched(file, onRollCall)
         return segmentsIn(new Map([[path, noBytes]])).length > 0 ? this.lying(file) : file
       },
     }

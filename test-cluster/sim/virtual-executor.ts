@@ -3,9 +3,9 @@
 // Owns: the limit, and one report per attempt (X1, X6).  Does not: decide how a receiver behaves.
 
 import type { Clock } from '#base/clock'
+import type { ReportedAttempt } from '#engine/catalog/secrets/report-tokens'
 import type { Attempt, AttemptReport, Executor, RunningAttempt } from '#engine/delivery/attempt'
 import { mayBeSent } from '#engine/delivery/lease-deadline'
-import type { ReportedAttempt } from '#engine/catalog/secrets/report-tokens'
 import { type Arrival, keyOf, type Manner, type Receivers, reportOf } from './receivers.ts'
 
 /** What the executor needs of its world. */

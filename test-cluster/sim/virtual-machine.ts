@@ -5,18 +5,18 @@ import { AssertionFailure } from '#base/assert'
 import type { NodeId } from '#base/brand'
 import type { Timer } from '#base/clock'
 import type { Prng } from '#base/prng'
+import type { Handler } from '#engine/api/request/status'
+import { handlersOf } from '#engine/api/server'
+import type { NodeConfig } from '#engine/kernel/config'
+import type { NodeEnvironment } from '#engine/node/environment'
+import type { SchedNode } from '#engine/node/node'
+import type { NodeEvent } from '#engine/node/node-events'
+import { openNode } from '#engine/node/open-node'
 import type { LogStore } from '#raft/host/ports'
 import type { DataDirectoryRequest } from '#storage'
 import { StateDamageError } from '../../storage/state-errors.ts'
-import { openWal } from '../../storage/wal.ts'
 import { WalDamageError } from '../../storage/wal-errors.ts'
-import type { NodeConfig } from '#engine/kernel/config'
-import type { NodeDoors } from '#engine/node/environment'
-import type { NodeEvent } from '#engine/node/node-events'
-import type { SchedNode } from '#engine/node/node'
-import { openNode } from '#engine/node/open-node'
-import { handlersOf } from '#engine/api/server'
-import type { Handler } from '#engine/api/request/status'
+import { openWal } from '../../storage/wal.ts'
 import type { EventQueue } from './event-queue.ts'
 import { type MachineClock, processClock } from './machine-clock.ts'
 import type { WorldPlan } from './plan.ts'
@@ -283,7 +283,7 @@ export class VirtualProcess {
     }
   }
 
-  private doors(): NodeDoors {
+  private doors(): NodeEnvironment {
     const { machine, world } = this
     const { prng, disk } = machine
     const clock = processClock(

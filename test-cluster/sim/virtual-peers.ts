@@ -5,6 +5,28 @@
 import { type GroupId, type NodeId, nodeOf } from '#base/brand'
 import type { Timer } from '#base/clock'
 import type { Prng } from '#base/prng'
+import type { Introduction } from '#engine/cluster/membership/removal-tombstone'
+import { commandLevel } from '#engine/cluster/metadata/feature-levels'
+import { beatToWire } from '#engine/cluster/transport/heartbeat-codec'
+import {
+  type PeerAddress,
+  type PeerNetwork,
+  type PeerTransportOptions,
+  pingIntervalMs,
+} from '#engine/cluster/transport/peer-transport'
+import {
+  messageToWire,
+  snapshotFromWire,
+  snapshotToWire,
+  type WireSnapshotMeta,
+} from '#engine/cluster/transport/raft-codec'
+import {
+  frameFromWire,
+  peerService,
+  type WireCall,
+  type WireCallAnswer,
+  type WireFrame,
+} from '#engine/cluster/transport/wire'
 import type { PeerMessage } from '#raft/core'
 import type {
   GroupMessage,
@@ -15,30 +37,7 @@ import type {
   SnapshotStream,
   TransportHandler,
 } from '#raft/host/ports'
-import { beatToWire } from '#engine/cluster/transport/heartbeat-codec'
-import {
-  messageToWire,
-  snapshotFromWire,
-  snapshotToWire,
-  type WireSnapshotMeta,
-} from '#engine/cluster/transport/raft-codec'
-import { commandLevel } from '#engine/cluster/metadata/feature-levels'
-import type { Introduction } from '#engine/cluster/membership/removal-tombstone'
-import {
-  type PeerAddress,
-  type PeerDoor,
-  type PeerTransportOptions,
-  pingIntervalMs,
-} from '#engine/cluster/transport/peer-transport'
-import {
-  frameFromWire,
-  peerService,
-  type WireCall,
-  type WireCallAnswer,
-  type WireFrame,
-} from '#engine/cluster/transport/wire'
-import type { SnapshotPipe } from './snapshot-pipe.ts'
-import { createSnapshotPipe } from './snapshot-pipe.ts'
+import { createSnapshotPipe, type SnapshotPipe } from './snapshot-pipe.ts'
 import type { VirtualNetwork } from './virtual-network.ts'
 
 /** What leaves for one node at the end of a round. */
@@ -83,7 +82,7 @@ export interface PeerWorld {
   readonly snapshots: { sent: number; resumed: number; broken: number; staged: number }
 }
 
-export class VirtualPeers implements PeerDoor {
+export class VirtualPeers implements PeerNetwork {
   private readonly world: PeerWorld
   private readonly process: PeerProcess
   private readonly o: PeerTransportOptions
@@ -195,7 +194,7 @@ export class VirtualPeers implements PeerDoor {
     const isDown = this.target(to) === undefined
     const left = network.send(this.o.self, to, () => {
       const peer = this.target(to)
-      if (peer?.o.farewellTo(this.o.self, this.o.incarnation) !== undefined) return
+      if (peer?.o.tombstoneFor(this.o.self, this.o.incarnation) !== undefined) return
       peer?.process.enter(() => {
         for (const beat of arriving.beats) peer.handler?.onBeat(this.o.self, beat)
         if (arriving.messages.length > 0) peer.handler?.onMessages(this.o.self, arriving.messages)
@@ -222,7 +221,7 @@ export class VirtualPeers implements PeerDoor {
     const { self, incarnation } = this.o
     return this.ask(to, timeoutMs, async (peer) => {
       const farewell =
-        peer.o.farewellTo(self, incarnation) ?? peer.o.farewellTo(sent.from as NodeId, 0)
+        peer.o.tombstoneFor(self, incarnation) ?? peer.o.tombstoneFor(sent.from as NodeId, 0)
       if (farewell !== undefined) throw new Error(`node ${self} was ${farewell}`)
       const answer = await peer.o.onCall(sent)
       return codec.responseDeserialize(codec.responseSerialize(answer))
@@ -276,7 +275,7 @@ export class VirtualPeers implements PeerDoor {
       (answer) => {
         if (this.isClosed) return
         if ('refusal' in answer) {
-          if (answer.farewell !== undefined) this.o.onFarewell(answer.farewell)
+          if (answer.farewell !== undefined) this.o.onTombstone(answer.farewell)
           return
         }
         this.o.onPong(node, answer, { sentMs, receivedMs: clock.monotonicMs() })
@@ -291,7 +290,7 @@ export class VirtualPeers implements PeerDoor {
   private exchange(node: NodeId): Promise<ReturnType<VirtualPeers['pong']> | Refusal> {
     const { self, incarnation } = this.o
     return this.ask(node, pingTimeoutMs, async (peer) => {
-      const farewell = peer.o.farewellTo(self, incarnation)
+      const farewell = peer.o.tombstoneFor(self, incarnation)
       if (farewell !== undefined) return { refusal: `it was ${farewell}`, farewell }
       const refusal = await peer.o.admit(self, incarnation)
       return refusal === undefined ? peer.pong() : { refusal }
@@ -322,7 +321,7 @@ export class VirtualPeers implements PeerDoor {
     }
   }
 
-  traffic(): ReturnType<PeerDoor['traffic']> {
+  traffic(): ReturnType<PeerNetwork['traffic']> {
     return { frames: 0, messages: 0, bytes: 0, dropped: 0 }
   }
 

@@ -1,26 +1,26 @@
 // A whole cluster in one thread: real nodes on virtual machines, with clients, receivers, faults.
 // Owns: the composition of a world and its checkers.  Does not: run it (run.ts).
 
-import { type GroupId, groupId, type NodeId } from '#base/brand'
+import { groupId, type GroupId, type NodeId } from '#base/brand'
 import { createPrng, type Prng } from '#base/prng'
-import type { LogStore } from '#raft/host/ports'
-import { apiCodec, type MessageName, shardOf } from '#proto'
+import { metadataGroupId } from '#engine/cluster/metadata/topology'
 import { type NodeConfig, parseConfig } from '#engine/kernel/config'
-import { clockErrorMaxMs } from '#engine/scheduler/clock-quorum'
-import { directoryGroup } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
+import { clockErrorMaxMs } from '#engine/scheduler/clock-quorum'
 import type { LocalShard } from '#engine/scheduler/local-shard'
 import type { ShardReplica } from '#engine/shard/replica'
 import type { TaskRecord } from '#machine'
+import { apiCodec, type MessageName, shardOf } from '#proto'
+import type { LogStore } from '#raft/host/ports'
 import { CallbackChecker } from './checkers/callbacks.ts'
 import { DeliveryChecker } from './checkers/deliveries.ts'
+import { EntryTimes } from './checkers/entry-times.ts'
 import { LeaderChecker } from './checkers/leaders.ts'
 import { LeaseChecker } from './checkers/leases.ts'
 import { OccurrenceChecker } from './checkers/occurrences.ts'
 import { RaftLogChecker } from './checkers/raft-log.ts'
 import { ReadingChecker } from './checkers/readings.ts'
 import { ReplicaChecker } from './checkers/replicas.ts'
-import { EntryTimes } from './checkers/entry-times.ts'
 import { type Span, StartChecker } from './checkers/starts.ts'
 import { Client } from './client.ts'
 import { EventQueue } from './event-queue.ts'
@@ -28,12 +28,12 @@ import { History } from './history.ts'
 import { MachineClock } from './machine-clock.ts'
 import type { FaultKind, WorldPlan } from './plan.ts'
 import { canElect, leaderPatienceMs, lookAtGroup } from './quorums.ts'
+import { handlesOf, isRebuilt } from './rebuilt.ts'
 import { keyOf, Receivers } from './receivers.ts'
 import { jumpMsMax, Storm } from './storm.ts'
 import { Trace } from './trace.ts'
 import { VirtualDisk } from './virtual-disk.ts'
-import { VirtualMachine, type MachineWorld, type VirtualProcess } from './virtual-machine.ts'
-import { handlesOf, isRebuilt } from './rebuilt.ts'
+import { type MachineWorld, VirtualMachine, type VirtualProcess } from './virtual-machine.ts'
 import { VirtualNetwork } from './virtual-network.ts'
 import { type ClientWorld, Desk } from './workload/desk.ts'
 import { partyOf, type WorldParty } from './workload/parties.ts'
@@ -306,7 +306,7 @@ export class World {
       readings: this.readings,
       violated: (what) => this.violated(what),
       directoryTerm: () => {
-        const parts = this.machines.map((machine) => handlesOf(machine)?.get(directoryGroup))
+        const parts = this.machines.map((machine) => handlesOf(machine)?.get(metadataGroupId))
         return Math.max(...parts.map((handle) => handle?.status().term ?? 0))
       },
     }
@@ -375,7 +375,7 @@ export class World {
     const { plan, queue, machines, network } = this
     queue.after(leaderLookMs, () => this.watchLeaders())
     if (!canElect({ ...plan, weather: network.weather })) return
-    for (let group: number = directoryGroup; group <= plan.shards; group += 1) {
+    for (let group: number = metadataGroupId; group <= plan.shards; group += 1) {
       const look = lookAtGroup(group as GroupId, machines, network)
       this.leaders.look(group, queue.nowMs, look)
     }

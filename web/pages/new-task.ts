@@ -3,7 +3,7 @@
 import { h } from 'preact'
 import { path, post } from '../api.ts'
 import type { Drawn } from '../drawn.ts'
-import { Form, type Field, type Values } from '../form.ts'
+import { type Field, Form, type Values } from '../form.ts'
 import { toBase64 } from '../format.ts'
 import { go, type Route } from '../route.ts'
 import { timeOf } from '../task-time.ts'

@@ -2,8 +2,18 @@
 
 import { h } from 'preact'
 import { get, newRequestId, path, post } from '../api.ts'
-import { Action, card, facts, pauseText, pill, table, tile, trouble } from '../controls.ts'
-import { waiting, when } from '../controls.ts'
+import {
+  Action,
+  card,
+  facts,
+  pauseText,
+  pill,
+  table,
+  tile,
+  trouble,
+  waiting,
+  when,
+} from '../controls.ts'
 import type { Drawn } from '../drawn.ts'
 import { count, durationMs, shortCount, span, word } from '../format.ts'
 import { useLive } from '../live.ts'

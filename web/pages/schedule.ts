@@ -2,8 +2,17 @@
 
 import { h } from 'preact'
 import { get, newRequestId, path, post, remove } from '../api.ts'
-import { Action, card, exactly, facts, pauseText, pill, trouble } from '../controls.ts'
-import { waiting, when } from '../controls.ts'
+import {
+  Action,
+  card,
+  exactly,
+  facts,
+  pauseText,
+  pill,
+  trouble,
+  waiting,
+  when,
+} from '../controls.ts'
 import type { Drawn } from '../drawn.ts'
 import { count, word } from '../format.ts'
 import { useLive } from '../live.ts'

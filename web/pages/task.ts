@@ -3,8 +3,18 @@
 import { h } from 'preact'
 import { useState } from 'preact/hooks'
 import { get, newRequestId, path, post } from '../api.ts'
-import { Action, card, exactly, facts, longText, pill, table } from '../controls.ts'
-import { trouble, waiting, when } from '../controls.ts'
+import {
+  Action,
+  card,
+  exactly,
+  facts,
+  longText,
+  pill,
+  table,
+  trouble,
+  waiting,
+  when,
+} from '../controls.ts'
 import type { Drawn } from '../drawn.ts'
 import { Form } from '../form.ts'
 import { durationMs, payload, span, word } from '../format.ts'

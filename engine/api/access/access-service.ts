@@ -1,8 +1,8 @@
 // AccessService: API keys, and what subjects of certificates may do.
 // Owns: that nobody gives away, sees or changes more than it may do itself.  Does not: check calls
 // (guard.ts).
-//   A3. A key is in the hands of who could give all that it may do; of what a subject may do, each
-//       has in hand what he could give.
+//   ACCESS-3. A key is in the hands of who could give all that it may do; of what a subject may do,
+//       each has in hand what he could give.
 
 import type { RandomInt } from '#base/prng'
 import type { ResourceChange, ResourceRecord } from '#engine/catalog/resource-table'
@@ -245,7 +245,7 @@ class AccessService {
     }
   }
 
-  /** Throws if there is none, or none that is the caller's business (A3). */
+  /** Throws if there is none, or none that is the caller's business (ACCESS-3). */
   private read(id: string, call: CallContext): ResourceRecord {
     const record = this.context.door.table.get('apiKey', id)
     const isTheirs =
@@ -270,7 +270,7 @@ function callerOf({ caller }: CallContext): Caller {
   throw new SchedulerError('UNAUTHENTICATED', 'show an API key, or a client certificate')
 }
 
-/** A3: an operator everything, an admin the roles up to its own in its namespaces. */
+/** ACCESS-3: an operator everything, an admin the roles up to its own in its namespaces. */
 function mayGive(caller: Caller, grants: readonly Grant[]): boolean {
   if (may(caller, 'ROLE_OPERATOR', undefined)) return true
   const isOwn = ({ namespace, role }: Grant): boolean =>

@@ -5,6 +5,12 @@ import assert from 'node:assert/strict'
 import { EventEmitter, once } from 'node:events'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
+import { encodeOperation, type OperationKind } from '#engine/catalog/operation-record'
+import { resourceLimits } from '#engine/catalog/resource-table'
+import { ResourceView } from '#engine/catalog/resource-view'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
+import { SchedulerError } from '#engine/kernel/errors'
+import { StandingClock } from '#engine/testing/solo-group'
 import {
   apiCodec,
   type MessageInputs,
@@ -12,12 +18,6 @@ import {
   type MessageOutputs,
   serviceDefinition,
 } from '#proto'
-import { SchedulerError } from '#engine/kernel/errors'
-import { StandingClock } from '#engine/testing/solo-group'
-import { encodeOperation, type OperationKind } from '#engine/catalog/operation-record'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
-import { resourceLimits } from '#engine/catalog/resource-table'
-import { ResourceView } from '#engine/catalog/resource-view'
 import type { Handler } from '../request/status.ts'
 import { serviceNames } from '../server.ts'
 import { decodeKey } from './access-records.ts'
@@ -34,7 +34,7 @@ const bearer = (key: string): Proof => ({ authorization: `Bearer ${key}` })
 
 /** Some methods that only say that they were called, behind a real guard. */
 function open() {
-  const door = new LoneTable()
+  const door = new SoloTable()
   const clock = new StandingClock()
   const { range: random } = createPrng(7)
   const callers = new Callers(root, { door, clock })
@@ -156,7 +156,7 @@ test('who may only look does not see payloads and results', async () => {
   assert.deepEqual(withoutContents({ labels: { payload: 'x' }, n: 1 }).n, 1)
 })
 
-test('A2: a key ends when it is revoked, or its time is over; only its hash is kept', async () => {
+test('ACCESS-2: a key ends when it is revoked, or its time is over; only its hash is kept', async () => {
   const { ask, keyFor, clock, door } = open()
   const seconds = Math.floor(clock.wall / 1_000) + 60
   const grants = [{ namespace: 'default', role: viewer }]
@@ -204,7 +204,7 @@ test('a key that was revoked does not come back, however often it is asked for',
   assert.equal((await keyFor(grants, { requestId: 'one' })).key, again.key)
 })
 
-test('A3: nobody gives, sees or changes more than it may do itself', async () => {
+test('ACCESS-3: nobody gives, sees or changes more than it may do itself', async () => {
   const { ask, keyFor, context } = open()
   const value = apiCodec('Namespace').encode({ namespace: 'shop' })
   const change = { kind: 'namespace', key: 'shop', expected: 'absent', value } as const
@@ -244,7 +244,7 @@ test('A3: nobody gives, sees or changes more than it may do itself', async () =>
   assert.equal(actor, 'user/alice')
 })
 
-test('A3: a person in two teams has what both admins gave, and each sees its own', async () => {
+test('ACCESS-3: a person in two teams has what both admins gave, and each sees its own', async () => {
   const { ask, keyFor, context } = open()
   const value = apiCodec('Namespace').encode({ namespace: 'shop' })
   const change = { kind: 'namespace', key: 'shop', expected: 'absent', value } as const
@@ -390,7 +390,7 @@ test('every namespace that a request names is asked for, and no label is taken f
   assert.deepEqual([...namespacesIn('', {})], ['default'])
 })
 
-test('A1: every method has a role, but those that everybody needs', () => {
+test('ACCESS-1: every method has a role, but those that everybody needs', () => {
   const free = serviceNames.flatMap((service) => {
     const methods = Object.keys(serviceDefinition(service))
     return methods.map((m) => `${service}/${m}`).filter((path) => ruleOf(path).role === undefined)

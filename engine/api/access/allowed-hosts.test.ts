@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { apiCodec } from '#proto'
-import type { AttemptReport, Executor, WebhookAttempt } from '#engine/delivery/attempt'
 import { systemClock } from '#base/clock'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
+import type { AttemptReport, Executor, WebhookAttempt } from '#engine/delivery/attempt'
+import { apiCodec } from '#proto'
 import { withinAllowedHosts } from './allowed-hosts.ts'
 
 const facts = { taskId: 'a', attempt: 1, maxAttempts: 1, token: 1, scheduledMs: 0, scheduleId: '' }
@@ -16,8 +16,8 @@ const attemptTo = (url: string, namespace: string): WebhookAttempt => ({
   webhook: { ...content, url, method: 'POST', responseBytesMax: 0 },
 })
 
-test('A5: a webhook goes to hosts that its namespace allows, and to no other', async () => {
-  const door = new LoneTable()
+test('ACCESS-5: a webhook goes to hosts that its namespace allows, and to no other', async () => {
+  const door = new SoloTable()
   const sent: string[] = []
   const all: Executor = {
     ...{ inFlight: 0, room: 1, stop: () => Promise.resolve() },

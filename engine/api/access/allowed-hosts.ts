@@ -1,13 +1,13 @@
 // Webhooks of a namespace go to the hosts that it allows.
 // Owns: the check, when an attempt starts: on whatever node, and whatever made its task.  Does not:
 // send, or judge addresses (delivery/address-guard.ts).
-//   A5. No webhook is sent to a host that its namespace does not allow.
+//   ACCESS-5. No webhook is sent to a host that its namespace does not allow.
 
 import type { Clock } from '#base/clock'
-import type { Attempt, AttemptReport, Executor } from '#engine/delivery/attempt'
-import { isWithin } from '#engine/delivery/webhook/authentication'
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import { ResourceView } from '#engine/catalog/resource-view'
+import type { Attempt, AttemptReport, Executor } from '#engine/delivery/attempt'
+import { isWithin } from '#engine/delivery/webhook/authentication'
 
 const noBytes = new Uint8Array(0)
 

@@ -1,12 +1,12 @@
 // Who calls: by an API key, by the root key of the configuration, or by a client certificate.
 // Owns: telling who it is, and when keys were used.  Does not: judge what they may do (guard.ts).
-//   A2. Of a key only its hash is kept, and looked up for each call: one that was revoked ends with
-//       the change of the directory.
+//   ACCESS-2. Of a key only its hash is kept, and looked up for each call: one that was revoked
+//       ends with the change of the directory.
 
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import type { Clock } from '#base/clock'
 import type { RandomInt } from '#base/prng'
-import type { ResourceDoor } from '#engine/catalog/resource-store'
+import type { ResourceStore } from '#engine/catalog/resource-store'
 import type { ResourceRecord } from '#engine/catalog/resource-table'
 import { drawBytes } from '#engine/catalog/secrets/signing-key'
 import { ConfigError } from '#engine/kernel/config'
@@ -50,7 +50,7 @@ export interface MadeKey {
 
 export class Callers {
   readonly #root: Buffer
-  readonly #door: ResourceDoor
+  readonly #door: ResourceStore
   readonly #clock: Clock
   readonly #tokens: Tokens | undefined
   readonly #keys = new WeakMap<ResourceRecord, StoredKey>()
@@ -64,7 +64,7 @@ export class Callers {
       clock,
       tokens,
     }: {
-      readonly door: ResourceDoor
+      readonly door: ResourceStore
       readonly clock: Clock
       /** Absent: JWTs are not taken. */
       readonly tokens?: Tokens | undefined

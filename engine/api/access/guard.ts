@@ -3,10 +3,10 @@
 // or keys (callers.ts).
 
 import type { Clock, Timer } from '#base/clock'
-import { SchedulerError } from '#engine/kernel/errors'
 import { decodeOperation, type OperationRequest } from '#engine/catalog/operation-record'
+import type { ResourceStore } from '#engine/catalog/resource-store'
+import { SchedulerError } from '#engine/kernel/errors'
 import { notFound } from '../request/resource-calls.ts'
-import type { ResourceDoor } from '#engine/catalog/resource-store'
 import type { CallContext, Handler, StreamHandler } from '../request/status.ts'
 import type { Caller, Callers, Proof } from './callers.ts'
 import type { Refusals } from './refusals.ts'
@@ -30,7 +30,7 @@ interface Need {
 export class Guard {
   readonly callers: Callers
   readonly refusals: Refusals
-  readonly #door: ResourceDoor
+  readonly #door: ResourceStore
   readonly #clock: Clock
 
   constructor(
@@ -39,7 +39,7 @@ export class Guard {
       door,
       clock,
       refusals,
-    }: { readonly door: ResourceDoor; readonly clock: Clock; readonly refusals: Refusals },
+    }: { readonly door: ResourceStore; readonly clock: Clock; readonly refusals: Refusals },
   ) {
     this.callers = callers
     this.refusals = refusals

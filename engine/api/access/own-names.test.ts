@@ -21,7 +21,7 @@ function open(...names: readonly string[]): OwnNames {
   })
 }
 
-test('A6: a browser is answered under names that are ours, and under no other', async () => {
+test('ACCESS-6: a browser is answered under names that are ours, and under no other', async () => {
   const own = open()
   const isAnswered = async (host: string, headers: object = byPage): Promise<boolean> => {
     const question = { headers: { host, ...headers }, localAddress: '10.0.0.1' }

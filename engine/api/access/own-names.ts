@@ -1,9 +1,9 @@
 // The names under which pages of an open admin port are asked for.
 // Owns: whether a request of a browser was meant for this node.  Does not: ask who calls: where
 // keys are wanted, a page that has none gets nowhere.
-//   A6. What everybody may do here, a page of somebody else's name may not. Its name can be made to
-//       lead to this node (DNS rebinding), and the browser of whoever looks at it then takes this
-//       node for the page's own.
+//   ACCESS-6. What everybody may do here, a page of somebody else's name may not. Its name can be
+//       made to lead to this node (DNS rebinding), and the browser of whoever looks at it then
+//       takes this node for the page's own.
 // Programs are not judged: nobody has them call a name that is not theirs.
 
 import type { IncomingHttpHeaders } from 'node:http'

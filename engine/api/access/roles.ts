@@ -1,6 +1,6 @@
 // Who may do what: roles in namespaces, and the role that each method of the API needs.
 // Owns: both tables.  Does not: know who asks (callers.ts).
-//   A1. What is not in the table of methods needs the role that may do everything.
+//   ACCESS-1. What is not in the table of methods needs the role that may do everything.
 
 import type { MessageOutputs } from '#proto'
 

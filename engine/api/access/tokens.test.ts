@@ -9,9 +9,9 @@ import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { exportJWK, generateKeyPair, type JWTPayload, SignJWT } from 'jose'
 import { systemClock } from '#base/clock'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { SchedulerError } from '#engine/kernel/errors'
 import { StandingClock } from '#engine/testing/solo-group'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
 import { Callers } from './callers.ts'
 import { Tokens } from './tokens.ts'
 
@@ -36,7 +36,7 @@ async function provider() {
   const warnings: string[] = []
   const warn = (message: string): void => void warnings.push(message)
   const tokens = new Tokens(rules, { clock, readFile, warn })
-  const callers = new Callers('r'.repeat(32), { door: new LoneTable(), clock, tokens })
+  const callers = new Callers('r'.repeat(32), { door: new SoloTable(), clock, tokens })
   const who = async (token: string): Promise<string> => {
     try {
       return callers.callerOf(await callers.settle({ authorization: `Bearer ${token}` })).actor
@@ -48,7 +48,7 @@ async function provider() {
   return { clock, newKey, sign, who, keys, file, warnings }
 }
 
-test('A4: a token counts if the provider signed it, for this cluster, until it ends', async () => {
+test('ACCESS-4: a token counts if the provider signed it, for this cluster, until it ends', async () => {
   const { clock, sign, who } = await provider()
   const token = await sign()
   assert.equal(await who(token), 'user/alice')

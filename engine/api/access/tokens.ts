@@ -1,7 +1,7 @@
 // JWTs of an identity provider: whom they are of.
 // Owns: their verification, and remembering it.  Does not: say what a subject may do (callers.ts).
-//   A4. A token counts only if it was signed by a key of the provider, for this cluster, and has
-//       not expired; one without an end never does.
+//   ACCESS-4. A token counts only if it was signed by a key of the provider, for this cluster, and
+//       has not expired; one without an end never does.
 
 import {
   createLocalJWKSet,

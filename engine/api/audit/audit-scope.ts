@@ -2,11 +2,11 @@
 // Owns: finding it, also where a request has only the id of what it changes.  Does not: say who may
 // read (access/).
 
+import { decodeOperation } from '#engine/catalog/operation-record'
+import type { ResourceReader } from '#engine/catalog/resource-store'
 import { decodeKey, decodeSubject } from '../access/access-records.ts'
 import { namespacesIn } from '../access/request-scope.ts'
 import { type Grant, ruleOf } from '../access/roles.ts'
-import { decodeOperation } from '#engine/catalog/operation-record'
-import type { ResourceReader } from '#engine/catalog/resource-store'
 
 interface Named {
   readonly operationId?: string

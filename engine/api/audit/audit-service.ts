@@ -1,8 +1,9 @@
 // ListAuditEvents: who did what, the newest first.
-// Owns: the request's filter and its token.  Does not: keep records (cluster/metadata/audit-log.ts).
+// Owns: the request's filter and its token.  Does not: keep records
+// (cluster/metadata/audit-log.ts).
 
 import type { AuditPosition, AuditRecord } from '#engine/cluster/metadata/audit-log'
-import type { DirectoryReader } from '#engine/cluster/metadata/metadata-reader'
+import type { MetadataReader } from '#engine/cluster/metadata/metadata-reader'
 import { Violations } from '#engine/kernel/violations'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
 import type { MessageOutputs } from '#proto'
@@ -13,9 +14,9 @@ type Request = MessageOutputs['ListAuditEventsRequest']
 type WireAudit = MessageOutputs['AuditEvent']
 
 export class AuditService {
-  private readonly directory: Pick<DirectoryReader, 'audits'>
+  private readonly directory: Pick<MetadataReader, 'audits'>
 
-  constructor(directory: Pick<DirectoryReader, 'audits'>) {
+  constructor(directory: Pick<MetadataReader, 'audits'>) {
     this.directory = directory
   }
 

@@ -5,17 +5,17 @@ import { randomInt } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { apiCodec, type MessageName } from '#proto'
-import { encodeKey } from '../access/access-records.ts'
+import { encodeOperation } from '#engine/catalog/operation-record'
+import type { ResourceReader } from '#engine/catalog/resource-store'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
 import type { AuditRecord } from '#engine/cluster/metadata/audit-log'
 import { SchedulerError } from '#engine/kernel/errors'
 import { StandingClock } from '#engine/testing/solo-group'
-import { encodeOperation } from '#engine/catalog/operation-record'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
-import type { ResourceReader } from '#engine/catalog/resource-store'
+import { apiCodec, type MessageName } from '#proto'
+import { encodeKey } from '../access/access-records.ts'
+import type { Handler } from '../request/status.ts'
 import { credentialKinds } from '../secrets/credential-input.ts'
 import { withAudit } from './audit-trail.ts'
-import type { Handler } from '../request/status.ts'
 
 const protoFile = '../../../proto/sched/v1/secret_service.proto'
 
@@ -25,7 +25,7 @@ async function recordsOf(
   path: string,
   request: object,
   handler: Handler,
-  table: ResourceReader = new LoneTable().table,
+  table: ResourceReader = new SoloTable().table,
 ): Promise<AuditRecord[]> {
   const records: AuditRecord[] = []
   const write = (record: AuditRecord): void => {
@@ -112,7 +112,7 @@ test('what is secret of a credential is not written down, whatever its kind', as
 })
 
 test('a change is on record where who is concerned may read it', async () => {
-  const door = new LoneTable()
+  const door = new SoloTable()
   const grants = [{ namespace: 'shop', role: 'ROLE_EDITOR' as const }]
   const shown = apiCodec('ApiKey').decode(apiCodec('ApiKey').encode({ apiKeyId: 'k', grants }))
   const nothing = new Uint8Array(0)

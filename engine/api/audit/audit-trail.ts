@@ -1,16 +1,16 @@
 // Who did what: every call that changes more than tasks leaves a record, whatever came of it.
-// Owns: which calls, and what is said of them.  Does not: keep records (cluster/metadata/audit-log.ts).
-// The record is written behind the answer: a call neither waits for it nor fails with it. A node
-// that dies in between takes it along.
+// Owns: which calls, and what is said of them.  Does not: keep records
+// (cluster/metadata/audit-log.ts). The record is written behind the answer: a call neither waits
+// for it nor fails with it. A node that dies in between takes it along.
 
-import type { RandomInt } from '#base/prng'
 import type { Clock } from '#base/clock'
-import { type JsonValue, type MessageName, type MessageOutputs, toJson } from '#proto'
-import type { AuditRecord } from '#engine/cluster/metadata/audit-log'
+import type { RandomInt } from '#base/prng'
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import { withoutMaterial } from '#engine/catalog/secrets/secret-records'
-import { scopeOf } from './audit-scope.ts'
+import type { AuditRecord } from '#engine/cluster/metadata/audit-log'
+import { type JsonValue, type MessageName, type MessageOutputs, toJson } from '#proto'
 import { type CallContext, type Handler, richStatusOf } from '../request/status.ts'
+import { scopeOf } from './audit-scope.ts'
 
 /** Characters of what is said of a change. */
 const changeCharsMax = 8_192

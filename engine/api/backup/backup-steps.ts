@@ -1,13 +1,8 @@
 // The steps of an operation that makes a backup, and of one that verifies it: group by group.
-// Owns: who writes which part, the order (BK2).  Does not: write parts (backup-writer.ts).
+// Owns: who writes which part, the order (BACKUP-2).  Does not: write parts (backup-writer.ts).
 
-import { type Clock, pause } from '#base/clock'
 import type { NodeId } from '#base/brand'
-import type { ClusterDoor } from '#engine/cluster/node-calls'
-import { directoryGroup, type DirectoryState } from '#engine/cluster/metadata/topology'
-import { SchedulerError } from '#engine/kernel/errors'
-import type { OperationStep, PageResult } from '../operations/operation-runner.ts'
-import { version } from '#engine/kernel/version'
+import { type Clock, pause } from '#base/clock'
 import {
   beginBackup,
   type Begun,
@@ -17,7 +12,12 @@ import {
   readManifest,
   verifyPart,
 } from '#engine/cluster/backup/backup-folder'
-import type { PartFacts } from '#engine/cluster/backup/part-file'
+import type { PartSummary } from '#engine/cluster/backup/part-file'
+import { metadataGroupId, type Topology } from '#engine/cluster/metadata/topology'
+import type { NodeCalls } from '#engine/cluster/node-calls'
+import { SchedulerError } from '#engine/kernel/errors'
+import { version } from '#engine/kernel/version'
+import type { OperationStep, PageResult } from '../operations/operation-runner.ts'
 
 /** Between two looks at a part that is being written. */
 const againMs = 300
@@ -26,14 +26,14 @@ const roundsMax = 4
 
 export interface BackupContext {
   readonly clock: Clock
-  readonly cluster: Pick<ClusterDoor, 'backup'>
-  readonly directoryState: () => DirectoryState
+  readonly cluster: Pick<NodeCalls, 'backup'>
+  readonly topology: () => Topology
 }
 
 /** How far a backup is: between two pages it is all that is remembered. */
 interface Cursor {
   readonly tries: number
-  readonly parts: readonly PartFacts[]
+  readonly parts: readonly PartSummary[]
 }
 
 interface Details {
@@ -67,12 +67,12 @@ const page = (cursor: string | undefined, succeeded: number): PageResult => ({
 })
 
 async function backUpNext(
-  { clock, cluster, directoryState }: BackupContext,
+  { clock, cluster, topology }: BackupContext,
   order: Details,
   text: string,
 ): Promise<PageResult> {
   const { location, backupId, bytesPerSecond } = order
-  const state = directoryState()
+  const state = topology()
   if (text === '') {
     await beginBackup(location, begunOf(order, state))
     return page(JSON.stringify({ tries: 0, parts: [] } satisfies Cursor), 0)
@@ -104,14 +104,14 @@ async function backUpNext(
   return page(JSON.stringify({ ...cursor, tries } satisfies Cursor), 0)
 }
 
-function begunOf({ backupId, createdMs }: Details, state: DirectoryState): Begun {
+function begunOf({ backupId, createdMs }: Details, state: Topology): Begun {
   const { clusterName, shards } = state
   return { backupId, clusterName, shards, version, createdMs }
 }
 
 /** Whoever is asked first is the one that is preferred the least as a leader. */
-function replicasOf(state: DirectoryState, group: number): readonly number[] {
-  if (group === directoryGroup) return state.nodes.map(({ id }) => id)
+function replicasOf(state: Topology, group: number): readonly number[] {
+  if (group === metadataGroupId) return state.nodes.map(({ id }) => id)
   return [...(state.placement[group - 1] ?? [])].reverse()
 }
 

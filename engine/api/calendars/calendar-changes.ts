@@ -1,25 +1,27 @@
 // Has schedules planned anew when the days of a calendar that they use have changed, on the node
 // that leads the directory: a day that is taken out may come before their next time.
 // Owns: which schedules are looked at, and when.  Does not: compute times
-// (scheduler/schedules/schedule-steps.ts), start anything: it proposes the step that a shard's leader proposes.
-//   CC1. A step is taken by the schedule as it was read, or not at all (J4); then it is read again.
+// (scheduler/schedules/schedule-steps.ts), start anything: it proposes the step that a shard's
+// leader proposes.
+//   REPLAN-1. A step is taken by the schedule as it was read, or not at all (SCHEDULE-4); then it
+//       is read again.
 // It holds nothing that can be lost: whoever leads next looks at all schedules with calendars once.
 
 import type { GroupId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
-import type { ScheduleRecord, ScheduleStep } from '#machine'
-import { shardOf } from '#proto'
-import { commandToFields } from '#engine/shard/codec/command-codec'
 import type { Calendar } from '#engine/catalog/calendar-record'
 import type { ResourceView } from '#engine/catalog/resource-view'
 import type { Router } from '#engine/cluster/router'
-import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
-import { type PlannedStep, planAgain } from '#engine/scheduler/schedules/schedule-steps'
+import { planAgain, type PlannedStep } from '#engine/scheduler/schedules/schedule-steps'
 import {
   calendarsOf,
   compiledOf,
   type TimeSources,
 } from '#engine/scheduler/schedules/schedule-times'
+import { commandToFields } from '#engine/shard/codec/command-codec'
+import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
+import type { ScheduleRecord, ScheduleStep } from '#machine'
+import { shardOf } from '#proto'
 
 export const calendarChangeLimits = {
   /** Between two looks at what has changed. */
@@ -231,7 +233,7 @@ export class CalendarChanges {
     })
   }
 
-  /** CC1. */
+  /** REPLAN-1. */
   private async write(shard: GroupId, steps: readonly KeyedStep[]): Promise<void> {
     const items = steps.reduce((sum, { step }) => sum + step.items.length, 0)
     const write = {

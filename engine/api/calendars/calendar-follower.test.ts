@@ -4,16 +4,16 @@
 
 import assert from 'node:assert/strict'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { nextTurn } from '#base/clock'
-import { apiCodec, apiLimits, type MessageInputs, type MessageOutputs } from '#proto'
+import { ResourceView } from '#engine/catalog/resource-view'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { closedPort, httpServer, until } from '#engine/delivery/testing/test-servers'
 import { StandingClock } from '#engine/testing/solo-group'
+import { apiCodec, apiLimits, type MessageInputs, type MessageOutputs } from '#proto'
+import { CalendarFollower, calendarFollowerLimits } from './calendar-follower.ts'
 import { CalendarService } from './calendar-service.ts'
 import { IcalDownloads } from './ical-download.ts'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
-import { ResourceView } from '#engine/catalog/resource-view'
-import { CalendarFollower, calendarFollowerLimits } from './calendar-follower.ts'
 
 const call = { timeoutMs: 5_000 }
 const { intervalMs, retryMsMin } = calendarFollowerLimits
@@ -29,7 +29,7 @@ type Serve = (request: IncomingMessage, response: ServerResponse) => unknown
 
 class Fixture {
   readonly clock = new StandingClock()
-  readonly door = new LoneTable()
+  readonly door = new SoloTable()
   readonly view = new ResourceView(this.door)
   readonly warnings: string[] = []
   /** What each request asked to be compared with. */
@@ -158,7 +158,7 @@ test('an unchanged file is not sent again, and was read all the same', async (t)
   assert.equal(follower.asked.at(-1), '', 'whoever changes a calendar has its file read anew')
 })
 
-test('CF1: whatever is wrong with the file, its days stay; it is tried again', async (t) => {
+test('ICAL-1: whatever is wrong with the file, its days stay; it is tried again', async (t) => {
   const follower = await Fixture.start(t)
   await follower.create()
   const wrong: readonly (readonly [Serve, RegExp])[] = [
@@ -215,7 +215,7 @@ test('a new leader reads what changed since the file was read, and nothing else'
   assert.equal(follower.asked.length, 3)
 })
 
-test('CF2: what was read for a calendar as it was before counts for nothing', async (t) => {
+test('ICAL-2: what was read for a calendar as it was before counts for nothing', async (t) => {
   const follower = await Fixture.start(t)
   const changed = Promise.withResolvers<void>()
   follower.serve = async ({ url }, response) => {

@@ -2,8 +2,8 @@
 // every change of such a calendar, and every day.
 // Owns: when a file is read, and what that changes.  Does not: download (ical-download.ts), know
 // events (ical-days.ts), tell schedules: they follow the change as one by hand.
-//   CF1. A file that can not be read changes no day.
-//   CF2. What was read counts for the calendar as it was then: if somebody changed it meanwhile,
+//   ICAL-1. A file that can not be read changes no day.
+//   ICAL-2. What was read counts for the calendar as it was then: if somebody changed it meanwhile,
 //        its file is read anew.
 // Who leads next sees in the calendar when its file was read.
 
@@ -14,7 +14,7 @@ import {
   type CalendarDay,
   ownDays,
 } from '#engine/catalog/calendar-record'
-import type { ResourceDoor } from '#engine/catalog/resource-store'
+import type { ResourceStore } from '#engine/catalog/resource-store'
 import type { ResourceOutcome } from '#engine/catalog/resource-table'
 import type { Resource, ResourceView } from '#engine/catalog/resource-view'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
@@ -38,7 +38,7 @@ export const calendarFollowerLimits = {
 } as const
 
 export interface CalendarFollowerOptions {
-  readonly door: ResourceDoor
+  readonly door: ResourceStore
   readonly view: ResourceView
   readonly downloads: Pick<IcalDownloads, 'read' | 'stop'>
   readonly clock: Clock
@@ -141,7 +141,7 @@ export class CalendarFollower {
     }
   }
 
-  /** CF1. Told once, until it is another failure. */
+  /** ICAL-1. Told once, until it is another failure. */
   private async tellFailure(
     key: string,
     calendar: Resource<Calendar>,
@@ -173,7 +173,7 @@ export class CalendarFollower {
     return known?.version === record?.version ? known : undefined
   }
 
-  /** CF2. Refused if it is not as it was. */
+  /** ICAL-2. Refused if it is not as it was. */
   private write({ record }: Resource<Calendar>, calendar: Calendar): Promise<ResourceOutcome> {
     const { namespace, calendarId: id } = calendar
     const next = { ...calendar, readPending: false }

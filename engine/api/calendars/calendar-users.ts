@@ -1,11 +1,11 @@
 // Which schedules use a calendar: without it their times would change under them.
 // Owns: the question to all shards.  Does not: judge.
 
-import type { ScheduleRecord } from '#machine'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
+import type { ScheduleRecord } from '#machine'
+import { schedulesThat } from '../request/schedule-users.ts'
 import type { CallContext } from '../request/status.ts'
 import type { ServiceContext } from '../tasks/task-service.ts'
-import { schedulesThat } from '../request/schedule-users.ts'
 
 /** Ids of schedules; with `isAll` every one, otherwise a few to name. */
 export type CalendarUsers = (

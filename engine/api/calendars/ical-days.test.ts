@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { apiCodec, type MessageInputs, type MessageOutputs } from '#proto'
+import { ResourceView } from '#engine/catalog/resource-view'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { StandingClock } from '#engine/testing/solo-group'
+import { apiCodec, type MessageInputs, type MessageOutputs } from '#proto'
 import { CalendarService } from './calendar-service.ts'
 import { daysOfIcal, IcalError } from './ical-days.ts'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
-import { ResourceView } from '#engine/catalog/resource-view'
 
 const nowMs = Date.UTC(2026, 11, 23)
 
@@ -87,7 +87,7 @@ describe('days of an iCalendar file', () => {
 })
 
 test('a calendar is made and replaced from a file', async () => {
-  const door = new LoneTable()
+  const door = new SoloTable()
   const clock = new StandingClock()
   const random = (): number => 1
   const context = { door, view: new ResourceView(door), clock, random, users: async () => [] }

@@ -3,8 +3,8 @@
 // Does not: read files, compute recurrence rules (engine/schedule, which bounds their search).
 
 import ICAL from 'ical.js'
-import { apiLimits, type MessageOutputs } from '#proto'
 import { compileSpec, SpecError } from '#engine/schedule/index'
+import { apiLimits, type MessageOutputs } from '#proto'
 
 type CalendarDay = Pick<MessageOutputs['CalendarDay'], 'date' | 'name'>
 

@@ -2,19 +2,19 @@
 // Owns: one reading of it: its redirects, its size, its time, and whether it changed.  Does not:
 // judge addresses (delivery/address-guard.ts), know events (ical-days.ts), say when it is read
 // (api/calendars/calendar-follower.ts).
-//   CF3. Each place that a redirect names is judged as the first one: by its address, and by the
+//   ICAL-3. Each place that a redirect names is judged as the first one: by its address, and by the
 //        hosts that the namespace allows.
 
 import { Client } from 'undici'
 import type { Clock } from '#base/clock'
-import { apiLimits, readIcalText } from '#proto'
-import { disallowedHost } from '../access/allowed-hosts.ts'
+import type { ResourceView } from '#engine/catalog/resource-view'
 import { createAddressGuard } from '#engine/delivery/address-guard'
-import { type Connector, createConnector } from '#engine/delivery/webhook/connector'
 import { unreachable } from '#engine/delivery/failures'
 import { createResolver, resolveBySystem } from '#engine/delivery/resolver'
+import { type Connector, createConnector } from '#engine/delivery/webhook/connector'
 import { version } from '#engine/kernel/version'
-import type { ResourceView } from '#engine/catalog/resource-view'
+import { apiLimits, readIcalText } from '#proto'
+import { disallowedHost } from '../access/allowed-hosts.ts'
 
 export const downloadLimits = {
   /** For everything, redirects included. */

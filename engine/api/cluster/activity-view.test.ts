@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { NodeId } from '#base/brand'
-import type { MachineEvent, TaskRecord } from '#machine'
-import { anyDefinition } from '#engine/testing/solo-shard'
+import type { NodeCalls } from '#engine/cluster/node-calls'
 import { activityLimits, placeOf } from '#engine/shard/activity'
-import { RateBook } from '#engine/shard/queue-rates'
+import { QueueRateTracker } from '#engine/shard/queue-rates'
+import { anyDefinition } from '#engine/testing/solo-shard'
+import type { MachineEvent, TaskRecord } from '#machine'
 import { activityOf } from './activity-view.ts'
-import type { ClusterDoor } from '#engine/cluster/node-calls'
 import type { ViewNode } from './cluster-view.ts'
 
 const { stepMs, stepsMax } = activityLimits
@@ -16,32 +16,32 @@ const startMs = 1_800_000_000_000
 
 interface Replica {
   readonly leads: boolean
-  readonly rates: RateBook
+  readonly rates: QueueRateTracker
 }
 
 /** A cluster of one shard, whose replicas are these. */
 function clusterOf(replicas: readonly Replica[], nowMs: number): ViewNode {
-  const facts: ClusterDoor['facts'] = async (node) => {
+  const facts: NodeCalls['facts'] = async (node) => {
     const { leads, rates } = replicas[node - 1] as Replica
     const tasks = { countsSinceMs: rates.activity.sinceMs }
     return { groups: [{ group: 1, leads, tasks }] } as never
   }
-  const activity: ClusterDoor['activity'] = async (node, _groups, from) => {
+  const activity: NodeCalls['activity'] = async (node, _groups, from) => {
     const sums = new Map<number, Uint32Array>()
     replicas[node - 1]?.rates.activity.addTo(sums, from)
     return { steps: [...sums].map(([place, counts]) => [place, [...counts]] as const) }
   }
   return {
     clock: { wallMs: () => nowMs },
-    directoryState: { nodes: replicas.map((_, i) => ({ id: (i + 1) as NodeId })) },
+    topology: { nodes: replicas.map((_, i) => ({ id: (i + 1) as NodeId })) },
     isAlive: () => true,
     cluster: { facts, activity },
   } as unknown as ViewNode
 }
 
 /** Every second one attempt starts, 40 ms late, from the start of the book on. */
-function busyBook(sinceMs: number, untilMs: number): RateBook {
-  const rates = new RateBook(sinceMs)
+function busyBook(sinceMs: number, untilMs: number): QueueRateTracker {
+  const rates = new QueueRateTracker(sinceMs)
   for (let atMs = sinceMs; atMs < untilMs; atMs += 1_000) {
     const event = { type: 'TASK_STARTED', atMs, key: 'shop/t', queue: 'mail', state: 'RUNNING' }
     const task = { attempts: [], definition: { ...anyDefinition, fireAtMs: atMs - 40 } }

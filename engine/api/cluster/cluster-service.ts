@@ -1,9 +1,10 @@
 // ClusterService: looking at the cluster, and moving leaderships.
-// Owns: the checks and the answers.  Does not: put the picture together (api/cluster/cluster-view.ts).
+// Owns: the checks and the answers.  Does not: put the picture together
+// (api/cluster/cluster-view.ts).
 
 import { type GroupId, type NodeId, nodeOf } from '#base/brand'
 import { clusterPauseInForce, pauseWarning } from '#engine/catalog/cluster-pause'
-import { directoryGroup, drainOf } from '#engine/cluster/metadata/topology'
+import { drainOf, metadataGroupId } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
@@ -56,9 +57,9 @@ class ClusterService {
 
   async status({ omitShards }: MessageOutputs['GetClusterStatusRequest']): Promise<object> {
     const { node } = this
-    const state = node.directoryState
+    const state = node.topology
     const { nodes, shards, directory, health, warnings, accessWarnings } = await lookAt(node)
-    const pause = clusterPauseInForce(node.resources.table, node.keptClock.wallMs())
+    const pause = clusterPauseInForce(node.resources.table, node.quorumBoundedClock.wallMs())
     return {
       clusterId: state.clusterName,
       clusterVersion: versionInForce(node),
@@ -122,7 +123,7 @@ class ClusterService {
 
   async compareDigests({ shardId }: MessageOutputs['CompareShardDigestsRequest']): Promise<object> {
     this.checkShard(shardId)
-    if (shardId === directoryGroup) {
+    if (shardId === metadataGroupId) {
       throw invalid('shard_id', 'the directory keeps no digests; give a shard from 1 on')
     }
     const { replicas } = shardOf(await lookAt(this.node), shardId)
@@ -149,7 +150,7 @@ class ClusterService {
   private async handOver(shard: ShardView, target: number, call: CallContext): Promise<void> {
     const { node } = this
     const { shardId, leaderNodeId: leader, replicas } = shard
-    const name = shardId === directoryGroup ? 'the directory' : `shard ${shardId}`
+    const name = shardId === metadataGroupId ? 'the directory' : `shard ${shardId}`
     if (leader === 0) throw new SchedulerError('NO_LEADER', `${name} has no leader at the moment`)
     const replica = replicas.find(({ nodeId }) => nodeId === target)
     const unfit = (why: string): SchedulerError =>
@@ -157,10 +158,10 @@ class ClusterService {
     if (replica === undefined) throw unfit('it has no replica of it')
     if (replica.role !== 'REPLICA_ROLE_FOLLOWER') throw unfit('its replica does not vote yet')
     if (!replica.alive) throw unfit('it does not answer')
-    if (drainOf(node.directoryState, target) !== undefined) throw unfit('it is drained')
+    if (drainOf(node.topology, target) !== undefined) throw unfit('it is drained')
     // Else it would be handed back soon: leaderships go to where they are preferred.
     const preference = { type: 'PreferLeader', group: shardId, node: target } as const
-    if (shardId !== directoryGroup) await node.resources.propose(preference, call.timeoutMs)
+    if (shardId !== metadataGroupId) await node.resources.propose(preference, call.timeoutMs)
     const answer = await node.cluster.transfer(
       leader as NodeId,
       shardId as GroupId,
@@ -178,7 +179,7 @@ class ClusterService {
 
   /** Where it is preferred; else whoever has the most. */
   private bestFor({ shardId, leaderNodeId, replicas }: ShardView): number {
-    const state = this.node.directoryState
+    const state = this.node.topology
     const isFit = (id: number): boolean =>
       this.node.isAlive(id as NodeId) && drainOf(state, id) === undefined
     const preferred = state.placement[shardId - 1]?.[0]
@@ -232,12 +233,12 @@ class ClusterService {
 
   private checkNode(id: number): void {
     if (id <= 0) throw invalid('node_id', 'is required; `schedctl node list` shows the nodes')
-    const { nodes } = this.node.directoryState
+    const { nodes } = this.node.topology
     if (!nodes.some((node) => node.id === id)) throw notFound('node', String(id))
   }
 
   private checkShard(id: number): void {
-    const { shards } = this.node.directoryState
+    const { shards } = this.node.topology
     if (id >= 0 && id <= shards) return
     throw invalid('shard_id', `must be 0 (the directory) to ${shards}`)
   }
@@ -248,7 +249,7 @@ const plainOptions = { dryRun: false, maxAffected: '0', maxPerSecond: 0 } as con
 const sortable = (id: number): string => String(id).padStart(idDigits, '0')
 
 function shardOf({ shards, directory }: ClusterView, id: number): ShardView {
-  const shard = id === directoryGroup ? directory : shards[id - 1]
+  const shard = id === metadataGroupId ? directory : shards[id - 1]
   if (shard === undefined) throw notFound('shard', String(id))
   return shard
 }
@@ -265,7 +266,7 @@ function invalid(field: string, description: string): SchedulerError {
 
 /** Where the leaders are, as far as this node knows. */
 export function shardMap(node: SchedNode): object {
-  const state = node.directoryState
+  const state = node.topology
   const routes = state.placement.map((nodes, position) => {
     const shard = node.shards.shards.get((position + 1) as never)
     const status = shard?.local.handle.status()

@@ -6,18 +6,18 @@ import { type GroupId, memberId, type NodeId } from '#base/brand'
 import { isStillChanging } from '#engine/cluster/group-status'
 import { invitationOf } from '#engine/cluster/metadata/moves'
 import {
-  directoryGroup,
-  type DirectoryNode,
-  type DirectoryState,
+  type ClusterNode,
   drainOf,
+  metadataGroupId,
   numberIn,
+  type Topology,
   wantedIn,
 } from '#engine/cluster/metadata/topology'
 import {
   clockLagMs,
-  type GroupFacts,
+  type GroupReport,
   type MemberFacts,
-  type NodeFacts,
+  type NodeReport,
 } from '#engine/cluster/node-status'
 import { version } from '#engine/kernel/version'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
@@ -30,7 +30,7 @@ const clockWarningMs = 200
 /** What the asked node needs to know of itself and others. */
 export type ViewNode = Pick<
   SchedNode,
-  'self' | 'config' | 'clock' | 'clocks' | 'peers' | 'directoryState' | 'cluster' | 'isAlive'
+  'self' | 'config' | 'clock' | 'clocks' | 'peers' | 'topology' | 'cluster' | 'isAlive'
 >
 
 export interface ClusterView {
@@ -62,9 +62,9 @@ export interface ReplicaView {
 }
 
 export async function lookAt(node: ViewNode): Promise<ClusterView> {
-  const state = node.directoryState
+  const state = node.topology
   const facts = await factsOf(node)
-  const groups = [directoryGroup, ...state.placement.map((_, i) => (i + 1) as GroupId)]
+  const groups = [metadataGroupId, ...state.placement.map((_, i) => (i + 1) as GroupId)]
   const [directory, ...shards] = groups.map((group) => shardView(node, facts, group))
   if (directory === undefined) throw new Error('the directory is the first of all groups')
   const nodes = state.nodes.map((one) => nodeView(node, one, { facts, shards, directory }))
@@ -79,15 +79,15 @@ export async function lookAt(node: ViewNode): Promise<ClusterView> {
   return { nodes, shards, directory, health, warnings, accessWarnings: ofAccess }
 }
 
-export type AllFacts = ReadonlyMap<number, NodeFacts>
+export type AllFacts = ReadonlyMap<number, NodeReport>
 
 /** Of all that answer in time; the others are known by hearsay. */
 export async function factsOf(node: ViewNode): Promise<AllFacts> {
-  const living = node.directoryState.nodes.filter(({ id }) => node.isAlive(id as NodeId))
+  const living = node.topology.nodes.filter(({ id }) => node.isAlive(id as NodeId))
   const answers = await Promise.all(
     living.map(async ({ id }) => [id, await node.cluster.facts(id as NodeId)] as const),
   )
-  const facts = new Map<number, NodeFacts>()
+  const facts = new Map<number, NodeReport>()
   for (const [id, answer] of answers) if (answer !== undefined) facts.set(id, answer)
   return facts
 }
@@ -96,10 +96,10 @@ export async function factsOf(node: ViewNode): Promise<AllFacts> {
 
 function nodeView(
   node: ViewNode,
-  { id, zone, name, host, labels, client, peer: peerAddress, admin }: DirectoryNode,
+  { id, zone, name, host, labels, client, peer: peerAddress, admin }: ClusterNode,
   known: { facts: AllFacts; shards: readonly ShardView[]; directory: ShardView },
 ): object {
-  const { self, clock, clocks, peers, directoryState: state } = node
+  const { self, clock, clocks, peers, topology: state } = node
   const own = id === self
   const peer = peers.get(id as NodeId)
   const facts = known.facts.get(id)
@@ -139,7 +139,7 @@ function nodeView(
   }
 }
 
-function nodeState(state: DirectoryState, node: number, leads: boolean): string {
+function nodeState(state: Topology, node: number, leads: boolean): string {
   if (invitationOf(state, node) !== undefined) return 'NODE_STATE_JOINING'
   const drain = drainOf(state, node)
   if (drain === undefined) return 'NODE_STATE_ACTIVE'
@@ -151,7 +151,7 @@ function nodeState(state: DirectoryState, node: number, leads: boolean): string 
 
 /** As its leader sees it; without one as whoever has the newest term does. */
 function shardView(node: ViewNode, facts: AllFacts, group: GroupId): ShardView {
-  const state = node.directoryState
+  const state = node.topology
   const told = [...facts].flatMap(([id, { groups }]) =>
     groups.filter((each) => each.group === group).map((each) => ({ id, facts: each })),
   )
@@ -178,7 +178,7 @@ function shardView(node: ViewNode, facts: AllFacts, group: GroupId): ShardView {
   }
 }
 
-function tasksOf(node: ViewNode, best: GroupFacts | undefined): object {
+function tasksOf(node: ViewNode, best: GroupReport | undefined): object {
   const tasks = best?.tasks
   if (tasks === undefined) return {}
   return {
@@ -195,15 +195,15 @@ function replicaViews(
   node: ViewNode,
   group: {
     readonly group: GroupId
-    readonly told: readonly { readonly id: number; readonly facts: GroupFacts }[]
-    readonly best: GroupFacts | undefined
+    readonly told: readonly { readonly id: number; readonly facts: GroupReport }[]
+    readonly best: GroupReport | undefined
     readonly leader: number
     /** When the leader last heard the others. */
     readonly heard: ReadonlyMap<number, number>
   },
 ): ReplicaView[] {
   const { best, leader, told, heard } = group
-  const state = node.directoryState
+  const state = node.topology
   const wanted = wantedIn(state, group.group)
   const members = new Map<number, MemberFacts>()
   for (const member of best?.members ?? []) {
@@ -245,7 +245,7 @@ export function digestText({ high, low }: { readonly high: number; readonly low:
 }
 
 /** In as many zones as there are, or as it has replicas. */
-function isWellPlaced(state: DirectoryState, group: GroupId): boolean {
+function isWellPlaced(state: Topology, group: GroupId): boolean {
   const zoneOf = new Map(state.nodes.map(({ id, zone }) => [id, zone]))
   const placed = state.placement[group - 1] ?? state.nodes.map(({ id }) => id)
   const zones = new Set(placed.map((id) => zoneOf.get(id)))
@@ -256,7 +256,7 @@ function isWellPlaced(state: DirectoryState, group: GroupId): boolean {
 
 function healthOf(node: ViewNode, shards: readonly ShardView[]): ClusterView['health'] {
   if (shards.some(({ available }) => !available)) return 'CLUSTER_HEALTH_UNAVAILABLE'
-  const areAlive = node.directoryState.nodes.every(({ id }) => node.isAlive(id as NodeId))
+  const areAlive = node.topology.nodes.every(({ id }) => node.isAlive(id as NodeId))
   const isWhole = shards.every(
     (shard) => missingVoters(node, shard) === 0 && missingPlaces(node, shard) === 0,
   )
@@ -265,13 +265,13 @@ function healthOf(node: ViewNode, shards: readonly ShardView[]): ClusterView['he
 
 /** Replicas that should vote and do not, or do not answer. */
 function missingVoters(node: ViewNode, { shardId, replicas }: ShardView): number {
-  const wanted = wantedIn(node.directoryState, shardId as GroupId).voters.length
+  const wanted = wantedIn(node.topology, shardId as GroupId).voters.length
   const voting = replicas.filter(({ role, alive }) => role !== 'REPLICA_ROLE_LEARNER' && alive)
   return Math.max(0, wanted - voting.length)
 }
 
 /** Replicas that no node is named for. One node alone is as it is meant. */
-function missingPlaces({ directoryState: state }: ViewNode, { shardId }: ShardView): number {
+function missingPlaces({ topology: state }: ViewNode, { shardId }: ShardView): number {
   const placed = state.placement[shardId - 1]
   if (placed === undefined || state.nodes.length === 1) return 0
   return Math.max(0, state.replicationFactor - placed.length)
@@ -279,7 +279,7 @@ function missingPlaces({ directoryState: state }: ViewNode, { shardId }: ShardVi
 
 function warningsOf(node: ViewNode, facts: AllFacts, shards: readonly ShardView[]): string[] {
   const warnings: string[] = []
-  for (const { id, zone } of node.directoryState.nodes) {
+  for (const { id, zone } of node.topology.nodes) {
     const where = zone === '' ? `node ${id}` : `node ${id} (${zone})`
     if (!node.isAlive(id as NodeId)) warnings.push(`${where} does not answer${fateOf(node, id)}`)
     else if (!facts.has(id)) warnings.push(`${where} is alive, but did not say how it is in time`)
@@ -292,7 +292,7 @@ function warningsOf(node: ViewNode, facts: AllFacts, shards: readonly ShardView[
     }
   }
   for (const shard of shards) {
-    const name = shard.shardId === directoryGroup ? 'the directory' : `shard ${shard.shardId}`
+    const name = shard.shardId === metadataGroupId ? 'the directory' : `shard ${shard.shardId}`
     if (!shard.available) warnings.push(`${name} has no leader with a majority`)
     else {
       const missing = missingVoters(node, shard)
@@ -310,7 +310,7 @@ function warningsOf(node: ViewNode, facts: AllFacts, shards: readonly ShardView[
 }
 
 /** What becomes of the replicas of a node that is away (cluster/metadata/replacer.ts). */
-function fateOf({ config, directoryState: state }: ViewNode, node: number): string {
+function fateOf({ config, topology: state }: ViewNode, node: number): string {
   const { replaceAfterMs } = config.cluster
   const isHeld = state.placement.some((nodes) => nodes.includes(node))
   if (!isHeld || replaceAfterMs === 0 || drainOf(state, node) !== undefined) return ''

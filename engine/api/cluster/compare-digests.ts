@@ -3,9 +3,9 @@
 // Owns: finding that index.  Does not: mend; who differs is damaged (docs/operations.md).
 
 import type { GroupId, NodeId } from '#base/brand'
+import type { DigestAnswer } from '#engine/cluster/node-calls'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { IndexedDigest } from '#engine/shard/digest-ring'
-import type { DigestAnswer } from '#engine/cluster/node-calls'
 import { digestText, type ReplicaView, type ViewNode } from './cluster-view.ts'
 
 interface Told extends DigestAnswer {

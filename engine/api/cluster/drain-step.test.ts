@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Clock, systemClock } from '#base/clock'
-import type { ClusterDoor } from '#engine/cluster/node-calls'
 import { emptyTopology } from '#engine/cluster/metadata/topology'
+import type { NodeCalls } from '#engine/cluster/node-calls'
 import { drainNodeStep } from './drain-step.ts'
 
-type NodeFacts = NonNullable<Awaited<ReturnType<ClusterDoor['facts']>>>
+type NodeReport = NonNullable<Awaited<ReturnType<NodeCalls['facts']>>>
 
 /** It does not wait. */
 const clock: Clock = {
@@ -18,12 +18,12 @@ const clock: Clock = {
   },
 }
 
-const leads = (count: number): NodeFacts =>
-  ({ groups: Array.from({ length: 6 }, (_, i) => ({ leads: i < count })) }) as unknown as NodeFacts
+const leads = (count: number): NodeReport =>
+  ({ groups: Array.from({ length: 6 }, (_, i) => ({ leads: i < count })) }) as unknown as NodeReport
 
 /** What each look finds; undefined: no answer. Returns how many looks it took. */
 async function looksUntilDone(
-  answers: readonly (NodeFacts | undefined)[],
+  answers: readonly (NodeReport | undefined)[],
   isAlive: boolean,
 ): Promise<number> {
   let looks = 0
@@ -31,7 +31,7 @@ async function looksUntilDone(
     clock,
     cluster: { facts: async () => answers[Math.min(looks++, answers.length - 1)] },
     isAlive: () => isAlive,
-    directoryState: () => ({ ...emptyTopology, drains: [{ node: 1, reason: '', sinceMs: 1 }] }),
+    topology: () => ({ ...emptyTopology, drains: [{ node: 1, reason: '', sinceMs: 1 }] }),
   })
   let cursor: string | undefined = ''
   while (cursor !== undefined) {

@@ -1,10 +1,10 @@
 // The steps of an operation that waits until a drained node leads nothing any more.
 // Owns: the count.  Does not: move leaderships (engine/node/leaderships.ts does, on the node).
 
-import { type Clock, pause } from '#base/clock'
 import type { NodeId } from '#base/brand'
-import type { ClusterDoor } from '#engine/cluster/node-calls'
-import { type DirectoryState, drainOf } from '#engine/cluster/metadata/topology'
+import { type Clock, pause } from '#base/clock'
+import { drainOf, type Topology } from '#engine/cluster/metadata/topology'
+import type { NodeCalls } from '#engine/cluster/node-calls'
 import type { OperationStep } from '../operations/operation-runner.ts'
 
 /** Between two looks. */
@@ -13,18 +13,18 @@ const nothingLeft = '0'
 
 export interface DrainContext {
   readonly clock: Clock
-  readonly cluster: Pick<ClusterDoor, 'facts'>
+  readonly cluster: Pick<NodeCalls, 'facts'>
   readonly isAlive: (node: NodeId) => boolean
-  readonly directoryState: () => DirectoryState
+  readonly topology: () => Topology
 }
 
 export function drainNodeStep(context: DrainContext): OperationStep {
-  const { clock, cluster, isAlive, directoryState } = context
+  const { clock, cluster, isAlive, topology } = context
   return async ({ details }, cursor) => {
     const node = Number(details['node'])
     const done = { cursor: undefined, succeeded: 0, unchanged: 0, failures: [] }
     // It was undrained meanwhile: there is nothing to wait for.
-    if (drainOf(directoryState(), node) === undefined) return done
+    if (drainOf(topology(), node) === undefined) return done
     const facts = await cluster.facts(node as NodeId)
     if (facts === undefined && isAlive(node as NodeId)) {
       // It is busy, and may well lead.

@@ -3,7 +3,7 @@
 
 import type { NodeId } from '#base/brand'
 import { drawHex } from '#base/prng'
-import { directoryGroup } from '#engine/cluster/metadata/topology'
+import { metadataGroupId } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import type { SchedNode } from '#engine/node/node'
@@ -67,7 +67,7 @@ async function scrub(
 /** The node that the request names, or all that have a replica. */
 async function nodesOf(node: SchedNode, request: Place): Promise<readonly number[]> {
   const { shardId, nodeId } = request
-  const { shards: count } = node.directoryState
+  const { shards: count } = node.topology
   const v = new Violations()
   checkRequestId(v, request.requestId)
   if (shardId < 0 || shardId > count) {
@@ -76,7 +76,7 @@ async function nodesOf(node: SchedNode, request: Place): Promise<readonly number
   if (nodeId < 0) v.add('node_id', 'must be the id of a node, or 0 for each that has a replica')
   v.check()
   const { shards, directory } = await lookAt(node)
-  const shard = shardId === directoryGroup ? directory : shards[shardId - 1]
+  const shard = shardId === metadataGroupId ? directory : shards[shardId - 1]
   const nodes = (shard?.replicas ?? []).map((replica) => replica.nodeId)
   if (nodeId === 0 && nodes.length > 0) return nodes
   if (nodes.includes(nodeId)) return [nodeId]

@@ -1,12 +1,13 @@
 // The steps of operations that move replicas and take nodes out of the cluster. Each looks at what
 // the directory says now, asks for one change, and comes again: so it goes on wherever it was.
 // Owns: the order.  Does not: change members: the leaders of the groups do, as the directory wants
-// (engine/cluster/membership/membership-driver.ts), or choose places (cluster/metadata/rebalance.ts).
+// (engine/cluster/membership/membership-driver.ts), or choose places
+// (cluster/metadata/rebalance.ts).
 
 import type { NodeId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
-import { isAsWanted, leadersWord } from '#engine/cluster/group-status'
-import type { DirectoryCommand, DirectoryOutcome } from '#engine/cluster/metadata/metadata-machine'
+import { isAsWanted, reportedGroupStatus } from '#engine/cluster/group-status'
+import type { MetadataCommand, MetadataOutcome } from '#engine/cluster/metadata/metadata-machine'
 import {
   hasTraceOf,
   invitationOf,
@@ -21,8 +22,8 @@ import {
   replacementFor,
 } from '#engine/cluster/metadata/rebalance'
 import { isFitIn } from '#engine/cluster/metadata/replacer'
-import { type DirectoryState, drainOf } from '#engine/cluster/metadata/topology'
-import type { ClusterDoor } from '#engine/cluster/node-calls'
+import { drainOf, type Topology } from '#engine/cluster/metadata/topology'
+import type { NodeCalls } from '#engine/cluster/node-calls'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { OperationStep, OperationSteps, PageResult } from '../operations/operation-runner.ts'
 
@@ -35,10 +36,10 @@ const idle = 'idle '
 
 export interface MoveContext {
   readonly clock: Clock
-  readonly cluster: Pick<ClusterDoor, 'facts'>
-  readonly directoryState: () => DirectoryState
+  readonly cluster: Pick<NodeCalls, 'facts'>
+  readonly topology: () => Topology
   readonly isAlive: (node: NodeId) => boolean
-  readonly propose: (command: DirectoryCommand, timeoutMs: number) => Promise<DirectoryOutcome>
+  readonly propose: (command: MetadataCommand, timeoutMs: number) => Promise<MetadataOutcome>
 }
 
 export function moveSteps(context: MoveContext): OperationSteps {
@@ -69,7 +70,7 @@ async function moveOne(
   move: { readonly group: number; readonly from: number; readonly to: number },
   cursor: string,
 ): Promise<PageResult> {
-  const state = context.directoryState()
+  const state = context.topology()
   const { group, from, to } = move
   const before = state.placement[group - 1] ?? []
   if ((from === 0 || before.includes(from)) && !before.includes(to)) {
@@ -83,10 +84,10 @@ async function moveOne(
 }
 
 /** Shards whose members are not those that are wanted, or of which nobody says so. */
-async function unsettled(context: MoveContext, state: DirectoryState): Promise<readonly number[]> {
+async function unsettled(context: MoveContext, state: Topology): Promise<readonly number[]> {
   const { cluster, isAlive } = context
   const living = state.nodes.map(({ id }) => id).filter((id) => isAlive(id as NodeId))
-  const word = await leadersWord(cluster, living)
+  const word = await reportedGroupStatus(cluster, living)
   const groups = state.placement.map((_, position) => position + 1)
   return groups.filter((group) => !isAsWanted(state, group, word))
 }
@@ -96,7 +97,7 @@ async function rebalance(
   details: Readonly<Record<string, unknown>>,
   cursor: string,
 ): Promise<PageResult> {
-  const state = context.directoryState()
+  const state = context.topology()
   const isFit = isFitIn(state, context.isAlive)
   if (details['leadersOnly'] !== true) {
     const busy = await unsettled(context, state)
@@ -124,7 +125,7 @@ async function rebalance(
 
 function removeNodeStep(context: MoveContext): OperationStep {
   return async ({ details }) => {
-    const state = context.directoryState()
+    const state = context.topology()
     const node = Number(details['node'])
     if (!state.nodes.some(({ id }) => id === node)) return ended
     const isInvited = invitationOf(state, node) !== undefined
@@ -157,7 +158,7 @@ function removeNodeStep(context: MoveContext): OperationStep {
  * Undefined: one can, as soon as it has thrown away the replica that it had before.
  */
 function without(
-  state: DirectoryState,
+  state: Topology,
   {
     group,
     node,

@@ -1,6 +1,6 @@
 // What an operator says of a node, checked.
 
-import type { DirectoryNode } from '#engine/cluster/metadata/topology'
+import type { ClusterNode } from '#engine/cluster/metadata/topology'
 import { addressAdvice, isAddress } from '#engine/kernel/addresses'
 import type { Violations } from '#engine/kernel/violations'
 import type { MessageOutputs } from '#proto'
@@ -20,7 +20,7 @@ type NodeWords = Pick<
   'name' | 'zone' | 'host' | 'clientAddress' | 'peerAddress' | 'adminAddress' | 'labels'
 >
 
-export function checkNode(v: Violations, given: NodeWords | null, id: number): DirectoryNode {
+export function checkNode(v: Violations, given: NodeWords | null, id: number): ClusterNode {
   if (!Number.isInteger(id) || id < 1 || id > nodeIdMax) {
     v.add('node.node_id', `must be 1 to ${nodeIdMax}, or 0 for the next free one`)
   }
@@ -60,7 +60,7 @@ const updatable = {
 export function merged(
   v: Violations,
   update: {
-    readonly current: DirectoryNode
+    readonly current: ClusterNode
     readonly given: NodeMessage | null
     readonly paths: readonly string[]
   },

@@ -5,7 +5,7 @@ import { drawHex } from '#base/prng'
 import { hashOfToken } from '#engine/cluster/membership/admission-handler'
 import { invitationOf, type MoveCommand, sharesAddress } from '#engine/cluster/metadata/moves'
 import { isFitIn } from '#engine/cluster/metadata/replacer'
-import type { DirectoryNode, DirectoryState } from '#engine/cluster/metadata/topology'
+import type { ClusterNode, Topology } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import type { SchedNode } from '#engine/node/node'
@@ -42,8 +42,8 @@ class NodeService {
     this.operations = operations
   }
 
-  private get state(): DirectoryState {
-    return this.node.directoryState
+  private get state(): Topology {
+    return this.node.topology
   }
 
   async addNode(request: MessageOutputs['AddNodeRequest'], call: CallContext): Promise<object> {
@@ -54,7 +54,7 @@ class NodeService {
     const added = checkNode(v, request.node, request.node?.nodeId || nextId(this.state))
     v.check()
     const joinToken = `join-${drawHex(node.doors.random, tokenBytes)}`
-    const untilMs = node.keptClock.wallMs() + invitationMs
+    const untilMs = node.quorumBoundedClock.wallMs() + invitationMs
     const invitation = { node: added.id, secretHash: hashOfToken(joinToken), untilMs }
     await this.propose({ type: 'AddNode', node: added, invitation }, call, () =>
       takenError(this.state, added),
@@ -106,7 +106,12 @@ class NodeService {
     await this.assertCanGo(id, force)
     if (invitationOf(this.state, id) === undefined) {
       const reason = 'it is being removed'
-      const drain = { node: id, reason, sinceMs: node.keptClock.wallMs(), leaves: true } as const
+      const drain = {
+        node: id,
+        reason,
+        sinceMs: node.quorumBoundedClock.wallMs(),
+        leaves: true,
+      } as const
       await node.resources.propose({ type: 'SetDrain', node: id, drain }, call.timeoutMs)
     }
     const what = `moves the replicas of node ${id} to others and takes it out`
@@ -149,7 +154,7 @@ class NodeService {
     }
   }
 
-  private find(id: number): DirectoryNode {
+  private find(id: number): ClusterNode {
     const found = this.state.nodes.find((node) => node.id === id)
     if (found === undefined) throw notFound('node', String(id))
     return found
@@ -174,11 +179,11 @@ class NodeService {
 const plainOptions = { reason: '', dryRun: false, maxAffected: '0', maxPerSecond: 0 } as const
 
 /** The smallest that was never given. */
-function nextId({ nodes, formerNodes = [] }: DirectoryState): number {
+function nextId({ nodes, formerNodes = [] }: Topology): number {
   return Math.max(0, ...nodes.map(({ id }) => id), ...formerNodes) + 1
 }
 
-function takenError(state: DirectoryState, node: DirectoryNode): SchedulerError {
+function takenError(state: Topology, node: ClusterNode): SchedulerError {
   const other = state.nodes.find((each) => each.id !== node.id && sharesAddress(each, node))
   const why =
     other === undefined

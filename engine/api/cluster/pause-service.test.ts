@@ -3,13 +3,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
-import { apiCodec, type MessageInputs } from '#proto'
+import { clusterPauseInForce, pauseWarning } from '#engine/catalog/cluster-pause'
+import { ResourceView } from '#engine/catalog/resource-view'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { emptyTopology } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
 import { StandingClock } from '#engine/testing/solo-group'
-import { clusterPauseInForce, pauseWarning } from '#engine/catalog/cluster-pause'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
-import { ResourceView } from '#engine/catalog/resource-view'
+import { apiCodec, type MessageInputs } from '#proto'
 import { pauseHandlers } from './pause-service.ts'
 
 const node = { zone: 'a', client: 'c:1', peer: 'p:1', admin: 'a:1' }
@@ -17,7 +17,7 @@ const nodes = [1, 2, 3, 4].map((id) => ({ id, ...node }))
 const invitations = [{ node: 4, secretHash: '', untilMs: 1 }]
 
 function start() {
-  const door = new LoneTable()
+  const door = new SoloTable()
   const clock = new StandingClock()
   const resources = { door, view: new ResourceView(door), clock, random: createPrng(1).range }
   const asked: number[] = []
@@ -25,7 +25,7 @@ function start() {
   const handlers = pauseHandlers({
     resources,
     node: {
-      directoryState: { ...emptyTopology, nodes, invitations },
+      topology: { ...emptyTopology, nodes, invitations },
       isAlive: (id) => id !== 3,
       cluster: {
         heedPause: async (id) => {

@@ -28,7 +28,7 @@ export const heedTimeoutMs = 2_000
 
 export interface PauseServiceOptions {
   readonly resources: ResourceContext
-  readonly node: Pick<SchedNode, 'directoryState' | 'isAlive'> & {
+  readonly node: Pick<SchedNode, 'topology' | 'isAlive'> & {
     readonly cluster: Pick<SchedNode['cluster'], 'heedPause'>
   }
 }
@@ -109,7 +109,7 @@ class PauseService {
   /** Asked twice: behind the first round no leader grants what it had planned before. */
   private async unheard(withinMs: number): Promise<readonly number[]> {
     const { node } = this.o
-    const state = node.directoryState
+    const state = node.topology
     const ids = state.nodes
       .map(({ id }) => id)
       .filter((id) => invitationOf(state, id) === undefined)

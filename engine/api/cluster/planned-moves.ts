@@ -8,17 +8,17 @@ import {
   nextMove,
   nextPreference,
 } from '#engine/cluster/metadata/rebalance'
-import type { DirectoryState } from '#engine/cluster/metadata/topology'
+import type { Topology } from '#engine/cluster/metadata/topology'
 
 /** Replicas first, then leaderships. */
 export function plannedMoves(
-  start: DirectoryState,
+  start: Topology,
   options: { readonly moves: 'all' | 'count' | 'leaders'; readonly isFit: IsFit },
 ): object[] {
   const { moves: which, isFit } = options
   const found: object[] = []
   let state = start
-  const placed = (group: number, nodes: readonly number[]): DirectoryState => ({
+  const placed = (group: number, nodes: readonly number[]): Topology => ({
     ...state,
     placement: state.placement.map((each, at) => (at === group - 1 ? nodes : each)),
   })

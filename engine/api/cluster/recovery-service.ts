@@ -5,8 +5,8 @@
 import type { GroupId, NodeId } from '#base/brand'
 import { invitationOf } from '#engine/cluster/metadata/moves'
 import type { GivenUp } from '#engine/cluster/metadata/recovery'
-import { admissionOf, directoryGroup } from '#engine/cluster/metadata/topology'
-import type { NodeFacts } from '#engine/cluster/node-status'
+import { admissionOf, metadataGroupId } from '#engine/cluster/metadata/topology'
+import type { NodeReport } from '#engine/cluster/node-status'
 import type { RecoveryOrder } from '#engine/cluster/recovery/recovery-order'
 import { type PlannedRecovery, planRecovery } from '#engine/cluster/recovery/recovery-plan'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -28,7 +28,7 @@ async function recover(
   const { lostNodeIds, dryRun, acceptLoss } = request
   const v = new Violations()
   checkRequestId(v, request.requestId)
-  const { nodes } = node.directoryState
+  const { nodes } = node.topology
   const strangers = lostNodeIds.filter((id) => !nodes.some((each) => each.id === id))
   if (lostNodeIds.length === 0) v.add('lost_node_ids', 'name the nodes that never come back')
   if (strangers.length > 0) v.add('lost_node_ids', `there is no node ${strangers.join(', ')}`)
@@ -37,7 +37,7 @@ async function recover(
   }
   v.check()
   const facts = await factsOfTheLeft(node, lostNodeIds)
-  const planned = planRecovery({ state: node.directoryState, lost: lostNodeIds, facts })
+  const planned = planRecovery({ state: node.topology, lost: lostNodeIds, facts })
   if (planned.length === 0) {
     throw unfit(
       'every shard has a majority without these nodes, and loses nothing: take them out by ' +
@@ -52,13 +52,13 @@ async function recover(
 async function factsOfTheLeft(
   node: SchedNode,
   lost: readonly number[],
-): Promise<ReadonlyMap<number, NodeFacts>> {
+): Promise<ReadonlyMap<number, NodeReport>> {
   const alive = lost.filter((id) => node.isAlive(id as NodeId))
   if (alive.length > 0) {
     throw unfit(`node ${alive.join(', ')} answers, and is not lost: stop it, or leave it out`)
   }
-  const facts = new Map<number, NodeFacts>()
-  const state = node.directoryState
+  const facts = new Map<number, NodeReport>()
+  const state = node.topology
   const meant = state.nodes.filter(({ id }) => {
     return !lost.includes(id) && invitationOf(state, id) === undefined
   })
@@ -79,10 +79,10 @@ async function factsOfTheLeft(
 async function order(
   node: SchedNode,
   planned: readonly PlannedRecovery[],
-  known: { readonly lost: readonly number[]; readonly facts: ReadonlyMap<number, NodeFacts> },
+  known: { readonly lost: readonly number[]; readonly facts: ReadonlyMap<number, NodeReport> },
 ): Promise<void> {
   const lost = known.lost.map((id): GivenUp => {
-    return { node: id, incarnation: admissionOf(node.directoryState, id)?.incarnation ?? 0 }
+    return { node: id, incarnation: admissionOf(node.topology, id)?.incarnation ?? 0 }
   })
   const lasts = [...known.facts.values()].flatMap(({ groups }) => groups.map(({ last }) => last))
   const emptyAfter = Math.max(0, ...lasts)
@@ -126,7 +126,7 @@ function lossOf({ group, isEmpty, last }: PlannedRecovery, lost: readonly number
   const nodes = `node ${lost.join(', ')}`
   if (isEmpty) return 'everything: no replica is left, and it begins empty'
   const what =
-    group === directoryGroup
+    group === metadataGroupId
       ? 'changes of queues, namespaces, secrets and the like'
       : 'tasks, changes and results'
   return `${what} that ${nodes} acknowledged after entry ${last}, if any`

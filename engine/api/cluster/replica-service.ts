@@ -7,7 +7,7 @@ import { pause } from '#base/clock'
 import { isLeaving } from '#engine/cluster/metadata/moves'
 import { moved } from '#engine/cluster/metadata/rebalance'
 import { isFitIn } from '#engine/cluster/metadata/replacer'
-import type { DirectoryState } from '#engine/cluster/metadata/topology'
+import type { Topology } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import type { SchedNode } from '#engine/node/node'
@@ -51,8 +51,8 @@ class ReplicaService {
     this.operations = operations
   }
 
-  private get state(): DirectoryState {
-    return this.node.directoryState
+  private get state(): Topology {
+    return this.node.topology
   }
 
   private readonly isFit = (id: number): boolean =>

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import type { Clock } from '#base/clock'
-import { ScrubDesk, type ScrubState } from '#engine/cluster/scrub-jobs'
+import { ScrubJobs, type ScrubState } from '#engine/cluster/scrub-jobs'
 import { StandingClock, until } from '#engine/testing/solo-group'
 import type { PageResult } from '../operations/operation-runner.ts'
 import { scrubStep } from './scrub-step.ts'
@@ -37,12 +37,12 @@ test('each node is read, and what is damaged has the name of its node and its fi
   const damage = [{ file: 'state/000005.ldb', what: 'a bit', isServed: true }]
   const desks = [1, 2, 3].map(
     (node) =>
-      new ScrubDesk(
+      new ScrubJobs(
         async () => (node === 2 ? damage : []),
         () => void (served += 1),
       ),
   )
-  const ran = await run(async (node, job) => (desks[node - 1] as ScrubDesk).order(job))
+  const ran = await run(async (node, job) => (desks[node - 1] as ScrubJobs).order(job))
   assert.deepEqual(ran, { unchanged: 2, failures: ['node 2: state/000005.ldb: a bit'] })
   assert.equal(served, 1)
 })
@@ -59,7 +59,7 @@ test('a node that is away for a while is waited for, one that stays away is name
 
 test('what could not be read is read again, one reading after the other', async () => {
   let [reads, atOnce] = [0, 0]
-  const desk = new ScrubDesk(
+  const desk = new ScrubJobs(
     async () => {
       reads += 1
       atOnce += 1

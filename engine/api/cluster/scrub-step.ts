@@ -5,7 +5,7 @@
 import { status } from '@grpc/grpc-js'
 import type { NodeId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
-import type { ClusterDoor } from '#engine/cluster/node-calls'
+import type { NodeCalls } from '#engine/cluster/node-calls'
 import type { OperationStep, PageResult } from '../operations/operation-runner.ts'
 
 /** Between two questions whether a node has read all. */
@@ -15,7 +15,7 @@ const unansweredMax = 100
 
 export interface ScrubContext {
   readonly clock: Clock
-  readonly cluster: Pick<ClusterDoor, 'scrub'>
+  readonly cluster: Pick<NodeCalls, 'scrub'>
 }
 
 export interface ScrubDetails {

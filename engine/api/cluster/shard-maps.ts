@@ -6,8 +6,8 @@
 
 import type { ServerWritableStream } from '@grpc/grpc-js'
 import { type Clock, pause } from '#base/clock'
-import type { MessageOutputs } from '#proto'
 import { SchedulerError } from '#engine/kernel/errors'
+import type { MessageOutputs } from '#proto'
 
 /** Streams of the map that one node serves at the same time. */
 export const mapWatchersMax = 1_024

@@ -3,18 +3,18 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
+import { clusterVersionOf, putClusterVersion } from '#engine/catalog/cluster-version'
+import { ResourceView } from '#engine/catalog/resource-view'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { commandLevel } from '#engine/cluster/metadata/feature-levels'
 import { SchedulerError } from '#engine/kernel/errors'
 import { StandingClock } from '#engine/testing/solo-group'
-import { clusterVersionOf, putClusterVersion } from '#engine/catalog/cluster-version'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
-import { ResourceView } from '#engine/catalog/resource-view'
 import { type Running, upgradeHandlers } from './upgrade-service.ts'
 
 const runs = (version: string, level: number): Running['runs'] => ({ version, level })
 
 function start(...versions: Running['runs'][]) {
-  const door = new LoneTable()
+  const door = new SoloTable()
   const clock = new StandingClock()
   const resources = { door, view: new ResourceView(door), clock, random: createPrng(1).range }
   const nodes = [...versions]

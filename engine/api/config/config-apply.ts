@@ -2,11 +2,12 @@
 // is checked by the methods that do it, then in the cluster.
 // Owns: the two passes, their order, etags between them.  Does not: know what a resource means, or
 // what has to change (config-plan.ts).
-//   Y5. Nothing is changed if one of the resources is wrong. What was changed by someone else
-//       between the two passes is not overwritten; if they made it as it is to be, that is done.
+//   RESOURCE-5. Nothing is changed if one of the resources is wrong. What was changed by someone
+//       else between the two passes is not overwritten; if they made it as it is to be, that is
+//       done.
 
 import type { KeyMessage } from '#engine/catalog/key-record'
-import type { ResourceDoor } from '#engine/catalog/resource-store'
+import type { ResourceStore } from '#engine/catalog/resource-store'
 import { SchedulerError } from '#engine/kernel/errors'
 import { hash53 } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
@@ -23,13 +24,13 @@ import {
 } from './config-kinds.ts'
 import { type Plan, planOf, takeAll } from './config-plan.ts'
 import { heldKeysOf, stepsTo } from './config-states.ts'
-import { OverlayDoor } from './overlay-store.ts'
+import { OverlayStore } from './overlay-store.ts'
 
 type Status = NonNullable<MessageOutputs['ResourceChange']['error']>
 
 export interface ConfigContext extends ResourceContext {
   /** The methods of all services of resources, on these resources. */
-  readonly handlersOn: (door: ResourceDoor) => Handlers
+  readonly handlersOn: (door: ResourceStore) => Handlers
 }
 
 /** How services say that somebody else was first. */
@@ -160,7 +161,7 @@ export class ConfigApply {
   private async copy(call: CallContext) {
     const { door, clock } = this.context
     await door.refresh(call.timeoutMs)
-    const overlay = new OverlayDoor(door.table)
+    const overlay = new OverlayStore(door.table)
     const handlers = this.context.handlersOn(overlay)
     return { handlers, table: overlay.table, nowMs: clock.wallMs() }
   }

@@ -2,12 +2,12 @@
 // Owns: which methods those are, and requests as a client would send them.  Does not: decide what
 // to change (config-plan.ts).
 
-import { apiCodec, type MessageName } from '#proto'
-import { SchedulerError } from '#engine/kernel/errors'
 import type { KeyMessage } from '#engine/catalog/key-record'
-import { type ConfigKind, type Message } from './config-kinds.ts'
-import { type StateStep, wantedPause } from './config-states.ts'
+import { SchedulerError } from '#engine/kernel/errors'
+import { apiCodec, type MessageName } from '#proto'
 import type { CallContext, Handler } from '../request/status.ts'
+import type { ConfigKind, Message } from './config-kinds.ts'
+import { type StateStep, wantedPause } from './config-states.ts'
 
 export type Handlers = Readonly<Record<string, Handler>>
 

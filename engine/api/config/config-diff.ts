@@ -2,8 +2,8 @@
 // Owns: the comparison, by their JSON.  Does not: read or change resources.
 
 import { type JsonValue, type MessageOutputs, toJson } from '#proto'
-import { withoutSecrets } from './config-secrets.ts'
 import { type ConfigKind, definitionOf, type Message } from './config-kinds.ts'
+import { withoutSecrets } from './config-secrets.ts'
 
 type FieldChange = MessageOutputs['FieldChange']
 

@@ -1,8 +1,8 @@
 // The kinds of resources that are kept as text: what their services are called, and which of their
 // fields are the owner's. Owns: the table.  Does not: apply anything (config-apply.ts).
 
-import type { MessageOutputs } from '#proto'
 import { type Calendar, ownDays } from '#engine/catalog/calendar-record'
+import type { MessageOutputs } from '#proto'
 import { calendarFields } from '../calendars/calendar-service.ts'
 import { connectionFields } from '../connections/connection-service.ts'
 import { namespaceFields } from '../namespaces/namespace-service.ts'

@@ -4,12 +4,11 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { applyResources } from '#sdk'
-import { SchedulerError as ClientError } from '#sdk'
 import { SchedulerError } from '#engine/kernel/errors'
+import { applyResources, SchedulerError as ClientError } from '#sdk'
 import { exported, told } from '../testing/config-fixture.ts'
-import { configKinds, definitionOf } from './config-kinds.ts'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
+import { configKinds, definitionOf } from './config-kinds.ts'
 
 type Asked = Parameters<typeof applyResources>[0]
 type Request = Parameters<typeof applyResources>[1]

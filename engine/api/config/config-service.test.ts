@@ -3,11 +3,11 @@
 // Real services, router, machine and LevelDB on a clock that the tests move.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import type { MessageOutputs } from '#proto'
 import { apply, exported, told, wrongOf } from '../testing/config-fixture.ts'
-import { configLimits } from './config-service.ts'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
+import { configLimits } from './config-service.ts'
 
 const url = 'http://127.0.0.1:9/hook'
 const mail = { queue: { queueId: 'mail', labels: { from: 'git' }, maxTasks: '100' } }
@@ -77,7 +77,7 @@ test('a change names its fields with both values; what is left out is cleared', 
   assert.deepEqual([queue.labels, queue.maxTasks], [{}, '0'])
 })
 
-// Y5
+// RESOURCE-5
 test('nothing happens if one is wrong; all that is wrong is named by its place', async (t) => {
   const fixture = await start(t)
   const wrong = [
@@ -102,7 +102,7 @@ test('nothing happens if one is wrong; all that is wrong is named by its place',
   assert.deepEqual(await wrongOf(apply(fixture, many)), ['resources'])
 })
 
-// Y5
+// RESOURCE-5
 test('what is given with an etag is changed only if it is as it was then', async (t) => {
   const fixture = await start(t)
   await apply(fixture, [mail, nightly, holidays])
@@ -140,7 +140,7 @@ test('of deployments at the same time each is told what came of its own', async 
       changes.filter(({ error }) => error !== null),
       [],
     )
-  // Y5: who is not first does not overwrite.
+  // RESOURCE-5: who is not first does not overwrite.
   const unlike = await Promise.all([apply(fixture, to('6')), apply(fixture, to('7'))])
   const failed = unlike.flat().filter(({ error }) => error !== null)
   assert.equal(failed.length, 1)

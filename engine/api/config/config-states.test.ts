@@ -87,7 +87,7 @@ test('what was held back is so again, also after it was deleted', async (t) => {
   assert.deepEqual(await exported(elsewhere), text)
 })
 
-// Y7
+// RESOURCE-7
 test('what a file does not say of a pause stays; what it says is brought about', async (t) => {
   const fixture = await ScheduleFixture.start(t)
   const queue = { queueId: 'mail' }

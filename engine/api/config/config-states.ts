@@ -1,8 +1,8 @@
 // What holds queues and schedules back beside their definitions: pauses, drains, limits of keys.
 // Owns: what an export says of it, and which calls bring it about.  Does not: make them
 // (config-apply.ts).
-//   Y7. What a file does not say of a pause, a drain or a key stays as it is: somebody may have
-//       paused it for a reason that the file does not know.
+//   RESOURCE-7. What a file does not say of a pause, a drain or a key stays as it is: somebody may
+//       have paused it for a reason that the file does not know.
 
 import {
   type KeyMessage,

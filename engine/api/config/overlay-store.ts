@@ -1,15 +1,15 @@
 // The resources as they would be: a copy that is changed instead of the cluster.
 // Owns: the copy.  Does not: write anything anywhere.
 
-import type { ResourceDoor, ResourceReader } from '#engine/catalog/resource-store'
+import type { ResourceReader, ResourceStore } from '#engine/catalog/resource-store'
 import {
   type ChangeResources,
-  type ResourceOutcome,
   resourceKinds,
+  type ResourceOutcome,
   ResourceTable,
 } from '#engine/catalog/resource-table'
 
-export class OverlayDoor implements ResourceDoor {
+export class OverlayStore implements ResourceStore {
   readonly table: ResourceTable
 
   /** As `of` is now: what changes there later is not seen. */

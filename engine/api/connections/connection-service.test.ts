@@ -4,17 +4,17 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
-import { apiCodec, type MessageInputs, type MessageName, type MessageOutputs } from '#proto'
+import { ResourceView } from '#engine/catalog/resource-view'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { SchedulerError } from '#engine/kernel/errors'
 import { StandingClock } from '#engine/testing/solo-group'
+import { apiCodec, type MessageInputs, type MessageName, type MessageOutputs } from '#proto'
 import { ConnectionService } from './connection-service.ts'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
-import { ResourceView } from '#engine/catalog/resource-view'
 
 const call = { timeoutMs: 1_000 }
 
 function serviceFor() {
-  const door = new LoneTable()
+  const door = new SoloTable()
   const users: string[] = []
   let answer = 'the broker is away'
   const service = new ConnectionService({
@@ -102,7 +102,7 @@ test('an update changes what it names; the kind stays; an old etag is refused', 
   assert.deepEqual(await problemOf(late), ['VERSION_MISMATCH'])
 })
 
-test('what is used stays (Y6)', async () => {
+test('what is used stays (RESOURCE-6)', async () => {
   const { service, users } = serviceFor()
   await service.create(created(), call)
   const remove = () =>

@@ -1,6 +1,6 @@
 // Connections as resources: the brokers that messages of a namespace go to.
 // Owns: their checks; that one in use is not deleted.  Does not: connect (engine/delivery/brokers).
-//   Y6. A connection goes only when no task that is left to run and no schedule names it.
+//   RESOURCE-6. A connection goes only when no task that is left to run and no schedule names it.
 
 import { brokerKinds, parseAddress } from '#engine/catalog/broker-kinds'
 import { kindOf } from '#engine/catalog/connection-record'

@@ -4,8 +4,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { MessageOutputs } from '#proto'
 import { SchedulerError } from '#engine/kernel/errors'
+import type { MessageOutputs } from '#proto'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 
 const connection = {
@@ -26,7 +26,7 @@ async function refusalOf(promise: Promise<unknown>): Promise<string> {
   }
 }
 
-test('a connection stays while a task, a callback or a schedule uses it (Y6)', async (t) => {
+test('a connection stays while a task, a callback or a schedule uses it (RESOURCE-6)', async (t) => {
   const fixture = await ScheduleFixture.start(t)
   const remove = () =>
     refusalOf(fixture.ask('ConnectionService/DeleteConnection', { connectionId: 'mq' }))

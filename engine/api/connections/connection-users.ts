@@ -3,11 +3,11 @@
 // Live tasks are found by an index of their own, so this is exact however many have ended.
 
 import type { GroupId } from '#base/brand'
-import { lifeOf, type ScheduleRecord } from '#machine'
 import { usesConnection } from '#engine/shard/query/connection-use'
+import { lifeOf, type ScheduleRecord } from '#machine'
+import { schedulesThat } from '../request/schedule-users.ts'
 import type { CallContext } from '../request/status.ts'
 import type { ServiceContext } from '../tasks/task-service.ts'
-import { schedulesThat } from '../request/schedule-users.ts'
 
 type Calls = Pick<ServiceContext, 'router' | 'clock' | 'shardCount'>
 

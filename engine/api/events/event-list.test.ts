@@ -1,16 +1,16 @@
 // If this breaks: who looks for what happened is told that nothing did, or finds it twice, or in
-// another order (EL1).
+// another order (EVENTLIST-1).
 // A real router, machine and LevelDB.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import type { GroupId, NodeId } from '#base/brand'
-import { apiCodec, type MessageOutputs } from '#proto'
-import type { Command } from '#machine'
-import { anyDefinition } from '#engine/testing/solo-shard'
 import { Router } from '#engine/cluster/router'
-import { EventService } from './event-service.ts'
+import { anyDefinition } from '#engine/testing/solo-shard'
+import type { Command } from '#machine'
+import { apiCodec, type MessageOutputs } from '#proto'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
+import { EventService } from './event-service.ts'
 
 const call = { timeoutMs: 20_000 }
 const shardCount = 2
@@ -54,7 +54,7 @@ function creation(id: string): Command {
   return { type: 'CreateTask', key: `default/${id}`, definition: anyDefinition, requestHash: 0 }
 }
 
-test('EL1: an event that few others are like is found, however many lie before it', async (t) => {
+test('EVENTLIST-1: an event that few others are like is found, however many lie before it', async (t) => {
   const { list, create } = await start(t)
   await create('rare')
   // More than one page looks at.
@@ -64,7 +64,7 @@ test('EL1: an event that few others are like is found, however many lie before i
   assert.deepEqual((await list({ taskId: 'rare' })).sort(), ['1 rare', '2 rare'])
 })
 
-test('EL1: pages tell each event once, in order, though a clock went back', async (t) => {
+test('EVENTLIST-1: pages tell each event once, in order, though a clock went back', async (t) => {
   const { fixture, list, create } = await start(t)
   for (const [i, id] of ['a', 'b', 'c', 'd', 'e', 'f'].entries()) {
     fixture.shard.clock.pass(i === 3 ? -40 : 10)
@@ -78,7 +78,7 @@ test('EL1: pages tell each event once, in order, though a clock went back', asyn
   assert.deepEqual(await list({ pageSize: 1_000 }), told)
 })
 
-test('EL1: what happens between two pages is in neither', async (t) => {
+test('EVENTLIST-1: what happens between two pages is in neither', async (t) => {
   const { page, create } = await start(t)
   await create('a', 'b')
   const first = await page({ pageSize: 2 })

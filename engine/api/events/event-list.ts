@@ -1,14 +1,15 @@
 // A page of the events that are kept, of all shards, the newest first.
 // Owns: the order across shards, where the next page goes on.  Does not: keep events
 // (shard/event-log.ts), say which are wanted (event-wire.ts).
-//   EL1. Pages that follow each other tell every wanted event that was kept all the while, once.
+//   EVENTLIST-1. Pages that follow each other tell every wanted event that was kept all the while,
+//       once.
 // A shard's events come in the order of its log, whatever its leaders' clocks said: shards are
 // merged by their heads, never sorted.
 
-import { apiLimits } from '#proto'
-import type { EventPosition, ShardEvent } from '#engine/shard/event-log'
 import type { EventsAnswer } from '#engine/scheduler/local-shard'
+import type { EventPosition, ShardEvent } from '#engine/shard/event-log'
 import type { EventsRequest } from '#engine/shard/read-events'
+import { apiLimits } from '#proto'
 import { type Positions, type Wanted, type WireEvent, wireOf } from './event-wire.ts'
 
 export const eventListLimits = {

@@ -3,7 +3,7 @@
 
 import type { GroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
-import type { DirectoryReader } from '#engine/cluster/metadata/metadata-reader'
+import type { MetadataReader } from '#engine/cluster/metadata/metadata-reader'
 import type { Router } from '#engine/cluster/router'
 import type { EventsAnswer } from '#engine/scheduler/local-shard'
 import type { EventsRequest } from '#engine/shard/read-events'
@@ -13,7 +13,7 @@ export interface EventContext {
   readonly clock: Clock
   readonly shardCount: () => number
   /** Absent: there is none, and nothing is told of the cluster. */
-  readonly directory?: Pick<DirectoryReader, 'events'>
+  readonly directory?: Pick<MetadataReader, 'events'>
 }
 
 export function eventSources({ shardCount, directory }: EventContext): number[] {

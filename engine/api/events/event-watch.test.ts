@@ -1,5 +1,5 @@
 // If this breaks: who takes a stream of events up again misses what happened meanwhile, or what was
-// under way to it (EV2).
+// under way to it (EVENT-2).
 // A real router, machine and LevelDB; the reader takes what it wants, when it wants.
 
 import assert from 'node:assert/strict'

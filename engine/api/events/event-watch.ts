@@ -5,10 +5,10 @@
 
 import type { ServerWritableStream } from '@grpc/grpc-js'
 import type { Timer } from '#base/clock'
-import type { MessageOutputs } from '#proto'
 import { SchedulerError } from '#engine/kernel/errors'
-import type { EventPosition } from '#engine/shard/event-log'
 import type { EventsAnswer } from '#engine/scheduler/local-shard'
+import type { EventPosition } from '#engine/shard/event-log'
+import type { MessageOutputs } from '#proto'
 import { askEvents, type EventContext, eventSources } from './event-source.ts'
 import { type Positions, type Wanted, wireOf, writeToken } from './event-wire.ts'
 

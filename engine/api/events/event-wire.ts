@@ -2,12 +2,11 @@
 
 import type { Violations } from '#engine/kernel/violations'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
-import { splitKey } from '#machine'
 import type { EventsAnswer } from '#engine/scheduler/local-shard'
 import type { EventPosition, ShardEvent } from '#engine/shard/event-log'
 import { matcherOf, type TaskFilter } from '#engine/shard/query/task-filter'
 import { attemptToWire, taskToWire, visibleState } from '#engine/shard/task-output'
-import type { TaskRecord } from '#machine'
+import { splitKey, type TaskRecord } from '#machine'
 import type { MessageOutputs } from '#proto'
 
 export type WireEvent = MessageOutputs['Event']

@@ -1,13 +1,9 @@
 // If this broke: a bulk cancel that was accepted stops in the middle for ever after a failover,
-// does more than it was allowed to, or goes on after it was cancelled (OP1–OP3).
+// does more than it was allowed to, or goes on after it was cancelled (OPERATION-1–OPERATION-3).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Timer } from '#base/clock'
-import { apiCodec } from '#proto'
-import { SchedulerError } from '#engine/kernel/errors'
-import { StandingClock, until } from '#engine/testing/solo-group'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
 import {
   decodeOperation,
   encodeOperation,
@@ -15,6 +11,10 @@ import {
   type OperationMessage,
   type OperationRequest,
 } from '#engine/catalog/operation-record'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
+import { SchedulerError } from '#engine/kernel/errors'
+import { StandingClock, until } from '#engine/testing/solo-group'
+import { apiCodec } from '#proto'
 import { OperationRunner, type OperationStep } from './operation-runner.ts'
 
 const kind = 'OPERATION_KIND_CANCEL_TASKS' as const
@@ -56,7 +56,7 @@ class Numbers {
 
 /** As it was accepted, or as a runner has left it. */
 function accept(
-  door: LoneTable,
+  door: SoloTable,
   asked: OperationRequest,
   left: { readonly state: OperationMessage['state']; readonly cursor: string } = {
     state: 'OPERATION_STATE_PENDING',
@@ -77,19 +77,19 @@ function accept(
   assert.ok(door.table.apply({ changes: [change], requestHash: 0, atMs: 1 }).ok)
 }
 
-const operationOf = (door: LoneTable): OperationMessage =>
+const operationOf = (door: SoloTable): OperationMessage =>
   decodeOperation(door.table.get('operation', 'op')?.value ?? new Uint8Array(0)).operation
 
-function runnerOn(door: LoneTable, step: OperationStep, leads: () => boolean = () => true) {
+function runnerOn(door: SoloTable, step: OperationStep, leads: () => boolean = () => true) {
   const clock = new StandingClock()
   const warn = (): void => {}
   return new OperationRunner({ door, clock, steps: { [kind]: step }, leads, warn })
 }
 
-const isOver = (door: LoneTable) => (): boolean => hasEnded(operationOf(door))
+const isOver = (door: SoloTable) => (): boolean => hasEnded(operationOf(door))
 
-test('OP1: every page is done, and what came of them is on record', async () => {
-  const door = new LoneTable()
+test('OPERATION-1: every page is done, and what came of them is on record', async () => {
+  const door = new SoloTable()
   const numbers = new Numbers(20)
   numbers.changed.add(5)
   accept(door, request())
@@ -104,8 +104,8 @@ test('OP1: every page is done, and what came of them is on record', async () => 
   assert.notEqual(endTime, null)
 })
 
-test('OP1: the next leader goes on; the old one, overtaken, stops (OP3)', async () => {
-  const door = new LoneTable()
+test('OPERATION-1: the next leader goes on; the old one, overtaken, stops (OPERATION-3)', async () => {
+  const door = new SoloTable()
   const numbers = new Numbers(30)
   accept(door, request())
   let letGo: () => void = () => {}
@@ -128,8 +128,8 @@ test('OP1: the next leader goes on; the old one, overtaken, stops (OP3)', async 
   assert.equal(door.table.get('operation', 'op'), over, 'the old one writes nothing any more')
 })
 
-test('OP1: what a runner that died has left is taken up where its record says', async () => {
-  const door = new LoneTable()
+test('OPERATION-1: what a runner that died has left is taken up where its record says', async () => {
+  const door = new SoloTable()
   const numbers = new Numbers(20)
   accept(door, request(), { state: 'OPERATION_STATE_RUNNING', cursor: '6' })
   runnerOn(door, numbers.step).maintain()
@@ -141,7 +141,7 @@ test('OP1: what a runner that died has left is taken up where its record says', 
 
 test('a dry run counts and changes nothing; a bound is kept before anything changes', async () => {
   for (const asked of [request({ dryRun: true }), request({ maxAffected: 19 })]) {
-    const door = new LoneTable()
+    const door = new SoloTable()
     const numbers = new Numbers(20)
     accept(door, asked)
     runnerOn(door, numbers.step).maintain()
@@ -152,7 +152,7 @@ test('a dry run counts and changes nothing; a bound is kept before anything chan
     assert.equal(state, asked.dryRun ? 'OPERATION_STATE_SUCCEEDED' : 'OPERATION_STATE_FAILED')
     if (!asked.dryRun) assert.match(error?.message ?? '', /20 would be .* more than .* \(19\)/)
   }
-  const door = new LoneTable()
+  const door = new SoloTable()
   const numbers = new Numbers(20)
   accept(door, request({ maxAffected: 20 }))
   runnerOn(door, numbers.step).maintain()
@@ -161,7 +161,7 @@ test('a dry run counts and changes nothing; a bound is kept before anything chan
 })
 
 test('a page that failed is tried again, one that can not be done ends it', async () => {
-  const door = new LoneTable()
+  const door = new SoloTable()
   const numbers = new Numbers(6)
   numbers.failures.push(new SchedulerError('NO_LEADER', 'later'))
   // The data of one node, here or behind a call, says nothing about the operation.
@@ -171,7 +171,7 @@ test('a page that failed is tried again, one that can not be done ends it', asyn
   runnerOn(door, numbers.step).maintain()
   await until(isOver(door))
   assert.equal(operationOf(door).state, 'OPERATION_STATE_SUCCEEDED')
-  const hopeless = new LoneTable()
+  const hopeless = new SoloTable()
   accept(hopeless, request())
   const refuse = async (): Promise<never> => {
     throw new SchedulerError('INVALID_ARGUMENT', 'no such queue')
@@ -182,8 +182,8 @@ test('a page that failed is tried again, one that can not be done ends it', asyn
   assert.deepEqual([state, error?.message], ['OPERATION_STATE_FAILED', 'no such queue'])
 })
 
-test('OP3: one that was cancelled goes no further; who does not lead runs nothing', async () => {
-  const door = new LoneTable()
+test('OPERATION-3: one that was cancelled goes no further; who does not lead runs nothing', async () => {
+  const door = new SoloTable()
   const numbers = new Numbers(3_000)
   accept(door, request({ maxPerSecond: 1_000_000 }))
   runnerOn(door, numbers.step, () => false).maintain()
@@ -204,7 +204,7 @@ test('OP3: one that was cancelled goes no further; who does not lead runs nothin
   assert.equal(numbers.pages, 6)
 })
 
-function cancel(door: LoneTable): void {
+function cancel(door: SoloTable): void {
   const found = door.table.get('operation', 'op')
   const record = decodeOperation(found?.value ?? new Uint8Array(0))
   const operation = { ...record.operation, state: 'OPERATION_STATE_CANCELLED' as const }
@@ -213,14 +213,14 @@ function cancel(door: LoneTable): void {
   door.table.apply({ changes: [change], requestHash: 0, atMs: 2 })
 }
 
-test('OP1: an outage, however long, does not end what was accepted; a mistake does', async () => {
+test('OPERATION-1: an outage, however long, does not end what was accepted; a mistake does', async () => {
   class SwiftClock extends StandingClock {
     override after(_: number, act: () => void): Timer {
       return super.after(0, act)
     }
   }
   const runWith = async (failure: Error): Promise<string> => {
-    const door = new LoneTable()
+    const door = new SoloTable()
     const numbers = new Numbers(3)
     for (let i = 0; i < 50; i += 1) numbers.failures.push(failure)
     accept(door, request())

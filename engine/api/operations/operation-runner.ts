@@ -1,11 +1,13 @@
 // Runs operations: on the node that leads the directory, page by page, until each has ended.
 // Owns: which are under way, their pace, their progress on record, cancelling, going on after a
 // failover.  Does not: know what a page does (the step of its kind).
-//   OP1. An operation that was accepted ends: whoever leads the directory goes on where the record
+//   OPERATION-1. An operation that was accepted ends: whoever leads the directory goes on where the
+//       record
 //        says.
-//   OP2. A page may be done twice, by an old and a new leader or after a crash: steps are
+//   OPERATION-2. A page may be done twice, by an old and a new leader or after a crash: steps are
 //        repeatable, and a second time counts as unchanged.
-//   OP3. Progress is written under the version that was read: a runner that was overtaken stops.
+//   OPERATION-3. Progress is written under the version that was read: a runner that was overtaken
+//       stops.
 
 import { type Clock, pause } from '#base/clock'
 import {
@@ -17,7 +19,7 @@ import {
   type OperationRecord,
   type OperationRequest,
 } from '#engine/catalog/operation-record'
-import type { ResourceDoor } from '#engine/catalog/resource-store'
+import type { ResourceStore } from '#engine/catalog/resource-store'
 import { SchedulerError } from '#engine/kernel/errors'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { richStatusOf } from '../request/status.ts'
@@ -72,7 +74,7 @@ export type OperationStep = (
 export type OperationSteps = Readonly<Partial<Record<OperationKind, OperationStep>>>
 
 export interface RunnerOptions {
-  readonly door: ResourceDoor
+  readonly door: ResourceStore
   readonly clock: Clock
   readonly steps: OperationSteps
   /** Leads the directory now. */
@@ -193,7 +195,7 @@ export class OperationRunner {
     return hasEnded(record.operation) ? undefined : { record, version: found.version }
   }
 
-  /** OP3. Undefined: it was cancelled, or another runner has it. */
+  /** OPERATION-3. Undefined: it was cancelled, or another runner has it. */
   private async write(
     id: string,
     version: number,

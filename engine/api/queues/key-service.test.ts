@@ -3,12 +3,12 @@
 // Real services, router, machine and LevelDB on a clock that the tests move.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
-import { apiCodec, type MessageOutputs } from '#proto'
-import { StandingClock } from '#engine/testing/solo-group'
-import { ScheduleFixture } from '../testing/schedule-fixture.ts'
+import { test, type TestContext } from 'node:test'
 import { Holds } from '#engine/catalog/holds'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
+import { StandingClock } from '#engine/testing/solo-group'
+import { apiCodec, type MessageOutputs } from '#proto'
+import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 
 type Key = MessageOutputs['Key']
 const url = 'http://127.0.0.1:9/hook'
@@ -147,7 +147,7 @@ test('a task with a paused key says so; its queue goes with its keys', async (t)
 })
 
 test('what is held: a namespace, a queue, a key of one queue; each until its end', () => {
-  const door = new LoneTable()
+  const door = new SoloTable()
   const clock = new StandingClock()
   const holds = new Holds({ table: () => door.table }, clock)
   const nowMs = clock.wallMs()

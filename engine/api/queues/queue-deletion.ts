@@ -1,8 +1,8 @@
 // The end of a queue: at once if nothing waits in it, or as an operation that cancels its tasks
 // first. Owns: what keeps a queue from being deleted, DRAINING, and what is removed with it.
 // Does not: cancel tasks (engine/api/queues/queue-steps.ts).
-//   Y4. A queue goes only when none of its tasks is left to run, and no schedule names it. A task
-//       that was accepted in the same moment runs all the same.
+//   RESOURCE-4. A queue goes only when none of its tasks is left to run, and no schedule names it.
+//       A task that was accepted in the same moment runs all the same.
 
 import { keyRemovals } from '#engine/catalog/key-record'
 import { drainingOf, type QueueName } from '#engine/catalog/queue-record'

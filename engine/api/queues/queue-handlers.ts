@@ -1,16 +1,16 @@
 // The methods of QueueService about queues and their keys, by their names.
 // Owns: the table.  Does not: implement methods.
 
+import type { QueueName } from '#engine/catalog/queue-record'
 import type { OperationService } from '../operations/operation-service.ts'
+import type { ResourceContext } from '../request/resource-calls.ts'
+import { queueUsers } from '../request/schedule-users.ts'
 import type { Handler } from '../request/status.ts'
 import type { ServiceContext } from '../tasks/task-service.ts'
 import { KeyService, keysReader } from './key-service.ts'
 import { drains, QueueDeletion } from './queue-deletion.ts'
-import type { QueueName } from '#engine/catalog/queue-record'
 import { type QueueContext, QueueService } from './queue-service.ts'
 import { statsReader } from './queue-stats-reader.ts'
-import { queueUsers } from '../request/schedule-users.ts'
-import type { ResourceContext } from '../request/resource-calls.ts'
 
 export function queueHandlers(
   resources: ResourceContext,

@@ -2,11 +2,11 @@
 // Real services, router, machine and LevelDB on a clock that the tests move.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
-import type { MessageOutputs } from '#proto'
-import { until } from '#engine/testing/solo-group'
-import { ScheduleFixture } from '../testing/schedule-fixture.ts'
+import { test, type TestContext } from 'node:test'
 import { tallyLimits } from '#engine/shard/query/due-tally'
+import { until } from '#engine/testing/solo-group'
+import type { MessageOutputs } from '#proto'
+import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 
 const url = 'http://127.0.0.1:9/hook'
 type Stats = MessageOutputs['QueueStats']
@@ -136,7 +136,7 @@ async function operated(fixture: ScheduleFixture, operationId: string): Promise<
   return state
 }
 
-// Y4
+// RESOURCE-4
 test('a queue with tasks that have not ended is deleted by force only', async (t) => {
   const fixture = await start(t)
   await create(fixture, 'waits')
@@ -151,7 +151,7 @@ test('a queue with tasks that have not ended is deleted by force only', async (t
   await assert.rejects(create(fixture, 'late'), /there is no queue mail/)
 })
 
-// Y4
+// RESOURCE-4
 test('by force: DRAINING at once, tasks are cancelled, then the queue is gone', async (t) => {
   const fixture = await start(t)
   const { nowMs } = fixture

@@ -4,7 +4,7 @@
 // model; the node crashes in between. QUEUE_CASES=200 runs longer, QUEUE_SEED=n other ones.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
 import { SchedulerError } from '#engine/kernel/errors'
 import { until } from '#engine/testing/solo-group'

@@ -1,5 +1,6 @@
 // The numbers of a queue, asked of all shards at once.
-// Owns: the calls and the words of the answer.  Does not: count (engine/scheduler/stats/queue-stats.ts).
+// Owns: the calls and the words of the answer.  Does not: count
+// (engine/scheduler/stats/queue-stats.ts).
 
 import type { GroupId } from '#base/brand'
 import { toTimestamp } from '#engine/kernel/wire-time'

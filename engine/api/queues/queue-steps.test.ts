@@ -1,5 +1,5 @@
-// If this breaks: a queue goes while tasks are in it that came late, and they wait for ever (Y4).
-// Real services, router, machine and LevelDB on a clock that the tests move.
+// If this breaks: a queue goes while tasks are in it that came late, and they wait for ever
+// (RESOURCE-4). Real services, router, machine and LevelDB on a clock that the tests move.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,13 +1,14 @@
 // The steps of an operation that deletes a queue: its tasks are cancelled, then it goes.
-// Owns: that it goes last (Y4).  Does not: decide that it may (engine/api/queues/queue-deletion.ts).
+// Owns: that it goes last (RESOURCE-4).  Does not: decide that it may
+// (engine/api/queues/queue-deletion.ts).
 
 import { type Clock, pause } from '#base/clock'
 import { removalOf } from '#engine/catalog/queue-record'
-import { liveCount, type StatsReader } from './queue-stats-reader.ts'
-import type { ResourceContext } from '../request/resource-calls.ts'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { OperationStep } from '../operations/operation-runner.ts'
+import type { ResourceContext } from '../request/resource-calls.ts'
 import { cancelCommand, stepOf, type TaskStepsContext } from '../tasks/task-steps.ts'
+import { liveCount, type StatsReader } from './queue-stats-reader.ts'
 
 /** All tasks were cancelled: what is left is to look for late ones, and to remove the queue. */
 const removes = 'remove'

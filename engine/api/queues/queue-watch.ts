@@ -1,13 +1,13 @@
 // Looks at the queues now and then, on the node that leads the directory: a pause whose end has
 // come is written down as over, and a queue that is late says so.
 // Owns: what is told, once.  Does not: hold tasks back or let them go: a pause ends by its time.
-//   QW1. An alarm is told once, until no task is late any more. A new leader may tell it again.
+//   QUEUE-1. An alarm is told once, until no task is late any more. A new leader may tell it again.
 
 import type { Clock } from '#base/clock'
 import { putOf } from '#engine/catalog/queue-record'
-import type { ResourceDoor } from '#engine/catalog/resource-store'
+import type { ResourceStore } from '#engine/catalog/resource-store'
 import type { QueueMessage, Resource, ResourceView } from '#engine/catalog/resource-view'
-import { directoryEvent } from '#engine/cluster/metadata/journal'
+import { metadataEvent } from '#engine/cluster/metadata/journal'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
 import type { LoggedEvent } from '#engine/shard/event-log'
 import type { StatsReader } from './queue-stats-reader.ts'
@@ -22,7 +22,7 @@ export const queueWatchLimits = {
 } as const
 
 export interface QueueWatchOptions {
-  readonly door: ResourceDoor
+  readonly door: ResourceStore
   readonly view: ResourceView
   readonly stats: StatsReader
   readonly clock: Clock
@@ -97,7 +97,7 @@ export class QueueWatch {
       this.late.add(key)
       const message = `a task of queue ${key} has been due for ${seconds(waitMs)}; `
       const bound = `overdue_after is ${seconds(boundMs)}`
-      tell(directoryEvent('TASK_OVERDUE', nowMs, { key, message: message + bound }))
+      tell(metadataEvent('TASK_OVERDUE', nowMs, { key, message: message + bound }))
     }
   }
 }

@@ -3,17 +3,17 @@
 // Real shards over LevelDB, each led by a lone replica; the clock is moved by hand.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import type { GroupId, NodeId } from '#base/brand'
-import type { Command } from '#machine'
-import { apiCodec } from '#proto'
+import { ResourceView } from '#engine/catalog/resource-view'
+import { RetentionCounts } from '#engine/catalog/retention-counts'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
+import { Router } from '#engine/cluster/router'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { StandingClock } from '#engine/testing/solo-group'
-import { anyDefinition, type LoneShard, startLoneShard } from '#engine/testing/solo-shard'
-import { KeptBounds } from '#engine/catalog/retention-counts'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
-import { ResourceView } from '#engine/catalog/resource-view'
-import { Router } from '#engine/cluster/router'
+import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
+import type { Command } from '#machine'
+import { apiCodec } from '#proto'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { Trimmer } from './trimmer.ts'
 
@@ -23,15 +23,15 @@ const webhook = { url: 'http://127.0.0.1:9/hook' }
 /** Three shards that know one queue `mail`, which keeps `maxCount` finished tasks. */
 async function startShards(t: TestContext, maxCount: number) {
   const clock = new StandingClock()
-  const door = new LoneTable()
+  const door = new SoloTable()
   const view = new ResourceView(door)
   const queue = { namespace: 'default', queueId: 'mail', retention: { maxCount: String(maxCount) } }
   const value = apiCodec('Queue').encode(queue)
   const change = { kind: 'queue', key: 'default/mail', expected: 'absent', value } as const
   await door.change({ changes: [change], requestHash: 0, atMs: clock.wallMs() })
-  const bounds = new KeptBounds(view)
-  const shards: LoneShard[] = []
-  for (let i = 0; i < 3; i += 1) shards.push(await startLoneShard(t, { bounds, clock }))
+  const bounds = new RetentionCounts(view)
+  const shards: SoloShard[] = []
+  for (let i = 0; i < 3; i += 1) shards.push(await startSoloShard(t, { bounds, clock }))
   const router = new Router({
     self: 1 as NodeId,
     clock,
@@ -46,7 +46,7 @@ async function startShards(t: TestContext, maxCount: number) {
   return { clock, shards, trimmer }
 }
 
-async function apply({ local }: LoneShard, ...commands: Command[]): Promise<void> {
+async function apply({ local }: SoloShard, ...commands: Command[]): Promise<void> {
   const write = { commands: commands.map(commandToFields), bytes: 1_000 }
   await local.write({ ...write, returnTasks: [], returnSchedules: [] }, 5_000)
 }
@@ -61,7 +61,7 @@ function endedTask(id: string, queue: string): Command[] {
   ]
 }
 
-test('TR1: a queue keeps the newest of all shards, however they lie', async (t) => {
+test('TRIM-1: a queue keeps the newest of all shards, however they lie', async (t) => {
   const { clock, shards, trimmer } = await startShards(t, 8)
   const ids: string[] = []
   for (let i = 0; i < 30; i += 1) {
@@ -69,7 +69,7 @@ test('TR1: a queue keeps the newest of all shards, however they lie', async (t) 
     const at = i % 5 === 0 ? i % 3 : 2
     clock.pass(1)
     ids.push(`t${i}`)
-    await apply(shards[at] as LoneShard, ...endedTask(`t${i}`, 'mail'), ...endedTask(`o${i}`, 'a'))
+    await apply(shards[at] as SoloShard, ...endedTask(`t${i}`, 'mail'), ...endedTask(`o${i}`, 'a'))
   }
   const kept = (): string[] =>
     ids.filter((id) => shards.some(({ replica }) => replica.machine.readTask(`default/${id}`)))
@@ -87,9 +87,9 @@ test('TR1: a queue keeps the newest of all shards, however they lie', async (t) 
   )
 })
 
-test('TR1: what waits in front of the finished ones does not hide them', async (t) => {
+test('TRIM-1: what waits in front of the finished ones does not hide them', async (t) => {
   const { clock, shards, trimmer } = await startShards(t, 1)
-  const [shard] = shards as [LoneShard]
+  const [shard] = shards as [SoloShard]
   const definition = { ...anyDefinition, queue: 'mail' }
   const waiting = Array.from({ length: 5_100 }, (_, i): Command => {
     return { type: 'CreateTask', key: `default/w${i}`, definition, requestHash: 0 }

@@ -2,18 +2,20 @@
 // that leads the directory, a round every few seconds.
 // Owns: the sum over the shards, what goes, and when a queue stops.  Does not: know the bounds
 // (catalog/retention-counts.ts), find the oldest of a shard (shard/query/retained-tasks.ts).
-//   TR1. What goes is more than the bound, older than everything that stays of the same shard, and
+//   TRIM-1. What goes is more than the bound, older than everything that stays of the same shard,
+//       and
 //        ended a minute ago or longer: a repeated request has found it by then.
-//   TR2. A round may be done twice, by an old and a new leader: a task goes by its version, once.
+//   TRIM-2. A round may be done twice, by an old and a new leader: a task goes by its version,
+//       once.
 // It holds nothing: whoever leads next counts anew. A bound is passed by what ends meanwhile.
 
 import type { GroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { isPaused, putOf } from '#engine/catalog/queue-record'
-import type { ResourceDoor } from '#engine/catalog/resource-store'
+import type { ResourceStore } from '#engine/catalog/resource-store'
 import type { ResourceView } from '#engine/catalog/resource-view'
-import { KeptBounds, type KeptPlace } from '#engine/catalog/retention-counts'
-import { directoryEvent } from '#engine/cluster/metadata/journal'
+import { type KeptPlace, RetentionCounts } from '#engine/catalog/retention-counts'
+import { metadataEvent } from '#engine/cluster/metadata/journal'
 import type { Router } from '#engine/cluster/router'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
@@ -37,7 +39,7 @@ const commandBytes = 128
 type PauseInfo = MessageOutputs['PauseInfo']
 
 export interface TrimmerOptions {
-  readonly door: ResourceDoor
+  readonly door: ResourceStore
   readonly view: ResourceView
   readonly router: Pick<Router, 'kept' | 'write'>
   readonly clock: Clock
@@ -50,14 +52,14 @@ export interface TrimmerOptions {
 
 export class Trimmer {
   private readonly o: TrimmerOptions
-  private readonly bounds: KeptBounds
+  private readonly bounds: RetentionCounts
   private underWay: Promise<void> | undefined
   private nextMs = 0
   private stopped = false
 
   constructor(options: TrimmerOptions) {
     this.o = options
-    this.bounds = new KeptBounds(options.view)
+    this.bounds = new RetentionCounts(options.view)
   }
 
   /** Called now and then. */
@@ -141,7 +143,7 @@ export class Trimmer {
 
   private tellFull({ namespace, id }: Omit<KeptPlace, 'type'>, message: string): void {
     const key = `${namespace}/${id}`
-    this.o.tell(directoryEvent('DEAD_LETTERS_FULL', this.o.clock.wallMs(), { key, message }))
+    this.o.tell(metadataEvent('DEAD_LETTERS_FULL', this.o.clock.wallMs(), { key, message }))
   }
 
   private ask(shard: number, request: Parameters<Router['kept']>[1]): Promise<KeptTasks> {
@@ -159,7 +161,7 @@ function shardsOf({ type, namespace, id }: KeptPlace, shardCount: number): numbe
   return Array.from({ length: shardCount }, (_, i) => i + 1)
 }
 
-/** TR1. No further than the first shard has named its oldest: behind them may be older ones. */
+/** TRIM-1. No further than the first shard has named its oldest: behind them may be older ones. */
 function oldestOf(
   parts: readonly KeptTasks[],
   excess: number,
@@ -176,7 +178,7 @@ function oldestOf(
   return known.slice(0, excess)
 }
 
-/** TR2. By its version: one that was redriven meanwhile stays. */
+/** TRIM-2. By its version: one that was redriven meanwhile stays. */
 function deleteCommand({ key, version }: KeptTask): CommandFields {
   const { creationMemoryMs } = apiLimits
   const how = { force: false, memoryMs: 0, requestHash: 0, creationMemoryMs } as const

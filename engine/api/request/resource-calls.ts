@@ -5,7 +5,7 @@
 
 import type { Clock } from '#base/clock'
 import type { RandomInt } from '#base/prng'
-import type { ResourceDoor } from '#engine/catalog/resource-store'
+import type { ResourceStore } from '#engine/catalog/resource-store'
 import type { ResourceChange, ResourceOutcome } from '#engine/catalog/resource-table'
 import type { ResourceView } from '#engine/catalog/resource-view'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -16,7 +16,7 @@ import type { CallContext } from './status.ts'
 const changeTriesMax = 8
 
 export interface ResourceContext {
-  readonly door: ResourceDoor
+  readonly door: ResourceStore
   readonly view: ResourceView
   readonly clock: Clock
   readonly random: RandomInt

@@ -2,10 +2,10 @@
 // Owns: the walk over all shards, and its bound.  Does not: judge.
 
 import type { GroupId } from '#base/brand'
-import type { ScheduleRecord } from '#machine'
 import { SchedulerError } from '#engine/kernel/errors'
-import type { CallContext } from './status.ts'
+import type { ScheduleRecord } from '#machine'
 import type { ServiceContext } from '../tasks/task-service.ts'
+import type { CallContext } from './status.ts'
 
 /** Schedules that one page of a shard brings. */
 const pageMax = 500

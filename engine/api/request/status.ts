@@ -10,6 +10,7 @@ import {
   status,
 } from '@grpc/grpc-js'
 import type { Clock } from '#base/clock'
+import { errorTable, SchedulerError } from '#engine/kernel/errors'
 import {
   apiLimits,
   encodeStatus,
@@ -19,7 +20,6 @@ import {
 } from '#proto'
 import type { Caller, Proof } from '../access/callers.ts'
 import type { Demand } from '../access/guard.ts'
-import { errorTable, SchedulerError } from '#engine/kernel/errors'
 
 /** Answers one method; the request is as the codec gives it. */
 export type Handler = (request: never, call: CallContext) => Promise<object>

@@ -1,11 +1,13 @@
 // The API over HTTP and JSON, on the admin port: every call that is no stream, by its
 // `google.api.http` binding. The same handlers answer as over gRPC.
 // Owns: HTTP ↔ messages.  Does not: find methods (routes.ts), do anything that they promise.
-//   H1. A page of another origin can change nothing here: what writes is sent as JSON, for which a
-//       browser asks first, and is refused.
+//   HTTP-1. A page of another origin can change nothing here: what writes is sent as JSON, for
+//       which a browser asks first, and is refused.
 
 import type { IncomingMessage } from 'node:http'
 import { status } from '@grpc/grpc-js'
+import { certifiedName } from '#engine/cluster/tls/secure-port'
+import { SchedulerError } from '#engine/kernel/errors'
 import {
   apiLimits,
   fromJson,
@@ -19,9 +21,7 @@ import {
   toJson,
   valueAt,
 } from '#proto'
-import { SchedulerError } from '#engine/kernel/errors'
 import { type CallContext, richStatusOf } from '../request/status.ts'
-import { certifiedName } from '#engine/cluster/tls/secure-port'
 import { refuseEmptyFilter } from './empty-filter.ts'
 import { errorAnswer, type HttpAnswer } from './rest-error.ts'
 import type { Found, Routes } from './routes.ts'

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { nextTurn } from '#engine/testing/solo-group'
-import { at, make, minuteMs, start, template, type Told } from '../testing/schedule-requests.ts'
 import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
+import { at, make, minuteMs, start, template, type Told } from '../testing/schedule-requests.ts'
 
 interface Operation {
   readonly operationId: string
@@ -89,7 +89,7 @@ test('pause and resume what the filter means, exactly, and say how many', async 
   assert.deepEqual(idsOf(paused), meant)
   for (const one of paused)
     assert.deepEqual([one.pause?.reason, one.pause?.until], ['moving', until])
-  // The same once more changes nothing (OP2); another end does.
+  // The same once more changes nothing (OPERATION-2); another end does.
   const again = await bulk(fixture, 'BulkPauseSchedules', pause)
   assert.deepEqual([again.succeededCount, again.unchangedCount], ['0', '3'])
   const longer = { ...pause, until: null }

@@ -8,10 +8,9 @@ import type { OperationRequest } from '#engine/catalog/operation-record'
 import type { Router } from '#engine/cluster/router'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
-import { splitKey } from '#machine'
 import { ScheduleCache, type TimeSources } from '#engine/scheduler/schedules/schedule-times'
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import { type Command, lifeOf, type Outcome, type ScheduleRecord } from '#machine'
+import { type Command, lifeOf, type Outcome, type ScheduleRecord, splitKey } from '#machine'
 import { apiCodec, apiLimits } from '#proto'
 import type {
   OperationStep,
@@ -25,7 +24,7 @@ import { cancelRunsOf, hasUnlistedRuns } from './unlisted-runs.ts'
 /** Schedules that one page looks at, matching or not. */
 const scanPerPageMax = 500
 const commandBytes = 256
-/** How long a repeated deletion is known as such: pages may be done twice (OP2). */
+/** How long a repeated deletion is known as such: pages may be done twice (OPERATION-2). */
 const deletionMemoryMs = 60_000
 
 export interface BulkSchedulesContext extends TimeSources {
@@ -157,7 +156,7 @@ function resultOf(
 }
 
 // ---------------------------------------------------------------------------------------- commands
-// A page may be done twice (OP2): each changes nothing the second time.
+// A page may be done twice (OPERATION-2): each changes nothing the second time.
 
 const any = { expectedVersion: 0, requestHash: 0 } as const
 

@@ -2,13 +2,14 @@
 // newest first.
 // Owns: ranges taken apart into their times, and what is known without a record: times that a pause
 // passes over now, runs that wait.  Does not: decide about occurrences.
-//   J9. Each occurrence is listed once; a record of its own goes before a range.
+//   SCHEDULE-9. Each occurrence is listed once; a record of its own goes before a range.
 
 import { Violations } from '#engine/kernel/violations'
 import { timestampMs } from '#engine/kernel/wire-time'
 import { newestTimes } from '#engine/scheduler/schedules/newest-times'
 import { compiledOf, type ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
+import { taskToWire, visibleState } from '#engine/shard/task-output'
 import {
   lifeOf,
   occurrenceKey,
@@ -20,12 +21,11 @@ import {
 import { apiLimits, type MessageOutputs } from '#proto'
 import { checkPaging } from '../request/paging.ts'
 import type { CallContext } from '../request/status.ts'
-import { taskToWire, visibleState } from '#engine/shard/task-output'
 import {
+  type LocatedSchedule,
   notFound,
   occurrenceTask,
   type ScheduleCalls,
-  type SchedulePlace,
   waitingTask,
 } from './schedule-calls.ts'
 
@@ -99,7 +99,7 @@ export class OccurrenceLists {
   }
 
   private async page(
-    place: SchedulePlace,
+    place: LocatedSchedule,
     query: Query,
     of: { readonly beforeMs: number; readonly call: CallContext },
   ): Promise<{
@@ -136,7 +136,7 @@ export class OccurrenceLists {
 
   /** Occurrences before a time, descending, as far as one look goes. */
   private async look(
-    place: SchedulePlace,
+    place: LocatedSchedule,
     query: Query,
     of: { readonly beforeMs: number; readonly call: CallContext },
   ): Promise<{

@@ -1,6 +1,7 @@
 // BackfillSchedule: the occurrences of a range of the past, run as an operation, page by page.
 // Owns: the request's checks and the step.  Does not: pace, count or record (operation-runner.ts).
-//   J10. A page may be done twice: an occurrence has one name, and what has run does not run again.
+//   SCHEDULE-10. A page may be done twice: an occurrence has one name, and what has run does not
+//       run again.
 
 import type { GroupId } from '#base/brand'
 import type { Clock } from '#base/clock'

@@ -13,6 +13,7 @@ import {
   type TimeSources,
 } from '#engine/scheduler/schedules/schedule-times'
 import { commandToFields } from '#engine/shard/codec/command-codec'
+import { etagOf } from '#engine/shard/task-output'
 import {
   type BufferedRun,
   type Command,
@@ -27,7 +28,6 @@ import type { ResourceContext } from '../request/resource-calls.ts'
 import type { CallContext } from '../request/status.ts'
 import { checkNamespace } from '../request/validate.ts'
 import { type Accepted, commandBytes, inFlight, type ServiceContext } from '../tasks/task-calls.ts'
-import { etagOf } from '#engine/shard/task-output'
 import { scheduleToWire } from './schedule-output.ts'
 
 export interface ScheduleName {
@@ -35,14 +35,14 @@ export interface ScheduleName {
   readonly scheduleId?: string
 }
 
-export interface SchedulePlace {
+export interface LocatedSchedule {
   readonly namespace: string
   readonly id: string
   readonly key: string
   readonly shard: GroupId
 }
 
-export interface ReadSchedule extends SchedulePlace {
+export interface ReadSchedule extends LocatedSchedule {
   readonly schedule: ScheduleRecord
   readonly clockMs: number
 }
@@ -71,7 +71,7 @@ export class ScheduleCalls {
   }
 
   /** Checked; the violations are the caller's to throw. */
-  place(v: Violations, name: ScheduleName, path = ''): SchedulePlace {
+  place(v: Violations, name: ScheduleName, path = ''): LocatedSchedule {
     const namespace = checkNamespace(v, `${path}namespace`, name.namespace)
     const id = name.scheduleId ?? ''
     if (!namePatterns.scheduleId.test(id)) {
@@ -98,7 +98,7 @@ export class ScheduleCalls {
   }
 
   async tryRead(
-    place: SchedulePlace,
+    place: LocatedSchedule,
     call: CallContext,
     stale = false,
   ): Promise<ReadSchedule | undefined> {
@@ -110,7 +110,7 @@ export class ScheduleCalls {
   }
 
   async readTask(
-    place: SchedulePlace,
+    place: LocatedSchedule,
     key: string,
     call: CallContext,
   ): Promise<TaskRecord | undefined> {
@@ -120,7 +120,7 @@ export class ScheduleCalls {
   }
 
   async write(
-    place: SchedulePlace,
+    place: LocatedSchedule,
     call: CallContext,
     command: Command,
     bytes: number = commandBytes,
@@ -152,7 +152,7 @@ export class ScheduleCalls {
 
   /** As it is told, with the state of its newest task. */
   async told(
-    place: SchedulePlace,
+    place: LocatedSchedule,
     of: { readonly schedule: ScheduleRecord; readonly clockMs: number; readonly full: boolean },
     call: CallContext,
   ): Promise<object> {
@@ -168,7 +168,7 @@ export class ScheduleCalls {
 
   /** The attempt that was under way when a command came. */
   async inFlight(
-    place: SchedulePlace,
+    place: LocatedSchedule,
     outcome: Accepted,
     call: CallContext,
   ): Promise<object | null> {

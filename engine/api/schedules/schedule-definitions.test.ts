@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { decodeSchedule, encodeSchedule } from '#engine/shard/codec/schedule-spec'
 import { lifeOf } from '#machine'
 import { get, make, start } from '../testing/schedule-requests.ts'
-import { decodeSchedule, encodeSchedule } from '#engine/shard/codec/schedule-spec'
 
 const quartz = '0 0 9 ? * 2-6'
 

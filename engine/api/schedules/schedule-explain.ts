@@ -3,7 +3,6 @@
 
 import { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs, toTimestamp } from '#engine/kernel/wire-time'
-import { splitKey } from '#machine'
 import { zoneOf } from '#engine/schedule/index'
 import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
@@ -13,6 +12,7 @@ import {
   type ScheduleLife,
   type ScheduleRecord,
   type SkipReason,
+  splitKey,
   type TaskRecord,
 } from '#machine'
 import { apiLimits, type MessageOutputs } from '#proto'

@@ -5,12 +5,11 @@
 import { labelsMatch, parseSelector } from '#engine/kernel/label-selector'
 import type { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
-import { splitKey } from '#machine'
 import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { targetOf } from '#engine/shard/query/task-filter'
-import { lifeOf, type ScheduleRecord } from '#machine'
+import { lifeOf, type ScheduleRecord, splitKey } from '#machine'
 import type { MessageOutputs } from '#proto'
 import { nextRunMs, stateOf } from './schedule-output.ts'
 

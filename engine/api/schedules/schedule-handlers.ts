@@ -3,6 +3,8 @@
 
 import { OperationService } from '../operations/operation-service.ts'
 import type { ResourceContext } from '../request/resource-calls.ts'
+import type { Handler } from '../request/status.ts'
+import type { ServiceContext } from '../tasks/task-calls.ts'
 import { OccurrenceLists } from './occurrences.ts'
 import { ScheduleActions } from './schedule-actions.ts'
 import { Backfills } from './schedule-backfill.ts'
@@ -10,8 +12,6 @@ import { ScheduleCalls } from './schedule-calls.ts'
 import { ScheduleExplanations } from './schedule-explain.ts'
 import { ScheduleReads } from './schedule-reads.ts'
 import { ScheduleService } from './schedule-service.ts'
-import type { Handler } from '../request/status.ts'
-import type { ServiceContext } from '../tasks/task-calls.ts'
 
 export function scheduleHandlers(
   context: ServiceContext,

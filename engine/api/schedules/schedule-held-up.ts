@@ -3,8 +3,7 @@
 // (machine/schedule-runs.ts).
 
 import { toTimestamp } from '#engine/kernel/wire-time'
-import { splitKey } from '#machine'
-import { lifeOf, occurrenceKey, type ScheduleLife, type TaskRecord } from '#machine'
+import { lifeOf, occurrenceKey, type ScheduleLife, splitKey, type TaskRecord } from '#machine'
 import type { CallContext } from '../request/status.ts'
 import type { Explanation } from '../tasks/task-explain.ts'
 import type { ReadSchedule, ScheduleCalls } from './schedule-calls.ts'

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemClock } from '#base/clock'
+import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import {
   at,
   get,
@@ -14,7 +15,6 @@ import {
   template,
   type Told,
 } from '../testing/schedule-requests.ts'
-import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
 
 const everySecond = { cron: ['* * * * * *'] }
 const day = 86_400

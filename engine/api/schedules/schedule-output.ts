@@ -2,7 +2,6 @@
 // Owns: the mapping.  Does not: decide who may see them.
 
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
-import { splitKey } from '#machine'
 import { type Evaluator, tzdataVersion } from '#engine/schedule/index'
 import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 import { decodeSchedule, type ScheduleMessage } from '#engine/shard/codec/schedule-spec'
@@ -14,6 +13,7 @@ import {
   type ScheduleLife,
   type ScheduleRecord,
   skipReasons,
+  splitKey,
   type TaskRecord,
 } from '#machine'
 import { apiLimits, type MessageOutputs } from '#proto'

@@ -6,7 +6,6 @@ import type { GroupId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
-import { splitKey } from '#machine'
 import {
   definitionFaults,
   jitterMs as randomPlace,
@@ -15,7 +14,7 @@ import {
 } from '#engine/schedule/index'
 import { compiledOf, type ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 import { countThatFits, scheduleBytes } from '#engine/shard/query/record-bytes'
-import { lifeOf, occurrenceKey, type ScheduleRecord, type TaskRecord } from '#machine'
+import { lifeOf, occurrenceKey, type ScheduleRecord, splitKey, type TaskRecord } from '#machine'
 import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
 import { checkPaging } from '../request/paging.ts'
 import type { CallContext } from '../request/status.ts'

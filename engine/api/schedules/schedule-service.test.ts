@@ -78,7 +78,7 @@ test('what is wrong with a schedule is named by its field, all of it at once', a
   await assert.rejects(make(fixture, past), /has no time in the future/)
 })
 
-test('an update loses nothing that was due, and changes what comes after (S-15, J5)', async (t) => {
+test('an update loses nothing that was due, and changes what comes after (S-15, SCHEDULE-5)', async (t) => {
   const { fixture, startMs } = await start(t)
   await make(fixture, { overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL' })
   await fixture.pass(minuteMs)

@@ -1,6 +1,7 @@
 // ScheduleService, what changes schedules: create, update, delete.
 // Owns: ids that clients leave out, the fields that an update may change, and that an update loses
-// no occurrence (J5).  Does not: drive schedules (schedule-actions.ts), read (schedule-reads.ts).
+// no occurrence (SCHEDULE-5).  Does not: drive schedules (schedule-actions.ts), read
+// (schedule-reads.ts).
 
 import { createHash } from 'node:crypto'
 import { pause } from '#base/clock'
@@ -31,10 +32,10 @@ import { usageReader } from '../tasks/usage-reader.ts'
 import { newProofs } from '../tasks/webhook-references.ts'
 import {
   accepted,
+  type LocatedSchedule,
   notFound,
   type ReadSchedule,
   ScheduleCalls,
-  type SchedulePlace,
 } from './schedule-calls.ts'
 import { type CheckedSchedule, checkSchedule } from './schedule-input.ts'
 import { draftToWire } from './schedule-output.ts'
@@ -137,13 +138,13 @@ export class ScheduleService {
   }
 
   /** Its only time may have passed before the call was repeated: what is there is the answer. */
-  private async repeatedLate(place: SchedulePlace, call: CallContext): Promise<FirstTime> {
+  private async repeatedLate(place: LocatedSchedule, call: CallContext): Promise<FirstTime> {
     if ((await this.calls.tryRead(place, call)) === undefined) throw neverRuns()
     return never
   }
 
   /** Whether the namespace may have one more; what is there already is no more. */
-  private async checkCount(place: SchedulePlace, call: CallContext): Promise<void> {
+  private async checkCount(place: LocatedSchedule, call: CallContext): Promise<void> {
     const { resources, context } = this.calls
     const { namespace } = place
     const max = Number(resources.view.namespace(namespace)?.message.quotas?.maxSchedules ?? 0)
@@ -155,7 +156,7 @@ export class ScheduleService {
 
   /** The same definition under the same id is the answer; another one is an error. */
   private async existing(
-    place: SchedulePlace,
+    place: LocatedSchedule,
     checked: CheckedSchedule,
     call: CallContext,
   ): Promise<object> {
@@ -202,13 +203,13 @@ export class ScheduleService {
 
   private async missing(
     request: UpdateRequest,
-    place: SchedulePlace,
+    place: LocatedSchedule,
     { call, requestHash }: { readonly call: CallContext; readonly requestHash: number },
   ): Promise<object> {
     if (!request.allowMissing) throw notFound(place.key)
     const { requestId, validateOnly, schedule } = request
     const create = { schedule, requestId, validateOnly, allowExisting: false }
-    // Known as what it is: the schedule may have been updated by it, and deleted since (T4).
+    // Known as what it is: the schedule may have been updated by it, and deleted since (TASK-4).
     const made = (await this.create(create, call, requestHash)) as { schedule: object }
     return { schedule: made.schedule, inFlightAttempt: null }
   }
@@ -347,7 +348,7 @@ export class ScheduleService {
   // ------------------------------------------------------------------------------------- shared
 
   private async check(
-    place: SchedulePlace,
+    place: LocatedSchedule,
     given: ScheduleMessage,
     of: {
       readonly createdMs: number
@@ -375,7 +376,8 @@ export class ScheduleService {
     defaults.checkProofs(proofs, namespace, { v, path: 'schedule.task_template.' })
     const { createdMs, known, old } = of
     const kept = old === undefined ? undefined : keptDays(decodeSchedule(old), given.spec)
-    // An older node that came to lead the shard would count other days than local ones (B17).
+    // An older node that came to lead the shard would count other days than local ones
+    // (TOPOLOGY-17).
     const localDays = kept ?? context.router.hasNews
     const checked = checkSchedule(given, {
       ...{ v, key: place.key, createdMs, known, localDays, nowMs, defaults },
@@ -386,7 +388,7 @@ export class ScheduleService {
     return checked
   }
 
-  private draft(place: SchedulePlace, checked: CheckedSchedule): object {
+  private draft(place: LocatedSchedule, checked: CheckedSchedule): object {
     const { nowMs } = this.calls
     const { payload } = specToWire(checked.template.spec)
     const { evaluator } = checked.times
@@ -394,7 +396,7 @@ export class ScheduleService {
   }
 
   private define(
-    place: SchedulePlace,
+    place: LocatedSchedule,
     checked: CheckedSchedule,
     of: {
       readonly call: CallContext

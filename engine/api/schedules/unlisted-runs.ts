@@ -3,9 +3,9 @@
 // Owns: the walk over one shard.  Does not: cancel those that the record names (the machine does).
 
 import type { GroupId } from '#base/brand'
-import { lifeOf, type ScheduleRecord } from '#machine'
-import { commandToFields } from '#engine/shard/codec/command-codec'
 import type { Router } from '#engine/cluster/router'
+import { commandToFields } from '#engine/shard/codec/command-codec'
+import { lifeOf, type ScheduleRecord } from '#machine'
 import { commandBytes } from '../tasks/task-calls.ts'
 
 /** Tasks that one page looks at, and that one entry cancels. */

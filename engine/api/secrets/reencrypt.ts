@@ -2,18 +2,18 @@
 // away.
 // Owns: the walk over all records.  Does not: change what they hold.
 
+import type { ResourceChange, ResourceRecord } from '#engine/catalog/resource-table'
+import { resealed, sealedUnder } from '#engine/catalog/secrets/secret-records'
 import { SchedulerError } from '#engine/kernel/errors'
 import { change } from '../request/resource-calls.ts'
-import type { ResourceChange, ResourceRecord } from '#engine/catalog/resource-table'
 import type { CallContext } from '../request/status.ts'
 import type { SecretContext } from './secret-name.ts'
-import { resealed, sealedUnder } from '#engine/catalog/secrets/secret-records'
 
 /** Records in one change of the directory. */
 const resealedAtOnceMax = 100
 
 /** How many there were. Throws when the node has no key to seal with, or lacks an old one. */
-export async function resealAll(context: SecretContext, call: CallContext): Promise<number> {
+export async function reencryptAll(context: SecretContext, call: CallContext): Promise<number> {
   const { keyring, door, clock } = context
   const keyId = keyring.currentId
   if (keyId === undefined) throw keyring.lacksKey()

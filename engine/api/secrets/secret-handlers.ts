@@ -2,8 +2,8 @@
 // Owns: the table.  Does not: implement methods.
 
 import type { Handler } from '../request/status.ts'
-import { resealAll } from './reencrypt.ts'
 import { CredentialService } from './credential-service.ts'
+import { reencryptAll } from './reencrypt.ts'
 import type { SecretContext } from './secret-name.ts'
 import { WebhookSecretService } from './webhook-secret-service.ts'
 
@@ -22,7 +22,7 @@ export function secretHandlers(context: SecretContext): Readonly<Record<string, 
     'SecretService/UpdateCredential': (request, call) => credentials.update(request, call),
     'SecretService/DeleteCredential': (request, call) => credentials.delete(request, call),
     'SecretService/ResealSecrets': async (_request, call) => {
-      const count = await resealAll(context, call)
+      const count = await reencryptAll(context, call)
       return { resealedCount: count }
     },
   }

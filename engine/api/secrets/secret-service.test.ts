@@ -4,17 +4,17 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
-import { apiCodec, type MessageInputs, type MessageName, type MessageOutputs } from '#proto'
-import { SchedulerError } from '#engine/kernel/errors'
-import { StandingClock } from '#engine/testing/solo-group'
-import { sumOfUsage } from '#engine/shard/query/usage'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
-import { NamespaceService } from '../namespaces/namespace-service.ts'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { Keyring } from '#engine/catalog/secrets/keyring'
-import { resealAll } from './reencrypt.ts'
-import { CredentialService } from './credential-service.ts'
 import { StoredSecrets } from '#engine/catalog/secrets/secret-source'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
+import { SchedulerError } from '#engine/kernel/errors'
+import { sumOfUsage } from '#engine/shard/query/usage'
+import { StandingClock } from '#engine/testing/solo-group'
+import { apiCodec, type MessageInputs, type MessageName, type MessageOutputs } from '#proto'
+import { NamespaceService } from '../namespaces/namespace-service.ts'
+import { CredentialService } from './credential-service.ts'
+import { reencryptAll } from './reencrypt.ts'
 import { WebhookSecretService } from './webhook-secret-service.ts'
 
 const call = { timeoutMs: 1_000 }
@@ -22,7 +22,7 @@ const hourMs = 3_600_000
 
 function services({ hasKey = true } = {}) {
   const keyFile = hasKey ? 'key' : undefined
-  const door = new LoneTable()
+  const door = new SoloTable()
   const clock = new StandingClock()
   const { range: random } = createPrng(5)
   const read = (): string => Buffer.alloc(32, 9).toString('base64')
@@ -216,8 +216,8 @@ test('all is sealed anew under the present key, and the old one is needed no mor
   await new WebhookSecretService(before).create(wire('CreateWebhookSecretRequest', {}), call)
   const credentials = new CredentialService(before)
   await credentials.create(wire('CreateCredentialRequest', { credential }), call)
-  assert.equal(await resealAll(contextOf('new', 'old'), call), 2)
-  assert.equal(await resealAll(contextOf('new', 'old'), call), 0)
+  assert.equal(await reencryptAll(contextOf('new', 'old'), call), 2)
+  assert.equal(await reencryptAll(contextOf('new', 'old'), call), 0)
   const { keyring } = contextOf('new')
   const source = new StoredSecrets({ keyring, clock, table: () => door.table })
   assert.equal(source.signingKeys('default', 'default')?.length, 1)

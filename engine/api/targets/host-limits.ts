@@ -1,5 +1,6 @@
 // Limits of target hosts as the API shows them: set, taken away, listed.
-// Owns: the checks, the names.  Does not: enforce them (engine/scheduler/limits does, as those of queues).
+// Owns: the checks, the names.  Does not: enforce them (engine/scheduler/limits does, as those of
+// queues).
 
 import { Violations } from '#engine/kernel/violations'
 import { placeOfHost } from '#engine/scheduler/limits/limit-view'

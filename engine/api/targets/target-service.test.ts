@@ -4,16 +4,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
-import { apiCodec, type MessageInputs, type MessageName } from '#proto'
-import { SchedulerError } from '#engine/kernel/errors'
-import { StandingClock } from '#engine/testing/solo-group'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
-import { ResourceView } from '#engine/catalog/resource-view'
 import {
   type DisabledTargetMessage,
   DisabledTargets,
   disablingMax,
 } from '#engine/catalog/disabled-targets'
+import { ResourceView } from '#engine/catalog/resource-view'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
+import { SchedulerError } from '#engine/kernel/errors'
+import { StandingClock } from '#engine/testing/solo-group'
+import { apiCodec, type MessageInputs, type MessageName } from '#proto'
 import { TargetService } from './target-service.ts'
 
 const call = { timeoutMs: 1_000 }
@@ -21,7 +21,7 @@ const url = 'https://hooks.example/services/a'
 const at = { namespace: 'default', url, credential: '' }
 
 function fixture() {
-  const door = new LoneTable()
+  const door = new SoloTable()
   const clock = new StandingClock()
   const told: string[] = []
   const warn = (message: string): void => {
@@ -52,7 +52,7 @@ async function codeOf(promise: Promise<unknown>): Promise<string> {
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
-test('an answer disables its own URL and credential, until somebody enables it (T1)', async () => {
+test('an answer disables its own URL and credential, until somebody enables it (TARGET-1)', async () => {
   const { targets, service } = fixture()
   assert.equal(targets.refusalOf(at), undefined)
   targets.disable(at, { taskId: 't-1', reason: 'the receiver answered 410' })

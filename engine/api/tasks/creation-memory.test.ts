@@ -21,7 +21,7 @@ async function taskCount(fixture: ScheduleFixture): Promise<number> {
   return tasks.length
 }
 
-test('T4: a late try of a creation does not bring back a deleted task', async (t) => {
+test('TASK-4: a late try of a creation does not bring back a deleted task', async (t) => {
   const fixture = await ScheduleFixture.start(t)
   assert.ok(!(await create(fixture, 'r1')).existing)
   await fixture.run('a', 'SUCCEEDED')
@@ -40,7 +40,7 @@ test('T4: a late try of a creation does not bring back a deleted task', async (t
   assert.ok(!(await create(later, 'r2')).existing, 'no call lasts so long')
 })
 
-test('T4: nor a deleted schedule', async (t) => {
+test('TASK-4: nor a deleted schedule', async (t) => {
   const fixture = await ScheduleFixture.start(t)
   const schedule = { scheduleId: 's', spec: { cron: ['* * * * *'] }, taskTemplate: task }
   type Made = { readonly schedule: { readonly scheduleId: string }; readonly existing: boolean }

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
-import type { TaskRecord } from '#machine'
 import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
 import type { DeadCursor } from '#engine/shard/query/dead-letters'
+import type { TaskRecord } from '#machine'
 import {
   type Found,
   isBefore,
@@ -77,7 +77,7 @@ function part(
   return { tasks: found, next: undefined, clockMs: 0 }
 }
 
-test('pages of any size over any shards are the whole list, once, in order (DL1)', () => {
+test('pages of any size over any shards are the whole list, once, in order (DLQ-1)', () => {
   for (let seed = 1; seed <= seeds; seed += 1) {
     const prng = createPrng(seed)
     const shards = Array.from({ length: prng.range(1, 5) }, () => drawShard(prng))

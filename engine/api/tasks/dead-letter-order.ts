@@ -1,6 +1,6 @@
 // The order of dead letters over all shards, the newest first, and how pages are put together.
 // Owns: places, merging, tokens.  Does not: read (shard/query/dead-letters.ts).
-//   DL1. Pages of any size are the whole list, each entry once, in one order, as long as nothing
+//   DLQ-1. Pages of any size are the whole list, each entry once, in one order, as long as nothing
 //        ends or is redriven meanwhile.
 
 import type { Violations } from '#engine/kernel/violations'

@@ -8,6 +8,7 @@ import { contentBits } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { commandToFields } from '#engine/shard/codec/command-codec'
+import { attemptToWire } from '#engine/shard/task-output'
 import type { TaskDefinition } from '#machine'
 import { type MessageOutputs, namePatterns } from '#proto'
 import { checkPaging } from '../request/paging.ts'
@@ -24,8 +25,7 @@ import {
   type ServiceContext,
   TaskCalls,
 } from './task-calls.ts'
-import type { TaskPlace as QueuePlace } from './task-defaults.ts'
-import { attemptToWire } from '#engine/shard/task-output'
+import type { LocatedTask as QueuePlace } from './task-defaults.ts'
 import { checkOverrides, withOverrides } from './task-overrides.ts'
 import { updateTriesMax } from './task-service.ts'
 

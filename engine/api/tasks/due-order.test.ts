@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
-import type { TaskRecord } from '#machine'
 import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
+import type { TaskRecord } from '#machine'
 import { cursorIn, merge, type Place, type ShardPart } from './due-order.ts'
 
 const seeds = Number(process.env['SEEDS'] ?? 300)
@@ -65,7 +65,7 @@ function partOf(
 
 const isWanted = ({ number }: TaskRecord): boolean => number % 3 !== 0
 
-test('TL1: pages of any size are the whole list, once, the next one first', () => {
+test('TASKLIST-1: pages of any size are the whole list, once, the next one first', () => {
   for (let seed = 1; seed <= seeds; seed += 1) {
     const prng = createPrng(seed)
     const shards = Array.from({ length: prng.range(1, 5) }, () => drawShard(prng))

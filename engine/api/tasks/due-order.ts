@@ -1,6 +1,6 @@
 // Tasks that wait, over all shards, the next one first: by the index that says when each is due.
 // Owns: the merge, and tokens of such pages.  Does not: read a shard (shard/query/task-search.ts).
-//   TL1. Pages of any size are the whole list, each task once, in one order, as long as none
+//   TASKLIST-1. Pages of any size are the whole list, each task once, in one order, as long as none
 //        changes meanwhile.
 
 import type { GroupId } from '#base/brand'

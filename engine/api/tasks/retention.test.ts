@@ -1,7 +1,7 @@
 // If this breaks: what has ended is gone before it may be, or stays for ever; dead letters first.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { retentionsOf } from '#engine/catalog/retention'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 

@@ -2,11 +2,11 @@
 // Owns: which kinds there are, and workers.  Does not: check webhooks (webhook-input.ts) or
 // messages (message-input.ts).
 
-import { checkMessage } from './message-input.ts'
-import type { InputContext } from '../request/validate.ts'
-import type { Spec } from '#engine/shard/codec/task-spec'
-import { checkWebhook } from './webhook-input.ts'
 import type { WireTask } from '#engine/kernel/wire-types'
+import type { Spec } from '#engine/shard/codec/task-spec'
+import type { InputContext } from '../request/validate.ts'
+import { checkMessage } from './message-input.ts'
+import { checkWebhook } from './webhook-input.ts'
 
 /** Which function of a worker; '' : the worker's only one. */
 const handlerPattern = /^[A-Za-z0-9_.:~-]{0,128}$/

@@ -7,6 +7,7 @@ import { contentBits } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import { timestampMs } from '#engine/kernel/wire-time'
 import { commandToFields } from '#engine/shard/codec/command-codec'
+import { visibleState } from '#engine/shard/task-output'
 import { apiLimits, type MessageOutputs, statusObject } from '#proto'
 import { checkText } from '../request/policy-input.ts'
 import { type CallContext, richStatusOf } from '../request/status.ts'
@@ -17,13 +18,12 @@ import {
   commandBytes,
   hashOf,
   inFlight,
+  type LocatedTask,
   type ServiceContext,
   TaskCalls,
   type TaskName,
-  type TaskPlace,
 } from './task-calls.ts'
 import { checkTaskId, fireAt } from './task-input.ts'
-import { visibleState } from '#engine/shard/task-output'
 
 interface Named extends TaskName {
   readonly etag?: string
@@ -31,7 +31,7 @@ interface Named extends TaskName {
 }
 
 /** What every one of these requests says. */
-interface Asked extends TaskPlace {
+interface Asked extends LocatedTask {
   readonly expectedVersion: number
   readonly requestId: string
 }

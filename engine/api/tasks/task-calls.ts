@@ -10,6 +10,13 @@ import { hash53 } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import type { ReadRequest, WriteAnswer } from '#engine/scheduler/local-shard'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
+import {
+  etagOf,
+  executorName,
+  leaseToWire,
+  taskToWire,
+  versionOfEtag,
+} from '#engine/shard/task-output'
 import { type Command, type Outcome, requestSpan, type TaskRecord } from '#machine'
 import { shardOf } from '#proto'
 import type { ConnectionContext } from '../connections/connection-service.ts'
@@ -18,13 +25,6 @@ import { checkNamespace } from '../request/validate.ts'
 import type { ListedWorker } from '../workers/list-workers.ts'
 import type { TaskDefaults } from './task-defaults.ts'
 import { checkTaskId } from './task-input.ts'
-import {
-  etagOf,
-  executorName,
-  leaseToWire,
-  taskToWire,
-  versionOfEtag,
-} from '#engine/shard/task-output'
 import type { TaskQuotas } from './task-quotas.ts'
 
 /** Rough bytes of a command beside its definition's opaque part. */
@@ -51,14 +51,14 @@ export interface TaskName {
 }
 
 /** A named task and where it lives. */
-export interface TaskPlace {
+export interface LocatedTask {
   readonly namespace: string
   readonly id: string
   readonly key: string
   readonly shard: GroupId
 }
 
-export interface ReadTask extends TaskPlace {
+export interface ReadTask extends LocatedTask {
   readonly task: TaskRecord
   readonly answer: WriteAnswer
 }
@@ -77,7 +77,7 @@ export class TaskCalls {
   }
 
   /** Checked; the violations are the caller's to throw. */
-  place(v: Violations, name: TaskName, path = ''): TaskPlace {
+  place(v: Violations, name: TaskName, path = ''): LocatedTask {
     const namespace = checkNamespace(v, `${path}namespace`, name.namespace)
     const id = checkTaskId(v, `${path}task_id`, name.taskId)
     return { namespace, id, key: `${namespace}/${id}`, shard: this.shardOf(namespace, id) }
@@ -127,7 +127,7 @@ export class TaskCalls {
 
   /** One command about one task: its answer as most methods give it. */
   async change(
-    place: TaskPlace,
+    place: LocatedTask,
     call: CallContext,
     command: Command,
     bytes: number = commandBytes,

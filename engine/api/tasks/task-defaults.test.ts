@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { createPrng } from '#base/prng'
 import type { ResourceKind } from '#engine/catalog/resource-table'
 import { ResourceView } from '#engine/catalog/resource-view'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { Violations } from '#engine/kernel/violations'
 import type { WireTask } from '#engine/kernel/wire-types'
 import { StandingClock } from '#engine/testing/solo-group'
@@ -18,7 +18,7 @@ const random = createPrng(1).range
 const call = { timeoutMs: 1_000 }
 
 function fixture() {
-  const door = new LoneTable()
+  const door = new SoloTable()
   const view = new ResourceView(door)
   const defaults = new TaskDefaults({ door, view, clock: new StandingClock(), random })
   const put = (kind: ResourceKind, key: string, value: Uint8Array): void => {

@@ -21,7 +21,7 @@ import type { CallContext } from '../request/status.ts'
 import { checkQueueCount } from './task-quotas.ts'
 import type { Proof } from './webhook-references.ts'
 
-export interface TaskPlace {
+export interface LocatedTask {
   readonly namespace: string
   /** '' : the queue `default`. */
   readonly queue: string
@@ -59,12 +59,12 @@ export class TaskDefaults {
    * Before tasks are made: what this node does not know yet is looked up, and queues are made
    * where the namespace says so. Costs nothing for queues that are known.
    */
-  async prepare(places: readonly TaskPlace[], call: CallContext): Promise<void> {
+  async prepare(places: readonly LocatedTask[], call: CallContext): Promise<void> {
     const unknown = places.filter((place) => !this.isKnown(place))
     if (unknown.length === 0) return
     await refresh(this.context, call)
     const { view } = this.context
-    const missing = new Map<string, TaskPlace>()
+    const missing = new Map<string, LocatedTask>()
     for (const place of unknown.filter((each) => !this.hasQueue(each))) {
       const createsOnUse = view.namespace(place.namespace)?.message.createQueuesOnUse === true
       if (createsOnUse) missing.set(`${place.namespace}/${place.queue}`, place)
@@ -79,7 +79,7 @@ export class TaskDefaults {
   }
 
   /** The task with what it inherits. Violations say which queue or namespace there is not. */
-  inherit(task: WireTask, place: TaskPlace, at: { v: Violations; path: string }): WireTask {
+  inherit(task: WireTask, place: LocatedTask, at: { v: Violations; path: string }): WireTask {
     const { namespace, queue } = place
     const tenant = this.context.view.namespace(namespace)
     const found = this.context.view.queue(namespace, queue || defaultQueue)
@@ -105,7 +105,7 @@ export class TaskDefaults {
   }
 
   /** Why a task can not go there; undefined: it can, as far as this node knows. */
-  refusal({ namespace, queue }: TaskPlace): FieldViolation | undefined {
+  refusal({ namespace, queue }: LocatedTask): FieldViolation | undefined {
     const { view } = this.context
     if (view.namespace(namespace) === undefined) {
       const description = `there is no namespace ${namespace}; create it first`
@@ -127,7 +127,7 @@ export class TaskDefaults {
    * Throws if a queue runs empty (DrainQueue), for tasks that come to it from outside. What is
    * there already, and the runs of schedules, are not asked for.
    */
-  checkOpen(places: Iterable<TaskPlace>): void {
+  checkOpen(places: Iterable<LocatedTask>): void {
     for (const { namespace, queue } of places) {
       const id = queue || defaultQueue
       const drain = this.context.view.queue(namespace, id)?.message.drain ?? null
@@ -143,7 +143,7 @@ export class TaskDefaults {
   }
 
   /** What holds tasks of the queue, or with the key, back, as far as this node knows. */
-  pauseOf({ namespace, queue }: TaskPlace, key?: string): Paused | undefined {
+  pauseOf({ namespace, queue }: LocatedTask, key?: string): Paused | undefined {
     const { view, clock, door } = this.context
     const nowMs = clock.wallMs()
     const ofCluster = clusterPauseInForce(door.table, nowMs)
@@ -180,7 +180,7 @@ export class TaskDefaults {
     return this.connectionsOf(namespace)
   }
 
-  private isKnown({ namespace, queue, connections = [], proofs = [] }: TaskPlace): boolean {
+  private isKnown({ namespace, queue, connections = [], proofs = [] }: LocatedTask): boolean {
     const { view } = this.context
     if (proofs.some((proof) => !this.hasProof(namespace, proof))) return false
     if (connections.some((id) => view.connection(namespace, id) === undefined)) return false
@@ -191,7 +191,7 @@ export class TaskDefaults {
     return this.context.door.table.get(kind, `${namespace}/${id}`) !== undefined
   }
 
-  private hasQueue({ namespace, queue }: TaskPlace): boolean {
+  private hasQueue({ namespace, queue }: LocatedTask): boolean {
     return this.context.view.queue(namespace, queue || defaultQueue) !== undefined
   }
 

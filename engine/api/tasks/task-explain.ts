@@ -4,6 +4,7 @@
 import { toTimestamp, type WireTimestamp } from '#engine/kernel/wire-time'
 import type { HostDelay } from '#engine/scheduler/limits/host-delays'
 import { hostReasons, type TaskAhead, type TaskHold } from '#engine/scheduler/stats/task-hold'
+import { visibleState } from '#engine/shard/task-output'
 import {
   ageBeginsMs,
   type AttemptRecord,
@@ -15,7 +16,6 @@ import {
   type VisibleTaskState,
 } from '#machine'
 import type { Paused } from './task-defaults.ts'
-import { visibleState } from '#engine/shard/task-output'
 
 export interface Explanation {
   /** UPPER_SNAKE, for programs. */

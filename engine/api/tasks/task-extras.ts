@@ -10,9 +10,9 @@ import type { WireCallback, WireJitter, WireTask } from '#engine/kernel/wire-typ
 import type {
   Callback,
   CallbackEvent,
-  Claim,
   DefinitionExtra,
   Fairness,
+  Reservation,
   StateRetention,
   TaskDefinition,
 } from '#machine'
@@ -20,7 +20,7 @@ import { apiLimits } from '#proto'
 import { checkDuration, checkText } from '../request/policy-input.ts'
 import type { InputContext } from '../request/validate.ts'
 
-const conflicts: Readonly<Record<string, Claim['onConflict']>> = {
+const conflicts: Readonly<Record<string, Reservation['onConflict']>> = {
   DEDUPE_CONFLICT_UNSPECIFIED: 'REJECT',
   DEDUPE_CONFLICT_REJECT: 'REJECT',
   DEDUPE_CONFLICT_RETURN_EXISTING: 'RETURN_EXISTING',
@@ -37,7 +37,7 @@ export function claimOf(
   task: WireTask,
   place: { readonly namespace: string; readonly queue: string },
   { violations: v, path }: InputContext,
-): Claim | undefined {
+): Reservation | undefined {
   const { dedupe } = task
   if (dedupe === null || dedupe === undefined) return undefined
   const key = dedupe.key ?? ''

@@ -1,8 +1,8 @@
 // The methods of TaskService, and those of QueueService about single dead letters, by their names.
 // Owns: the table.  Does not: implement methods.
 
-import { DeadLetterService } from './dead-letter-service.ts'
 import type { Handler } from '../request/status.ts'
+import { DeadLetterService } from './dead-letter-service.ts'
 import { TaskActions } from './task-actions.ts'
 import { listTasks } from './task-list.ts'
 import { TaskReads } from './task-reads.ts'

@@ -4,24 +4,24 @@
 // the test is its executor.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
-import { createPrng } from '#base/prng'
+import { test, type TestContext } from 'node:test'
 import type { NodeId } from '#base/brand'
+import { createPrng } from '#base/prng'
+import { ResourceView } from '#engine/catalog/resource-view'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
+import { Router } from '#engine/cluster/router'
+import { commandToFields } from '#engine/shard/codec/command-codec'
+import { type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import type { AttemptResult, Command, Outcome } from '#machine'
 import { apiCodec, type MessageName } from '#proto'
 import { keys } from '#storage'
-import { commandToFields } from '#engine/shard/codec/command-codec'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
-import { ResourceView } from '#engine/catalog/resource-view'
-import { TaskQuotas } from './task-quotas.ts'
-import { usageReader } from './usage-reader.ts'
-import { TaskDefaults } from './task-defaults.ts'
-import { type LoneShard, startLoneShard } from '#engine/testing/solo-shard'
-import { Router } from '#engine/cluster/router'
 import { DeadLetterService } from './dead-letter-service.ts'
 import { TaskActions } from './task-actions.ts'
+import { TaskDefaults } from './task-defaults.ts'
+import { TaskQuotas } from './task-quotas.ts'
 import { TaskReads } from './task-reads.ts'
 import { type ServiceContext, TaskService } from './task-service.ts'
+import { usageReader } from './usage-reader.ts'
 
 const random = createPrng(1).range
 
@@ -30,7 +30,7 @@ const url = 'https://example.com/hook'
 const sessionId = 7
 
 interface Fixture {
-  readonly shard: LoneShard
+  readonly shard: SoloShard
   readonly tasks: TaskService
   readonly actions: TaskActions
   readonly reads: TaskReads
@@ -50,7 +50,7 @@ interface Told {
 }
 
 async function start(t: TestContext): Promise<Fixture> {
-  const shard = await startLoneShard(t)
+  const shard = await startSoloShard(t)
   const { clock, local } = shard
   const router = new Router({
     self: 1 as NodeId,
@@ -59,7 +59,7 @@ async function start(t: TestContext): Promise<Fixture> {
     replicasOf: () => [],
     remote: () => Promise.reject(new Error('there is no other node')),
   })
-  const door = new LoneTable()
+  const door = new SoloTable()
   const value = new Uint8Array(0)
   const queue = { kind: 'queue', key: 'default/q', expected: 'absent', value } as const
   door.table.apply({ changes: [queue], requestHash: 0, atMs: 1 })
@@ -164,7 +164,7 @@ test('run now, reschedule: the time is what was said last; what is refused says 
   assert.equal(ended.task.state, 'TASK_STATE_COMPLETED', 'a terminal task is the answer as it is')
 })
 
-async function deadRows({ store, local }: LoneShard): Promise<number> {
+async function deadRows({ store, local }: SoloShard): Promise<number> {
   let rows = 0
   for await (const page of store.scan(keys.groupRange(local.group))) {
     rows += page.filter(({ key }) => keys.parseKey(key)?.type === 'dead').length

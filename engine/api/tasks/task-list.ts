@@ -7,12 +7,12 @@ import { Violations } from '#engine/kernel/violations'
 import type { ListAnswer } from '#engine/scheduler/local-shard'
 import { recordBytes } from '#engine/shard/query/record-bytes'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
+import { taskToWire } from '#engine/shard/task-output'
 import { apiLimits, type MessageOutputs } from '#proto'
 import type { CallContext } from '../request/status.ts'
 import { checkNamespace } from '../request/validate.ts'
 import { checkNextFirst, listNextFirst, nextFirst, placeText, readPlace } from './due-order.ts'
 import { filterOf } from './filter-input.ts'
-import { taskToWire } from '#engine/shard/task-output'
 import type { ServiceContext } from './task-service.ts'
 
 /** Records looked at for one page over all shards: bounds the time of a call. */

@@ -7,11 +7,11 @@ import { Violations } from '#engine/kernel/violations'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import type { WireTask } from '#engine/kernel/wire-types'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
+import { taskToWire } from '#engine/shard/task-output'
 import type { TaskDefinition, TaskRecord } from '#machine'
 import { apiCodec } from '#proto'
 import { definitionOf } from './task-input.ts'
 import { mergeTask } from './task-merge.ts'
-import { taskToWire } from '#engine/shard/task-output'
 
 const nowMs = 1_800_000_000_000
 const fireAtMs = nowMs + 3_600_000

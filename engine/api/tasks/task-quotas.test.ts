@@ -3,15 +3,15 @@
 // Real services, router, machine and LevelDB on a clock that the tests move.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { createPrng } from '#base/prng'
-import type { MessageOutputs } from '#proto'
+import { ResourceView } from '#engine/catalog/resource-view'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { SchedulerError } from '#engine/kernel/errors'
 import { sumOfUsage } from '#engine/shard/query/usage'
 import { StandingClock } from '#engine/testing/solo-group'
+import type { MessageOutputs } from '#proto'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
-import { ResourceView } from '#engine/catalog/resource-view'
 import { quotaLimits, TaskQuotas } from './task-quotas.ts'
 import { WriteRates } from './write-rates.ts'
 
@@ -122,7 +122,7 @@ test('usage tells what the quotas are about', async (t) => {
 })
 
 test('far from its bound a count serves for a second; near to it every call counts', async () => {
-  const door = new LoneTable()
+  const door = new SoloTable()
   const clock = new StandingClock()
   const context = { door, view: new ResourceView(door), clock, random }
   let asked = 0

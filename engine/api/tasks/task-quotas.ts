@@ -22,7 +22,7 @@ export const quotaLimits = {
 } as const
 
 /** Where a task is to be made; queue '' is `default`. */
-interface TaskPlace {
+interface LocatedTask {
   readonly namespace: string
   readonly queue: string
   readonly payloadBytes?: number
@@ -56,7 +56,7 @@ export class TaskQuotas {
   }
 
   /** One place for each task that is to be made. Throws; costs nothing where nothing is bounded. */
-  async admit(places: readonly TaskPlace[], call: CallContext): Promise<void> {
+  async admit(places: readonly LocatedTask[], call: CallContext): Promise<void> {
     const bounds = this.boundsOf(places)
     await this.check(bounds, call)
     this.rates.take(this.ratesOf(places))
@@ -92,7 +92,7 @@ export class TaskQuotas {
     this.rates.take(this.ratesOf(places))
   }
 
-  private boundsOf(places: readonly TaskPlace[]): Bound[] {
+  private boundsOf(places: readonly LocatedTask[]): Bound[] {
     const found = new Map<string, Bound>()
     const add = (bound: Omit<Bound, 'adds'>, adds = 1): void => {
       if (bound.max === 0 || adds === 0) return
@@ -113,7 +113,7 @@ export class TaskQuotas {
     return [...found.values()]
   }
 
-  private ratesOf(places: readonly TaskPlace[]): RatedWrites[] {
+  private ratesOf(places: readonly LocatedTask[]): RatedWrites[] {
     const counts = new Map<string, number>()
     for (const { namespace } of places) counts.set(namespace, (counts.get(namespace) ?? 0) + 1)
     return [...counts].map(([namespace, count]) => {

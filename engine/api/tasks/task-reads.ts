@@ -5,6 +5,7 @@ import type { GroupId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { countThatFits } from '#engine/shard/query/record-bytes'
+import { attemptToWire, resultToWire, visibleState } from '#engine/shard/task-output'
 import { apiLimits, type MessageOutputs, statusObject } from '#proto'
 import { checkPaging } from '../request/paging.ts'
 import { answerMs, type CallContext, richStatusOf } from '../request/status.ts'
@@ -19,7 +20,6 @@ import {
   type TaskName,
 } from './task-calls.ts'
 import { blockReason, explain } from './task-explain.ts'
-import { attemptToWire, resultToWire, visibleState } from '#engine/shard/task-output'
 
 /** One look of a wait at the shard's leader; shorter than a call between nodes may take. */
 const waitLookMs = 2_000

@@ -7,11 +7,11 @@ import { test, type TestContext } from 'node:test'
 import type { NodeId } from '#base/brand'
 import { createPrng } from '#base/prng'
 import { ResourceView } from '#engine/catalog/resource-view'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { Router } from '#engine/cluster/router'
 import { SchedulerError } from '#engine/kernel/errors'
 import { timestampMs, type WireTimestamp } from '#engine/kernel/wire-time'
-import { type LoneShard, startLoneShard } from '#engine/testing/solo-shard'
+import { type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import { apiCodec, apiLimits } from '#proto'
 import { TaskActions } from './task-actions.ts'
 import { TaskDefaults } from './task-defaults.ts'
@@ -28,7 +28,7 @@ const none = new Uint8Array(0)
 const url = 'https://example.com/hook'
 
 interface Fixture {
-  readonly shard: LoneShard
+  readonly shard: SoloShard
   readonly context: ServiceContext
   readonly tasks: TaskService
   readonly actions: TaskActions
@@ -43,7 +43,7 @@ interface Task {
 }
 
 async function start(t: TestContext): Promise<Fixture> {
-  const shard = await startLoneShard(t)
+  const shard = await startSoloShard(t)
   const { clock, local } = shard
   const router = new Router({
     self: 1 as NodeId,
@@ -52,7 +52,7 @@ async function start(t: TestContext): Promise<Fixture> {
     replicasOf: () => [],
     remote: () => Promise.reject(new Error('there is no other node')),
   })
-  const door = new LoneTable()
+  const door = new SoloTable()
   const other = { kind: 'namespace', key: 'other', expected: 'absent', value: none } as const
   const queue = { kind: 'queue', key: 'default/q', expected: 'absent', value: none } as const
   door.table.apply({ changes: [other, queue], requestHash: 0, atMs: 1 })
@@ -111,7 +111,7 @@ test('a created task is there, with the id it was given or one of its own', asyn
   await assert.rejects(fixture.reads.get({ taskId: 'nowhere' }, call), { code: 'TASK_NOT_FOUND' })
 })
 
-test('a delay counts from the latest that its moment can be (C5)', async (t) => {
+test('a delay counts from the latest that its moment can be (CLOCK-5)', async (t) => {
   // If this breaks, what a node with a slow clock takes in runs before its delay is over.
   const fixture = await start(t)
   const { clock, tasks, actions } = { ...fixture, ...fixture.context }

@@ -9,11 +9,16 @@ import { afterWrite, SchedulerError } from '#engine/kernel/errors'
 import { contentBits } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import type { WireTask } from '#engine/kernel/wire-types'
-import { splitKey } from '#machine'
 import type { WriteAnswer } from '#engine/scheduler/local-shard'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
 import { payloadLengthOf } from '#engine/shard/query/spec-part'
-import { type Claim, taskAsMade, type TaskDefinition, type TaskRecord } from '#machine'
+import {
+  type Reservation,
+  splitKey,
+  taskAsMade,
+  type TaskDefinition,
+  type TaskRecord,
+} from '#machine'
 import { apiLimits, namePatterns, statusObject } from '#proto'
 import { type CallContext, richStatusOf } from '../request/status.ts'
 import { checkNamespace, checkRequestId } from '../request/validate.ts'
@@ -26,7 +31,7 @@ import {
   type ServiceContext,
   TaskCalls,
 } from './task-calls.ts'
-import type { TaskPlace } from './task-defaults.ts'
+import type { LocatedTask } from './task-defaults.ts'
 import { claimOf, digestOf } from './task-extras.ts'
 import { definitionOf } from './task-input.ts'
 import { mergeTask } from './task-merge.ts'
@@ -377,7 +382,7 @@ export class TaskService {
   }
 
   /** A task that moves to another queue is as one that is made there. */
-  private async checkPlace(v: Violations, to: TaskPlace, call: CallContext): Promise<void> {
+  private async checkPlace(v: Violations, to: LocatedTask, call: CallContext): Promise<void> {
     if (to.queue === '' && to.connections === undefined) return
     const { defaults } = this.calls.context
     await defaults.prepare([to], call)
@@ -390,7 +395,7 @@ export class TaskService {
 /** Tasks of a call over its quota that are looked for, whether they are there already. */
 const repetitionsLookedAt = 100
 
-function placeOf(task: WireTask, namespace: string): TaskPlace {
+function placeOf(task: WireTask, namespace: string): LocatedTask {
   const proofs = proofsOf(task)
   const place = {
     namespace: task.namespace || namespace || defaultNamespace,
@@ -437,7 +442,7 @@ function newTaskId(
     readonly requestId: string
     readonly serial: number
     readonly task: WireTask
-    readonly claim: Claim | undefined
+    readonly claim: Reservation | undefined
   },
 ): string {
   const { namespace, requestId, serial, task, claim } = of
@@ -452,7 +457,7 @@ function newTaskId(
 }
 
 /** Where the holder of a dedupe key is the answer: a repetition after its end makes no task. */
-function memoryOf({ onConflict }: Claim, requestId: string): { readonly memoryMs?: number } {
+function memoryOf({ onConflict }: Reservation, requestId: string): { readonly memoryMs?: number } {
   if (onConflict === 'REJECT') return {}
   // Without a request id only the engine itself repeats it.
   const isShort = onConflict === 'RETURN_EXISTING' || requestId === ''

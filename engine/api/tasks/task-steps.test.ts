@@ -1,15 +1,15 @@
 // If this breaks: an operation on many tasks leaves some out, changes some that were not meant, or
-// says that it changed what it did not (OP1, OP2).
+// says that it changed what it did not (OPERATION-1, OPERATION-2).
 // Real services, router, machine and LevelDB on a clock that the tests move.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import type { NodeId } from '#base/brand'
-import { SchedulerError } from '#engine/kernel/errors'
-import { Router } from '#engine/cluster/router'
-import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import type { OperationKind, OperationRequest } from '#engine/catalog/operation-record'
+import { Router } from '#engine/cluster/router'
+import { SchedulerError } from '#engine/kernel/errors'
 import type { PageResult } from '../operations/operation-runner.ts'
+import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { taskSteps } from './task-steps.ts'
 
 interface Bulk {
@@ -94,7 +94,7 @@ test('all pages are changed, each task once; a second time changes nothing', asy
 test('a page that was read before others changed its tasks counts what it changed', async (t) => {
   const bulk = await start(t)
   await create(bulk)
-  // An old and a new leader do the same page at the same time (OP2).
+  // An old and a new leader do the same page at the same time (OPERATION-2).
   const [one, other] = await Promise.all([
     bulk.page('OPERATION_KIND_CANCEL_TASKS', '', { limit: 5 }),
     bulk.page('OPERATION_KIND_CANCEL_TASKS', '', { limit: 5 }),

@@ -4,22 +4,22 @@
 
 import type { GroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
+import type { OperationMessage, OperationRequest } from '#engine/catalog/operation-record'
+import type { Router } from '#engine/cluster/router'
+import { SchedulerError } from '#engine/kernel/errors'
+import type { WriteAnswer, WriteRequest } from '#engine/scheduler/local-shard'
+import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
+import { decodeSpec, withWords } from '#engine/shard/codec/task-spec'
+import type { TaskFilter } from '#engine/shard/query/task-filter'
 import type { TaskRecord } from '#machine'
 import { apiCodec, apiLimits } from '#proto'
-import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
-import { SchedulerError } from '#engine/kernel/errors'
-import type { TaskFilter } from '#engine/shard/query/task-filter'
-import type { Router } from '#engine/cluster/router'
-import type { WriteAnswer, WriteRequest } from '#engine/scheduler/local-shard'
-import { decodeSpec, withWords } from '#engine/shard/codec/task-spec'
-import { withOverrides } from './task-overrides.ts'
-import type { OperationMessage, OperationRequest } from '#engine/catalog/operation-record'
 import type {
   OperationStep,
   OperationSteps,
   PageOptions,
   PageResult,
 } from '../operations/operation-runner.ts'
+import { withOverrides } from './task-overrides.ts'
 
 /** Records that one page looks at, matching or not. */
 const scanPerPageMax = 5_000
@@ -36,7 +36,9 @@ export interface TaskStepsContext {
 /** A write whose answer was lost is repeated until there were so many. */
 const writesPerPageMax = 5
 
-/** How long a repeated deletion of a record is known as such: pages may be done twice (OP2). */
+/**
+ * How long a repeated deletion of a record is known as such: pages may be done twice (OPERATION-2).
+ */
 const deletionMemoryMs = 60_000
 
 /** The command that changes a task; undefined: it needs no change. */
@@ -208,7 +210,8 @@ function placeOf(cursor: string): { readonly shard: number; readonly after: stri
 }
 
 // ---------------------------------------------------------------------------------------- commands
-// A page may be done twice (OP2): each command is refused, or changes nothing, the second time.
+// A page may be done twice (OPERATION-2): each command is refused, or changes nothing, the second
+// time.
 
 export function cancelCommand(
   task: TaskRecord,

@@ -1,8 +1,8 @@
 // ConfigService for tests, from end to end: what is applied, exported and told.
 // Owns: those calls.  Does not: know resources (the tests do).
 
-import type { MessageOutputs } from '#proto'
 import { SchedulerError } from '#engine/kernel/errors'
+import type { MessageOutputs } from '#proto'
 import type { ScheduleFixture } from './schedule-fixture.ts'
 
 export type Change = MessageOutputs['ResourceChange']

@@ -3,37 +3,37 @@
 // Owns: the composition and the leader's turns.  Does not: execute attempts (a test does).
 
 import type { TestContext } from 'node:test'
-import { createPrng } from '#base/prng'
 import type { NodeId } from '#base/brand'
+import { createPrng } from '#base/prng'
+import { decodeOperation, type OperationMessage } from '#engine/catalog/operation-record'
+import { ResourceView } from '#engine/catalog/resource-view'
+import { RetentionCounts } from '#engine/catalog/retention-counts'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
+import { emptyTopology } from '#engine/cluster/metadata/topology'
+import { Router } from '#engine/cluster/router'
+import { ScheduleDriver } from '#engine/scheduler/schedules/schedule-driver'
+import { calendarsOf, ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
+import { commandToFields } from '#engine/shard/codec/command-codec'
+import type { LoggedEvent } from '#engine/shard/event-log'
+import { restartSoloShard, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import type { AttemptResult, Command, Outcome } from '#machine'
 import { apiCodec, apiLimits, type MessageName } from '#proto'
-import { commandToFields } from '#engine/shard/codec/command-codec'
-import { decodeOperation, type OperationMessage } from '#engine/catalog/operation-record'
-import { OperationRunner } from '../operations/operation-runner.ts'
-import { emptyTopology } from '#engine/cluster/metadata/topology'
-import { operationSteps } from '../operation-steps.ts'
 import { CalendarChanges, type CalendarChangesOptions } from '../calendars/calendar-changes.ts'
+import { configHandlers } from '../config/config-handlers.ts'
+import { operationSteps } from '../operation-steps.ts'
+import { OperationRunner } from '../operations/operation-runner.ts'
+import { statsReader } from '../queues/queue-stats-reader.ts'
 import { QueueWatch } from '../queues/queue-watch.ts'
 import { Trimmer } from '../queues/trimmer.ts'
-import { KeptBounds } from '#engine/catalog/retention-counts'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
 import type { ResourceContext } from '../request/resource-calls.ts'
+import type { Handler } from '../request/status.ts'
 import { resourceHandlers } from '../resource-handlers.ts'
-import { statsReader } from '../queues/queue-stats-reader.ts'
-import { ResourceView } from '#engine/catalog/resource-view'
+import { scheduleHandlers } from '../schedules/schedule-handlers.ts'
+import type { ServiceContext } from '../tasks/task-calls.ts'
+import { TaskDefaults } from '../tasks/task-defaults.ts'
+import { taskHandlers } from '../tasks/task-handlers.ts'
 import { TaskQuotas } from '../tasks/task-quotas.ts'
 import { usageReader } from '../tasks/usage-reader.ts'
-import { TaskDefaults } from '../tasks/task-defaults.ts'
-import { type LoneShard, restartLoneShard, startLoneShard } from '#engine/testing/solo-shard'
-import { Router } from '#engine/cluster/router'
-import type { LoggedEvent } from '#engine/shard/event-log'
-import { ScheduleDuties } from '#engine/scheduler/schedules/schedule-driver'
-import { calendarsOf, ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
-import { configHandlers } from '../config/config-handlers.ts'
-import { scheduleHandlers } from '../schedules/schedule-handlers.ts'
-import type { Handler } from '../request/status.ts'
-import { taskHandlers } from '../tasks/task-handlers.ts'
-import type { ServiceContext } from '../tasks/task-calls.ts'
 
 const random = createPrng(1).range
 
@@ -49,13 +49,13 @@ const aloneInTheCluster = {
     backup: () => Promise.reject(new Error('there is no cluster')),
     scrub: () => Promise.reject(new Error('there is no cluster')),
   },
-  directoryState: () => emptyTopology,
+  topology: () => emptyTopology,
   isAlive: () => true,
   propose: () => Promise.resolve('refused' as const),
 }
 
 export class ScheduleFixture {
-  readonly shard: LoneShard
+  readonly shard: SoloShard
   readonly warnings: string[] = []
   /** Events that the directory would be told. */
   readonly told: string[] = []
@@ -64,9 +64,9 @@ export class ScheduleFixture {
   /** What the node that is asked allows. */
   payloadBytesMax: number = apiLimits.payloadBytesDefaultMax
   private readonly t: TestContext
-  private readonly door: LoneTable
+  private readonly door: SoloTable
   private readonly handlers: Readonly<Record<string, Handler>>
-  private readonly duties: ScheduleDuties
+  private readonly duties: ScheduleDriver
   private readonly runner: OperationRunner
   private readonly trimmer: Trimmer
   private readonly queueWatch: QueueWatch
@@ -74,7 +74,7 @@ export class ScheduleFixture {
   readonly calendarDoors: CalendarChangesOptions
   private readonly calendarChanges: CalendarChanges
 
-  private constructor(t: TestContext, shard: LoneShard, door: LoneTable) {
+  private constructor(t: TestContext, shard: SoloShard, door: SoloTable) {
     this.t = t
     this.shard = shard
     this.door = door
@@ -106,7 +106,7 @@ export class ScheduleFixture {
       ...configHandlers(context, resources),
     }
     const calendars = calendarsOf(() => view)
-    this.duties = new ScheduleDuties({
+    this.duties = new ScheduleDriver({
       machine: () => shard.replica.machine,
       clock,
       cache: new ScheduleCache({ calendars, random }),
@@ -144,12 +144,12 @@ export class ScheduleFixture {
   }
 
   static async start(t: TestContext): Promise<ScheduleFixture> {
-    const door = new LoneTable()
-    const bounds = new KeptBounds(new ResourceView(door))
-    return ScheduleFixture.of(t, await startLoneShard(t, { bounds }), door)
+    const door = new SoloTable()
+    const bounds = new RetentionCounts(new ResourceView(door))
+    return ScheduleFixture.of(t, await startSoloShard(t, { bounds }), door)
   }
 
-  private static of(t: TestContext, shard: LoneShard, door: LoneTable): ScheduleFixture {
+  private static of(t: TestContext, shard: SoloShard, door: SoloTable): ScheduleFixture {
     const fixture = new ScheduleFixture(t, shard, door)
     t.after(() => fixture.runner.stop())
     return fixture
@@ -158,7 +158,7 @@ export class ScheduleFixture {
   /** The node ends and starts again; this fixture is over, the one that it gives goes on. */
   async restart(options: { readonly flush: boolean }): Promise<ScheduleFixture> {
     this.runner.stop()
-    const shard = await restartLoneShard(this.t, this.shard, options)
+    const shard = await restartSoloShard(this.t, this.shard, options)
     return ScheduleFixture.of(this.t, shard, this.door)
   }
 

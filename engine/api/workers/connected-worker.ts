@@ -1,7 +1,8 @@
 // A worker that is connected to this node: what it takes, the room it has, what it holds.
 // Owns: the counts, and what is sent to it.  Does not: ask shards (shard-link.ts), know the stream
 // (poll-stream.ts).
-//   K1. It never has more assignments than it gave credits; what is asked of shards is set aside.
+//   WORKER-1. It never has more assignments than it gave credits; what is asked of shards is set
+//       aside.
 
 import type { GroupId } from '#base/brand'
 import type { Interest } from '#engine/scheduler/work-calls'

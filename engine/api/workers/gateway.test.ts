@@ -2,19 +2,19 @@
 // given what may be another's by then.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { createPrng } from '#base/prng'
-import { type Command, occurrenceKey, type TaskRecord } from '#machine'
+import { Router } from '#engine/cluster/router'
+import { soloGroup, soloNode, until } from '#engine/testing/solo-group'
 import {
   createWork,
-  type LoneDesk,
   propose,
-  startLoneDesk,
+  type SoloMatcher,
+  startSoloMatcher,
   workDefinition,
 } from '#engine/testing/solo-matcher'
-import { loneGroup, loneNode, until } from '#engine/testing/solo-group'
 import { anyDefinition } from '#engine/testing/solo-shard'
-import { Router } from '#engine/cluster/router'
+import { type Command, occurrenceKey, type TaskRecord } from '#machine'
 import { ConnectedWorker } from './connected-worker.ts'
 import { WorkerGateway } from './gateway.ts'
 import { checkHello } from './worker-hello.ts'
@@ -25,7 +25,7 @@ interface Assigned {
   readonly attempt: { readonly leaseToken: string; readonly attemptNumber: number }
 }
 
-interface Fixture extends LoneDesk {
+interface Fixture extends SoloMatcher {
   readonly gateway: WorkerGateway
   readonly worker: ConnectedWorker
   readonly sent: {
@@ -43,15 +43,15 @@ interface Fixture extends LoneDesk {
 
 /** One shard that leads, and a gateway with a worker that has room for one task. */
 async function start(t: TestContext, ttlMs: number): Promise<Fixture> {
-  const shard = await startLoneDesk(t)
+  const shard = await startSoloMatcher(t)
   const { clock, replica, local } = shard
   const router = new Router({
-    ...{ self: loneNode, clock, shards: new Map([[loneGroup, local]]) },
-    replicasOf: () => [loneNode],
+    ...{ self: soloNode, clock, shards: new Map([[soloGroup, local]]) },
+    replicasOf: () => [soloNode],
     remote: () => Promise.reject(new Error('there is no other node')),
   })
   const gateway = new WorkerGateway({
-    ...{ nodeId: loneNode, router, random: createPrng(1).range, shardCount: () => 1 },
+    ...{ nodeId: soloNode, router, random: createPrng(1).range, shardCount: () => 1 },
     clock: {
       monotonicMs: () => clock.monotonicMs(),
       wallMs: () => clock.wallMs() + fixture.skewMs,
@@ -133,13 +133,13 @@ test('an attempt times out by the time that has passed, not by a clock that was 
   assert.equal(task().state, 'RETRYING')
 })
 
-test('what was granted too long ago goes back, and no worker begins it (K3)', async (t) => {
+test('what was granted too long ago goes back, and no worker begins it (WORKER-3)', async (t) => {
   const ttlMs = 8_000
   const fixture = await start(t, ttlMs)
   const { clock, log, sent, gateway, worker, replica, task } = fixture
   gateway.add(worker)
   await createWork(fixture, 'a')
-  await until(() => replica.machine.heldPlaces().length === 1)
+  await until(() => replica.machine.waitLists().length === 1)
   log.hold()
   worker.addCredits(1)
   const last = replica.appliedIndex

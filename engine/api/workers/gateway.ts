@@ -1,16 +1,15 @@
 // Workers that are connected to this node, between their streams and the leaders of shards.
 // Owns: who is connected, who gets what waits where, and until when a worker may trust its leases.
 // Does not: know gRPC (poll-stream.ts), keep anything that cannot be lost: leases are the shards'.
-//   K3. What a worker is told to trust is less than what its sessions have: they were renewed after
-//       it had spoken, and live longer than it may be silent (D3).
-//   K4. A worker that is not heard for that long is disconnected, and not renewed any more.
+//   WORKER-3. What a worker is told to trust is less than what its sessions have: they were renewed
+//       after it had spoken, and live longer than it may be silent (LEADER-3).
+//   WORKER-4. A worker that is not heard for that long is disconnected, and not renewed any more.
 
 import type { GroupId } from '#base/brand'
 import type { Clock, Timer } from '#base/clock'
 import type { RandomInt } from '#base/prng'
 import type { Router } from '#engine/cluster/router'
 import type { AttemptReport } from '#engine/delivery/attempt'
-import { splitKey } from '#machine'
 import type {
   AwaitWorkAnswer,
   GoneReason,
@@ -19,7 +18,7 @@ import type {
   WorkOrder,
 } from '#engine/scheduler/work-calls'
 import { leaseToWire, taskToWire } from '#engine/shard/task-output'
-import { countedAttempts, type TaskRecord } from '#machine'
+import { countedAttempts, splitKey, type TaskRecord } from '#machine'
 import { shardOf } from '#proto'
 import { ConnectedWorker, type WorkerLease } from './connected-worker.ts'
 import { sessionLifeMs } from './session-life.ts'
@@ -28,7 +27,7 @@ import { notBegun, timedOut, vanished } from './worker-reports.ts'
 
 /**
  * Of its ttl: what was granted so long ago is not given to a worker any more. Its session lives a
- * quarter longer than a worker trusts, from the grant on (K3).
+ * quarter longer than a worker trusts, from the grant on (WORKER-3).
  */
 const lateShare = 0.25
 /** Silence and attempts that time out are looked for this often. */
@@ -196,7 +195,7 @@ export class WorkerGateway {
         if (found !== undefined) this.assign(found.worker, task, { link, clockMs, lateMs })
       }
     } catch (error) {
-      // They may have been granted (K2).
+      // They may have been granted (WORKER-2).
       for (const { worker } of orders) worker.doubtful.add(link.group)
       throw error
     } finally {

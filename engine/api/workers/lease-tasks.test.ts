@@ -4,25 +4,25 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { NodeId } from '#base/brand'
-import { apiCodec, apiLimits } from '#proto'
-import { SchedulerError } from '#engine/kernel/errors'
-import { createWork, startLoneDesk } from '#engine/testing/solo-matcher'
-import { loneGroup, loneNode } from '#engine/testing/solo-group'
 import { Router } from '#engine/cluster/router'
+import { SchedulerError } from '#engine/kernel/errors'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
+import { soloGroup, soloNode } from '#engine/testing/solo-group'
+import { createWork, startSoloMatcher } from '#engine/testing/solo-matcher'
+import { apiCodec, apiLimits } from '#proto'
 import { WorkerGateway } from './gateway.ts'
 import { leaseTasks } from './lease-tasks.ts'
 
 const otherNode = 2 as NodeId
 
-test('P3: what one call leases of several shards is one order until it is answered', async (t) => {
-  const desk = await startLoneDesk(t)
+test('PAUSE-3: what one call leases of several shards is one order until it is answered', async (t) => {
+  const desk = await startSoloMatcher(t)
   const { clock, local } = desk
   await createWork(desk, 'a')
   const ordered: unknown[] = []
   const router = new Router({
-    ...{ self: loneNode, clock, shards: new Map([[loneGroup, local]]) },
-    replicasOf: (group) => [group === loneGroup ? loneNode : otherNode],
+    ...{ self: soloNode, clock, shards: new Map([[soloGroup, local]]) },
+    replicasOf: (group) => [group === soloGroup ? soloNode : otherNode],
     remote: async () => {
       // By now the first shard has given its task.
       ordered.push([...router.orders][0])
@@ -30,7 +30,7 @@ test('P3: what one call leases of several shards is one order until it is answer
       throw new SchedulerError('NO_LEADER', 'it has none at the moment')
     },
   })
-  const own = { nodeId: loneNode, router, clock }
+  const own = { nodeId: soloNode, router, clock }
   const gateway = new WorkerGateway({ ...own, random: () => 0, shardCount: () => 2 })
   t.after(() => gateway.close())
   const request = { workerId: 'w', queues: ['default'], maxTasks: 2 }
@@ -42,14 +42,14 @@ test('P3: what one call leases of several shards is one order until it is answer
 })
 
 test('a worker that lost its rights while it waited is given nothing', async (t) => {
-  const desk = await startLoneDesk(t)
+  const desk = await startSoloMatcher(t)
   const { clock, local } = desk
   const router = new Router({
-    ...{ self: loneNode, clock, shards: new Map([[loneGroup, local]]) },
-    replicasOf: () => [loneNode],
+    ...{ self: soloNode, clock, shards: new Map([[soloGroup, local]]) },
+    replicasOf: () => [soloNode],
     remote: () => assert.fail('there is one shard, and it is here'),
   })
-  const own = { nodeId: loneNode, router, clock }
+  const own = { nodeId: soloNode, router, clock }
   const gateway = new WorkerGateway({ ...own, random: () => 0, shardCount: () => 1 })
   t.after(() => gateway.close())
   const refusal = new SchedulerError('UNAUTHENTICATED', 'this API key is not known, or was revoked')
@@ -69,18 +69,18 @@ test('a worker that lost its rights while it waited is given nothing', async (t)
   assert.equal(local.replica.machine.leaseCount, 0)
 })
 
-test('K7: big tasks are leased as far as an answer holds them; the others wait', async (t) => {
-  const desk = await startLoneDesk(t)
+test('WORKER-7: big tasks are leased as far as an answer holds them; the others wait', async (t) => {
+  const desk = await startSoloMatcher(t)
   const { clock, local } = desk
   const words = { target: { worker: { handler: '' } }, contentType: '', labels: {}, metadata: {} }
   const spec = encodeSpec({ ...words, payload: Buffer.alloc(250_000, 'x') })
   for (let at = 0; at < 20; at += 1) await createWork(desk, `t${at}`, { spec })
   const router = new Router({
-    ...{ self: loneNode, clock, shards: new Map([[loneGroup, local]]) },
-    replicasOf: () => [loneNode],
+    ...{ self: soloNode, clock, shards: new Map([[soloGroup, local]]) },
+    replicasOf: () => [soloNode],
     remote: () => Promise.reject(new Error('there is no other node')),
   })
-  const own = { nodeId: loneNode, router, clock }
+  const own = { nodeId: soloNode, router, clock }
   const gateway = new WorkerGateway({ ...own, random: () => 0, shardCount: () => 1 })
   t.after(() => gateway.close())
   const request = { workerId: 'w', queues: ['default'], maxTasks: 100 }

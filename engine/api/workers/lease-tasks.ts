@@ -1,10 +1,10 @@
 // WorkerService.LeaseTasks: some tasks at once, each under a session of its own.
 // Owns: the look at one shard after the other, and the wait for the first.  Does not: keep
 // anything.
-//   K6. The sessions of a call that has a request id follow from it: repeated, it finds what it was
-//       given before.
-//   K7. What is leased fits into one message: a worker that can not read its answer would lose the
-//       attempts of all tasks in it.
+//   WORKER-6. The sessions of a call that has a request id follow from it: repeated, it finds what
+//       it was given before.
+//   WORKER-7. What is leased fits into one message: a worker that can not read its answer would
+//       lose the attempts of all tasks in it.
 
 import type { GroupId } from '#base/brand'
 import { pause } from '#base/clock'
@@ -103,7 +103,7 @@ function wantedOf(gateway: WorkerGateway, request: LeaseRequest, call: CallConte
   }
 }
 
-/** Of the tasks in one answer; the last one may go beyond (K7). */
+/** Of the tasks in one answer; the last one may go beyond (WORKER-7). */
 const answerBytesMax = apiLimits.pageBytesMax - apiLimits.payloadBytesMax
 
 /** From one shard after the other, until there is enough; the first is another one each time. */

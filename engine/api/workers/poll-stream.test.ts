@@ -2,14 +2,14 @@
 // while they leave. Workers are those of the SDK, over real streams, at two gateways of a shard.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { Server, ServerCredentials } from '@grpc/grpc-js'
 import { createPrng } from '#base/prng'
+import { Router } from '#engine/cluster/router'
+import { soloGroup, soloNode, until } from '#engine/testing/solo-group'
+import { createWork, type SoloMatcher, startSoloMatcher } from '#engine/testing/solo-matcher'
 import { serviceDefinition } from '#proto'
 import { Worker, type WorkerContext } from '#sdk'
-import { createWork, type LoneDesk, startLoneDesk } from '#engine/testing/solo-matcher'
-import { loneGroup, loneNode, until } from '#engine/testing/solo-group'
-import { Router } from '#engine/cluster/router'
 import { serverStream } from '../request/status.ts'
 import { WorkerGateway } from './gateway.ts'
 import { type PollCall, pollTasks } from './poll-stream.ts'
@@ -19,15 +19,15 @@ interface Door {
   readonly address: string
 }
 
-async function openDoor(t: TestContext, { clock, local }: LoneDesk): Promise<Door> {
+async function openDoor(t: TestContext, { clock, local }: SoloMatcher): Promise<Door> {
   const router = new Router({
-    ...{ self: loneNode, clock, shards: new Map([[loneGroup, local]]) },
-    replicasOf: () => [loneNode],
+    ...{ self: soloNode, clock, shards: new Map([[soloGroup, local]]) },
+    replicasOf: () => [soloNode],
     remote: () => Promise.reject(new Error('there is no other node')),
   })
   const random = createPrng(1).range
   const gateway = new WorkerGateway({
-    nodeId: loneNode,
+    nodeId: soloNode,
     router,
     random,
     clock,
@@ -52,7 +52,7 @@ async function openDoor(t: TestContext, { clock, local }: LoneDesk): Promise<Doo
 }
 
 interface Fixture {
-  readonly shard: LoneDesk
+  readonly shard: SoloMatcher
   readonly doors: readonly [Door, Door]
   readonly worker: Worker
   readonly contexts: WorkerContext[]
@@ -61,7 +61,7 @@ interface Fixture {
 
 /** A worker with room for two, at one of two doors; its handlers end when they are told to. */
 async function start(t: TestContext): Promise<Fixture> {
-  const shard = await startLoneDesk(t)
+  const shard = await startSoloMatcher(t)
   const doors = [await openDoor(t, shard), await openDoor(t, shard)] as const
   const { promise, resolve: end } = Promise.withResolvers<string>()
   const contexts: WorkerContext[] = []

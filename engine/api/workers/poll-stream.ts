@@ -1,8 +1,8 @@
 // WorkerService.PollTasks: one worker's stream.
 // Owns: the order of messages, and that a worker that talks too fast, or reads too slowly, waits.
 // Does not: decide who gets what (gateway.ts).
-//   K5. A keepalive is answered when the sessions were renewed after it had come; only the newest
-//       is worth an answer.
+//   WORKER-5. A keepalive is answered when the sessions were renewed after it had come; only the
+//       newest is worth an answer.
 
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import type { AttemptReport } from '#engine/delivery/attempt'

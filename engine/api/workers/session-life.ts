@@ -1,5 +1,6 @@
 // How long a worker's session lives at its shards, and how long the worker may be silent for that.
-// Owns: the difference (K3): the shard's clock may lag, and clocks run at speeds of their own.
+// Owns: the difference (WORKER-3): the shard's clock may lag, and clocks run at speeds of their
+// own.
 
 import { clockLagMaxMs } from '#engine/scheduler/executor-session'
 

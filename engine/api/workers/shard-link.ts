@@ -1,12 +1,11 @@
 // One shard as the gateway of workers sees it: where work waits, and what is told there.
 // Owns: one long poll, one round of leases, one batch of touches under way at a time.  Does not:
 // know what a report means (gateway.ts).
-//   K2. A lease order is never asked again when its answer was lost: the worker would get more than
-//       it has room for. What was granted is found with the next renewal, and given back.
+//   WORKER-2. A lease order is never asked again when its answer was lost: the worker would get
+//       more than it has room for. What was granted is found with the next renewal, and given back.
 
 import type { GroupId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
-import type { TaskRecord } from '#machine'
 import type { Router } from '#engine/cluster/router'
 import type {
   AwaitWorkAnswer,
@@ -20,6 +19,7 @@ import type {
   WorkMark,
   WorkOrder,
 } from '#engine/scheduler/work-calls'
+import type { TaskRecord } from '#machine'
 
 export const linkLimits = {
   /** A poll waits this long for work; less than a call to another node may take. */

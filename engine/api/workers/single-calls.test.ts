@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { createWork, startLoneDesk } from '#engine/testing/solo-matcher'
-import { loneGroup, loneNode } from '#engine/testing/solo-group'
-import { Router } from '#engine/cluster/router'
 import { ReportTokens } from '#engine/catalog/secrets/report-tokens'
+import { Router } from '#engine/cluster/router'
+import { soloGroup, soloNode } from '#engine/testing/solo-group'
+import { createWork, startSoloMatcher } from '#engine/testing/solo-matcher'
 import type { Handler } from '../request/status.ts'
 import { WorkerGateway } from './gateway.ts'
 import { workerHandlers } from './worker-service.ts'
@@ -14,14 +14,14 @@ const noKeys = { derive: () => undefined, deriveAll: () => [] }
 const tenMinutes = { seconds: '600', nanos: 0 }
 
 test('a heartbeat says how long the lease lasts, which is never beyond its attempt', async (t) => {
-  const desk = await startLoneDesk(t)
+  const desk = await startSoloMatcher(t)
   const { clock, local } = desk
   const router = new Router({
-    ...{ self: loneNode, clock, shards: new Map([[loneGroup, local]]) },
-    replicasOf: () => [loneNode],
+    ...{ self: soloNode, clock, shards: new Map([[soloGroup, local]]) },
+    replicasOf: () => [soloNode],
     remote: () => assert.fail('there is one shard, and it is here'),
   })
-  const own = { nodeId: loneNode, router, clock }
+  const own = { nodeId: soloNode, router, clock }
   const gateway = new WorkerGateway({ ...own, random: () => 0, shardCount: () => 1 })
   t.after(() => gateway.close())
   const handlers = workerHandlers(gateway, new ReportTokens(noKeys))

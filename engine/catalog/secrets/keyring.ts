@@ -1,6 +1,6 @@
 // The keys under which secrets are sealed at rest.
 // Owns: sealing and opening.  Does not: read files (node/environment.ts), or know what it seals.
-//   G4. Sealed bytes open under the name they were sealed for, and no other.
+//   EGRESS-4. Sealed bytes open under the name they were sealed for, and no other.
 
 import { createCipheriv, createDecipheriv, createHash, createHmac } from 'node:crypto'
 import type { RandomInt } from '#base/prng'
@@ -16,8 +16,8 @@ export interface Sealed {
 }
 
 /** Sealed bytes can not be opened; the message is for operators, and holds nothing secret. */
-export class UnsealError extends Error {
-  override readonly name = 'UnsealError'
+export class DecryptionError extends Error {
+  override readonly name = 'DecryptionError'
 }
 
 export interface KeyFiles {
@@ -61,11 +61,11 @@ export class Keyring {
     return { keyId, nonce, sealed, tag: sealing.getAuthTag() }
   }
 
-  /** Throws {@link UnsealError}. */
+  /** Throws {@link DecryptionError}. */
   open(name: string, { keyId, nonce, sealed, tag }: Sealed): Uint8Array {
     const key = this.#keys.get(keyId)
     if (key === undefined) {
-      throw new UnsealError(
+      throw new DecryptionError(
         `${name} is sealed under the key ${keyId}, which this node does not have; ` +
           'name its file in secrets.keyFile or secrets.oldKeyFiles',
       )
@@ -76,9 +76,12 @@ export class Keyring {
     try {
       return Buffer.concat([opening.update(sealed), opening.final()])
     } catch (cause) {
-      throw new UnsealError(`${name} is damaged, or was sealed for something else; make it anew`, {
-        cause,
-      })
+      throw new DecryptionError(
+        `${name} is damaged, or was sealed for something else; make it anew`,
+        {
+          cause,
+        },
+      )
     }
   }
 
@@ -121,7 +124,7 @@ export class Keyring {
   }
 }
 
-/** What the tag covers beside the sealed bytes (G4). */
+/** What the tag covers beside the sealed bytes (EGRESS-4). */
 function bindingOf(name: string): Uint8Array {
   return Buffer.from(name)
 }

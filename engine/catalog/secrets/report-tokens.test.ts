@@ -13,7 +13,7 @@ const tokensOf = (keyFile: string | undefined, ...oldKeyFiles: string[]): Report
 
 const attempt = { key: 'default/order.5@2026-01-01T00:00:00Z', token: 77 }
 
-test('a token names its attempt, at every node that has the key, and no other attempt (G6)', () => {
+test('a token names its attempt, at every node that has the key, and no other attempt (EGRESS-6)', () => {
   const text = tokensOf('a').of(attempt) ?? ''
   assert.match(text, /^[\x21-\x7e]+$/, 'it fits into a header')
   assert.deepEqual(tokensOf('a').open(text), attempt)

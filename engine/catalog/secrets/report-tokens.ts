@@ -1,7 +1,7 @@
 // What a receiver proves with that it was sent an attempt, when it reports later.
 // Owns: making and opening these tokens.  Does not: know whether the attempt is still under way
 // (its lease does).
-//   G6. A token names one attempt of one task, and nobody can make one who has no key file.
+//   EGRESS-6. A token names one attempt of one task, and nobody can make one who has no key file.
 
 import { timingSafeEqual } from 'node:crypto'
 import { Hmac } from './hmac.ts'

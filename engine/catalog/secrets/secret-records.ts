@@ -69,7 +69,7 @@ export function shownCredential(record: ResourceRecord): CredentialMessage {
   return credentialCodec.decode(recordCodec.decode(record.value).open)
 }
 
-/** Throws an UnsealError. */
+/** Throws an DecryptionError. */
 export function signingSecretsOf(
   keyring: Keyring,
   record: ResourceRecord,
@@ -77,7 +77,7 @@ export function signingSecretsOf(
   return signingCodec.decode(opened(keyring, record)).secrets
 }
 
-/** With its material. Throws an UnsealError. */
+/** With its material. Throws an DecryptionError. */
 export function credentialOf(keyring: Keyring, record: ResourceRecord): CredentialMessage {
   return credentialCodec.decode(opened(keyring, record))
 }
@@ -106,7 +106,7 @@ export function sealedUnder(record: ResourceRecord): string {
   return recordCodec.decode(record.value).keyId
 }
 
-/** The same under the present key. Throws an UnsealError. */
+/** The same under the present key. Throws an DecryptionError. */
 export function resealed(keyring: Keyring, record: ResourceRecord): Uint8Array {
   const { open } = recordCodec.decode(record.value)
   const name = nameOf({ kind: record.kind as SecretKind, key: record.key })

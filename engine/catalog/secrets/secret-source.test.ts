@@ -4,10 +4,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemClock } from '#base/clock'
 import { createPrng } from '#base/prng'
-import { apiCodec } from '#proto'
-import { ResourceTable, type ResourceKind } from '../resource-table.ts'
 import { ConfigError } from '#engine/kernel/config'
-import { Keyring, UnsealError } from './keyring.ts'
+import { apiCodec } from '#proto'
+import { type ResourceKind, ResourceTable } from '../resource-table.ts'
+import { DecryptionError, Keyring } from './keyring.ts'
 import { encodeCredential, encodeSecret, shownCredential } from './secret-records.ts'
 import { StoredSecrets } from './secret-source.ts'
 import { makeSigningSecret } from './signing-key.ts'
@@ -67,13 +67,13 @@ test('a credential is sealed at rest, shown without its material, and opened by 
   assert.equal(secrets.credential('default', 'other'), undefined)
 })
 
-test('sealed bytes do not open under another name (G4)', () => {
+test('sealed bytes do not open under another name (EGRESS-4)', () => {
   const { put, secrets } = stored(ring('a'))
   put('credential', 'default/stolen', encodeCredential(ring('a'), 'default/mail', basic))
   assert.throws(
     () => secrets.credential('default', 'stolen'),
     (error: unknown) =>
-      error instanceof UnsealError && /credential default\/stolen/.test(error.message),
+      error instanceof DecryptionError && /credential default\/stolen/.test(error.message),
   )
 })
 

@@ -5,7 +5,7 @@
 import type { Clock } from '#base/clock'
 import type { ResourceReader } from '../resource-store.ts'
 import type { ResourceRecord } from '../resource-table.ts'
-import { type Keyring, UnsealError } from './keyring.ts'
+import { DecryptionError, type Keyring } from './keyring.ts'
 import { ReportTokens } from './report-tokens.ts'
 import { type CredentialMessage, credentialOf, signingSecretsOf } from './secret-records.ts'
 import { parseSigningKey, type SigningKey } from './signing-key.ts'
@@ -119,7 +119,7 @@ function limit(kept: KeptKeys, nowMs: number): void {
 function openCredential(credential: CredentialMessage, key: string): OpenCredential {
   const material = materialOf(credential)
   if (material !== undefined) return { allowedHosts: credential.allowedHosts, material }
-  throw new UnsealError(`credential ${key} is of a kind that this version does not know`)
+  throw new DecryptionError(`credential ${key} is of a kind that this version does not know`)
 }
 
 function materialOf(credential: CredentialMessage): CredentialMaterial | undefined {

@@ -1,14 +1,16 @@
 // A backup on disk: a folder with a note of what was begun, a part for each group, and a manifest.
 // Owns: the two files beside the parts, reading a backup as a whole.  Does not: write parts.
-//   BK2. The manifest is written last, when every part has its name: a backup without one is not
+//   BACKUP-2. The manifest is written last, when every part has its name: a backup without one is
+//       not
 //        whole, and nothing is restored from it.
-//   BK3. Both files carry a checksum of themselves; the manifest says of each part how long it is
+//   BACKUP-3. Both files carry a checksum of themselves; the manifest says of each part how long it
+//       is
 //        and what its rows sum up to.
 
 import { mkdir, open, readdir, readFile, rename, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { BackupDamageError, type PartFacts, partName, readPart, syncFolder } from './part-file.ts'
+import { BackupDamageError, partName, type PartSummary, readPart, syncFolder } from './part-file.ts'
 
 const format = 1
 const begunName = 'begun.json'
@@ -26,7 +28,7 @@ export interface Begun {
 export interface Manifest extends Begun {
   readonly completedMs: number
   /** Of group 0, the directory, and of every shard; ascending. */
-  readonly parts: readonly PartFacts[]
+  readonly parts: readonly PartSummary[]
 }
 
 export const folderOf = (location: string, backupId: string): string => join(location, backupId)
@@ -54,7 +56,7 @@ export async function readBegun(location: string, backupId: string): Promise<Beg
   return (await readChecked(folderOf(location, backupId), begunName)) as Begun | undefined
 }
 
-/** BK2. */
+/** BACKUP-2. */
 export async function completeBackup(location: string, manifest: Manifest): Promise<void> {
   await writeChecked(folderOf(location, manifest.backupId), manifestName, manifest)
 }
@@ -110,7 +112,7 @@ export function isBackupId(text: string): boolean {
 export async function verifyPart(
   location: string,
   { backupId }: Manifest,
-  part: PartFacts,
+  part: PartSummary,
   take?: Parameters<typeof readPart>[1],
 ): Promise<void> {
   const path = join(folderOf(location, backupId), partName(part.group))

@@ -1,15 +1,16 @@
 // Parts of backups that this node writes, of the replicas that it has.
 // Owns: the jobs under way.  Does not: choose who writes which part (backup-steps.ts).
-//   BK4. A part holds everything that was acknowledged before it was asked for: the replica waits
+//   BACKUP-4. A part holds everything that was acknowledged before it was asked for: the replica
+//       waits
 //        for a read index before it cuts, so any replica may write it, not the leader alone.
 
 import { join } from 'node:path'
 import type { Clock } from '#base/clock'
+import { SchedulerError } from '#engine/kernel/errors'
 import type { GroupHandle } from '#raft/host'
 import type { SnapshotCut } from '#raft/host/ports'
-import { SchedulerError } from '#engine/kernel/errors'
 import { folderOf, readBegun } from './backup-folder.ts'
-import { type PartFacts, partName, writePart } from './part-file.ts'
+import { partName, type PartSummary, writePart } from './part-file.ts'
 
 /** Parts that one node writes at a time. */
 export const backupJobsMax = 4
@@ -27,7 +28,7 @@ export interface PartOrder {
 export interface PartState {
   readonly bytes: number
   /** Set when it is on disk. */
-  readonly part?: PartFacts | undefined
+  readonly part?: PartSummary | undefined
   /** Set when it failed; to be ordered again, here or elsewhere. */
   readonly problem?: string | undefined
 }
@@ -40,12 +41,12 @@ export interface BackupSource {
 
 interface Job {
   bytes: number
-  part?: PartFacts
+  part?: PartSummary
   problem?: string
   endedMs: number
 }
 
-export class BackupDesk {
+export class BackupWriter {
   private readonly self: number
   private readonly clock: Clock
   private readonly jobs = new Map<string, Job>()
@@ -92,7 +93,7 @@ export class BackupDesk {
   private async write(
     job: Job,
     { order, path, source }: { order: PartOrder; path: string; source: BackupSource },
-  ): Promise<PartFacts> {
+  ): Promise<PartSummary> {
     const { location, backupId, bytesPerSecond, group } = order
     if ((await readBegun(location, backupId)) === undefined) {
       throw new Error(
@@ -118,7 +119,7 @@ export class BackupDesk {
     }
   }
 
-  /** BK4. */
+  /** BACKUP-4. */
   private isCurrent(handle: GroupHandle): Promise<void> {
     return new Promise((resolve, reject) => {
       handle.read(this.clock.monotonicMs() + readIndexTimeoutMs, (outcome) => {

@@ -4,10 +4,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { GroupId } from '#base/brand'
-import { emptyShardMeta, taskAsMade, type TaskRecord } from '#machine'
-import { keys, type Row } from '#storage'
 import { decodeTask, encodeMeta, encodeTask } from '#engine/shard/codec/record-codec'
 import { anyDefinition } from '#engine/testing/solo-shard'
+import { emptyShardMeta, taskAsMade, type TaskRecord } from '#machine'
+import { keys, type Row } from '#storage'
 import { membershipOf } from '../membership/member-record.ts'
 import { createOverdueEnder, withOverdueEnded } from './overdue-tasks.ts'
 

@@ -4,9 +4,9 @@
 
 import { assert, defined } from '#base/assert'
 import type { GroupId } from '#base/brand'
+import { decodeMeta, decodeTask, encodeTask } from '#engine/shard/codec/record-codec'
 import { dueAtMs, mix, type ShardMeta } from '#machine'
 import { keys, type Row } from '#storage'
-import { decodeMeta, decodeTask, encodeTask } from '#engine/shard/codec/record-codec'
 
 /** It is over before any node of the new cluster has started. */
 const startDeadlineMs = 1

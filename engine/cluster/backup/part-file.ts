@@ -1,16 +1,16 @@
 // One group's state as a file of a backup: written while the cluster runs, read back byte by byte.
 // Owns: the frame around the chunks, and that a file is there whole or not at all.  Does not: know
-// what is in the rows; the chunks check themselves and each other (storage/range-stream.ts, S12).
-//   BK1. A part has its name only when it is complete and fsynced.
+// what is in the rows; the chunks check themselves and each other (storage/range-stream.ts,
+// STORAGE-12).
+//   BACKUP-1. A part has its name only when it is complete and fsynced.
 //
 //   file  = magic "SCHEDBAK", version u8, then chunks
 //   chunk = length u32, bytes of a snapshot stream
 
 import { type FileHandle, open, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import type { Clock } from '#base/clock'
-import { pause } from '#base/clock'
 import type { GroupId } from '#base/brand'
+import { type Clock, pause } from '#base/clock'
 import { chunkBytesMax, RangeReader, RangeStreamError, type Row } from '#storage'
 
 const magic = Buffer.from('SCHEDBAK', 'latin1')
@@ -19,7 +19,7 @@ const headBytes = magic.length + 1
 const lengthBytes = 4
 
 /** What a part says of itself. */
-export interface PartFacts {
+export interface PartSummary {
   readonly group: number
   readonly index: number
   readonly term: number
@@ -45,7 +45,7 @@ export async function writePart(
     readonly bytesPerSecond: number
     readonly wrote: (bytes: number) => void
   },
-): Promise<PartFacts> {
+): Promise<PartSummary> {
   const { chunks, writer, clock, bytesPerSecond, wrote } = parts
   const temporary = `${path}.${writer}.tmp`
   const file = await open(temporary, 'w')
@@ -86,7 +86,7 @@ export async function writePart(
 export async function readPart(
   path: string,
   take: (rows: readonly Row[]) => Promise<void> = () => Promise.resolve(),
-): Promise<PartFacts> {
+): Promise<PartSummary> {
   const file = await openToRead(path)
   const reader = new RangeReader()
   let bytes = headBytes
@@ -124,7 +124,7 @@ function accepted(reader: RangeReader, chunk: Buffer, path: string): readonly Ro
   }
 }
 
-function factsOf({ header, end }: RangeReader, bytes: number, path: string): PartFacts {
+function factsOf({ header, end }: RangeReader, bytes: number, path: string): PartSummary {
   if (header === undefined || end === undefined) throw flaw(path, 'it breaks off')
   const { group, index, term } = header
   return { group, index, term, rows: end.rows, checksum: end.checksum, bytes }

@@ -1,16 +1,16 @@
 // If this broke: a node that lost its disk would be taken for the one that it was, or what it has
-// lost would never be renewed (N2).
+// lost would never be renewed (NODE-2).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Packr } from 'msgpackr'
-import type { DirectoryCommand, DirectoryOutcome } from '../metadata/metadata-machine.ts'
+import type { MetadataCommand, MetadataOutcome } from '../metadata/metadata-machine.ts'
 import {
   type AdmissionCommand,
   type AdmissionOutcome,
   applyTopology,
-  type DirectoryState,
   emptyTopology,
+  type Topology,
 } from '../metadata/topology.ts'
 import { type CheckIn, serveCheckIn } from './admission-handler.ts'
 
@@ -19,7 +19,7 @@ const address = { client: 'c:1', peer: 'p:1', admin: 'a:1' }
 
 /** A directory of three nodes and one shard. */
 function desk(placement = [[1, 2, 3]]): (request: CheckIn) => Promise<AdmissionOutcome> {
-  let state: DirectoryState = {
+  let state: Topology = {
     ...emptyTopology,
     clusterName: 'test',
     shards: 1,
@@ -28,7 +28,7 @@ function desk(placement = [[1, 2, 3]]): (request: CheckIn) => Promise<AdmissionO
     placement,
   }
   let index = 0
-  const propose = async (command: DirectoryCommand): Promise<DirectoryOutcome> => {
+  const propose = async (command: MetadataCommand): Promise<MetadataOutcome> => {
     index += 1
     const change = applyTopology(state, command as AdmissionCommand, index)
     state = change.state

@@ -1,22 +1,23 @@
 // Where a node says who it is, and what it has lost: any peer takes it to the leader of the
 // directory.
-// Owns: the question, the answer, and the way of both.  Does not: decide (cluster/metadata/topology.ts).
-// Each question may be asked again: it is answered, and nothing is done twice.
+// Owns: the question, the answer, and the way of both.  Does not: decide
+// (cluster/metadata/topology.ts). Each question may be asked again: it is answered, and nothing is
+// done twice.
 
 import { createHash } from 'node:crypto'
 import { Packr } from 'msgpackr'
 import type { NodeId } from '#base/brand'
-import type { DirectoryCommand, DirectoryOutcome } from '../metadata/metadata-machine.ts'
+import { SchedulerError } from '#engine/kernel/errors'
+import type { MetadataCommand, MetadataOutcome } from '../metadata/metadata-machine.ts'
 import {
   type AdmissionCommand,
-  type AdmissionOutcome,
   admissionOf,
-  type DirectoryState,
+  type AdmissionOutcome,
+  type Topology,
 } from '../metadata/topology.ts'
-import { SchedulerError } from '#engine/kernel/errors'
-import type { PeerAddress, PeerDoor } from '../transport/peer-transport.ts'
-import type { WireCall } from '../transport/wire.ts'
 import { bodyFromWire } from '../peer-calls.ts'
+import type { PeerAddress, PeerNetwork } from '../transport/peer-transport.ts'
+import type { WireCall } from '../transport/wire.ts'
 
 /** One peer is waited for so long. */
 const deskTimeoutMs = 3_000
@@ -26,7 +27,7 @@ export interface CheckIn {
   readonly incarnation: number
   /** It comes with an empty disk, and its peers knew it with another one. */
   readonly isNew: boolean
-  /** Of a new one: which it takes the place of, as far as it was told (B8). */
+  /** Of a new one: which it takes the place of, as far as it was told (TOPOLOGY-8). */
   readonly replaces?: number
   /** Of one that joins a cluster: what it was given when it was added there. */
   readonly joinToken?: string
@@ -39,10 +40,10 @@ const packr = new Packr({ useRecords: false })
 /** Another node's check-in, answered by the directory. */
 export async function serveCheckIn(
   directory: {
-    propose(command: DirectoryCommand, timeoutMs: number): Promise<DirectoryOutcome>
+    propose(command: MetadataCommand, timeoutMs: number): Promise<MetadataOutcome>
     wallMs(): number
     /** As this node knows it. */
-    readonly topology: DirectoryState
+    readonly topology: Topology
   },
   { body, from, deadlineMs: timeoutMs }: Pick<WireCall, 'body' | 'from' | 'deadlineMs'>,
 ): Promise<Uint8Array> {
@@ -74,7 +75,7 @@ export async function serveCheckIn(
  * Taken in anew it would be another member of shards that have no other one: they would never be
  * led again, and its old disk, should it be found, be refused.
  */
-function isIrreplaceable(state: DirectoryState, node: number, incarnation: number): boolean {
+function isIrreplaceable(state: Topology, node: number, incarnation: number): boolean {
   const isAlone = (nodes: readonly number[]): boolean => nodes.length === 1 && nodes[0] === node
   return state.placement.some(isAlone) && admissionOf(state, node)?.incarnation !== incarnation
 }
@@ -91,7 +92,7 @@ export type AskDirectory = (
 
 /** How a node asks: another peer first each time, since the one before may hang. */
 export function askerOf(asking: {
-  readonly transport: PeerDoor
+  readonly transport: PeerNetwork
   readonly node: NodeId
   readonly incarnation: number
   readonly peers: () => readonly NodeId[]
@@ -113,7 +114,7 @@ export function askerOf(asking: {
 
 /** Asks the peers, one after the other; undefined: none of them could tell. */
 async function checkIn(
-  transport: PeerDoor,
+  transport: PeerNetwork,
   peers: readonly NodeId[],
   request: CheckIn,
 ): Promise<AdmissionOutcome | undefined> {

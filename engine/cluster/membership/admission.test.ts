@@ -1,14 +1,14 @@
 // If this broke: a node that lost its disk would vote again, and take back what was
-// acknowledged (N2).
+// acknowledged (NODE-2).
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
 import { randomInt } from 'node:crypto'
+import { test, type TestContext } from 'node:test'
 import type { GroupId, NodeId } from '#base/brand'
 import { systemClock as clock } from '#base/clock'
-import type { AdmissionOutcome } from '../metadata/topology.ts'
-import { DiskFailure, type StateStore } from '#storage'
 import { temporaryStore } from '#engine/testing/solo-shard'
+import { DiskFailure, type StateStore } from '#storage'
+import type { AdmissionOutcome } from '../metadata/topology.ts'
 import { awaitAdmission, PeerIncarnations } from './admission.ts'
 import { MemberRecords } from './member-record.ts'
 import { ownIncarnation, readmittedAt, wasAdmitted } from './node-identity.ts'
@@ -176,7 +176,7 @@ test('after a crash it asks again, though all peers know it by now', async (t) =
   assert.equal(records.find(7 as GroupId)?.state, 'lost', 'it is nobody that it was')
 })
 
-test('a data directory that was replaced is told so, and does not start (B4)', async (t) => {
+test('a data directory that was replaced is told so, and does not start (TOPOLOGY-4)', async (t) => {
   const { admitted } = await refused(t, {
     readmit: async () => ({ admission: 'replaced', index: 5, numbers: [] }),
   })

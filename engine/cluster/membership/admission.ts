@@ -1,27 +1,20 @@
 // Who may take part under a node's id: the data directory that its peers know it by, until the
 // directory of the cluster has taken in another one.
 // Owns: what this node knows of its peers' data directories, and how it is admitted itself.  Does
-// not: send pings (transport/), or decide whom the directory takes in (cluster/metadata/topology.ts).
-//   N2. A node that lost its data does not take part as who it was: it could vote twice in a term,
-//       and its empty log could make a majority that knows nothing of what was acknowledged. It
-//       begins as other members, which the directory names, and which never voted.
+// not: send pings (transport/), or decide whom the directory takes in
+// (cluster/metadata/topology.ts).
+//   NODE-2. A node that lost its data does not take part as who it was: it could vote twice in a
+//       term, and its empty log could make a majority that knows nothing of what was acknowledged.
+//       It begins as other members, which the directory names, and which never voted.
 // An incarnation is drawn when a data directory is created. Before a node takes part for the first
 // time, every other node of its configuration has remembered its incarnation, durably. So whoever
 // still has its data knows every node that ever acknowledged anything, and refuses an empty one
 // that comes in its place. The refused node asks the directory, through any peer.
 
-import { type Clock, pause } from '#base/clock'
 import type { GroupId, NodeId } from '#base/brand'
+import { type Clock, pause } from '#base/clock'
 import type { StateStore } from '#storage'
 import type { AdmissionOutcome, NodeAdmission } from '../metadata/topology.ts'
-import {
-  assertWanted,
-  farewellError,
-  farewellIn,
-  type Introduction,
-  noteFarewell,
-  replacedError,
-} from './removal-tombstone.ts'
 import type { MemberRecords } from './member-record.ts'
 import {
   noteAdmission,
@@ -32,6 +25,14 @@ import {
   wasRefused,
   writeNumber,
 } from './node-identity.ts'
+import {
+  assertWanted,
+  type Introduction,
+  replacedError,
+  storeTombstone,
+  tombstoneError,
+  tombstoneIn,
+} from './removal-tombstone.ts'
 import { DataLossError } from './restore-group.ts'
 
 /** A new node asks its peers this often until each has answered. */
@@ -122,10 +123,10 @@ export async function awaitAdmission(options: AdmissionOptions): Promise<void> {
     const saysNow = asked % (sayEveryMs / askEveryMs) === 8
     if (refusal === undefined) {
       const answers = await Promise.all(missing.map(introduce))
-      const farewell = answers.map(farewellIn).find((each) => each !== undefined)
+      const farewell = answers.map(tombstoneIn).find((each) => each !== undefined)
       if (farewell !== undefined) {
-        await noteFarewell(store, farewell)
-        throw farewellError(self, farewell)
+        await storeTombstone(store, farewell)
+        throw tombstoneError(self, farewell)
       }
       refusal = refusalIn(answers, { asked: missing, self })
       missing = missing.filter((_, i) => answers[i] === undefined)
@@ -182,7 +183,7 @@ function waitsFor(missing: readonly NodeId[]): string {
   )
 }
 
-/** Notes durably that it is nobody that it may have been (N3), and that it was taken in. */
+/** Notes durably that it is nobody that it may have been (NODE-3), and that it was taken in. */
 async function isReadmitted(
   { records, self }: AdmissionOptions,
   outcome: AdmissionOutcome | undefined,

@@ -2,10 +2,10 @@
 // member any more, so that its node may throw it away; then that node, that it has.
 // Owns: the telling.  Does not: change members (membership-driver.ts), or throw anything away
 // (replica-manager.ts).
-//   B9. Told only when the members of the group are those that are wanted, and committed.
+//   TOPOLOGY-9. Told only when the members of the group are those that are wanted, and committed.
 
 import type { GroupId, NodeId } from '#base/brand'
-import type { DirectoryCommand, DirectoryOutcome } from '../metadata/metadata-machine.ts'
+import type { MetadataCommand, MetadataOutcome } from '../metadata/metadata-machine.ts'
 import type { LeavingReplica, MoveCommand } from '../metadata/moves.ts'
 
 const tellTimeoutMs = 3_000
@@ -13,7 +13,7 @@ const tellTimeoutMs = 3_000
 export interface DeparturesOptions {
   readonly self: NodeId
   readonly leaving: () => readonly LeavingReplica[]
-  readonly propose: (command: DirectoryCommand, timeoutMs: number) => Promise<DirectoryOutcome>
+  readonly propose: (command: MetadataCommand, timeoutMs: number) => Promise<MetadataOutcome>
 }
 
 export class Departures {

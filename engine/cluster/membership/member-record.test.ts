@@ -1,11 +1,11 @@
-// If this broke: a replica that lost its promises would come back as the member that gave them (N3,
-// N4).
+// If this broke: a replica that lost its promises would come back as the member that gave them
+// (NODE-3, NODE-4).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { GroupId, NodeId } from '#base/brand'
-import { keys } from '#storage'
 import { temporaryStore } from '#engine/testing/solo-shard'
+import { keys } from '#storage'
 import { type MemberRecord, MemberRecords, membershipOf, planMember } from './member-record.ts'
 
 const group = 3 as GroupId
@@ -61,7 +61,7 @@ test('records are facts of the node: begun, lost, and begun again', async (t) =>
 test('what an older version started is number 0, and has what it promised', async (t) => {
   const store = await temporaryStore(t)
   const batch = store.batch()
-  batch.put(keys.nodeFactKey(`started/${group}`), Buffer.from('1'))
+  batch.put(keys.nodeMetadataKey(`started/${group}`), Buffer.from('1'))
   await store.write(batch)
   assert.deepEqual(new MemberRecords(store).find(group), record('live', 0))
 })

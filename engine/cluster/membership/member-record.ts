@@ -2,15 +2,15 @@
 // that member. Durable, as facts of the node: they outlive the log and the state of a group.
 // Owns: these records, and what follows from one.  Does not: decide that something is lost
 // (restore-group.ts), or choose numbers (cluster/metadata/topology.ts).
-//   N3. That a replica is lost is on disk before anything of it is thrown away; from then on the
-//       node never takes part under that number, nor under a lower one.
-//   N4. A number is taken only from the directory, and only if nobody can have lived under it: it
-//       is above the number that was lost, or the node is new to the group.
+//   NODE-3. That a replica is lost is on disk before anything of it is thrown away; from then on
+//       the node never takes part under that number, nor under a lower one.
+//   NODE-4. A number is taken only from the directory, and only if nobody can have lived under it:
+//       it is above the number that was lost, or the node is new to the group.
 
 import type { GroupId, NodeId } from '#base/brand'
+import { installName } from '#engine/shard/shard-snapshot'
 import type { Membership } from '#raft/core'
 import { keys, type StateStore } from '#storage'
-import { installName } from '#engine/shard/shard-snapshot'
 
 export interface MemberRecord {
   readonly number: number
@@ -37,9 +37,10 @@ export class MemberRecords {
   }
 
   find(group: GroupId): MemberRecord | undefined {
-    const bytes = this.store.get(keys.nodeFactKey(keys.memberFact(group)))
+    const bytes = this.store.get(keys.nodeMetadataKey(keys.memberFact(group)))
     if (bytes !== undefined) return fromStored(JSON.parse(Buffer.from(bytes).toString()))
-    if (this.store.get(keys.nodeFactKey(keys.startedFact(group))) === undefined) return undefined
+    if (this.store.get(keys.nodeMetadataKey(keys.startedFact(group))) === undefined)
+      return undefined
     // In older versions every member had this number.
     return { number: 0, state: 'live', reason: '', bootstrap: undefined }
   }
@@ -49,12 +50,12 @@ export class MemberRecords {
     const { voters, learners } = bootstrap
     const batch = this.store.batch()
     // Where a snapshot was installed says nothing about the member that begins now.
-    batch.del(keys.nodeFactKey(installName(group)))
+    batch.del(keys.nodeMetadataKey(installName(group)))
     put(batch, group, { number, state: 'live', voters, learners })
     await this.store.write(batch)
   }
 
-  /** N3. More than one at once, with other facts of the node if need be. */
+  /** NODE-3. More than one at once, with other facts of the node if need be. */
   async lose(
     lost: readonly { readonly group: GroupId; readonly number: number; readonly reason: string }[],
     facts: Readonly<Record<string, string>> = {},
@@ -64,14 +65,14 @@ export class MemberRecords {
       put(batch, group, { number, state: 'lost', reason })
     }
     for (const [name, value] of Object.entries(facts)) {
-      batch.put(keys.nodeFactKey(name), Buffer.from(value))
+      batch.put(keys.nodeMetadataKey(name), Buffer.from(value))
     }
     await this.store.write(batch)
   }
 }
 
 function put(batch: ReturnType<StateStore['batch']>, group: GroupId, record: StoredRecord): void {
-  batch.put(keys.nodeFactKey(keys.memberFact(group)), Buffer.from(JSON.stringify(record)))
+  batch.put(keys.nodeMetadataKey(keys.memberFact(group)), Buffer.from(JSON.stringify(record)))
 }
 
 function fromStored(stored: StoredRecord): MemberRecord {
@@ -111,7 +112,7 @@ export type MemberPlan =
 export function planMember(given: {
   readonly record: MemberRecord | undefined
   readonly wanted: number
-  /** The directory here is at least as new as this node's admission (N4). */
+  /** The directory here is at least as new as this node's admission (NODE-4). */
   readonly isDirectoryNew: boolean
   /** The node began with an empty disk while others knew it: what else it finds is not its own. */
   readonly wasReadmitted: boolean

@@ -1,12 +1,12 @@
 // If this broke: a node would be told that a replica has left while a majority still needs it, and
-// would throw it away (B9).
+// would throw it away (TOPOLOGY-9).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type GroupId, memberId, type NodeId } from '#base/brand'
 import { systemClock } from '#base/clock'
 import type { Membership } from '#raft/core'
-import type { DirectoryCommand } from '../metadata/metadata-machine.ts'
+import type { MetadataCommand } from '../metadata/metadata-machine.ts'
 import { type DrivenGroup, MembershipDriver } from './membership-driver.ts'
 
 const group = 1 as GroupId
@@ -22,11 +22,11 @@ const membershipOf = (voters: readonly number[], learners: readonly number[] = [
   autoLeave: false,
 })
 
-test('a replica is said to have left when the members are those that are wanted (B9)', () => {
+test('a replica is said to have left when the members are those that are wanted (TOPOLOGY-9)', () => {
   let nowMs = 0
   let membership = membershipOf([1, 2, 3], [fresh])
   let hasLeft = false
-  const told: DirectoryCommand[] = []
+  const told: MetadataCommand[] = []
   const driver = new MembershipDriver({
     self,
     clock: { ...systemClock, monotonicMs: () => nowMs },

@@ -25,7 +25,7 @@ export interface MembershipDriverOptions {
   readonly wanted: (group: GroupId) => WantedMembers
   /** A step was taken, in words. */
   readonly onStep: (group: GroupId, step: string) => void
-  /** Replicas that are to go; the directory is told when they are members no more (B9). */
+  /** Replicas that are to go; the directory is told when they are members no more (TOPOLOGY-9). */
   readonly leaving: DeparturesOptions['leaving']
   readonly propose: DeparturesOptions['propose']
 }

@@ -57,7 +57,7 @@ function say(given: Given): string {
 const [lost, fresh] = [node(3), node(3, 1)]
 const renewed = { wanted: { voters: [node(1), node(2), fresh] }, silent: [lost] }
 
-test('a lost replica: the next member learns, catches up, and takes its place at once (B6)', () => {
+test('a lost replica: the next member learns, catches up, and takes its place at once (TOPOLOGY-6)', () => {
   assert.equal(say({}), 'settled')
   assert.equal(say(renewed), `addLearner ${fresh}`)
   const learning = { ...renewed, membership: { learners: [fresh] } }
@@ -67,7 +67,7 @@ test('a lost replica: the next member learns, catches up, and takes its place at
   assert.equal(say({ ...learning, match: { [fresh]: behind + 1 } }), `addVoter ${fresh}, remove 3`)
 })
 
-test('one change at a time, and none without a live quorum before and after it (B5)', () => {
+test('one change at a time, and none without a live quorum before and after it (TOPOLOGY-5)', () => {
   const learning = { ...renewed, membership: { learners: [fresh] } }
   assert.equal(say({ ...renewed, membership: { votersOutgoing: nodes(1, 2, 3) } }), 'joint')
   assert.equal(say({ ...learning, silent: [lost, node(2)] }), 'quorum')
@@ -77,7 +77,7 @@ test('one change at a time, and none without a live quorum before and after it (
   assert.equal(say({ ...leaves, silent: nodes(2, 3) }), 'quorum', 'of 1, 2, 3, 4 two are too few')
 })
 
-test('what is left of an earlier wish goes first; a newer member stays (B7)', () => {
+test('what is left of an earlier wish goes first; a newer member stays (TOPOLOGY-7)', () => {
   const twice = node(3, 2)
   assert.equal(
     say({
@@ -140,11 +140,11 @@ function assertQuorums(view: GroupView, next: MembershipStep): void {
   const live = (each: NodeId): boolean =>
     each === view.self || view.peers.some((peer) => peer.node === each && peer.recentActive)
   for (const { voters } of [view.membership, after(view.membership, next)]) {
-    assert.ok(voters.filter(live).length * 2 > voters.length, 'a live quorum is left (B5)')
+    assert.ok(voters.filter(live).length * 2 > voters.length, 'a live quorum is left (TOPOLOGY-5)')
   }
 }
 
-test('from wherever earlier wishes ended, the last wish comes true (B5, B7)', () => {
+test('from wherever earlier wishes ended, the last wish comes true (TOPOLOGY-5, TOPOLOGY-7)', () => {
   fc.assert(
     fc.property(histories, (history) => {
       const numbers = Array.from({ length: count }, () => 0)
@@ -170,7 +170,7 @@ test('from wherever earlier wishes ended, the last wish comes true (B5, B7)', ()
           assertQuorums(view, next)
           membership = after(membership, next)
           const voting = membership.voters.map((each) => nodeOf(each))
-          assert.equal(new Set(voting).size, voting.length, 'one vote for each node (B7)')
+          assert.equal(new Set(voting).size, voting.length, 'one vote for each node (TOPOLOGY-7)')
         }
         return 'under way'
       }

@@ -1,11 +1,12 @@
 // From the members that a group has to those that the directory wants: the next single step.
 // Owns: the order of the steps.  Does not: take them (membership-driver.ts), or know why someone is
 // wanted (cluster/metadata/topology.ts).
-//   B5. A step is taken only if a quorum of live voters is left, before it, in it and after it.
-//   B6. Who is new is a learner first, and votes only after it has caught up.
-//   B7. Of a node at most one member votes: the next one comes in as the former goes out, in one
-//       joint change. A member is never exchanged for one of a lower number: then this node's
-//       directory is old.
+//   TOPOLOGY-5. A step is taken only if a quorum of live voters is left, before it, in it and after
+//       it.
+//   TOPOLOGY-6. Who is new is a learner first, and votes only after it has caught up.
+//   TOPOLOGY-7. Of a node at most one member votes: the next one comes in as the former goes out,
+//       in one joint change. A member is never exchanged for one of a lower number: then this
+//       node's directory is old.
 
 import { type NodeId, nodeOf } from '#base/brand'
 import type { Membership, MembershipChange } from '#raft/core'
@@ -69,7 +70,7 @@ function promote(view: GroupView, wanted: WantedMembers): MembershipStep | undef
   return guarded(view, [{ node: ready, action: 'addVoter' }, ...left])
 }
 
-/** The member of the same node first: two of one node must not vote (B7). */
+/** The member of the same node first: two of one node must not vote (TOPOLOGY-7). */
 function formerOf(
   member: NodeId,
   membership: Membership,
@@ -90,7 +91,7 @@ function leaving(node: NodeId, wanted: WantedMembers): Change {
   return { node, action: wanted.learners.includes(node) ? 'addLearner' : 'remove' }
 }
 
-/** B5: the voters before and the voters after have a quorum that lives. */
+/** TOPOLOGY-5: the voters before and the voters after have a quorum that lives. */
 function guarded(view: GroupView, changes: readonly Change[]): MembershipStep {
   const before = view.membership.voters
   const touched = changes.map(({ node }) => node)

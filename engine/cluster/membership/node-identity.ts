@@ -11,13 +11,13 @@ const refusedName = 'refused'
 const restoringName = 'restoring'
 
 export function readNumber(store: StateStore, name: string): number | undefined {
-  const bytes = store.get(keys.nodeFactKey(name))
+  const bytes = store.get(keys.nodeMetadataKey(name))
   return bytes === undefined ? undefined : Number(Buffer.from(bytes).toString())
 }
 
 export async function writeNumber(store: StateStore, name: string, value: number): Promise<void> {
   const batch = store.batch()
-  batch.put(keys.nodeFactKey(name), Buffer.from(String(value)))
+  batch.put(keys.nodeMetadataKey(name), Buffer.from(String(value)))
   await store.write(batch)
 }
 
@@ -61,22 +61,22 @@ export function readmittedAt(store: StateStore): number {
   return readNumber(store, admittedAtName) ?? 0
 }
 
-/** From here on until {@link endsRestoration} no node starts with this data (BK8). */
+/** From here on until {@link endsRestoration} no node starts with this data (BACKUP-8). */
 export async function beginsRestoration(store: StateStore, backupId: string): Promise<void> {
   const batch = store.batch()
-  batch.put(keys.nodeFactKey(restoringName), Buffer.from(backupId))
+  batch.put(keys.nodeMetadataKey(restoringName), Buffer.from(backupId))
   await store.write(batch)
 }
 
 export async function endsRestoration(store: StateStore): Promise<void> {
   const batch = store.batch()
-  batch.del(keys.nodeFactKey(restoringName))
+  batch.del(keys.nodeMetadataKey(restoringName))
   await store.write(batch)
 }
 
-/** Throws if a restoration into this data directory did not come to its end (BK8). */
+/** Throws if a restoration into this data directory did not come to its end (BACKUP-8). */
 export function assertRestored(store: StateStore): void {
-  const bytes = store.get(keys.nodeFactKey(restoringName))
+  const bytes = store.get(keys.nodeMetadataKey(restoringName))
   if (bytes === undefined) return
   throw new Error(
     `the restoration of backup ${Buffer.from(bytes).toString()} into this data directory did not ` +

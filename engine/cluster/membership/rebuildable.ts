@@ -2,10 +2,10 @@
 // Owns: the answer, as far as disk, directory and configuration know.  Does not: rebuild.
 
 import type { GroupId, NodeId } from '#base/brand'
-import type { StateStore } from '#storage'
 import type { NodeConfig } from '#engine/kernel/config'
+import type { StateStore } from '#storage'
 import { storedTopology } from '../metadata/metadata-machine.ts'
-import { directoryGroup, type DirectoryState } from '../metadata/topology.ts'
+import { metadataGroupId, type Topology } from '../metadata/topology.ts'
 
 /** An empty disk can be filled by the others, as far as its configuration knows. */
 export function canBeginAnew({ node, cluster }: NodeConfig): boolean {
@@ -16,7 +16,7 @@ export function canBeginAnew({ node, cluster }: NodeConfig): boolean {
 export function isElsewhere(
   group: GroupId,
   known: {
-    readonly state: DirectoryState | undefined
+    readonly state: Topology | undefined
     readonly store: Pick<StateStore, 'get'>
     readonly config: NodeConfig
   },
@@ -24,7 +24,7 @@ export function isElsewhere(
   const state = known.state ?? storedTopology(known.store)
   if (state === undefined || state.clusterName === '') return canBeginAnew(known.config)
   const self = known.config.node.id as NodeId
-  const isDirectory = group === directoryGroup
+  const isDirectory = group === metadataGroupId
   const nodes = isDirectory ? state.nodes.map(({ id }) => id) : (state.placement[group - 1] ?? [])
   return nodes.some((node) => node !== self)
 }

@@ -1,38 +1,38 @@
 // If this broke: a node that was removed, or whose disk was replaced, would vote again when
-// somebody finds its machine and switches it on (N5).
+// somebody finds its machine and switches it on (NODE-5).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { NodeId } from '#base/brand'
 import { systemClock as clock } from '#base/clock'
-import { type DirectoryState, emptyTopology } from '../metadata/topology.ts'
 import { temporaryStore } from '#engine/testing/solo-shard'
+import { emptyTopology, type Topology } from '../metadata/topology.ts'
 import {
   assertNotGone,
   assertWanted,
-  farewellTo,
   type Introduction,
   RemovedError,
+  tombstoneFor,
 } from './removal-tombstone.ts'
 import { DataLossError } from './restore-group.ts'
 
 const self = 1 as NodeId
 const peers = [2, 3, 4] as NodeId[]
 
-test('N5: who was removed, or replaced, is told from who is wanted', () => {
-  const state: DirectoryState = {
+test('NODE-5: who was removed, or replaced, is told from who is wanted', () => {
+  const state: Topology = {
     ...emptyTopology,
     formerNodes: [4],
     // As it is after a recovery: no directory stood for the node for a while.
     admissions: [{ node: 2, incarnation: 21, retired: [0, 20] }],
   }
-  assert.equal(farewellTo(state, 4, 40), 'removed')
-  assert.equal(farewellTo(state, 2, 20), 'replaced')
-  assert.equal(farewellTo(state, 2, 21), undefined)
-  assert.equal(farewellTo(state, 2, 22), undefined, 'a new disk may ask to be taken in')
-  assert.equal(farewellTo(state, 2, 0), undefined, 'it has not said which it is')
-  assert.equal(farewellTo(state, 3, 20), undefined)
-  assert.equal(farewellTo(undefined, 4, 40), undefined)
+  assert.equal(tombstoneFor(state, 4, 40), 'removed')
+  assert.equal(tombstoneFor(state, 2, 20), 'replaced')
+  assert.equal(tombstoneFor(state, 2, 21), undefined)
+  assert.equal(tombstoneFor(state, 2, 22), undefined, 'a new disk may ask to be taken in')
+  assert.equal(tombstoneFor(state, 2, 0), undefined, 'it has not said which it is')
+  assert.equal(tombstoneFor(state, 3, 20), undefined)
+  assert.equal(tombstoneFor(undefined, 4, 40), undefined)
 })
 
 test('one peer that knows better keeps it out, also when nobody answers later', async (t) => {

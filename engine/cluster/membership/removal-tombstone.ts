@@ -2,16 +2,17 @@
 // cluster has taken another one.
 // Owns: the verdict, and what becomes of a node that hears it.  Does not: remove anybody
 // (cluster/metadata/moves.ts), or carry the word (transport/).
-//   N5. Whoever knows that a node is gone for good says so at its first word, takes no message or
-//       call of it, and is believed: such a thing is never taken back, however old a directory is.
+//   NODE-5. Whoever knows that a node is gone for good says so at its first word, takes no message
+//       or call of it, and is believed: such a thing is never taken back, however old a directory
+//       is.
 
 import type { NodeId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
 import { keys, type StateStore } from '#storage'
-import { admissionOf, type DirectoryState } from '../metadata/topology.ts'
+import { admissionOf, type Topology } from '../metadata/topology.ts'
 import { DataLossError } from './restore-group.ts'
 
-export type Farewell = 'removed' | 'replaced'
+export type RemovalTombstone = 'removed' | 'replaced'
 
 /** At a start the peers have this much time to say that they know better. */
 export const farewellWaitMs = 500
@@ -20,11 +21,11 @@ const goneName = 'gone'
 
 /** `state` undefined: nothing is known yet. */
 /** Incarnation 0: nobody has said from which directory it speaks; a recovery retires that, too. */
-export function farewellTo(
-  state: DirectoryState | undefined,
+export function tombstoneFor(
+  state: Topology | undefined,
   node: number,
   incarnation: number,
-): Farewell | undefined {
+): RemovalTombstone | undefined {
   if (state === undefined) return undefined
   if (state.formerNodes?.includes(node) === true) return 'removed'
   const { retired = [] } = admissionOf(state, node) ?? {}
@@ -37,7 +38,7 @@ export class RemovedError extends Error {
   readonly code = 'NODE_REMOVED'
 }
 
-export function farewellError(self: NodeId, farewell: Farewell): Error {
+export function tombstoneError(self: NodeId, farewell: RemovalTombstone): Error {
   if (farewell === 'replaced') return replacedError(self)
   return new RemovedError(
     `node ${self} was removed from the cluster, and its id is never given again: delete its data ` +
@@ -56,23 +57,24 @@ export function replacedError(self: NodeId): DataLossError {
 }
 
 /** So that it does not come back either when nobody is there to tell it. */
-export async function noteFarewell(store: StateStore, farewell: Farewell): Promise<void> {
+export async function storeTombstone(store: StateStore, farewell: RemovalTombstone): Promise<void> {
   const batch = store.batch()
-  batch.put(keys.nodeFactKey(goneName), Buffer.from(farewell))
+  batch.put(keys.nodeMetadataKey(goneName), Buffer.from(farewell))
   await store.write(batch)
 }
 
 /** Throws if this data directory was told before that it is not wanted any more. */
 export function assertNotGone(store: StateStore, self: NodeId): void {
-  const bytes = store.get(keys.nodeFactKey(goneName))
-  if (bytes !== undefined) throw farewellError(self, Buffer.from(bytes).toString() as Farewell)
+  const bytes = store.get(keys.nodeMetadataKey(goneName))
+  if (bytes !== undefined)
+    throw tombstoneError(self, Buffer.from(bytes).toString() as RemovalTombstone)
 }
 
 /** What a peer says to a node that introduces itself; undefined: there was no answer. */
 export type Introduction =
   | 'known'
   /** `farewell`: it is of no use to ask anybody else. */
-  | { readonly refusal: string; readonly farewell?: Farewell }
+  | { readonly refusal: string; readonly farewell?: RemovalTombstone }
   | undefined
 
 /**
@@ -87,18 +89,18 @@ export async function assertWanted(asked: {
   readonly introduce: (peer: NodeId) => Promise<Introduction>
 }): Promise<void> {
   const { clock, store, self, peers, introduce } = asked
-  const { promise, resolve } = Promise.withResolvers<Farewell | undefined>()
+  const { promise, resolve } = Promise.withResolvers<RemovalTombstone | undefined>()
   const answers = peers.map(async (peer) => {
-    const farewell = farewellIn(await introduce(peer))
+    const farewell = tombstoneIn(await introduce(peer))
     if (farewell !== undefined) resolve(farewell)
   })
   const all = Promise.all(answers).then(() => undefined)
   const farewell = await Promise.race([promise, all, pause(clock, farewellWaitMs)])
   if (farewell === undefined) return
-  await noteFarewell(store, farewell)
-  throw farewellError(self, farewell)
+  await storeTombstone(store, farewell)
+  throw tombstoneError(self, farewell)
 }
 
-export function farewellIn(answer: Introduction): Farewell | undefined {
+export function tombstoneIn(answer: Introduction): RemovalTombstone | undefined {
   return typeof answer === 'object' ? answer.farewell : undefined
 }

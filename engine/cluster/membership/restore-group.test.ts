@@ -1,24 +1,24 @@
 // If this breaks: a replica starts that has forgotten entries or promises, votes with what is left
-// and takes back what was acknowledged; or one that lost nothing does not start (N1).
+// and takes back what was acknowledged; or one that lost nothing does not start (NODE-1).
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import type { LogIndex, Term } from '#base/brand'
+import { installName } from '#engine/shard/shard-snapshot'
+import {
+  soloGroup as group,
+  soloMembership as membership,
+  soloNode,
+} from '#engine/testing/solo-group'
+import { temporaryStore } from '#engine/testing/solo-shard'
 import type { Entry, HardState, RestoredState } from '#raft/core'
 import type { GroupWrite, RecoveredGroup } from '#raft/host/ports'
 import { keys, type StateStore } from '#storage'
-import {
-  loneGroup as group,
-  loneMembership as membership,
-  loneNode,
-} from '#engine/testing/solo-group'
-import { temporaryStore } from '#engine/testing/solo-shard'
-import { installName } from '#engine/shard/shard-snapshot'
 import { restoreGroup } from './restore-group.ts'
 
 const index = (value: number): LogIndex => value as LogIndex
 const term = (value: number): Term => value as Term
-const hardState: HardState = { term: term(3), vote: loneNode, commit: index(7) }
+const hardState: HardState = { term: term(3), vote: soloNode, commit: index(7) }
 /** What the state holds: entry 7, of term 2. */
 const durable = { index: index(7), term: term(2), membership }
 
@@ -51,7 +51,7 @@ async function restored(store: StateStore, recovered?: RecoveredGroup): Promise<
 async function storeWithInstall(t: TestContext, at: number): Promise<StateStore> {
   const store = await temporaryStore(t)
   const batch = store.batch()
-  batch.put(keys.nodeFactKey(installName(group)), Buffer.from(String(at)))
+  batch.put(keys.nodeMetadataKey(installName(group)), Buffer.from(String(at)))
   await store.write(batch)
   return store
 }

@@ -1,14 +1,14 @@
 // What a replica knows after a start: the log's half and the state's half, checked against each
 // other. Owns: the verdict.  Does not: read either (storage/).
-//   N1. A replica whose log or state lost something that was acknowledged does not start: it could
-//       vote twice or forget what it promised. It is rebuilt from its peers instead, as another
-//       member.
+//   NODE-1. A replica whose log or state lost something that was acknowledged does not start: it
+//       could vote twice or forget what it promised. It is rebuilt from its peers instead, as
+//       another member.
 
 import type { GroupId, LogIndex, Term } from '#base/brand'
+import { lastInstall } from '#engine/shard/shard-snapshot'
 import type { Membership, RestoredState, SnapshotMeta } from '#raft/core'
 import type { DamagedGroup, GroupWrite, RecoveredGroup } from '#raft/host/ports'
 import type { StateStore } from '#storage'
-import { lastInstall } from '#engine/shard/shard-snapshot'
 import { noMembership } from './member-record.ts'
 
 /** The data directory, or a group in it, can not be used as it is. */
@@ -29,7 +29,7 @@ const remedy =
   'node its files back as they were when it stopped (docs/operations.md, ' +
   '"A node with damaged data")'
 
-/** For where no peer could rebuild a replica: what is damaged is not started (N1). */
+/** For where no peer could rebuild a replica: what is damaged is not started (NODE-1). */
 export function unrebuildable(losses: readonly DamagedGroup[]): DataLossError {
   const reasons = losses.map(({ group, reason }) => `group ${group}: ${reason}`)
   return new DataLossError(`${reasons.join('; ')}. ${remedy}`, { isFinal: true })
@@ -71,7 +71,7 @@ export interface RestoreOptions {
 
 /**
  * Joins both halves. Throws {@link DataLossError} when one of them lacks what the other proves
- * (N1).
+ * (NODE-1).
  */
 export async function restoreGroup(options: RestoreOptions): Promise<RestoredState> {
   const { group, recovered, durable, bootstrap, write, store } = options

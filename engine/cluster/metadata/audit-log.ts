@@ -1,8 +1,8 @@
 // Who did what, as rows of the directory's state: on every node, never in memory as a whole.
 // Owns: rows, what is kept.  Does not: know what is worth a row (api/audit/audit-trail.ts).
-//   AU1. A row is written in the batch that writes the applied index: a crash loses none, and a
+//   AUDIT-1. A row is written in the batch that writes the applied index: a crash loses none, and a
 //        replica that was away gets them with its log or its snapshot.
-//   AU2. No row holds the value of a credential: those of older versions are written anew.
+//   AUDIT-2. No row holds the value of a credential: those of older versions are written anew.
 
 import { Packr } from 'msgpackr'
 import type { GroupId } from '#base/brand'
@@ -73,7 +73,7 @@ export class AuditLog {
   /** Not on disk yet, ascending. */
   private recent: Row[] = []
   private flushing: Row[] = []
-  /** The rows that were there at the start hold no values of credentials (AU2). */
+  /** The rows that were there at the start hold no values of credentials (AUDIT-2). */
   isHidden = false
 
   constructor(options: {
@@ -112,7 +112,7 @@ export class AuditLog {
     return found
   }
 
-  /** Some of the rows that were there at the start (AU2): to be asked for as `outdated` is. */
+  /** Some of the rows that were there at the start (AUDIT-2): to be asked for as `outdated` is. */
   async hidden(): Promise<HiddenRows> {
     if (this.isHidden) return { rows: [], to: undefined }
     const rows: [Uint8Array, Uint8Array][] = []
@@ -135,7 +135,7 @@ export class AuditLog {
     return { rows, to: looked < limitRows ? undefined : last - 1 }
   }
 
-  /** AU1. The sums as they are with this batch, at this index. */
+  /** AUDIT-1. The sums as they are with this batch, at this index. */
   flushInto(
     batch: StateBatch,
     { outdated, hidden }: { readonly outdated: readonly Uint8Array[]; readonly hidden: HiddenRows },

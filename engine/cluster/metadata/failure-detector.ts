@@ -1,13 +1,13 @@
 // Which nodes are not heard, and whose clocks are off, told as events by who leads the directory;
 // and which commands each node knows, for the time when it is not heard.
 // Owns: when a sign changes.  Does not: hear nodes (cluster/peer-registry.ts), act on it.
-//   NA1. A sign and its event are one entry: whoever leads next tells neither of them again.
+//   LIVENESS-1. A sign and its event are one entry: whoever leads next tells neither of them again.
 
 import type { Clock } from '#base/clock'
 import type { LoggedEvent } from '#engine/shard/event-log'
-import type { DirectoryDoor } from './metadata-client.ts'
 import type { NodeLevel } from './feature-levels.ts'
-import { directoryEvent, type NodeSigns } from './journal.ts'
+import { metadataEvent, type NodeSigns } from './journal.ts'
+import type { MetadataClient } from './metadata-client.ts'
 
 /** Who has just begun to lead has not heard everybody yet. */
 const settleMs = 5_000
@@ -19,13 +19,13 @@ export const clockOffMs = 200
 const clockWellMs = 100
 
 export interface NodeWatchOptions {
-  readonly door: Pick<DirectoryDoor, 'propose'>
+  readonly door: Pick<MetadataClient, 'propose'>
   readonly clock: Clock
   readonly leads: () => boolean
   readonly signs: () => NodeSigns
   readonly nodes: () => readonly number[]
   readonly isAlive: (node: number) => boolean
-  /** Which commands it knows (B13); undefined: it was not heard. */
+  /** Which commands it knows (TOPOLOGY-13); undefined: it was not heard. */
   readonly levelOf: (node: number) => number | undefined
   /** Of its clock to that of this node; undefined: not known. */
   readonly offsetMs: (node: number) => number | undefined
@@ -78,7 +78,7 @@ export class NodeWatch {
       if (isDown) downNow.push(node)
       if (isDown !== wasDown) {
         const [type, what] = isDown ? (['NODE_DOWN', 'is not heard'] as const) : heardAgain
-        events.push(directoryEvent(type, atMs, { message: `node ${node} ${what}` }))
+        events.push(metadataEvent(type, atMs, { message: `node ${node} ${what}` }))
       }
       const offset = offsetMs(node) ?? 0
       const wasOff = skewed.includes(node)
@@ -86,7 +86,7 @@ export class NodeWatch {
       if (isOff) skewedNow.push(node)
       if (isOff && !wasOff) {
         const message = `the clock of node ${node} is off by ${Math.round(offset)} ms`
-        events.push(directoryEvent('CLOCK_SKEW', atMs, { message }))
+        events.push(metadataEvent('CLOCK_SKEW', atMs, { message }))
       }
     }
     const levels = this.levels()

@@ -10,10 +10,10 @@ import {
   knowShardNews,
   nodesWithout,
 } from './feature-levels.ts'
-import { applyTopology, type DirectoryState, emptyTopology } from './topology.ts'
+import { applyTopology, emptyTopology, type Topology } from './topology.ts'
 
 const address = { zone: 'a', client: 'c:1', peer: 'p:1', admin: 'a:1' }
-const state: DirectoryState = {
+const state: Topology = {
   ...emptyTopology,
   clusterName: 'test',
   nodes: [1, 2, 3].map((id) => ({ id, ...address })),
@@ -26,7 +26,7 @@ function known(more: Partial<KnownLevels> & { readonly levels?: Record<number, n
   return { state, signs: {}, heard, isAlive: () => true, finalized: undefined, ...more }
 }
 
-test('B13: a command waits until every node has said that it knows it', () => {
+test('TOPOLOGY-13: a command waits until every node has said that it knows it', () => {
   assert.deepEqual(nodesWithout(known({}), 'PlaceShard'), [])
   const mixed = known({ levels: { 1: commandLevel, 2: 0 } })
   assert.deepEqual(nodesWithout(mixed, 'PlaceShard'), [2, 3], 'one is old, one was not heard')
@@ -34,7 +34,7 @@ test('B13: a command waits until every node has said that it knows it', () => {
   assert.throws(() => assertKnown(mixed, 'AddNode'), /node 2, 3 has not said that it knows AddNode/)
 })
 
-test('B13: who is away is known by what it said last, who is gone for good does not count', () => {
+test('TOPOLOGY-13: who is away is known by what it said last, who is gone for good does not count', () => {
   const levels = { 1: commandLevel, 2: commandLevel }
   const isAlive = (node: number): boolean => node !== 3
   const signs = { levels: [{ node: 3, level: commandLevel }] }
@@ -49,7 +49,7 @@ test('B13: who is away is known by what it said last, who is gone for good does 
   assert.deepEqual(nodesWithout(known({ levels, isAlive, state: invited }), 'PlaceShard'), [])
 })
 
-test('B18: what is newer than what was finalized waits, and so does nothing else', () => {
+test('TOPOLOGY-18: what is newer than what was finalized waits, and so does nothing else', () => {
   const held = known({ finalized: 5 })
   assert.throws(() => assertKnown(held, 'clusterVersion'), /"schedctl cluster finalize" lets/)
   assertKnown(held, 'clusterPause')

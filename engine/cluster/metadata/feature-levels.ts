@@ -1,20 +1,23 @@
 // Which commands which build knows, so that nodes can be upgraded one by one.
-// Owns: the levels, and who lacks one.  Does not: hear nodes (cluster/peer-registry.ts), or write down
-// what they said (failure-detector.ts).
-//   B13. A command is proposed only when every node has said that it knows it: an older one would
+// Owns: the levels, and who lacks one.  Does not: hear nodes (cluster/peer-registry.ts), or write
+// down what they said (failure-detector.ts).
+//   TOPOLOGY-13. A command is proposed only when every node has said that it knows it: an older one
+//       would
 //        stop at it, or make something else of it.
-//   B17. The same holds for what is new in the commands of shards: while a node does not know it,
+//   TOPOLOGY-17. The same holds for what is new in the commands of shards: while a node does not
+//       know it,
 //        it is left out (shard/codec/downgrade.ts).
-//   B18. Once an upgrade was finalized, what a later version brings waits until that one is, too:
+//   TOPOLOGY-18. Once an upgrade was finalized, what a later version brings waits until that one
+//       is, too:
 //        until then all nodes can go back to the version before.
 
-import { SchedulerError } from '#engine/kernel/errors'
 import type { ResourceField } from '#engine/catalog/resource-store'
 import type { ResourceKind } from '#engine/catalog/resource-table'
-import type { DirectoryCommand } from './metadata-machine.ts'
-import { invitationOf } from './moves.ts'
+import { SchedulerError } from '#engine/kernel/errors'
 import type { NodeSigns } from './journal.ts'
-import { type DirectoryState, drainOf } from './topology.ts'
+import type { MetadataCommand } from './metadata-machine.ts'
+import { invitationOf } from './moves.ts'
+import { drainOf, type Topology } from './topology.ts'
 
 /** Of this build. It is raised with each command, or field of one, that older ones do not know. */
 export const commandLevel = 7
@@ -26,7 +29,7 @@ export const commandLevel = 7
 const shardNewsSince = 7
 
 /** A command, a kind of resource that one is about, or a field that older nodes would lose. */
-export type Known = DirectoryCommand['type'] | ResourceKind | ResourceField
+export type Known = MetadataCommand['type'] | ResourceKind | ResourceField
 
 /** Since when each is known; those that are not here always were. */
 const knownSince: Readonly<Partial<Record<Known, number>>> = {
@@ -54,12 +57,12 @@ export interface NodeLevel {
 }
 
 export interface KnownLevels {
-  readonly state: DirectoryState
+  readonly state: Topology
   readonly signs: Pick<NodeSigns, 'levels'>
   /** By this process; undefined: it has not heard the node. */
   readonly heard: (node: number) => number | undefined
   readonly isAlive: (node: number) => boolean
-  /** What is newer waits for its finalization (B18); undefined: nothing does. */
+  /** What is newer waits for its finalization (TOPOLOGY-18); undefined: nothing does. */
   readonly finalized: number | undefined
 }
 
@@ -68,7 +71,7 @@ export function nodesWithout(known: KnownLevels, type: Known): number[] {
   return nodesBelow(known, knownSince[type] ?? 0)
 }
 
-/** Whether no node is left that would make something else of what is new (B17). */
+/** Whether no node is left that would make something else of what is new (TOPOLOGY-17). */
 export function knowShardNews(known: KnownLevels): boolean {
   return !isHeldBack(known, shardNewsSince) && nodesBelow(known, shardNewsSince).length === 0
 }
@@ -94,7 +97,10 @@ function nodesBelow(known: KnownLevels, level: number): number[] {
   return nodesMeeting(known).filter((id) => levelOf(id) < level)
 }
 
-/** Throws if a node may not know the command (B13), or if it waits for its finalization (B18). */
+/**
+ * Throws if a node may not know the command (TOPOLOGY-13), or if it waits for its finalization
+ * (TOPOLOGY-18).
+ */
 export function assertKnown(known: KnownLevels, type: Known): void {
   const older = nodesWithout(known, type)
   if (older.length === 0) {

@@ -1,12 +1,13 @@
 // Notes on their way to the directory: gathered, written together, in the background.
 // Owns: the queue of this node.  Does not: hold up anybody who has something to note.
-//   NW1. What is noted is written in its order, unless the queue was full or the node died first.
+//   JOURNAL-1. What is noted is written in its order, unless the queue was full or the node died
+//       first.
 // A note whose answer was lost is written again: it may be there twice, under the same id.
 
 import type { Clock, Timer } from '#base/clock'
 import type { LoggedEvent } from '#engine/shard/event-log'
 import type { AuditRecord } from './audit-log.ts'
-import type { DirectoryDoor } from './metadata-client.ts'
+import type { MetadataClient } from './metadata-client.ts'
 
 export const noteLimits = {
   /** Notes that wait at a node; what comes then is dropped, and the log of the node says so. */
@@ -22,8 +23,8 @@ export const noteLimits = {
 
 type Waiting = { readonly event: LoggedEvent } | { readonly audit: AuditRecord }
 
-export class NoteWriter {
-  private readonly door: Pick<DirectoryDoor, 'propose'>
+export class JournalWriter {
+  private readonly door: Pick<MetadataClient, 'propose'>
   private readonly clock: Clock
   private readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
   private waiting: Waiting[] = []
@@ -33,7 +34,7 @@ export class NoteWriter {
   private stopped = false
 
   constructor(options: {
-    readonly door: Pick<DirectoryDoor, 'propose'>
+    readonly door: Pick<MetadataClient, 'propose'>
     readonly clock: Clock
     readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
   }) {

@@ -3,10 +3,10 @@
 // Owns: the command, and the events that follow from changes of queues and pauses.  Does not: keep
 // anything (metadata-machine.ts), decide what is worth a note.
 
-import { apiCodec } from '#proto'
 import { decodeClusterPause } from '#engine/catalog/cluster-pause'
 import type { ChangeResources, ResourceRecord } from '#engine/catalog/resource-table'
 import type { DirectoryEventType, LoggedEvent } from '#engine/shard/event-log'
+import { apiCodec } from '#proto'
 import type { AuditRecord } from './audit-log.ts'
 import type { NodeLevel } from './feature-levels.ts'
 
@@ -28,7 +28,7 @@ export interface Note {
   readonly signs?: NodeSigns
 }
 
-export function directoryEvent(
+export function metadataEvent(
   type: DirectoryEventType,
   atMs: number,
   of: { readonly key?: string; readonly message: string; readonly shard?: number },
@@ -55,7 +55,7 @@ export function resourceEvents(
     const isPaused = state === 'QUEUE_STATE_PAUSED'
     if (wasPaused === isPaused) continue
     const type = isPaused ? 'QUEUE_PAUSED' : 'QUEUE_RESUMED'
-    events.push(directoryEvent(type, atMs, { key, message: pause?.reason ?? '' }))
+    events.push(metadataEvent(type, atMs, { key, message: pause?.reason ?? '' }))
   }
   return events
 }
@@ -63,8 +63,8 @@ export function resourceEvents(
 function clusterEvent(value: Uint8Array, atMs: number): LoggedEvent {
   const { pause, resumedMs } = decodeClusterPause({ value })
   return resumedMs > 0
-    ? directoryEvent('CLUSTER_RESUMED', atMs, { message: '' })
-    : directoryEvent('CLUSTER_PAUSED', atMs, { message: pause.reason })
+    ? metadataEvent('CLUSTER_RESUMED', atMs, { message: '' })
+    : metadataEvent('CLUSTER_PAUSED', atMs, { message: pause.reason })
 }
 
 function queueOf(value: Uint8Array) {

@@ -1,47 +1,47 @@
 // Changing the directory from any node: its leader is found and asked, until the deadline.
-// Owns: the way to the leader of group 0.  Does not: know what a command means (metadata-machine.ts).
-// A command whose answer was lost was maybe done (OUTCOME_UNKNOWN): commands are conditional, so
-// that the caller may look and ask again.
+// Owns: the way to the leader of group 0.  Does not: know what a command means
+// (metadata-machine.ts). A command whose answer was lost was maybe done (OUTCOME_UNKNOWN): commands
+// are conditional, so that the caller may look and ask again.
 
 import { Packr } from 'msgpackr'
 import { type NodeId, nodeOf } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
-import type { GroupHandle, ProposalOutcome } from '#raft/host'
-import { afterWrite, SchedulerError } from '#engine/kernel/errors'
-import type { ResourceDoor, ResourceField } from '#engine/catalog/resource-store'
+import type { ResourceField, ResourceStore } from '#engine/catalog/resource-store'
 import type {
   ChangeResources,
   ResourceOutcome,
   ResourceTable,
 } from '#engine/catalog/resource-table'
-import type { DirectoryState } from './topology.ts'
+import { afterWrite, SchedulerError } from '#engine/kernel/errors'
+import type { GroupHandle, ProposalOutcome } from '#raft/host'
+import type { Known } from './feature-levels.ts'
 import {
   type Directory,
-  type DirectoryCommand,
-  type DirectoryOutcome,
-  encodeDirectoryCommand,
+  encodeMetadataCommand,
+  type MetadataCommand,
+  type MetadataOutcome,
 } from './metadata-machine.ts'
-import type { Known } from './feature-levels.ts'
+import type { Topology } from './topology.ts'
 
 /** Between two tries while the directory has no leader. */
 const retryDelayMs = 50
 
 const packr = new Packr({ useRecords: false })
 
-export interface DirectoryDoorOptions {
+export interface MetadataClientOptions {
   readonly directory: Directory
   readonly handle: GroupHandle
   readonly clock: Clock
-  /** Throws if a node does not know such a command (B13). */
+  /** Throws if a node does not know such a command (TOPOLOGY-13). */
   readonly assertKnown: (type: Known) => void
   /** Asks the node that leads the directory; rejects with a SchedulerError. */
   readonly askLeader: (leader: NodeId, body: Uint8Array, timeoutMs: number) => Promise<Uint8Array>
 }
 
-export class DirectoryDoor implements ResourceDoor {
-  private readonly o: DirectoryDoorOptions
+export class MetadataClient implements ResourceStore {
+  private readonly o: MetadataClientOptions
 
-  constructor(options: DirectoryDoorOptions) {
+  constructor(options: MetadataClientOptions) {
     this.o = options
   }
 
@@ -49,7 +49,7 @@ export class DirectoryDoor implements ResourceDoor {
     return this.o.directory.resources
   }
 
-  get topology(): DirectoryState {
+  get topology(): Topology {
     return this.o.directory.state
   }
 
@@ -83,10 +83,10 @@ export class DirectoryDoor implements ResourceDoor {
   }
 
   /** Committed, and applied at the leader, when it resolves. */
-  async propose(command: DirectoryCommand, timeoutMs: number): Promise<DirectoryOutcome> {
+  async propose(command: MetadataCommand, timeoutMs: number): Promise<MetadataOutcome> {
     const { clock, handle, askLeader } = this.o
     this.o.assertKnown(command.type)
-    const body = encodeDirectoryCommand(command)
+    const body = encodeMetadataCommand(command)
     const deadlineMs = clock.monotonicMs() + timeoutMs
     for (;;) {
       const leftMs = Math.max(1, deadlineMs - clock.monotonicMs())
@@ -94,7 +94,7 @@ export class DirectoryDoor implements ResourceDoor {
         if (handle.isLeader) return await this.proposeHere(body, leftMs)
         const leader = nodeOf(handle.leader)
         if (leader !== 0) {
-          return packr.unpack(await askLeader(leader, body, leftMs)) as DirectoryOutcome
+          return packr.unpack(await askLeader(leader, body, leftMs)) as MetadataOutcome
         }
         throw noLeader()
       } catch (error) {
@@ -111,11 +111,11 @@ export class DirectoryDoor implements ResourceDoor {
     return packr.pack(await this.proposeHere(body, timeoutMs))
   }
 
-  private proposeHere(body: Uint8Array, timeoutMs: number): Promise<DirectoryOutcome> {
+  private proposeHere(body: Uint8Array, timeoutMs: number): Promise<MetadataOutcome> {
     return new Promise((resolve, reject) => {
       const deadlineMs = this.o.clock.monotonicMs() + timeoutMs
       this.o.handle.propose(body, deadlineMs, (outcome) => {
-        if (outcome.type === 'applied') resolve(outcome.result as DirectoryOutcome)
+        if (outcome.type === 'applied') resolve(outcome.result as MetadataOutcome)
         else reject(errorOf(outcome))
       })
     })

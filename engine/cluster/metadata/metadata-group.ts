@@ -17,7 +17,7 @@ import { createRaftNode, type Membership, type RaftConfig, type RestoredState } 
 import type { GroupHandle, Host } from '#raft/host'
 import type { RecoveredGroup } from '#raft/host/ports'
 import type { StateStore } from '#storage'
-import type { LeadersWord } from '../group-status.ts'
+import type { ReportedGroupStatus } from '../group-status.ts'
 import { restoreGroup } from '../membership/restore-group.ts'
 import type { Router } from '../router.ts'
 import { NodeWatch } from './failure-detector.ts'
@@ -28,13 +28,13 @@ import {
   knowShardNews,
   nodesMeeting,
 } from './feature-levels.ts'
-import { NoteWriter } from './journal-writer.ts'
-import { directoryEvent } from './journal.ts'
-import { DirectoryDoor, type DirectoryDoorOptions } from './metadata-client.ts'
-import { Directory, encodeDirectoryCommand } from './metadata-machine.ts'
+import { JournalWriter } from './journal-writer.ts'
+import { metadataEvent } from './journal.ts'
+import { MetadataClient, type MetadataClientOptions } from './metadata-client.ts'
+import { Directory, encodeMetadataCommand } from './metadata-machine.ts'
 import { placeShards } from './placement.ts'
 import { isFitIn, type Replacement, Replacer } from './replacer.ts'
-import { directoryGroup, type DirectoryState } from './topology.ts'
+import { metadataGroupId, type Topology } from './topology.ts'
 
 /** The first leader asks this often that its configuration is written down. */
 const bootstrapEveryMs = 1_000
@@ -45,7 +45,7 @@ const bootstrapTimeoutMs = 5_000
  */
 const catchUpMaxMs = 3_000
 
-export interface DirectoryPartOptions {
+export interface MetadataGroupOptions {
   readonly cluster: NodeConfig['cluster']
   /** Networks that files of calendars may be in although they are private, as CIDR. */
   readonly allowNetworks: readonly string[]
@@ -57,28 +57,28 @@ export interface DirectoryPartOptions {
   readonly bootstrap: Membership
   /** What the log holds of it. */
   readonly recovered: RecoveredGroup | undefined
-  readonly askLeader: DirectoryDoorOptions['askLeader']
-  readonly steps: (door: DirectoryDoor) => OperationSteps
+  readonly askLeader: MetadataClientOptions['askLeader']
+  readonly steps: (door: MetadataClient) => OperationSteps
   readonly self: NodeId
   readonly router: Router
   readonly isAlive: (node: number) => boolean
   readonly clockOffsetMs: (node: number) => number | undefined
-  readonly leadersWord: (nodes: readonly number[]) => Promise<LeadersWord>
+  readonly reportedGroupStatus: (nodes: readonly number[]) => Promise<ReportedGroupStatus>
   /** Which commands a node said that it knows; undefined: it was not heard. */
   readonly levelOf: (node: number) => number | undefined
-  readonly onChange: (state: DirectoryState) => void
+  readonly onChange: (state: Topology) => void
   readonly onResources: () => void
   readonly onFatal: (error: unknown) => void
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
-export class DirectoryPart {
+export class MetadataGroup {
   readonly directory: Directory
   readonly handle: GroupHandle
-  readonly door: DirectoryDoor
+  readonly door: MetadataClient
   /** For who has something to tell of the cluster, or of who did what. */
-  readonly notes: NoteWriter
-  private readonly o: DirectoryPartOptions
+  readonly notes: JournalWriter
+  private readonly o: MetadataGroupOptions
   private readonly operations: OperationRunner
   private readonly trimmer: Trimmer
   private readonly queueWatch: QueueWatch
@@ -87,7 +87,7 @@ export class DirectoryPart {
   private readonly nodeWatch: NodeWatch
   private readonly replacer: Replacer
   private bootstrapAskedMs = 0
-  /** As of the last `maintain`: each entry of each shard asks (B17). */
+  /** As of the last `maintain`: each entry of each shard asks (TOPOLOGY-17). */
   hasShardNews = false
   /** It has all that was acknowledged before this process began, as far as anybody could say. */
   isCurrent = false
@@ -96,7 +96,7 @@ export class DirectoryPart {
   private catchUpUntilMs: number | undefined
 
   /** Throws DataLossError when the replica is not what it was. */
-  static async start(options: DirectoryPartOptions): Promise<DirectoryPart> {
+  static async start(options: MetadataGroupOptions): Promise<MetadataGroup> {
     const { store, host, bootstrap, recovered, onChange, onResources, onFatal } = options
     const directory = await Directory.open({
       ...{ store, bootstrap, onChange, onResources, onFatal },
@@ -104,28 +104,28 @@ export class DirectoryPart {
       wallMs: () => options.clock.wallMs(),
     })
     const restored = await restoreGroup({
-      group: directoryGroup,
+      group: metadataGroupId,
       recovered,
       durable: directory.durable,
       bootstrap,
       write: (writes) => host.write(writes),
       store,
     })
-    return new DirectoryPart(options, directory, restored)
+    return new MetadataGroup(options, directory, restored)
   }
 
-  private constructor(options: DirectoryPartOptions, directory: Directory, state: RestoredState) {
+  private constructor(options: MetadataGroupOptions, directory: Directory, state: RestoredState) {
     const { host, raftConfig, bootstrap, clock, askLeader, steps, warn } = options
     this.o = options
     this.directory = directory
     this.handle = host.addGroup({
-      id: directoryGroup,
+      id: metadataGroupId,
       core: createRaftNode(raftConfig, state),
       machine: directory,
       onLeadership: () => {},
     })
     directory.bind(this.handle)
-    this.door = new DirectoryDoor({
+    this.door = new MetadataClient({
       ...{ directory, handle: this.handle, clock, askLeader },
       assertKnown: (type) => this.assertKnown(type),
     })
@@ -133,7 +133,7 @@ export class DirectoryPart {
     const { door } = this
     const shardCount = (): number => directory.state.shards
     this.operations = new OperationRunner({ door, clock, steps: steps(door), leads, warn })
-    this.notes = new NoteWriter({ door, clock, warn })
+    this.notes = new JournalWriter({ door, clock, warn })
     this.trimmer = new Trimmer({
       ...{ door, clock, leads, warn, router: options.router, view: new ResourceView(door) },
       shardCount,
@@ -162,7 +162,7 @@ export class DirectoryPart {
       ...{ clock, leads, state: () => directory.state, isAlive: options.isAlive },
       afterMs: options.cluster.replaceAfterMs,
       isFit: (node) => isFitIn(directory.state, options.isAlive)(node),
-      word: options.leadersWord,
+      word: options.reportedGroupStatus,
       propose: (command, timeoutMs) => door.propose(command, timeoutMs),
       tell: (move) => this.tellReplacement(move),
     })
@@ -170,11 +170,11 @@ export class DirectoryPart {
     if (isFirst || this.handle.isOnlyVoter) this.handle.campaign()
   }
 
-  get state(): DirectoryState {
+  get state(): Topology {
     return this.directory.state
   }
 
-  /** Throws NODE_TOO_OLD if a node does not know such a command (B13). */
+  /** Throws NODE_TOO_OLD if a node does not know such a command (TOPOLOGY-13). */
   assertKnown(type: Known): void {
     assertKnown(this.levels, type)
   }
@@ -237,7 +237,7 @@ export class DirectoryPart {
     const nowMs = clock.monotonicMs()
     if (nowMs - this.bootstrapAskedMs < bootstrapEveryMs) return
     this.bootstrapAskedMs = nowMs
-    const state: DirectoryState = {
+    const state: Topology = {
       clusterName: cluster.name,
       shards: cluster.shards,
       replicationFactor: cluster.replicationFactor,
@@ -245,7 +245,7 @@ export class DirectoryPart {
       placement: placeShards(cluster.nodes, cluster.shards, cluster.replicationFactor),
       createdMs: clock.wallMs(),
     }
-    const command = encodeDirectoryCommand({ type: 'Bootstrap', state })
+    const command = encodeMetadataCommand({ type: 'Bootstrap', state })
     this.handle.propose(command, nowMs + bootstrapTimeoutMs, () => {})
   }
 
@@ -253,14 +253,14 @@ export class DirectoryPart {
   tellLeader(shard: GroupId, term: number): void {
     const { self, clock } = this.o
     const message = `node ${self} leads shard ${shard} in term ${term}`
-    this.notes.event(directoryEvent('LEADER_CHANGED', clock.wallMs(), { message, shard }))
+    this.notes.event(metadataEvent('LEADER_CHANGED', clock.wallMs(), { message, shard }))
   }
 
   private tellReplacement({ group, from, to }: Replacement): void {
     const { clock, warn } = this.o
     const message = `node ${from} stays away: node ${to} gets its replica of shard ${group}`
     warn(message, { group, from, to })
-    this.notes.event(directoryEvent('NODE_DOWN', clock.wallMs(), { message, shard: group }))
+    this.notes.event(metadataEvent('NODE_DOWN', clock.wallMs(), { message, shard: group }))
   }
 
   async stopOperations(): Promise<void> {

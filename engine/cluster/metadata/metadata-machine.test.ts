@@ -2,35 +2,35 @@
 // what happened to them.
 // The real directory in a real Raft host of one, over LevelDB.
 
-import { auditKeptDaysDefault } from '#engine/kernel/config'
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { Packr } from 'msgpackr'
 import type { LogIndex } from '#base/brand'
-import { apiCodec, type MessageOutputs } from '#proto'
-import { keys, type StateStore } from '#storage'
-import { loneMembership, type LoneGroup, startLoneGroup, until } from '#engine/testing/solo-group'
-import { temporaryStore } from '#engine/testing/solo-shard'
-import { clusterPauseOf, type PauseInfo, putClusterPause } from '#engine/catalog/cluster-pause'
-import type { ResourceChange } from '#engine/catalog/resource-table'
 import { AuditService } from '#engine/api/audit/audit-service'
 import { EventService } from '#engine/api/events/event-service'
-import { type AuditRecord, auditLimits } from './audit-log.ts'
+import { clusterPauseOf, type PauseInfo, putClusterPause } from '#engine/catalog/cluster-pause'
+import type { ResourceChange } from '#engine/catalog/resource-table'
+import { auditKeptDaysDefault } from '#engine/kernel/config'
+import { type SoloGroup, soloMembership, startSoloGroup, until } from '#engine/testing/solo-group'
+import { temporaryStore } from '#engine/testing/solo-shard'
+import { apiCodec, type MessageOutputs } from '#proto'
+import { keys, type StateStore } from '#storage'
+import type { AuditRecord } from './audit-log.ts'
 import { removedValue } from './audit-secrets.ts'
-import { Directory, type DirectoryCommand, encodeDirectoryCommand } from './metadata-machine.ts'
-import { DirectoryDoor } from './metadata-client.ts'
-import { DirectoryReader } from './metadata-reader.ts'
 import { areEqual, NodeWatch } from './failure-detector.ts'
-import { NoteWriter } from './journal-writer.ts'
-import { directoryGroup } from './topology.ts'
+import { JournalWriter } from './journal-writer.ts'
+import { MetadataClient } from './metadata-client.ts'
+import { Directory, encodeMetadataCommand, type MetadataCommand } from './metadata-machine.ts'
+import { MetadataReader } from './metadata-reader.ts'
+import { metadataGroupId } from './topology.ts'
 
 const call = { timeoutMs: 5_000 }
 const dayMs = 86_400_000
 const packr = new Packr({ useRecords: false })
 
-interface Stand extends LoneGroup {
+interface Stand extends SoloGroup {
   readonly directory: Directory
-  readonly door: DirectoryDoor
+  readonly door: MetadataClient
   readonly store: StateStore
 }
 
@@ -38,7 +38,7 @@ async function open(t: TestContext, before?: Stand): Promise<Stand> {
   const store = before?.store ?? (await temporaryStore(t))
   const directory = await Directory.open({
     store,
-    bootstrap: loneMembership,
+    bootstrap: soloMembership,
     auditKeptDays: 90,
     wallMs: () => group.clock.wallMs(),
     onChange: () => {},
@@ -47,7 +47,7 @@ async function open(t: TestContext, before?: Stand): Promise<Stand> {
   })
   const applied = directory.durable.index as LogIndex
   const restored = before?.log.contents(applied)
-  const group = startLoneGroup(directory, {
+  const group = startSoloGroup(directory, {
     ...(before === undefined ? {} : { clock: before.clock }),
     ...(restored === undefined ? {} : { restored }),
   })
@@ -59,7 +59,7 @@ async function open(t: TestContext, before?: Stand): Promise<Stand> {
   const { handle, clock } = group
   const askLeader = (): never => assert.fail('this node leads')
   const assertKnown = (): void => {}
-  const door = new DirectoryDoor({ directory, handle, clock, assertKnown, askLeader })
+  const door = new MetadataClient({ directory, handle, clock, assertKnown, askLeader })
   return { ...group, directory, door, store }
 }
 
@@ -67,7 +67,7 @@ function put(
   queueId: string,
   state: string,
   expected: ResourceChange['expected'],
-): DirectoryCommand {
+): MetadataCommand {
   const pause = { reason: 'full', pausedBy: '', pauseTime: null, until: null }
   const queue = { namespace: 'default', queueId, state, pause }
   const value = apiCodec('Queue').encode(queue as never)
@@ -86,7 +86,7 @@ test('what happens to queues and nodes is told, and taken up again behind a rest
   const codec = apiCodec('ListEventsRequest')
   const list = async (request: object): Promise<readonly string[]> => {
     const { clock, directory, door } = stand
-    const reader = new DirectoryReader(() => ({ directory, door }), clock)
+    const reader = new MetadataReader(() => ({ directory, door }), clock)
     const service = new EventService({
       ...{ router: undefined as never, clock, shardCount: () => 0 },
       directory: reader,
@@ -149,13 +149,13 @@ test('what happens to queues and nodes is told, and taken up again behind a rest
   assert.deepEqual(await list({ namespace: '-' }), ofAll)
 })
 
-test('AU1: who did what is listed by pages, through restarts, as long as it is kept', async (t) => {
+test('AUDIT-1: who did what is listed by pages, through restarts, as long as it is kept', async (t) => {
   let stand = await open(t)
   const { clock } = stand
   const codec = apiCodec('ListAuditEventsRequest')
   const list = async (request: object): Promise<readonly string[]> => {
     const { directory, door } = stand
-    const service = new AuditService(new DirectoryReader(() => ({ directory, door }), clock))
+    const service = new AuditService(new MetadataReader(() => ({ directory, door }), clock))
     const found: string[] = []
     let pageToken = ''
     do {
@@ -167,7 +167,7 @@ test('AU1: who did what is listed by pages, through restarts, as long as it is k
     return found
   }
   const warn = (message: string): void => assert.fail(message)
-  const notes = new NoteWriter({ door: stand.door, clock, warn })
+  const notes = new JournalWriter({ door: stand.door, clock, warn })
   const startMs = clock.wallMs()
   for (const id of ['a', 'b', 'c']) notes.audit(audit(id, startMs))
   await notes.stop()
@@ -193,7 +193,7 @@ test('AU1: who did what is listed by pages, through restarts, as long as it is k
   assert.deepEqual(await list({}), ['e', 'd'])
 })
 
-test('AU2: values of credentials that older versions wrote down are taken out', async (t) => {
+test('AUDIT-2: values of credentials that older versions wrote down are taken out', async (t) => {
   let stand = await open(t)
   const { clock, store } = stand
   const method = 'sched.v1.SecretService/CreateCredential'
@@ -204,7 +204,7 @@ test('AU2: values of credentials that older versions wrote down are taken out', 
   await stand.directory.flush()
   const rows = async () => {
     const found: { key: Uint8Array; value: Uint8Array }[] = []
-    for await (const page of store.scan(keys.auditRange(directoryGroup))) found.push(...page)
+    for await (const page of store.scan(keys.auditRange(metadataGroupId))) found.push(...page)
     return found
   }
   const changes = async (): Promise<string[]> => {
@@ -219,7 +219,7 @@ test('AU2: values of credentials that older versions wrote down are taken out', 
   const [row] = await rows()
   const batch = store.batch()
   batch.put(row?.key ?? assert.fail(), packr.pack(old))
-  const metaKey = keys.metaKey(directoryGroup)
+  const metaKey = keys.metaKey(metadataGroupId)
   const stored = packr.unpack(store.get(metaKey) ?? assert.fail()) as { audits: object }
   batch.put(metaKey, packr.pack({ ...stored, audits: { count: 2, bytes: 500 } }))
   await store.write(batch)
@@ -235,7 +235,7 @@ test('AU2: values of credentials that older versions wrote down are taken out', 
   assert.deepEqual(await changes(), expected)
 })
 
-test('B13: what a node knows is remembered while it is not heard', async (t) => {
+test('TOPOLOGY-13: what a node knows is remembered while it is not heard', async (t) => {
   const { directory, door, clock } = await open(t)
   let nodes = [1, 2]
   const heard = new Map([
@@ -277,5 +277,5 @@ test('an entry is what every version reads: a note without signs leaves them', a
   await door.propose({ type: 'Note', events: [], audits: [], signs }, 1_000)
   await door.propose({ type: 'Note', events: [], audits: [] }, 1_000)
   assert.deepEqual(directory.signs, signs)
-  assert.ok(encodeDirectoryCommand({ type: 'Note', events: [], audits: [] }).length > 0)
+  assert.ok(encodeMetadataCommand({ type: 'Note', events: [], audits: [] }).length > 0)
 })

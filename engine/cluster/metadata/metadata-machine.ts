@@ -6,9 +6,7 @@
 
 import { Packr } from 'msgpackr'
 import type { LogIndex, Term } from '#base/brand'
-import type { Entry, Membership, SnapshotMeta } from '#raft/core'
-import type { GroupHandle } from '#raft/host'
-import type { SnapshotAnswer, SnapshotCut, SnapshotStream, StateMachine } from '#raft/host/ports'
+import { withoutBackups } from '#engine/catalog/operation-record'
 import {
   type ChangeResources,
   noResources,
@@ -16,29 +14,31 @@ import {
   ResourceTable,
   type StoredResources,
 } from '#engine/catalog/resource-table'
-import { keys, stagedChunks, type StateStore } from '#storage'
-import { withoutBackups } from '#engine/catalog/operation-record'
 import { EventLog } from '#engine/shard/event-log'
 import { asMembership } from '#engine/shard/replica'
 import { installStream, snapshotOf, stageStream } from '#engine/shard/shard-snapshot'
+import type { Entry, Membership, SnapshotMeta } from '#raft/core'
+import type { GroupHandle } from '#raft/host'
+import type { SnapshotAnswer, SnapshotCut, SnapshotStream, StateMachine } from '#raft/host/ports'
+import { keys, stagedChunks, type StateStore } from '#storage'
 import { AuditLog, type AuditTotals } from './audit-log.ts'
 import { type NodeSigns, noSigns, type Note, resourceEvents } from './journal.ts'
 import {
   type AdmissionOutcome,
   applyTopology,
-  directoryGroup,
-  type DirectoryState,
   emptyTopology,
+  metadataGroupId,
+  type Topology,
   type TopologyCommand,
 } from './topology.ts'
 
-export type DirectoryCommand =
+export type MetadataCommand =
   | TopologyCommand
   /** Namespaces, queues and the like change (resources/). */
   | { readonly type: 'ChangeResources'; readonly set: ChangeResources }
   | Note
 
-export type DirectoryOutcome = 'done' | 'refused' | AdmissionOutcome | ResourceOutcome
+export type MetadataOutcome = 'done' | 'refused' | AdmissionOutcome | ResourceOutcome
 
 const packr = new Packr({ useRecords: false })
 
@@ -46,7 +46,7 @@ interface Stored {
   readonly index: number
   readonly term: number
   readonly membership: Membership
-  readonly state: DirectoryState
+  readonly state: Topology
   /** Absent in what older versions wrote. */
   readonly resources?: StoredResources
   /** Absent in what older versions wrote, as the next one is. */
@@ -60,7 +60,7 @@ interface Stored {
  */
 export function restoredDirectory(
   bytes: Uint8Array,
-  { meta, state }: { readonly meta: SnapshotMeta; readonly state: DirectoryState },
+  { meta, state }: { readonly meta: SnapshotMeta; readonly state: Topology },
 ): Uint8Array {
   const { resources } = packr.unpack(bytes) as Stored
   const { index, term, membership } = meta
@@ -74,12 +74,12 @@ export function movedDirectory(bytes: Uint8Array, meta: SnapshotMeta): Uint8Arra
 }
 
 /** Nodes and placement as they are on this disk; undefined: there is no directory on it. */
-export function storedTopology(store: Pick<StateStore, 'get'>): DirectoryState | undefined {
-  const bytes = store.get(keys.metaKey(directoryGroup))
+export function storedTopology(store: Pick<StateStore, 'get'>): Topology | undefined {
+  const bytes = store.get(keys.metaKey(metadataGroupId))
   return bytes === undefined ? undefined : (packr.unpack(bytes) as Stored).state
 }
 
-export function encodeDirectoryCommand(command: DirectoryCommand): Uint8Array {
+export function encodeMetadataCommand(command: MetadataCommand): Uint8Array {
   return packr.pack(command)
 }
 
@@ -88,7 +88,7 @@ export interface DirectoryOptions {
   readonly bootstrap: Membership
   readonly auditKeptDays: number
   readonly wallMs: () => number
-  readonly onChange: (state: DirectoryState) => void
+  readonly onChange: (state: Topology) => void
   /** Namespaces, queues and the like are others now. */
   readonly onResources: () => void
   readonly onFatal: (error: unknown) => void
@@ -127,18 +127,18 @@ export class Directory implements StateMachine {
 
   private async openLogs(): Promise<void> {
     const { store, current, o } = this
-    this.eventLog = await EventLog.open(store, directoryGroup, current.index)
+    this.eventLog = await EventLog.open(store, metadataGroupId, current.index)
     const { audits: totals } = current
     const keptDays = o.auditKeptDays
-    this.auditLog = new AuditLog({ store, group: directoryGroup, totals, keptDays })
+    this.auditLog = new AuditLog({ store, group: metadataGroupId, totals, keptDays })
   }
 
   private load(): Stored | undefined {
-    const bytes = this.store.get(keys.metaKey(directoryGroup))
+    const bytes = this.store.get(keys.metaKey(metadataGroupId))
     return bytes === undefined ? undefined : (packr.unpack(bytes) as Stored)
   }
 
-  get state(): DirectoryState {
+  get state(): Topology {
     return this.current.state
   }
 
@@ -186,7 +186,7 @@ export class Directory implements StateMachine {
     const { generation } = this.table
     for (const entry of entries) {
       const command =
-        entry.kind === 'command' ? (packr.unpack(entry.payload) as DirectoryCommand) : undefined
+        entry.kind === 'command' ? (packr.unpack(entry.payload) as MetadataCommand) : undefined
       results.push(this.applyCommand(command, entry.index))
       this.current = { ...this.current, index: entry.index, term: entry.term }
     }
@@ -195,7 +195,7 @@ export class Directory implements StateMachine {
     return entries.length
   }
 
-  private applyCommand(command: DirectoryCommand | undefined, index: number): DirectoryOutcome {
+  private applyCommand(command: MetadataCommand | undefined, index: number): MetadataOutcome {
     if (command === undefined) return 'done'
     if (command.type === 'ChangeResources') return this.changeResources(command.set, index)
     if (command.type === 'Note') {
@@ -251,7 +251,7 @@ export class Directory implements StateMachine {
     this.eventLog.flushInto(batch, this.current.index)
     const resources = this.table.stored()
     const stored: Stored = { ...this.current, membership, resources, audits }
-    batch.put(keys.metaKey(directoryGroup), packr.pack(stored))
+    batch.put(keys.metaKey(metadataGroupId), packr.pack(stored))
     await this.store.write(batch)
     this.durableIndex = stored.index
     this.auditLog.flushed()
@@ -271,22 +271,22 @@ export class Directory implements StateMachine {
         term: stored.term as Term,
         membership: asMembership(stored.membership),
       }
-      cut = snapshotOf({ store, group: directoryGroup, meta })
+      cut = snapshotOf({ store, group: metadataGroupId, meta })
     })
     return cut
   }
 
   stageSnapshot(stream: SnapshotStream): Promise<SnapshotAnswer> {
-    return stageStream(this.store, directoryGroup, stream)
+    return stageStream(this.store, metadataGroupId, stream)
   }
 
   stagedChunks(name: string): number {
-    return stagedChunks(this.store, directoryGroup, name)
+    return stagedChunks(this.store, metadataGroupId, name)
   }
 
   async installSnapshot(meta: SnapshotMeta): Promise<void> {
     while (this.flushing !== undefined) await this.flushing
-    await installStream(this.store, directoryGroup, meta)
+    await installStream(this.store, metadataGroupId, meta)
     this.current = this.load() ?? this.current
     this.table = new ResourceTable(this.current.resources ?? noResources)
     this.durableIndex = this.current.index

@@ -5,13 +5,13 @@ import type { Clock } from '#base/clock'
 import type { EventsAnswer } from '#engine/scheduler/local-shard'
 import { type EventsRequest, readEvents } from '#engine/shard/read-events'
 import type { AuditLog } from './audit-log.ts'
-import type { DirectoryPart } from './metadata-group.ts'
+import type { MetadataGroup } from './metadata-group.ts'
 
-export class DirectoryReader {
-  private readonly part: () => Pick<DirectoryPart, 'directory' | 'door'>
+export class MetadataReader {
+  private readonly part: () => Pick<MetadataGroup, 'directory' | 'door'>
   private readonly clock: Clock
 
-  constructor(part: () => Pick<DirectoryPart, 'directory' | 'door'>, clock: Clock) {
+  constructor(part: () => Pick<MetadataGroup, 'directory' | 'door'>, clock: Clock) {
     this.part = part
     this.clock = clock
   }

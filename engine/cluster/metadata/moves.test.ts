@@ -8,16 +8,16 @@ import { invitationOf, isLeaving, type MoveCommand } from './moves.ts'
 import {
   type AdmissionCommand,
   applyTopology,
-  type DirectoryState,
   emptyTopology,
   foundersOf,
+  type Topology,
   type TopologyChange,
   wantedIn,
 } from './topology.ts'
 
 const addressesOf = (id: number) => ({ client: `c:${id}`, peer: `p:${id}`, admin: `a:${id}` })
 const nodeOf = (id: number) => ({ id, zone: `z${id}`, ...addressesOf(id) })
-const start: DirectoryState = {
+const start: Topology = {
   ...emptyTopology,
   clusterName: 'test',
   shards: 1,
@@ -88,7 +88,7 @@ test('an added node is in no group before it shows what it was given, in time', 
   assert.deepEqual(wantedIn(them.state, 0 as GroupId).learners, [member(4, 1)])
 })
 
-test('ids and addresses are given once, also when their node is gone (B11)', () => {
+test('ids and addresses are given once, also when their node is gone (TOPOLOGY-11)', () => {
   const them = directory()
   assert.equal(them.apply(add(3)), 'refused')
   const twin = { ...add(4), node: { ...nodeOf(4), peer: 'p:1' } } as MoveCommand
@@ -99,7 +99,7 @@ test('ids and addresses are given once, also when their node is gone (B11)', () 
   assert.equal(them.apply(add(4)), 'refused')
 })
 
-test('a replica that goes is kept until its group has told that it is no member (B9)', () => {
+test('a replica that goes is kept until its group has told that it is no member (TOPOLOGY-9)', () => {
   const them = grown()
   assert.equal(them.place([1, 2, 4]), 'done')
   assert.deepEqual(them.voters(1), [1, 2, member(4, 1)], 'a new member did not begin the group')
@@ -112,7 +112,7 @@ test('a replica that goes is kept until its group has told that it is no member 
   assert.equal(them.place([1, 2, 3]), 'done')
 })
 
-test('who comes back to a group comes as another member (B10)', () => {
+test('who comes back to a group comes as another member (TOPOLOGY-10)', () => {
   const them = grown()
   for (const number of [1, 2]) {
     them.place([1, 2, 4])
@@ -153,7 +153,7 @@ test('a node leaves the shards, then the directory, then the cluster', () => {
   )
 })
 
-test('with whom a group began is remembered at its first change, and never changed (B14)', () => {
+test('with whom a group began is remembered at its first change, and never changed (TOPOLOGY-14)', () => {
   const them = directory({ ...start, nodes: [1, 2, 3, 4].map(nodeOf) })
   assert.deepEqual(foundersOf(them.state, 1), [1, 2, 3])
   assert.equal(them.place([1, 2]), 'done')

@@ -1,22 +1,17 @@
 // Nodes that come and go, and replicas that move: the changes of the directory that re-shape a
 // running cluster.
 // Owns: their rules.  Does not: choose where a replica goes (rebalance.ts), or move anything: the
-// leaders of the groups follow what is written here (engine/cluster/membership/membership-driver.ts).
-//   B9. A replica that is not wanted any more is kept by its node until the leader of its group has
-//       said that it is no member: until then it may be needed for a majority.
-//   B10. Who comes to a group that is there comes under a number that it never had there (B3), and
-//       that is not 0: that stands for those that the group began with.
-//   B11. The id of a node that was removed is never given to another one.
-//   B14. Who begins a group late begins it with the members that the others began with, whatever
-//       has moved since: with fewer it could take itself for a majority.
+// leaders of the groups follow what is written here
+// (engine/cluster/membership/membership-driver.ts).
+//   TOPOLOGY-9. A replica that is not wanted any more is kept by its node until the leader of its
+//       group has said that it is no member: until then it may be needed for a majority.
+//   TOPOLOGY-10. Who comes to a group that is there comes under a number that it never had there
+//       (TOPOLOGY-3), and that is not 0: that stands for those that the group began with.
+//   TOPOLOGY-11. The id of a node that was removed is never given to another one.
+//   TOPOLOGY-14. Who begins a group late begins it with the members that the others began with,
+//       whatever has moved since: with fewer it could take itself for a majority.
 
-import type {
-  DirectoryNode,
-  DirectoryState,
-  Founders,
-  MemberNumber,
-  TopologyChange,
-} from './topology.ts'
+import type { ClusterNode, Founders, MemberNumber, Topology, TopologyChange } from './topology.ts'
 
 /** A node that was added and has not come yet. */
 export interface Invitation {
@@ -36,7 +31,7 @@ export interface LeavingReplica {
 
 export type MoveCommand =
   /** Said twice before the node has come: the newer invitation counts. */
-  | { readonly type: 'AddNode'; readonly node: DirectoryNode; readonly invitation: Invitation }
+  | { readonly type: 'AddNode'; readonly node: ClusterNode; readonly invitation: Invitation }
   /** It holds no shard any more, and leaves the directory as well. */
   | { readonly type: 'DismissNode'; readonly node: number }
   /** It has left every group: from now on it is unknown. */
@@ -49,14 +44,14 @@ export type MoveCommand =
       /** The first is the preferred leader. */
       readonly nodes: readonly number[]
     }
-  /** B9. Told by the leader of the group. */
+  /** TOPOLOGY-9. Told by the leader of the group. */
   | { readonly type: 'ReplicaLeft'; readonly group: number; readonly node: number }
   /** Told by its node: nothing of it runs there any more, and another one may come. */
   | { readonly type: 'ReplicaGone'; readonly group: number; readonly node: number }
   /** How many replicas each shard should have: a rebalancing brings it there. */
   | { readonly type: 'SetReplicationFactor'; readonly factor: number }
 
-export function applyMove(state: DirectoryState, command: MoveCommand): TopologyChange {
+export function applyMove(state: Topology, command: MoveCommand): TopologyChange {
   switch (command.type) {
     case 'AddNode':
       return addNode(state, command.node, command.invitation)
@@ -78,7 +73,7 @@ export function applyMove(state: DirectoryState, command: MoveCommand): Topology
   }
 }
 
-function replicaLeft(state: DirectoryState, place: Place): TopologyChange {
+function replicaLeft(state: Topology, place: Place): TopologyChange {
   // Told twice, or by a leader whose directory is old.
   if (!isLeaving(state, place)) return { state, outcome: 'done' }
   const others = (state.leaving ?? []).filter((each) => !isSame(each, place))
@@ -91,13 +86,9 @@ function replicaLeft(state: DirectoryState, place: Place): TopologyChange {
   return { state: { ...state, leaving: others, dismissed }, outcome: 'done' }
 }
 
-const refused = (state: DirectoryState): TopologyChange => ({ state, outcome: 'refused' })
+const refused = (state: Topology): TopologyChange => ({ state, outcome: 'refused' })
 
-function addNode(
-  state: DirectoryState,
-  node: DirectoryNode,
-  invitation: Invitation,
-): TopologyChange {
+function addNode(state: Topology, node: ClusterNode, invitation: Invitation): TopologyChange {
   const isInvited = invitationOf(state, node.id) !== undefined
   const others = state.nodes.filter(({ id }) => id !== node.id || !isInvited)
   const isTaken = others.some((other) => other.id === node.id || sharesAddress(other, node))
@@ -108,12 +99,12 @@ function addNode(
   return { state: { ...state, nodes, invitations }, outcome: 'done' }
 }
 
-export function sharesAddress(one: DirectoryNode, other: DirectoryNode): boolean {
+export function sharesAddress(one: ClusterNode, other: ClusterNode): boolean {
   const taken = [one.client, one.peer, one.admin]
   return [other.client, other.peer, other.admin].some((address) => taken.includes(address))
 }
 
-function dismissNode(state: DirectoryState, node: number): TopologyChange {
+function dismissNode(state: Topology, node: number): TopologyChange {
   const place = { group: 0, node }
   if (!state.nodes.some(({ id }) => id === node)) return refused(state)
   if (isLeaving(state, place)) return { state, outcome: 'done' }
@@ -123,7 +114,7 @@ function dismissNode(state: DirectoryState, node: number): TopologyChange {
   return { state: { ...state, leaving: [...(state.leaving ?? []), place] }, outcome: 'done' }
 }
 
-function holdsShard(state: DirectoryState, node: number): boolean {
+function holdsShard(state: Topology, node: number): boolean {
   const isThere = (each: LeavingReplica): boolean =>
     each.node === node && each.group !== 0 && each.hasLeft !== true
   return (
@@ -131,13 +122,13 @@ function holdsShard(state: DirectoryState, node: number): boolean {
   )
 }
 
-function removeNode(state: DirectoryState, node: number): TopologyChange {
+function removeNode(state: Topology, node: number): TopologyChange {
   if (!state.nodes.some(({ id }) => id === node)) return { state, outcome: 'done' }
   const hasLeft =
     state.dismissed?.includes(node) === true || invitationOf(state, node) !== undefined
   if (!hasLeft || holdsShard(state, node)) return refused(state)
   const isOther = (each: { readonly node: number }): boolean => each.node !== node
-  const next: DirectoryState = {
+  const next: Topology = {
     ...state,
     nodes: state.nodes.filter(({ id }) => id !== node),
     formerNodes: [...(state.formerNodes ?? []), node].sort((a, b) => a - b),
@@ -152,7 +143,7 @@ function removeNode(state: DirectoryState, node: number): TopologyChange {
 }
 
 function placeShard(
-  state: DirectoryState,
+  state: Topology,
   command: MoveCommand & { readonly type: 'PlaceShard' },
 ): TopologyChange {
   const { group, before, nodes } = command
@@ -161,13 +152,13 @@ function placeShard(
   const isKnown = (node: number): boolean =>
     state.nodes.some(({ id }) => id === node) &&
     invitationOf(state, node) === undefined &&
-    !hasLeftDirectory(state, node)
+    !hasLeftMetadataGroup(state, node)
   if (nodes.length === 0 || new Set(nodes).size < nodes.length || !nodes.every(isKnown)) {
     return refused(state)
   }
   const added = nodes.filter((node) => !current.includes(node))
   const left = current.filter((node) => !nodes.includes(node))
-  // Whoever is still leaving has to be gone before it can come again (B10).
+  // Whoever is still leaving has to be gone before it can come again (TOPOLOGY-10).
   if (added.some((node) => hasTraceOf(state, { group, node }))) return refused(state)
   const placement = state.placement.map((each, at) => (at === group - 1 ? nodes : each))
   const leaving = [...(state.leaving ?? []), ...left.map((node) => ({ group, node }))]
@@ -176,13 +167,13 @@ function placeShard(
   return { state: { ...state, placement, leaving, members, founders }, outcome: 'done' }
 }
 
-/** B14. The first change of a group finds the members that it began with. */
+/** TOPOLOGY-14. The first change of a group finds the members that it began with. */
 function withFounders(known: readonly Founders[], first: Founders): readonly Founders[] {
   if (known.some(({ group }) => group === first.group)) return known
   return [...known, first].sort((a, b) => a.group - b.group)
 }
 
-/** B10. Who leaves is remembered with its number, who comes gets the next one. */
+/** TOPOLOGY-10. Who leaves is remembered with its number, who comes gets the next one. */
 function numbered(
   members: readonly MemberNumber[],
   change: { readonly group: number; readonly added: number[]; readonly left: number[] },
@@ -198,12 +189,12 @@ function numbered(
   return next.sort((a, b) => a.group - b.group || a.node - b.node)
 }
 
-export function invitationOf(state: DirectoryState, node: number): Invitation | undefined {
+export function invitationOf(state: Topology, node: number): Invitation | undefined {
   return state.invitations?.find((each) => each.node === node)
 }
 
 /** It is no member of the directory any more, or soon will be none. */
-export function hasLeftDirectory(state: DirectoryState, node: number): boolean {
+export function hasLeftMetadataGroup(state: Topology, node: number): boolean {
   return isLeaving(state, { group: 0, node }) || state.dismissed?.includes(node) === true
 }
 
@@ -212,13 +203,13 @@ interface Place {
   readonly node: number
 }
 
-/** It is to go, and may still be needed for a majority (B9). */
-export function isLeaving(state: DirectoryState, place: Place): boolean {
+/** It is to go, and may still be needed for a majority (TOPOLOGY-9). */
+export function isLeaving(state: Topology, place: Place): boolean {
   return state.leaving?.some((each) => each.hasLeft !== true && isSame(each, place)) === true
 }
 
 /** Its node may still run it, or have it on its disk. */
-export function hasTraceOf(state: DirectoryState, place: Place): boolean {
+export function hasTraceOf(state: Topology, place: Place): boolean {
   return state.leaving?.some((each) => isSame(each, place)) === true
 }
 

@@ -1,9 +1,10 @@
 // Where the replicas of each shard live. Pure: the same nodes give the same placement.
 // Owns: the first placement, and what a good place is.  Does not: move replicas later
 // (rebalance.ts).
-//   B1. Replicas of a shard are on different nodes, and in different zones as long as there are
+//   TOPOLOGY-1. Replicas of a shard are on different nodes, and in different zones as long as there
+//       are
 //     enough.
-//   B2. Shards, and the first places (the preferred leaders), are spread evenly.
+//   TOPOLOGY-2. Shards, and the first places (the preferred leaders), are spread evenly.
 
 import { assert } from '#base/assert'
 import { compareText } from '#base/order'

@@ -6,14 +6,11 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { placeShards } from './placement.ts'
 import { moved, nextCorrection, nextMove, nextPreference, replacementFor } from './rebalance.ts'
-import { type DirectoryState, emptyTopology } from './topology.ts'
+import { emptyTopology, type Topology } from './topology.ts'
 
 const everybody = (): boolean => true
 
-function clusterOf(
-  zones: readonly number[],
-  placement: readonly (readonly number[])[],
-): DirectoryState {
+function clusterOf(zones: readonly number[], placement: readonly (readonly number[])[]): Topology {
   const nodes = zones.map((zone, i) => {
     return { id: i + 1, zone: `z${zone}`, client: '', peer: '', admin: '' }
   })
@@ -21,19 +18,15 @@ function clusterOf(
   return { ...emptyTopology, nodes, placement, shards: placement.length, replicationFactor }
 }
 
-const zonesOf = (state: DirectoryState, nodes: readonly number[]): number =>
+const zonesOf = (state: Topology, nodes: readonly number[]): number =>
   new Set(nodes.map((id) => state.nodes[id - 1]?.zone)).size
 
-const placed = (
-  state: DirectoryState,
-  group: number,
-  nodes: readonly number[],
-): DirectoryState => ({
+const placed = (state: Topology, group: number, nodes: readonly number[]): Topology => ({
   ...state,
   placement: state.placement.map((each, at) => (at === group - 1 ? nodes : each)),
 })
 
-test('moves end, and leave every shard in as many zones as there are (B12)', () => {
+test('moves end, and leave every shard in as many zones as there are (TOPOLOGY-12)', () => {
   const clusters = fc.record({
     zones: fc.array(fc.integer({ min: 0, max: 3 }), { minLength: 3, maxLength: 9 }),
     // The cluster began on the first nodes; the others came later.
@@ -69,7 +62,7 @@ test('moves end, and leave every shard in as many zones as there are (B12)', () 
   )
 })
 
-test('each shard gets as many replicas as it should have, well spread (B12)', () => {
+test('each shard gets as many replicas as it should have, well spread (TOPOLOGY-12)', () => {
   const factor = fc.constantFrom(1, 3, 5)
   const clusters = fc.record({
     zones: fc.array(fc.integer({ min: 0, max: 5 }), { minLength: 5, maxLength: 9 }),
@@ -80,7 +73,7 @@ test('each shard gets as many replicas as it should have, well spread (B12)', ()
   fc.assert(
     fc.property(clusters, ({ zones, shards, before, after }) => {
       const placement = placeShards(clusterOf(zones, []).nodes, shards, before)
-      let state: DirectoryState = clusterOf(zones, placement)
+      let state: Topology = clusterOf(zones, placement)
       state = { ...state, replicationFactor: after }
       for (let count = 0; ; count += 1) {
         const move = nextCorrection(state, everybody)
@@ -113,10 +106,7 @@ test('who does not answer goes first when a shard has too many replicas, its lea
 })
 
 test('a fourth node in a zone of its own gets its share', () => {
-  let state: DirectoryState = clusterOf(
-    [0, 1, 2, 3],
-    placeShards(clusterOf([0, 1, 2], []).nodes, 16, 3),
-  )
+  let state: Topology = clusterOf([0, 1, 2, 3], placeShards(clusterOf([0, 1, 2], []).nodes, 16, 3))
   for (let move = nextMove(state, everybody); move !== undefined; ) {
     state = placed(state, move.group, moved(state, move))
     move = nextMove(state, everybody)

@@ -1,13 +1,13 @@
 // Which replica moves next, and where to, so that a cluster that has changed is as well placed as a
 // new one. Pure: the same directory gives the same move.
 // Owns: the order of the moves.  Does not: make them (api/cluster/move-steps.ts).
-//   B12. Each move brings a shard to as many replicas as it should have, or spreads it over more
-//       zones or machines, or takes from a node that holds at least two replicas more than the one
-//       that gets it, and spreads no shard less: so moves come to an end.
+//   TOPOLOGY-12. Each move brings a shard to as many replicas as it should have, or spreads it over
+//       more zones or machines, or takes from a node that holds at least two replicas more than the
+//       one that gets it, and spreads no shard less: so moves come to an end.
 
 import { hasTraceOf } from './moves.ts'
 import { bestPlace, hostOf, type PlacedNode } from './placement.ts'
-import type { DirectoryState } from './topology.ts'
+import type { Topology } from './topology.ts'
 
 export interface ReplicaMove {
   readonly group: number
@@ -29,7 +29,7 @@ const nothingIsBusy: IsBusy = () => false
 
 /** Where the replica of `group` on the node `from` goes; undefined: no other node can take it. */
 export function replacementFor(
-  state: DirectoryState,
+  state: Topology,
   { group, from }: { readonly group: number; readonly from: number },
   isFit: IsFit,
 ): number | undefined {
@@ -40,7 +40,7 @@ export function replacementFor(
 
 /** Undefined: nothing would be better. */
 export function nextMove(
-  state: DirectoryState,
+  state: Topology,
   isFit: IsFit,
   isBusy: IsBusy = nothingIsBusy,
 ): ReplicaMove | undefined {
@@ -61,7 +61,7 @@ export function nextMove(
  * each has, or no node can take one.
  */
 export function nextCorrection(
-  state: DirectoryState,
+  state: Topology,
   isFit: IsFit,
   isBusy: IsBusy = nothingIsBusy,
 ): ReplicaMove | undefined {
@@ -80,7 +80,7 @@ export function nextCorrection(
 }
 
 /** Where a further replica of the shard goes. */
-function newPlace(state: DirectoryState, group: number, isFit: IsFit): number | undefined {
+function newPlace(state: Topology, group: number, isFit: IsFit): number | undefined {
   const { placed, others } = placeOf(state, group, isFit)
   return bestPlace(others, placed, heldCounts(state))?.id
 }
@@ -89,7 +89,7 @@ function newPlace(state: DirectoryState, group: number, isFit: IsFit): number | 
  * One that serves nobody first; then the one without which the shard is spread the best, and of
  * those the one whose node has the most; the preferred leader last.
  */
-function leastNeeded(state: DirectoryState, group: number, isFit: IsFit): number {
+function leastNeeded(state: Topology, group: number, isFit: IsFit): number {
   const { placed } = placeOf(state, group, isFit)
   const held = heldCounts(state)
   const [leader] = state.placement[group - 1] ?? []
@@ -106,7 +106,7 @@ function leastNeeded(state: DirectoryState, group: number, isFit: IsFit): number
 }
 
 /** The placement after a move: the new node has the place of the old one in the order. */
-export function moved(state: DirectoryState, { group, from, to }: ReplicaMove): readonly number[] {
+export function moved(state: Topology, { group, from, to }: ReplicaMove): readonly number[] {
   const before = state.placement[group - 1] ?? []
   if (from === 0) return [...before, to]
   if (to === 0) return before.filter((node) => node !== from)
@@ -115,7 +115,7 @@ export function moved(state: DirectoryState, { group, from, to }: ReplicaMove): 
 
 /** The shard's placement with another preferred leader, if leaders are spread better by it. */
 export function nextPreference(
-  state: DirectoryState,
+  state: Topology,
   isFit: IsFit,
 ): { readonly group: number; readonly node: number } | undefined {
   const led = new Map(state.nodes.map(({ id }) => [id, 0]))
@@ -133,7 +133,7 @@ export function nextPreference(
   return undefined
 }
 
-function spreading(state: DirectoryState, group: number, isFit: IsFit): ReplicaMove | undefined {
+function spreading(state: Topology, group: number, isFit: IsFit): ReplicaMove | undefined {
   const { placed, others } = placeOf(state, group, isFit)
   const now = spreadOf(placed)
   for (const { id: from } of placed) {
@@ -157,7 +157,7 @@ function spreading(state: DirectoryState, group: number, isFit: IsFit): ReplicaM
 }
 
 function levelling(
-  state: DirectoryState,
+  state: Topology,
   groups: readonly number[],
   isFit: IsFit,
 ): ReplicaMove | undefined {
@@ -185,7 +185,7 @@ function levelling(
 }
 
 function placeOf(
-  state: DirectoryState,
+  state: Topology,
   group: number,
   isFit: IsFit,
 ): { readonly placed: readonly PlacedNode[]; readonly others: readonly PlacedNode[] } {
@@ -198,7 +198,7 @@ function placeOf(
   }
 }
 
-function heldCounts(state: DirectoryState): ReadonlyMap<number, number> {
+function heldCounts(state: Topology): ReadonlyMap<number, number> {
   const held = new Map(state.nodes.map(({ id }) => [id, 0]))
   for (const node of state.placement.flat()) held.set(node, (held.get(node) ?? 0) + 1)
   return held

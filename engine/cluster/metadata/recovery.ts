@@ -1,9 +1,11 @@
-// What the directory writes down when a group went on without its majority (engine/cluster/recovery/).
+// What the directory writes down when a group went on without its majority
+// (engine/cluster/recovery/).
 // Owns: that command.  Does not: decide it, or carry it out.
-//   B16. Who went on alone goes on as another member; so does every node that was given up, and
+//   TOPOLOGY-16. Who went on alone goes on as another member; so does every node that was given up,
+//       and
 //        with other data: what the old majority still says or holds is of members that are no more.
 
-import type { MemberNumber, NodeAdmission, DirectoryState, TopologyChange } from './topology.ts'
+import type { MemberNumber, NodeAdmission, Topology, TopologyChange } from './topology.ts'
 
 /** A node that was given up, and the data directory that stood for it; 0: none was known. */
 export interface GivenUp {
@@ -21,7 +23,7 @@ export interface RecoverGroup {
   readonly lost: readonly GivenUp[]
 }
 
-export function recoverGroup(state: DirectoryState, command: RecoverGroup): TopologyChange {
+export function recoverGroup(state: Topology, command: RecoverGroup): TopologyChange {
   const { group, node, number, lost } = command
   const numberOf = (id: number): number =>
     state.members?.find((each) => each.group === group && each.node === id)?.number ?? 0
@@ -58,7 +60,7 @@ function withFirst(
   return [node, ...nodes.filter((_, position) => position !== place)]
 }
 
-/** Nobody stands for the node until it comes with an empty disk (B4). */
+/** Nobody stands for the node until it comes with an empty disk (TOPOLOGY-4). */
 function withoutData(known: readonly NodeAdmission[], { node, incarnation }: GivenUp) {
   const before = known.find((each) => each.node === node)
   if (before?.incarnation === 0) return known

@@ -4,11 +4,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { nextTurn, StandingClock } from '#engine/testing/solo-group'
-import type { GroupFacts } from '../node-status.ts'
-import type { DirectoryCommand } from './metadata-machine.ts'
+import type { GroupReport } from '../node-status.ts'
+import type { MetadataCommand } from './metadata-machine.ts'
 import { placeShards } from './placement.ts'
 import { isFitIn, replacementsMax, Replacer } from './replacer.ts'
-import { applyTopology, type DirectoryState, emptyTopology, numberIn } from './topology.ts'
+import { applyTopology, emptyTopology, numberIn, type Topology } from './topology.ts'
 
 const afterMs = 60_000
 const everybody = [1, 2, 3, 4, 5]
@@ -18,7 +18,7 @@ function cluster(shards: number, ids: readonly number[] = everybody) {
   const nodes = ids.map((id) => {
     return { id, zone: `z${id}`, client: `c${id}`, peer: `p${id}`, admin: `a${id}` }
   })
-  let state: DirectoryState = {
+  let state: Topology = {
     ...emptyTopology,
     ...{ clusterName: 'test', nodes, shards, replicationFactor: 3 },
     placement: placeShards(nodes, shards, 3),
@@ -36,7 +36,7 @@ function cluster(shards: number, ids: readonly number[] = everybody) {
     )
   }
   settle()
-  const factsOf = (group: number): GroupFacts => ({
+  const factsOf = (group: number): GroupReport => ({
     ...{ group, leads: true, leader: 1, term: 1, last: 1, commit: 1, applied: 1 },
     isChanging: false,
     members: (voters[group - 1] ?? []).map((member) => {
@@ -47,10 +47,10 @@ function cluster(shards: number, ids: readonly number[] = everybody) {
   const isAlive = (node: number): boolean => alive.has(node)
   const them = {
     ...{ clock, alive, heardByOthers, told, settle, leads: true },
-    get state(): DirectoryState {
+    get state(): Topology {
       return state
     },
-    apply(command: DirectoryCommand): 'done' | 'refused' {
+    apply(command: MetadataCommand): 'done' | 'refused' {
       const change = applyTopology(state, command as never, 1)
       state = change.state
       return change.outcome as 'done' | 'refused'
@@ -112,7 +112,7 @@ test('who comes back in time, or is in the hands of an operator, is not replaced
   assert.notEqual(them.state.placement, before)
 })
 
-test('B15: who hears no majority of the nodes, or was asleep, gives nothing away', async () => {
+test('TOPOLOGY-15: who hears no majority of the nodes, or was asleep, gives nothing away', async () => {
   const them = cluster(3)
   const before = them.state.placement
   for (const node of [3, 4, 5]) them.alive.delete(node)
@@ -131,7 +131,7 @@ test('B15: who hears no majority of the nodes, or was asleep, gives nothing away
   assert.notEqual(them.state.placement, before)
 })
 
-test('B15: one replica of a shard at a time, and none where a majority is missed', async () => {
+test('TOPOLOGY-15: one replica of a shard at a time, and none where a majority is missed', async () => {
   const them = cluster(1)
   const [first = 0, second = 0] = them.state.placement[0] ?? []
   them.alive.delete(first)
@@ -152,7 +152,7 @@ test('B15: one replica of a shard at a time, and none where a majority is missed
   assert.equal(them.holds(second), 0)
 })
 
-test('B15: a minority gives nothing away, though it has a majority of a shard', async () => {
+test('TOPOLOGY-15: a minority gives nothing away, though it has a majority of a shard', async () => {
   const them = cluster(1, [1, 2, 3, 4, 5, 6, 7])
   const [first = 0, second = 0, third = 0] = them.state.placement[0] ?? []
   const spare = [1, 2, 3, 4, 5, 6, 7].find((id) => ![first, second, third].includes(id)) ?? 0
@@ -161,7 +161,7 @@ test('B15: a minority gives nothing away, though it has a majority of a shard', 
   assert.equal(them.holds(third), 1)
 })
 
-test('B15: whom the leader of its shard hears keeps its replica', async () => {
+test('TOPOLOGY-15: whom the leader of its shard hears keeps its replica', async () => {
   const them = cluster(1)
   const [first = 0] = them.state.placement[0] ?? []
   them.alive.delete(first)

@@ -1,19 +1,21 @@
 // Gives the replicas of a node that stays away to nodes that are there. Runs on the leader of the
 // directory.
 // Owns: when, and how many at a time.  Does not: choose the place (rebalance.ts), or move anything
-// (cluster/membership/membership-driver.ts); a node that comes back finds in the directory that it is not wanted.
-//   B15. A replica is given away only while a majority of all nodes is heard, while the leader of
+// (cluster/membership/membership-driver.ts); a node that comes back finds in the directory that it
+// is not wanted.
+//   TOPOLOGY-15. A replica is given away only while a majority of all nodes is heard, while the
+//       leader of
 //        its shard hears a majority and does not hear the replica, and while everybody else who is
 //        wanted there votes: so who is cut off gives nothing away, and a shard changes one replica
 //        at a time.
 
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
-import { hasMajority, type LeadersWord } from '../group-status.ts'
-import type { DirectoryCommand, DirectoryOutcome } from './metadata-machine.ts'
-import { hasLeftDirectory, invitationOf } from './moves.ts'
+import { hasMajority, type ReportedGroupStatus } from '../group-status.ts'
+import type { MetadataCommand, MetadataOutcome } from './metadata-machine.ts'
+import { hasLeftMetadataGroup, invitationOf } from './moves.ts'
 import { type IsFit, moved, replacementFor } from './rebalance.ts'
-import { type DirectoryState, drainOf, numberIn } from './topology.ts'
+import { drainOf, numberIn, type Topology } from './topology.ts'
 
 const lookEveryMs = 1_000
 /** Whoever has not looked for so long was asleep, and can not know who was away meanwhile. */
@@ -27,12 +29,12 @@ export interface ReplacerOptions {
   /** A node is away for so long before it is replaced; 0: none ever is. */
   readonly afterMs: number
   readonly leads: () => boolean
-  readonly state: () => DirectoryState
+  readonly state: () => Topology
   readonly isAlive: (node: number) => boolean
   /** Nodes that may get replicas. */
   readonly isFit: IsFit
-  readonly word: (nodes: readonly number[]) => Promise<LeadersWord>
-  readonly propose: (command: DirectoryCommand, timeoutMs: number) => Promise<DirectoryOutcome>
+  readonly word: (nodes: readonly number[]) => Promise<ReportedGroupStatus>
+  readonly propose: (command: MetadataCommand, timeoutMs: number) => Promise<MetadataOutcome>
   /** A replica was given to another node. */
   readonly tell: (move: Replacement) => void
 }
@@ -114,7 +116,7 @@ export class Replacer {
   }
 
   /** Shards in which somebody who lives has no vote yet. */
-  private filling(word: LeadersWord): number {
+  private filling(word: ReportedGroupStatus): number {
     const { state, isAlive } = this.o
     const groups = state().placement.map((_, position) => position + 1)
     return groups.filter((group) => !areVoting(state(), { group, word, isMeant: isAlive })).length
@@ -122,7 +124,7 @@ export class Replacer {
 }
 
 /** A node that is gone holds something, and another one could: else nobody has to be asked. */
-function hasPlaceElsewhere(state: DirectoryState, gone: readonly number[], isFit: IsFit): boolean {
+function hasPlaceElsewhere(state: Topology, gone: readonly number[], isFit: IsFit): boolean {
   return state.placement.some((nodes, position) => {
     const from = nodes.find((node) => gone.includes(node))
     const group = position + 1
@@ -130,13 +132,13 @@ function hasPlaceElsewhere(state: DirectoryState, gone: readonly number[], isFit
   })
 }
 
-/** B15. Undefined: none of the shard's nodes is gone, or nothing can be done now. */
+/** TOPOLOGY-15. Undefined: none of the shard's nodes is gone, or nothing can be done now. */
 export function replacementIn(
-  state: DirectoryState,
+  state: Topology,
   group: number,
   known: {
     readonly gone: readonly number[]
-    readonly word: LeadersWord
+    readonly word: ReportedGroupStatus
     readonly isFit: IsFit
   },
 ): Replacement | undefined {
@@ -153,10 +155,10 @@ export function replacementIn(
 
 /** Those who are wanted in the group, as far as they are meant, vote in it. */
 function areVoting(
-  state: DirectoryState,
+  state: Topology,
   asked: {
     readonly group: number
-    readonly word: LeadersWord
+    readonly word: ReportedGroupStatus
     readonly isMeant: (node: number) => boolean
   },
 ): boolean {
@@ -170,12 +172,12 @@ function areVoting(
 
 /** Whether a node may get replicas. */
 export function isFitIn(
-  state: DirectoryState,
+  state: Topology,
   isAlive: (node: NodeId) => boolean,
 ): (node: number) => boolean {
   return (node) =>
     isAlive(node as NodeId) &&
     drainOf(state, node) === undefined &&
     invitationOf(state, node) === undefined &&
-    !hasLeftDirectory(state, node)
+    !hasLeftMetadataGroup(state, node)
 }

@@ -6,20 +6,20 @@ import { test } from 'node:test'
 import { type GroupId, memberId, type NodeId } from '#base/brand'
 import {
   type AdmissionCommand,
-  type AdmissionOutcome,
   admissionOf,
+  type AdmissionOutcome,
   applyTopology,
-  type DirectoryState,
   drainOf,
   emptyTopology,
   numberIn,
+  type Topology,
   wantedIn,
 } from './topology.ts'
 
 const address = { client: 'c:1', peer: 'p:1', admin: 'a:1' }
 
 /** Four nodes, two shards; shard 2 is not on node 3. */
-const cluster: DirectoryState = {
+const cluster: Topology = {
   ...emptyTopology,
   clusterName: 'test',
   shards: 2,
@@ -32,11 +32,11 @@ const cluster: DirectoryState = {
 }
 
 /** One directory, command after command. */
-function directory(start: DirectoryState = cluster) {
+function directory(start: Topology = cluster) {
   let state = start
   let index = 0
   return {
-    get state(): DirectoryState {
+    get state(): Topology {
       return state
     },
     ask(command: AdmissionCommand): AdmissionOutcome {
@@ -56,7 +56,7 @@ const record = (incarnation: number, node = 3) =>
 const renew = (incarnation: number, group: number, lostNumber: number) =>
   ({ type: 'RenewMember', node: 3, incarnation, group, lostNumber }) as const
 
-test('a node with an empty disk is another member in each of its groups, once (B3)', () => {
+test('a node with an empty disk is another member in each of its groups, once (TOPOLOGY-3)', () => {
   const them = directory()
   const ask = (command: AdmissionCommand): AdmissionOutcome => them.ask(command)
   const numbers = [
@@ -88,7 +88,7 @@ test('who is wanted: by placement, under the numbers; others keep theirs', () =>
   assert.deepEqual(wantedIn(them.state, 2 as GroupId), before)
 })
 
-test('a disk that was replaced is never taken back (B4)', () => {
+test('a disk that was replaced is never taken back (TOPOLOGY-4)', () => {
   const them = directory()
   them.ask(record(70))
   them.ask(readmit(71))
@@ -101,7 +101,7 @@ test('a disk that was replaced is never taken back (B4)', () => {
   assert.equal(admissionOf(them.state, 3)?.incarnation, 71)
 })
 
-test('an empty disk takes the place of the one that it was told of, and of no other (B8)', () => {
+test('an empty disk takes the place of the one that it was told of, and of no other (TOPOLOGY-8)', () => {
   const them = directory()
   const empty = (incarnation: number, replaces: number): AdmissionOutcome =>
     them.ask({ type: 'ReadmitNode', node: 3, incarnation, replaces })
@@ -128,7 +128,7 @@ test('a node that nobody has recorded yet is recorded as it is, and raised only 
   assert.equal(emptied.ask(record(70)).admission, 'replaced')
 })
 
-test('one lost replica: its number is raised once for each loss, and no other one (B3)', () => {
+test('one lost replica: its number is raised once for each loss, and no other one (TOPOLOGY-3)', () => {
   const them = directory()
   const numbers = (group: number, lost: number): number | undefined =>
     them.ask(renew(70, group, lost)).numbers.find((each) => each.group === group)?.number

@@ -2,31 +2,35 @@
 // a value, and the commands that change it.
 // Owns: the numbers of members, and who is wanted in each group.  Does not: act on them
 // (engine/node/), or keep them (metadata-machine.ts).
-//   B3. A member's number only grows. Who lost what it promised is raised once for each loss,
-//       however often it asks: the command names the number that was lost.
-//   B4. A node has one incarnation at a time. One that was replaced is never taken back.
-//   B8. An empty disk takes the place only of the one that it was told of: what a disk asked for
-//       before it was emptied again comes late, and must not end the life of the one after it.
+//   TOPOLOGY-3. A member's number only grows. Who lost what it promised is raised once for each
+//       loss, however often it asks: the command names the number that was lost.
+//   TOPOLOGY-4. A node has one incarnation at a time. One that was replaced is never taken back.
+//   TOPOLOGY-8. An empty disk takes the place only of the one that it was told of: what a disk
+//       asked for before it was emptied again comes late, and must not end the life of the one
+//       after it.
 
 import { type GroupId, memberId, type NodeId } from '#base/brand'
-import { type RecoverGroup, recoverGroup } from './recovery.ts'
 import {
   applyMove,
-  hasLeftDirectory,
+  hasLeftMetadataGroup,
   type Invitation,
   invitationOf,
   type LeavingReplica,
   type MoveCommand,
 } from './moves.ts'
+import { recoverGroup, type RecoverGroup } from './recovery.ts'
 
-export const directoryGroup = 0 as GroupId
+export const metadataGroupId = 0 as GroupId
 
 /** Voters of the directory; further nodes follow it as learners. */
 const directoryVotersMax = 5
-/** Former data directories of a node that are remembered, so that none of them comes back (B4). */
+/**
+ * Former data directories of a node that are remembered, so that none of them comes back
+ * (TOPOLOGY-4).
+ */
 const retiredMax = 16
 
-export interface DirectoryNode {
+export interface ClusterNode {
   readonly id: number
   /** For people. */
   readonly name?: string | undefined
@@ -70,12 +74,12 @@ export interface Founders {
   readonly nodes: readonly number[]
 }
 
-export interface DirectoryState {
+export interface Topology {
   /** '' until the cluster is bootstrapped. */
   readonly clusterName: string
   readonly shards: number
   readonly replicationFactor: number
-  readonly nodes: readonly DirectoryNode[]
+  readonly nodes: readonly ClusterNode[]
   /** Shard 1 is at 0; the first node of each is its preferred leader. */
   readonly placement: readonly (readonly number[])[]
   readonly createdMs: number
@@ -85,19 +89,19 @@ export interface DirectoryState {
   readonly members?: readonly MemberNumber[]
   /** Absent in what older versions wrote; ascending by node. */
   readonly drains?: readonly NodeDrain[]
-  /** Replicas that are to go (B9). */
+  /** Replicas that are to go (TOPOLOGY-9). */
   readonly leaving?: readonly LeavingReplica[]
   /** Nodes that were added and have not come yet; ascending by node. */
   readonly invitations?: readonly Invitation[]
   /** Nodes that are in no group any more. */
   readonly dismissed?: readonly number[]
-  /** Ids that were removed, and are not given again (B11); ascending. */
+  /** Ids that were removed, and are not given again (TOPOLOGY-11); ascending. */
   readonly formerNodes?: readonly number[]
-  /** Of groups whose placement was changed: with whom each began (B14). */
+  /** Of groups whose placement was changed: with whom each began (TOPOLOGY-14). */
   readonly founders?: readonly Founders[]
 }
 
-export const emptyTopology: DirectoryState = {
+export const emptyTopology: Topology = {
   clusterName: '',
   shards: 0,
   replicationFactor: 0,
@@ -108,9 +112,9 @@ export const emptyTopology: DirectoryState = {
 
 export type TopologyCommand =
   /** The first leader of group 0 proposes it; any later one is refused. */
-  | { readonly type: 'Bootstrap'; readonly state: DirectoryState }
+  | { readonly type: 'Bootstrap'; readonly state: Topology }
   /** A node's addresses changed. */
-  | { readonly type: 'PutNode'; readonly node: DirectoryNode }
+  | { readonly type: 'PutNode'; readonly node: ClusterNode }
   /** A node gives its leaderships away and takes none; undefined: it may lead again. */
   | { readonly type: 'SetDrain'; readonly node: number; readonly drain: NodeDrain | undefined }
   /** A shard is to be led by one of its nodes, whenever that is well. */
@@ -170,12 +174,12 @@ export interface AdmissionOutcome {
 
 export interface TopologyChange {
   /** The same object when nothing changed. */
-  readonly state: DirectoryState
+  readonly state: Topology
   readonly outcome: 'done' | 'refused' | AdmissionOutcome
 }
 
 export function applyTopology(
-  state: DirectoryState,
+  state: Topology,
   command: TopologyCommand,
   index: number,
 ): TopologyChange {
@@ -220,11 +224,7 @@ function unknownCommand(command: never, index: number): Error {
   )
 }
 
-function setDrain(
-  state: DirectoryState,
-  node: number,
-  drain: NodeDrain | undefined,
-): TopologyChange {
+function setDrain(state: Topology, node: number, drain: NodeDrain | undefined): TopologyChange {
   if (!state.nodes.some(({ id }) => id === node)) return { state, outcome: 'refused' }
   // Asked for twice: since the first time.
   const before = drainOf(state, node)
@@ -235,7 +235,7 @@ function setDrain(
   return { state: { ...state, drains }, outcome: 'done' }
 }
 
-function preferLeader(state: DirectoryState, group: number, node: number): TopologyChange {
+function preferLeader(state: Topology, group: number, node: number): TopologyChange {
   const nodes = state.placement[group - 1]
   if (nodes?.includes(node) !== true) return { state, outcome: 'refused' }
   const reordered = [node, ...nodes.filter((other) => other !== node)]
@@ -245,7 +245,7 @@ function preferLeader(state: DirectoryState, group: number, node: number): Topol
 
 // ------------------------------------------------------------------------------------- admission
 
-function admit(state: DirectoryState, command: AdmissionCommand, index: number): TopologyChange {
+function admit(state: Topology, command: AdmissionCommand, index: number): TopologyChange {
   const { node, incarnation } = command
   const refused = (admission: 'replaced' | 'unknown' | 'uninvited'): TopologyChange => ({
     state,
@@ -276,7 +276,7 @@ function admit(state: DirectoryState, command: AdmissionCommand, index: number):
   return welcome(isNews ? raised(sure, group, node) : sure, node, index)
 }
 
-function isInvited(state: DirectoryState, command: AdmissionCommand): boolean {
+function isInvited(state: Topology, command: AdmissionCommand): boolean {
   if (command.type !== 'ReadmitNode') return false
   const { node, invited } = command
   const invitation = invitationOf(state, node)
@@ -285,12 +285,12 @@ function isInvited(state: DirectoryState, command: AdmissionCommand): boolean {
 }
 
 /** As other members than the first ones of a cluster: what they begin with is not told here. */
-function joined(state: DirectoryState, node: number, incarnation: number): DirectoryState {
+function joined(state: Topology, node: number, incarnation: number): Topology {
   const invitations = (state.invitations ?? []).filter((each) => each.node !== node)
   return raiseAll(recorded({ ...state, invitations }, node, incarnation), node)
 }
 
-function welcome(state: DirectoryState, node: number, index: number): TopologyChange {
+function welcome(state: Topology, node: number, index: number): TopologyChange {
   const numbers = groupsOf(state, node).map((group) => ({
     group,
     number: numberIn(state, group, node),
@@ -299,7 +299,7 @@ function welcome(state: DirectoryState, node: number, index: number): TopologyCh
   return { state, outcome: { admission: 'welcome', index, numbers, nodes } }
 }
 
-function recorded(state: DirectoryState, node: number, incarnation: number): DirectoryState {
+function recorded(state: Topology, node: number, incarnation: number): Topology {
   const before = admissionOf(state, node)
   const former = before === undefined ? [] : [before.incarnation, ...before.retired]
   const admission = { node, incarnation, retired: former.slice(0, retiredMax) }
@@ -308,11 +308,11 @@ function recorded(state: DirectoryState, node: number, incarnation: number): Dir
   return { ...state, admissions }
 }
 
-function raiseAll(state: DirectoryState, node: number): DirectoryState {
+function raiseAll(state: Topology, node: number): Topology {
   return groupsOf(state, node).reduce((after, group) => raised(after, group, node), state)
 }
 
-function raised(state: DirectoryState, group: number, node: number): DirectoryState {
+function raised(state: Topology, group: number, node: number): Topology {
   const number = numberIn(state, group, node) + 1
   const others = (state.members ?? []).filter((m) => m.group !== group || m.node !== node)
   const members = [...others, { group, node, number }]
@@ -321,8 +321,8 @@ function raised(state: DirectoryState, group: number, node: number): DirectorySt
 }
 
 /** The directory itself, and the shards that are placed on the node; ascending. */
-function groupsOf(state: DirectoryState, node: number): number[] {
-  const groups: number[] = [directoryGroup]
+function groupsOf(state: Topology, node: number): number[] {
+  const groups: number[] = [metadataGroupId]
   for (const [position, nodes] of state.placement.entries()) {
     if (nodes.includes(node)) groups.push(position + 1)
   }
@@ -331,21 +331,21 @@ function groupsOf(state: DirectoryState, node: number): number[] {
 
 // --------------------------------------------------------------------------------------- queries
 
-export function admissionOf(state: DirectoryState, node: number): NodeAdmission | undefined {
+export function admissionOf(state: Topology, node: number): NodeAdmission | undefined {
   return state.admissions?.find((admission) => admission.node === node)
 }
 
-export function drainOf(state: DirectoryState, node: number): NodeDrain | undefined {
+export function drainOf(state: Topology, node: number): NodeDrain | undefined {
   return state.drains?.find((drain) => drain.node === node)
 }
 
-/** With whom a group began: a member that starts late has to begin with the same (B14). */
-export function foundersOf(state: DirectoryState, group: number): readonly number[] {
+/** With whom a group began: a member that starts late has to begin with the same (TOPOLOGY-14). */
+export function foundersOf(state: Topology, group: number): readonly number[] {
   const found = state.founders?.find((each) => each.group === group)
   return found?.nodes ?? state.placement[group - 1] ?? []
 }
 
-export function numberIn(state: DirectoryState, group: number, node: number): number {
+export function numberIn(state: Topology, group: number, node: number): number {
   const found = state.members?.find((m) => m.group === group && m.node === node)
   return found?.number ?? 0
 }
@@ -356,23 +356,23 @@ export interface WantedMembers {
 }
 
 /** Who has to be a member of a group; ascending by node. */
-export function wantedIn(state: DirectoryState, group: GroupId): WantedMembers {
+export function wantedIn(state: Topology, group: GroupId): WantedMembers {
   const { voters, learners } =
-    group === directoryGroup
-      ? directoryMembers(state.nodes.filter(({ id }) => isInDirectory(state, id)))
+    group === metadataGroupId
+      ? metadataMembers(state.nodes.filter(({ id }) => isInDirectory(state, id)))
       : { voters: (state.placement[group - 1] ?? []) as NodeId[], learners: [] }
   const asMember = (node: NodeId): NodeId => memberId(node, numberIn(state, group, node))
   return { voters: ascending(voters).map(asMember), learners: ascending(learners).map(asMember) }
 }
 
-function isInDirectory(state: DirectoryState, node: number): boolean {
-  return invitationOf(state, node) === undefined && !hasLeftDirectory(state, node)
+function isInDirectory(state: Topology, node: number): boolean {
+  return invitationOf(state, node) === undefined && !hasLeftMetadataGroup(state, node)
 }
 
 /**
  * The directory is on every node; a few decide: an odd number, over as many zones as there are.
  */
-export function directoryMembers(
+export function metadataMembers(
   nodes: readonly { readonly id: number; readonly zone: string }[],
 ): WantedMembers {
   const inZone = new Map<string, number>()

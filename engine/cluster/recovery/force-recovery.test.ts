@@ -2,15 +2,15 @@
 // log holds, give out tokens a second time, or not start at all.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { type GroupId, type LogIndex, memberId, type NodeId, type Term } from '#base/brand'
 import { createPrng } from '#base/prng'
+import { append, DrivenReplica, nextCommands } from '#engine/testing/driven-replica'
+import { soloGroup as group, soloMembership, StandingClock } from '#engine/testing/solo-group'
+import { temporaryDirectory, temporaryStore } from '#engine/testing/solo-shard'
 import type { Entry } from '#raft/core'
 import type { GroupWrite, LogStore } from '#raft/host/ports'
 import { openWal, type StateStore } from '#storage'
-import { append, DrivenReplica, nextCommands } from '#engine/testing/driven-replica'
-import { loneGroup as group, loneMembership, StandingClock } from '#engine/testing/solo-group'
-import { temporaryDirectory, temporaryStore } from '#engine/testing/solo-shard'
 import { MemberRecords, membershipOf } from '../membership/member-record.ts'
 import { restoreGroup } from '../membership/restore-group.ts'
 import { carryOut, recoveryRaise } from './force-recovery.ts'
@@ -37,7 +37,7 @@ async function survivor(t: TestContext) {
   const hardState = { term: 3 as Term, vote: 2 as NodeId, commit: 30 as LogIndex }
   await log.write([{ group, entries, hardState }])
   await log.close()
-  await new MemberRecords(store).begin(group, 0, loneMembership)
+  await new MemberRecords(store).begin(group, 0, soloMembership)
   return { store, directory, clock, entries, digest: leader.digest.split(' ')[1] }
 }
 
@@ -84,7 +84,7 @@ function methodsOf(log: LogStore): LogStore {
   }
 }
 
-test('RC3: everything in the log counts, and indexes and terms go on far above it', async (t) => {
+test('RECOVERY-3: everything in the log counts, and indexes and terms go on far above it', async (t) => {
   const left = await survivor(t)
   const { store, directory, entries, digest } = left
   await noteOrder(store, orderOf())
@@ -118,7 +118,7 @@ test('RC3: everything in the log counts, and indexes and terms go on far above i
   assert.deepEqual(restored.membership, membership)
 })
 
-test('RC4: a crash at any write, and the next start does the rest', async (t) => {
+test('RECOVERY-4: a crash at any write, and the next start does the rest', async (t) => {
   for (let writes = 0; ; writes += 1) {
     const left = await survivor(t)
     const { store, digest } = left

@@ -1,29 +1,30 @@
 // Makes a replica go on without the majority that it had, while nothing runs: everything that its
 // log holds counts as committed, and it becomes the only member, under another number.
 // Owns: that change of the disk.  Does not: choose who goes on (recovery-plan.ts).
-//   RC3. Indexes and terms go on 2^32 above what is there: the old majority may have acknowledged
+//   RECOVERY-3. Indexes and terms go on 2^32 above what is there: the old majority may have
+//       acknowledged
 //        more, and given out tokens that nobody left knows of. None of them is given twice, and a
 //        result under one of them is refused.
-//   RC4. Each step may be done again after a crash at any point of it; the order stands until all
+//   RECOVERY-4. Each step may be done again after a crash at any point of it; the order stands
+//       until all
 //        is done, and no replica takes part before.
 
-import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
-import { memberId } from '#base/brand'
+import { type GroupId, type LogIndex, memberId, type NodeId, type Term } from '#base/brand'
 import type { Clock } from '#base/clock'
+import { decodeMeta, encodeMeta } from '#engine/shard/codec/record-codec'
+import { ShardReplica } from '#engine/shard/replica'
+import { emptyShardMeta } from '#machine'
 import type { Membership, SnapshotMeta } from '#raft/core'
 import type { GroupHandle } from '#raft/host'
 import type { LogStore, RecoveredGroup, StateMachine } from '#raft/host/ports'
-import { emptyShardMeta } from '#machine'
 import { keys, type StateStore } from '#storage'
-import { decodeMeta, encodeMeta } from '#engine/shard/codec/record-codec'
-import { Directory, movedDirectory } from '../metadata/metadata-machine.ts'
-import { directoryGroup } from '../metadata/topology.ts'
 import { MemberRecords, membershipOf } from '../membership/member-record.ts'
 import { beginGroup, DataLossError } from '../membership/restore-group.ts'
-import { ShardReplica } from '#engine/shard/replica'
+import { Directory, movedDirectory } from '../metadata/metadata-machine.ts'
+import { metadataGroupId } from '../metadata/topology.ts'
 import { noteNews, type RecoveryOrder } from './recovery-order.ts'
 
-/** RC3. */
+/** RECOVERY-3. */
 export const recoveryRaise: number = 2 ** 32
 
 export interface RecoveryFiles {
@@ -76,7 +77,7 @@ async function goOn(
   }
   const machine = await openMachine(files, { group, membership })
   const last = recovered.snapshot.index + recovered.entries.length
-  // It was raised already, and the crash came before the log took note of it (RC4).
+  // It was raised already, and the crash came before the log took note of it (RECOVERY-4).
   const isRaised = machine.appliedIndex >= last + recoveryRaise
   if (!isRaised) await applyAll(machine, recovered, membership)
   const raise = isRaised ? 0 : recoveryRaise
@@ -91,7 +92,10 @@ async function goOn(
   const stored = store.get(key)
   if (stored === undefined) throw new DataLossError(`group ${group} has no state on this node`)
   const batch = store.batch()
-  batch.put(key, group === directoryGroup ? movedDirectory(stored, meta) : movedShard(stored, meta))
+  batch.put(
+    key,
+    group === metadataGroupId ? movedDirectory(stored, meta) : movedShard(stored, meta),
+  )
   await store.write(batch)
   const hardState = { term: meta.term, vote: 0, commit: meta.index } as const
   // As a member that never voted, it has none of the votes that the former one gave.
@@ -141,7 +145,7 @@ async function openMachine(
   const close = async (): Promise<void> => {
     if (failure !== undefined) throw failure
   }
-  if (group === directoryGroup) {
+  if (group === metadataGroupId) {
     const directory = await Directory.open({
       ...{ store, bootstrap: membership, onFatal, wallMs: () => clock.wallMs() },
       // What is too old goes when the node runs.

@@ -19,8 +19,8 @@ export interface RecoveryOrder {
   readonly lost: readonly GivenUp[]
 }
 
-const orderKey = keys.nodeFactKey('recovery')
-const newsKey = keys.nodeFactKey('recovered')
+const orderKey = keys.nodeMetadataKey('recovery')
+const newsKey = keys.nodeMetadataKey('recovered')
 
 export function storedOrder(store: Pick<StateStore, 'get'>): RecoveryOrder | undefined {
   const bytes = store.get(orderKey)

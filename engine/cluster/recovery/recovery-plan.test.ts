@@ -3,18 +3,13 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { GroupFacts, NodeFacts } from '../node-status.ts'
-import { recoverGroup } from '../metadata/recovery.ts'
-import {
-  applyTopology,
-  type DirectoryState,
-  emptyTopology,
-  wantedIn,
-} from '../metadata/topology.ts'
 import type { GroupId } from '#base/brand'
+import { recoverGroup } from '../metadata/recovery.ts'
+import { applyTopology, emptyTopology, type Topology, wantedIn } from '../metadata/topology.ts'
+import type { GroupReport, NodeReport } from '../node-status.ts'
 import { planRecovery } from './recovery-plan.ts'
 
-const state: DirectoryState = {
+const state: Topology = {
   ...emptyTopology,
   ...{ clusterName: 'test', shards: 3, replicationFactor: 3 },
   nodes: [1, 2, 3, 4, 5].map((id) => ({ id, zone: `z${id}`, client: '', peer: '', admin: '' })),
@@ -37,8 +32,8 @@ interface Told {
   readonly leads?: boolean
 }
 
-function factsOf(all: Readonly<Record<number, readonly Told[]>>): ReadonlyMap<number, NodeFacts> {
-  const groupOf = ({ group, last, lastTerm, leads = false }: Told): GroupFacts => ({
+function factsOf(all: Readonly<Record<number, readonly Told[]>>): ReadonlyMap<number, NodeReport> {
+  const groupOf = ({ group, last, lastTerm, leads = false }: Told): GroupReport => ({
     ...{ group, last, lastTerm, leads, leader: 0, term: lastTerm, commit: 1, applied: 1 },
     isChanging: false,
     members: (state.placement[group - 1] ?? [1, 2, 3, 4, 5]).map((node) => {
@@ -47,12 +42,12 @@ function factsOf(all: Readonly<Record<number, readonly Told[]>>): ReadonlyMap<nu
     }),
   })
   const nodes = Object.entries(all).map(([id, groups]) => {
-    return [Number(id), { groups: groups.map(groupOf) } as unknown as NodeFacts] as const
+    return [Number(id), { groups: groups.map(groupOf) } as unknown as NodeReport] as const
   })
   return new Map(nodes)
 }
 
-test('RC1, RC2: who has a majority is left alone, else the newest log goes on', () => {
+test('RECOVERY-1, RECOVERY-2: who has a majority is left alone, else the newest log goes on', () => {
   const left = {
     3: [
       { group: 0, last: 9, lastTerm: 2 },
@@ -84,7 +79,7 @@ test('RC1, RC2: who has a majority is left alone, else the newest log goes on', 
   assert.deepEqual(new Set(shards.map(({ node }) => node)), new Set([4, 5]), 'spread')
 })
 
-test('B16: who went on and who was given up are other members, and old data is refused', () => {
+test('TOPOLOGY-16: who went on and who was given up are other members, and old data is refused', () => {
   const lost = [
     { node: 1, incarnation: 11 },
     { node: 2, incarnation: 22 },

@@ -1,13 +1,15 @@
 // What can be done for groups that have lost their majority for good, and what it costs.
 // Owns: who goes on with which group.  Does not: do it (force-recovery.ts).
-//   RC1. A group that can have a majority without those that are lost is left alone: it loses
+//   RECOVERY-1. A group that can have a majority without those that are lost is left alone: it
+//       loses
 //        nothing, whatever becomes of the others.
-//   RC2. Of the replicas that are left the one goes on that would have won an election: the latest
+//   RECOVERY-2. Of the replicas that are left the one goes on that would have won an election: the
+//       latest
 //        last term, then the longest log. Nobody who is left knows more that was acknowledged.
 
-import type { GroupFacts, NodeFacts } from '../node-status.ts'
 import { hasMajority } from '../group-status.ts'
-import { directoryGroup, type DirectoryState } from '../metadata/topology.ts'
+import { metadataGroupId, type Topology } from '../metadata/topology.ts'
+import type { GroupReport, NodeReport } from '../node-status.ts'
 
 export interface PlannedRecovery {
   readonly group: number
@@ -27,16 +29,16 @@ export interface PlannedRecovery {
 
 interface Told {
   readonly node: number
-  readonly facts: GroupFacts
+  readonly facts: GroupReport
 }
 
 /** `facts`: of every node that is left. */
 export function planRecovery(known: {
-  readonly state: DirectoryState
+  readonly state: Topology
   readonly lost: readonly number[]
-  readonly facts: ReadonlyMap<number, NodeFacts>
+  readonly facts: ReadonlyMap<number, NodeReport>
 }): readonly PlannedRecovery[] {
-  const groups = [directoryGroup, ...known.state.placement.map((_, position) => position + 1)]
+  const groups = [metadataGroupId, ...known.state.placement.map((_, position) => position + 1)]
   const planned: PlannedRecovery[] = []
   for (const group of groups) {
     const told = [...known.facts].flatMap(([node, { groups: all }]): Told[] =>
@@ -49,13 +51,13 @@ export function planRecovery(known: {
   return planned
 }
 
-/** RC2: the best first. */
+/** RECOVERY-2: the best first. */
 function byLog(a: Told, b: Told): number {
   const terms = (b.facts.lastTerm ?? 0) - (a.facts.lastTerm ?? 0)
   return terms || b.facts.last - a.facts.last || a.node - b.node
 }
 
-/** RC1. `told`: the best first; its members are the newest that anybody left knows. */
+/** RECOVERY-1. `told`: the best first; its members are the newest that anybody left knows. */
 function hasLostMajority(told: readonly Told[], lost: readonly number[]): boolean {
   if (told.some(({ facts }) => facts.leads && hasMajority(facts))) return false
   const voting = told[0]?.facts.members.filter(({ votes }) => votes) ?? []
@@ -63,7 +65,7 @@ function hasLostMajority(told: readonly Told[], lost: readonly number[]): boolea
   return 2 * left.length <= voting.length
 }
 
-function goingOn(state: DirectoryState, group: number, told: readonly Told[]): PlannedRecovery {
+function goingOn(state: Topology, group: number, told: readonly Told[]): PlannedRecovery {
   const [best, ...others] = told as [Told, ...Told[]]
   const { node, facts } = best
   return {
@@ -79,9 +81,9 @@ function goingOn(state: DirectoryState, group: number, told: readonly Told[]): P
 
 /** Above every number that the node can have lived under there. */
 function nextNumber(
-  state: DirectoryState,
+  state: Topology,
   group: number,
-  { node, facts }: { readonly node: number; readonly facts: GroupFacts | undefined },
+  { node, facts }: { readonly node: number; readonly facts: GroupReport | undefined },
 ): number {
   const numbers = [...(state.members ?? []).filter((each) => each.group === group)]
     .filter((each) => each.node === node)
@@ -92,10 +94,7 @@ function nextNumber(
 
 /** On the node with the fewest replicas, with those that are planned. */
 function emptyAt(
-  {
-    state,
-    facts,
-  }: { readonly state: DirectoryState; readonly facts: ReadonlyMap<number, unknown> },
+  { state, facts }: { readonly state: Topology; readonly facts: ReadonlyMap<number, unknown> },
   group: number,
   planned: readonly PlannedRecovery[],
 ): PlannedRecovery {

@@ -3,7 +3,7 @@
 
 import type { Clock } from '#base/clock'
 import type { StateStore } from '#storage'
-import type { DirectoryCommand, DirectoryOutcome } from '../metadata/metadata-machine.ts'
+import type { MetadataCommand, MetadataOutcome } from '../metadata/metadata-machine.ts'
 import type { RecoverGroup } from '../metadata/recovery.ts'
 import { noteNews, storedNews } from './recovery-order.ts'
 
@@ -27,7 +27,7 @@ export class RecoveryNews {
 
   /** Called every fraction of a second. */
   maintain(
-    propose: (command: DirectoryCommand, timeoutMs: number) => Promise<DirectoryOutcome>,
+    propose: (command: MetadataCommand, timeoutMs: number) => Promise<MetadataOutcome>,
   ): void {
     const [first] = this.news
     const nowMs = this.clock.monotonicMs()

@@ -1,14 +1,14 @@
 // What golden.test.ts writes of the directory: commands in every form they have, by name.
 // Owns: the samples.  Does not: compare.
 
-import { type DirectoryCommand, encodeDirectoryCommand } from '../metadata/metadata-machine.ts'
+import { encodeMetadataCommand, type MetadataCommand } from '../metadata/metadata-machine.ts'
 
 const first = 2 ** 40 + 7
 const second = 2 ** 40 + 8
 
 const node = { zone: 'a', client: 'h:1', peer: 'h:2', admin: 'h:3' }
 
-const samples: Readonly<Record<string, DirectoryCommand>> = {
+const samples: Readonly<Record<string, MetadataCommand>> = {
   Bootstrap: {
     type: 'Bootstrap',
     state: {
@@ -82,5 +82,5 @@ const samples: Readonly<Record<string, DirectoryCommand>> = {
   RenewMember: { type: 'RenewMember', node: 2, incarnation: second, group: 3, lostNumber: 1 },
 }
 
-export const directoryCommands: readonly (readonly [name: string, bytes: Uint8Array])[] =
-  Object.entries(samples).map(([name, command]) => [name, encodeDirectoryCommand(command)])
+export const metadataCommands: readonly (readonly [name: string, bytes: Uint8Array])[] =
+  Object.entries(samples).map(([name, command]) => [name, encodeMetadataCommand(command)])

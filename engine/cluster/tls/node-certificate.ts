@@ -1,9 +1,11 @@
 // The certificate by which a node proves itself, and the authority whose certificates it takes.
 // Owns: reading them, and again when the files change; which node a certificate names.
 // Does not: open connections (secure-port.ts, peer-security.ts).
-//   T1. Between nodes a certificate counts for the node that it names, `spiffe://CLUSTER/node/ID`,
+//   TLS-1. Between nodes a certificate counts for the node that it names,
+//       `spiffe://CLUSTER/node/ID`,
 //        and for no other: whose certificate was stolen or badly made is that one node at most.
-//   T2. Files that can not be used change nothing: the node goes on with what it had, and says so.
+//   TLS-2. Files that can not be used change nothing: the node goes on with what it had, and says
+//       so.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -83,7 +85,7 @@ export class NodeCertificate {
     })
   }
 
-  /** T2. While somebody writes them the files may not fit each other: the next look is whole. */
+  /** TLS-2. While somebody writes them the files may not fit each other: the next look is whole. */
   #reread(): void {
     try {
       const next = readMaterial(this.#files, this.owner)

@@ -7,15 +7,15 @@ import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import type { GroupId, NodeId, Term } from '#base/brand'
 import { type Clock, systemClock } from '#base/clock'
 import { freePorts } from '#engine/kernel/free-ports'
 import { PeerTransport } from '../transport/peer-transport.ts'
 import { makeAuthority, makeNodeCertificate } from './make-certificates.ts'
 import {
-  NodeCertificate,
   namesIn,
+  NodeCertificate,
   nodeNamedBy,
   rereadMs,
   type TlsConfig,
@@ -92,8 +92,8 @@ async function talk(
         clock: systemClock,
         onCall: async () => ({ body: Buffer.from('answer') }),
         admit: async () => undefined,
-        farewellTo: () => undefined,
-        ...{ onFarewell: () => {}, onPong: () => {}, warn: () => {} },
+        tombstoneFor: () => undefined,
+        ...{ onTombstone: () => {}, onPong: () => {}, warn: () => {} },
       }),
   )
   for (const transport of made) {
@@ -143,7 +143,7 @@ test('nodes with certificates of one authority hear each other', async (t) => {
   })
 })
 
-test('T1: nothing is taken from who shows the certificate of another node, or none', async (t) => {
+test('TLS-1: nothing is taken from who shows the certificate of another node, or none', async (t) => {
   const directory = authorityIn(t)
   const two = open(t, filesOf(directory, 2), 2).security
   const three = open(t, filesOf(directory, 3), 3).security
@@ -183,7 +183,7 @@ test('a cluster changes over node by node: each step hears the one before and af
   }
 })
 
-test('T2: a new certificate is taken without a restart, a broken one is not', async (t) => {
+test('TLS-2: a new certificate is taken without a restart, a broken one is not', async (t) => {
   const directory = authorityIn(t)
   const files = filesOf(directory, 1)
   let reread = (): void => {}

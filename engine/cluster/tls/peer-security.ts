@@ -3,9 +3,9 @@
 // A cluster changes over without a pause: all nodes `accepted`, then all `preferred`, then all
 // `required`, one after the other each time.
 
-import { type ChannelCredentials, credentials, experimental } from '@grpc/grpc-js'
 import { createConnection, type Server, type Socket } from 'node:net'
 import { connect, type PeerCertificate, TLSSocket } from 'node:tls'
+import { type ChannelCredentials, credentials, experimental } from '@grpc/grpc-js'
 import type { NodeId } from '#base/brand'
 import type { NodeConfig } from '#engine/kernel/config'
 import { type Material, type NodeCertificate, nodeNamedBy } from './node-certificate.ts'

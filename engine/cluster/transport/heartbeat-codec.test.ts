@@ -5,12 +5,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { type GroupId, memberId, type NodeId } from '#base/brand'
-import { type BeatMessage, beatMessagesMax, type NodeBeat, type SleepNote } from '#raft/host/ports'
+import { list, natural, record } from '#engine/shard/testing/random-values'
 import { internalCodec } from '#proto'
+import { type BeatMessage, beatMessagesMax, type NodeBeat, type SleepNote } from '#raft/host/ports'
+import { message } from '../testing/random-messages.ts'
 import { beatFromWire, beatToWire, type WireBeat } from './heartbeat-codec.ts'
 import { messageToWire, type WireMessage } from './raft-codec.ts'
-import { message } from '../testing/random-messages.ts'
-import { list, natural, record } from '#engine/shard/testing/random-values'
 
 const beats = internalCodec<WireBeat>('NodeBeat')
 const frames = internalCodec<{ readonly messages: WireMessage[] }>('RaftFrame')

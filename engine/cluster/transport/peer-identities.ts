@@ -8,14 +8,14 @@ interface Called {
   getPeer(): string
 }
 
-interface FarEnd<Name> {
+interface PeerIdentity<Name> {
   readonly socket: Socket
   /** Undefined: it showed no certificate. */
   readonly name: Name | undefined
 }
 
-export class FarEnds<Name extends string | number> {
-  readonly #byAddress = new Map<string, FarEnd<Name>>()
+export class PeerIdentities<Name extends string | number> {
+  readonly #byAddress = new Map<string, PeerIdentity<Name>>()
 
   /**
    * False: another connection has the same far end, since the two came to different addresses of

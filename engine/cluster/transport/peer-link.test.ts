@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import type { NodeId } from '#base/brand'
 import { systemClock } from '#base/clock'
-import type { WireMessage } from './raft-codec.ts'
+import { openPeers } from '../tls/peer-security.ts'
 import {
   beatsQueuedMax,
   bytesQueuedMax,
@@ -14,7 +14,7 @@ import {
   messagesQueuedMax,
   PeerLink,
 } from './peer-link.ts'
-import { openPeers } from '../tls/peer-security.ts'
+import type { WireMessage } from './raft-codec.ts'
 
 /** A link to something that accepts connections and never reads. */
 async function linkToDeafPeer(t: TestContext): Promise<PeerLink> {

@@ -27,13 +27,13 @@ import type {
   Transport,
   TransportHandler,
 } from '#raft/host/ports'
-import type { Farewell, Introduction } from '../membership/removal-tombstone.ts'
+import type { Introduction, RemovalTombstone } from '../membership/removal-tombstone.ts'
 import { commandLevel } from '../metadata/feature-levels.ts'
 import { openPeers, type PeerSecurity } from '../tls/peer-security.ts'
 import { decodeFrame } from './frame-codec.ts'
 import { acceptByKind, readFrames } from './frame-stream.ts'
 import { beatToWire } from './heartbeat-codec.ts'
-import { FarEnds } from './peer-identities.ts'
+import { PeerIdentities } from './peer-identities.ts'
 import { type LinkTraffic, PeerLink } from './peer-link.ts'
 import { messageToWire, snapshotFromWire } from './raft-codec.ts'
 import { shutDown } from './shut-down.ts'
@@ -83,10 +83,10 @@ export interface PeerTransportOptions {
   readonly incarnation: number
   /** Whether the peer may talk to us, by its data directory; a text says why not. */
   readonly admit: (peer: NodeId, incarnation: number) => Promise<string | undefined>
-  /** Whether the peer, with this data directory, is gone for good (N5). */
-  readonly farewellTo: (peer: NodeId, incarnation: number) => Farewell | undefined
+  /** Whether the peer, with this data directory, is gone for good (NODE-5). */
+  readonly tombstoneFor: (peer: NodeId, incarnation: number) => RemovalTombstone | undefined
   /** A peer says so of this node. */
-  readonly onFarewell: (farewell: Farewell) => void
+  readonly onTombstone: (farewell: RemovalTombstone) => void
   /** A ping to `peer` was answered. */
   readonly onPong: (
     peer: NodeId,
@@ -97,7 +97,7 @@ export interface PeerTransportOptions {
 }
 
 /** What a node asks of its peers beside Raft: calls, introductions. */
-export interface PeerDoor extends Transport {
+export interface PeerNetwork extends Transport {
   /** From now on these, at these addresses, and no others. */
   setPeers(peers: readonly PeerAddress[]): void
   /** Binds the peer port; rejects with the reason when it is taken. */
@@ -112,14 +112,14 @@ export interface PeerDoor extends Transport {
   traffic(): Readonly<LinkTraffic>
 }
 
-export class PeerTransport implements PeerDoor {
+export class PeerTransport implements PeerNetwork {
   private readonly o: PeerTransportOptions
   private readonly links = new Map<NodeId, PeerLink>()
   /** Of the peer port; each connection says with its first bytes whose it is. */
   private readonly door: SocketServer
   private readonly server: Server
   private readonly security: PeerSecurity
-  private readonly names = new FarEnds<number>()
+  private readonly names = new PeerIdentities<number>()
   /** Connections over which peers send their frames. */
   private readonly streams = new Set<Socket>()
   private handler: TransportHandler | undefined
@@ -266,7 +266,7 @@ export class PeerTransport implements PeerDoor {
       return 'known'
     } catch (error) {
       const { code, details } = error as ServiceError
-      const farewell = farewellOf(error)
+      const farewell = tombstoneOf(error)
       if (farewell !== undefined) return { refusal: details, farewell }
       return code === status.FAILED_PRECONDITION ? { refusal: details } : undefined
     }
@@ -283,8 +283,8 @@ export class PeerTransport implements PeerDoor {
       },
       (error: unknown) => {
         // A silent peer is a peer without samples: the clock quorum and the status show it.
-        const farewell = farewellOf(error)
-        if (farewell !== undefined && !this.closed) this.o.onFarewell(farewell)
+        const farewell = tombstoneOf(error)
+        if (farewell !== undefined && !this.closed) this.o.onTombstone(farewell)
       },
     )
   }
@@ -312,7 +312,7 @@ export class PeerTransport implements PeerDoor {
     readFrames(socket, {
       hello: ({ clusterId, node, incarnation }) => {
         const isOurs = clusterId === this.o.clusterId && (named ?? node) === node
-        const farewell = this.o.farewellTo(node as NodeId, incarnation)
+        const farewell = this.o.tombstoneFor(node as NodeId, incarnation)
         if (!isOurs || farewell !== undefined) return undefined
         return (frame) => this.takeFrame(decodeFrame(frame), node, () => socket.destroy())
       },
@@ -365,7 +365,7 @@ export class PeerTransport implements PeerDoor {
     return `this node belongs to cluster "${this.o.clusterId}", not "${theirs}"`
   }
 
-  /** What to say to who is gone for good (N5). Older builds do not say who they are. */
+  /** What to say to who is gone for good (NODE-5). Older builds do not say who they are. */
   private goneIn(metadata: Metadata): string | undefined {
     const [told] = metadata.get(senderKey)
     if (told === undefined) return undefined
@@ -374,7 +374,7 @@ export class PeerTransport implements PeerDoor {
   }
 
   private gone(node: number, incarnation: number): string | undefined {
-    const farewell = this.o.farewellTo(node as NodeId, incarnation)
+    const farewell = this.o.tombstoneFor(node as NodeId, incarnation)
     return farewell === undefined ? undefined : `node ${node} was ${farewell}`
   }
 
@@ -439,7 +439,7 @@ export class PeerTransport implements PeerDoor {
       refuse(impostor)
       return
     }
-    const farewell = this.o.farewellTo(ping.from as NodeId, ping.incarnation)
+    const farewell = this.o.tombstoneFor(ping.from as NodeId, ping.incarnation)
     if (farewell !== undefined) {
       done({ code: farewellCodes[farewell], details: `node ${ping.from} was ${farewell}` })
       return
@@ -466,12 +466,12 @@ export class PeerTransport implements PeerDoor {
 }
 
 /** A ping is answered with these to who is gone for good. */
-const farewellCodes: Readonly<Record<Farewell, status>> = {
+const farewellCodes: Readonly<Record<RemovalTombstone, status>> = {
   removed: status.PERMISSION_DENIED,
   replaced: status.UNAUTHENTICATED,
 }
 
-function farewellOf(error: unknown): Farewell | undefined {
+function tombstoneOf(error: unknown): RemovalTombstone | undefined {
   const { code } = error as ServiceError
   if (code === farewellCodes.removed) return 'removed'
   return code === farewellCodes.replaced ? 'replaced' : undefined

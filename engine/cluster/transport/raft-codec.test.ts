@@ -4,10 +4,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { type GroupId, type NodeId, nodeOf } from '#base/brand'
-import type { SnapshotMeta } from '#raft/core'
-import { internalCodec } from '#proto'
-import { membership, message } from '../testing/random-messages.ts'
 import { natural, record } from '#engine/shard/testing/random-values'
+import { internalCodec } from '#proto'
+import type { SnapshotMeta } from '#raft/core'
+import { membership, message } from '../testing/random-messages.ts'
 import {
   messageFromWire,
   messageToWire,

@@ -1,9 +1,9 @@
 // If this breaks: a node that is stopped may not end, because somebody spoke nonsense to its port.
 
-import { Server, ServerCredentials } from '@grpc/grpc-js'
 import { once } from 'node:events'
 import { type AddressInfo, createConnection, createServer, type Socket } from 'node:net'
 import { test } from 'node:test'
+import { Server, ServerCredentials } from '@grpc/grpc-js'
 import { shutDown } from './shut-down.ts'
 
 test('a server ends although a connection breaks in that moment', async (t) => {

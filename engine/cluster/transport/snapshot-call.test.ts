@@ -1,11 +1,11 @@
 // If this breaks: over a real connection a snapshot never arrives, or begins anew after each break.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
 import { systemClock } from '#base/clock'
-import type { SnapshotHead, SnapshotRoute, TransportHandler } from '#raft/host/ports'
 import { freePorts } from '#engine/kernel/free-ports'
+import type { SnapshotHead, SnapshotRoute, TransportHandler } from '#raft/host/ports'
 import { PeerTransport } from './peer-transport.ts'
 
 const route: SnapshotRoute = { group: 3 as GroupId, from: 1 as NodeId, to: 2 as NodeId }
@@ -70,8 +70,8 @@ async function pair(t: TestContext, receiver: Receiver): Promise<PeerTransport> 
       clock: systemClock,
       onCall: () => Promise.reject(new Error('nobody calls')),
       admit: async () => undefined,
-      farewellTo: () => undefined,
-      onFarewell: () => {},
+      tombstoneFor: () => undefined,
+      onTombstone: () => {},
       onPong: () => {},
       warn: () => {},
     })

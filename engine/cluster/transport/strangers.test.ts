@@ -1,12 +1,12 @@
 // If this breaks: a node of another cluster, one that was restored of a backup of this one, say, is
-// heard as one of ours (BK5), or one that was removed goes on voting (N5).
+// heard as one of ours (BACKUP-5), or one that was removed goes on voting (NODE-5).
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
 import { systemClock } from '#base/clock'
-import type { Farewell } from '../membership/removal-tombstone.ts'
 import { freePorts } from '#engine/kernel/free-ports'
+import type { RemovalTombstone } from '../membership/removal-tombstone.ts'
 import { PeerTransport } from './peer-transport.ts'
 
 interface Pair {
@@ -14,18 +14,18 @@ interface Pair {
   readonly heard: string[]
   readonly called: string[]
   /** What the first was told of itself. */
-  readonly told: readonly Farewell[]
+  readonly told: readonly RemovalTombstone[]
 }
 
 async function pair(
   t: TestContext,
   clusters: readonly [string, string],
-  gone?: Farewell,
+  gone?: RemovalTombstone,
 ): Promise<Pair> {
   const ports = await freePorts(2)
   const heard: string[] = []
   const called: string[] = []
-  const told: Farewell[] = []
+  const told: RemovalTombstone[] = []
   const made = clusters.map(
     (clusterId, i) =>
       new PeerTransport({
@@ -44,8 +44,8 @@ async function pair(
           return { body: Buffer.from('answer') }
         },
         admit: async () => undefined,
-        farewellTo: (peer, incarnation) => (peer === 1 && incarnation === 0 ? gone : undefined),
-        onFarewell: (farewell) => told.push(farewell),
+        tombstoneFor: (peer, incarnation) => (peer === 1 && incarnation === 0 ? gone : undefined),
+        onTombstone: (farewell) => told.push(farewell),
         onPong: () => {},
         warn: () => {},
       }),
@@ -114,7 +114,7 @@ test('a node of another cluster is refused by name, whatever it sends', async (t
   assert.deepEqual([two.called, two.heard], [[], []])
 })
 
-test('N5: who is gone for good is told so, and nothing of it is taken', async (t) => {
+test('NODE-5: who is gone for good is told so, and nothing of it is taken', async (t) => {
   for (const farewell of ['removed', 'replaced'] as const) {
     const two = await pair(t, ['one', 'one'], farewell)
     const { call: answer, snapshot } = await sendEverything(two)

@@ -5,8 +5,8 @@ import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js'
 import type { NodeId } from '#base/brand'
 import { internalCodec } from '#proto'
 import type { GroupMessage, NodeBeat } from '#raft/host/ports'
-import { beatFromWire } from './heartbeat-codec.ts'
 import { decodeFrame, encodeFrame, type WireFrame } from './frame-codec.ts'
+import { beatFromWire } from './heartbeat-codec.ts'
 import { messageFromWire, type WireSnapshotMeta } from './raft-codec.ts'
 
 export type { WireFrame }

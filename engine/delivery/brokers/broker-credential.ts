@@ -1,8 +1,8 @@
 // A credential of the namespace, for a broker.
 // Owns: which of them prove anything to a broker, and to which hosts they may be sent.
 
-import { isWithin } from '../webhook/authentication.ts'
 import type { SecretSource } from '#engine/catalog/secrets/secret-source'
+import { isWithin } from '../webhook/authentication.ts'
 import { type BrokerCredential, messageOf } from './publisher.ts'
 
 /** Or, as a string, why it can not be used. */

@@ -4,14 +4,14 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { systemClock } from '#base/clock'
-import { apiCodec, type MessageInputs } from '#proto'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
 import type { OpenCredential } from '#engine/catalog/secrets/secret-source'
-import { ConnectionBook } from './connection-registry.ts'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
+import { apiCodec, type MessageInputs } from '#proto'
+import { ConnectionRegistry } from './connection-registry.ts'
 
 const kind = 'CONNECTION_KIND_REDIS'
 
-async function put(door: LoneTable, message: MessageInputs['Connection']): Promise<void> {
+async function put(door: SoloTable, message: MessageInputs['Connection']): Promise<void> {
   const connection = { namespace: 'default', connectionId: 'a', kind, ...message } as const
   const value = apiCodec('Connection').encode(connection)
   const key = 'default/a'
@@ -24,8 +24,8 @@ async function put(door: LoneTable, message: MessageInputs['Connection']): Promi
 }
 
 function bookOf(credentials: Record<string, OpenCredential> = {}) {
-  const door = new LoneTable()
-  const book = new ConnectionBook({
+  const door = new SoloTable()
+  const book = new ConnectionRegistry({
     clock: systemClock,
     resources: () => door.table,
     allowNetworks: ['127.0.0.0/8'],
@@ -34,7 +34,7 @@ function bookOf(credentials: Record<string, OpenCredential> = {}) {
   return { door, book }
 }
 
-test('settings are the same object until something about them changes (B7)', async () => {
+test('settings are the same object until something about them changes (BROKER-7)', async () => {
   const { door, book } = bookOf()
   assert.equal(book.settingsOf('default', 'a'), 'there is no connection default/a')
   await put(door, { addresses: ['127.0.0.1:1'] })

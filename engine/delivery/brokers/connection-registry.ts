@@ -3,21 +3,21 @@
 // connection.  Does not: keep publishers (publish-queue.ts), know secrets (they are given).
 
 import type { Clock } from '#base/clock'
+import { type BrokerAddress, type BrokerKind, parseAddress } from '#engine/catalog/broker-kinds'
+import { kindOf } from '#engine/catalog/connection-record'
+import type { ResourceReader } from '#engine/catalog/resource-store'
+import { type ConnectionMessage, ResourceView } from '#engine/catalog/resource-view'
+import type { SecretSource } from '#engine/catalog/secrets/secret-source'
 import { createAddressGuard } from '../address-guard.ts'
 import { createResolver, type Resolve, resolveBySystem } from '../resolver.ts'
-import { kindOf } from '#engine/catalog/connection-record'
-import { type ConnectionMessage, ResourceView } from '#engine/catalog/resource-view'
-import type { ResourceReader } from '#engine/catalog/resource-store'
-import type { SecretSource } from '#engine/catalog/secrets/secret-source'
 import { brokerCredential } from './broker-credential.ts'
-import type { LineSettings } from './publish-queue.ts'
 import { loadDriver } from './drivers.ts'
 import { createEndpoints, type EndpointSource } from './endpoints.ts'
-import { type BrokerAddress, type BrokerKind, parseAddress } from '#engine/catalog/broker-kinds'
 import type { LineSource } from './message-executor.ts'
-import { type Publisher, OpenError } from './publisher.ts'
+import type { PublishQueueSettings } from './publish-queue.ts'
+import { OpenError, type Publisher } from './publisher.ts'
 
-export interface ConnectionBookOptions {
+export interface ConnectionRegistryOptions {
   readonly clock: Clock
   readonly resources: () => ResourceReader
   /** Networks that brokers may be in although they are private, as CIDR. */
@@ -32,20 +32,20 @@ interface Known {
   table: ResourceReader
   /** Everything that the settings are made of. */
   readonly words: string
-  readonly settings: LineSettings
+  readonly settings: PublishQueueSettings
 }
 
 /** A test opens a connection of its own. */
 const testTimeoutMsMax = 10_000
 
-export class ConnectionBook implements LineSource {
-  private readonly o: ConnectionBookOptions
+export class ConnectionRegistry implements LineSource {
+  private readonly o: ConnectionRegistryOptions
   private readonly view: ResourceView
   private readonly known = new Map<string, Known>()
   private readonly guard: ReturnType<typeof createAddressGuard>
   private readonly resolve: Resolve
 
-  constructor(options: ConnectionBookOptions) {
+  constructor(options: ConnectionRegistryOptions) {
     this.o = options
     const { resources, clock } = options
     this.view = new ResourceView({
@@ -57,7 +57,7 @@ export class ConnectionBook implements LineSource {
     this.resolve = createResolver({ clock, resolve: options.resolve ?? resolveBySystem })
   }
 
-  settingsOf(namespace: string, id: string): LineSettings | string {
+  settingsOf(namespace: string, id: string): PublishQueueSettings | string {
     const key = `${namespace}/${id}`
     const table = this.o.resources()
     const { generation } = table
@@ -83,7 +83,7 @@ export class ConnectionBook implements LineSource {
       known.table = table
       return known.settings
     }
-    const settings: LineSettings = {
+    const settings: PublishQueueSettings = {
       name: `connection ${key}`,
       driver: () => loadDriver(kind),
       endpoints: this.endpointsOf(addresses),

@@ -43,7 +43,7 @@ export interface Held {
   readonly reject: (error: unknown) => void
 }
 
-/** Asked of each message of a batch right before it is sent (B10); false: it was told so. */
+/** Asked of each message of a batch right before it is sent (BROKER-10); false: it was told so. */
 export function mayLeave({ message, reject }: Held): boolean {
   const isLeaving = message.tryLeave()
   if (!isLeaving) reject(unwanted())

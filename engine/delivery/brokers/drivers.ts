@@ -1,9 +1,9 @@
 // Which packages speak which protocol, loaded when the first connection of their kind is used.
 // Owns: the list, and what is said when one is missing (decision 16).
 
+import type { BrokerKind } from '#engine/catalog/broker-kinds'
 import { createKafkaDriver } from './kafka.ts'
 import { createNatsDriver } from './nats.ts'
-import type { BrokerKind } from '#engine/catalog/broker-kinds'
 import { type Driver, messageOf, OpenError } from './publisher.ts'
 import { createRabbitmqDriver } from './rabbitmq.ts'
 import { createRedisDriver } from './redis.ts'

@@ -1,12 +1,11 @@
 // The addresses of a connection, resolved; none that is refused.
 // Owns: the check.  Does not: connect.
-//   G1. A driver is given an address that was checked, never a name to resolve again.
+//   EGRESS-1. A driver is given an address that was checked, never a name to resolve again.
 
 import { isIP } from 'node:net'
-import type { AddressGuard } from '../address-guard.ts'
-import { AddressRefused } from '../address-guard.ts'
-import type { Resolve } from '../resolver.ts'
 import type { BrokerAddress } from '#engine/catalog/broker-kinds'
+import { type AddressGuard, AddressRefused } from '../address-guard.ts'
+import type { Resolve } from '../resolver.ts'
 import { type Endpoint, OpenError } from './publisher.ts'
 
 export interface EndpointSource {

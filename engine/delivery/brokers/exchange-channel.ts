@@ -1,7 +1,7 @@
 // A channel of RabbitMQ for the messages of one exchange.
 // Owns: what its answers mean.  Does not: choose the channel of a message (rabbitmq.ts).
-//   B8. RabbitMQ refuses a message by closing its channel, and says nothing of the others on it. So
-//       the first goes alone: what is said then is said of that one.
+//   BROKER-8. RabbitMQ refuses a message by closing its channel, and says nothing of the others on
+//       it. So the first goes alone: what is said then is said of that one.
 
 import type { Channel, Connection, Envelope, ReturnedMessage } from 'rabbitmq-client'
 import { asBuffer, codeOf } from './driver-support.ts'
@@ -81,7 +81,7 @@ export class ExchangeChannel {
     })
     if (!channel.active) throw new PublishError('UNSENT', this.reason)
     if (!message.tryLeave()) {
-      // Nothing was tried: those that wait for it need a trial of their own (B8).
+      // Nothing was tried: those that wait for it need a trial of their own (BROKER-8).
       if (isTrial) {
         this.isOver = true
         this.close()

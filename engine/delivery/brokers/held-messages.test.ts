@@ -7,7 +7,7 @@ import test from 'node:test'
 import type { MessageDestination } from '../attempt.ts'
 import { until } from '../testing/test-servers.ts'
 import { KafkaPublisher } from './kafka-publisher.ts'
-import { type OutgoingMessage, PublishError, type PublisherOptions } from './publisher.ts'
+import { type OutgoingMessage, type PublisherOptions, PublishError } from './publisher.ts'
 import { createRabbitmqDriver } from './rabbitmq.ts'
 import { createRedisDriver } from './redis.ts'
 import { createSqsDriver } from './sqs.ts'
@@ -116,7 +116,7 @@ test('RabbitMQ: who was given up behind the first message of an exchange stays h
   await patient
 })
 
-test('RabbitMQ: a first message that was given up is no trial for the others (B8)', async () => {
+test('RabbitMQ: a first message that was given up is no trial for the others (BROKER-8)', async () => {
   const { publisher, published, channels, idsOf } = await openRabbitmq()
   const late = messageTo(toExchange, 'late')
   const isLateUnsent = assert.rejects(publisher.publish(late), isUnsent)

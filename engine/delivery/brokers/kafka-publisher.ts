@@ -1,7 +1,7 @@
 // What is published through one idempotent producer of Kafka.
 // Owns: partitions and batches, what answers mean.  Does not: deduplicate attempts: Kafka does so
 // for one producer only; a consumer does it by `idempotency-key`.
-//   B9. A call has messages of one partition, so that its answer is theirs. Calls that begin
+//   BROKER-9. A call has messages of one partition, so that its answer is theirs. Calls that begin
 //       together end before others begin: after a failure the library counts from 0 again, and a
 //       call in between would be taken for a repetition, and dropped.
 
@@ -10,9 +10,9 @@ import { asBuffer, codeOf, type Held, mayLeave } from './driver-support.ts'
 import {
   messageOf,
   type OutgoingMessage,
-  PublishError,
   type Publisher,
   type PublisherOptions,
+  PublishError,
   type Receipt,
 } from './publisher.ts'
 
@@ -122,7 +122,7 @@ export class KafkaPublisher implements Publisher {
     return line
   }
 
-  /** One topic after the other, all of its partitions together (B9). */
+  /** One topic after the other, all of its partitions together (BROKER-9). */
   private async send(): Promise<void> {
     for (let next = this.topics.entries().next().value; next !== undefined; ) {
       const [topic, lines] = next

@@ -1,8 +1,8 @@
 // Kafka, by an idempotent producer that waits for all replicas in sync.
 // Owns: letting itself in, the check of the brokers that the cluster names.  Does not: publish
 // (kafka-publisher.ts).
-//   G2. A broker is named by the cluster, not by the connection: its address is checked when the
-//       socket is there, before a byte is sent on it.
+//   EGRESS-2. A broker is named by the cluster, not by the connection: its address is checked when
+//       the socket is there, before a byte is sent on it.
 
 import { isIP, type Socket } from 'node:net'
 import { codeOf, tlsOptions, unreachable } from './driver-support.ts'

@@ -5,14 +5,14 @@ import assert from 'node:assert/strict'
 import test, { type TestContext } from 'node:test'
 import { systemClock } from '#base/clock'
 import type { AttemptReport, MessageAttempt } from '../attempt.ts'
-import { SessionTrust } from '../lease-deadline.ts'
-import { until } from '../testing/test-servers.ts'
-import { lineLimits, type LineSettings } from './publish-queue.ts'
-import { MessageExecutor, messageLimits } from './message-executor.ts'
-import { PublishError } from './publisher.ts'
+import { SessionDeadline } from '../lease-deadline.ts'
 import { ScriptedBroker } from '../testing/scripted-broker.ts'
+import { until } from '../testing/test-servers.ts'
+import { MessageExecutor, messageLimits } from './message-executor.ts'
+import { lineLimits, type PublishQueueSettings } from './publish-queue.ts'
+import { PublishError } from './publisher.ts'
 
-function executorFor(t: TestContext, lines: Record<string, LineSettings | string>) {
+function executorFor(t: TestContext, lines: Record<string, PublishQueueSettings | string>) {
   const source = { settingsOf: (_: string, id: string) => lines[id] ?? `there is no ${id}` }
   const executor = new MessageExecutor({ source, clock: systemClock })
   t.after(() => executor.stop(0))
@@ -54,7 +54,7 @@ function run(executor: MessageExecutor, attempt: MessageAttempt): Run {
   return { report: promise, cut: (why) => running.cut(why) }
 }
 
-test('a message says what a webhook would, and its receipt is the result (B1)', async (t) => {
+test('a message says what a webhook would, and its receipt is the result (BROKER-1)', async (t) => {
   const broker = new ScriptedBroker()
   const executor = executorFor(t, { a: broker.settings() })
   const attempt = attemptThrough('a', { scheduleId: 'nightly' })
@@ -79,7 +79,7 @@ test('a message says what a webhook would, and its receipt is the result (B1)', 
 
 // An address that is not allowed, a missing package and a wrong password are mended while it waits.
 for (const kind of ['CONNECT', 'BLOCKED', 'CONFIGURATION'] as const) {
-  test(`a broker that can not be reached (${kind}): never sent, tried again (B5)`, async (t) => {
+  test(`a broker that can not be reached (${kind}): never sent, tried again (BROKER-5)`, async (t) => {
     const broker = new ScriptedBroker()
     broker.refuses = 'broker:1 refused the connection'
     broker.refusesAs = kind
@@ -96,12 +96,12 @@ for (const kind of ['CONNECT', 'BLOCKED', 'CONFIGURATION'] as const) {
   })
 }
 
-test('a break after publishing: unknown for what was published, nothing else (B5)', async (t) => {
+test('a break after publishing: unknown for what was published, nothing else (BROKER-5)', async (t) => {
   const broker = new ScriptedBroker(2)
   const executor = executorFor(t, { a: broker.settings() })
   const runs = [1, 2, 3, 4].map(() => run(executor, attemptThrough('a')))
   await until(() => broker.published.length === 2)
-  // B4: the others wait while two are unconfirmed.
+  // BROKER-4: the others wait while two are unconfirmed.
   assert.equal(broker.published.length, 2)
   broker.confirms = true
   broker.opened[0]?.options.onLost(new Error('reset'))
@@ -111,7 +111,7 @@ test('a break after publishing: unknown for what was published, nothing else (B5
   assert.equal(broker.opened[0]?.isClosed, true)
 })
 
-test('refusals are told apart from what nobody knows (B2)', async (t) => {
+test('refusals are told apart from what nobody knows (BROKER-2)', async (t) => {
   const broker = new ScriptedBroker()
   const executor = executorFor(t, { a: broker.settings() })
   const failures: readonly (readonly [unknown, AttemptReport['outcome'], RegExp])[] = [
@@ -132,7 +132,7 @@ test('refusals are told apart from what nobody knows (B2)', async (t) => {
   }
 })
 
-test('who lets a deadline pass gets no further messages (B6)', async (t) => {
+test('who lets a deadline pass gets no further messages (BROKER-6)', async (t) => {
   const broker = new ScriptedBroker()
   const executor = executorFor(t, { a: broker.settings() })
   const silent = run(executor, attemptThrough('a', { timeoutMs: 100 }))
@@ -168,9 +168,9 @@ test('a publisher whose server takes no more has a successor, and settles the re
   assert.equal(first?.isClosed, true)
 })
 
-test('a changed connection has a new publisher; nothing is lost between them (B7)', async (t) => {
+test('a changed connection has a new publisher; nothing is lost between them (BROKER-7)', async (t) => {
   const [before, after] = [new ScriptedBroker(1), new ScriptedBroker()]
-  const lines: Record<string, LineSettings> = { a: before.settings() }
+  const lines: Record<string, PublishQueueSettings> = { a: before.settings() }
   const executor = executorFor(t, lines)
   const runs = [run(executor, attemptThrough('a')), run(executor, attemptThrough('a'))]
   await until(() => before.published.length === 1)
@@ -241,7 +241,7 @@ test('who blocked and was closed when idle blocks no successor', async (t) => {
   assert.equal((await next.report).outcome, 'SUCCEEDED')
 })
 
-test('who times out within the driver was never sent, and never is (X2, B10)', async (t) => {
+test('who times out within the driver was never sent, and never is (DELIVERY-2, BROKER-10)', async (t) => {
   const broker = new ScriptedBroker()
   broker.holds = true
   const executor = executorFor(t, { a: broker.settings() })
@@ -257,7 +257,7 @@ test('who times out within the driver was never sent, and never is (X2, B10)', a
   assert.equal((await patient.report).outcome, 'SUCCEEDED')
 })
 
-test('a break is "never sent" for what was still within the driver (B5, B10)', async (t) => {
+test('a break is "never sent" for what was still within the driver (BROKER-5, BROKER-10)', async (t) => {
   const broker = new ScriptedBroker()
   broker.holds = true
   const executor = executorFor(t, { a: broker.settings() })
@@ -272,10 +272,10 @@ test('a break is "never sent" for what was still within the driver (B5, B10)', a
   assert.equal(broker.published[1]?.message.tryLeave(), false)
 })
 
-test('without a lease, or cancelled: nothing is published (X2)', async (t) => {
+test('without a lease, or cancelled: nothing is published (DELIVERY-2)', async (t) => {
   const broker = new ScriptedBroker()
   const executor = executorFor(t, { a: broker.settings() })
-  const untrusted = run(executor, attemptThrough('a', { trust: new SessionTrust().lease() }))
+  const untrusted = run(executor, attemptThrough('a', { trust: new SessionDeadline().lease() }))
   const cancelled = run(executor, attemptThrough('a'))
   cancelled.cut('the task was cancelled')
   assert.equal((await untrusted.report).outcome, 'NOT_SENT')

@@ -2,20 +2,21 @@
 // Owns: one line for each connection, and its limit.  Does not: choose what to send or when
 // (engine/shard), retry (engine/machine), keep publishers (publish-queue.ts), or the limit and the
 // deadlines of all (delivery/in-flight.ts).
-//   B7. When a connection or its credential changes, its next message goes through a new publisher.
+//   BROKER-7. When a connection or its credential changes, its next message goes through a new
+//       publisher.
 
 import type { Clock } from '#base/clock'
 import { defaultNamespace } from '#engine/kernel/default-names'
 import type { AttemptReport, Executor, MessageAttempt, RunningAttempt } from '../attempt.ts'
 import { AttemptsUnderWay } from '../in-flight.ts'
 import { messageHeaders } from './message-headers.ts'
-import { Shipment, type ShipmentOwner } from './pending-publish.ts'
-import { BrokerLine, type LineSettings } from './publish-queue.ts'
+import { PendingPublish, type PendingPublishOwner } from './pending-publish.ts'
+import { PublishQueue, type PublishQueueSettings } from './publish-queue.ts'
 
 /** The connections as they are now. */
 export interface LineSource {
   /** The same object as long as nothing about it changed; a string: why there is none. */
-  settingsOf(namespace: string, connection: string): LineSettings | string
+  settingsOf(namespace: string, connection: string): PublishQueueSettings | string
 }
 
 export const messageLimits = {
@@ -27,11 +28,11 @@ export const messageLimits = {
   putOffMs: 1_000,
 } as const
 
-export class MessageExecutor implements Executor<MessageAttempt>, ShipmentOwner {
+export class MessageExecutor implements Executor<MessageAttempt>, PendingPublishOwner {
   private readonly source: LineSource
   private readonly clock: Clock
-  private readonly lines = new Map<string, BrokerLine>()
-  private readonly underWay: AttemptsUnderWay<Shipment>
+  private readonly lines = new Map<string, PublishQueue>()
+  private readonly underWay: AttemptsUnderWay<PendingPublish>
 
   constructor(options: { readonly source: LineSource; readonly clock: Clock }) {
     this.source = options.source
@@ -56,7 +57,7 @@ export class MessageExecutor implements Executor<MessageAttempt>, ShipmentOwner 
     const { destination, contentType, body } = message
     const deduplicationId = deduplicationIdOf(attempt)
     const outgoing = { taskId, deduplicationId, token, destination, contentType, body, timeoutMs }
-    const shipment = new Shipment({
+    const shipment = new PendingPublish({
       attempt,
       message: { ...outgoing, headers: messageHeaders(attempt) },
       owner: this,
@@ -66,7 +67,7 @@ export class MessageExecutor implements Executor<MessageAttempt>, ShipmentOwner 
     return shipment
   }
 
-  private submit(shipment: Shipment): void {
+  private submit(shipment: PendingPublish): void {
     const { namespace, message } = shipment.attempt
     const key = `${namespace}/${message.connection}`
     const settings = this.source.settingsOf(namespace, message.connection)
@@ -86,12 +87,13 @@ export class MessageExecutor implements Executor<MessageAttempt>, ShipmentOwner 
     }
   }
 
-  private lineOf(key: string, settings: LineSettings): BrokerLine {
+  private lineOf(key: string, settings: PublishQueueSettings): PublishQueue {
     const known = this.lines.get(key)
     if (known?.settings === settings) return known
-    const line = new BrokerLine(settings)
+    const line = new PublishQueue(settings)
     this.lines.set(key, line)
-    // B7. What waited goes the new way; what is unconfirmed stays with the publisher that has it.
+    // BROKER-7. What waited goes the new way; what is unconfirmed stays with the publisher that has
+    // it.
     for (const shipment of known?.retire() ?? []) line.submit(shipment)
     return line
   }
@@ -105,7 +107,7 @@ export class MessageExecutor implements Executor<MessageAttempt>, ShipmentOwner 
   }
 
   /** Called by a shipment that has its report. */
-  reported(shipment: Shipment): void {
+  reported(shipment: PendingPublish): void {
     this.underWay.reported(shipment)
   }
 

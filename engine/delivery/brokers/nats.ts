@@ -1,5 +1,5 @@
 // NATS JetStream: a message is published when its stream has acknowledged it.
-// Owns: what its answers mean.  Does not: reconnect (B3).
+// Owns: what its answers mean.  Does not: reconnect (BROKER-3).
 
 import type { MsgHdrsImpl, NatsConnection } from '@nats-io/transport-node'
 import { tlsOptions, unreachable } from './driver-support.ts'
@@ -8,9 +8,9 @@ import {
   messageOf,
   OpenError,
   type OutgoingMessage,
-  PublishError,
   type Publisher,
   type PublisherOptions,
+  PublishError,
   type Receipt,
   unwanted,
 } from './publisher.ts'
@@ -36,7 +36,7 @@ async function open(libraries: NatsLibraries, options: PublisherOptions): Promis
       servers: `${host}:${endpoint.port}`,
       name: 'schedd',
       reconnect: false,
-      // Servers that it names are no addresses of the connection, and were not checked (G1).
+      // Servers that it names are no addresses of the connection, and were not checked (EGRESS-1).
       ignoreClusterUpdates: true,
       resolve: false,
       timeout: options.openTimeoutMs,

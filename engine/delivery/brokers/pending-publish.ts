@@ -1,8 +1,8 @@
 // One attempt's message on its way: from waiting for its broker to its report.
 // Owns: its stage, its deadline, the words of its report.  Does not: choose publishers
 // (publish-queue.ts), know the other attempts (message-executor.ts).
-//   X1. Exactly one report, whatever comes first: confirmation, failure, deadline or stop.
-//   X2. Nothing is published after the report.
+//   DELIVERY-1. Exactly one report, whatever comes first: confirmation, failure, deadline or stop.
+//   DELIVERY-2. Nothing is published after the report.
 
 import { assert, defined } from '#base/assert'
 import type { FailureKind } from '#machine'
@@ -10,17 +10,17 @@ import type { AttemptReport, MessageAttempt, RunningAttempt } from '../attempt.t
 import { mayBeSent } from '../lease-deadline.ts'
 import type { OutgoingMessage, Passage, PublishOutcome, Receipt } from './publisher.ts'
 
-export interface ShipmentOwner {
+export interface PendingPublishOwner {
   wallMs(): number
   monotonicMs(): number
   /** Once: the attempt has its report. */
-  reported(shipment: Shipment): void
+  reported(shipment: PendingPublish): void
 }
 
 /** Who holds a shipment that is not reported yet. */
 export interface Holder {
   /** Once, if the report comes first: it is not to be published, or not waited for. */
-  forget(shipment: Shipment): void
+  forget(shipment: PendingPublish): void
   /** Why it is not published yet. */
   whyWaiting(): { readonly error: string; readonly kind: FailureKind }
 }
@@ -48,14 +48,14 @@ const noBytes = new Uint8Array(0)
 /** Only what has left may be at the broker: a driver may let it wait once more. */
 type Stage = 'WAITING' | 'IN_DRIVER' | 'LEFT'
 
-export class Shipment implements RunningAttempt {
+export class PendingPublish implements RunningAttempt {
   readonly attempt: MessageAttempt
   readonly message: OutgoingMessage
   /** In the list of those in flight; its owner's. */
   position = -1
   /** By the monotonic clock: of the wait for the broker, then of its confirmation. */
   deadlineMs: number
-  private readonly owner: ShipmentOwner
+  private readonly owner: PendingPublishOwner
   private readonly done: (report: AttemptReport) => void
   private holder: Holder | undefined
   private startedAtMs: number
@@ -65,7 +65,7 @@ export class Shipment implements RunningAttempt {
   constructor(options: {
     readonly attempt: MessageAttempt
     readonly message: Omit<OutgoingMessage, keyof Passage>
-    readonly owner: ShipmentOwner
+    readonly owner: PendingPublishOwner
     readonly done: (report: AttemptReport) => void
   }) {
     this.attempt = options.attempt
@@ -96,7 +96,7 @@ export class Shipment implements RunningAttempt {
 
   /** Asked right before a driver is given it; false: it must not be, and has its report. */
   begin(): boolean {
-    assert(!this.isReported, 'what has its report is not published (X2)')
+    assert(!this.isReported, 'what has its report is not published (DELIVERY-2)')
     if (!this.isTrusted()) return false
     this.stage = 'IN_DRIVER'
     this.startedAtMs = this.owner.wallMs()
@@ -121,7 +121,7 @@ export class Shipment implements RunningAttempt {
 
   confirmed(receipt: Receipt): void {
     if (this.isReported) return
-    assert(this.stage === 'LEFT', 'a driver asks before it sends a message (B10)')
+    assert(this.stage === 'LEFT', 'a driver asks before it sends a message (BROKER-10)')
     const isEmpty = Object.keys(receipt).length === 0
     const response = isEmpty ? noBytes : Buffer.from(JSON.stringify(receipt))
     this.finish('SUCCEEDED', '', 'NONE', { response })
@@ -129,7 +129,7 @@ export class Shipment implements RunningAttempt {
 
   failed(outcome: PublishOutcome, why: string, kind: FailureKind): void {
     if (this.isReported) return
-    // What has not left the driver never will (X2): of that everybody knows.
+    // What has not left the driver never will (DELIVERY-2): of that everybody knows.
     const isHere = outcome === 'UNKNOWN' && this.stage !== 'LEFT'
     const known = isHere ? 'UNSENT' : outcome
     this.finish(outcomes[known], `${beginnings[known]}: ${why}`, kind)
@@ -178,7 +178,7 @@ export class Shipment implements RunningAttempt {
     kind: FailureKind,
     more: { readonly response?: Uint8Array; readonly backoffMs?: number } = {},
   ): void {
-    assert(!this.isReported, 'an attempt is reported once (X1)')
+    assert(!this.isReported, 'an attempt is reported once (DELIVERY-1)')
     const { response = noBytes, backoffMs } = more
     const report: AttemptReport = {
       outcome,

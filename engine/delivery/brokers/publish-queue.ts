@@ -2,22 +2,23 @@
 // is open for it.
 // Owns: opening anew after a failure, the window of unconfirmed messages, closing when idle.  Does
 // not: speak a protocol (the drivers), keep deadlines (message-executor.ts).
-//   B4. Messages wait in the order in which they came; at most `windowMax` are unconfirmed at once.
-//   B5. A failure to open is "never sent" for all that wait; a break after publishing is "outcome
-//       unknown" for what was published, and touches nothing that waits.
-//   B6. A publisher that let a deadline pass gets no further messages.
+//   BROKER-4. Messages wait in the order in which they came; at most `windowMax` are unconfirmed at
+//       once.
+//   BROKER-5. A failure to open is "never sent" for all that wait; a break after publishing is
+//       "outcome unknown" for what was published, and touches nothing that waits.
+//   BROKER-6. A publisher that let a deadline pass gets no further messages.
 
 import type { FailureKind } from '#machine'
 import type { EndpointSource } from './endpoints.ts'
+import type { Holder, PendingPublish } from './pending-publish.ts'
 import {
   type BrokerCredential,
   type Driver,
   messageOf,
   OpenError,
-  PublishError,
   type Publisher,
+  PublishError,
 } from './publisher.ts'
-import type { Holder, Shipment } from './pending-publish.ts'
 
 export const lineLimits = {
   /** Until a broker has let us in, per address. */
@@ -30,7 +31,7 @@ export const lineLimits = {
 } as const
 
 /** What a line needs to open publishers; another one when any of it changes. */
-export interface LineSettings {
+export interface PublishQueueSettings {
   /** As errors name it. */
   readonly name: string
   readonly driver: () => Promise<Driver>
@@ -49,14 +50,14 @@ interface Failure {
 interface Window {
   readonly publisher: Publisher
   readonly size: number
-  readonly unconfirmed: Set<Shipment>
+  readonly unconfirmed: Set<PendingPublish>
   /** Why its broker takes no messages for now. A successor hears by itself whether it does. */
   blocked: string | undefined
 }
 
-export class BrokerLine implements Holder {
-  readonly settings: LineSettings
-  private readonly waiting = new Set<Shipment>()
+export class PublishQueue implements Holder {
+  readonly settings: PublishQueueSettings
+  private readonly waiting = new Set<PendingPublish>()
   private window: Window | undefined
   /** Closed when their last message is settled. */
   private readonly leaving = new Set<Window>()
@@ -67,7 +68,7 @@ export class BrokerLine implements Holder {
   private reopening: NodeJS.Timeout | undefined
   private idling: NodeJS.Timeout | undefined
 
-  constructor(settings: LineSettings) {
+  constructor(settings: PublishQueueSettings) {
     this.settings = settings
   }
 
@@ -78,16 +79,16 @@ export class BrokerLine implements Holder {
     return count
   }
 
-  submit(shipment: Shipment): void {
+  submit(shipment: PendingPublish): void {
     shipment.heldBy(this)
     this.waiting.add(shipment)
     this.pump()
   }
 
-  forget(shipment: Shipment): void {
+  forget(shipment: PendingPublish): void {
     if (this.waiting.delete(shipment)) return
     const { window } = this
-    // It was given up before the broker answered (B6).
+    // It was given up before the broker answered (BROKER-6).
     if (window?.unconfirmed.has(shipment) === true) this.leave(window)
     for (const old of this.leaving) this.settled(old, shipment)
   }
@@ -107,7 +108,7 @@ export class BrokerLine implements Holder {
   }
 
   /** Publishes no more; what waits is given back, what is unconfirmed is waited for. */
-  retire(): Shipment[] {
+  retire(): PendingPublish[] {
     this.isClosed = true
     clearTimeout(this.reopening)
     clearTimeout(this.idling)
@@ -172,7 +173,7 @@ export class BrokerLine implements Holder {
     this.lastFailure = failure
     this.isOpening = false
     if (failure !== undefined) {
-      // B5. All at once: who comes next waits for the next try.
+      // BROKER-5. All at once: who comes next waits for the next try.
       const left = [...this.waiting]
       for (const shipment of left) shipment.failed('UNSENT', failure.error, failure.kind)
     }
@@ -244,7 +245,7 @@ export class BrokerLine implements Holder {
 
   // ----------------------------------------------------------------------------------- publishing
 
-  private async publish(window: Window, shipment: Shipment): Promise<void> {
+  private async publish(window: Window, shipment: PendingPublish): Promise<void> {
     window.unconfirmed.add(shipment)
     try {
       const receipt = await window.publisher.publish(shipment.message)
@@ -260,7 +261,7 @@ export class BrokerLine implements Holder {
     else this.closeIfDone(window)
   }
 
-  private settled(window: Window, shipment: Shipment): void {
+  private settled(window: Window, shipment: PendingPublish): void {
     if (window.unconfirmed.delete(shipment)) this.closeIfDone(window)
   }
 

@@ -1,10 +1,11 @@
 // The port between the line of a connection and the driver that speaks its broker's protocol.
 // Owns: the port, and how a failure is told.  Does not: choose when to publish (publish-queue.ts).
-//   B1. `publish` resolves only when the broker has confirmed the message.
-//   B2. A failure says whether the broker may have the message. What is not surely refused is
+//   BROKER-1. `publish` resolves only when the broker has confirmed the message.
+//   BROKER-2. A failure says whether the broker may have the message. What is not surely refused is
 //       UNKNOWN.
-//   B3. A publisher that is lost never works again: another one is opened.
-//   B10. A driver asks `tryLeave` of each message in the turn in which it hands it to its library.
+//   BROKER-3. A publisher that is lost never works again: another one is opened.
+//   BROKER-10. A driver asks `tryLeave` of each message in the turn in which it hands it to its
+//       library.
 
 import type { FailureKind } from '#machine'
 import type { MessageDestination } from '../attempt.ts'
@@ -45,7 +46,7 @@ export interface PublisherOptions {
   readonly openTimeoutMs: number
   /** For brokers that name others: whether one may be connected to. */
   readonly isRefused: (address: string) => boolean
-  /** Once: it publishes no more (B3). Never called before it was open, nor after `close`. */
+  /** Once: it publishes no more (BROKER-3). Never called before it was open, nor after `close`. */
   readonly onLost: (error: Error) => void
   /**
    * Another publisher is to take what comes next, since this one's server no longer does. What it
@@ -62,7 +63,7 @@ export interface Passage {
   isWanted(): boolean
   /**
    * From now on the broker may have it. False: it must not be sent, now or later. Until it was
-   * asked, whoever gives the message up says "never sent" (B10).
+   * asked, whoever gives the message up says "never sent" (BROKER-10).
    */
   tryLeave(): boolean
 }
@@ -89,7 +90,7 @@ export type Receipt = Readonly<Record<string, string | number | boolean>>
 export interface Publisher {
   /** '' : the broker does not say. */
   readonly serverVersion: string
-  /** Rejects with a PublishError; anything else is of unknown outcome (B2). */
+  /** Rejects with a PublishError; anything else is of unknown outcome (BROKER-2). */
   publish(message: OutgoingMessage): Promise<Receipt>
   /** At once: what is not confirmed is lost. */
   close(): void

@@ -1,6 +1,6 @@
 // RabbitMQ, by AMQP 0-9-1 with publisher confirms.
 // Owns: the channels of a connection: each exchange has its own, so that what is refused at one
-// touches no other.  Does not: reconnect: a broken connection is given up (B3).
+// touches no other.  Does not: reconnect: a broken connection is given up (BROKER-3).
 // A message is "mandatory": one that no queue takes comes back before its confirmation.
 
 import type { Connection } from 'rabbitmq-client'
@@ -11,9 +11,9 @@ import {
   messageOf,
   OpenError,
   type OutgoingMessage,
-  PublishError,
   type Publisher,
   type PublisherOptions,
+  PublishError,
   type Receipt,
   unwanted,
 } from './publisher.ts'
@@ -143,7 +143,7 @@ class RabbitmqPublisher implements Publisher {
     }
   }
 
-  /** Whoever is given a new one is its trial (B8); the others wait for that. */
+  /** Whoever is given a new one is its trial (BROKER-8); the others wait for that. */
   private async channelFor(
     exchange: string,
     routingKey: string,

@@ -1,6 +1,6 @@
 // A connection to one server of Redis.
 // Owns: letting itself in, and whether the server takes what is written.  Does not: publish
-// (redis.ts), reconnect (B3).
+// (redis.ts), reconnect (BROKER-3).
 
 import type { Redis } from 'ioredis'
 import { tlsOptions, unreachable } from './driver-support.ts'

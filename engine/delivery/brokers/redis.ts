@@ -1,7 +1,7 @@
 // Redis Streams: a message is an entry that XADD added.
 // Owns: the fields of an entry, what errors mean, the servers of a cluster.  Does not: reconnect
-// (B3), deduplicate: Redis has no way to, so a consumer does, by `idempotency-key`.
-//   G1. A server that a cluster names is connected to at an address that was checked.
+// (BROKER-3), deduplicate: Redis has no way to, so a consumer does, by `idempotency-key`.
+//   EGRESS-1. A server that a cluster names is connected to at an address that was checked.
 
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
@@ -11,9 +11,9 @@ import {
   type Endpoint,
   messageOf,
   type OutgoingMessage,
-  PublishError,
   type Publisher,
   type PublisherOptions,
+  PublishError,
   type Receipt,
   unwanted,
 } from './publisher.ts'

@@ -1,7 +1,8 @@
 // Amazon SQS, and what speaks its protocol.
 // Owns: batches, the limits of a message, what answers mean.  Does not: take credentials from the
 // node: a tenant must not act as the machine.
-//   G1. Requests go to the connection's address that was checked, wherever a queue's URL leads.
+//   EGRESS-1. Requests go to the connection's address that was checked, wherever a queue's URL
+//       leads.
 
 import { createHash } from 'node:crypto'
 import { Agent as PlainAgent } from 'node:http'
@@ -19,9 +20,9 @@ import {
   messageOf,
   OpenError,
   type OutgoingMessage,
-  PublishError,
   type Publisher,
   type PublisherOptions,
+  PublishError,
   type Receipt,
 } from './publisher.ts'
 

@@ -2,10 +2,10 @@
 // Owns: what was opened and what was published.  Does not: know any protocol.
 
 import type { FailureKind } from '#machine'
-import type { Endpoint } from '../brokers/publisher.ts'
-import type { LineSettings } from '../brokers/publish-queue.ts'
+import type { PublishQueueSettings } from '../brokers/publish-queue.ts'
 import {
   type Driver,
+  type Endpoint,
   OpenError,
   type OutgoingMessage,
   type Publisher,
@@ -68,7 +68,7 @@ export class ScriptedBroker implements Driver {
     return publisher
   }
 
-  settings(name = 'connection default/a'): LineSettings {
+  settings(name = 'connection default/a'): PublishQueueSettings {
     const endpoint: Endpoint = { host: 'broker', port: 1, address: '192.0.2.1' }
     return {
       name,

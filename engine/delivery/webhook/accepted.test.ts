@@ -1,9 +1,9 @@
 // If this broke: a receiver that works on would be taken for done, or be sent the task again.
 
 import assert from 'node:assert/strict'
-import { type TestContext, test } from 'node:test'
-import type { WebhookExecutorOptions } from './webhook.ts'
+import { test, type TestContext } from 'node:test'
 import { attemptOn, httpServer, report, testExecutor } from '../testing/test-servers.ts'
+import type { WebhookExecutorOptions } from './webhook.ts'
 
 const reportTokens = { of: ({ key, token }: { key: string; token: number }) => `${key}/${token}` }
 

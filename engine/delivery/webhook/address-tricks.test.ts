@@ -11,8 +11,8 @@ import {
   attemptOn,
   listen,
   report,
-  type TestServer,
   testExecutor,
+  type TestServer,
 } from '../testing/test-servers.ts'
 import type { WebhookExecutor } from './webhook.ts'
 

@@ -1,7 +1,7 @@
 // What a webhook request proves its sender with: keys that sign it, and a credential.
 // Owns: which ones a task means, and whether they may go to its host.  Does not: open them
 // (secrets/), fetch tokens (oauth-tokens.ts).
-//   G5. A credential is sent to hosts that it allows, and to no other.
+//   EGRESS-5. A credential is sent to hosts that it allows, and to no other.
 
 import type {
   CredentialMaterial,

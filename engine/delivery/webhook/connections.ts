@@ -1,11 +1,13 @@
 // The connections to all receivers: one attempt at a time on each.
 // Owns: connections, the line of attempts before each origin.  Does not: open sockets
 // (connector.ts), judge answers (delivery.ts).
-//   X3. An origin has at most `perOriginMax` connections, those being opened and those cut off
+//   DELIVERY-3. An origin has at most `perOriginMax` connections, those being opened and those cut
+//       off
 //     included.
-//   X4. At most `idleMax` connections are idle, over all origins; the one idle for longest is
+//   DELIVERY-4. At most `idleMax` connections are idle, over all origins; the one idle for longest
+//       is
 //     closed.
-//   X5. A connection that failed in any way carries no further attempt.
+//   DELIVERY-5. A connection that failed in any way carries no further attempt.
 // Not undici's Pool, though it costs the same (measured: 17 to 19 µs of CPU an attempt, both): an
 // attempt can not leave its line at its deadline, and idle connections have no bound over all
 // origins.
@@ -179,7 +181,7 @@ class Connection implements Carrier {
 
   send(delivery: Delivery, monotonicMs: number): void {
     assert(!this.isBusy, 'a connection has one attempt at a time')
-    assert(!this.isClosed, 'a closed connection carries nothing (X5)')
+    assert(!this.isClosed, 'a closed connection carries nothing (DELIVERY-5)')
     this.isBusy = true
     delivery.connecting(this, monotonicMs)
     this.client.dispatch(delivery.request, delivery)

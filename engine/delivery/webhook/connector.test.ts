@@ -3,9 +3,9 @@ import { createServer } from 'node:net'
 import test from 'node:test'
 import { systemClock } from '#base/clock'
 import { type AddressGuard, createAddressGuard } from '../address-guard.ts'
-import { createConnector } from './connector.ts'
 import { createResolver, type Resolve, type Resolved } from '../resolver.ts'
 import { attemptOn, httpServer, listen, report, testExecutor } from '../testing/test-servers.ts'
+import { createConnector } from './connector.ts'
 
 /** Answers each question with the next of these lists. */
 function answers(...lists: readonly string[][]): { resolve: Resolve; asked: () => number } {
@@ -37,7 +37,8 @@ function connect(options: {
   })
 }
 
-// If it broke, a name that first has a good address and then a private one would be a way in (G1).
+// If it broke, a name that first has a good address and then a private one would be a way in
+// (EGRESS-1).
 test('each connection goes to a checked address of its own answer', async (t) => {
   const server = await listen(t, createServer(), { host: '0.0.0.0' })
   const guard = createAddressGuard(['127.0.0.2/32'])
@@ -50,7 +51,7 @@ test('each connection goes to a checked address of its own answer', async (t) =>
 })
 
 // If it broke, a way around the lookup would reach private addresses: the last line of defence
-// (G2).
+// (EGRESS-2).
 test('a connection whose far end is refused is closed without a byte', async (t) => {
   const server = await listen(t, createServer())
   let asked = 0

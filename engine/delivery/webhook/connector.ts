@@ -1,15 +1,16 @@
 // Opens the connections of webhooks, and none to an address that is refused.
 // Owns: connections being opened.  Does not: keep those that are open (connections.ts), know what
 // is refused (address-guard.ts).
-//   G1. A name is connected to only at an address of its answer that was checked; asking again
-//       later can not change it (rebinding).
-//   G2. The far end is checked once more when the connection is made, before a byte is sent on it.
+//   EGRESS-1. A name is connected to only at an address of its answer that was checked; asking
+//       again later can not change it (rebinding).
+//   EGRESS-2. The far end is checked once more when the connection is made, before a byte is sent
+//       on it.
 
 import { connect as connectSocket, isIP, type LookupFunction, type Socket } from 'node:net'
 import { buildConnector } from 'undici'
 import { type AddressGuard, AddressRefused } from '../address-guard.ts'
-import type { ClientCertificate } from './destination.ts'
 import type { Resolve } from '../resolver.ts'
+import type { ClientCertificate } from './destination.ts'
 
 /** Until the connection is there, names and TLS included, however long the attempt may take. */
 export const connectTimeoutMs = 10_000
@@ -120,12 +121,12 @@ function farEndRefusal(
   guard: AddressGuard,
 ): Error | undefined {
   const far = socket.remoteAddress
-  // Gone again already: it can not be checked, so it is not used (G2).
+  // Gone again already: it can not be checked, so it is not used (EGRESS-2).
   if (far === undefined) return new Error('the connection was closed as soon as it was there')
   return guard.refuses(far, port) ? new AddressRefused(host, [far], port) : undefined
 }
 
-/** Resolves, and answers with the allowed addresses only (G1). */
+/** Resolves, and answers with the allowed addresses only (EGRESS-1). */
 function guardedLookup(guard: AddressGuard, resolve: Resolve, port: number): LookupFunction {
   return (hostname, options, callback) => {
     resolve(hostname, (error, addresses) => {

@@ -1,23 +1,23 @@
 // One attempt on its way: from waiting for a connection to its report.
 // Owns: its stage, its deadline, what was kept of the answer.  Does not: choose connections
 // (connections.ts), know the other attempts (webhook.ts).
-//   X1. Exactly one report, whatever comes first: answer, failure, deadline or stop.
-//   X2. Nothing is sent after the report.
-//   X8. A status that has come decides, whatever becomes of the body: what the receiver has done is
-//       not asked of it again for the sake of words.
+//   DELIVERY-1. Exactly one report, whatever comes first: answer, failure, deadline or stop.
+//   DELIVERY-2. Nothing is sent after the report.
+//   DELIVERY-8. A status that has come decides, whatever becomes of the body: what the receiver has
+//       done is not asked of it again for the sake of words.
 
 import type { Dispatcher } from 'undici'
-import { AssertionFailure, assert, defined } from '#base/assert'
+import { assert, AssertionFailure, defined } from '#base/assert'
 import type { FailureKind, ResultDetails } from '#machine'
-import type { WebhookAttempt, AttemptReport } from '../attempt.ts'
-import type { Destination } from './destination.ts'
+import type { AttemptReport, WebhookAttempt } from '../attempt.ts'
 import { failureOf } from '../failures.ts'
 import { mayBeSent } from '../lease-deadline.ts'
 import { setHeader } from './authentication.ts'
+import type { Destination } from './destination.ts'
 import { reportTokenHeader } from './request-headers.ts'
 import {
-  type AnswerHeaders,
   answerError,
+  type AnswerHeaders,
   contentTypeOf,
   outcomeOf,
   reportWithinMs,
@@ -243,7 +243,7 @@ export class Delivery implements Dispatcher.DispatchHandler {
 
   // ------------------------------------------------------------------------------------ the report
 
-  /** The body has not ended, or broke off (X8). */
+  /** The body has not ended, or broke off (DELIVERY-8). */
   private cutAnswer(): void {
     this.isCut = true
     this.finishByStatus()
@@ -306,7 +306,7 @@ export class Delivery implements Dispatcher.DispatchHandler {
       readonly putOffMs?: number
     },
   ): void {
-    assert(this.stage !== 'REPORTED', 'an attempt is reported once (X1)')
+    assert(this.stage !== 'REPORTED', 'an attempt is reported once (DELIVERY-1)')
     this.stage = 'REPORTED'
     const endedAtMs = this.owner.wallMs()
     const report: AttemptReport = {

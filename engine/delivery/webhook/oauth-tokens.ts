@@ -2,7 +2,7 @@
 // Owns: fetching one at a time for each credential, keeping it as long as it holds.
 // Does not: judge addresses (connector.ts does, as for every webhook), send webhooks.
 
-import { Client, type buildConnector } from 'undici'
+import { type buildConnector, Client } from 'undici'
 import type { Clock } from '#base/clock'
 import type { CredentialMaterial } from '#engine/catalog/secrets/secret-source'
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { version } from '#engine/kernel/version'
-import { isReservedHeader, requestHeaders } from './request-headers.ts'
 import { attemptOn } from '../testing/test-servers.ts'
+import { isReservedHeader, requestHeaders } from './request-headers.ts'
 
 function asObject(headers: string[] | string): Record<string, string> {
   assert.ok(Array.isArray(headers), String(headers))

@@ -3,8 +3,8 @@
 //   A user's header never replaces one of ours, names a connection's property, or starts another
 //   line.
 
-import { version } from '#engine/kernel/version'
 import type { SigningKey } from '#engine/catalog/secrets/signing-key'
+import { version } from '#engine/kernel/version'
 import type { WebhookAttempt } from '../attempt.ts'
 
 const userAgent = `schedd/${version}`

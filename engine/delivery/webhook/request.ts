@@ -5,10 +5,10 @@
 import type { Clock } from '#base/clock'
 import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { CredentialMaterial, SecretSource } from '#engine/catalog/secrets/secret-source'
-import type { WebhookAttempt, AttemptReport } from '../attempt.ts'
+import type { AttemptReport, WebhookAttempt } from '../attempt.ts'
+import { credentialHeader, proofOf, setHeader } from './authentication.ts'
 import { type ClientCertificate, createDestinations, type Destination } from './destination.ts'
 import type { OauthClient } from './oauth-tokens.ts'
-import { credentialHeader, proofOf, setHeader } from './authentication.ts'
 import { reportTokenHeader, requestHeaders } from './request-headers.ts'
 
 export interface PreparedRequest {

@@ -2,7 +2,7 @@
 // Owns: the second request after the receiver refused a token, which may have been withdrawn before
 // its end.  Does not: fetch tokens (oauth-tokens.ts), send (webhook.ts).
 
-import type { WebhookAttempt, AttemptReport, RunningAttempt } from '../attempt.ts'
+import type { AttemptReport, RunningAttempt, WebhookAttempt } from '../attempt.ts'
 import { lineWaitMsMax } from './delivery.ts'
 
 /** Less time than this is not worth another request. */

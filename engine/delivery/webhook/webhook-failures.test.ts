@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import type { ServerResponse } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
 import type { Socket } from 'node:net'
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'node:test'
 import { systemClock } from '#base/clock'
 import type { AttemptReport } from '../attempt.ts'
-import { SessionTrust } from '../lease-deadline.ts'
+import { SessionDeadline } from '../lease-deadline.ts'
 import {
   attemptOn,
   closedPort,
@@ -110,7 +110,7 @@ test('connections that end within the exchange: the outcome is unknown', async (
 })
 
 // If it broke, work that a receiver has done would be done again for the words of its answer.
-test('a status that has come decides, whatever becomes of the body (X8)', async (t) => {
+test('a status that has come decides, whatever becomes of the body (DELIVERY-8)', async (t) => {
   const half = 'content-length: 10\r\n\r\nhalf'
   const chunk = 'transfer-encoding: chunked\r\n\r\n5\r\nhalf'
   const ends: Record<string, ((socket: Socket) => void) | undefined> = {
@@ -308,7 +308,7 @@ test('stop waits for what ends in time, cuts off the rest, and starts nothing mo
   assert.equal(executor.connectionCount, 0)
 })
 
-// If it broke, a request would be sent that was reported as never sent: a duplicate (X2).
+// If it broke, a request would be sent that was reported as never sent: a duplicate (DELIVERY-2).
 test('a connection that comes after the deadline carries nothing', async (t) => {
   const requests: string[] = []
   const server = await rawServer(t, (socket, request) => {
@@ -325,7 +325,7 @@ test('a connection that comes after the deadline carries nothing', async (t) => 
   const url = `http://late.example:${server.port}/`
   const got = await report(executor, attemptOn(url, { timeoutMs: 60 }))
   assert.match(got.error, /^never sent: no connection/)
-  assert.equal(executor.connectionCount, 1, 'its connection still counts (X3)')
+  assert.equal(executor.connectionCount, 1, 'its connection still counts (DELIVERY-3)')
   const next = report(executor, attemptOn(url, { taskId: 'next' }))
   answer()
   assert.equal((await next).outcome, 'SUCCEEDED')
@@ -352,7 +352,7 @@ test('stop returns at once when nothing is under way', async (t) => {
 })
 
 // If it broke, more attempts than configured would run, and a caller's mistake would be silent
-// (X6).
+// (DELIVERY-6).
 test('what is over the limit is refused by the name of the limit', async (t) => {
   const server = await rawServer(t, () => {})
   const executor = testExecutor(t, { concurrency: 2 })
@@ -368,7 +368,8 @@ test('what is over the limit is refused by the name of the limit', async (t) => 
   assert.equal(told.length, 0, 'the others go on')
 })
 
-// If it broke, a process that stood still would go on with leases that others have by then (D3).
+// If it broke, a process that stood still would go on with leases that others have by then
+// (LEADER-3).
 test('what is no longer trusted is not sent: in the line, on any connection', async (t) => {
   let seen = ''
   const server = await rawServer(t, (socket, text) => {
@@ -376,14 +377,14 @@ test('what is no longer trusted is not sent: in the line, on any connection', as
     socket.write(okAnswer)
   })
   const executor = testExecutor(t, { connectionsPerOrigin: 1 })
-  const trusted = new SessionTrust()
+  const trusted = new SessionDeadline()
   trusted.extend(0, Number.MAX_SAFE_INTEGER / 1_000)
-  const attempt = (taskId: string, session: SessionTrust): Promise<AttemptReport> =>
+  const attempt = (taskId: string, session: SessionDeadline): Promise<AttemptReport> =>
     report(executor, { ...attemptOn(server.url), taskId, trust: session.lease() })
   const reports = await Promise.all([
-    attempt('never-new', new SessionTrust()),
+    attempt('never-new', new SessionDeadline()),
     attempt('sent-first', trusted),
-    attempt('never-line', new SessionTrust()),
+    attempt('never-line', new SessionDeadline()),
     attempt('sent-last', trusted),
   ])
   assert.deepEqual(

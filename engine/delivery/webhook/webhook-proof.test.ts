@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs'
 import type { IncomingHttpHeaders } from 'node:http'
 import { createServer } from 'node:https'
 import { join } from 'node:path'
-import { type TestContext, test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import type { TLSSocket } from 'node:tls'
 import type {
   CredentialMaterial,
@@ -108,7 +108,7 @@ test('a credential is a header, in place of the user’s own of that name', asyn
   )
 })
 
-test('a credential that must not go there, or does not open, is not sent (G5)', async (t) => {
+test('a credential that must not go there, or does not open, is not sent (EGRESS-5)', async (t) => {
   const { server, seen } = await recorder(t)
   const bearer: CredentialMaterial = { type: 'bearer', token: 'abc' }
   const secrets: SecretSource = {

@@ -7,7 +7,7 @@ import { clockSince } from '#base/clock'
 import { SlotMap } from '#base/slot-map'
 import { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { RunningAttempt, WebhookAttempt } from '../attempt.ts'
-import { SessionTrust } from '../lease-deadline.ts'
+import { SessionDeadline } from '../lease-deadline.ts'
 import {
   attemptOfFields,
   type FromThread,
@@ -27,7 +27,7 @@ const port = defined(parentPort ?? undefined, 'this file is the first of a threa
 const { monotonicZeroMs, reportKey, ...settings } = workerData as ThreadOptions
 
 const secrets = new ToldSecrets()
-const trusts = new Map<number, SessionTrust>()
+const trusts = new Map<number, SessionDeadline>()
 const running = new SlotMap<number, RunningAttempt>()
 // The main thread's time: trust is counted by it.
 const clock = clockSince(monotonicZeroMs)
@@ -60,7 +60,7 @@ let reports: ReportFields[] = []
 port.on('message', (message: ToThread) => {
   const { orders, trusts: newTrusts, secrets: facts, stopWithinMs } = message
   wallZeroMs = message.wallZeroMs
-  for (const [number, shared] of newTrusts) trusts.set(number, new SessionTrust(shared))
+  for (const [number, shared] of newTrusts) trusts.set(number, new SessionDeadline(shared))
   for (const fact of facts) secrets.learn(fact)
   for (const order of unpack<Order>(orders)) {
     if (order.length === 2) running.get(order[0])?.cut(order[1])

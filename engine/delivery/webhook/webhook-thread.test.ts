@@ -8,7 +8,7 @@ import { type Clock, systemClock } from '#base/clock'
 import type { OpenCredential, SecretSource } from '#engine/catalog/secrets/secret-source'
 import { parseSigningKey, type SigningKey } from '#engine/catalog/secrets/signing-key'
 import type { AttemptReport, WebhookAttempt } from '../attempt.ts'
-import { SessionTrust } from '../lease-deadline.ts'
+import { SessionDeadline } from '../lease-deadline.ts'
 import { attemptOn, httpServer, report, type TestServer, until } from '../testing/test-servers.ts'
 import { WebhookThread } from './webhook-thread.ts'
 
@@ -107,10 +107,10 @@ test('each of many has one report, and never within start', async (t) => {
   assert.equal(thread.inFlight, 0)
 })
 
-test('trust that ends on one thread ends on the other (D3)', async (t) => {
+test('trust that ends on one thread ends on the other (LEADER-3)', async (t) => {
   const server = await receiver(t)
   const thread = startThread(t)
-  const trust = new SessionTrust()
+  const trust = new SessionDeadline()
   const send = (): Promise<AttemptReport> =>
     report(thread, { ...attemptOn(server.url), trust: trust.lease() })
   assert.equal((await send()).outcome, 'NOT_SENT', 'nothing was trusted yet')
@@ -129,7 +129,7 @@ test('what is cut off before it was sent never leaves', async (t) => {
   const server = await receiver(t)
   const thread = startThread(t)
   const { promise, resolve } = Promise.withResolvers<AttemptReport>()
-  const trust = new SessionTrust()
+  const trust = new SessionDeadline()
   thread.start({ ...attemptOn(server.url), trust: trust.lease() }, resolve).cut('cancelled')
   assert.match((await promise).outcome, /^(BROKEN_OFF|NOT_SENT)$/)
   assert.equal(server.seen.length, 0)

@@ -3,7 +3,7 @@
 // A node's event loop answers clients and keeps the time of its shards. Signatures, handshakes and
 // answers of thousands of receivers would stand in its way: they are two fifths of what a webhook
 // costs its node.
-//   X1. Exactly one report for each attempt, never within `start`.
+//   DELIVERY-1. Exactly one report for each attempt, never within `start`.
 
 import { extname } from 'node:path'
 import { Worker } from 'node:worker_threads'
@@ -13,7 +13,7 @@ import { SlotMap } from '#base/slot-map'
 import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { SecretSource } from '#engine/catalog/secrets/secret-source'
 import type { AttemptReport, Executor, RunningAttempt, WebhookAttempt } from '../attempt.ts'
-import type { SessionTrust } from '../lease-deadline.ts'
+import type { SessionDeadline } from '../lease-deadline.ts'
 import {
   type FromThread,
   type Order,
@@ -51,7 +51,7 @@ export class WebhookThread implements Executor<WebhookAttempt> {
   private secrets: SecretFact[] = []
   private trusts: [number, SharedArrayBuffer][] = []
   /** As the thread knows them; a node has one for each shard. */
-  private readonly trustNumbers = new Map<SessionTrust, number>()
+  private readonly trustNumbers = new Map<SessionDeadline, number>()
   private state: 'RUNS' | 'STOPS' | 'ENDED' = 'RUNS'
   private readonly ended = Promise.withResolvers<void>()
 
@@ -106,7 +106,7 @@ export class WebhookThread implements Executor<WebhookAttempt> {
   }
 
   /** 0: there is none. */
-  private numberOf(trust: SessionTrust | undefined): number {
+  private numberOf(trust: SessionDeadline | undefined): number {
     if (trust === undefined) return 0
     const known = this.trustNumbers.get(trust)
     if (known !== undefined) return known
@@ -138,12 +138,12 @@ export class WebhookThread implements Executor<WebhookAttempt> {
     for (const fields of unpack<ReportFields>(reports)) {
       const [run] = fields
       const done = this.running.get(run)
-      assert(done !== undefined, 'an attempt is reported once (X1)')
+      assert(done !== undefined, 'an attempt is reported once (DELIVERY-1)')
       this.running.delete(run)
       done(reportOfFields(fields))
     }
     if (!isStopped) return
-    assert(this.running.size === 0, 'a thread that stopped has reported everything (X1)')
+    assert(this.running.size === 0, 'a thread that stopped has reported everything (DELIVERY-1)')
     this.state = 'ENDED'
     this.ended.resolve()
   }

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import type { IncomingHttpHeaders } from 'node:http'
 import test from 'node:test'
-import { responseBytesMax } from './delivery.ts'
 import {
   attemptOn,
   httpServer,
@@ -10,6 +9,7 @@ import {
   testExecutor,
   until,
 } from '../testing/test-servers.ts'
+import { responseBytesMax } from './delivery.ts'
 
 // If it broke, receivers would get another request than the one that was registered.
 test('the request is the one of the attempt', async (t) => {
@@ -238,7 +238,7 @@ test('connections are used again, and never more than allowed to an origin', asy
   assert.equal(executor.connectionCount, 4)
 })
 
-// If it broke, a million receivers would leave a million sockets (X4).
+// If it broke, a million receivers would leave a million sockets (DELIVERY-4).
 test('idle connections are bounded over all origins; the oldest is closed', async (t) => {
   const server = await httpServer(t, (request, response) => {
     request.resume().on('end', () => response.end())

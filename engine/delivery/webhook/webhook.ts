@@ -4,18 +4,18 @@
 // and the deadlines of all (in-flight.ts).
 
 import type { Clock } from '#base/clock'
+import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
+import type { SecretSource } from '#engine/catalog/secrets/secret-source'
 import { createAddressGuard } from '../address-guard.ts'
-import type { WebhookAttempt, AttemptReport, Executor, RunningAttempt } from '../attempt.ts'
+import type { AttemptReport, Executor, RunningAttempt, WebhookAttempt } from '../attempt.ts'
+import { AttemptsUnderWay } from '../in-flight.ts'
+import { createResolver, type Resolve, resolveBySystem } from '../resolver.ts'
 import { Connections } from './connections.ts'
 import { createConnector } from './connector.ts'
 import { Delivery, type DeliveryOwner } from './delivery.ts'
 import { type OauthClient, OauthTokens } from './oauth-tokens.ts'
 import { createPreparer, type Prepare, type PreparedRequest } from './request.ts'
-import { createResolver, type Resolve, resolveBySystem } from '../resolver.ts'
-import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
-import type { SecretSource } from '#engine/catalog/secrets/secret-source'
 import { sendWithToken } from './token-attempt.ts'
-import { AttemptsUnderWay } from '../in-flight.ts'
 
 export interface WebhookExecutorOptions {
   readonly concurrency: number

@@ -1,19 +1,24 @@
 // The facts of a shard in memory: what a state store holds after each flush, and the due index.
-// Owns: a FactReader and its writer, for tests and models.  Does not: keep anything beyond the
+// Owns: a RecordReader and its writer, for tests and models.  Does not: keep anything beyond the
 // process. Records are copied on the way in and out, as encoding would: the machine's are live
 // objects. One level deep, because what they refer to is never changed but replaced.
 
 import { assert } from '#base/assert'
 import { compareText, sortedTextKeys } from '#base/order'
-import type { ChangeSet, DeadRow, DueRow, FactReader, RecordChange } from '../machine.ts'
-import { type ClaimRecord, emptyShardMeta, type ShardMeta, type TaskRecord } from '../records.ts'
+import type { ChangeSet, DeadRow, DueRow, RecordChange, RecordReader } from '../machine.ts'
+import {
+  emptyShardMeta,
+  type ReservationRecord,
+  type ShardMeta,
+  type TaskRecord,
+} from '../records.ts'
 import type { ScheduleRecord } from '../schedule-records.ts'
 import { deadRowOf } from '../tasks.ts'
 
-export class MemoryFacts implements FactReader {
+export class MemoryRecords implements RecordReader {
   readonly #tasks = new Map<string, TaskRecord>()
   readonly #schedules = new Map<string, ScheduleRecord>()
-  readonly #claims = new Map<string, ClaimRecord>()
+  readonly #claims = new Map<string, ReservationRecord>()
   readonly #due = new Map<string, DueRow>()
   readonly #dead = new Map<string, DeadRow>()
   meta: ShardMeta = emptyShardMeta
@@ -26,12 +31,12 @@ export class MemoryFacts implements FactReader {
     return copyOf(this.#schedules.get(key))
   }
 
-  readClaim(key: string): ClaimRecord | undefined {
+  readReservation(key: string): ReservationRecord | undefined {
     return copyOf(this.#claims.get(key))
   }
 
   /** Ascending by key. */
-  claims(): ClaimRecord[] {
+  claims(): ReservationRecord[] {
     const claims = [...this.#claims.values()].sort((a, b) => compareText(a.key, b.key))
     return claims.map((claim) => ({ ...claim }))
   }

@@ -7,12 +7,12 @@ import type { Prng } from '#base/prng'
 import type { CommandBatch, Outcome } from '../command.ts'
 import { createMachine } from '../create-machine.ts'
 import type { ChangeSet, DueRow, Machine } from '../machine.ts'
-import { MemoryFacts } from './memory-facts.ts'
 import type { Bounds } from '../state.ts'
 import { isHolder, timerOfTask } from '../tasks.ts'
+import { MemoryRecords } from './memory-facts.ts'
 
 export class ModelShell {
-  readonly facts = new MemoryFacts()
+  readonly facts = new MemoryRecords()
   machine: Machine
   readonly #prng: Prng
   readonly #bounds: Partial<Bounds>

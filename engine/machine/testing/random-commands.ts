@@ -6,10 +6,10 @@ import type { AttemptResult, Command, CommandBatch } from '../command.ts'
 import { noSession } from '../leases.ts'
 import type { Machine } from '../machine.ts'
 import { occurrenceKey } from '../occurrence-name.ts'
+import type { Reservation, ResultDetails } from '../records.ts'
+import { lifeOf } from '../schedule-records.ts'
 import { randomDefinition, startMs } from './random-definition.ts'
 import { randomScheduleCommand, randomStep } from './random-schedules.ts'
-import type { Claim, ResultDetails } from '../records.ts'
-import { lifeOf } from '../schedule-records.ts'
 
 export const taskKeys: readonly string[] = Array.from({ length: 24 }, (_, i) => `n/t${i}`)
 const scheduleKeys = ['n/s0', 'n/s1']
@@ -144,8 +144,8 @@ function randomChange(
   }
 }
 
-function randomClaim(prng: Prng): Claim {
-  const claim: Claim = {
+function randomClaim(prng: Prng): Reservation {
+  const claim: Reservation = {
     key: prng.pick(['n/q\nk0', 'n/q\nk1', 'n/q\nk2']),
     windowMs: prng.pick([0, 0, 1, 4_000, 50_000]),
     onConflict: prng.pick(['REJECT', 'RETURN_EXISTING', 'REPLACE', 'DEBOUNCE']),
@@ -179,7 +179,7 @@ function randomTouch(prng: Prng, leader: Machine): Command {
 }
 
 function randomResults(prng: Prng, leader: Machine): Command {
-  // Receivers that took an attempt over report as well (L6).
+  // Receivers that took an attempt over report as well (LEASE-6).
   const sessionId = prng.pick([...sessionIds, noSession])
   const results: AttemptResult[] = []
   for (const lease of leader.leasesOf(sessionId)) {

@@ -5,13 +5,13 @@
 import type { Prng } from '#base/prng'
 import type { Command, ScheduleStep, StepItem } from '../command.ts'
 import type { Machine } from '../machine.ts'
-import { randomDefinition, startMs } from './random-definition.ts'
 import {
   lifeOf,
   type OverlapPolicy,
   type SchedulePolicy,
   type ScheduleRecord,
 } from '../schedule-records.ts'
+import { randomDefinition, startMs } from './random-definition.ts'
 
 const overlaps: readonly OverlapPolicy[] = [
   'SKIP',

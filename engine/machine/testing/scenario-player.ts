@@ -6,18 +6,18 @@ import type { AttemptResult, Command, Outcome } from '../command.ts'
 import { countedStates } from '../counts.ts'
 import { createMachine } from '../create-machine.ts'
 import type { Machine } from '../machine.ts'
-import { MemoryFacts } from './memory-facts.ts'
 import type {
   Callback,
   CallbackEvent,
-  Claim,
+  Reservation,
   TaskDefinition,
   TaskExtra,
   TaskRecord,
 } from '../records.ts'
-import { describeSchedule, type Line, numberOf, scheduleVerbs, word } from './scenario-schedules.ts'
 import type { Bounds } from '../state.ts'
 import { isHolder, timerOfTask } from '../tasks.ts'
+import { MemoryRecords } from './memory-facts.ts'
+import { describeSchedule, type Line, numberOf, scheduleVerbs, word } from './scenario-schedules.ts'
 
 /** Scenarios happen within it, so the whole due index is loaded. */
 const foreverMs = 10_000_000_000_000
@@ -25,7 +25,7 @@ const foreverMs = 10_000_000_000_000
 type Verb = (line: Line) => Command
 
 export class ScenarioPlayer {
-  #facts = new MemoryFacts()
+  #facts = new MemoryRecords()
   #bounds: Partial<Bounds> = {}
   #machine: Machine
   #atMs = 0
@@ -157,7 +157,7 @@ export class ScenarioPlayer {
     },
     /** Who holds a dedupe key. */
     claim: (line) => {
-      const claim = this.#machine.readClaim(word(line, 0))
+      const claim = this.#machine.readReservation(word(line, 0))
       if (claim === undefined) return ['free']
       return [`${claim.task} until=${claim.untilMs || 'its end'}`]
     },
@@ -393,10 +393,10 @@ function extraOf(
 }
 
 /** `key=<dedupe key> window=<ms> conflict=REJECT max-wait=<ms>`. */
-function claimOf({ options }: Line): { readonly claim?: Claim } {
+function claimOf({ options }: Line): { readonly claim?: Reservation } {
   const key = options.get('key')
   if (key === undefined) return {}
-  const onConflict = (options.get('conflict') ?? 'REJECT') as Claim['onConflict']
+  const onConflict = (options.get('conflict') ?? 'REJECT') as Reservation['onConflict']
   const claim = { key, windowMs: numberOf(options, 'window', 0), onConflict }
   const hasWait = options.has('max-wait')
   return { claim: hasWait ? { ...claim, maxWaitMs: numberOf(options, 'max-wait', 0) } : claim }

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import type { Prng } from '#base/prng'
 import { compileSpec } from '../evaluator.ts'
 import { findChanges, listSkipped, listTimes, scanWindow, type Window } from './oracle.ts'
-import { type RandomSpec, randomSpec } from './random-spec.ts'
+import { randomSpec, type RandomSpec } from './random-spec.ts'
 
 export const startsPerCase = 6
 const dayMs = 86_400_000

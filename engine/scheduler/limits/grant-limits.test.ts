@@ -5,9 +5,6 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import type { GroupId } from '#base/brand'
 import { StandingClock } from '#engine/testing/solo-group'
-import { allowanceLimits } from './rate-limiter.ts'
-import { AllowanceDesk } from './rate-limiter-home.ts'
-import { GrantLimits } from './grant-limits.ts'
 import {
   LimitPlay,
   type LimitWorld,
@@ -16,6 +13,9 @@ import {
   taskOfKey,
   tryStart,
 } from '../testing/limit-simulation.ts'
+import { GrantLimits } from './grant-limits.ts'
+import { RateLimiterHome } from './rate-limiter-home.ts'
+import { allowanceLimits } from './rate-limiter.ts'
 
 const { queue: place } = playPlaces
 const home = 1 as GroupId
@@ -53,7 +53,7 @@ test('a limit below the number of shards goes around them', async () => {
   assert.ok(Math.min(...play.startedOf) >= 15, `${play.startedOf.join(', ')} of the shards`)
 })
 
-test('starts in any span stay within the rate and one bucket (B1)', async () => {
+test('starts in any span stay within the rate and one bucket (LIMIT-1)', async () => {
   const run = async (world: Omit<LimitWorld, 'view' | 'runMs'>, rate: number): Promise<void> => {
     const limit = { ratePerSecond: rate, burst: 5, concurrentMax: free, slowStartMs: 0 }
     const runMs = 5_000 + (world.tasks / rate) * 2_000
@@ -90,7 +90,7 @@ test('a rate begins with a tenth and grows', async () => {
 test('another leadership of the home gives no share that the one before may have given', () => {
   const clock = new StandingClock()
   const limit = { ratePerSecond: free, burst: 1, concurrentMax: 5, slowStartMs: 0 }
-  const desk = new AllowanceDesk({ limitOf: () => limit }, clock)
+  const desk = new RateLimiterHome({ limitOf: () => limit }, clock)
   const shareOf = (used: number): number | undefined =>
     desk.answer({ shard: 1, asks: [{ place, wanted: 5, used, share: 5 }] })[0]?.share
   const standMs = allowanceLimits.validMs + allowanceLimits.graceMs

@@ -1,16 +1,17 @@
 // What a shard's leader may start of limited queues, keys and hosts: the part that their homes
 // allow it.
-// Owns: tokens and shares in hand, asking for more.  Does not: choose tasks (leader-scheduler.ts), divide
-// limits (rate-limiter.ts).
-//   B4. A grant at a limited place takes a token, and keeps what is in flight within the share.
-//   B5. What was asked for before a leadership, or too long ago, is worth nothing.
+// Owns: tokens and shares in hand, asking for more.  Does not: choose tasks (leader-scheduler.ts),
+// divide limits (rate-limiter.ts).
+//   LIMIT-4. A grant at a limited place takes a token, and keeps what is in flight within the
+//       share.
+//   LIMIT-5. What was asked for before a leadership, or too long ago, is worth nothing.
 
 import type { GroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
-import type { TaskRecord } from '#machine'
 import { hostOfTask } from '#engine/delivery/host-of'
-import { type Allowance, type AllowanceAsk, allowanceLimits } from './rate-limiter.ts'
+import type { TaskRecord } from '#machine'
 import { type LimitedPlace, type LimitView, type PlaceLimit, placeOfHost } from './limit-view.ts'
+import { type Allowance, type AllowanceAsk, allowanceLimits } from './rate-limiter.ts'
 
 /** Why tasks wait at a place. */
 export type LimitKind = 'rate' | 'concurrency'
@@ -39,7 +40,7 @@ interface InHand {
   untilMs: number
   /** Taken by the plan that is being made or on its way. */
   taken: number
-  /** Since when the rate grows, as its home said last, and when that was (B14). */
+  /** Since when the rate grows, as its home said last, and when that was (LIMIT-14). */
   growsFromMs: number
   heardMs: number
 }
@@ -58,7 +59,7 @@ export class GrantLimits {
     this.o = options
   }
 
-  /** Leads, or leads no more (B5). */
+  /** Leads, or leads no more (LIMIT-5). */
   reset(): void {
     this.run += 1
     this.countedHosts = noHosts
@@ -89,7 +90,7 @@ export class GrantLimits {
     return this.o.view.placesOf(taskKey, queue, concurrencyKey)
   }
 
-  /** A task starts that stands in these places: it takes a token of each (B4). */
+  /** A task starts that stands in these places: it takes a token of each (LIMIT-4). */
   take(places: readonly LimitedPlace[]): void {
     for (const place of places) {
       const hand = this.handOf(place)

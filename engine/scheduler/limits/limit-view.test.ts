@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { apiCodec } from '#proto'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
 import { LimitView, placeOfHost } from './limit-view.ts'
 
 const messages = {
@@ -13,7 +13,7 @@ const messages = {
   hostLimit: 'HostLimit',
 } as const
 
-function put(door: LoneTable, kind: keyof typeof messages, key: string, message: object): void {
+function put(door: SoloTable, kind: keyof typeof messages, key: string, message: object): void {
   const value = apiCodec(messages[kind]).encode(message as never)
   const expected = door.table.get(kind, key) === undefined ? 'absent' : 'any'
   const set = { changes: [{ kind, key, expected, value } as const], requestHash: 0, atMs: 1 }
@@ -21,7 +21,7 @@ function put(door: LoneTable, kind: keyof typeof messages, key: string, message:
 }
 
 test('a task stands in its key and its queue, each with its own limit or the one above', () => {
-  const door = new LoneTable()
+  const door = new SoloTable()
   const view = new LimitView({ table: () => door.table })
   assert.deepEqual(view.placesOf('n/t', 'mail', 'k'), [])
   put(door, 'queue', 'n/mail', {
@@ -47,7 +47,7 @@ test('a task stands in its key and its queue, each with its own limit or the one
 })
 
 test('quotas of attempts hold for every task of a namespace, and for no other', () => {
-  const door = new LoneTable()
+  const door = new SoloTable()
   const view = new LimitView({ table: () => door.table })
   put(door, 'namespace', 'n', { quotas: { maxDispatchesPerSecond: 5, maxConcurrentDispatches: 2 } })
   put(door, 'queue', 'n/mail', { rateLimit: { maxConcurrentDispatches: 1 } })
@@ -61,7 +61,7 @@ test('quotas of attempts hold for every task of a namespace, and for no other', 
 })
 
 test('hosts have limits beside those of queues; the set changes only with its members', () => {
-  const door = new LoneTable()
+  const door = new SoloTable()
   const view = new LimitView({ table: () => door.table })
   assert.equal(view.limitedHosts().size, 0)
   const place = placeOfHost('n/https://api.example:8443')

@@ -3,11 +3,11 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { apiCodec } from '#proto'
-import { LoneTable } from '#engine/catalog/testing/solo-table'
-import { AllowanceBank, allowanceLimits } from './rate-limiter.ts'
 import { LimitPlay, playPlaces } from '../testing/limit-simulation.ts'
 import { LimitView } from './limit-view.ts'
+import { allowanceLimits, DistributedRateLimiter } from './rate-limiter.ts'
 
 const ratePerSecond = 100
 const burst = 10
@@ -30,7 +30,7 @@ const records = {
   hostLimit: (limit: Limit) => apiCodec('HostLimit').encode({ limit }),
 }
 
-function setLimit({ table }: LoneTable, kind: keyof typeof records, limit: Limit): void {
+function setLimit({ table }: SoloTable, kind: keyof typeof records, limit: Limit): void {
   const key = playPlaces[kind === 'hostLimit' ? 'host' : kind]
   const expected = table.get(kind, key)?.version ?? 'absent'
   const changes = [{ kind, key, expected, value: records[kind](limit) } as const]
@@ -44,7 +44,7 @@ async function play(
   limit: Limit,
   moves: { readonly movesEveryMs: number; readonly unledMs: number },
 ): Promise<LimitPlay> {
-  const door = new LoneTable()
+  const door = new SoloTable()
   setLimit(door, kind, limit)
   const view = new LimitView({ table: () => door.table })
   const played = new LimitPlay({ ...world, view, ...moves })
@@ -71,7 +71,7 @@ const moving = { movesEveryMs: 16_000, unledMs: 60 }
 const still = { movesEveryMs: 0, unledMs: 0 }
 
 for (const kind of ['queue', 'key', 'hostLimit'] as const) {
-  test(`rate of a ${kind}: within 5 % while leaders move (B1, B14)`, async (t) => {
+  test(`rate of a ${kind}: within 5 % while leaders move (LIMIT-1, LIMIT-14)`, async (t) => {
     const { startedMs } = await play(kind, rate, moving)
     const [least, most] = extremes(startedMs)
     t.diagnostic(`${least} to ${most} a second of ${ratePerSecond}`)
@@ -79,7 +79,7 @@ for (const kind of ['queue', 'key', 'hostLimit'] as const) {
     assert.ok(most <= ratePerSecond * 1.05, `${most} a second`)
   })
 
-  test(`concurrency of a ${kind}: never passed, and used, while leaders move (B2)`, async (t) => {
+  test(`concurrency of a ${kind}: never passed, and used, while leaders move (LIMIT-2)`, async (t) => {
     const { peak, startedMs } = await play(kind, concurrency, moving)
     const { startedMs: undisturbed } = await play(kind, concurrency, still)
     t.diagnostic(`${peak} at a time; ${startedMs.length} starts, ${undisturbed.length} without`)
@@ -90,7 +90,7 @@ for (const kind of ['queue', 'key', 'hostLimit'] as const) {
 
 // If it broke, an operator who throttles a queue in an emergency would have to wait, or restart.
 test('a limit that is changed counts from then on', async () => {
-  const door = new LoneTable()
+  const door = new SoloTable()
   const view = new LimitView({ table: () => door.table })
   const spanMs = 20_000
   const played = new LimitPlay({ ...world, view, runMs: spanMs })
@@ -114,9 +114,9 @@ test('a limit that is changed counts from then on', async () => {
 })
 
 // If it broke, "one a minute" would be one every ten seconds, for tasks that come one by one.
-test('a low rate holds for what comes now and then, however many places there are (B1)', () => {
+test('a low rate holds for what comes now and then, however many places there are (LIMIT-1)', () => {
   const limit = { ratePerSecond: 0.01, burst: 1, concurrentMax: Infinity, slowStartMs: 10_000 }
-  const bank = new AllowanceBank(0)
+  const bank = new DistributedRateLimiter(0)
   const others = Array.from({ length: 2 * allowanceLimits.placesKept }, (_, i) => `default/q/${i}`)
   let given = 0
   const minutes = 100
@@ -138,7 +138,7 @@ test('a low rate holds for what comes now and then, however many places there ar
 // If it broke, the hundred mails of a quiet customer would take minutes where a burst is allowed.
 test('a burst that nobody has used starts at once, and fills again', () => {
   const limit = { ratePerSecond: 1, burst: 50, concurrentMax: Infinity, slowStartMs: 0 }
-  const bank = new AllowanceBank(0)
+  const bank = new DistributedRateLimiter(0)
   const give = (atMs: number): number =>
     bank.give(1, { place: 'default/q', wanted: 80, used: 0, share: 0 }, limit, atMs).tokens
   const given = [60_000, 60_050, 70_050, 130_000].map(give)

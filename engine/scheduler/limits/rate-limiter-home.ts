@@ -2,13 +2,13 @@
 // Owns: one bank per leadership.  Does not: find the home (grant-limits.ts), divide (the bank).
 
 import type { Clock } from '#base/clock'
+import type { LimitedPlace, LimitView, PlaceLimit } from './limit-view.ts'
 import {
   type Allowance,
   type AllowanceAsk,
-  AllowanceBank,
   allowanceLimits,
+  DistributedRateLimiter,
 } from './rate-limiter.ts'
-import type { LimitedPlace, LimitView, PlaceLimit } from './limit-view.ts'
 
 export interface AllowanceRequest {
   /** The shard that asks. */
@@ -23,10 +23,10 @@ const unlimited: PlaceLimit = {
   slowStartMs: 0,
 }
 
-export class AllowanceDesk {
+export class RateLimiterHome {
   private readonly limitOf: (place: LimitedPlace) => PlaceLimit | undefined
   private readonly clock: Clock
-  private bank: AllowanceBank | undefined
+  private bank: DistributedRateLimiter | undefined
 
   constructor(view: Pick<LimitView, 'limitOf'>, clock: Clock) {
     this.limitOf = (place) => view.limitOf(place)
@@ -41,7 +41,7 @@ export class AllowanceDesk {
   /** Only while this replica leads. */
   answer({ shard, asks }: AllowanceRequest): Allowance[] {
     const nowMs = this.clock.monotonicMs()
-    this.bank ??= new AllowanceBank(nowMs)
+    this.bank ??= new DistributedRateLimiter(nowMs)
     const { bank } = this
     return asks
       .slice(0, allowanceLimits.asksMax)

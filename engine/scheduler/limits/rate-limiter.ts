@@ -2,11 +2,12 @@
 // stands with the leader of one shard, the home of that place, and is not replicated.
 // Owns: a bucket of tokens and the shares of concurrency per place.  Does not: know what a shard
 // has waiting, or start anything.
-//   B1. Tokens given out in any span are at most the rate of that span and one bucket.
-//   B2. The shares that stand are together at most `concurrentMax`, but for attempts that were in
-//       flight already: under a lower limit, or under a bank of before.
-//   B3. A bank that is new gives no share for as long as shares of the bank before it may stand.
-//   B14. A rate that grows after a pause goes on growing when its home is led anew: the shards
+//   LIMIT-1. Tokens given out in any span are at most the rate of that span and one bucket.
+//   LIMIT-2. The shares that stand are together at most `concurrentMax`, but for attempts that were
+//       in flight already: under a lower limit, or under a bank of before.
+//   LIMIT-3. A bank that is new gives no share for as long as shares of the bank before it may
+//       stand.
+//   LIMIT-14. A rate that grows after a pause goes on growing when its home is led anew: the shards
 //     remember how far it was.
 
 import type { LimitedPlace, PlaceLimit } from './limit-view.ts'
@@ -46,7 +47,9 @@ export interface AllowanceAsk {
   readonly used: number
   /** The share that it has now. */
   readonly share: number
-  /** As the home said it, and grown since; 0, or absent from nodes of before: not known (B14). */
+  /**
+   * As the home said it, and grown since; 0, or absent from nodes of before: not known (LIMIT-14).
+   */
   readonly growsForMs?: number
 }
 
@@ -79,7 +82,7 @@ interface Place {
   readonly shards: Map<number, ShareOfShard>
 }
 
-export class AllowanceBank {
+export class DistributedRateLimiter {
   private readonly bornMs: number
   private forgetAt: number = allowanceLimits.placesKept
   private readonly places = new Map<LimitedPlace, Place>()
@@ -112,7 +115,7 @@ export class AllowanceBank {
     return { tokens, share, growsForMs: isIdle ? 0 : nowMs - place.rampFromMs }
   }
 
-  /** What the bank before has said counts while it may have been wanted lately (B14). */
+  /** What the bank before has said counts while it may have been wanted lately (LIMIT-14). */
   private goOn(place: Place, growsForMs: number, nowMs: number): void {
     if (growsForMs === 0 || nowMs - this.bornMs >= allowanceLimits.idleMs) return
     if (place.wantedMs === never) {
@@ -151,7 +154,7 @@ export class AllowanceBank {
     this.forgetAt = Math.max(placesKept, 2 * this.places.size)
   }
 
-  /** B2, B3. */
+  /** LIMIT-2, LIMIT-3. */
   private shareFor(place: Place, shard: number, limit: PlaceLimit, nowMs: number): number {
     if (limit.concurrentMax === Number.POSITIVE_INFINITY) return -1
     const asking = place.shards.get(shard) as ShareOfShard
@@ -173,7 +176,7 @@ export class AllowanceBank {
     return share
   }
 
-  /** B1. */
+  /** LIMIT-1. */
   private tokensFor(place: Place, mayStart: number, limit: PlaceLimit, nowMs: number): number {
     if (limit.ratePerSecond === Number.POSITIVE_INFINITY) return mayStart
     place.tokens = Math.min(bucketOf(limit), place.tokens + filled(place, limit, nowMs))

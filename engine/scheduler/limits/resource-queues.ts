@@ -2,13 +2,23 @@
 // who may start, and where the others wait.
 // Owns: passes of tasks that are being granted, names of waiting places.  Does not: open gates
 // (circuit-breaker.ts), hold tasks (the machine's ready lanes do).
-//   B10. Who waits for a host waits at a place of its own, where nobody waits behind it, and comes
+//   LIMIT-10. Who waits for a host waits at a place of its own, where nobody waits behind it, and
+//       comes
 //     back once, when there is room for it.
-//   B12. An attempt that its receiver took over burdens the host no more, however long it takes.
-//   B13. Who asks for less is heeded for the concurrency key as well, wherever its tasks go.
-//   B15. Who shares a queue by turns starts past nobody of the queue that waits for the same host.
+//   LIMIT-12. An attempt that its receiver took over burdens the host no more, however long it
+//       takes.
+//   LIMIT-13. Who asks for less is heeded for the concurrency key as well, wherever its tasks go.
+//   LIMIT-15. Who shares a queue by turns starts past nobody of the queue that waits for the same
+//       host.
 
 import { SlotMap } from '#base/slot-map'
+import type {
+  CircuitBreakers,
+  HostPass,
+  HostSign,
+  HostWait,
+} from '#engine/delivery/circuit-breaker'
+import { hostOfTask, signOf } from '#engine/delivery/host-of'
 import {
   type AttemptRecord,
   dueExtraOf,
@@ -17,26 +27,24 @@ import {
   missedStart,
   type TaskRecord,
 } from '#machine'
-import { hostOfTask, signOf } from '#engine/delivery/host-of'
 import type { Gate } from '../start-conditions.ts'
 import { type HostDelay, joinedDelays } from './host-delays.ts'
-import type { HostGates, HostPass, HostSign, HostWait } from '#engine/delivery/circuit-breaker'
 
 /** What an attempt burdens, and what its end says of that. */
-export interface Burden {
+export interface LimitedResource {
   readonly kind: string
   /** As its gate is called; '' : the task burdens nothing of the kind. */
   readonly nameOf: (task: TaskRecord) => string
   readonly signOf: (attempt: AttemptRecord | undefined) => HostSign
 }
 
-const hosts: Burden = { kind: 'host', nameOf: hostOfTask, signOf }
+const hosts: LimitedResource = { kind: 'host', nameOf: hostOfTask, signOf }
 
 /**
  * A concurrency key is burdened like a host, but for silence, which says something of the host
  * only. Its gates have no bound of their own: the answers alone lower its share.
  */
-export const concurrencyKeys: Burden = {
+export const concurrencyKeys: LimitedResource = {
   kind: 'throttle',
   nameOf: ({ key, definition: { queue, extra } }) => {
     const concurrencyKey = extra?.concurrencyKey ?? ''
@@ -62,16 +70,16 @@ const answersPerWeight = 128
 /** So long a step that met such a host rests, unless an attempt ends before. */
 const quickRestMs = 20
 
-interface UnderWay {
+interface InFlight {
   readonly pass: HostPass
   readonly task: number
   readonly token: number
 }
 
-export class HostTurns {
-  private readonly of: Burden
+export class ResourceQueues {
+  private readonly of: LimitedResource
   private readonly prefix: string
-  private readonly gates: HostGates
+  private readonly gates: CircuitBreakers
   private readonly monotonicMs: () => number
   private readonly onRoom: () => void
   /** Of tasks whose grants are planned or on their way, by key. */
@@ -79,19 +87,19 @@ export class HostTurns {
     string,
     { readonly pass: HostPass; readonly task: number }
   >()
-  private readonly underWay = new SlotMap<string, UnderWay>()
+  private readonly underWay = new SlotMap<string, InFlight>()
   private moved = 0
   private metQuick = false
   /** Read once for the question and the pass. */
   private asked: { readonly task: TaskRecord; readonly host: string } | undefined
 
   constructor(options: {
-    readonly gates: HostGates
+    readonly gates: CircuitBreakers
     readonly monotonicMs: () => number
     /** Something ended: tasks of any shard may have room now. */
     readonly onRoom: () => void
     /** Absent: hosts. */
-    readonly of?: Burden
+    readonly of?: LimitedResource
   }) {
     this.of = options.of ?? hosts
     this.prefix = `${this.of.kind}|`
@@ -173,8 +181,8 @@ export class HostTurns {
   }
 
   /**
-   * B15. Those that wait for the host take turns, and so do those that were released; past them its
-   * key would have more than its share.
+   * LIMIT-15. Those that wait for the host take turns, and so do those that were released; past
+   * them its key would have more than its share.
    */
   private wouldOvertake(task: TaskRecord, place: string, ready: Machine): boolean {
     const fairnessKey = dueExtraOf(task)?.fairnessKey ?? ''
@@ -219,7 +227,7 @@ export class HostTurns {
 
   /** Some tasks wait for their hosts. */
   waits(machine: Machine): boolean {
-    return machine.heldPlaces().some((place) => place.startsWith(this.prefix))
+    return machine.waitLists().some((place) => place.startsWith(this.prefix))
   }
 
   /** Why there is no room at a host's place; undefined: it is none's. */
@@ -242,7 +250,7 @@ export class HostTurns {
   delaysOf(machine: Machine, queue: string, wallMs: number): HostDelay[] {
     const nowMs = this.monotonicMs()
     const places = machine
-      .heldPlaces()
+      .waitLists()
       .filter((place) => place.startsWith(`${this.prefix}${queue}/`))
     const delays = places.flatMap((place): HostDelay[] => {
       const host = hostAt(place)
@@ -260,7 +268,7 @@ export class HostTurns {
   nextTryInMs(machine: Machine): number {
     const nowMs = this.monotonicMs()
     let inMs = Number.POSITIVE_INFINITY
-    for (const place of machine.heldPlaces()) {
+    for (const place of machine.waitLists()) {
       if (!place.startsWith(this.prefix)) continue
       const untilMs = this.gates.waitAt(hostAt(place), nowMs)?.untilMs ?? 0
       if (untilMs > nowMs) inMs = Math.min(inMs, untilMs - nowMs)

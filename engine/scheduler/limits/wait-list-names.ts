@@ -8,7 +8,7 @@ export const limitKind = 'limit'
 /** No namespace has such a character: it is never the place of a pause. */
 const prefix = `${limitKind}|`
 
-export function waitingPlace(place: LimitedPlace): string {
+export function limitWaitList(place: LimitedPlace): string {
   return prefix + place
 }
 

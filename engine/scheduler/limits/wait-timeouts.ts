@@ -1,11 +1,12 @@
 // Tasks that wait for hosts, and by when that has to be over.
 // Owns: when each of them is looked at, and the proposal that ends it.  Does not: hold tasks (the
 // machine's places do), decide: the record does, when the entry is applied.
-//   B11. Who waits for a host ends by its start deadline, whatever the host does; and by the
+//   LIMIT-11. Who waits for a host ends by its start deadline, whatever the host does; and by the
 //     maximum age of its retry policy while the host's gate is shut. One whose age was over before
 //     it came to wait here, behind a pause or an outage, has its whole age again.
 
 import type { Clock } from '#base/clock'
+import { commandToFields } from '#engine/shard/codec/command-codec'
 import {
   ageBeginsMs,
   dueAtMs,
@@ -15,7 +16,6 @@ import {
   type TaskRecord,
   TimingWheel,
 } from '#machine'
-import { commandToFields } from '#engine/shard/codec/command-codec'
 import { itemBytes, type WorkPlan } from '../work-plan.ts'
 
 /** Tasks that one entry ends. */
@@ -25,7 +25,7 @@ const lookAgainMs = 60_000
 /** Timers of tasks that went on are dropped when there are twice as many as then. */
 const sweepFrom = 4_096
 
-export interface HostPatienceOptions {
+export interface WaitTimeoutsOptions {
   readonly machine: () => Machine
   readonly clock: Clock
   /** Why a place's host is given up, in words; '' : it is not. Undefined: it is no host's. */
@@ -33,13 +33,13 @@ export interface HostPatienceOptions {
   readonly wakeAt: (wallMs: number) => void
 }
 
-export class HostPatience {
-  private readonly o: HostPatienceOptions
+export class WaitTimeouts {
+  private readonly o: WaitTimeoutsOptions
   /** Hints, a few bytes each: what became of their tasks shows when they are due. */
   private readonly wheel = new TimingWheel()
   private sweepAt = sweepFrom
 
-  constructor(options: HostPatienceOptions) {
+  constructor(options: WaitTimeoutsOptions) {
     this.o = options
   }
 

@@ -2,7 +2,7 @@
 // Owns: names of places, and which work a worker takes first.  Does not: hold tasks (the machine's
 // lanes do), grant.
 
-import { type TaskRecord, workPlace } from '#machine'
+import { type TaskRecord, workerWaitList } from '#machine'
 import type { Interest } from '../work-calls.ts'
 
 interface Place {
@@ -15,16 +15,16 @@ interface Place {
 export function placeOfWork({ key, definition }: TaskRecord): string {
   const handler = definition.extra?.handler ?? ''
   const namespace = key.slice(0, key.indexOf('/'))
-  return `${workPlace}${namespace}/${definition.queue}/${handler}/${definition.priority}`
+  return `${workerWaitList}${namespace}/${definition.queue}/${handler}/${definition.priority}`
 }
 
 /** The places of work among those where tasks are held, by queue. */
-export class WorkPlaces {
+export class WorkerWaitLists {
   private readonly byQueue = new Map<string, Place[]>()
 
   constructor(names: Iterable<string>) {
     for (const name of names) {
-      if (!name.startsWith(workPlace)) continue
+      if (!name.startsWith(workerWaitList)) continue
       const [, namespace, queue, handler = '', priority] = name.split('/')
       const at = `${namespace}/${queue}`
       const place = { name, handler, priority: Number(priority) }

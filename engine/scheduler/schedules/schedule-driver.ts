@@ -2,16 +2,16 @@
 // of pauses, the removal of what has ended long enough ago.
 // Owns: the bound of an entry, and what can not be evaluated here.  Does not: decide about times
 // (schedule-steps.ts), propose (leader-scheduler.ts).
-//   J8. A schedule that can not be evaluated here harms no other: it is put aside for a while, is
-//       tried again, and is told of.
+//   SCHEDULE-8. A schedule that can not be evaluated here harms no other: it is put aside for a
+//       while, is tried again, and is told of.
 
 import type { Clock } from '#base/clock'
-import { lifeOf, type Machine, type ScheduleRecord } from '#machine'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
+import { lifeOf, type Machine, type ScheduleRecord } from '#machine'
 import { planStep, stepLimits } from './schedule-steps.ts'
 import type { ScheduleCache } from './schedule-times.ts'
 
-export const scheduleDutyLimits = {
+export const scheduleDriverLimits = {
   /** Schedules that one entry steps. */
   schedulesMax: 64,
   /** Runs that one entry starts, over all schedules. */
@@ -39,18 +39,18 @@ export interface PlannedSchedules {
   readonly schedules: readonly ScheduleRecord[]
 }
 
-export interface ScheduleDutiesOptions {
+export interface ScheduleDriverOptions {
   readonly machine: () => Machine
   readonly clock: Clock
   readonly cache: ScheduleCache
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
-export class ScheduleDuties {
-  private readonly o: ScheduleDutiesOptions
+export class ScheduleDriver {
+  private readonly o: ScheduleDriverOptions
   private readonly poisoned = new Map<string, Poisoned>()
 
-  constructor(options: ScheduleDutiesOptions) {
+  constructor(options: ScheduleDriverOptions) {
     this.o = options
   }
 
@@ -61,7 +61,7 @@ export class ScheduleDuties {
 
   /** Commands for what is due; the schedules are handed out until their entry has come. */
   plan(asOfMs: number): PlannedSchedules {
-    const { schedulesMax, runsMax, looksMax } = scheduleDutyLimits
+    const { schedulesMax, runsMax, looksMax } = scheduleDriverLimits
     const machine = this.o.machine()
     const commands: CommandFields[] = []
     const schedules: ScheduleRecord[] = []
@@ -92,7 +92,7 @@ export class ScheduleDuties {
     return { commands, bytes, schedules }
   }
 
-  /** J8. */
+  /** SCHEDULE-8. */
   private step(
     schedule: ScheduleRecord,
     nowMs: number,
@@ -115,12 +115,12 @@ export class ScheduleDuties {
       return { command, items: step.items.length, runs, looks }
     } catch (cause) {
       const error = cause instanceof Error ? cause.message : String(cause)
-      this.putAside({ key, version, error })
+      this.moveToQuarantine({ key, version, error })
       return undefined
     }
   }
 
-  private putAside(poisoned: Poisoned): void {
+  private moveToQuarantine(poisoned: Poisoned): void {
     const { key, version } = poisoned
     const { clock, warn } = this.o
     if (this.poisoned.get(key)?.version !== version) {
@@ -129,11 +129,11 @@ export class ScheduleDuties {
     this.poisoned.delete(key)
     this.poisoned.set(key, poisoned)
     for (const oldest of this.poisoned.keys()) {
-      if (this.poisoned.size <= scheduleDutyLimits.poisonedToldMax) break
+      if (this.poisoned.size <= scheduleDriverLimits.poisonedToldMax) break
       this.poisoned.delete(oldest)
     }
     // It stays out of the lane meanwhile, so that the leader is not busy with it alone.
-    clock.after(scheduleDutyLimits.poisonedWaitMs, () => this.o.machine().putBackSchedule(key))
+    clock.after(scheduleDriverLimits.poisonedWaitMs, () => this.o.machine().putBackSchedule(key))
   }
 }
 

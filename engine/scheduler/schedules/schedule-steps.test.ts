@@ -5,22 +5,22 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemClock } from '#base/clock'
 import { createPrng } from '#base/prng'
+import { ModelShell } from '#engine/machine/testing/model-shell'
+import { encodeSchedule } from '#engine/shard/codec/schedule-spec'
+import { StandingClock } from '#engine/testing/solo-group'
+import { anyDefinition } from '#engine/testing/solo-shard'
 import {
+  type Command,
   freshLife,
   lifeOf,
-  type Command,
   type ScheduleLife,
   type SchedulePolicy,
   type ScheduleRecord,
   type ScheduleStep,
 } from '#machine'
 import { apiCodec, apiLimits } from '#proto'
-import { StandingClock } from '#engine/testing/solo-group'
-import { ModelShell } from '#engine/machine/testing/model-shell'
-import { anyDefinition } from '#engine/testing/solo-shard'
-import { encodeSchedule } from '#engine/shard/codec/schedule-spec'
 import { newestTimes } from './newest-times.ts'
-import { ScheduleDuties, scheduleDutyLimits } from './schedule-driver.ts'
+import { ScheduleDriver, scheduleDriverLimits } from './schedule-driver.ts'
 import { planAgain, planStep } from './schedule-steps.ts'
 import { plainSources, ScheduleCache } from './schedule-times.ts'
 
@@ -130,7 +130,7 @@ test('a million missed occurrences are collapsed or caught up with in seconds (S
   }
 })
 
-test('the bounds of a backlog stay while the clock goes on (J6)', () => {
+test('the bounds of a backlog stay while the clock goes on (SCHEDULE-6)', () => {
   // One step in ten seconds: what came meanwhile is late, and not of this backlog.
   const catchup = { ...policy, catchup: 'ALL', catchupRunsMax: 30 } as const
   const schedule = scheduleOf({ cron: ['* * * * *'] }, { policy: catchup })
@@ -144,7 +144,7 @@ test('the bounds of a backlog stay while the clock goes on (J6)', () => {
   }
 })
 
-test('a step ends at its bounds, and the next one goes on there (J7)', () => {
+test('a step ends at its bounds, and the next one goes on there (SCHEDULE-7)', () => {
   const all = { ...policy, catchup: 'ALL', catchupRunsMax: 1_000 } as const
   const schedule = scheduleOf({ cron: ['* * * * *'] }, { policy: all })
   const nowMs = startMs + 5 * 3_600_000
@@ -209,7 +209,7 @@ test('the newest times are found backwards, also before a crowd', () => {
   }
 })
 
-test('a schedule that can not be evaluated harms no other, and is told of (J8, S-04)', () => {
+test('a schedule that can not be evaluated harms no other, and is told of (SCHEDULE-8, S-04)', () => {
   const shell = new ModelShell(createPrng(1), {})
   const good = Array.from({ length: 5 }, () => scheduleOf({ cron: ['* * * * *'] }))
   const bad = { ...scheduleOf({ cron: ['* * * * *'] }), key: 'n/bad', spec: Buffer.from('never') }
@@ -225,7 +225,7 @@ test('a schedule that can not be evaluated harms no other, and is told of (J8, S
   shell.machine.collectDue(100)
   const warned: string[] = []
   const clock = new StandingClock()
-  const duties = new ScheduleDuties({
+  const duties = new ScheduleDriver({
     machine: () => shell.machine,
     clock,
     cache,
@@ -239,7 +239,7 @@ test('a schedule that can not be evaluated harms no other, and is told of (J8, S
   )
   assert.equal(warned.length, 1)
   assert.equal(duties.plan(nowMs).commands.length, 0, 'it is out of the way')
-  clock.pass(scheduleDutyLimits.poisonedWaitMs)
+  clock.pass(scheduleDriverLimits.poisonedWaitMs)
   duties.plan(nowMs)
   assert.equal(shell.machine.takeDueSchedules(1).length, 0, 'and was tried again')
   assert.equal(warned.length, 1, 'warned of once for each version')
@@ -287,7 +287,7 @@ test('a time that was written down by other zone rules does not run, and none ru
   }
 })
 
-test('J9: what a calendar left out is settled in bounded steps before the next time moves', () => {
+test('SCHEDULE-9: what a calendar left out is settled in bounded steps before the next time moves', () => {
   const calendar = { days: ['2026-01-02', '2026-01-03'], annualDays: [], weekdays: [] }
   const calendars = { generation: 1, calendar: () => calendar }
   const closed = new ScheduleCache({ ...plainSources, calendars })
@@ -308,7 +308,7 @@ test('J9: what a calendar left out is settled in bounded steps before the next t
   assert.ok(steps > 4, `${steps} steps`)
 })
 
-test('J9: a run does not come again by other zone rules because a calendar changed', () => {
+test('SCHEDULE-9: a run does not come again by other zone rules because a calendar changed', () => {
   // It ran at nine by the clock that Berlin had then, which is an hour before that of now.
   const ranMs = Date.UTC(2026, 0, 10, 7)
   const daily = { cron: ['0 9 * * *'], timeZone: 'Europe/Berlin' }

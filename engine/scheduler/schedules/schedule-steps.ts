@@ -2,12 +2,12 @@
 // and which one is next.
 // Owns: catch-up, pauses that are over, ranges, the bound of one step.  Does not: know what an
 // overlap policy makes of an occurrence (the machine does), compute times (schedule/).
-//   J6. What is decided depends on the record, the clock and the time zone data alone: a new leader
-//       goes on where the record says. A backlog is bounded once, when it is met, and the record
-//       keeps the bounds (`Backlog`).
-//   J7. Work is bounded: a step looks at so many times, and the next step goes on.
-//   J9. A changed calendar moves what is to come; what has passed was decided by the calendars of
-//       then, and does not run for it.
+//   SCHEDULE-6. What is decided depends on the record, the clock and the time zone data alone: a
+//       new leader goes on where the record says. A backlog is bounded once, when it is met, and
+//       the record keeps the bounds (`Backlog`).
+//   SCHEDULE-7. Work is bounded: a step looks at so many times, and the next step goes on.
+//   SCHEDULE-9. A changed calendar moves what is to come; what has passed was decided by the
+//       calendars of then, and does not run for it.
 
 import {
   type Backlog,
@@ -115,7 +115,7 @@ class StepPlanner {
     return this.stepTo(timeMs)
   }
 
-  /** J9. */
+  /** SCHEDULE-9. */
   planAgain(): PlannedStep | undefined {
     const { nowMs } = this.bounds
     const { nextNominalMs: plannedMs } = this.schedule

@@ -3,10 +3,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { encodeSchedule } from '#engine/shard/codec/schedule-spec'
+import { anyDefinition } from '#engine/testing/solo-shard'
 import type { ScheduleRecord } from '#machine'
 import { apiCodec } from '#proto'
-import { anyDefinition } from '#engine/testing/solo-shard'
-import { encodeSchedule } from '#engine/shard/codec/schedule-spec'
 import { plainSources, ScheduleCache } from './schedule-times.ts'
 
 const midnightMs = Date.UTC(2026, 0, 1)

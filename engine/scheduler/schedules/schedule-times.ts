@@ -3,7 +3,6 @@
 // calendars may differ between nodes, so nothing of this runs inside apply.
 
 import type { RandomInt } from '#base/prng'
-import type { ScheduleRecord } from '#machine'
 import type { ResourceView } from '#engine/catalog/resource-view'
 import {
   compileSpec,
@@ -12,6 +11,7 @@ import {
   stableJitterMs,
 } from '#engine/schedule/index'
 import { decodeSchedule, plainSpecOf, type StoredSchedule } from '#engine/shard/codec/schedule-spec'
+import type { ScheduleRecord } from '#machine'
 
 /** Compiled schedules kept; the oldest goes first. */
 const compiledMax = 10_000

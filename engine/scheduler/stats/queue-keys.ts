@@ -3,9 +3,9 @@
 // Owns: the walk over a queue's tasks with keys, and its bound.  Does not: know limits and pauses
 // (engine/catalog/key-record.ts).
 
-import { keys } from '#storage'
-import { facetOf } from '#engine/shard/query/index-terms'
+import { indexTermOf } from '#engine/shard/query/index-terms'
 import type { TaskSource } from '#engine/shard/query/task-scan'
+import { keys } from '#storage'
 
 /** Tasks with a key that one call looks at in a shard; that there are others is told. */
 export const keyedTasksMax = 50_000
@@ -47,7 +47,7 @@ export async function queueKeys(
   await written()
   const { namespace, queue } = query
   const counts = new Map<string, KeyCounts>()
-  const range = keys.facetRange(group, facetOf.keyed(namespace, queue), 0)
+  const range = keys.indexTermRange(group, indexTermOf.keyed(namespace, queue), 0)
   let looked = 0
   for await (const page of store.scan({ ...range, limitRows: keyedTasksMax })) {
     looked += page.length

@@ -1,11 +1,11 @@
 // What one shard knows of a queue, and how the shards' parts become one answer.
 // Owns: the sums.  Does not: count (engine/machine/counts.ts), look for what is due (due-tally.ts).
 
-import { countedStates, type Machine, type TaskState, workPlace } from '#machine'
-import { type HostDelay, joinedDelays } from '../limits/host-delays.ts'
 import { quantileMs } from '#engine/shard/dispatch-delay'
-import { noRates, type QueueRates, rateLimits } from '#engine/shard/queue-rates'
 import type { DueOfQueue } from '#engine/shard/query/due-tally'
+import { noRates, type QueueRates, rateLimits } from '#engine/shard/queue-rates'
+import { countedStates, type Machine, type TaskState, workerWaitList } from '#machine'
+import { type HostDelay, joinedDelays } from '../limits/host-delays.ts'
 import { type HoldReason, reasonAt, type WaitReasons } from './task-hold.ts'
 
 export interface QueueStatsQuery {
@@ -40,7 +40,7 @@ export function shardQueueStats(
   },
 ): ShardQueueStats {
   const { pending, retrying, oldestMs } = known.due
-  const places = machine.heldPlaces()
+  const places = machine.waitLists()
   return {
     counts: machine.countsOf(namespace, queue) ?? [],
     duePending: pending,
@@ -48,7 +48,7 @@ export function shardQueueStats(
     oldestDueMs: Number.isFinite(oldestMs) ? oldestMs : 0,
     rates: known.rates,
     limitedBy: limitedBy(machine, `${namespace}/${queue}`, known.reasons),
-    handlersWaiting: handlersAt(places, `${workPlace}${namespace}/${queue}/`),
+    handlersWaiting: handlersAt(places, `${workerWaitList}${namespace}/${queue}/`),
     hostDelays: known.reasons.hostDelaysOf(`${namespace}/${queue}`),
   }
 }
@@ -62,8 +62,8 @@ function handlersAt(places: readonly string[], prefix: string): string[] {
 /** Whether a task that waits for a worker lacks one is not known here. */
 function limitedBy(machine: Machine, queue: string, reasons: WaitReasons): HoldReason[] {
   const found = new Set<HoldReason>()
-  for (const place of machine.heldPlaces()) {
-    if (place.startsWith(workPlace) || machine.heldCount(place, queue) === 0) continue
+  for (const place of machine.waitLists()) {
+    if (place.startsWith(workerWaitList) || machine.heldCount(place, queue) === 0) continue
     found.add(reasonAt(place, reasons))
   }
   return [...found]

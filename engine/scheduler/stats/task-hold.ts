@@ -2,19 +2,19 @@
 // Owns: places as reasons, and what else is known of one task's wait.  Does not: hold tasks (the
 // machine's places do), know why a limit or a host has no room (`WaitReasons`).
 
+import { clusterPlace } from '#engine/catalog/holds'
+import type { HostWait } from '#engine/delivery/circuit-breaker'
 import {
   type Machine,
-  orderPlace,
+  orderWaitList,
   type TaskRecord,
   type VisibleTaskState,
-  workPlace,
+  workerWaitList,
 } from '#machine'
 import type { LimitKind } from '../limits/grant-limits.ts'
 import type { HostDelay } from '../limits/host-delays.ts'
-import type { HostWait } from '#engine/delivery/circuit-breaker'
 import type { LimitedPlace } from '../limits/limit-view.ts'
 import { limitedAt } from '../limits/wait-list-names.ts'
-import { clusterPlace } from '#engine/catalog/holds'
 
 /** As a BlockReason of the API. */
 export type HoldReason =
@@ -57,8 +57,8 @@ export const hostReasons: Readonly<Record<HostWait['reason'], HoldReason>> = {
 
 export function reasonAt(place: string, reasons: WaitReasons): HoldReason {
   if (place === clusterPlace) return 'CLUSTER_PAUSED'
-  if (place === orderPlace) return 'ORDERING'
-  if (place.startsWith(workPlace)) return 'NO_WORKER'
+  if (place === orderWaitList) return 'ORDERING'
+  if (place.startsWith(workerWaitList)) return 'NO_WORKER'
   if (reasons.isThrottledKey(place)) return 'KEY_THROTTLED'
   const host = reasons.hostReasonAt(place)
   if (host !== undefined) return hostReasons[host]
@@ -76,7 +76,7 @@ export function heldByReason(
   reasons: WaitReasons,
 ): ReadonlyMap<HoldReason, number> {
   const found = new Map<HoldReason, number>()
-  for (const place of machine.heldPlaces()) {
+  for (const place of machine.waitLists()) {
     const reason = reasonAt(place, reasons)
     found.set(reason, (found.get(reason) ?? 0) + machine.heldCount(place))
   }

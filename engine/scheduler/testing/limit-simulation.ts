@@ -4,14 +4,14 @@
 
 import type { GroupId } from '#base/brand'
 import { createPrng } from '#base/prng'
-import type { TaskRecord } from '#machine'
+import { encodeSpec } from '#engine/shard/codec/task-spec'
 import { StandingClock } from '#engine/testing/solo-group'
 import { anyDefinition } from '#engine/testing/solo-shard'
-import { encodeSpec } from '#engine/shard/codec/task-spec'
-import { type Allowance, type AllowanceAsk, allowanceLimits } from '../limits/rate-limiter.ts'
-import { AllowanceDesk } from '../limits/rate-limiter-home.ts'
+import type { TaskRecord } from '#machine'
 import { GrantLimits, type GrantLimitsOptions } from '../limits/grant-limits.ts'
 import type { PlaceLimit } from '../limits/limit-view.ts'
+import { RateLimiterHome } from '../limits/rate-limiter-home.ts'
+import { type Allowance, type AllowanceAsk, allowanceLimits } from '../limits/rate-limiter.ts'
 
 const home = 1 as GroupId
 /** Of the shards, the one that is the home of every place. */
@@ -104,7 +104,7 @@ export class LimitPlay {
   /** Until when nobody leads the shard. */
   private readonly unledUntilMs: number[]
   private calls: Call[] = []
-  private readonly desk: AllowanceDesk
+  private readonly desk: RateLimiterHome
 
   constructor(world: LimitWorld) {
     this.w = world
@@ -117,7 +117,7 @@ export class LimitPlay {
       const shard = this.random(0, world.shards)
       this.waiting[shard] = (this.waiting[shard] ?? 0) + 1
     }
-    this.desk = new AllowanceDesk(world.view, this.clock)
+    this.desk = new RateLimiterHome(world.view, this.clock)
     this.limits = this.used.map((_, shard) => this.limitsOf(shard))
   }
 

@@ -5,6 +5,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { Packr } from 'msgpackr'
+import type { Command } from '#machine'
+import { command, definition } from '../testing/random-records.ts'
+import { natural } from '../testing/random-values.ts'
 import {
   type CommandFields,
   commandFromFields,
@@ -14,10 +17,7 @@ import {
   encodeBatch,
   encodeCommands,
 } from './command-codec.ts'
-import { firstRetryPolicy, definitionFromFields, definitionToFields } from './definition-codec.ts'
-import type { Command } from '#machine'
-import { command, definition } from '../testing/random-records.ts'
-import { natural } from '../testing/random-values.ts'
+import { definitionFromFields, definitionToFields, firstRetryPolicy } from './definition-codec.ts'
 
 const packr = new Packr({ useRecords: false, mapsAsObjects: false })
 

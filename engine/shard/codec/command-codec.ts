@@ -6,25 +6,28 @@ import { Packr } from 'msgpackr'
 import { assert, unreachable } from '#base/assert'
 import type { AttemptResult, Command, CommandBatch, TouchedLease } from '#machine'
 import {
-  type ClaimFields,
-  claimFromFields,
-  claimToFields,
-  type ResultDetailFields,
-  resultDetailsFromFields,
-  resultDetailsToFields,
-} from './detail-codec.ts'
-import {
   type DefinitionFields,
   definitionFromFields,
   definitionToFields,
 } from './definition-codec.ts'
-import { saysEarlierNews, saysNews } from './downgrade.ts'
+import {
+  type ReservationFields,
+  reservationFromFields,
+  reservationToFields,
+  type ResultDetailFields,
+  resultDetailsFromFields,
+  resultDetailsToFields,
+} from './detail-codec.ts'
+import { saysEarlierNews, usesNewFields } from './downgrade.ts'
 import { scheduleCommandFromFields, scheduleCommandToFields } from './schedule-codec.ts'
 
 const formatVersion = 1
 /** Of an entry that says what version 0.1.0 had added. */
 const earlierNewsVersion = 2
-/** Of an entry that says what the build before would pass over: it stops there instead (B17). */
+/**
+ * Of an entry that says what the build before would pass over: it stops there instead
+ * (TOPOLOGY-17).
+ */
 const newsVersion = 3
 
 const packr = new Packr({ useRecords: false, mapsAsObjects: false })
@@ -225,7 +228,7 @@ function createToFields(command: Of<'CreateTask'>): CommandFields {
   const { key, definition, requestHash, claim, memoryMs } = command
   const fields = [2, key, definitionToFields(definition), requestHash] as const
   if (claim === undefined) return fields
-  const claimed = [...fields, claimToFields(claim)] as const
+  const claimed = [...fields, reservationToFields(claim)] as const
   return memoryMs === undefined ? claimed : [...claimed, memoryMs]
 }
 
@@ -350,7 +353,7 @@ function createFromFields(f: readonly unknown[]): Command {
     requestHash: f[3] as number,
   }
   if (isAbsent(f[4])) return command
-  const claimed = { ...command, claim: claimFromFields(f[4] as ClaimFields) }
+  const claimed = { ...command, claim: reservationFromFields(f[4] as ReservationFields) }
   return isAbsent(f[5]) ? claimed : { ...claimed, memoryMs: f[5] as number }
 }
 
@@ -416,7 +419,7 @@ function oldScheduleCommandFromFields(fields: CommandFields): Command {
 }
 
 function versionOf(commands: readonly CommandFields[]): number {
-  if (commands.some(saysNews)) return newsVersion
+  if (commands.some(usesNewFields)) return newsVersion
   return commands.some(saysEarlierNews) ? earlierNewsVersion : formatVersion
 }
 

@@ -4,10 +4,10 @@
 import { assert } from '#base/assert'
 import type {
   AttemptDetails,
-  Claim,
-  ClaimRecord,
   DedupeConflict,
   FailureKind,
+  Reservation,
+  ReservationRecord,
   ResultDetails,
 } from '#machine'
 
@@ -62,16 +62,16 @@ export function attemptDetailsFromFields(fields: AttemptDetailFields): AttemptDe
 
 /** [key, windowMs, onConflict] */
 /** [key, windowMs, conflict, maxWaitMs?] */
-export type ClaimFields = [string, number, number, number?]
+export type ReservationFields = [string, number, number, number?]
 
-export function claimToFields(claim: Claim): ClaimFields {
+export function reservationToFields(claim: Reservation): ReservationFields {
   const { key, windowMs, onConflict, maxWaitMs } = claim
-  const fields: ClaimFields = [key, windowMs, conflicts.indexOf(onConflict)]
+  const fields: ReservationFields = [key, windowMs, conflicts.indexOf(onConflict)]
   if (maxWaitMs !== undefined) fields.push(maxWaitMs)
   return fields
 }
 
-export function claimFromFields(fields: ClaimFields): Claim {
+export function reservationFromFields(fields: ReservationFields): Reservation {
   const onConflict = conflicts[fields[2]]
   assert(onConflict !== undefined, 'a stored answer to a conflict is known')
   const claim = { key: fields[0], windowMs: fields[1], onConflict }
@@ -81,7 +81,7 @@ export function claimFromFields(fields: ClaimFields): Claim {
 /** [key, number, task, untilMs, attempt?] */
 export type ClaimRecordFields = [string, number, string, number, number?, number?]
 
-export function claimRecordToFields(claim: ClaimRecord): ClaimRecordFields {
+export function claimRecordToFields(claim: ReservationRecord): ClaimRecordFields {
   const { key, number, task, untilMs, attempt, cancelled } = claim
   if (cancelled !== undefined) return [key, number, task, untilMs, attempt ?? 0, cancelled]
   return attempt === undefined
@@ -89,7 +89,7 @@ export function claimRecordToFields(claim: ClaimRecord): ClaimRecordFields {
     : [key, number, task, untilMs, attempt]
 }
 
-export function claimRecordFromFields(fields: ClaimRecordFields): ClaimRecord {
+export function claimRecordFromFields(fields: ClaimRecordFields): ReservationRecord {
   const claim = { key: fields[0], number: fields[1], task: fields[2], untilMs: fields[3] }
   const [, , , , attempt, cancelled] = fields
   if (attempt === undefined) return claim

@@ -1,21 +1,20 @@
 // If this breaks: during an upgrade, node by node, replicas of two builds make different things of
-// one entry (B17).
+// one entry (TOPOLOGY-17).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Command } from '#machine'
 import { anyDefinition } from '#engine/testing/solo-shard'
+import type { Command } from '#machine'
 import { type CommandFields, commandFromFields, commandToFields } from './command-codec.ts'
-import { asOlderKnow } from './downgrade.ts'
+import { downgrade } from './downgrade.ts'
 
-const older = (command: Command): Command =>
-  commandFromFields(asOlderKnow(commandToFields(command)))
+const older = (command: Command): Command => commandFromFields(downgrade(commandToFields(command)))
 
 const named = { type: 'CreateTask', key: 'default/a' } as const
 const create = { ...named, definition: anyDefinition, requestHash: 7 }
 const claim = { key: 'k', windowMs: 5, onConflict: 'DEBOUNCE' } as const
 
-test('B17: what older nodes do not know is left out, and all else stays', () => {
+test('TOPOLOGY-17: what older nodes do not know is left out, and all else stays', () => {
   for (const maxWaitMs of [0, 60_000]) {
     const bounded = { ...claim, maxWaitMs }
     assert.deepEqual(older({ ...create, claim: bounded }), { ...create, claim })
@@ -24,12 +23,12 @@ test('B17: what older nodes do not know is left out, and all else stays', () => 
   }
 })
 
-test('B17: what an older build says itself is the same, byte for byte', () => {
+test('TOPOLOGY-17: what an older build says itself is the same, byte for byte', () => {
   const said: CommandFields[] = [
     commandToFields({ ...create, claim }),
     commandToFields({ ...create, claim, memoryMs: 9 }),
     commandToFields(create),
     commandToFields({ type: 'RenewSession', sessionId: 1 }),
   ]
-  assert.deepEqual(said.map(asOlderKnow), said)
+  assert.deepEqual(said.map(downgrade), said)
 })

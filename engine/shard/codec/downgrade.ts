@@ -1,18 +1,20 @@
 // Commands as the build before this one would have said them, while a node still runs that one: it
-// would pass over what it does not know, and its replicas would differ from the others (B17).
-// Owns: what was added since then.  Does not: know who runs what (cluster/metadata/feature-levels.ts).
-// When `commandLevel` is raised for a shard's command, what is new takes the place of this.
+// would pass over what it does not know, and its replicas would differ from the others
+// (TOPOLOGY-17).
+// Owns: what was added since then.  Does not: know who runs what
+// (cluster/metadata/feature-levels.ts). When `commandLevel` is raised for a shard's command, what
+// is new takes the place of this.
 
 import type { CommandFields } from './command-codec.ts'
-import { type ClaimFields, claimFromFields } from './detail-codec.ts'
+import { type ReservationFields, reservationFromFields } from './detail-codec.ts'
 
 /** Fields of a result behind which `agesAnew` is told, in the second bit. */
 const anewField = 12
 
 /** Whether the build before would make something else of it. */
-export function saysNews(command: CommandFields): boolean {
+export function usesNewFields(command: CommandFields): boolean {
   // CreateTask: an edit of a debounced task counts although an attempt began, and has a bound.
-  return command[0] === 2 && (command[4] as ClaimFields | null | undefined)?.[3] !== undefined
+  return command[0] === 2 && (command[4] as ReservationFields | null | undefined)?.[3] !== undefined
 }
 
 /**
@@ -39,12 +41,13 @@ export function saysEarlierNews(command: CommandFields): boolean {
 
 function isUnchanging(claim: unknown): boolean {
   return (
-    Array.isArray(claim) && claimFromFields(claim as ClaimFields).onConflict === 'RETURN_EXISTING'
+    Array.isArray(claim) &&
+    reservationFromFields(claim as ReservationFields).onConflict === 'RETURN_EXISTING'
   )
 }
 
-export function asOlderKnow(command: CommandFields): CommandFields {
-  if (!saysNews(command)) return command
+export function downgrade(command: CommandFields): CommandFields {
+  if (!usesNewFields(command)) return command
   const [code, key, definition, requestHash, claim, ...rest] = command
-  return [code, key, definition, requestHash, (claim as ClaimFields).slice(0, 3), ...rest]
+  return [code, key, definition, requestHash, (claim as ReservationFields).slice(0, 3), ...rest]
 }

@@ -1,45 +1,45 @@
 // If this breaks: a log or a state that an older build wrote is read as something else, or not at
-// all. Formats are for ever: a line of shard/codec/testdata/golden.txt is never changed. A format that grows
-// gets a new line and a new case; the old line stays and must be read as what it meant.
+// all. Formats are for ever: a line of shard/codec/testdata/golden.txt is never changed. A format
+// that grows gets a new line and a new case; the old line stays and must be read as what it meant.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
+import { metadataCommands } from '#engine/cluster/testing/golden-metadata'
 import {
-  type ClaimRecord,
   type Command,
   plainTask,
+  type ReservationRecord,
   type ScheduleRecord,
   type TaskDefinition,
   type TaskRecord,
 } from '#machine'
-import {
-  decodeSchedule as decodeScheduleSpec,
-  encodeSchedule as encodeScheduleSpec,
-} from './schedule-spec.ts'
-import { decodeSpec, encodeSpec } from './task-spec.ts'
-import { commandToFields, decodeBatch, encodeBatch } from './command-codec.ts'
-import { firstRetryPolicy } from './definition-codec.ts'
-import { directoryCommands } from '#engine/cluster/testing/golden-metadata'
+import { metas } from '../testing/golden-metas.ts'
 import {
   livedSchedule,
   runOrigins,
   scheduleCommands,
   scheduleSpec,
 } from '../testing/golden-schedules.ts'
-import { metas } from '../testing/golden-metas.ts'
 import * as workers from '../testing/golden-workers.ts'
+import { commandToFields, decodeBatch, encodeBatch } from './command-codec.ts'
+import { firstRetryPolicy } from './definition-codec.ts'
 import { encodeDueValue } from './due-codec.ts'
 import {
-  decodeClaim,
   decodeMeta,
+  decodeReservation,
   decodeSchedule,
   decodeTask,
-  encodeClaim,
   encodeMeta,
+  encodeReservation,
   encodeSchedule,
   encodeTask,
 } from './record-codec.ts'
+import {
+  decodeSchedule as decodeScheduleSpec,
+  encodeSchedule as encodeScheduleSpec,
+} from './schedule-spec.ts'
+import { decodeSpec, encodeSpec } from './task-spec.ts'
 
 const bytesOf = (text: string): Uint8Array => Buffer.from(text)
 
@@ -320,7 +320,7 @@ const task: TaskRecord = {
   requests: [{ hash, version: 1, attempt: 0 }],
   origin: { scheduleKey: 'default/nightly', nominalMs: 1_800_000_000_000 },
 }
-const toldTask: TaskRecord = {
+const taskView: TaskRecord = {
   ...task,
   definition: spread,
   attempts: [
@@ -342,13 +342,13 @@ const toldTask: TaskRecord = {
     cause: { event: 'DEAD_LETTER', includesPayload: true, atMs: 1_800_000_000_000, task },
   },
 }
-const held: ClaimRecord = {
+const held: ReservationRecord = {
   key: 'default/mail\norder 7',
   number: 13,
   task: 'default/a',
   untilMs: 1_800_000_060_000,
 }
-const cut: ClaimRecord = { ...held, attempt: 3 }
+const cut: ReservationRecord = { ...held, attempt: 3 }
 const schedule: ScheduleRecord = {
   key: 'default/nightly',
   number: 3,
@@ -403,14 +403,14 @@ const plain = { lease: undefined, attempts: [], requests: [], origin: undefined 
 const cases: readonly Case[] = [
   ...Object.values(commands).flatMap((list) => list.map(ofCommand)),
   ofTask('full', task),
-  ofTask('told', toldTask),
+  ofTask('told', taskView),
   ...workers
     .workerLeases(task.lease)
     .map((lease, i) => ofTask(`leased.${i + 1}`, { ...task, lease })),
   ...workers.workedTasks(task).map((worked, i) => ofTask(`worked.${i + 1}`, worked)),
   ofTask('targetDisabled', { ...task, state: 'FAILED', endReason: 'TARGET_DISABLED' }),
-  { name: 'claim', bytes: encodeClaim(held), value: held, read: decodeClaim },
-  { name: 'claim.cut', bytes: encodeClaim(cut), value: cut, read: decodeClaim },
+  { name: 'claim', bytes: encodeReservation(held), value: held, read: decodeReservation },
+  { name: 'claim.cut', bytes: encodeReservation(cut), value: cut, read: decodeReservation },
   ...states.map((state, i) => {
     const endReason = endReasons[i] ?? 'NONE'
     return ofTask(state, { ...task, ...plain, definition: once, state, endReason })
@@ -454,7 +454,7 @@ const cases: readonly Case[] = [
     ),
   ),
   ...workers.dueInLine.map(([name, row]) => bytesOnly(`due.FIRE.${name}`, encodeDueValue(row))),
-  ...directoryCommands.map(([name, bytes]) => bytesOnly(`directory.${name}`, bytes)),
+  ...metadataCommands.map(([name, bytes]) => bytesOnly(`directory.${name}`, bytes)),
 ]
 
 /** The parts of a spec that this version writes; the message has more, all at their defaults. */

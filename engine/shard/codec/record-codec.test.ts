@@ -4,19 +4,19 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { groupId } from '#base/brand'
+import { membership } from '#engine/cluster/testing/random-messages'
 import type { DueRow, QueueCounts, ShardMeta, TimerKind } from '#machine'
 import { keys } from '#storage'
-import { membership } from '#engine/cluster/testing/random-messages'
 import { claimRecord, schedule, task } from '../testing/random-records.ts'
 import { list, natural, record } from '../testing/random-values.ts'
 import { decodeDueRow, encodeDueValue } from './due-codec.ts'
 import {
-  decodeClaim,
   decodeMeta,
+  decodeReservation,
   decodeSchedule,
   decodeTask,
-  encodeClaim,
   encodeMeta,
+  encodeReservation,
   encodeSchedule,
   encodeTask,
 } from './record-codec.ts'
@@ -32,7 +32,9 @@ test('tasks, schedules and claims are read as they were written', () => {
     }),
   )
   fc.assert(
-    fc.property(claimRecord, (drawn) => assert.deepEqual(decodeClaim(encodeClaim(drawn)), drawn)),
+    fc.property(claimRecord, (drawn) =>
+      assert.deepEqual(decodeReservation(encodeReservation(drawn)), drawn),
+    ),
   )
 })
 

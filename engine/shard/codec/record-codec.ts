@@ -6,16 +6,16 @@ import { assert } from '#base/assert'
 import type {
   AttemptRecord,
   CallbackCause,
-  ClaimRecord,
+  IdempotencyRecord,
   Lease,
   QueueCounts,
-  RequestMark,
+  ReleasedAttempt,
+  ReservationRecord,
   ScheduleRecord,
   SessionRecord,
   ShardMeta,
   TaskExtra,
   TaskRecord,
-  UndoneAttempt,
 } from '#machine'
 import {
   callbackEvents,
@@ -27,12 +27,12 @@ import {
   type AttemptDetailFields,
   attemptDetailsFromFields,
   attemptDetailsToFields,
-  type ClaimFields,
   type ClaimRecordFields,
-  claimFromFields,
   claimRecordFromFields,
   claimRecordToFields,
-  claimToFields,
+  type ReservationFields,
+  reservationFromFields,
+  reservationToFields,
 } from './detail-codec.ts'
 import {
   type LifeFields,
@@ -189,9 +189,9 @@ function leaseFromFields(f: LeaseFields): Lease {
   }
 }
 
-const marksToFields = (marks: readonly RequestMark[]): MarkFields[] =>
+const marksToFields = (marks: readonly IdempotencyRecord[]): MarkFields[] =>
   marks.map((m) => [m.hash, m.version, m.attempt])
-const marksFromFields = (fields: readonly MarkFields[]): RequestMark[] =>
+const marksFromFields = (fields: readonly MarkFields[]): IdempotencyRecord[] =>
   fields.map((f) => ({ hash: f[0], version: f[1], attempt: f[2] }))
 
 type TaskFields = [
@@ -218,7 +218,7 @@ type CauseFields = [number, number, number, TaskFields]
 
 /** [reason, snoozed, redriven, attemptsBefore, claim, cause, isReplaced?, undone?, agesFromMs?] */
 type ExtraFields = [
-  ...[string, number, number, number, ClaimFields | 0, CauseFields | 0],
+  ...[string, number, number, number, ReservationFields | 0, CauseFields | 0],
   ...[number?, [number, number]?, number?],
 ]
 
@@ -232,7 +232,7 @@ function extraToFields(extra: TaskExtra): ExtraFields {
     extra.snoozeCount,
     extra.redriveCount,
     extra.attemptsBefore,
-    claim === undefined ? 0 : claimToFields(claim),
+    claim === undefined ? 0 : reservationToFields(claim),
     cause === undefined ? 0 : causeToFields(cause),
   ]
   const { isReplaced, undone, agesFromMs } = extra
@@ -249,7 +249,7 @@ function extraFromFields(f: ExtraFields): TaskExtra {
     snoozeCount: f[1],
     redriveCount: f[2],
     attemptsBefore: f[3],
-    claim: f[4] === 0 ? undefined : claimFromFields(f[4]),
+    claim: f[4] === 0 ? undefined : reservationFromFields(f[4]),
     cause: f[5] === 0 ? undefined : causeFromFields(f[5]),
   }
   return {
@@ -262,11 +262,11 @@ function extraFromFields(f: ExtraFields): TaskExtra {
 
 const undoneOutcomes = ['NOT_SENT', 'SNOOZED'] as const
 
-function undoneToFields({ token, outcome }: UndoneAttempt): [number, number] {
+function undoneToFields({ token, outcome }: ReleasedAttempt): [number, number] {
   return [token, undoneOutcomes.indexOf(outcome)]
 }
 
-function undoneFromFields([token, kind]: [number, number]): UndoneAttempt {
+function undoneFromFields([token, kind]: [number, number]): ReleasedAttempt {
   return { token, outcome: named(undoneOutcomes, kind, 'outcome') }
 }
 
@@ -337,11 +337,11 @@ function taskFromFields(f: TaskFields): TaskRecord {
   return task
 }
 
-export function encodeClaim(claim: ClaimRecord): Uint8Array {
+export function encodeReservation(claim: ReservationRecord): Uint8Array {
   return packr.pack(claimRecordToFields(claim))
 }
 
-export function decodeClaim(bytes: Uint8Array): ClaimRecord {
+export function decodeReservation(bytes: Uint8Array): ReservationRecord {
   return claimRecordFromFields(packr.unpack(bytes) as ClaimRecordFields)
 }
 

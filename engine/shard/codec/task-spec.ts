@@ -1,9 +1,9 @@
 // The part of a task that the machine does not look into: target, payload, labels, metadata.
 // Owns: TaskSpec bytes, made by the API and read by executors and queries.
 
+import type { WireTask } from '#engine/kernel/wire-types'
 import type { TaskDefinition } from '#machine'
 import { apiCodec, type Codec, internalCodec, type MessageOutputs } from '#proto'
-import type { WireTask } from '#engine/kernel/wire-types'
 
 export const httpMethods = ['', 'POST', 'PUT', 'PATCH', 'GET', 'DELETE', 'HEAD'] as const
 
@@ -78,7 +78,7 @@ export interface SpecRetry {
 
 const codec = internalCodec('TaskSpec') as unknown as Codec<Spec, Spec>
 
-/** `more`: what few tasks say, as it was sent; the fields of a Task are a TaskSpec's (P1). */
+/** `more`: what few tasks say, as it was sent; the fields of a Task are a TaskSpec's (PAUSE-1). */
 export function encodeSpec(spec: Spec, more?: WireTask): Uint8Array {
   const words = codec.encode(spec)
   if (more === undefined) return words
@@ -125,7 +125,7 @@ export function decodeSpec(bytes: Uint8Array): Spec {
   return codec.decode(bytes)
 }
 
-/** As the public API tells it: the fields of a Task that the client gave (P1). */
+/** As the public API tells it: the fields of a Task that the client gave (PAUSE-1). */
 export function specToWire(bytes: Uint8Array): MessageOutputs['Task'] {
   return apiCodec('Task').decode(bytes)
 }

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Command } from '#machine'
-import { StandingClock } from '#engine/testing/solo-group'
 import { append, DrivenReplica } from '#engine/testing/driven-replica'
+import { StandingClock } from '#engine/testing/solo-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
+import type { Command } from '#machine'
 import { type DeadCursor, findDeadLetters } from './dead-letters.ts'
 
 const failure = {

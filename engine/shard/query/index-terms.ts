@@ -1,6 +1,6 @@
 // What tasks are found by: facets, and the numbers under which the index keeps them.
 // Owns: which facets a task has; a pure function of its record, so the index can be made anew from
-// the records at any moment (X1 of task-index.ts).  Does not: keep rows (task-index.ts).
+// the records at any moment (INDEX-1 of task-index.ts).  Does not: keep rows (task-index.ts).
 // A facet is a name hashed to 53 bits. Two may meet: whoever reads the index looks at the record
 // as well.
 
@@ -28,7 +28,7 @@ const indexedStates: ReadonlySet<TaskState> = new Set([
 /** Where most tasks are, looking through all of them is no more than looking at each. */
 const unindexedQueue = 'default'
 
-export const facetOf = {
+export const indexTermOf = {
   label: (namespace: string, key: string, value: string): number =>
     hash53(`${namespace}\nlabel\n${key}\n${value}`),
   queue: (namespace: string, queue: string): number => known(namespace, 'queue', queue),
@@ -57,12 +57,13 @@ export function facetsOf(key: string, part: IndexedPart): Set<number> {
   const facets = stateFacetsOf(key, part)
   const { definition } = part
   const namespace = namespaceOf(key)
-  if (isQueueIndexed(definition.queue)) facets.add(facetOf.queue(namespace, definition.queue))
+  if (isQueueIndexed(definition.queue)) facets.add(indexTermOf.queue(namespace, definition.queue))
   const concurrencyKey = definition.extra?.concurrencyKey
-  if (concurrencyKey !== undefined) facets.add(facetOf.concurrencyKey(namespace, concurrencyKey))
+  if (concurrencyKey !== undefined)
+    facets.add(indexTermOf.concurrencyKey(namespace, concurrencyKey))
   const { target, labels } = searchedPart(definition.spec)
-  if (target !== '') facets.add(facetOf.target(namespace, target))
-  for (const [name, value] of labels) facets.add(facetOf.label(namespace, name, value))
+  if (target !== '') facets.add(indexTermOf.target(namespace, target))
+  for (const [name, value] of labels) facets.add(indexTermOf.label(namespace, name, value))
   return facets
 }
 
@@ -71,14 +72,14 @@ export function stateFacetsOf(key: string, { state, definition }: IndexedPart): 
   const namespace = namespaceOf(key)
   const { queue, extra } = definition
   const facets = new Set<number>()
-  if (indexedStates.has(state)) facets.add(facetOf.state(namespace, state))
-  if (state === 'FAILED') facets.add(facetOf.dead(namespace, queue))
+  if (indexedStates.has(state)) facets.add(indexTermOf.state(namespace, state))
+  if (state === 'FAILED') facets.add(indexTermOf.dead(namespace, queue))
   if (hasEnded({ state })) return facets
-  if (extra?.concurrencyKey !== undefined) facets.add(facetOf.keyed(namespace, queue))
+  if (extra?.concurrencyKey !== undefined) facets.add(indexTermOf.keyed(namespace, queue))
   const callbacks = extra?.callbacks ?? []
   for (const { spec } of [definition, ...callbacks.map((callback) => callback.definition)]) {
     const id = connectionOf(spec)
-    if (id !== '') facets.add(facetOf.connection(namespace, id))
+    if (id !== '') facets.add(indexTermOf.connection(namespace, id))
   }
   return facets
 }

@@ -4,14 +4,14 @@
 // Of a queue the counts are exact and cost nothing. Its oldest are found by the index of its tasks;
 // what stands in front of them and is none of them is passed over once, not each time.
 
+import type { KeptPlace, RetentionCounts } from '#engine/catalog/retention-counts'
 import { countedStates, hasEnded, type Machine, type TaskRecord, type TaskState } from '#machine'
 import { apiLimits } from '#proto'
 import { keys } from '#storage'
-import type { KeptBounds, KeptPlace } from '#engine/catalog/retention-counts'
 import { decodeSchedule } from '../codec/schedule-spec.ts'
 import { type EndedRuns, scheduleKeyOf } from '../ended-runs.ts'
 import { deadQueueHash } from '../state-rows.ts'
-import { facetOf, isQueueIndexed } from './index-terms.ts'
+import { indexTermOf, isQueueIndexed } from './index-terms.ts'
 import type { TaskSource } from './task-scan.ts'
 
 export const keptLimits = {
@@ -59,13 +59,13 @@ interface Moment extends TaskSource {
 const endStates = countedStates.filter((state) => hasEnded({ state }))
 
 export class KeptScan {
-  private readonly bounds: KeptBounds
+  private readonly bounds: RetentionCounts
   private readonly runs: EndedRuns
   /** By facet: no finished task of the queue stands before this number. */
   private readonly passed = new Map<number, number>()
   private readonly scheduleBounds = new WeakMap<Uint8Array, { readonly maxCount: string } | null>()
 
-  constructor(bounds: KeptBounds, runs: EndedRuns) {
+  constructor(bounds: RetentionCounts, runs: EndedRuns) {
     this.bounds = bounds
     this.runs = runs
   }
@@ -144,7 +144,7 @@ export class KeptScan {
     const { facet, place, limit } = asked
     const found: KeptTask[] = []
     const { rowsMax: limitRows, rememberedMax } = keptLimits
-    const range = keys.facetRange(group, facet, this.passed.get(facet) ?? 0)
+    const range = keys.indexTermRange(group, facet, this.passed.get(facet) ?? 0)
     let [first, last, rows] = [undefined as number | undefined, 0, 0]
     for await (const page of store.scan({ ...range, limitRows })) {
       for (const row of page) {
@@ -169,8 +169,8 @@ export class KeptScan {
 
 /** In the order of their creation. Most tasks are in the queue `default`, which has no index. */
 function facetsOfQueue({ namespace, id }: KeptPlace): number[] {
-  if (isQueueIndexed(id)) return [facetOf.queue(namespace, id)]
-  return endStates.map((state) => facetOf.state(namespace, state))
+  if (isQueueIndexed(id)) return [indexTermOf.queue(namespace, id)]
+  return endStates.map((state) => indexTermOf.state(namespace, state))
 }
 
 async function oldestDead(source: Moment, place: KeptPlace, limit: number): Promise<KeptTask[]> {

@@ -1,6 +1,7 @@
 // What is searched for in the spec of a task, read out of its bytes.
-// Owns: finding the few fields that facets need.  Does not: decode specs (shard/codec/task-spec.ts), which
-// costs 1.4 µs for a small task and copies the payload. Bytes that are no spec have none of them.
+// Owns: finding the few fields that facets need.  Does not: decode specs
+// (shard/codec/task-spec.ts), which costs 1.4 µs for a small task and copies the payload. Bytes
+// that are no spec have none of them.
 
 interface SearchedPart {
   /** As `target` of a filter names it. */

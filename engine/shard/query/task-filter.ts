@@ -2,6 +2,7 @@
 // Owns: the meaning of each field.  Does not: find tasks (the indexes do), check what was sent
 // (filter-input.ts). Plain data, because a filter travels to the leaders of the shards.
 
+import { labelsMatch, type Selector } from '#engine/kernel/label-selector'
 import {
   type AttemptRecord,
   type FailureKind as RecordedKind,
@@ -9,7 +10,6 @@ import {
   type TaskRecord,
   type VisibleTaskState,
 } from '#machine'
-import { labelsMatch, type Selector } from '#engine/kernel/label-selector'
 import { decodeSpec, type Spec } from '../codec/task-spec.ts'
 import { usesConnection } from './connection-use.ts'
 

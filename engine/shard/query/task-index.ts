@@ -1,8 +1,8 @@
 // The rows by which tasks are found: one per task and facet, written in the flush that writes the
 // task. Owns: the rows.  Does not: know what a facet is (index-terms.ts), search (task-search.ts).
-//   X1. The rows of a task are a pure function of its stored record: the index can be made anew
-//       from the records, and equal records have equal rows.
-//   X2. Rows and record are one batch: a crash leaves both or neither.
+//   INDEX-1. The rows of a task are a pure function of its stored record: the index can be made
+//       anew from the records, and equal records have equal rows.
+//   INDEX-2. Rows and record are one batch: a crash leaves both or neither.
 
 import type { GroupId } from '#base/brand'
 import type { StoredTaskPart, TaskRecord } from '#machine'
@@ -29,13 +29,13 @@ export function indexChange(batch: StateBatch, group: GroupId, change: TaskChang
   const has = record === undefined ? undefined : facetsNow(key, record)
   for (const facet of had ?? []) {
     const stays = isSame && has?.has(facet) === true
-    if (!stays) batch.del(keys.facetKey(group, facet, stored?.number ?? 0))
+    if (!stays) batch.del(keys.indexEntryKey(group, facet, stored?.number ?? 0))
   }
   if (has === undefined || record === undefined) return
   const value = keys.encodeLeaseValue(key)
   for (const facet of has) {
     const stood = isSame && had?.has(facet) === true
-    if (!stood) batch.put(keys.facetKey(group, facet, record.number), value)
+    if (!stood) batch.put(keys.indexEntryKey(group, facet, record.number), value)
   }
 }
 
@@ -50,21 +50,21 @@ const builtName = (group: GroupId): string => `task-index/${group}`
  * there. A crash in between starts over; the rows are the same.
  */
 export async function ensureIndex(store: StateStore, group: GroupId): Promise<void> {
-  const noted = keys.nodeFactKey(builtName(group))
+  const noted = keys.nodeMetadataKey(builtName(group))
   if (store.get(noted) !== undefined) return
   await buildIndex(store, group)
 }
 
 /** A snapshot brings its index along, unless a node of before the index has sent it. */
 export async function ensureIndexOfSnapshot(store: StateStore, group: GroupId): Promise<void> {
-  for await (const page of store.scan({ ...keys.facetsRange(group), limitRows: 1 })) {
+  for await (const page of store.scan({ ...keys.indexEntriesRange(group), limitRows: 1 })) {
     if (page.length > 0) return
   }
   await buildIndex(store, group)
 }
 
 async function buildIndex(store: StateStore, group: GroupId): Promise<void> {
-  const noted = keys.nodeFactKey(builtName(group))
+  const noted = keys.nodeMetadataKey(builtName(group))
   let batch = store.batch()
   let records = 0
   for await (const page of store.scan(keys.taskRange(group))) {
@@ -81,7 +81,7 @@ async function buildIndex(store: StateStore, group: GroupId): Promise<void> {
   await store.write(batch)
 }
 
-/** Every row that the records of a group ask for: what the index has to be (X1). */
+/** Every row that the records of a group ask for: what the index has to be (INDEX-1). */
 export async function expectedRows(store: StateStore, group: GroupId): Promise<string[]> {
   const rows: string[] = []
   for await (const page of store.scan(keys.taskRange(group))) {
@@ -98,7 +98,7 @@ export async function expectedRows(store: StateStore, group: GroupId): Promise<s
 /** Every row that there is, in the same words. */
 export async function actualRows(store: StateStore, group: GroupId): Promise<string[]> {
   const rows: string[] = []
-  for await (const page of store.scan(keys.facetsRange(group))) {
+  for await (const page of store.scan(keys.indexEntriesRange(group))) {
     for (const row of page) {
       const key = keys.parseKey(row.key)
       if (key?.type !== 'facet') continue

@@ -1,10 +1,10 @@
 // Where to look for the tasks that a filter means: the narrowest index there is for it.
 // Owns: the choice.  Does not: look (task-search.ts), match (task-filter.ts).
-//   X3. Every task that a filter means is in one of the places of its plan.
+//   INDEX-3. Every task that a filter means is in one of the places of its plan.
 
 import type { TaskState } from '#machine'
 import { apiLimits } from '#proto'
-import { facetOf, isQueueIndexed, isStateIndexed } from './index-terms.ts'
+import { indexTermOf, isQueueIndexed, isStateIndexed } from './index-terms.ts'
 import type { TaskFilter, TimeBounds } from './task-filter.ts'
 
 export type Place =
@@ -36,7 +36,7 @@ export function planOf(namespace: string, filter: TaskFilter, nowMs: number): re
   if (filter.idPrefix !== undefined || filter.scheduleId !== undefined) return [{ type: 'keys' }]
   const { connectionInUse } = filter
   if (connectionInUse !== undefined) {
-    return [facetPlace(facetOf.connection(namespace, connectionInUse))]
+    return [facetPlace(indexTermOf.connection(namespace, connectionInUse))]
   }
   return (
     byKey(namespace, filter) ??
@@ -54,7 +54,7 @@ export function planOf(namespace: string, filter: TaskFilter, nowMs: number): re
 function byKey(namespace: string, { concurrencyKey }: TaskFilter): readonly Place[] | undefined {
   return concurrencyKey === undefined
     ? undefined
-    : [facetPlace(facetOf.concurrencyKey(namespace, concurrencyKey))]
+    : [facetPlace(indexTermOf.concurrencyKey(namespace, concurrencyKey))]
 }
 
 function byLabel(namespace: string, { labels }: TaskFilter): readonly Place[] | undefined {
@@ -63,7 +63,7 @@ function byLabel(namespace: string, { labels }: TaskFilter): readonly Place[] | 
   )
   if (found?.type !== 'in') return undefined
   const { key, values } = found
-  return unique(values).map((value) => facetPlace(facetOf.label(namespace, key, value)))
+  return unique(values).map((value) => facetPlace(indexTermOf.label(namespace, key, value)))
 }
 
 function byDeadLetters(namespace: string, filter: TaskFilter): readonly Place[] | undefined {
@@ -71,9 +71,9 @@ function byDeadLetters(namespace: string, filter: TaskFilter): readonly Place[] 
   const onlyFailed = states?.length === 1 && states[0] === 'FAILED'
   if (!onlyFailed && endReasons === undefined) return undefined
   if (queues === undefined || queues.length > lookUpsMax) {
-    return [facetPlace(facetOf.state(namespace, 'FAILED'))]
+    return [facetPlace(indexTermOf.state(namespace, 'FAILED'))]
   }
-  return unique(queues).map((queue) => facetPlace(facetOf.dead(namespace, queue)))
+  return unique(queues).map((queue) => facetPlace(indexTermOf.dead(namespace, queue)))
 }
 
 /** If every wanted state is among `rare` and has a place of its own. */
@@ -90,7 +90,7 @@ function byStates(
   for (const state of unique(states)) {
     if (underWay.includes(state)) continue
     if (!isStateIndexed(state)) return undefined
-    places.push(facetPlace(facetOf.state(namespace, state as TaskState)))
+    places.push(facetPlace(indexTermOf.state(namespace, state as TaskState)))
   }
   return places
 }
@@ -101,18 +101,18 @@ function byFailure(namespace: string, filter: TaskFilter): readonly Place[] | un
   if (!isFailure && statuses === undefined) return undefined
   // A status may be of a success as well, whatever it is: rules can say so.
   const wanted: readonly TaskState[] = isFailure ? failing : [...failing, 'COMPLETED']
-  const places = wanted.map((state) => facetPlace(facetOf.state(namespace, state)))
+  const places = wanted.map((state) => facetPlace(indexTermOf.state(namespace, state)))
   return [{ type: 'leases' }, ...places]
 }
 
 function byTarget(namespace: string, { target }: TaskFilter): readonly Place[] | undefined {
-  return target === undefined ? undefined : [facetPlace(facetOf.target(namespace, target))]
+  return target === undefined ? undefined : [facetPlace(indexTermOf.target(namespace, target))]
 }
 
 function byQueue(namespace: string, { queues }: TaskFilter): readonly Place[] | undefined {
   if (queues === undefined || queues.length > lookUpsMax) return undefined
   if (!queues.every(isQueueIndexed)) return undefined
-  return unique(queues).map((queue) => facetPlace(facetOf.queue(namespace, queue)))
+  return unique(queues).map((queue) => facetPlace(indexTermOf.queue(namespace, queue)))
 }
 
 /** Tasks that wait, by when their next attempt is due. */
@@ -133,7 +133,7 @@ function byDueTime(
   return [
     { type: 'due', fromMs: 0, untilMs: nowMs + 1, leavesOut },
     { type: 'due', fromMs: Math.max(fromMs, nowMs + 1), untilMs: lastMs, leavesOut },
-    facetPlace(facetOf.state(namespace, 'RETRYING')),
+    facetPlace(indexTermOf.state(namespace, 'RETRYING')),
   ]
 }
 

@@ -1,13 +1,13 @@
 // If this broke: a list or a bulk operation misses tasks that it means, or names some twice; the
-// index says other than the records (X1–X3).
+// index says other than the records (INDEX-1–INDEX-3).
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
 import { parseSelector } from '#engine/kernel/label-selector'
 import { Violations } from '#engine/kernel/violations'
-import { loneGroup } from '#engine/testing/solo-group'
-import { anyDefinition, type LoneShard, startLoneShard } from '#engine/testing/solo-shard'
+import { soloGroup } from '#engine/testing/solo-group'
+import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import type { Command, TaskRecord, VisibleTaskState } from '#machine'
 import { keys } from '#storage'
 import { commandToFields } from '../codec/command-codec.ts'
@@ -20,7 +20,7 @@ const namespaces = ['shop', 'shop-1'] as const
 const session = { sessionId: 7, nodeId: 1, ttlMs: 3_600_000 }
 const startMs = 1_700_000_000_000
 
-async function write(shard: LoneShard, commands: readonly Command[]) {
+async function write(shard: SoloShard, commands: readonly Command[]) {
   const request = { commands: commands.map(commandToFields), bytes: 100 }
   return await shard.local.write({ ...request, returnTasks: [], returnSchedules: [] }, 10_000)
 }
@@ -45,7 +45,7 @@ function anyCreate(prng: Prng): Command {
 }
 
 /** What clients, the leader and its executors may do next. */
-function nextCommands(prng: Prng, { replica }: LoneShard, nowMs: number): Command[] {
+function nextCommands(prng: Prng, { replica }: SoloShard, nowMs: number): Command[] {
   const { machine } = replica
   const commands: Command[] = [{ type: 'AdvanceClock', clockMs: nowMs, sparesSessions: false }]
   commands.push({ type: 'OpenSession', ...session })
@@ -133,7 +133,7 @@ function anyFilter(prng: Prng, nowMs: number): TaskFilter {
     : { ...filter, ...prng.pick(parts)() }
 }
 
-function allTasks({ replica }: LoneShard): TaskRecord[] {
+function allTasks({ replica }: SoloShard): TaskRecord[] {
   const found: TaskRecord[] = []
   for (const namespace of namespaces) {
     for (let i = 0; i < 400; i += 1) {
@@ -145,11 +145,11 @@ function allTasks({ replica }: LoneShard): TaskRecord[] {
 }
 
 async function pagesOf(
-  shard: LoneShard,
+  shard: SoloShard,
   asked: { namespace: string; filter: TaskFilter; limit: number },
 ) {
   const { store, replica } = shard
-  const source = { group: loneGroup, store, machine: replica.machine }
+  const source = { group: soloGroup, store, machine: replica.machine }
   const found: string[] = []
   let after = ''
   for (;;) {
@@ -165,7 +165,7 @@ async function pagesOf(
 
 async function play(t: TestContext, seed: number): Promise<void> {
   const prng = createPrng(seed)
-  const shard = await startLoneShard(t)
+  const shard = await startSoloShard(t)
   const { machine } = shard.replica
   for (let round = 0; round < 25; round += 1) {
     shard.clock.pass(prng.pick([0, 100, 2_000, 70_000]))
@@ -183,12 +183,12 @@ async function play(t: TestContext, seed: number): Promise<void> {
     assert.deepEqual(found.sort(), meant.sort(), what)
   }
   await shard.replica.flush()
-  const expected = await expectedRows(shard.store, loneGroup)
-  assert.deepEqual(await actualRows(shard.store, loneGroup), expected, `seed: ${seed}: X1`)
+  const expected = await expectedRows(shard.store, soloGroup)
+  assert.deepEqual(await actualRows(shard.store, soloGroup), expected, `seed: ${seed}: INDEX-1`)
   assert.ok(expected.length > 0)
 }
 
-test('X1, X3: whatever happened, a filter finds exactly the tasks that it means', async (t) => {
+test('INDEX-1, INDEX-3: whatever happened, a filter finds exactly the tasks that it means', async (t) => {
   const first = Number(process.env['FIRST_SEED'] ?? process.env['SEED'] ?? 1)
   const count = process.env['SEED'] === undefined ? Number(process.env['SEEDS'] ?? 12) : 1
   for (let seed = first; seed < first + count; seed += 1) await play(t, seed)
@@ -196,7 +196,7 @@ test('X1, X3: whatever happened, a filter finds exactly the tasks that it means'
 
 test('what a flush under way is writing is found, too', async (t) => {
   // Acknowledged, and on its way to disk: a bulk cancellation that missed it would let it run.
-  const shard = await startLoneShard(t)
+  const shard = await startSoloShard(t)
   const empty = { payload: new Uint8Array(0), contentType: '', metadata: {} }
   const webhook = { url: 'http://h.example/x', method: 0, headers: {} }
   const spec = encodeSpec({ target: { webhook }, labels: { team: 'a' }, ...empty })
@@ -211,7 +211,7 @@ test('what a flush under way is writing is found, too', async (t) => {
 })
 
 test('a thousand tasks due at one millisecond are found, each once', async (t) => {
-  const shard = await startLoneShard(t)
+  const shard = await startSoloShard(t)
   const fireAtMs = startMs + 10_000
   const definition = { ...anyDefinition, fireAtMs }
   for (let from = 0; from < 1_200; from += 400) {
@@ -228,18 +228,18 @@ test('a thousand tasks due at one millisecond are found, each once', async (t) =
 })
 
 test('data of before the index has its rows after the next start', async (t) => {
-  const shard = await startLoneShard(t)
+  const shard = await startSoloShard(t)
   const prng = createPrng(5)
   await write(
     shard,
     Array.from({ length: 50 }, () => anyCreate(prng)),
   )
   await shard.replica.flush()
-  const before = await actualRows(shard.store, loneGroup)
-  await shard.store.clear(keys.facetsRange(loneGroup))
+  const before = await actualRows(shard.store, soloGroup)
+  await shard.store.clear(keys.indexEntriesRange(soloGroup))
   const { ensureIndexOfSnapshot } = await import('./task-index.ts')
-  await ensureIndexOfSnapshot(shard.store, loneGroup)
-  assert.deepEqual(await actualRows(shard.store, loneGroup), before)
+  await ensureIndexOfSnapshot(shard.store, soloGroup)
+  assert.deepEqual(await actualRows(shard.store, soloGroup), before)
 })
 
 test('a page that goes on at a new leader misses nothing that the old one had', async (t) => {
@@ -248,14 +248,14 @@ test('a page that goes on at a new leader misses nothing that the old one had', 
   const commands = names.map(
     (id): Command => ({ type: 'CreateTask', key: `shop/${id}`, definition, requestHash: 0 }),
   )
-  const pageOf = async (shard: LoneShard, afterId: string) => {
+  const pageOf = async (shard: SoloShard, afterId: string) => {
     const asked = { kind: 'task', namespace: 'shop', filter: { queues: ['mail'] } } as const
     return await shard.local.list(
       { ...asked, afterId, limit: 2, scanMax: 100, stale: false },
       10_000,
     )
   }
-  const [old, fresh] = [await startLoneShard(t), await startLoneShard(t)]
+  const [old, fresh] = [await startSoloShard(t), await startSoloShard(t)]
   for (const shard of [old, fresh]) await write(shard, commands)
   const first = await pageOf(old, '')
   // Of what the new leader has applied nothing is on its disk.

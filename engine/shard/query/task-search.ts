@@ -85,7 +85,7 @@ class SearchedPage {
     const { store, group } = this.source
     let from = after === '' ? 0 : Number(after) + 1
     for (;;) {
-      const range = keys.facetRange(group, facet, from)
+      const range = keys.indexTermRange(group, facet, from)
       let rows = 0
       for await (const page of store.scan({ ...range, limitRows: rowsPerRead })) {
         for (const row of page) {

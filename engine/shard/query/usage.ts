@@ -3,7 +3,7 @@
 
 import { countedStates, type Machine, type TaskState } from '#machine'
 import type { NamespaceBytes } from '../payload-bytes.ts'
-import type { RateBook } from '../queue-rates.ts'
+import type { QueueRateTracker } from '../queue-rates.ts'
 
 export interface UsageQuery {
   readonly namespace: string
@@ -30,7 +30,7 @@ export function usageOf(
   machine: Machine,
   { namespace, queue }: UsageQuery,
   known: {
-    readonly rates: RateBook
+    readonly rates: QueueRateTracker
     readonly nowMs: number
     readonly scheduleCount: number
     readonly payloadBytes: NamespaceBytes

@@ -4,23 +4,23 @@
 
 import fc from 'fast-check'
 import type {
-  AttemptRecord,
   AttemptDetails,
+  AttemptRecord,
   AttemptResult,
   CallbackCause,
   CancelTask,
-  Claim,
-  ClaimRecord,
   Command,
   CreateTask,
-  DeleteTask,
   DefinitionExtra,
+  DeleteTask,
+  IdempotencyRecord,
   Lease,
-  RequestMark,
-  RetryPolicy,
-  ScheduleRecord,
+  Reservation,
+  ReservationRecord,
   ResultDetails,
+  RetryPolicy,
   RetryTask,
+  ScheduleRecord,
   TaskDefinition,
   TaskExtra,
   TaskRecord,
@@ -108,14 +108,14 @@ const plainConflict = {
   onConflict: fc.constantFrom('REJECT', 'RETURN_EXISTING', 'REPLACE', 'DEBOUNCE'),
 }
 
-const claim: fc.Arbitrary<Claim> = fc.oneof(
+const claim: fc.Arbitrary<Reservation> = fc.oneof(
   record(plainConflict),
   record({ ...plainConflict, maxWaitMs: natural }),
 )
 
 const plainClaim = { key: text, number: natural, task: text, untilMs: natural }
 
-export const claimRecord: fc.Arbitrary<ClaimRecord> = fc.oneof(
+export const claimRecord: fc.Arbitrary<ReservationRecord> = fc.oneof(
   record(plainClaim),
   record({ ...plainClaim, attempt: natural }),
   record({ ...plainClaim, attempt: natural, cancelled: natural }),
@@ -361,7 +361,7 @@ const lease: fc.Arbitrary<Lease> = fc.oneof(
     .map(([plain, at, progress]) => ({ ...plain, worker: 'w', startedAtMs: at + 1, progress })),
 )
 
-const mark: fc.Arbitrary<RequestMark> = record({
+const mark: fc.Arbitrary<IdempotencyRecord> = record({
   hash: natural,
   version: natural,
   attempt: natural,

@@ -6,8 +6,8 @@
 import { assert } from '#base/assert'
 import type { LogIndex, NodeId } from '#base/brand'
 import { describeEntry, describeMembership } from '../describe.ts'
-import { isJoint } from '../membership.ts'
 import { decodeMembershipChange } from '../membership-codec.ts'
+import { isJoint } from '../membership.ts'
 import type { PeerMessage } from '../messages.ts'
 import type { ReadState } from '../output.ts'
 import type { Voters } from '../quorum.ts'
@@ -156,7 +156,7 @@ export class Checkers {
 
   readRequested(replica: NodeId, requestId: number): void {
     const key = `${replica}#${requestId}`
-    assert(!this.#reads.has(key), 'a request id is used once (I1)', () => key)
+    assert(!this.#reads.has(key), 'a request id is used once (READINDEX-1)', () => key)
     this.#reads.set(key, this.committedIndex)
   }
 
@@ -164,7 +164,7 @@ export class Checkers {
   readAnswered(replica: NodeId, { requestId, index }: ReadState): void {
     const atLeast = this.#reads.get(`${replica}#${requestId}`)
     assert(atLeast !== undefined, 'a read is answered once, to who asked')
-    assert(index >= atLeast, 'linearizable read (I2)', () => ({ replica, index, atLeast }))
+    assert(index >= atLeast, 'linearizable read (READINDEX-2)', () => ({ replica, index, atLeast }))
     this.#reads.set(`${replica}#${requestId}`, Number.POSITIVE_INFINITY)
     this.readsAnswered++
   }

@@ -10,7 +10,7 @@
 import { nodeId } from '#base/brand'
 import { describeMembership } from '../describe.ts'
 import { assertMembership, planChange } from '../membership.ts'
-import { quorumIndex, type Voters, voteResult } from '../quorum.ts'
+import { quorumIndex, voteResult, type Voters } from '../quorum.ts'
 import type { Membership } from '../types.ts'
 import { noMembers } from './scenario-group.ts'
 import { changeOf, type Command, idsOf, parseLine, playSections } from './scenario-player.ts'

@@ -1,14 +1,15 @@
 // The replicas of a scenario and what is under way between them.
 // Owns: a network without accidents (messages wait until a line delivers or drops them), the clock,
-// and what a host does with outputs.  Does not: parse lines (scenario-player.ts), judge (the text does).
+// and what a host does with outputs.  Does not: parse lines (scenario-player.ts), judge (the text
+// does).
 
 import { assert, defined } from '#base/assert'
-import { logIndex, type NodeId, nodeId, term } from '#base/brand'
+import { logIndex, nodeId, type NodeId, term } from '#base/brand'
 import { defaultRaftConfig, type RaftConfig } from '../config.ts'
 import { describeEntry, describeMessage, describeOutput } from '../describe.ts'
 import type { PeerMessage } from '../messages.ts'
-import { Replica } from './simulated-replica.ts'
 import type { Entry, Membership } from '../types.ts'
+import { Replica } from './simulated-replica.ts'
 
 export const noMembers: Membership = {
   voters: [],

@@ -11,14 +11,14 @@
 // quietly` shows nothing of it.
 
 import { assert } from '#base/assert'
-import { logIndex, type NodeId, nodeId } from '#base/brand'
+import { logIndex, nodeId, type NodeId } from '#base/brand'
 import { describePeer, describeStatus } from '../describe.ts'
 import { checkInvariants } from '../invariants.ts'
 import type { LocalMessage, MembershipChange } from '../messages.ts'
 import type { ProposeResult } from '../node.ts'
-import type { Replica } from './simulated-replica.ts'
-import { type Filter, noMembers, ScenarioGroup } from './scenario-group.ts'
 import { readMessage } from './message-line.ts'
+import { type Filter, noMembers, ScenarioGroup } from './scenario-group.ts'
+import type { Replica } from './simulated-replica.ts'
 
 const allWrites = Number.MAX_SAFE_INTEGER
 

@@ -1,9 +1,9 @@
 // The replicas of a simulation, the network between them, their clocks, and all that can happen.
-// Owns: each step, checked when it is done.  Does not: choose the next one (simulated-cluster.ts), know
-// what is right (checkers.ts).
+// Owns: each step, checked when it is done.  Does not: choose the next one (simulated-cluster.ts),
+// know what is right (checkers.ts).
 
 import { defined } from '#base/assert'
-import { logIndex, type NodeId, nodeId, term } from '#base/brand'
+import { logIndex, nodeId, type NodeId, term } from '#base/brand'
 import type { Prng } from '#base/prng'
 import type { RaftConfig } from '../config.ts'
 import { describePeer, describeStatus } from '../describe.ts'

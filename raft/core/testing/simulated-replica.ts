@@ -3,10 +3,10 @@
 // lose or reorder everything the contract leaves open.  Does not: choose what happens next.
 //   1. Outputs reach the disk whole and in order; a crash loses the outputs that did not.
 //   2. The machine's own disk lags behind its memory: a crash takes it back to the last flush.
-//   3. Promises are checked as they leave: what they promise is on this disk (R1, R7, H1).
+//   3. Promises are checked as they leave: what they promise is on this disk (R1, R7, HOST-1).
 
 import { assert, defined } from '#base/assert'
-import { type LogIndex, logIndex, type NodeId } from '#base/brand'
+import { logIndex, type LogIndex, type NodeId } from '#base/brand'
 import type { RaftConfig } from '../config.ts'
 import { describeMessage } from '../describe.ts'
 import { decodeMembershipEntry } from '../membership-codec.ts'

@@ -1,7 +1,7 @@
 // A replica for unit tests, and messages to it in few words.
 // Owns: defaults that a test is not about.  Does not: judge.
 
-import { type LogIndex, logIndex, nodeId, term } from '#base/brand'
+import { logIndex, type LogIndex, nodeId, term } from '#base/brand'
 import {
   type AppendEntries,
   createRaftNode,

@@ -1,6 +1,7 @@
 // The doors of a host in memory, for tests: logs whose writes can be held back, a network that can
 // be cut, state machines that are lists of texts.
-// Owns: the doors, and the judgement of what leaves through them (H1).  Does not: choose faults.
+// Owns: the doors, and the judgement of what leaves through them (HOST-1).  Does not: choose
+// faults.
 
 import { assert } from '#base/assert'
 import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
@@ -87,7 +88,7 @@ export class HeldLog implements LogStore {
   }
 
   async write(round: readonly GroupWrite[]): Promise<void> {
-    assert(!this.busy, 'H2: one write in flight')
+    assert(!this.busy, 'HOST-2: one write in flight')
     this.busy = true
     for (let turns = this.turns(); turns > 0; turns -= 1) await nextTurn()
     await this.held
@@ -140,24 +141,24 @@ export function portOf(log: HeldLog): LogStore {
   }
 }
 
-/** Throws when a message promises what is not on its sender's disk (H1, R1, R2). */
+/** Throws when a message promises what is not on its sender's disk (HOST-1, R1, R2). */
 function judge(message: PeerMessage, disk: HeldLog): void {
   const { hardState } = disk
   const detail = () => ({ message, hardState, lastIndex: disk.lastIndex })
   const isPreVote = 'preVote' in message && message.preVote
   if (isPreVote) return
-  assert(message.term <= hardState.term, 'H1: its term is on disk', detail)
+  assert(message.term <= hardState.term, 'HOST-1: its term is on disk', detail)
   if (message.type === 'RequestVote') {
     // Or a later term is, written together with it.
     const isVote = hardState.term > message.term || hardState.vote === message.from
-    assert(isVote, 'H1: its own vote is on disk', detail)
+    assert(isVote, 'HOST-1: its own vote is on disk', detail)
   }
   if (message.type === 'RequestVoteReply' && message.granted) {
     const isVote = hardState.term > message.term || hardState.vote === message.to
-    assert(isVote, 'H1: a granted vote is on disk', detail)
+    assert(isVote, 'HOST-1: a granted vote is on disk', detail)
   }
   if (message.type === 'AppendEntriesReply' && message.accepted) {
-    assert(message.index <= disk.lastIndex, 'H1: acknowledged entries are on disk', detail)
+    assert(message.index <= disk.lastIndex, 'HOST-1: acknowledged entries are on disk', detail)
   }
 }
 
@@ -301,7 +302,7 @@ export class ListMachine implements StateMachine {
     const { name, first } = stream
     if (first === 0) this.staged = { name, chunks: [] }
     const { staged } = this
-    assert(staged?.name === name, 'a stream goes on as the one it was (H9)')
+    assert(staged?.name === name, 'a stream goes on as the one it was (HOST-9)')
     assert(staged.chunks.length === first, 'behind its last chunk')
     try {
       for await (const chunk of stream.chunks) staged.chunks.push(chunk)

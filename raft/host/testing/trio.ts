@@ -6,6 +6,7 @@ import type { LogIndex, NodeId } from '#base/brand'
 import { type Clock, systemClock } from '#base/clock'
 import { createRaftNode, defaultRaftConfig, type RaftConfig, type RaftNode } from '#raft/core'
 import { createHost, type GroupHandle, type Host } from '../host.ts'
+import type { ProposalOutcome, ReadOutcome } from '../pending.ts'
 import {
   group1,
   HeldLog,
@@ -16,7 +17,6 @@ import {
   portOf,
   until,
 } from './memory-ports.ts'
-import type { ProposalOutcome, ReadOutcome } from '../pending.ts'
 
 export interface TrioNode {
   readonly id: NodeId

@@ -2,8 +2,16 @@
 // Owns: what is changed in the files of a dead node, and the wait until it counts again.
 //   One replica of a shard at a time: what two of three have lost nobody can bring back.
 
-import { closeSync, ftruncateSync, openSync, readdirSync, readSync, rmSync } from 'node:fs'
-import { readFileSync, writeSync } from 'node:fs'
+import {
+  closeSync,
+  ftruncateSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readSync,
+  rmSync,
+  writeSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import type { Prng } from '#base/prng'
 import type { Harm } from '../harms.ts'

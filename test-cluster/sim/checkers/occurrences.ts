@@ -6,6 +6,7 @@
 import type { TaskRecord } from '#machine'
 import type { History } from '../history.ts'
 import { epochMs } from '../machine-clock.ts'
+import type { Arrival } from '../receivers.ts'
 import {
   type DefinitionChange,
   firstSecond,
@@ -14,7 +15,6 @@ import {
   type ScheduleStory,
   worldMsOf,
 } from '../schedule-story.ts'
-import type { Arrival } from '../receivers.ts'
 import { isEnd } from '../workload/wire.ts'
 import type { Violated } from './raft-log.ts'
 

@@ -4,7 +4,7 @@
 // lost by a restart unnoticed, no word of a member that lost what it had promised (R2, R13, R18,
 // R20, S1, H1, N1, N2, N3).  Does not: look into a replica.
 
-import { type GroupId, nodeOf, type NodeId } from '#base/brand'
+import { type GroupId, type NodeId, nodeOf } from '#base/brand'
 import type { PeerMessage } from '#raft/core'
 import type { DamagedGroup, GroupWrite, RecoveredGroup } from '#raft/host/ports'
 import { lastOf, type Life, MemberLives } from './member-lives.ts'

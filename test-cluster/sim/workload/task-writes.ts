@@ -3,8 +3,8 @@
 // Owns: the requests, and what their refusals must be.  Does not: judge deliveries (checkers/).
 
 import { definitionNow, type TaskStory } from '../history.ts'
-import { isEnd, timestamp, type WireTask } from './wire.ts'
 import type { LastCall, TaskBook } from './task-book.ts'
+import { isEnd, timestamp, type WireTask } from './wire.ts'
 
 interface BatchAnswer {
   readonly results: readonly {

@@ -3,8 +3,8 @@
 // Owns: what they do.  Does not: judge what they are given (checkers/leases.ts).
 
 import type { NodeId } from '#base/brand'
-import type { TaskRecord } from '#machine'
 import { SchedulerError } from '#engine/kernel/errors'
+import type { TaskRecord } from '#machine'
 import { endStates } from '../checkers/endings.ts'
 import { type LeaseChecker, resultOf, type WorkLease } from '../checkers/leases.ts'
 import { Desk } from './desk.ts'

@@ -1,0 +1,54 @@
+// Import cycles among files and among folders.
+// In product code type imports count too: a cycle of types hides the order in which to read it.
+
+import { basename, dirname } from 'node:path'
+import { resolveImport } from './import-rules.ts'
+import { type Finding, isProduct, type SourceFile, type Tree } from './tree.ts'
+
+type Graph = ReadonlyMap<string, Iterable<string>>
+
+export function findCycles(tree: Tree): Finding[] {
+  return cyclesOf(new Map(tree.files.map((file) => [file.path, importsOf(file, tree)])))
+}
+
+/** A folder's `index.ts` or `main.ts` stands above its subfolders, so it counts as its own node. */
+export function findFolderCycles(tree: Tree): Finding[] {
+  const nodeOf = (path: string): string =>
+    ['index.ts', 'main.ts'].includes(basename(path)) ? path : `${dirname(path)}/`
+  const graph = new Map<string, Set<string>>()
+  for (const file of tree.files.filter(({ path }) => isProduct(path))) {
+    const from = nodeOf(file.path)
+    const targets = graph.get(from) ?? new Set()
+    for (const target of importsOf(file, tree)) targets.add(nodeOf(target))
+    targets.delete(from)
+    graph.set(from, targets)
+  }
+  return cyclesOf(graph)
+}
+
+function importsOf(file: SourceFile, { manifest }: Tree): string[] {
+  return file.imports
+    .filter(({ dynamic, typeOnly }) => !dynamic && (!typeOnly || isProduct(file.path)))
+    .flatMap(({ specifier }) => resolveImport(file.path, specifier, manifest) ?? [])
+}
+
+function cyclesOf(graph: Graph): Finding[] {
+  const findings: Finding[] = []
+  const done = new Set<string>()
+  const path: string[] = []
+  function visit(node: string): void {
+    const seenAt = path.indexOf(node)
+    if (seenAt !== -1) {
+      const cycle = [...path.slice(seenAt), node].join(' → ')
+      findings.push({ path: node, line: 1, message: `import cycle: ${cycle}` })
+      return
+    }
+    if (done.has(node)) return
+    done.add(node)
+    path.push(node)
+    for (const next of graph.get(node) ?? []) visit(next)
+    path.pop()
+  }
+  for (const node of graph.keys()) visit(node)
+  return findings
+}
