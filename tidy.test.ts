@@ -7,11 +7,18 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { findDownloadAddresses } from './scripts/tidy/addresses.ts'
-import { findCycles } from './scripts/tidy/cycle-rules.ts'
+import { findCycles, findFolderCycles } from './scripts/tidy/cycle-rules.ts'
 import { checkNamedFiles } from './scripts/tidy/document-rules.ts'
 import { checkImports, findDeadFiles } from './scripts/tidy/import-rules.ts'
 import * as shape from './scripts/tidy/shape-rules.ts'
-import { type Finding, readTextFiles, readTree, type SourceFile } from './scripts/tidy/tree.ts'
+import {
+  type Finding,
+  isGenerated,
+  readTextFiles,
+  readTree,
+  type SourceFile,
+} from './scripts/tidy/tree.ts'
+import { checkVocabulary } from './scripts/tidy/vocabulary-rules.ts'
 import { checkMarks, checkWords } from './scripts/tidy/word-rules.ts'
 
 const root = import.meta.dirname
@@ -41,16 +48,25 @@ test('the tree was read', () => {
 })
 
 describe('imports', () => {
-  test('follow the table of STYLE.md section 3', () => {
+  test('follow the layers of ARCHITECTURE.md', () => {
     assertNone(everyFile((file) => checkImports(file, tree.manifest)))
   })
   test('have no cycles', () => assertNone(findCycles(tree)))
+  test('have no cycles among folders', () => assertNone(findFolderCycles(tree)))
   test('reach every file', () => assertNone(findDeadFiles(tree)))
 })
 
 describe('words', () => {
   test('bans hold', () => {
     assertNone(everyFile(checkWords).filter((finding) => finding.path !== defaultExportNeeded))
+  })
+  test("the field's terms are used", () => {
+    const written = texts.filter(
+      ({ path }) => /\.(ts|mjs|proto|md)$/.test(path) && !isGenerated(path),
+    )
+    assertNone(
+      written.filter(({ path }) => !path.includes('vocabulary-rules')).flatMap(checkVocabulary),
+    )
   })
   test('no marks of unfinished work', () => assertNone(everyFile(checkMarks)))
 })

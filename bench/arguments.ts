@@ -34,7 +34,7 @@ export const usage = `npm run bench -- [name…] [options]
   --tasks N          instead of what the scenario says
   --rate N           precision: tasks a second (default 1,000)
   --repeat N         repetitions, each on a fresh cluster (default 1; with peers 2: forth and back)
-  --peers            herd, ingest, single, precision: beside BullMQ, Graphile Worker, pg-boss, etcd
+  --peers            burst, ingest, single, precision: beside BullMQ, Graphile Worker, pg-boss, etcd
   --peer ID          only beside this one, repeatable: ${peerIds.join(', ')}
   --no-batch         single: every createTask travels alone
   --json FILE        writes everything that was measured
@@ -60,7 +60,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   const peers = values.peers ? peerIds : values.peer
   return {
     peers,
-    names: positionals,
+    names: positionals.map((name) => (name === 'herd' ? 'burst' : name)), // released name
     nodes,
     tasks: values.tasks === undefined ? undefined : positive('--tasks', values.tasks),
     rate: values.rate === undefined ? undefined : positive('--rate', values.rate),

@@ -10,7 +10,7 @@ import type { ProfileSummary } from './profile.ts'
 
 interface Budget {
   readonly name: string
-  readonly scenario: 'ingest' | 'herd'
+  readonly scenario: 'ingest' | 'burst'
   readonly batched: number
   readonly limit: number
   readonly steps: readonly StepName[]
@@ -51,29 +51,29 @@ const budgets: readonly Budget[] = [
   { name: 'write-behind × 3', scenario: 'ingest', batched: 24, limit: 24, steps: writeBehind },
   {
     name: 'decide what fires',
-    scenario: 'herd',
+    scenario: 'burst',
     batched: 2,
     limit: 1,
-    steps: ['duties: leader plans', 'executor: report', 'proposer: batch and encode'],
+    steps: ['scheduler: leader plans', 'executor: report', 'proposer: batch and encode'],
   },
   {
     name: 'apply grants, completions × 3',
-    scenario: 'herd',
+    scenario: 'burst',
     batched: 49.5,
     limit: 2.7,
     steps: apply,
   },
-  { name: 'write-behind × 3', scenario: 'herd', batched: 0, limit: 2.4, steps: writeBehind },
+  { name: 'write-behind × 3', scenario: 'burst', batched: 0, limit: 2.4, steps: writeBehind },
   {
     name: 'call the webhook',
-    scenario: 'herd',
+    scenario: 'burst',
     batched: 50,
     limit: 38,
     steps: ['executor: webhook'],
   },
   {
     name: 'log, Raft, transport × 3',
-    scenario: 'herd',
+    scenario: 'burst',
     batched: 9.4,
     limit: 4.8,
     steps: ['log write', 'raft core', 'raft host', 'peer transport'],

@@ -33,5 +33,5 @@ test('a ratio above one means that schedd is better, whichever way the figure co
 
 test('repetitions count by their median, and one with a fault marks its line', () => {
   const runs = [run(ours, 100), run(peer, 10), run(peer, 50, ['3 tasks were lost']), run(peer, 20)]
-  assert.deepEqual(shortTable(false, runs)[1], ['peer (VOID)', '5 ×', '20'])
+  assert.deepEqual(shortTable(false, runs)[1], ['peer (INVALID)', '5 ×', '20'])
 })

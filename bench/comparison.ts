@@ -128,9 +128,9 @@ export function comparisonTable(
   const lines = [reference, ...rest].map((contestant) => {
     const value = spread(contestant, headline).median
     const ratio = scenario.lessIsBetter === true ? value / best : best / value
-    const isVoid = runs.some((run) => run.contestant === contestant && run.faults.length > 0)
+    const isInvalid = runs.some((run) => run.contestant === contestant && run.faults.length > 0)
     return [
-      `${contestant.name}${isVoid ? ' (VOID)' : ''}`,
+      `${contestant.name}${isInvalid ? ' (INVALID)' : ''}`,
       contestant.durability,
       contestant === reference ? '' : `${shown(ratio)} ×`,
       ...names.map((name) => shown(spread(contestant, name).median)),

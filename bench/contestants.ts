@@ -30,7 +30,7 @@ export function contestants(directory: string): [Contestant, ...Contestant[]] {
       name: 'etcd, 3 members, puts',
       durability: 'D3',
       // It keeps what it is given and calls nobody.
-      without: ['herd', 'precision', 'steady'],
+      without: ['burst', 'precision', 'steady'],
       open: () => EtcdLab.open(directory),
     },
   ]

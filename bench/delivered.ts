@@ -18,7 +18,7 @@ export interface DueIds {
 export interface Delivered {
   readonly stats: ReceiverStats
   readonly exactness: Exactness
-  /** Tasks that were lost, early or nobody's: the run is void. */
+  /** Tasks that were lost, early or nobody's: the run is invalid. */
   readonly faults: readonly string[]
 }
 

@@ -1,4 +1,4 @@
-// Which of the numbered ids of a run were seen: one bit each. A run with a missing one is void.
+// Which of the numbered ids of a run were seen: one bit each. A run with a missing one is invalid.
 // Owns: the bits and the count of repetitions.  Does not: decide what "seen" means.
 
 export interface Exactness {

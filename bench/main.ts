@@ -1,5 +1,5 @@
 // `npm run bench`: runs scenarios against real clusters and micro benchmarks in this process, and
-// prints what they measured. Exit code 1 if a run lost a task (it is VOID then), 2 for a wrong
+// prints what they measured. Exit code 1 if a run lost a task (it is INVALID then), 2 for a wrong
 // command line.
 // Owns: the order of things.  Does not: measure.
 
@@ -22,10 +22,10 @@ import { type ProfileSummary, summariseProfiles } from './profile.ts'
 import { type FigureRow, printMachine, printProfile, printRows, rowsOf } from './report.ts'
 import type { ComparedScenario, Scenario, ScenarioResult } from './scenario.ts'
 import { backlog } from './scenarios/backlog.ts'
+import { burst } from './scenarios/burst.ts'
 import { changes } from './scenarios/changes.ts'
 import { cron } from './scenarios/cron.ts'
 import { failover } from './scenarios/failover.ts'
-import { herd } from './scenarios/herd.ts'
 import { idle } from './scenarios/idle.ts'
 import { ingest } from './scenarios/ingest.ts'
 import { precision } from './scenarios/precision.ts'
@@ -41,7 +41,7 @@ import { wheelBench } from './wheel.ts'
 const scenarios: readonly Scenario[] = [
   ingest,
   single,
-  herd,
+  burst,
   precision,
   steady,
   workers,
@@ -54,7 +54,7 @@ const scenarios: readonly Scenario[] = [
   queries,
   idle,
 ]
-const compared: readonly ComparedScenario[] = [ingest, single, herd, precision, steady]
+const compared: readonly ComparedScenario[] = [ingest, single, burst, precision, steady]
 const microBenches: readonly MicroBench[] = [
   wheelBench,
   applyBench,
@@ -93,13 +93,13 @@ async function main(): Promise<number> {
   console.log(`${startedAt}, commit ${commit}`)
   printMachine(machine)
   if (isComparison) {
-    const { measured, isVoid } = await comparePeers(wanted, options)
+    const { measured, isInvalid } = await comparePeers(wanted, options)
     writeJson(options, { startedAt, commit, machine, measured })
-    return isVoid ? 1 : 0
+    return isInvalid ? 1 : 0
   }
   const measured: Measured[] = []
   const profiled: ProfiledRun[] = []
-  let isVoid = false
+  let isInvalid = false
   for (const micro of microBenches.filter(({ name }) => wanted.includes(name))) {
     const repetitions: Figure[][] = []
     for (let i = 0; i < options.repeat; i += 1) repetitions.push(await micro.run(options.directory))
@@ -110,7 +110,7 @@ async function main(): Promise<number> {
   for (const scenario of scenarios.filter(({ name }) => wanted.includes(name))) {
     const repetitions: Repetition[] = []
     for (let i = 0; i < options.repeat; i += 1) repetitions.push(await repeat(scenario, options, i))
-    isVoid ||= repetitions.some(({ result }) => result.faults.length > 0)
+    isInvalid ||= repetitions.some(({ result }) => result.faults.length > 0)
     measured.push(reportScenario(scenario, repetitions, options))
     for (const { result, profile } of repetitions.slice(0, 1)) {
       if (profile === undefined) continue
@@ -120,7 +120,7 @@ async function main(): Promise<number> {
   }
   printBudgets(profiled)
   writeJson(options, { startedAt, commit, machine, measured })
-  return isVoid ? 1 : 0
+  return isInvalid ? 1 : 0
 }
 
 function writeJson(options: BenchArguments, result: object): void {
@@ -128,20 +128,20 @@ function writeJson(options: BenchArguments, result: object): void {
   writeFileSync(options.json, JSON.stringify({ ...result, options }, null, 2))
 }
 
-/** schedd's own faults make the whole void; those of a peer are said in its line. */
+/** schedd's own faults make the whole invalid; those of a peer are said in its line. */
 async function comparePeers(names: readonly string[], options: BenchArguments) {
   const { directory, peers } = options
   const [schedd, ...others] = contestants(directory)
   const all = [schedd, ...others.filter(({ id }) => peers.includes(id))]
   const measured: object[] = []
-  let isVoid = false
+  let isInvalid = false
   for (const scenario of compared.filter(({ name }) => names.includes(name))) {
     const runs = await compare(scenario, all, options)
     printComparison(scenario, runs)
-    isVoid ||= runs.some(({ contestant, faults }) => contestant === schedd && faults.length > 0)
+    isInvalid ||= runs.some(({ contestant, faults }) => contestant === schedd && faults.length > 0)
     measured.push({ name: scenario.name, runs })
   }
-  return { measured, isVoid }
+  return { measured, isInvalid }
 }
 
 async function repeat(
@@ -196,7 +196,7 @@ function reportScenario(
   const title = `${scenario.name}: ${scenario.summary}${mode} ${where}`
   printRows(title, rows, repetitions.length)
   for (const [i, { result, profile }] of repetitions.entries()) {
-    for (const fault of result.faults) console.log(`  VOID, repetition ${i + 1}: ${fault}`)
+    for (const fault of result.faults) console.log(`  INVALID, repetition ${i + 1}: ${fault}`)
     if (profile !== undefined) printProfile(`${scenario.name}, repetition ${i + 1}`, profile)
   }
   return { name: scenario.name, durability, rows, repetitions }

@@ -25,7 +25,7 @@ export interface ScenarioResult {
   readonly costs: Costs
   readonly costsAtRest: Costs
   readonly exactness: Exactness
-  /** Why the run is void, one sentence each; none if it counts. */
+  /** Why the run is invalid, one sentence each; none if it counts. */
   readonly faults: readonly string[]
 }
 
@@ -45,7 +45,7 @@ export interface ComparedScenario extends Scenario {
   run(subject: Subject, options: ScenarioOptions): Promise<ScenarioResult>
 }
 
-/** What everywhere makes a run void. */
+/** What everywhere makes a run invalid. */
 export function faultsOf(exactness: Exactness): string[] {
   const { lost, firstLost, strangers } = exactness
   return [

@@ -2,7 +2,7 @@
 // Owns: nothing beyond the receiver of test-cluster.  Does not: answer anything but 200.
 // Prints one JSON line when it listens. Control, by requests without a webhook-id: GET /stats,
 // GET /wait?count=1000, POST /clear, GET /latest?from=MS (how late the latest was of those due from
-// then on), GET /exactness?prefix=herd-&count=1000&named=5&suffix=.
+// then on), GET /exactness?prefix=burst-&count=1000&named=5&suffix=.
 
 import { type Answer, type ReceivedRequest, startReceiver } from '../test-cluster/receiver.ts'
 import { IdBitmap } from './id-bitmap.ts'
@@ -25,11 +25,11 @@ function control(request: ReceivedRequest, put: (answer: Answer) => void): boole
       return true
     case '/latest': {
       const fromMs = Number(parameters.get('from'))
-      let latenessMs = 0
+      let dispatchDelayMs = 0
       for (const { scheduledMs, wallMs } of receiver.arrivals) {
-        if (scheduledMs >= fromMs) latenessMs = Math.max(latenessMs, wallMs - scheduledMs)
+        if (scheduledMs >= fromMs) dispatchDelayMs = Math.max(dispatchDelayMs, wallMs - scheduledMs)
       }
-      json({ latenessMs })
+      json({ dispatchDelayMs })
       return true
     }
     case '/exactness': {

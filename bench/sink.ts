@@ -56,8 +56,10 @@ export class Sink {
 
   /** How late the latest was, in milliseconds, of the tasks that were due from then on. */
   async latest(fromMs: number): Promise<number> {
-    const { latenessMs } = (await this.ask(`latest?from=${fromMs}`)) as { latenessMs: number }
-    return latenessMs
+    const { dispatchDelayMs } = (await this.ask(`latest?from=${fromMs}`)) as {
+      dispatchDelayMs: number
+    }
+    return dispatchDelayMs
   }
 
   /** Of ids as IdBitmap has them (id-bitmap.ts). */

@@ -1,29 +1,58 @@
-// If this breaks: the page of the invariants says something else than the files that own them.
+// If this breaks, an invariant's number means two things or nothing, or the page is out of date.
 
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { test } from 'node:test'
-import { committedPage, invariantsPage, rulesOf } from './list-invariants.ts'
+import { readTree } from '../scripts/tidy/tree.ts'
+import { allRules, citationsIn, invariantsPage, page, partOf, rulesOf } from './list-invariants.ts'
+
+const { files } = readTree(join(import.meta.dirname, '..'))
+const rules = allRules(files)
+const numbers = rules.map(({ number }) => number)
 
 test('the page is what the files say', () => {
-  const page = invariantsPage()
-  assert.equal(committedPage(), page, 'run: node docs/list-invariants.ts')
-  for (const rule of ['HOST-1', 'STORAGE-1', 'WHEEL-1', 'LEASE-1', 'CLOCK-1', 'LEADER-1']) {
-    assert.ok(page.includes(`| ${rule} |`), `${rule} is listed`)
+  assert.ok(
+    readFileSync(page, 'utf8') === invariantsPage(files),
+    'run: node docs/list-invariants.ts',
+  )
+  for (const number of ['RAFT-1', 'HOST-1', 'STORAGE-1', 'WHEEL-1', 'LEASE-1', 'CLOCK-1']) {
+    assert.ok(numbers.includes(number), `${number} is listed`)
   }
+})
+
+test('each invariant is stated once', () => {
+  const repeated = rules.filter(
+    ({ number }) => numbers.indexOf(number) !== numbers.lastIndexOf(number),
+  )
+  assert.deepEqual(
+    repeated.map(({ number, owner }) => `${number} ${owner}`),
+    [],
+  )
+})
+
+test('each cited invariant is stated', () => {
+  const parts = new Set(numbers.map(partOf))
+  const dangling = files.flatMap(({ path, text }) =>
+    citationsIn(text)
+      .filter((number) => parts.has(partOf(number)) && !numbers.includes(number))
+      .map((number) => `${number} ${path}`),
+  )
+  assert.deepEqual(dangling, [])
 })
 
 test('a rule is its whole sentence, and ends where it ends', () => {
   const text = [
     '// What it is.',
-    '//   K1. The first',
+    '//   PART-1. The first',
     '//       goes on.',
-    '//   K2. The second.',
-    '// Not a rule K3.',
+    '//   PART-2. The second.',
+    '// Not a rule PART-3.',
     "import x from 'y'",
-    '//   K4. Not at the head.',
+    '//   PART-4. Not at the head.',
   ].join('\n')
   assert.deepEqual(rulesOf({ path: 'a/b.ts', text }), [
-    { number: 'K1', text: 'The first goes on.', owner: 'a/b.ts' },
-    { number: 'K2', text: 'The second.', owner: 'a/b.ts' },
+    { number: 'PART-1', text: 'The first goes on.', owner: 'a/b.ts' },
+    { number: 'PART-2', text: 'The second.', owner: 'a/b.ts' },
   ])
 })

@@ -5,7 +5,7 @@ import { staticChecks } from './static-checks.ts'
 import { runSteps, seconds } from './steps.ts'
 import { allPhases, runPhases, usualPhases } from './test-phases.ts'
 
-/** Returns whether all is green. Stops at the first thing that is not. */
+/** Returns whether all passes. Stops at the first thing that is not. */
 export async function check(tests: 'usual' | 'all' = 'usual'): Promise<boolean> {
   if (!(await checkWithoutTests())) return false
   return runPhases(tests === 'all' ? allPhases() : usualPhases())
@@ -18,7 +18,7 @@ function checkWithoutTests(): Promise<boolean> {
 if (import.meta.main) {
   const startedAt = performance.now()
   const onlyStatic = process.argv.includes('--static')
-  const green = await (onlyStatic ? checkWithoutTests() : check())
-  console.log(`\n${green ? 'green' : 'RED'} after ${seconds(performance.now() - startedAt)}`)
-  process.exitCode = green ? 0 : 1
+  const passed = await (onlyStatic ? checkWithoutTests() : check())
+  console.log(`\n${passed ? 'passed' : 'FAILED'} after ${seconds(performance.now() - startedAt)}`)
+  process.exitCode = passed ? 0 : 1
 }

@@ -232,8 +232,8 @@ function readJson(path: string): unknown {
 
 if (import.meta.main) {
   const startedAt = performance.now()
-  const green = await runSteps([...buildSteps(), ...packageSteps()])
+  const passed = await runSteps([...buildSteps(), ...packageSteps()])
   const took = seconds(performance.now() - startedAt)
-  console.log(`\n${green ? 'packed dist/packages/' : 'RED'} after ${took}`)
-  process.exitCode = green ? 0 : 1
+  console.log(`\n${passed ? 'packed dist/packages/' : 'FAILED'} after ${took}`)
+  process.exitCode = passed ? 0 : 1
 }

@@ -59,7 +59,7 @@ export function runCommand(file: string, args: readonly string[]): Promise<Comma
   })
 }
 
-/** A step that is one tool: green if it exits with 0. */
+/** A step that is one tool: passed if it exits with 0. */
 export function commandStep(
   name: string,
   tool: string,

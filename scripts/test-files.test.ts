@@ -1,11 +1,11 @@
-// If this breaks, `npm test` could be green over a test that failed, hung, or never ran.
+// If this breaks, `npm test` could pass over a test that failed, hung, or never ran.
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
-import { count, type FileResult, isGreen, type Phase, runPhase, seedLines } from './test-files.ts'
+import { count, type FileResult, hasPassed, type Phase, runPhase, seedLines } from './test-files.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schedd-runner-'))
 after(() => rmSync(folder, { recursive: true }))
@@ -27,17 +27,17 @@ async function run(text: string, change: Partial<Phase> = {}): Promise<FileResul
 }
 
 describe('a test file', () => {
-  test('is green if its tests passed', async () => {
+  test('passes if its tests passed', async () => {
     const result = await run("describe('d', () => { test('a', () => {}); test.skip('b') })")
-    assert.equal(isGreen(result), true)
+    assert.equal(hasPassed(result), true)
     assert.equal(count(result, 'pass'), 1)
     assert.equal(count(result, 'skip'), 1)
   })
 
-  test('is red if a test failed, and names its seeds', async () => {
+  test('fails if a test failed, and names its seeds', async () => {
     const text = "console.log('run seed=7'); throw new Error('seed: 42')"
     const result = await run(`describe('d', () => { test('bad', () => { ${text} }) })`)
-    assert.equal(isGreen(result), false)
+    assert.equal(hasPassed(result), false)
     assert.deepEqual(
       result.facts.map((f) => f.kind === 'fail' && f.name),
       ['bad'],
@@ -46,18 +46,18 @@ describe('a test file', () => {
     assert.ok(seedLines(result).some((seed) => seed.includes('seed: 42')))
   })
 
-  test('is red if no test ran in it (RUNNER-2)', async () => {
+  test('fails if no test ran in it (RUNNER-2)', async () => {
     assert.match((await run("console.log('hello')")).problem ?? '', /ran no test/)
     assert.match((await run("test.skip('x')")).problem ?? '', /ran no test/)
   })
 
-  test('is red if it ended before its tests', async () => {
+  test('fails if it ended before its tests', async () => {
     assert.match((await run("throw new Error('at load')")).problem ?? '', /before its first test/)
     const killed = await run("test('a', () => process.kill(process.pid, 'SIGKILL'))")
     assert.match(killed.problem ?? '', /SIGKILL/)
   })
 
-  test('is red if it exits with a code though its tests passed', async () => {
+  test('fails if it exits with a code though its tests passed', async () => {
     const result = await run(
       "test('a', () => {}); process.on('exit', () => { process.exitCode = 9 })",
     )
@@ -77,7 +77,7 @@ describe('a test file', () => {
     const result = await run(`import { spawn } from 'node:child_process'
       const options = { stdio: 'inherit' }
       test('a', () => { ${orphan} })`)
-    assert.equal(isGreen(result), true)
+    assert.equal(hasPassed(result), true)
   })
 
   test('keeps a bounded part of its output, the end (RUNNER-3)', async () => {

@@ -51,14 +51,14 @@ export async function runPhase(phase: Phase): Promise<FileResult[]> {
   return results
 }
 
-export const isGreen = (result: FileResult): boolean =>
+export const hasPassed = (result: FileResult): boolean =>
   result.problem === undefined && count(result, 'fail') === 0
 
 export function count(result: FileResult, kind: ReportLine['kind']): number {
   return result.facts.filter((fact) => fact.kind === kind).length
 }
 
-/** The lines of a red file that say how to make it red again. */
+/** The lines of a failed file that say how to reproduce the failure. */
 export function seedLines(result: FileResult): string[] {
   const text = [result.output, ...result.facts.map((f) => (f.kind === 'fail' ? f.error : ''))]
   const lines = text.join('\n').split('\n')
@@ -176,12 +176,12 @@ function problemOf(ended: Ended, facts: readonly ReportLine[], phase: Phase): st
 }
 
 function printResult(result: FileResult): void {
-  const green = isGreen(result)
+  const passed = hasPassed(result)
   const skipped = count(result, 'skip')
   const note = `${count(result, 'pass')} passed${skipped === 0 ? '' : `, ${skipped} skipped`}`
-  console.log(line(green ? 'pass' : 'FAIL', result.file, result.ms, note))
+  console.log(line(passed ? 'pass' : 'FAIL', result.file, result.ms, note))
   for (const fact of result.facts) if (fact.kind === 'note') console.log(`     ${fact.text}`)
-  if (green) return
+  if (passed) return
   if (result.problem !== undefined) console.log(`     ${result.file} ${result.problem}`)
   for (const fact of result.facts) {
     if (fact.kind !== 'fail') continue

@@ -9,7 +9,7 @@ import { root, seconds } from './steps.ts'
 import {
   count,
   type FileResult,
-  isGreen,
+  hasPassed,
   type Phase,
   runPhase,
   seedLines,
@@ -92,7 +92,7 @@ export function selectFiles(phases: readonly Phase[], patterns: readonly string[
   return phases.map((phase) => ({ ...phase, files: phase.files.filter(wanted) }))
 }
 
-/** Runs the phases until one is red; true if all are green and at least one test ran. */
+/** Runs the phases until one fails; true if all pass and at least one test ran. */
 export async function runPhases(phases: readonly Phase[]): Promise<boolean> {
   const startedAt = performance.now()
   const results: FileResult[] = []
@@ -101,10 +101,10 @@ export async function runPhases(phases: readonly Phase[]): Promise<boolean> {
     if (phase.files.length === 0) continue
     console.log(`\n${phase.name}: ${phase.files.length} files`)
     results.push(...(await runPhase(phase)))
-    if (!results.every(isGreen)) break
+    if (!results.every(hasPassed)) break
   }
   printSum(results, performance.now() - startedAt)
-  return results.every(isGreen) && sum(results, 'pass') > 0
+  return results.every(hasPassed) && sum(results, 'pass') > 0
 }
 
 // Tests have process groups of their own, so the terminal's Ctrl-C does not reach them.
@@ -124,9 +124,9 @@ function find(pattern: string): string[] {
 }
 
 function printSum(results: readonly FileResult[], ms: number): void {
-  const red = results.filter((result) => !isGreen(result))
-  if (red.length > 0) console.log(`\nred: ${red.map((result) => result.file).join(' ')}`)
-  for (const result of red) {
+  const failing = results.filter((result) => !hasPassed(result))
+  if (failing.length > 0) console.log(`\nred: ${failing.map((result) => result.file).join(' ')}`)
+  for (const result of failing) {
     const seeds = seedLines(result)
     for (const seed of seeds.slice(0, seedLinesMax)) console.log(`seed: ${result.file}: ${seed}`)
   }

@@ -81,7 +81,7 @@ async function oldNodeComesBack(
 }
 
 // If it broke, a backup would forget what was acknowledged before it, or what is made of it would
-// run tasks again that had ended, under fencing tokens that were given out before (R30).
+// run tasks again that had ended, under fencing tokens that were given out before (PITFALL-30).
 test('a new cluster goes on from a backup of a lost one', { timeout: 170_000 }, async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards } })
   const location = locationFor(t)

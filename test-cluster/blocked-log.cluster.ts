@@ -45,7 +45,7 @@ async function readiness(cluster: ProcessCluster): Promise<true | string> {
 
 // If it broke, a log collector that hangs would hang the cluster; or a node that has to end, for a
 // failed disk or an upgrade, would not.
-test('logs that nobody reads hold nothing up: tasks are done, a stop ends (R27)', async (t) => {
+test('logs that nobody reads hold nothing up: tasks are done, a stop ends (PITFALL-27)', async (t) => {
   const pipe = fullPipe(t)
   const cluster = await clusterFor(t, { shards: 4, stdout: pipe, log: { level: 'debug' } })
   const receiver = await startReceiver()

@@ -88,7 +88,7 @@ test('a paused cluster starts nothing, over the death of a leader; nothing is lo
 })
 
 // If it broke, a node that comes back would start what everybody else holds back.
-test('a node that was away when the cluster was paused heeds it from its start', async (t) => {
+test('a node that was away when the cluster was paused obeys it from its start', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards: 4 } })
   const nodeId = await busiestLeader(client)
   await cluster.process(nodeId).kill()

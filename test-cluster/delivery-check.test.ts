@@ -28,7 +28,7 @@ function arrival(taskId: string, changes: Partial<Arrival> = {}): Arrival {
 const tasks = (...ids: string[]): Map<string, { dueMs: number }> =>
   new Map(ids.map((id) => [id, { dueMs }]))
 
-// If it broke, the cluster tests would be green whatever the cluster did.
+// If it broke, the cluster tests would pass whatever the cluster did.
 test('each way to be wrong is found', () => {
   const cases: [string, Arrival[], RegExp][] = [
     ['early', [arrival('a', { wallMs: 999 })], /a arrived 1 ms early/],

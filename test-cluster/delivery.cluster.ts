@@ -61,8 +61,8 @@ test('a thousand tasks in ten seconds: once each, never early, intact, on record
     assert.equal(headerOf(request.head, 'x-mixed-case'), 'Kept As It Is')
     assert.equal(headerOf(request.head, 'content-type'), 'application/octet-stream')
   }
-  const { p50, p99, max } = receiver.stats().latenessMs
-  t.diagnostic(`lateness in ms: p50 ${p50}, p99 ${p99}, max ${max}`)
+  const { p50, p99, max } = receiver.stats().dispatchDelayMs
+  t.diagnostic(`dispatch delay in ms: p50 ${p50}, p99 ${p99}, max ${max}`)
 
   const sample = await client.getTask('task-123')
   assert.equal(sample.endReason, 'SUCCEEDED')

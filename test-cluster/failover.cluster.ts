@@ -79,8 +79,8 @@ test('every leader is killed in turn: all delivered, only what died repeats', as
   assert.ok(report.repeated.size > 0, 'no kill met an attempt in flight: this run proved nothing')
 
   for (const kill of kills) t.diagnostic(describeGap(receiver, kill))
-  const { p50, p99, max } = receiver.stats().latenessMs
-  t.diagnostic(`lateness in ms: p50 ${p50}, p99 ${p99}, max ${max}`)
+  const { p50, p99, max } = receiver.stats().dispatchDelayMs
+  t.diagnostic(`dispatch delay in ms: p50 ${p50}, p99 ${p99}, max ${max}`)
   t.diagnostic(`repeated: ${report.repeated.size}; slowest answer ${Math.round(load.slowestMs)} ms`)
 })
 

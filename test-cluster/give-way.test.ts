@@ -10,7 +10,7 @@ import { nextTurn, nodeIds, until } from '../raft/host/testing/memory-ports.ts'
 import { propose, Trio, type TrioNode } from '../raft/host/testing/trio.ts'
 
 const limits = { timeout: 60_000 }
-const turnsOfPatience = 60
+const turnsToWait = 60
 
 interface Fixture {
   readonly trio: Trio
@@ -39,12 +39,12 @@ async function start(t: TestContext): Promise<Fixture> {
 for (const position of [0, 1]) {
   test(`a leader gives way to the one that is fit: ${position}`, limits, async (t) => {
     const { trio, leader, others, replicas } = await start(t)
-    const heir = others[position] as NodeId
+    const successor = others[position] as NodeId
     assert.equal(
-      giveWay(leader.id, replicas(), (node) => node === heir),
+      giveWay(leader.id, replicas(), (node) => node === successor),
       1,
     )
-    await until(() => trio.leader?.id === heir)
+    await until(() => trio.leader?.id === successor)
     trio.check()
   })
 
@@ -77,12 +77,12 @@ test('nobody gives way where nobody is fit, or who is fit is far behind', limits
     giveWay(leader.id, replicas(), (node) => node === behind),
     0,
   )
-  for (let turn = 0; turn < turnsOfPatience; turn += 1) await nextTurn()
+  for (let turn = 0; turn < turnsToWait; turn += 1) await nextTurn()
   assert.equal(leader.core.role, 'leader')
   trio.check()
 })
 
-// If it broke, everybody would wait for a disk that hangs, as long as it hangs (R26).
+// If it broke, everybody would wait for a disk that hangs, as long as it hangs (PITFALL-26).
 test('a leader whose disk hangs gives way, and says so until it is well', limits, async (t) => {
   const { trio, leader, others, replicas } = await start(t)
   const clock = new StandingClock()
@@ -126,7 +126,7 @@ test('a leader whose disk hangs gives way, and says so until it is well', limits
   trio.check()
 })
 
-// If it broke, what a leader with a wrong clock leads would be late until somebody looks (C4).
+// If it broke, what a leader with a wrong clock leads would be late until somebody looks (CLOCK-4).
 test('a leader whose clock is wrong gives way, and says by how much', limits, async (t) => {
   const { trio, leader, others, replicas } = await start(t)
   const clock = new StandingClock()
@@ -188,14 +188,14 @@ async function startSending(t: TestContext) {
   const look = async (): Promise<void> => {
     clock.pass(5_000)
     leaderships.maintain()
-    for (let turn = 0; turn < turnsOfPatience; turn += 1) await nextTurn()
+    for (let turn = 0; turn < turnsToWait; turn += 1) await nextTurn()
   }
   await look()
   assert.equal(leader.core.role, 'leader')
   return { ...started, leaderships, look, sender }
 }
 
-test('N6: who sends a snapshot leads on until it has come', limits, async (t) => {
+test('NODE-6: who sends a snapshot leads on until it has come', limits, async (t) => {
   const { trio, others, look, sender } = await startSending(t)
   sender.isSending = false
   await look()
@@ -203,7 +203,7 @@ test('N6: who sends a snapshot leads on until it has come', limits, async (t) =>
   trio.check()
 })
 
-test('N6: a disk that hangs does not wait for a snapshot', limits, async (t) => {
+test('NODE-6: a disk that hangs does not wait for a snapshot', limits, async (t) => {
   const { trio, leader, leaderships, look } = await startSending(t)
   const disk = leaderships.disk.watch({
     recovered: () => [],

@@ -44,7 +44,7 @@ test('with a dead host and one that hangs, the others are as punctual as without
       at: startMs,
       attemptTimeoutMs: 20_000,
     }))
-  const latenessOf = async (run: string, isBad: boolean): Promise<number> => {
+  const dispatchDelayOf = async (run: string, isBad: boolean): Promise<number> => {
     const startMs = Date.now() + 3_000
     const inputs = [...(isBad ? badOnes(run, startMs) : []), ...goodOnes(run, startMs)]
     for (const { error } of await client.batchCreateTasks(inputs)) assert.equal(error, undefined)
@@ -60,8 +60,8 @@ test('with a dead host and one that hangs, the others are as punctual as without
     return p95
   }
   // Twice without, around the one with: what the machine does besides is in both.
-  const before = await latenessOf('before', false)
-  const withBad = await latenessOf('with', true)
+  const before = await dispatchDelayOf('before', false)
+  const withBad = await dispatchDelayOf('with', true)
   // Who looks at the queue, or at one of the tasks, is told which host they wait for.
   const { stats } = await client.call('GetQueueStats', { queueId: 'default' })
   const hosts = (stats?.hostDelays ?? []).map(({ host }) => host)
@@ -70,7 +70,7 @@ test('with a dead host and one that hangs, the others are as punctual as without
   const { explanations } = await client.call('ExplainTask', { taskId: last })
   const waits = explanations.find(({ message }) => message.includes(hangingHost))
   assert.match(waits?.code ?? '', /^(CIRCUIT_OPEN|HOST_BUSY)$/)
-  const after = await latenessOf('after', false)
+  const after = await dispatchDelayOf('after', false)
   const without = Math.max(before, after)
   assert.ok(withBad <= ratioMax * without, `${withBad} ms late, ${without} ms without`)
 })

@@ -84,7 +84,8 @@ const checks: Readonly<Record<string, (outbox: Outbox) => Promise<void>>> = {
     assert.equal((await client.countTasks()).count, 2)
   },
 
-  // If it broke, each death of a relay would double tasks, or leave them behind (LOAD-1, O2).
+  // If it broke, each death of a relay would double tasks, or leave them behind (OUTBOX-1,
+  // OUTBOX-2).
   'a relay that dies after the cluster said yes, before it could note it': async (outbox) => {
     const { client, webhook, connect } = outbox
     const before = (await client.countTasks()).count
@@ -121,7 +122,7 @@ const checks: Readonly<Record<string, (outbox: Outbox) => Promise<void>>> = {
     assert.equal((await client.countTasks()).count, before + 155)
   },
 
-  // If it broke, one task that nobody can take would hold up all behind it (O3).
+  // If it broke, one task that nobody can take would hold up all behind it (OUTBOX-3).
   'what is refused stays with its reason, and stops nobody': async (outbox) => {
     const { client, webhook, connect } = outbox
     assert.throws(() => outboxSchema('x; drop table y'), /not a plain name/)

@@ -1,4 +1,4 @@
-// Nodes that stand still and go on: nobody told them that the world moved on meanwhile.
+// Nodes that stand still and go on: nobody told them that the cluster moved on meanwhile.
 
 import assert from 'node:assert/strict'
 import test, { type TestContext } from 'node:test'

@@ -82,7 +82,7 @@ test('all nodes die at once, twice, once more in recovery: nothing is missing', 
   t.diagnostic(`repeated: ${report.repeated.size} of ${acknowledged.size}`)
 })
 
-interface World {
+interface Setup {
   readonly cluster: Fixture['cluster']
   readonly client: Fixture['client']
   readonly receiver: Fixture['receiver']
@@ -92,15 +92,15 @@ interface World {
 }
 
 /** All nodes die, `twice` once more while they recover; all that was acknowledged is there. */
-async function failAndRecover(world: World, twice: boolean): Promise<string> {
-  const { cluster, client, receiver, load, far } = world
-  await killAll(world)
+async function failAndRecover(fixture: Setup, twice: boolean): Promise<string> {
+  const { cluster, client, receiver, load, far } = fixture
+  await killAll(fixture)
   if (twice) {
     // As soon as the first node has read its log, and before the others are done.
     for (const process of cluster.processes) process.start()
     const read = cluster.processes.map((process) => process.event('recovered'))
     await within(30_000, 'a node has read its log', Promise.any(read))
-    await killAll(world)
+    await killAll(fixture)
   }
   const restartedMs = Date.now()
   const acknowledged = [...load.acknowledged.values()]
@@ -118,7 +118,7 @@ async function failAndRecover(world: World, twice: boolean): Promise<string> {
   return `ready after ${readyMs - restartedMs} ms, fired after ${first.wallMs - restartedMs} ms`
 }
 
-async function killAll({ cluster, kills }: World): Promise<void> {
+async function killAll({ cluster, kills }: Setup): Promise<void> {
   await cluster.killAll()
   const atMs = Date.now()
   for (const nodeId of [1, 2, 3]) kills.push({ nodeId, atMs })

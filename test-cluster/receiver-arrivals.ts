@@ -26,7 +26,7 @@ export interface ReceiverStats {
   readonly early: number
   /** How early the earliest was; 0 if none was. */
   readonly earliestMs: number
-  readonly latenessMs: {
+  readonly dispatchDelayMs: {
     readonly p50: number
     readonly p90: number
     readonly p99: number
@@ -139,27 +139,27 @@ export class Arrivals {
 
   stats(connections: number): ReceiverStats {
     const { columns, length } = this
-    const lateness = new Float64Array(length)
+    const dispatchDelay = new Float64Array(length)
     let late = 0
     let bodyBytes = 0
     for (let i = 0; i < length; i++) {
       const ms = (columns.wallMs[i] ?? 0) - (columns.scheduledMs[i] ?? 0)
-      lateness[i] = ms
+      dispatchDelay[i] = ms
       late += ms
       bodyBytes += columns.bodyBytes[i] ?? 0
     }
-    lateness.sort()
+    dispatchDelay.sort()
     const at = (share: number): number =>
-      lateness[Math.min(length - 1, Math.ceil(share * length) - 1)] ?? 0
-    const firstNotEarly = lateness.findIndex((ms) => ms >= 0)
+      dispatchDelay[Math.min(length - 1, Math.ceil(share * length) - 1)] ?? 0
+    const firstNotEarly = dispatchDelay.findIndex((ms) => ms >= 0)
     return {
       count: length,
       distinctKeys: this.keys.length,
       duplicates: length - this.keys.length,
       ...this.repetitions(),
       early: firstNotEarly === -1 ? length : firstNotEarly,
-      earliestMs: Math.max(0, -(lateness[0] ?? 0)),
-      latenessMs: {
+      earliestMs: Math.max(0, -(dispatchDelay[0] ?? 0)),
+      dispatchDelayMs: {
         p50: at(0.5),
         p90: at(0.9),
         p99: at(0.99),

@@ -82,7 +82,7 @@ export function headerOf(head: string, name: string): string {
 let lastInstant = ''
 let lastInstantMs = 0
 
-/** A herd shares its due time. */
+/** A burst shares its due time. */
 function instantMs(text: string): number {
   if (text !== lastInstant) {
     lastInstant = text

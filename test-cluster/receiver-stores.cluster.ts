@@ -93,7 +93,7 @@ test('PostgreSQL is a store, in the transaction of the work', async (t) => {
     assert.deepEqual(await effects(), ['a'])
   })
 
-  // If it broke, work that was given up could write into the next task's transaction (E11).
+  // If it broke, work that was given up could write into the next task's transaction (RECEIVER-11).
   await t.test('work that was given up can write nothing more', async () => {
     const claim = claimOf('late')
     const written = Promise.withResolvers<unknown>()

@@ -188,7 +188,7 @@ test('waiting for arrivals, there already or still to come', async (t) => {
 })
 
 // If it broke, lost or doubled deliveries would be counted as good ones.
-test('statistics: lateness, early ones, repetitions', () => {
+test('statistics: dispatch delay, early ones, repetitions', () => {
   const arrivals = new Arrivals()
   assert.equal(arrivals.stats(0).count, 0)
   const add = (key: string, lateMs: number, attempt = 1, token = attempt): void => {
@@ -220,7 +220,7 @@ test('statistics: lateness, early ones, repetitions', () => {
   assert.equal(stats.early, 2)
   assert.equal(stats.earliestMs, 20)
   assert.deepEqual(
-    [stats.latenessMs.p50, stats.latenessMs.p99, stats.latenessMs.max],
+    [stats.dispatchDelayMs.p50, stats.dispatchDelayMs.p99, stats.dispatchDelayMs.max],
     [5_001, 9_903, 10_003],
   )
   assert.equal(stats.bodyBytes, 100_050)
@@ -245,7 +245,7 @@ test('as a process of its own: answers, waits, statistics, end', async (t) => {
   assert.equal(await send('b'), 503)
   const stats = await two
   assert.equal(stats.count, 2)
-  assert.ok(stats.latenessMs.p50 >= 50)
+  assert.ok(stats.dispatchDelayMs.p50 >= 50)
   assert.ok(stats.cpuMs > 0)
   await receiver.clear()
   assert.equal((await receiver.stats()).count, 0)

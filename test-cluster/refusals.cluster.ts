@@ -207,7 +207,7 @@ async function isRebuilt(t: TestContext, cluster: ProcessCluster, id: number): P
 }
 
 // If it broke, a node would vote with a log that lacks what it has acknowledged, and tasks be lost.
-test('damage on disk: what it harms is rebuilt from the others, which go on (N1)', async (t) => {
+test('damage on disk: what it harms is rebuilt from the others, which go on (NODE-1)', async (t) => {
   const { cluster, receiver } = await startFixture(t, { cluster: { shards: 4 } })
   const victim = cluster.process(3)
   await serves(t, cluster, { url: receiver.url, prefix: 'before', count: 500 })

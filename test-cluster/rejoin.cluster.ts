@@ -28,7 +28,7 @@ const wipe = (cluster: ProcessCluster, id: number): void =>
   rmSync(join(cluster.process(id).directory, 'data'), { recursive: true })
 
 // If it broke, replacing a disk would silently take back what a majority had acknowledged.
-test('a node with an empty disk does not vote as who it was (N2)', async (t) => {
+test('a node with an empty disk does not vote as who it was (NODE-2)', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards } })
   // Node 2 is behind: what is acknowledged now is on nodes 1 and 3 alone.
   await cluster.process(2).kill()
@@ -68,7 +68,7 @@ test('a node with an empty disk does not vote as who it was (N2)', async (t) => 
 })
 
 // If it broke, an old disk that is put back would stand beside the one that took its place.
-test('a disk that was replaced is refused by name when it comes back (B4)', async (t) => {
+test('a disk that was replaced is refused by name when it comes back (TOPOLOGY-4)', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards } })
   await register(client, { url: receiver.url, prefix: 'kept', count: 20 })
   const node = cluster.process(3)

@@ -52,13 +52,13 @@ test('the API over REST', async (t) => {
     }
   })
 
-  await t.test('a page whose name was made to lead here is told nothing (A6)', () =>
+  await t.test('a page whose name was made to lead here is told nothing (ACCESS-6)', () =>
     askByOtherNames(node.admin),
   )
 
   await t.test('what a node keeps is for its own user', () => lookAtModes(cluster.directory))
 
-  await t.test('a page of another origin can not write (H1)', async () => {
+  await t.test('a page of another origin can not write (HTTP-1)', async () => {
     const plain = { 'content-type': 'text/plain' }
     const { status } = await ask('POST', `${tasks}/now:cancel`, {}, plain)
     assert.equal(status, 415)

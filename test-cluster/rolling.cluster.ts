@@ -57,7 +57,7 @@ test('a rolling restart: nothing lost, nothing repeated, nothing tried in vain',
   assert.equal(report.missing.length, 0, `lost: ${some(report.missing)}`)
   assert.equal(report.faults.length, 0, some(report.faults))
   assert.equal(report.repeated.size, 0, `repeated: ${some([...report.repeated.keys()])}`)
-  const { p50, p99, max } = receiver.stats().latenessMs
-  t.diagnostic(`lateness in ms: p50 ${p50}, p99 ${p99}, max ${max}`)
+  const { p50, p99, max } = receiver.stats().dispatchDelayMs
+  t.diagnostic(`dispatch delay in ms: p50 ${p50}, p99 ${p99}, max ${max}`)
   t.diagnostic(`slowest answer ${Math.round(load.slowestMs)} ms`)
 })

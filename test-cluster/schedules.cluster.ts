@@ -70,7 +70,7 @@ test('every second, over the death of each leader: none missed, none doubled', a
   assert.deepEqual([...report.missing, ...report.faults, ...report.strangers], [])
   const faults = await repetitionFaults(reader, report.repeated, kills)
   assert.equal(faults.length, 0, some(faults))
-  const { p50, p99, max } = receiver.stats().latenessMs
-  t.diagnostic(`${tasks.size} runs; lateness in ms: p50 ${p50}, p99 ${p99}, max ${max}`)
+  const { p50, p99, max } = receiver.stats().dispatchDelayMs
+  t.diagnostic(`${tasks.size} runs; dispatch delay in ms: p50 ${p50}, p99 ${p99}, max ${max}`)
   t.diagnostic(`repeated: ${report.repeated.size}`)
 })

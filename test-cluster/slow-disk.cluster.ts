@@ -1,4 +1,4 @@
-// A disk that becomes slow: nothing fails, nobody is deposed, everybody would wait (R26).
+// A disk that becomes slow: nothing fails, nobody is deposed, everybody would wait (PITFALL-26).
 
 import assert from 'node:assert/strict'
 import { rmSync, writeFileSync } from 'node:fs'

@@ -13,14 +13,14 @@ async function eventually(what: string, look: () => boolean, timeoutMs = 15_000)
   await answered(what, () => Promise.resolve(look() || 'not yet'), { timeoutMs })
 }
 
-interface World {
+interface Fixture {
   readonly cluster: ProcessCluster
   readonly client: SchedulerClient
   /** Connects a worker to a node; it goes with the test. */
   readonly worker: (node: number, hello: object, credits?: number) => RawWorker
 }
 
-async function start(t: TestContext, shards = 3): Promise<World> {
+async function start(t: TestContext, shards = 3): Promise<Fixture> {
   const cluster = await clusterFor(t, { shards })
   await cluster.start()
   const client = clientFor(t, cluster)
@@ -104,16 +104,16 @@ test('a worker gets what its queues have, up to its credits, and ends it', async
   await given(bills, 'other')
 })
 
-// If it broke, two workers would run one task, or the slower one's result would count (L4).
+// If it broke, two workers would run one task, or the slower one's result would count (LEASE-4).
 test('what a dead worker held comes back; its late result is refused', async (t) => {
   const { client, worker } = await start(t)
   const dying = worker(1, { workerId: 'dying' })
   await create(client, 'a')
   const held = await given(dying, 'a')
   dying.vanish()
-  const heir = worker(2, { workerId: 'heir' })
-  await eventually('it comes back', () => heir.of('a') !== undefined, 30_000)
-  const again = heir.of('a') as Assigned
+  const successor = worker(2, { workerId: 'successor' })
+  await eventually('it comes back', () => successor.of('a') !== undefined, 30_000)
+  const again = successor.of('a') as Assigned
   assert.equal(again.attempt.attemptNumber, held.attempt.attemptNumber + 1)
   assert.ok(Number(again.attempt.leaseToken) > Number(held.attempt.leaseToken))
   const zombie = worker(3, { workerId: 'zombie' }, 1)
@@ -121,7 +121,7 @@ test('what a dead worker held comes back; its late result is refused', async (t)
   const late = zombie.report(held, { completed: {} })
   await eventually('it is answered', () => late() !== undefined)
   assert.match(late()?.error?.message ?? '', /not in force/)
-  await accepted(heir, again, { completed: {} })
+  await accepted(successor, again, { completed: {} })
   assert.equal((await read(client, 'a')).attemptCount, again.attempt.attemptNumber)
 })
 

@@ -7,12 +7,12 @@ import { createPrng } from '#base/prng'
 import { parseConfig } from '#engine/kernel/config'
 import { EventQueue } from '../../test-cluster/sim/event-queue.ts'
 import { MachineClock } from '../../test-cluster/sim/machine-clock.ts'
-import { drawPlan, type WorldPlan } from '../../test-cluster/sim/plan.ts'
+import { drawPlan, type SimulationPlan } from '../../test-cluster/sim/plan.ts'
 import { Receivers } from '../../test-cluster/sim/receivers.ts'
 import { live } from '../../test-cluster/sim/run.ts'
 import { Trace } from '../../test-cluster/sim/trace.ts'
 import { VirtualDisk } from '../../test-cluster/sim/virtual-disk.ts'
-import { type MachineWorld, VirtualMachine } from '../../test-cluster/sim/virtual-machine.ts'
+import { type MachineContext, VirtualMachine } from '../../test-cluster/sim/virtual-machine.ts'
 import { VirtualNetwork } from '../../test-cluster/sim/virtual-network.ts'
 
 /** Of all nodes together, since they began. */
@@ -39,7 +39,7 @@ const zones = 3
 const seed = 1
 
 /** As a real machine has them: a disk that syncs in half a millisecond, a link of 0.2. */
-const planOf = (shape: Shape): WorldPlan => ({
+const planOf = (shape: Shape): SimulationPlan => ({
   ...drawPlan(seed),
   ...shape,
   replicationFactor: 3,
@@ -54,13 +54,13 @@ export class CountedCluster {
   readonly receivers = new Receivers(createPrng(seed), ['answers'])
   private readonly network = new VirtualNetwork(this.queue, createPrng(seed + 1))
   private readonly machines: readonly VirtualMachine[]
-  private readonly plan: WorldPlan
+  private readonly plan: SimulationPlan
   private turn = 0
 
   constructor(shape = usual) {
     this.plan = planOf(shape)
     const { plan } = this
-    const world = this.machineWorld()
+    const sim = this.machineContext()
     this.machines = idsOf(shape).map((id) => {
       const prng = createPrng(100 + id)
       const clock = new MachineClock(() => this.queue.nowMs, {
@@ -69,7 +69,7 @@ export class CountedCluster {
         monotonicZeroMs: 1_000,
       })
       const disk = new VirtualDisk(createPrng(200 + id), plan.disk)
-      return new VirtualMachine(world, { id, disk, clock, prng })
+      return new VirtualMachine(sim, { id, disk, clock, prng })
     })
   }
 
@@ -135,7 +135,7 @@ export class CountedCluster {
     this.violations.push(what)
   }
 
-  private machineWorld(): MachineWorld {
+  private machineContext(): MachineContext {
     const { plan, queue, network, receivers } = this
     return {
       plan,
@@ -160,7 +160,7 @@ export class CountedCluster {
       configOf: (node) => configOf(node, plan),
       touched: () => {},
       watchLog: (_machine, log) => log,
-      rollCallBegins: () => () => {},
+      endMarkerWriteBegins: () => () => {},
       examine: async () => {},
       onNodeEvent: () => {},
       violated: (what) => this.violated(what),

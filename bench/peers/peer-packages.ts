@@ -1,5 +1,5 @@
 // The peers' client libraries: packages of their own, installed here when somebody compares.
-// Owns: installing them as their lock file says, and loading them.  Does not: burden anybody who
+// Owns: installing them as their lock file says, and loading them.  Does not: slow down anybody who
 // installs schedd or runs its tests.
 
 import { execFile } from 'node:child_process'

@@ -11,7 +11,7 @@ import { encodeCommands } from './counting-machine.ts'
 const entriesInFlightMax = 8
 /** Entries of single commands on their way at the same time. */
 const singlesInFlightMax = 4_096
-/** An open loop that is so far behind is not held: the run is void. */
+/** An open loop that is so far behind is not held: the run is invalid. */
 export const commandsQueuedMax = 500_000
 const deadlineMs = 60_000
 

@@ -8,7 +8,7 @@
 //   --json file     writes everything that was measured
 //   --profile dir   replicas write CPU profiles into it
 //   --directory d   where the data lies (the temporary directory)
-// Exit code 1 if a run lost, doubled or altered a command (it is VOID then).
+// Exit code 1 if a run lost, doubled or altered a command (it is INVALID then).
 // Owns: the order of loads, the tables.  Does not: measure.
 
 import { writeFileSync } from 'node:fs'
@@ -68,7 +68,7 @@ async function main(): Promise<number> {
     if (values.peers) await etcd()
   }
   for (const [title, runs] of tables) printRows(title, rowsOf(runs), runs.length)
-  for (const fault of faults) console.log(`VOID: ${fault}`)
+  for (const fault of faults) console.log(`INVALID: ${fault}`)
   if (values.json !== undefined) {
     const measured = [...tables].map(([name, runs]) => ({ name, rows: rowsOf(runs), runs }))
     writeFileSync(values.json, JSON.stringify({ machine, measured, faults }, null, 2))

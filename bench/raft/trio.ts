@@ -11,7 +11,7 @@ import { added, nothingUsed, type ProcessUsage, since, totalMs, usageOf } from '
 import type { Ask, GroupSum, LoadShape, ReplicaOptions, Told } from './protocol.ts'
 
 const nodes = [1, 2, 3] as const
-/** Replicas have applied the same within this, or the run is void. */
+/** Replicas have applied the same within this, or the run is invalid. */
 const agreeMsMax = 20_000
 const pollMs = 20
 

@@ -54,7 +54,7 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   await lab.sink.arrived(deliveredTasks, drainTimeoutMs)
   const ids = { prefix, count: deliveredTasks, refused: beside.refused }
   const { stats, exactness, faults } = await delivered(lab.sink, ids)
-  const { latenessMs } = stats
+  const { dispatchDelayMs } = stats
   const { count: pending } = await lab.client.countTasks({ states: ['PENDING'] })
   return {
     figures: [
@@ -63,8 +63,8 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
       { name: 'memory of the largest node', value: filledBytes / 2 ** 20, unit: 'MiB' },
       { name: 'after a restart', value: restartedBytes / 2 ** 20, unit: 'MiB' },
       { name: 'all nodes killed, ready after', value: restartMs / 1_000, unit: 's' },
-      { name: 'beside it: lateness p50', value: latenessMs.p50, unit: 'ms' },
-      { name: 'beside it: lateness p99', value: latenessMs.p99, unit: 'ms' },
+      { name: 'beside it: dispatch delay p50', value: dispatchDelayMs.p50, unit: 'ms' },
+      { name: 'beside it: dispatch delay p99', value: dispatchDelayMs.p99, unit: 'ms' },
     ],
     tasks: count,
     costs,

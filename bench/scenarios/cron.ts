@@ -50,13 +50,13 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   meter.stop()
   const ids = { prefix, count, suffixes: runSuffixes(fromMs) }
   const { stats, exactness, faults } = await delivered(lab.sink, ids)
-  const { p50, p99, max } = stats.latenessMs
+  const { p50, p99, max } = stats.dispatchDelayMs
   return {
     figures: [
       { name: 'drain', value: ((first.count - 1) * 1_000) / first.spanMs, unit: 'deliveries/s' },
-      { name: 'lateness p50', value: p50, unit: 'ms' },
-      { name: 'lateness p99', value: p99, unit: 'ms' },
-      { name: 'lateness max', value: max, unit: 'ms' },
+      { name: 'dispatch delay p50', value: p50, unit: 'ms' },
+      { name: 'dispatch delay p99', value: p99, unit: 'ms' },
+      { name: 'dispatch delay max', value: max, unit: 'ms' },
       { name: 'sent between nodes', value: costsAtRest.raftBytes / stats.count, unit: 'B/run' },
       { name: 'created', value: (count * 1_000) / made.elapsedMs, unit: 'schedules/s' },
       ...latencyFigures('creation', made.ackMs),

@@ -79,7 +79,7 @@ async function oneDeath(
   const found = await allDelivered(sink, { prefix, count: perDeath, refused })
   const { stats, exactness, faults } = found
   const gapMs = await sink.latest(killedMs)
-  const inHandMs = stats.latenessMs.max
+  const inHandMs = stats.dispatchDelayMs.max
   return { gapMs, inHandMs, refused: refused.length, ackMs, exactness, faults }
 }
 

@@ -16,7 +16,7 @@ const drainTimeoutMs = 30_000
 export const precision: ComparedScenario = {
   name: 'precision',
   summary: '1,000 tasks/s due at random milliseconds, registered at the same pace 2.5 s ahead',
-  columns: ['lateness p50', 'lateness p99', 'lateness p99.9'],
+  columns: ['dispatch delay p50', 'dispatch delay p99', 'dispatch delay p99.9'],
   lessIsBetter: true,
   run,
 }
@@ -44,13 +44,13 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
   const ofLeaders = await leadership()
   const ids = { prefix, count, refused }
   const { stats, exactness, faults } = await delivered(subject.sink, ids)
-  const { p50, p99, p999, max } = stats.latenessMs
+  const { p50, p99, p999, max } = stats.dispatchDelayMs
   return {
     figures: [
-      { name: 'lateness p50', value: p50, unit: 'ms' },
-      { name: 'lateness p99', value: p99, unit: 'ms', bar: { atMost: 25 } },
-      { name: 'lateness p99.9', value: p999, unit: 'ms' },
-      { name: 'lateness max', value: max, unit: 'ms' },
+      { name: 'dispatch delay p50', value: p50, unit: 'ms' },
+      { name: 'dispatch delay p99', value: p99, unit: 'ms', bar: { atMost: 25 } },
+      { name: 'dispatch delay p99.9', value: p999, unit: 'ms' },
+      { name: 'dispatch delay max', value: max, unit: 'ms' },
       { name: 'early', value: stats.early, unit: '', bar: { atMost: 0 } },
       { name: 'ack of a batch p99', value: percentilesOf(ackMs).p99, unit: 'ms' },
       ...ofLeaders,

@@ -53,7 +53,7 @@ class MemoryWatch {
   }
 }
 
-interface World {
+interface Simulation {
   readonly lab: Lab
   readonly count: number
   readonly customers: number
@@ -71,7 +71,7 @@ interface Question {
 
 async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> {
   const count = options.tasks ?? tasksDefault
-  const world: World = {
+  const sim: Simulation = {
     lab,
     count,
     customers: Math.ceil(count / perCustomer),
@@ -79,12 +79,12 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
     fromMs: Date.now() + hourMs,
   }
   const memory = new MemoryWatch(lab)
-  const faults = await fill(world, memory)
+  const faults = await fill(sim, memory)
   await lab.quiet(restMs)
   memory.part = 'while asking'
   const meter = await lab.startMeter()
   const figures: Figure[] = []
-  for (const question of questionsOf(world)) {
+  for (const question of questionsOf(sim)) {
     const tookMs: number[] = []
     for (let turn = 0; turn < asks; turn += 1) {
       const sentMs = performance.now()
@@ -103,7 +103,7 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   meter.stop()
   const { count: stored } = await lab.client.countTasks({ states: ['PENDING'] })
   if (stored !== count) faults.push(`${stored} of ${count} tasks are pending`)
-  const exactness = new IdBitmap(world.prefix, 0).exactness()
+  const exactness = new IdBitmap(sim.prefix, 0).exactness()
   return {
     figures,
     tasks: 0,
@@ -114,8 +114,8 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   }
 }
 
-async function fill(world: World, memory: MemoryWatch): Promise<string[]> {
-  const { lab, count, customers, prefix, fromMs } = world
+async function fill(sim: Simulation, memory: MemoryWatch): Promise<string[]> {
+  const { lab, count, customers, prefix, fromMs } = sim
   await lab.client.call('CreateQueue', { queue: { queueId: 'rare' } })
   const moreOf = (i: number) => ({
     labels: { customer: `c${i % customers}` },
@@ -147,8 +147,8 @@ async function fill(world: World, memory: MemoryWatch): Promise<string[]> {
   return [...pending.errors, ...done.errors, ...dead.errors]
 }
 
-function questionsOf(world: World): Question[] {
-  const { lab, count, customers, prefix, fromMs } = world
+function questionsOf(sim: Simulation): Question[] {
+  const { lab, count, customers, prefix, fromMs } = sim
   const { client } = lab
   const rare = Math.floor(count / rareEvery)
   const page = Math.min(100, rare)

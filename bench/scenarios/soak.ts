@@ -43,14 +43,19 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
     await pause(500)
     const ids = { prefix, count: perPart, refused }
     const { stats, exactness, faults: found } = await delivered(lab.sink, ids)
-    const { latenessMs } = stats
+    const { dispatchDelayMs } = stats
     faults.push(...found, ...errors)
     sum.expected += exactness.expected
     sum.lost += exactness.lost
     sum.duplicates += exactness.duplicates
     sum.strangers += exactness.strangers
     const memoryBytes = Math.max(...lab.pss())
-    seen.push({ atMs: performance.now(), memoryBytes, p50: latenessMs.p50, p999: latenessMs.p999 })
+    seen.push({
+      atMs: performance.now(),
+      memoryBytes,
+      p50: dispatchDelayMs.p50,
+      p999: dispatchDelayMs.p999,
+    })
   }
   const costs = await meter.lap()
   await lab.quiet()
@@ -67,10 +72,18 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
       { name: 'memory at the end', value: last.memoryBytes / 2 ** 20, unit: 'MiB' },
       { name: 'grown', value: growth, unit: '%' },
       { name: 'over', value: hours * 60, unit: 'minutes' },
-      { name: 'lateness p50, worst part', value: Math.max(...seen.map((p) => p.p50)), unit: 'ms' },
-      { name: 'lateness p99.9, first part', value: first.p999, unit: 'ms' },
-      { name: 'lateness p99.9, last part', value: last.p999, unit: 'ms' },
-      { name: 'lateness p99.9, worst', value: Math.max(...seen.map((p) => p.p999)), unit: 'ms' },
+      {
+        name: 'dispatch delay p50, worst part',
+        value: Math.max(...seen.map((p) => p.p50)),
+        unit: 'ms',
+      },
+      { name: 'dispatch delay p99.9, first part', value: first.p999, unit: 'ms' },
+      { name: 'dispatch delay p99.9, last part', value: last.p999, unit: 'ms' },
+      {
+        name: 'dispatch delay p99.9, worst',
+        value: Math.max(...seen.map((p) => p.p999)),
+        unit: 'ms',
+      },
     ],
     tasks: perPart * parts,
     costs,

@@ -12,13 +12,13 @@ import type { Subject } from '../subject.ts'
 const ladder = [500, 1_000, 1_500, 2_000, 3_000, 4_000, 5_000, 6_500, 8_000, 10_000, 12_500, 16_000]
 const stepSeconds = 8
 const warmUpTasks = 5_000
-const latenessMsMax = 100
+const dispatchDelayMsMax = 100
 const drainTimeoutMs = 60_000
 
 export const steady: ComparedScenario = {
   name: 'steady',
-  summary: `open loop, ${stepSeconds} s a rate; the last with p99 below ${latenessMsMax} ms`,
-  columns: ['capacity', 'lateness p50', 'lateness p99', 'lateness p99.9'],
+  summary: `open loop, ${stepSeconds} s a rate; the last with p99 below ${dispatchDelayMsMax} ms`,
+  columns: ['capacity', 'dispatch delay p50', 'dispatch delay p99', 'dispatch delay p99.9'],
   run,
 }
 
@@ -63,14 +63,14 @@ async function climb(
   meter.stop()
   const ids = { prefix, count, refused }
   const { stats, exactness, faults } = await delivered(subject.sink, ids)
-  const { latenessMs } = stats
-  const isKept = latenessMs.p99 < latenessMsMax
+  const { dispatchDelayMs } = stats
+  const isKept = dispatchDelayMs.p99 < dispatchDelayMsMax
   const result: ScenarioResult = {
     figures: [
       { name: 'capacity', value: isKept ? perSecond : 0, unit: 'tasks/s' },
-      { name: 'lateness p50', value: latenessMs.p50, unit: 'ms' },
-      { name: 'lateness p99', value: latenessMs.p99, unit: 'ms' },
-      { name: 'lateness p99.9', value: latenessMs.p999, unit: 'ms' },
+      { name: 'dispatch delay p50', value: dispatchDelayMs.p50, unit: 'ms' },
+      { name: 'dispatch delay p99', value: dispatchDelayMs.p99, unit: 'ms' },
+      { name: 'dispatch delay p99.9', value: dispatchDelayMs.p999, unit: 'ms' },
       { name: 'CPU in use', value: costs.busyShare * 100, unit: '%' },
     ],
     tasks: count,
@@ -86,10 +86,11 @@ async function climb(
 
 /** Figures of the last step that was kept, and where it ended. */
 function withLimit({ result }: Step, last: Step): ScenarioResult {
-  const p99 = last.result.figures.find(({ name }) => name === 'lateness p99')?.value ?? Number.NaN
+  const p99 =
+    last.result.figures.find(({ name }) => name === 'dispatch delay p99')?.value ?? Number.NaN
   const ended: Figure[] = [
     { name: 'the next rate', value: last.perSecond, unit: 'tasks/s' },
-    { name: 'its lateness p99', value: p99, unit: 'ms' },
+    { name: 'its dispatch delay p99', value: p99, unit: 'ms' },
   ]
   return { ...result, figures: [...result.figures, ...ended] }
 }

@@ -1,11 +1,11 @@
-// If this breaks, a rule of tidy.test.ts has gone blind: it would stay green whatever the code
+// If this breaks, a rule of tidy.test.ts has gone blind: it would pass whatever the code
 // says. Each rule is shown a bad snippet, which it must name, and a good one next to it, on which
 // it must be silent.
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { findDownloadAddresses } from './addresses.ts'
-import { findCycles } from './cycle-rules.ts'
+import { findCycles, findFolderCycles } from './cycle-rules.ts'
 import { checkNamedFiles } from './document-rules.ts'
 import { checkImports, findDeadFiles } from './import-rules.ts'
 import * as shape from './shape-rules.ts'
@@ -18,6 +18,7 @@ const manifest: Manifest = {
     '#raft/core': './raft/core/index.ts',
     '#raft/host': './raft/host/index.ts',
     '#raft/host/ports': './raft/host/ports.ts',
+    '#engine/*': './engine/*.ts',
     '#machine': './engine/machine/index.ts',
     '#engine': './engine/index.ts',
     '#proto': './proto/index.ts',
@@ -57,6 +58,10 @@ describe('the import table', () => {
     ['engine/a.ts', "import { x } from '#sdk'"],
     ['engine/a.ts', "import { x } from '#test-cluster'"],
     ['engine/services/a.ts', "import { x } from '../../engine/b.ts'"],
+    ['engine/shard/a.ts', "import type { x } from '#engine/scheduler/b'"],
+    ['engine/api/tasks/a.ts', "import { x } from '#engine/node/node'"],
+    ['engine/api/a.ts', "import { x } from '#engine/machine/apply'"],
+    ['engine/api/a.ts', "import { x } from './testing/fixture.ts'"],
     ['sdk/a.ts', "import { x } from '../engine/index.ts'"],
     ['sdk/a.ts', "import { x } from '#base/assert'"],
     ['proto/a.ts', "import { x } from '#base/assert'"],
@@ -81,6 +86,8 @@ describe('the import table', () => {
     ],
     ['engine/shard/codec/a.ts', "import { x } from '../errors.ts'\nimport { y } from '#machine'"],
     ['engine/a.ts', "import pino from 'pino'\nimport fs from 'node:fs'"],
+    ['engine/scheduler/a.ts', "import { x } from '#engine/shard/b'"],
+    ['engine/shard/testing/a.ts', "import { x } from '#engine/api/b'"],
     ['sdk/a.ts', "import { x } from '../proto/index.ts'"],
     ['cli/a.ts', "import { x } from '#sdk'\nimport { d } from '#storage/dump'"],
     ['cli/a.ts', "const dev = await import('#test-cluster')"],
@@ -98,7 +105,7 @@ describe('the import table', () => {
 })
 
 describe('the graph', () => {
-  test('cycles are found, also over subpath imports; types do not count', () => {
+  test('cycles are found, also over subpath imports; types count in product code', () => {
     const cyclic = treeOf({
       'base/a.ts': "import { b } from './b.ts'",
       'base/b.ts': "export { c } from '#base/c'",
@@ -113,7 +120,15 @@ describe('the graph', () => {
       'base/a.ts': "import { b } from './b.ts'",
       'base/b.ts': "import type { A } from './a.ts'",
     })
-    assert.deepEqual(findCycles(ofTypes), [])
+    assert.equal(findCycles(ofTypes).length, 1)
+  })
+  test('folders can form a cycle although no files do', () => {
+    const files = { 'cli/a.ts': '', 'cli/commands/b.ts': "import { a } from '../a.ts'" }
+    const importer = "import { b } from './commands/b.ts'"
+    const cyclic = treeOf({ ...files, 'cli/c.ts': importer })
+    assert.deepEqual(findCycles(cyclic), [])
+    assert.equal(findFolderCycles(cyclic).length, 1)
+    assert.deepEqual(findFolderCycles(treeOf({ ...files, 'cli/main.ts': importer })), [])
   })
   test('a file is dead if only dead files import it', () => {
     const tree = treeOf({

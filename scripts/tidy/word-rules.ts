@@ -78,8 +78,8 @@ export const bans: readonly Ban[] = [
     found: (tokens, at) => isMember(tokens, at, 'Math') && textAt(tokens, at) === 'random',
   },
   {
-    name: 'drawing outside the doors',
-    why: 'cannot be replayed; take a RandomInt (base/prng.ts), as given by engine/node/environment.ts',
+    name: 'unseeded randomness',
+    why: 'cannot be replayed; take the RandomInt of engine/node/environment.ts',
     places: /^(base|raft|storage|engine|proto)\//,
     allowed: /^(engine\/node\/environment\.ts|storage\/wal\.ts)$/,
     inTests: false,

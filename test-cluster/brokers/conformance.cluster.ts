@@ -166,9 +166,10 @@ async function survives(broker: Broker, process: ServerProcess): Promise<void> {
   await process.start()
   const there = new Set((await broker.read()).map(({ headers }) => headers['idempotency-key']))
   for (const [id, outcome] of outcomes) {
-    if (outcome === 'CONFIRMED') assert.ok(there.has(id), `${id} was confirmed and is lost (B1)`)
+    if (outcome === 'CONFIRMED')
+      assert.ok(there.has(id), `${id} was confirmed and is lost (BROKER-1)`)
     else if (outcome !== 'UNKNOWN')
-      assert.ok(!there.has(id), `${id} is there, told ${outcome} (B2)`)
+      assert.ok(!there.has(id), `${id} is there, told ${outcome} (BROKER-2)`)
   }
   const next = await open(broker)
   await next.publish(messageFor(broker.good, 9_999))

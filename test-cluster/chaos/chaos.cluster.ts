@@ -1,4 +1,4 @@
-// What every test run has time for of `npm run chaos`. If it is red: the lines say what was
+// What every test run has time for of `npm run chaos`. If it fails: the lines say what was
 // violated, or why the run proved nothing; SCHEDD_TEST_KEEP=1 keeps its history and its timeline.
 
 import assert from 'node:assert/strict'
@@ -15,7 +15,7 @@ const impossible = 4
 const main = join(import.meta.dirname, 'main.ts')
 
 for (const scenario of ['short', 'short-disks']) {
-  test(`scenario ${scenario}: sound`, async (t) => {
+  test(`scenario ${scenario} passes`, async (t) => {
     const out = mkdtempSync(join(tmpdir(), 'schedd-chaos-'))
     t.after(() => {
       if (process.env['SCHEDD_TEST_KEEP'] !== '1') rmSync(out, { recursive: true, force: true })

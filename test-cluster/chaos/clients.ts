@@ -10,9 +10,9 @@ import { Connection } from '../../sdk/connection.ts'
 import { type MethodName, methodOf } from '../../sdk/methods.ts'
 import { securityOf } from '../../sdk/security.ts'
 import { ReadingChecker } from '../sim/checkers/readings.ts'
-import { Client, type ClientWorld } from '../sim/client.ts'
+import { Client, type ClientContext } from '../sim/client.ts'
 import type { History } from '../sim/history.ts'
-import { Desk } from '../sim/workload/desk.ts'
+import { RecordingClient } from '../sim/workload/recording-client.ts'
 import type { Recorder } from './recorder.ts'
 import type { Rig } from './rig.ts'
 
@@ -22,7 +22,7 @@ export interface ClientsOptions {
   readonly rig: Rig
   readonly history: History
   readonly recorder: Recorder
-  readonly plan: ClientWorld['plan']
+  readonly plan: ClientContext['plan']
   readonly targetUrl: string
   readonly violated: (what: string) => void
 }
@@ -39,12 +39,9 @@ export class Clients {
     const open = { security: securityOf({}), batchesInFlightMax: 1 }
     this.connections = rig.cluster.endpoints.map((address) => new Connection(address, open))
     this.readings = new ReadingChecker(history, violated, () => recorder.nowMs())
-    const world = this.world()
+    const sim = this.sim()
     const prngOf = (i: number) => createPrng(Math.imul(plan.seed, 0x9e3779b1) + 300 + i)
-    this.clients = Array.from(
-      { length: plan.clients },
-      (_, i) => new Client(world, i + 1, prngOf(i)),
-    )
+    this.clients = Array.from({ length: plan.clients }, (_, i) => new Client(sim, i + 1, prngOf(i)))
   }
 
   /** Until all are done: some of what they do has to succeed, so that comes after a heal. */
@@ -52,15 +49,15 @@ export class Clients {
     await Promise.all(this.clients.map((client) => client.run(isOver)))
   }
 
-  desk(number: number): Desk {
-    return new Desk(this.world(), number, createPrng(this.o.plan.seed + number))
+  api(number: number): RecordingClient {
+    return new RecordingClient(this.sim(), number, createPrng(this.o.plan.seed + number))
   }
 
   close(): void {
     for (const connection of this.connections) connection.close()
   }
 
-  private world(): ClientWorld {
+  private sim(): ClientContext {
     const { rig, plan, history, recorder, targetUrl, violated } = this.o
     return {
       plan,

@@ -1,5 +1,5 @@
 // What a run amounts to in numbers, and whether it proved anything.
-// Owns: lateness, the floor under load and faults.  Does not: look for violations (judge.ts).
+// Owns: dispatch delay, the floor under load and faults.  Does not: look for violations (judge.ts).
 
 import { epochMs } from '../sim/machine-clock.ts'
 import type { RunResult } from './run.ts'
@@ -16,7 +16,7 @@ const tasksPerSecondMin = 3
 const kindsMin = 15
 
 /** Why a run proves nothing; none: its verdict counts. */
-export function reasonsOfVoid(result: RunResult): string[] {
+export function inconclusiveReasons(result: RunResult): string[] {
   const { recorder, history, scenario, digestsCompared } = result
   const reasons = recorder.faults.flatMap(({ what, proof }) =>
     proof === undefined ? [`nothing shows that "${what}" took effect`] : [],
@@ -35,7 +35,7 @@ export function reasonsOfVoid(result: RunResult): string[] {
 }
 
 /** First attempts of tasks that nobody changed and that nothing held back. */
-export function latenessOf({ history, target }: RunResult): Late[] {
+export function dispatchDelayOf({ history, target }: RunResult): Late[] {
   const found: Late[] = []
   for (const { key, attempt, scheduleId, scheduledMs, arrivedMs } of target.arrivals) {
     const story = scheduleId === '' && attempt === 1 ? history.tasks.get(key) : undefined

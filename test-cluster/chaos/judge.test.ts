@@ -1,5 +1,5 @@
 // If this breaks: a run of real processes could lose, double or forget a task, and be called sound.
-// Good evidence comes from a world of the simulation; each test falsifies one thing in it.
+// Good evidence comes from a simulation of the simulation; each test falsifies one thing in it.
 
 import assert from 'node:assert/strict'
 import { before, test } from 'node:test'
@@ -9,11 +9,11 @@ import { epochMs } from '../sim/machine-clock.ts'
 import type { Arrival } from '../sim/receivers.ts'
 import { runSeed } from '../sim/run.ts'
 import { hasSecond, nameOfRun } from '../sim/schedule-story.ts'
-import type { World } from '../sim/world.ts'
+import type { Simulation } from '../sim/simulation.ts'
 import type { StoredShard } from '../stored-state.ts'
 import { type Evidence, judge, type StoredNode } from './judge.ts'
 
-/** Their worlds have tasks of every kind of end, schedules, changes and readings. */
+/** Their simulations have tasks of every kind of end, schedules, changes and readings. */
 const seeds = [10, 26]
 const triesPerKind = 8
 
@@ -22,15 +22,15 @@ const good = new Map<number, Evidence>()
 before(async () => {
   for (const seed of seeds) {
     const { violations } = await runSeed(seed, {
-      onEnd: (world) => good.set(seed, evidenceOf(world)),
+      onEnd: (sim) => good.set(seed, evidenceOf(sim)),
     })
     assert.deepEqual(violations, [])
   }
 })
 
-/** The world's end as if it had been read from disks. */
-function evidenceOf(world: World): Evidence {
-  const { history, receivers, entryTimes, queue } = world
+/** The simulation's end as if it had been read from disks. */
+function evidenceOf(sim: Simulation): Evidence {
+  const { history, receivers, entryTimes, queue } = sim
   const untilMs = Math.floor((queue.nowMs - 6_000) / 1_000) * 1_000
   const keys = new Set([...history.tasks.keys(), ...receivers.arrivals.map(({ key }) => key)])
   for (const story of history.schedules.values()) {
@@ -39,8 +39,8 @@ function evidenceOf(world: World): Evidence {
   }
   const shards = new Map<number, Map<string, TaskRecord>>()
   for (const key of keys) {
-    const record = world.recordOf(key)
-    const shard = world.shardOfKey(key)
+    const record = sim.recordOf(key)
+    const shard = sim.shardOfKey(key)
     const records = shards.get(shard) ?? new Map<string, TaskRecord>()
     shards.set(shard, records)
     if (record !== undefined) records.set(key, structuredClone(record))

@@ -1,5 +1,5 @@
 // `npm run chaos -- --scenario NAME`, or `--random SEED --minutes N`: real processes under faults,
-// and the verdict over what they did. Exit code 0: sound; 1: violated; 2: wrong arguments; 3: the
+// and the verdict over what they did. Exit code 0: passed; 1: failed; 2: wrong arguments; 3: the
 // run proved nothing; 4: what it needs can not be had here.
 
 import { spawn } from 'node:child_process'
@@ -19,7 +19,7 @@ import { scenarios } from './scenarios.ts'
 
 /** Set where the run is in its own namespaces: what its network is made with. */
 const insideName = 'SCHEDD_CHAOS_NETWORK'
-const exitCodes = { sound: 0, violated: 1, void: 3, impossible: 4 } as const
+const exitCodes = { passed: 0, failed: 1, inconclusive: 3, impossible: 4 } as const
 
 const { values } = parseArgs({
   options: {

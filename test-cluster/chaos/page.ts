@@ -1,7 +1,7 @@
 // The report of a run as one page that needs nothing else.
 // Owns: its text and look.  Does not: draw (timeline.ts).
 
-import { gapsOf, latenessOf, reasonsOfVoid, spread } from './findings.ts'
+import { dispatchDelayOf, gapsOf, inconclusiveReasons, spread } from './findings.ts'
 import { shardCount } from './rig.ts'
 import type { RunResult } from './run.ts'
 import { drawTimeline, escaped } from './timeline.ts'
@@ -33,8 +33,8 @@ const style = `
 
 export function pageOf(result: RunResult): string {
   const { scenario, seed, recorder, history, target, violations } = result
-  const voids = reasonsOfVoid(result)
-  const late = latenessOf(result).map(({ lateMs }) => lateMs)
+  const voids = inconclusiveReasons(result)
+  const late = dispatchDelayOf(result).map(({ lateMs }) => lateMs)
   const title = `${scenario.name}, seed ${seed}`
   const seconds = (at: number): string => ((at - recorder.beganMs) / 1_000).toFixed(1)
   const proofOf = (proof: string | undefined): string =>
@@ -47,7 +47,7 @@ export function pageOf(result: RunResult): string {
     ['Tasks acknowledged', history.acknowledged().length],
     ['Attempts that arrived', target.arrivals.length],
     ['Calls', recorder.calls.length],
-    ['Lateness', spread(late)],
+    ['Dispatch delay', spread(late)],
     ['Shards without a leader', spread(gapsOf(result))],
     ['From the heal until all was over', `${(result.settledMs / 1_000).toFixed(1)} s`],
     ['States of replicas compared', result.digestsCompared],
@@ -77,5 +77,5 @@ function verdictOf(violations: readonly string[], voids: readonly string[]): str
     return `<div class="verdict bad">Violated ${violations.length} times</div>${list(violations)}`
   }
   if (voids.length > 0) return `<div class="verdict">This run proves nothing</div>${list(voids)}`
-  return '<div class="verdict">Sound: nothing lost, early, doubled or forgotten</div>'
+  return '<div class="verdict">Passed: nothing lost, early, doubled or forgotten</div>'
 }

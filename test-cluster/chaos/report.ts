@@ -1,22 +1,22 @@
 // A run in words, for a terminal.
 // Owns: the lines.  Does not: draw (page.ts).
 
-import { gapsOf, latenessOf, reasonsOfVoid, spread } from './findings.ts'
+import { dispatchDelayOf, gapsOf, inconclusiveReasons, spread } from './findings.ts'
 import type { RunResult } from './run.ts'
 
 const violationsShown = 20
 
-export type Outcome = 'sound' | 'violated' | 'void'
+export type Outcome = 'passed' | 'failed' | 'inconclusive'
 
 export function outcomeOf(result: RunResult): Outcome {
-  if (result.violations.length > 0) return 'violated'
-  return reasonsOfVoid(result).length > 0 ? 'void' : 'sound'
+  if (result.violations.length > 0) return 'failed'
+  return inconclusiveReasons(result).length > 0 ? 'inconclusive' : 'passed'
 }
 
 export function linesOf(result: RunResult): string[] {
   const { scenario, seed, recorder, history, target, violations } = result
   const refused = recorder.calls.filter(({ outcome }) => outcome !== 'done').length
-  const late = latenessOf(result).map(({ lateMs }) => lateMs)
+  const late = dispatchDelayOf(result).map(({ lateMs }) => lateMs)
   const gaps = gapsOf(result)
   const repeated = target.arrivals.filter(({ attempt }) => attempt > 1).length
   return [
@@ -25,13 +25,13 @@ export function linesOf(result: RunResult): string[] {
       `${history.unknownCalls} writes whose outcome nobody knows`,
     `  tasks     ${history.acknowledged().length} acknowledged; ` +
       `${target.arrivals.length} arrivals, ${repeated} of them repeated`,
-    `  lateness  ${spread(late)}`,
+    `  dispatch delay  ${spread(late)}`,
     `  leaders   missing ${gaps.length} times: ${spread(gaps)}`,
     `  replicas  ${result.digestsCompared} states compared`,
     `  settled   ${(result.settledMs / 1_000).toFixed(1)} s after the heal`,
     ...recorder.faults.map(({ what, proof }) => `  fault     ${what}: ${proof ?? 'NO EFFECT'}`),
     ...violations.slice(0, violationsShown).map((violation) => `  violated  ${violation}`),
-    ...reasonsOfVoid(result).map((reason) => `  void      ${reason}`),
+    ...inconclusiveReasons(result).map((reason) => `  inconclusive  ${reason}`),
     `  verdict   ${outcomeOf(result)}`,
   ]
 }

@@ -142,7 +142,7 @@ class Run {
         .find((s) => s.records.has(key))
         ?.records.get(key)
     this.workers = new Workers(
-      this.clients.desk(0),
+      this.clients.api(0),
       {
         leases: new LeaseChecker(violated),
         recordOf,
@@ -286,7 +286,7 @@ async function lookAtTasks(
 function slackMsOf(steps: readonly Step[]): number {
   const types = new Set(steps.map(({ fault }) => fault.type))
   if (!types.has('clock')) return 50
-  // While it knows what a majority's clocks show, it stays near them (C3).
+  // While it knows what a majority's clocks show, it stays near them (CLOCK-3).
   const isKept = [...types].every((type) => type === 'clock' || type === 'slowDisk')
   return isKept ? 2 * clockErrorMaxMs : farOffMs
 }

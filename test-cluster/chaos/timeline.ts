@@ -1,7 +1,7 @@
 // The picture of a run: what was done to whom, who led, what calls came to, how late tasks were.
 // Owns: the drawing, as SVG.  Does not: know the page around it (page.ts).
 
-import { type Late, latenessOf } from './findings.ts'
+import { dispatchDelayOf, type Late } from './findings.ts'
 import type { CallRecord } from './recorder.ts'
 import { shardCount } from './rig.ts'
 import type { RunResult } from './run.ts'
@@ -12,7 +12,7 @@ const right = 16
 const laneHeight = 34
 const chartHeight = 130
 const gap = 34
-const latenessMsMax = 100_000
+const dispatchDelayMsMax = 100_000
 
 type Scale = (ms: number) => number
 
@@ -39,7 +39,7 @@ export function drawTimeline(result: RunResult): string {
   top += gap
   parts.push(callChart(recorder.calls, { top, x, beganMs: recorder.beganMs, span }))
   top += chartHeight + gap
-  parts.push(latenessChart(latenessOf(result), { top, x }))
+  parts.push(delayChart(dispatchDelayOf(result), { top, x }))
   top += chartHeight
   parts.unshift(...backdrop(result, { bottom: top, x }))
   parts.push(axis(span, { top, x, beganMs: recorder.beganMs }))
@@ -164,14 +164,14 @@ const legend = (top: number): string[] =>
     )
   })
 
-function latenessChart(
+function delayChart(
   late: readonly Late[],
   at: { readonly top: number; readonly x: Scale },
 ): string {
   const { top, x } = at
-  const decades = Math.log10(latenessMsMax)
+  const decades = Math.log10(dispatchDelayMsMax)
   const y = (ms: number): number => {
-    const share = Math.log10(Math.min(latenessMsMax, Math.max(1, ms))) / decades
+    const share = Math.log10(Math.min(dispatchDelayMsMax, Math.max(1, ms))) / decades
     return top + chartHeight * (1 - share)
   }
   const lines = [

@@ -64,12 +64,12 @@ function exploreWith(mutant: string, scope: string): string {
 }
 
 describe('the net has no hole where', () => {
-  test('an entry of an old term is committed by counting (R1): figure 8 is found', () => {
+  test('an entry of an old term is committed by counting (PITFALL-1): figure 8 is found', () => {
     const found = exploreWith('old-term-commit', 'terms')
     assert.match(found, /violated: who can be elected has all that is committed/)
     assert.match(found, /^message 3 1 AppendEntriesReply term=3 accepted=on index=1$/m)
   })
-  test('a vote is given twice (R2)', () => {
+  test('a vote is given twice (PITFALL-2)', () => {
     assert.match(exploreWith('vote-twice', 'terms'), /violated: one vote per term/)
   })
 })

@@ -79,7 +79,7 @@ export class Explorer {
   constructor(core: Core, scope: Scope, limits: ExploreLimits) {
     const nodes = [...scope.voters, ...scope.blank]
     assert(nodes.length === 3, 'a group of three replicas')
-    // What R8 and R9 of raft.ts rest on: there the commit index must not lag at will.
+    // What RAFT-8 and RAFT-9 of raft.ts rest on: there the commit index must not lag at will.
     const crashesAsItChanges = scope.changes.length > 0 && scope.crashesMax > 0
     assert(!crashesAsItChanges || scope.flow === 'real', 'members and crashes: the real flow')
     this.#scope = scope

@@ -78,12 +78,12 @@ function longest(logs: readonly Log[]): Log {
   return logs.reduce((best, log) => (log.length > best.length ? log : best), [])
 }
 
-/** Same index and term: same entry after the same entry (R6). */
+/** Same index and term: same entry after the same entry (RAFT-6). */
 function checkMatching(one: Log, other: Log): void {
   for (let i = Math.min(one.length, other.length) - 1; i >= 0; i--) {
     if (termAt(one, i) !== termAt(other, i)) continue
-    assert(one[i] === other[i], 'log matching (R6)')
-    assert(i === 0 || termAt(one, i - 1) === termAt(other, i - 1), 'log matching (R6), before')
+    assert(one[i] === other[i], 'log matching (RAFT-6)')
+    assert(i === 0 || termAt(one, i - 1) === termAt(other, i - 1), 'log matching (RAFT-6), before')
   }
 }
 

@@ -176,7 +176,7 @@ export class Life {
   #read(committed: number): void {
     const asked = this.replica.node.readIndex()
     if (!asked.ok) throw new NotEnabled('no leader is known')
-    assert(!this.#reads.has(asked.requestId), 'a request id is used once (I1)')
+    assert(!this.#reads.has(asked.requestId), 'a request id is used once (READINDEX-1)')
     this.#reads.set(asked.requestId, committed)
   }
 
@@ -245,7 +245,7 @@ export class Life {
   #answered(requestId: number, index: number): void {
     const atLeast = this.#reads.get(requestId)
     assert(atLeast !== undefined, 'a read is answered once, to who asked')
-    assert(index >= atLeast, 'a read sees all that was committed when it was asked (I2)')
+    assert(index >= atLeast, 'a read sees all that was committed when it was asked (READINDEX-2)')
     this.#reads.delete(requestId)
   }
 
@@ -276,7 +276,7 @@ export class Life {
     for (let index = Number(raft.firstIndex); index <= raft.committed; index++) {
       const text = entryText(raft.log.entryAt(index))
       const before = this.known[index - 1]
-      assert(before === undefined || before === text, 'what is committed never changes (R4)')
+      assert(before === undefined || before === text, 'what is committed never changes (RAFT-4)')
       if (before !== undefined) continue
       assert(index === this.known.length + 1, 'commits have no gap')
       this.known.push(text)
@@ -289,7 +289,7 @@ export class Life {
   #learn(image: readonly number[]): void {
     for (const [i, text] of image.entries()) {
       const before = this.known[i]
-      assert(before === undefined || before === text, 'a snapshot holds what is committed (R4)')
+      assert(before === undefined || before === text, 'a snapshot holds what is committed (RAFT-4)')
       this.known[i] = text
     }
   }

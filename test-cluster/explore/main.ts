@@ -103,7 +103,7 @@ function lineOf(scope: Scope, result: ExploreResult): string {
     ? 'complete'
     : result.violation === undefined
       ? 'NOT complete'
-      : 'RED'
+      : 'FAILED'
   return (
     `${scope.name.padEnd(18)} ${size}; ${how}: ${seen}\n` +
     `  ${count(result.states)} states (${count(result.unreducedStates)} without symmetry), ` +

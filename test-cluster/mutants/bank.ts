@@ -1,8 +1,8 @@
-// The bank of planted bugs: what one is, and how it gets into a text.
+// The bank of mutants: what one is, and how it gets into a text.
 // Owns: looking one up, and the rule that its place is found exactly once.
 //   MUTANT-1. There is no switch in the code itself: a bug lives only in a process that asked for
 //       it.
-//   MUTANT-2. A bug whose place is not found exactly once is stale, and everything is red until it
+//   MUTANT-2. A bug whose place is not found exactly once is stale, and everything fails until it
 //       fits.
 
 import { apiMutants } from './api-mutants.ts'
@@ -44,7 +44,7 @@ export const mutants: readonly Mutant[] = [
 
 export function findMutant(id: string): Mutant {
   const found = mutants.find((mutant) => mutant.id === id)
-  if (found === undefined) throw new Error(`no planted bug is called ${id}`)
+  if (found === undefined) throw new Error(`no mutant is called ${id}`)
   return found
 }
 

@@ -1,4 +1,4 @@
-// What looks for a planted bug, the cheapest first.
+// What looks for a mutant, the cheapest first.
 // Owns: which tests are tried for which file, and in which order.  Does not: run them (trial.ts).
 // One detector is one test file, or a search with its bounds; what it costs decides its place.
 
@@ -14,7 +14,7 @@ export interface Detector {
   readonly env?: Readonly<Record<string, string>>
 }
 
-/** Beyond this a detector is ended, and counts as red: a bug made it hang. */
+/** Beyond this a detector is ended, and counts as failed: a bug made it hang. */
 export const detectorMsMax = 240_000
 
 /** Seeds that a simulation draws for a bug; every test run has as many. */
@@ -64,7 +64,7 @@ const explorations: readonly Detector[] = [
   ),
 ]
 
-/** Real processes: the last resort, and the only one for what a test at one desk can not see. */
+/** Real processes: the last resort, and the only one for what a test at one client can not see. */
 const clusterTests: readonly string[] = [
   'test-cluster/pause.cluster.ts',
   'test-cluster/power.cluster.ts',
@@ -75,12 +75,14 @@ const clusterTests: readonly string[] = [
 export const lastResorts: RegExp = /\.cluster\.ts$/
 
 /**
- * Worlds of whole clusters: the first share is tried early, the rest when all tests are green. In
- * shares that end in time on a busy machine.
+ * Simulations of whole clusters: the first share is tried early, the rest when all tests pass.
+ * In shares that end in time on a busy machine.
  */
-const worlds: readonly Detector[] = [1, 41, 81, 121, 161, 201].map((first) => worldsOf(first, 40))
+const simulations: readonly Detector[] = [1, 41, 81, 121, 161, 201].map((first) =>
+  simulationsOf(first, 40),
+)
 
-function worldsOf(from: number, count: number): Detector {
+function simulationsOf(from: number, count: number): Detector {
   return {
     name: `simulate clusters, seeds ${from} to ${from + count - 1}`,
     args: ['test-cluster/sim/main.ts', '--seeds', String(from), String(count), '--fail-fast'],
@@ -122,9 +124,9 @@ export function detectorsFor(file: string, reach: Reach = 'far'): readonly Detec
   return [
     ...names.map(testFile),
     ...(isCore ? explorations : []),
-    ...worlds.slice(0, 1),
+    ...simulations.slice(0, 1),
     ...others.map(testFile),
-    ...worlds.slice(1),
+    ...simulations.slice(1),
     ...(reach === 'far' ? filesOf(clusterTests).map(testFile) : []),
   ]
 }

@@ -3,7 +3,7 @@
 //   --jobs <n>   trials at the same time, 2 if not said
 //   --quick      without clusters of real processes: minutes for what nothing else notices
 //   --near       only by the tests of its own folder: seconds
-//   --write      keeps the table in docs/planted-bugs.md; rows of bugs that were not tried stay
+//   --write      keeps the table in docs/mutation-tests.md; rows of bugs that were not tried stay
 // Ends with 1 if a bug is noticed by nothing.
 
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -17,7 +17,7 @@ import { noticedBefore, tableOf, withTable } from './table.ts'
 import { Trials, type Verdict } from './trial.ts'
 
 const jobsDefault = 2
-const document = join(root, 'docs', 'planted-bugs.md')
+const document = join(root, 'docs', 'mutation-tests.md')
 
 process.exitCode = (await main()) ? 0 : 1
 
@@ -42,7 +42,7 @@ async function main(): Promise<boolean> {
   console.log(`\n${tableOf(verdicts)}`)
   const missed = verdicts.filter(({ caughtBy }) => caughtBy === undefined)
   for (const { mutant } of missed) console.log(`not noticed: ${mutant.id} (${mutant.file})`)
-  console.log(`${verdicts.length - missed.length} of ${verdicts.length} planted bugs noticed`)
+  console.log(`${verdicts.length - missed.length} of ${verdicts.length} mutants noticed`)
   return verdicts.length > 0 && missed.length === 0
 }
 

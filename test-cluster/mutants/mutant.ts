@@ -5,7 +5,7 @@ export interface Mutant {
   readonly id: string
   /**
    * What it breaks: a rule of the head of a file (docs/invariants.md), or a class of bugs that
-   * others have had (docs/planted-bugs.md).
+   * others have had (docs/mutation-tests.md).
    */
   readonly rule: string
   readonly file: string

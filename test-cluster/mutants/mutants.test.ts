@@ -5,7 +5,7 @@ import { shared } from './share.ts'
 import { run } from './trial.ts'
 
 // If this breaks, a rule can be broken and what should notice it does not: the tests have a hole
-// there. `npm run mutants` tries all planted bugs.
+// there. `npm run mutants` tries all mutants.
 
 function detectorOf(file: string, name: string): Detector {
   const found = detectorsFor(file).find((detector) => detector.name === name)
@@ -13,20 +13,20 @@ function detectorOf(file: string, name: string): Detector {
   return found
 }
 
-describe('a planted bug is noticed', () => {
+describe('a mutant is noticed', () => {
   for (const { mutant, detector } of shared) {
     test(`${mutant.id} by ${detector}: ${mutant.harm}`, async () => {
       const ran = await run(detectorOf(mutant.file, detector), mutant.id)
-      assert.equal(ran.isRed, true, ran.output)
+      assert.equal(ran.hasFailed, true, ran.output)
     })
   }
 })
 
-test('what noticed the first is green when nothing is planted', async () => {
+test('what noticed the first passes when nothing is planted', async () => {
   const [first] = shared
   assert.ok(first)
   const ran = await run(detectorOf(first.mutant.file, first.detector), undefined)
-  assert.equal(ran.isRed, false, ran.output)
+  assert.equal(ran.hasFailed, false, ran.output)
 })
 
 test('clusters of real processes are the last resort', () => {

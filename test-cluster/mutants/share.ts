@@ -1,4 +1,4 @@
-// The planted bugs that are tried with every test run.
+// The mutants that are tried with every test run.
 // Owns: the choice: for each kind of detector one that it notices by itself, within seconds.
 
 import { findMutant } from './bank.ts'

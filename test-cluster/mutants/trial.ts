@@ -1,6 +1,6 @@
-// Tries a planted bug: one detector after the other, until one goes red.
-// Owns: the processes of a trial, and that a detector counts only if it is green without the bug.
-//   MUTANT-3. A detector that is red without any bug proves nothing, and is named.
+// Tries a mutant: one detector after the other, until one fails.
+// Owns: the processes of a trial, and that a detector counts only if it passes without the bug.
+//   MUTANT-3. A detector that fails without any bug proves nothing, and is named.
 
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
@@ -20,7 +20,7 @@ export interface Verdict {
 }
 
 interface Ran {
-  readonly isRed: boolean
+  readonly hasFailed: boolean
   readonly ms: number
   readonly output: string
 }
@@ -30,8 +30,8 @@ const outputCharsMax = 1 << 20
 const saidCharsMax = 90
 
 export class Trials {
-  /** Whether a detector is green without a bug, by name; each is asked once. */
-  readonly #green = new Map<string, Promise<boolean>>()
+  /** Whether a detector passes without a bug, by name; each is asked once. */
+  readonly #passed = new Map<string, Promise<boolean>>()
 
   /** What noticed it before is tried first. */
   async of(mutant: Mutant, reach: Reach, before?: string): Promise<Verdict> {
@@ -40,9 +40,9 @@ export class Trials {
     for (const detector of detectorsFrom([noticedBy, before], { file, reach })) {
       tried++
       const ran = await run(detector, mutant.id)
-      if (!ran.isRed) continue
+      if (!ran.hasFailed) continue
       if (!(await this.isGreen(detector))) {
-        console.log(`  ${detector.name} is red without any bug: it proves nothing (MUTANT-3)`)
+        console.log(`  ${detector.name} fails without any bug: it proves nothing (MUTANT-3)`)
         continue
       }
       return { mutant, caughtBy: detector.name, ms: ran.ms, said: wordsOf(ran.output), tried }
@@ -52,8 +52,9 @@ export class Trials {
 
   isGreen(detector: Detector): Promise<boolean> {
     const asked =
-      this.#green.get(detector.name) ?? run(detector, undefined).then(({ isRed }) => !isRed)
-    this.#green.set(detector.name, asked)
+      this.#passed.get(detector.name) ??
+      run(detector, undefined).then(({ hasFailed }) => !hasFailed)
+    this.#passed.set(detector.name, asked)
     return asked
   }
 }
@@ -80,7 +81,7 @@ export function run(detector: Detector, mutant: string | undefined): Promise<Ran
     child.once('exit', () => end(child.pid))
     child.once('close', (code) => {
       clearTimeout(limit)
-      resolve({ isRed: code !== 0, ms: performance.now() - startedAt, output })
+      resolve({ hasFailed: code !== 0, ms: performance.now() - startedAt, output })
     })
   })
 }

@@ -1,25 +1,25 @@
-// A client of a world: it does what its seed says, one thing after the other, through the services
-// of the nodes, and writes down what it was told.
+// A client of a simulation: it does what its seed says, one thing after the other, through the
+// services of the nodes, and writes down what it was told.
 // Owns: the order of its turns.  Does not: know the calls (work/), judge the answers (checkers/).
 
 import type { Prng } from '#base/prng'
 import { pickWork, type WorkKind } from './plan-work.ts'
 import { Bulk } from './workload/bulk.ts'
 import { Dedupe } from './workload/dedupe.ts'
-import { type ClientWorld, Desk } from './workload/desk.ts'
 import { Holds } from './workload/holds.ts'
 import { Reads } from './workload/reads.ts'
+import { type ClientContext, RecordingClient } from './workload/recording-client.ts'
 import { Schedules } from './workload/schedules.ts'
 import { TaskBook } from './workload/task-book.ts'
 import { TaskWrites } from './workload/task-writes.ts'
 
-export type { ClientWorld } from './workload/desk.ts'
+export type { ClientContext } from './workload/recording-client.ts'
 
 /** Of its own tasks it reads so many at its end. */
 const lastLooksMax = 30
 
 export class Client {
-  private readonly desk: Desk
+  private readonly api: RecordingClient
   private readonly book: TaskBook
   private readonly reads: Reads
   private readonly holds: Holds
@@ -27,12 +27,12 @@ export class Client {
   private readonly turns: Readonly<Record<WorkKind, () => Promise<void>>>
   isDone = false
 
-  constructor(world: ClientWorld, number: number, prng: Prng) {
-    this.desk = new Desk(world, number, prng)
-    this.book = new TaskBook(this.desk)
-    this.reads = new Reads(this.desk)
+  constructor(sim: ClientContext, number: number, prng: Prng) {
+    this.api = new RecordingClient(sim, number, prng)
+    this.book = new TaskBook(this.api)
+    this.reads = new Reads(this.api)
     this.holds = new Holds(this.book)
-    this.schedules = new Schedules(this.desk)
+    this.schedules = new Schedules(this.api)
     const writes = new TaskWrites(this.book)
     const dedupe = new Dedupe(this.book)
     const bulk = new Bulk(this.book)
@@ -63,8 +63,8 @@ export class Client {
   }
 
   async run(isOver: () => boolean): Promise<void> {
-    const { world, prng, number } = this.desk
-    const { work, clients, thinkMs, schedules } = world.plan
+    const { sim, prng, number } = this.api
+    const { work, clients, thinkMs, schedules } = sim.plan
     const usesQueues = work.weights.some(([kind]) => kind === 'queue' || kind === 'key')
     if (usesQueues) await this.holds.make()
     if (number === 1) for (let i = 0; i < schedules; i += 1) await this.schedules.create()
@@ -72,7 +72,7 @@ export class Client {
       const isFull = this.book.own.length >= work.tasksMax / clients
       const kind = pickWork(prng, work)
       await this.turns[isFull && kind.endsWith('reate') ? 'read' : kind]()
-      await world.pause((thinkMs * prng.range(20, 200)) / 100)
+      await sim.pause((thinkMs * prng.range(20, 200)) / 100)
     }
     await this.holds.end()
     await this.schedules.end()

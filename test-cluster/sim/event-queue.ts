@@ -11,7 +11,7 @@ interface QueuedEvent {
 }
 
 export class EventQueue {
-  /** True time of the world, in milliseconds since it began; no node knows it. */
+  /** True time of the simulation, in milliseconds since it began; no node knows it. */
   nowMs = 0
   /** Events that happened. */
   count = 0

@@ -6,23 +6,23 @@ import { test } from 'node:test'
 import { StateDamageError } from '#storage'
 import { drawPlan } from './plan.ts'
 import { live } from './run.ts'
-import { World } from './world.ts'
+import { Simulation } from './simulation.ts'
 
-test('a node whose state has failed ends, though nobody asks it for anything (S8)', async () => {
-  const world = new World({ ...drawPlan(2), nodes: 3, replicationFactor: 3, faults: [] })
-  const { machines, queue } = world
+test('a node whose state has failed ends, though nobody asks it for anything (STORAGE-8)', async () => {
+  const sim = new Simulation({ ...drawPlan(2), nodes: 3, replicationFactor: 3, faults: [] })
+  const { machines, queue } = sim
   for (const machine of machines) queue.after(0, () => machine.start())
   const isReady = (): boolean => machines.every(({ process }) => process?.node?.isReady === true)
   // Until everything is written, and all sleep: nothing else would find out.
-  await live(world, () => isReady() && queue.nowMs > 20_000)
+  await live(sim, () => isReady() && queue.nowMs > 20_000)
   const [machine] = machines
   assert.ok(machine?.process)
   const { process, disk } = machine
   disk.harms += 1
   disk.failState(new StateDamageError('for the test'))
   const atMs = queue.nowMs
-  await live(world, () => machine.process !== process || queue.nowMs > atMs + 1_000)
+  await live(sim, () => machine.process !== process || queue.nowMs > atMs + 1_000)
   assert.notEqual(machine.process, process, 'it ended within a second')
-  await live(world, isReady)
-  assert.deepEqual(world.violations, [])
+  await live(sim, isReady)
+  assert.deepEqual(sim.violations, [])
 })

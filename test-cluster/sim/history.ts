@@ -1,4 +1,5 @@
-// What the clients of a world know of their tasks: every write with its outcome, every reading.
+// What the clients of a simulation know of their tasks: every write with its outcome, every
+// reading.
 // Owns: the record.  Does not: judge it (checkers/).
 // Each task has one client that changes it, one write at a time; after a write whose outcome nobody
 // knows it changes the task no more, since that write may still come true.

@@ -1,5 +1,5 @@
-// Runs worlds on several cores: a thread for each, a seed at a time.
-// Owns: the threads, and which seed is whose.  Does not: run a world (lane.ts), or judge.
+// Runs simulations on several cores: a thread for each, a seed at a time.
+// Owns: the threads, and which seed is whose.  Does not: run a simulation (lane.ts), or judge.
 
 import { Worker } from 'node:worker_threads'
 import { defined } from '#base/assert'

@@ -1,9 +1,10 @@
 // The clocks of one simulated machine, and the Clock of a process on it.
-// Owns: how far its wall clock is off and how fast both run.  Does not: choose faults (storm.ts).
+// Owns: how far its wall clock is off and how fast both run.  Does not: choose faults
+// (fault-injector.ts).
 
 import type { Clock, Timer } from '#base/clock'
 
-/** True time 0 of every world, on a clock that is right: 2026-03-01T00:00:00Z. */
+/** True time 0 of every simulation, on a clock that is right: 2026-03-01T00:00:00Z. */
 export const epochMs = 1_772_323_200_000
 
 /** A rate of 1 is right; a machine's clocks outlive its processes. */

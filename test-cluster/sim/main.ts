@@ -1,4 +1,4 @@
-// `npm run sim -- SEED`: runs the world of one seed and says what happened.
+// `npm run sim -- SEED`: runs the simulation of one seed and says what happened.
 // `node test-cluster/sim/main.ts --seeds FROM COUNT --fail-fast`: many of them, exit code 1 on a
 // violation; with `--lanes N` on so many cores. `npm run sim:swarm -- --minutes N`: as many as fit
 // on all of them.
@@ -47,12 +47,12 @@ async function main(): Promise<boolean> {
 
 async function one(seed: number, verbose: boolean): Promise<boolean> {
   const result = await runSeed(seed, verbose ? { onLine: (line) => console.log(line) } : {})
-  console.log(`world of seed ${seed}`)
+  console.log(`simulation of seed ${seed}`)
   for (const line of describePlan(result.plan)) console.log(`  ${line}`)
   const counts = Object.entries(result.counts).map(([name, count]) => `${count} ${name}`)
   console.log(`  happened  ${counts.join(', ')}`)
   if (result.violations.length > 0) tell(result)
-  const verdict = result.violations.length === 0 ? 'sound' : 'VIOLATED'
+  const verdict = result.violations.length === 0 ? 'passed' : 'FAILED'
   console.log(`  verdict   ${verdict}; trace ${result.traceHash}; ${speedOf([result])}`)
   return result.violations.length === 0
 }
@@ -77,16 +77,16 @@ async function swarm({ from, lanes, goesOn, failFast }: Swarm): Promise<boolean>
     results.push({ counts, settledMs, virtualMs, realMs, events })
     if (result.violations.length === 0) return
     failed.push(result.seed)
-    console.log(`seed ${result.seed}: VIOLATED`)
+    console.log(`seed ${result.seed}: FAILED`)
     tell(result)
   }
   if (lanes > 1) await runLanes(lanes, nextSeed, onResult)
   else {
     for (let next = nextSeed(); next !== undefined; next = nextSeed()) onResult(await runSeed(next))
   }
-  const sound = results.length - failed.length
+  const passed = results.length - failed.length
   console.log(
-    `${results.length} worlds from seed ${from} on ${lanes} core(s): ${sound} sound; ` +
+    `${results.length} simulations from seed ${from} on ${lanes} core(s): ${passed} passed; ` +
       speedOf(results),
   )
   for (const [name, count] of sumsOf(results)) console.log(`  ${String(count).padStart(8)} ${name}`)

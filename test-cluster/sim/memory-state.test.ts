@@ -14,7 +14,7 @@ import {
 } from '../../storage/testing/state-fixture.ts'
 import { MemoryStateStore, StateRows } from './memory-state.ts'
 
-const worlds = 12
+const simulations = 12
 const steps = 40
 const keys = 60
 
@@ -50,7 +50,7 @@ async function look(store: StateStore, prng: Prng): Promise<string[]> {
 }
 
 test('rows in memory and LevelDB give the same answers', async (t) => {
-  for (let seed = 1; seed <= worlds; seed += 1) {
+  for (let seed = 1; seed <= simulations; seed += 1) {
     const level = await openStateStore(temporaryDirectory(t))
     const memory = new MemoryStateStore({ rows: new StateRows(), sync: async () => {} })
     const both = [

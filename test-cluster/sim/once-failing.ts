@@ -1,6 +1,6 @@
 // Seeds that failed once, and what they found: replayed with every test run.
-// Owns: the list; it only grows. A seed means another world when the draw of plans changes, so what
-// a seed found has a test of its own beside the code that was mended.
+// Owns: the list; it only grows. A seed means another simulation when the draw of plans changes, so
+// what a seed found has a test of its own beside the code that was mended.
 
 export const onceFailing: readonly { readonly seed: number; readonly found: string }[] = [
   {
@@ -13,7 +13,7 @@ export const onceFailing: readonly { readonly seed: number; readonly found: stri
     seed: 100,
     found:
       'a disk that was emptied twice: what the first one asked for came late, took the place of ' +
-      'the second one, and the node waited for ever (B8)',
+      'the second one, and the node waited for ever (TOPOLOGY-8)',
   },
   {
     seed: 61,
@@ -25,7 +25,7 @@ export const onceFailing: readonly { readonly seed: number; readonly found: stri
     seed: 240,
     found:
       'damage that was read for a peer was answered with an error, and the node stayed, with a ' +
-      'state that refused everything from then on (S8)',
+      'state that refused everything from then on (STORAGE-8)',
   },
   {
     seed: 30_188,
@@ -45,7 +45,7 @@ export const onceFailing: readonly { readonly seed: number; readonly found: stri
     seed: 21,
     found:
       'lists, counts and operations by filter missed tasks that a flush was writing: a complete ' +
-      'list without a task that had been acknowledged, in a calm world',
+      'list without a task that had been acknowledged, in a calm simulation',
   },
   {
     seed: 5,

@@ -1,5 +1,5 @@
-// What the clients of a world do: a few kinds of work each, drawn from the seed, so that none hides
-// behind another.
+// What the clients of a simulation do: a few kinds of work each, drawn from the seed, so that none
+// hides behind another.
 // Owns: the draw of the work.  Does not: do it (work/).
 
 import type { Prng } from '#base/prng'
@@ -33,7 +33,7 @@ export const workKinds = [
 export type WorkKind = (typeof workKinds)[number]
 
 export interface WorkPlan {
-  /** How often each kind is chosen, among those that the world knows. */
+  /** How often each kind is chosen, among those that the simulation knows. */
   readonly weights: readonly (readonly [kind: WorkKind, weight: number])[]
   /** Attempts that a task has: few of them make dead letters. */
   readonly attempts: readonly number[]

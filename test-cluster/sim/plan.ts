@@ -1,15 +1,16 @@
-// What a seed means: the cluster, its clocks and disks, the weather, the faults, the workload.
+// What a seed means: the cluster, its clocks and disks, the network faults, the faults, the
+// workload.
 // Owns: the draw.  Does not: carry any of it out.
 //
 // The fault atlas: at most `lossesAtOnce` machines lack what their disks lost, and `misledClocks`
 // may show any time; both are so few that every group keeps a majority without them. Who has been
-// rebuilt may lose everything again. So whatever is lost, early or stuck in a world is a bug, never
-// bad luck.
+// rebuilt may lose everything again. So whatever is lost, early or stuck in a simulation is a bug,
+// never bad luck.
 
 import { createPrng, type Prng } from '#base/prng'
 import { describeWork, drawWork, type WorkPlan } from './plan-work.ts'
 import type { Manner } from './receivers.ts'
-import type { NetworkWeather } from './virtual-network.ts'
+import type { NetworkFaults } from './virtual-network.ts'
 
 export const faultKinds = [
   'powerLoss',
@@ -40,7 +41,7 @@ export const faultKinds = [
 
 export type FaultKind = (typeof faultKinds)[number]
 
-export interface WorldPlan {
+export interface SimulationPlan {
   readonly seed: number
   readonly nodes: number
   readonly shards: number
@@ -61,18 +62,18 @@ export interface WorldPlan {
   /** Of each group's log; little: who was away gets a snapshot. */
   readonly retainedBytes: number
   readonly disk: { readonly writeMs: number; readonly syncMs: number }
-  readonly weather: NetworkWeather
+  readonly networkFaults: NetworkFaults
   readonly codecEvery: number
   /** Healthy wall clocks are off by this much at most; 0: all are right. */
   readonly clockOffsetMsMax: number
   readonly misledClocks: readonly number[]
   /** Machines whose disks may have lost something that is not rebuilt yet. */
   readonly lossesAtOnce: number
-  /** Faults begin so long after each other, on average; none: a calm world. */
+  /** Faults begin so long after each other, on average; none: a calm simulation. */
   readonly faultEveryMs: number
   readonly faults: readonly FaultKind[]
   /** They begin with the first start of the first node: the cluster is not there yet. */
-  readonly isBornInStorm: boolean
+  readonly bootsUnderFaults: boolean
   /** The first of the ways to cut links that it tries; then one after the other. */
   readonly firstMask: number
   readonly concurrency: number
@@ -91,28 +92,28 @@ export interface WorldPlan {
 
 /** Ways in which the six directed links of three nodes can be cut. */
 export const maskCount = 64
-/** One world of so many goes through them, where the one before it ended. */
-const maskWorlds = 4
-const masksPerWorld = 5
-/** Of worlds with nodes to spare: most lose them to short absences. */
+/** One simulation of so many goes through them, where the one before it ended. */
+const maskRuns = 4
+const masksPerRun = 5
+/** Of simulations with nodes to spare: most lose them to short absences. */
 const replaceMs = [3_000, 3_000, 0] as const
-/** In one world of so many the processors are busy with something else now and then. */
-const starvedWorlds = 5
-/** One world of so many has workers: what the others found they go on to find. */
-const workerWorlds = 7
+/** In one simulation of so many the processors are busy with something else now and then. */
+const starvedRuns = 5
+/** One simulation of so many has workers: what the others found they go on to find. */
+const workerRuns = 7
 /** Others of the same seven have one of these each, in turn. */
 export const partyKinds = ['lines', 'takeovers', 'tenants'] as const
-/** One world of so many, another one, has queues with limits. */
-const limitWorlds = 21
+/** One simulation of so many, another one, has queues with limits. */
+const limitRuns = 21
 export type PartyKind = (typeof partyKinds)[number] | 'limits'
 
 function partyOf(seed: number): PartyKind | '' {
-  if (seed % limitWorlds === 2) return 'limits'
-  if (seed % workerWorlds !== 4) return ''
-  return partyKinds[Math.floor(seed / workerWorlds) % partyKinds.length] ?? ''
+  if (seed % limitRuns === 2) return 'limits'
+  if (seed % workerRuns !== 4) return ''
+  return partyKinds[Math.floor(seed / workerRuns) % partyKinds.length] ?? ''
 }
 
-export function drawPlan(seed: number): WorldPlan {
+export function drawPlan(seed: number): SimulationPlan {
   const prng = createPrng(seed)
   const nodes = prng.pick([1, 3, 3, 3, 3, 5])
   const replicationFactor = nodes === 5 ? prng.pick([3, 3, 5] as const) : nodes === 1 ? 1 : 3
@@ -120,7 +121,7 @@ export function drawPlan(seed: number): WorldPlan {
   const isDrawnCalm = prng.range(0, 8) === 0
   // What is fair shows where nothing else decides.
   const isCalm = isDrawnCalm || party === 'tenants' || (party !== '' && seed % 2 === 0)
-  const cutsLinks = nodes === 3 && !isCalm && seed % maskWorlds === 1
+  const cutsLinks = nodes === 3 && !isCalm && seed % maskRuns === 1
   const hasSpares = nodes > replicationFactor
   const spare = (replicationFactor - 1) / 2
   const ids = Array.from({ length: nodes }, (_, i) => i + 1)
@@ -144,21 +145,21 @@ export function drawPlan(seed: number): WorldPlan {
     },
     retainedBytes: prng.pick([0, 0, 2_048, 1 << 20]),
     disk: { writeMs: prng.pick([0.02, 0.1]), syncMs: prng.pick([0.1, 0.5, 2, 10]) },
-    weather: isCalm ? calmWeather(prng) : drawWeather(prng),
+    networkFaults: isCalm ? calmNetwork(prng) : drawNetworkFaults(prng),
     codecEvery: prng.pick([1, 8, 8, 32]),
     clockOffsetMsMax: prng.pick([0, 0, 2, 20]),
     misledClocks: shuffled(prng, ids).slice(0, spare),
     lossesAtOnce: spare,
     faultEveryMs: isCalm ? 0 : prng.pick([300, 1_000, 1_000, 3_000]),
     faults: isCalm ? [] : withOthers(drawFaults(prng, nodes), { seed, cutsLinks, hasSpares }),
-    isBornInStorm: !isCalm && prng.range(0, 4) === 0,
-    firstMask: (Math.floor(seed / maskWorlds) * masksPerWorld) % maskCount,
+    bootsUnderFaults: !isCalm && prng.range(0, 4) === 0,
+    firstMask: (Math.floor(seed / maskRuns) * masksPerRun) % maskCount,
     concurrency: prng.pick(slotsOf(party)),
     manners: drawManners(prng),
     clients: prng.pick([1, 2, 4, 8]),
     thinkMs: prng.pick([20, 100, 400]),
     schedules: prng.pick([0, 1, 3]),
-    workers: seed % workerWorlds === 3 ? 2 + (Math.floor(seed / workerWorlds) % 3) : 0,
+    workers: seed % workerRuns === 3 ? 2 + (Math.floor(seed / workerRuns) % 3) : 0,
     party,
     work: drawWork(createPrng(Math.imul(seed, 0x85ebca6b) + 1)),
     safetyMs: prng.pick([8_000, 15_000, 15_000, 30_000]),
@@ -171,13 +172,13 @@ function slotsOf(party: PartyKind | ''): readonly number[] {
   return party === 'limits' ? [64] : [1, 4, 64]
 }
 
-function calmWeather(prng: Prng): NetworkWeather {
+function calmNetwork(prng: Prng): NetworkFaults {
   const none = { numerator: 0, denominator: 100 }
   const delayMsMean = prng.pick([0.2, 1])
   return { loss: none, duplicate: none, delayMsMin: 0.1, delayMsMean, reorders: false }
 }
 
-function drawWeather(prng: Prng): NetworkWeather {
+function drawNetworkFaults(prng: Prng): NetworkFaults {
   return {
     loss: { numerator: prng.pick([0, 0, 1, 5, 30]), denominator: 100 },
     duplicate: { numerator: prng.pick([0, 0, 5, 50]), denominator: 100 },
@@ -187,7 +188,7 @@ function drawWeather(prng: Prng): NetworkWeather {
   }
 }
 
-/** Swarm testing: a world knows a few kinds of fault, so that none hides behind another. */
+/** Swarm testing: a simulation knows a few kinds of fault, so that none hides behind another. */
 function drawFaults(prng: Prng, nodes: number): FaultKind[] {
   const count = prng.pick([1, 2, 4, 8])
   const possible = faultKinds.filter((kind) => {
@@ -202,7 +203,7 @@ function withOthers(
 ): FaultKind[] {
   const { seed, cutsLinks, hasSpares } = of
   const others = withMoves(withMasks(faults, cutsLinks), hasSpares)
-  return seed % starvedWorlds === 2 ? [...others, 'starve'] : others
+  return seed % starvedRuns === 2 ? [...others, 'starve'] : others
 }
 
 function withMasks(faults: FaultKind[], cutsLinks: boolean): FaultKind[] {
@@ -246,8 +247,8 @@ export function shuffled<T>(prng: Prng, items: readonly T[]): T[] {
 }
 
 /** Five lines for people. */
-export function describePlan(plan: WorldPlan): string[] {
-  const { timing, weather, disk, log } = plan
+export function describePlan(plan: SimulationPlan): string[] {
+  const { timing, networkFaults, disk, log } = plan
   const percent = (ratio: { numerator: number; denominator: number }): string =>
     `${(100 * ratio.numerator) / ratio.denominator} %`
   const faults = plan.faults.length === 0 ? 'none' : plan.faults.join(', ')
@@ -257,11 +258,12 @@ export function describePlan(plan: WorldPlan): string[] {
       `session ${timing.sessionTtlMs} ms; nodes replaced after ${plan.replaceAfterMs} ms`,
     `machines  sync ${disk.syncMs} ms, log segments of ${log.segmentBytesMax} bytes, ` +
       `${plan.retainedBytes} kept; clocks off by ${plan.clockOffsetMsMax} ms at most`,
-    `network   loss ${percent(weather.loss)}, doubled ${percent(weather.duplicate)}, delay ` +
-      `${weather.delayMsMin} + ~${weather.delayMsMean} ms` +
-      `${weather.reorders ? ', out of order' : ''}`,
+    `network   loss ${percent(networkFaults.loss)}, ` +
+      `doubled ${percent(networkFaults.duplicate)}, delay ` +
+      `${networkFaults.delayMsMin} + ~${networkFaults.delayMsMean} ms` +
+      `${networkFaults.reorders ? ', out of order' : ''}`,
     `faults    ${faults}${plan.faultEveryMs > 0 ? `; one in ${plan.faultEveryMs} ms` : ''}`,
-    `          ${plan.isBornInStorm ? 'from the first start; ' : ''}` +
+    `          ${plan.bootsUnderFaults ? 'from the first start; ' : ''}` +
       `${plan.lossesAtOnce} disk(s) lose data at a time; ` +
       `with clocks that lie: ${plan.misledClocks.join(', ') || 'nobody'}`,
     `work      ${describeWork(plan.work)}`,

@@ -4,7 +4,7 @@
 import { type GroupId, type NodeId, nodeOf } from '#base/brand'
 import type { RaftStatus } from '#raft/core'
 import type { GroupLook } from './checkers/leaders.ts'
-import type { WorldPlan } from './plan.ts'
+import type { SimulationPlan } from './plan.ts'
 import { handlesOf } from './rebuilt.ts'
 import type { VirtualMachine } from './virtual-machine.ts'
 import type { VirtualNetwork } from './virtual-network.ts'
@@ -13,15 +13,15 @@ import type { VirtualNetwork } from './virtual-network.ts'
 const hopsPerElection = 12
 
 /** After so much time a group that can have a leader has one: some elections may be split. */
-export function leaderPatienceMs({ timing }: WorldPlan): number {
+export function leaderWaitMsMax({ timing }: SimulationPlan): number {
   return 8 * timing.electionTicks * timing.tickMs + 3_000
 }
 
 /** Where messages are lost or as slow as the timers, nobody promises a leader. */
-export function canElect({ timing, weather }: WorldPlan): boolean {
-  const hopMs = weather.delayMsMin + weather.delayMsMean
+export function canElect({ timing, networkFaults }: SimulationPlan): boolean {
+  const hopMs = networkFaults.delayMsMin + networkFaults.delayMsMean
   const isFast = hopMs * hopsPerElection <= timing.electionTicks * timing.tickMs
-  return isFast && weather.loss.numerator <= 1
+  return isFast && networkFaults.loss.numerator <= 1
 }
 
 export function lookAtGroup(

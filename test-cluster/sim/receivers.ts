@@ -1,4 +1,5 @@
-// The targets of a world's tasks: they see every arrival at its true time, and answer as drawn.
+// The targets of a simulation's tasks: they see every arrival at its true time, and answer as
+// drawn.
 // Owns: the arrivals.  Does not: judge them (checkers/deliveries.ts).
 
 import type { Prng } from '#base/prng'

@@ -86,18 +86,18 @@ export function specOf(rule: Rule): object {
   return { cron: [`${rule.seconds.join(',')} ${minutes} * * * *`] }
 }
 
-/** A whole second of the world, at or after `worldMs`. */
-export function firstSecond(worldMs: number): number {
-  return Math.ceil((epochMs + worldMs) / 1_000)
+/** A whole second of the simulation, at or after `trueMs`. */
+export function firstSecond(trueMs: number): number {
+  return Math.ceil((epochMs + trueMs) / 1_000)
 }
 
-export function worldMsOf(second: number): number {
+export function trueMsOf(second: number): number {
   return second * 1_000 - epochMs
 }
 
 /** `key@20260301T000005.000Z`: written here once more, and not taken from the engine. */
-export function nameOfRun(key: string, worldMs: number): string {
-  const text = new Date(epochMs + worldMs).toISOString()
+export function nameOfRun(key: string, trueMs: number): string {
+  const text = new Date(epochMs + trueMs).toISOString()
   return `${key}@${text.replaceAll('-', '').replaceAll(':', '')}`
 }
 

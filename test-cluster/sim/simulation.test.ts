@@ -6,18 +6,18 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { promisify } from 'node:util'
+import { maskName } from './fault-injector.ts'
 import { runLanes } from './lanes.ts'
 import { onceFailing } from './once-failing.ts'
 import { workCalls, workLooks } from './plan-work.ts'
 import { faultKinds, maskCount } from './plan.ts'
 import { type RunResult, runSeed, sumsOf } from './run.ts'
-import { maskName } from './storm.ts'
 import { lies, logRots } from './virtual-disk.ts'
 
 const seedsPerTest = 10
 const results: RunResult[] = []
 
-describe('worlds of a cluster under faults', () => {
+describe('simulations of a cluster under faults', () => {
   for (let from = 1; from <= 250; from += seedsPerTest) {
     test(`seeds ${from} to ${from + seedsPerTest - 1}`, async () => {
       for (let seed = from; seed < from + seedsPerTest; seed += 1) {
@@ -40,7 +40,7 @@ test('seeds that failed once', async () => {
 })
 
 test('every fault struck and every call was answered', () => {
-  // Worlds in which nothing happens prove nothing.
+  // Simulations in which nothing happens prove nothing.
   const sums = sumsOf(results)
   const faults = faultKinds.map((kind) => `fault ${kind}`)
   const ends = ['SUCCEEDED', 'FAILED_RETRYABLE', 'THROTTLED', 'TIMED_OUT', 'LEASE_EXPIRED']
@@ -62,17 +62,17 @@ test('every fault struck and every call was answered', () => {
     'membersLost',
     'leadersMissed',
     'takenFromOthers',
-    'bornInStorm',
+    'bootUnderFaults',
     'stumbles',
   ]
   const rare = names.filter((name) => (sums.get(name) ?? 0) < 3)
   assert.deepEqual(rare, [])
-  // Which of them strikes is drawn when a disk lies, which few worlds have.
+  // Which of them strikes is drawn when a disk lies, which few simulations have.
   const lied = lies.reduce((sum, lie) => sum + (sums.get(`fault ${lie}`) ?? 0), 0)
   assert.ok(lied >= 3, `disks lied ${lied} times`)
 })
 
-test('a seed is one world: the same trace, twice', async () => {
+test('a seed is one simulation: the same trace, twice', async () => {
   // Without this a seed would be no bug report.
   for (const seed of [2, 3, 5, 8, 13, 21, 34]) {
     const first = await runSeed(seed)
@@ -96,7 +96,7 @@ test('a swarm on two cores runs each seed once, as one core would', async () => 
   assert.equal(hashes.size, seeds.length)
 })
 
-test('a seed is one world in another process, too', async () => {
+test('a seed is one simulation in another process, too', async () => {
   // What differs between processes (addresses, hash seeds, the order of loading) is no part of it.
   const main = join(import.meta.dirname, 'main.ts')
   for (const seed of [3, 8, 34]) {

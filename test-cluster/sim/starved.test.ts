@@ -5,8 +5,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { drawPlan } from './plan.ts'
 import { live } from './run.ts'
+import { Simulation } from './simulation.ts'
 import type { VirtualMachine } from './virtual-machine.ts'
-import { World } from './world.ts'
 
 const everyMs = 500
 /** Election timers, 12 to 24 ticks that come this late, would take longer. */
@@ -18,10 +18,10 @@ const ledBy = ({ process }: VirtualMachine): number[] =>
     local.handle.isLeader ? [id] : [],
   )
 
-async function until(world: World, what: string, isSo: () => boolean): Promise<void> {
-  const untilMs = world.queue.nowMs + 60_000
-  await live(world, () => isSo() || world.queue.nowMs > untilMs)
-  assert.deepEqual(world.violations, [])
+async function until(sim: Simulation, what: string, isSo: () => boolean): Promise<void> {
+  const untilMs = sim.queue.nowMs + 60_000
+  await live(sim, () => isSo() || sim.queue.nowMs > untilMs)
+  assert.deepEqual(sim.violations, [])
   assert.ok(isSo(), what)
 }
 
@@ -30,22 +30,22 @@ test('what a dead node led is led again soon, though all others are starved', as
     const calm = { faults: [], misledClocks: [], clients: 0, clockOffsetMsMax: 0 }
     const size = { nodes: 3, shards: shards.length, replicationFactor: 3 } as const
     const timing = { tickMs: 50, electionTicks: 12, heartbeatTicks: 2, sessionTtlMs: 6_000 }
-    const world = new World({ ...drawPlan(seed), ...calm, ...size, timing })
-    const { machines, queue } = world
+    const sim = new Simulation({ ...drawPlan(seed), ...calm, ...size, timing })
+    const { machines, queue } = sim
     for (const machine of machines) queue.after(0, () => machine.start())
     const isLed = (): boolean =>
       shards.every((shard) => machines.some((machine) => ledBy(machine).includes(shard)))
     const isReady = (): boolean => machines.every(({ process }) => process?.node?.isReady === true)
-    await until(world, 'all are ready and lead', () => isReady() && isLed())
+    await until(sim, 'all are ready and lead', () => isReady() && isLed())
 
     for (const machine of machines) machine.starve(everyMs)
     const starvedMs = queue.nowMs
-    await until(world, 'some time', () => queue.nowMs > starvedMs + 10_000 && isLed())
+    await until(sim, 'some time', () => queue.nowMs > starvedMs + 10_000 && isLed())
     const dead = machines.find((machine) => ledBy(machine).length > 0)
     assert.ok(dead)
     dead.end('killed')
     const diedMs = queue.nowMs
-    await until(world, 'others lead', isLed)
+    await until(sim, 'others lead', isLed)
     const turns = (queue.nowMs - diedMs) / everyMs
     assert.ok(turns < turnsMax, `seed ${seed}: it took ${turns.toFixed(1)} turns`)
   }

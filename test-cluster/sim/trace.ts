@@ -1,4 +1,4 @@
-// What happened in a world: a hash of all of it, and the last lines in words.
+// What happened in a simulation: a hash of all of it, and the last lines in words.
 // Owns: both.  Two runs of a seed are the same run if and only if their hashes are equal.
 
 /** Lines kept for a report. */
@@ -22,7 +22,7 @@ export class Trace {
     this.b = Math.imul(this.b ^ (low >>> 7) ^ this.a, 0x5bd1e995)
   }
 
-  /** For what people want to read; `who` is a node, a client, or the world. */
+  /** For what people want to read; `who` is a node, a client, or the simulation. */
   say(who: string, what: string): void {
     this.mix(this.nowMs())
     this.mixText(who)

@@ -1,5 +1,5 @@
-// While a world runs, the real world is out of reach: who touches its time, chance or files is
-// named. Owns: the trap, and taking it away again.
+// While a simulation runs, the real simulation is out of reach: who touches its time, chance or
+// files is named. Owns: the trap, and taking it away again.
 // A run that touched any of them could not be run again.
 
 import crypto from 'node:crypto'

@@ -1,6 +1,6 @@
 // The disk of one simulated machine: log files and state rows behind one latency and one fate.
 // Owns: delays, failing and full disks, what a crash leaves, rot, writes that are acknowledged and
-// not done.  Does not: choose any of it (storm.ts); the files are
+// not done.  Does not: choose any of it (fault-injector.ts); the files are
 // storage/testing/simulated-files.ts, the log on them is the real one.
 
 import { basename } from 'node:path'
@@ -86,7 +86,7 @@ export class VirtualDisk {
     return this.isSuspect || this.rows.hasRot
   }
 
-  /** The state that is open has failed: from now on it refuses everything (S8). */
+  /** The state that is open has failed: from now on it refuses everything (STORAGE-8). */
   get hasFailed(): boolean {
     return this.store?.failure !== undefined
   }
@@ -111,10 +111,10 @@ export class VirtualDisk {
   }
 
   /**
-   * The files as the process sees them: each write and sync takes its time. `onRollCall` is called
-   * as one is written, and what it returns when that is durable.
+   * The files as the process sees them: each write and sync takes its time. `onEndMarkerWrite` is
+   * called as one is written, and what it returns when that is durable.
    */
-  filesFor(process: DiskProcess, onRollCall: () => () => void): FilePort {
+  filesFor(process: DiskProcess, onEndMarkerWrite: () => () => void): FilePort {
     const { files } = this.files
     this.files.fault = (request) => this.faultOf(request)
     return {
@@ -122,7 +122,7 @@ export class VirtualDisk {
       open: async (path, mode) => {
         const file = this.slowed(await files.open(path, mode), process)
         const name = basename(path)
-        if (name === endMarkerName) return watched(file, onRollCall)
+        if (name === endMarkerName) return watched(file, onEndMarkerWrite)
         return segmentsIn(new Map([[path, noBytes]])).length > 0 ? this.lying(file) : file
       },
     }
@@ -284,12 +284,12 @@ function isEmpty(bytes: Uint8Array): boolean {
   return bytes.length === 0
 }
 
-function watched(file: OpenFile, onRollCall: () => () => void): OpenFile {
+function watched(file: OpenFile, onEndMarkerWrite: () => () => void): OpenFile {
   let isDurable: () => void = () => {}
   return inTwoSteps({
     ...file,
     write: async (buffers, position) => {
-      isDurable = onRollCall()
+      isDurable = onEndMarkerWrite()
       await file.write(buffers, position)
     },
     datasync: async () => {

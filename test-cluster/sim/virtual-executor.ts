@@ -1,6 +1,7 @@
-// The executor of one process in a world: it sends to the virtual receivers, as the real one sends
-// by HTTP, and reports what came of it.
-// Owns: the limit, and one report per attempt (X1, X6).  Does not: decide how a receiver behaves.
+// The executor of one process in a simulation: it sends to the virtual receivers, as the real one
+// sends by HTTP, and reports what came of it.
+// Owns: the limit, and one report per attempt (DELIVERY-1, DELIVERY-6).  Does not: decide how a
+// receiver behaves.
 
 import type { Clock } from '#base/clock'
 import type { ReportedAttempt } from '#engine/catalog/secrets/report-tokens'
@@ -8,8 +9,8 @@ import type { Attempt, AttemptReport, Executor, RunningAttempt } from '#engine/d
 import { mayBeSent } from '#engine/delivery/lease-deadline'
 import { type Arrival, keyOf, type Manner, type Receivers, reportOf } from './receivers.ts'
 
-/** What the executor needs of its world. */
-export interface ExecutorWorld {
+/** What the executor needs of its simulation. */
+export interface ExecutorContext {
   readonly receivers: Receivers
   readonly trueMs: () => number
   /** True time, and not of the process: what was sent arrives though its sender died. */
@@ -34,7 +35,7 @@ const slowConnectMsMax = 900
 const cutMsMax = 20
 
 export class VirtualExecutor implements Executor {
-  private readonly world: ExecutorWorld
+  private readonly sim: ExecutorContext
   private readonly clock: Clock
   private readonly node: number
   private readonly concurrency: number
@@ -45,7 +46,7 @@ export class VirtualExecutor implements Executor {
   private drained: () => void = () => {}
 
   constructor(options: {
-    readonly world: ExecutorWorld
+    readonly sim: ExecutorContext
     readonly clock: Clock
     readonly node: number
     readonly concurrency: number
@@ -54,7 +55,7 @@ export class VirtualExecutor implements Executor {
     readonly reportTokenOf: (attempt: ReportedAttempt) => string
   }) {
     this.reportTokenOf = options.reportTokenOf
-    this.world = options.world
+    this.sim = options.sim
     this.clock = options.clock
     this.node = options.node
     this.concurrency = options.concurrency
@@ -97,7 +98,7 @@ export class VirtualExecutor implements Executor {
       this.notSent(running, 'its lease could not be trusted any more')
       return
     }
-    const { receivers } = this.world
+    const { receivers } = this.sim
     const manner = receivers.mannerOf(bodyOf(attempt))
     const wayMs = receivers.wayMs()
     if (manner === 'unreachable') {
@@ -105,15 +106,15 @@ export class VirtualExecutor implements Executor {
       return
     }
     running.wasSent = true
-    this.world.onSend(attempt)
-    const sentMs = this.world.trueMs()
-    this.world.later(wayMs, () => this.arrive(attempt, manner, sentMs))
+    this.sim.onSend(attempt)
+    const sentMs = this.sim.trueMs()
+    this.sim.later(wayMs, () => this.arrive(attempt, manner, sentMs))
     if (manner === 'hangs') return
     this.clock.after(2 * wayMs + receivers.answerMs(), () => this.finish(running, manner))
   }
 
   private arrive(attempt: Attempt, manner: Manner, sentMs: number): void {
-    this.world.onArrival({
+    this.sim.onArrival({
       key: keyOf(attempt),
       scheduleId: attempt.scheduleId,
       scheduledMs: attempt.scheduledMs,
@@ -122,7 +123,7 @@ export class VirtualExecutor implements Executor {
       node: this.node,
       body: bodyOf(attempt),
       sentMs,
-      arrivedMs: this.world.trueMs(),
+      arrivedMs: this.sim.trueMs(),
       manner,
       reportToken:
         manner === 'takesOver'

@@ -1,5 +1,6 @@
-// One machine of a world: its disk and clocks, and the process on it, which is the real node.
-// Owns: the life of the process: start, stop, death, pause.  Does not: decide when (storm.ts).
+// One machine of a simulation: its disk and clocks, and the process on it, which is the real node.
+// Owns: the life of the process: start, stop, death, pause.  Does not: decide when
+// (fault-injector.ts).
 
 import { AssertionFailure } from '#base/assert'
 import type { NodeId } from '#base/brand'
@@ -19,26 +20,26 @@ import { WalDamageError } from '../../storage/wal-errors.ts'
 import { openWal } from '../../storage/wal.ts'
 import type { EventQueue } from './event-queue.ts'
 import { type MachineClock, processClock } from './machine-clock.ts'
-import type { WorldPlan } from './plan.ts'
+import type { SimulationPlan } from './plan.ts'
 import type { Trace } from './trace.ts'
 import type { VirtualDisk } from './virtual-disk.ts'
-import { type ExecutorWorld, VirtualExecutor } from './virtual-executor.ts'
-import { type PeerWorld, VirtualPeers } from './virtual-peers.ts'
+import { type ExecutorContext, VirtualExecutor } from './virtual-executor.ts'
+import { type PeerContext, VirtualPeers } from './virtual-peers.ts'
 
-/** What its machine needs of the world. */
-export interface MachineWorld {
-  readonly plan: WorldPlan
+/** What its machine needs of the simulation. */
+export interface MachineContext {
+  readonly plan: SimulationPlan
   readonly queue: EventQueue
   readonly trace: Trace
-  readonly peers: PeerWorld
-  readonly executor: ExecutorWorld
+  readonly peers: PeerContext
+  readonly executor: ExecutorContext
   readonly configOf: (node: NodeId) => NodeConfig
   /** Code of the process ran: checkers look at it when the turn is over. */
   readonly touched: (machine: VirtualMachine) => void
   /** The log of a process, so that it can be watched. */
   readonly watchLog: (machine: VirtualMachine, log: LogStore) => LogStore
-  /** A roll call of its log begins; call what comes back when it is durable. */
-  readonly rollCallBegins: (machine: VirtualMachine) => () => void
+  /** A durable-end marker of its log begins; call what comes back when it is durable. */
+  readonly endMarkerWriteBegins: (machine: VirtualMachine) => () => void
   /** Looks at a log that may not be what was written, before the node does. */
   readonly examine: (machine: VirtualMachine) => Promise<void>
   readonly onNodeEvent: (machine: VirtualMachine, event: NodeEvent) => void
@@ -72,14 +73,14 @@ export class VirtualMachine {
   stumbleCount = 0
   /** It was a member of the cluster once: its peers know its data. */
   hasTakenPart = false
-  private readonly world: MachineWorld
+  private readonly sim: MachineContext
   /** What it could not do yet: its timers, and what came in. */
   private lateTimers: (() => void)[] = []
   private deferred: (() => void)[] = []
   private isExamined = false
 
   constructor(
-    world: MachineWorld,
+    sim: MachineContext,
     parts: {
       readonly id: NodeId
       readonly disk: VirtualDisk
@@ -87,7 +88,7 @@ export class VirtualMachine {
       readonly prng: Prng
     },
   ) {
-    this.world = world
+    this.sim = sim
     this.id = parts.id
     this.disk = parts.disk
     this.clock = parts.clock
@@ -102,20 +103,20 @@ export class VirtualMachine {
     if (this.process !== undefined || this.isExamined) return
     if (this.disk.isSuspect) {
       this.isExamined = true
-      this.world.examine(this).then(
+      this.sim.examine(this).then(
         () => {
           this.isExamined = false
           this.disk.isSuspect = false
           this.start()
         },
-        (error: unknown) => this.world.violated(`the look at a log failed: ${textOf(error)}`),
+        (error: unknown) => this.sim.violated(`the look at a log failed: ${textOf(error)}`),
       )
       return
     }
     this.startCount += 1
     this.isOff = false
-    this.world.trace.say(this.name, 'starts')
-    this.process = new VirtualProcess(this.world, this)
+    this.sim.trace.say(this.name, 'starts')
+    this.process = new VirtualProcess(this.sim, this)
     this.process.open()
     if (this.stumbles > 0) this.stumble(this.process)
   }
@@ -123,7 +124,7 @@ export class VirtualMachine {
   private stumble(process: VirtualProcess): void {
     this.stumbles -= 1
     const delayMs = this.prng.range(0, stumbleMsMax * 1_000) / 1_000
-    this.world.queue.after(delayMs, () => {
+    this.sim.queue.after(delayMs, () => {
       if (process !== this.process) return
       this.stumbleCount += 1
       this.end(this.prng.range(0, 2) === 0 ? 'killed' : 'lost power')
@@ -132,7 +133,7 @@ export class VirtualMachine {
   }
 
   startLater(delayMs: number): void {
-    this.world.queue.after(Math.max(operatorMsMin, delayMs), () => this.start())
+    this.sim.queue.after(Math.max(operatorMsMin, delayMs), () => this.start())
   }
 
   /** The process is gone from one moment to the next. */
@@ -142,7 +143,7 @@ export class VirtualMachine {
     this.lateTimers = []
     this.deferred = []
     if (process === undefined && how === 'killed') return
-    this.world.trace.say(this.name, how)
+    this.sim.trace.say(this.name, how)
     this.process = undefined
     this.isOff ||= how === 'lost power'
     process?.die()
@@ -165,7 +166,7 @@ export class VirtualMachine {
     const { lateTimers, deferred } = this
     this.lateTimers = []
     this.deferred = []
-    for (const act of [...lateTimers, ...deferred]) this.world.queue.after(0, act)
+    for (const act of [...lateTimers, ...deferred]) this.sim.queue.after(0, act)
   }
 
   /** From now on its process stands still most of the time, for about so long at once. */
@@ -176,7 +177,7 @@ export class VirtualMachine {
   }
 
   private standStill(): void {
-    const { queue } = this.world
+    const { queue } = this.sim
     this.hasProcessor = this.starvedMs === 0
     if (this.hasProcessor) return
     queue.after((this.starvedMs * this.prng.range(50, 150)) / 100, () => {
@@ -194,11 +195,11 @@ export class VirtualMachine {
       late.push(() => this.enter(process, act, isTimer))
       return
     }
-    this.world.touched(this)
+    this.sim.touched(this)
     try {
       act()
     } catch (error) {
-      this.world.violated(`${this.name}: an error that nobody caught: ${textOf(error)}`)
+      this.sim.violated(`${this.name}: an error that nobody caught: ${textOf(error)}`)
     }
   }
 }
@@ -211,14 +212,14 @@ export class VirtualProcess {
   /** Since when its state refuses everything. */
   failedSinceMs: number | undefined
   handlers: Readonly<Record<string, Handler>> | undefined
-  private readonly world: MachineWorld
+  private readonly sim: MachineContext
   private readonly machine: VirtualMachine
   private peers: VirtualPeers | undefined
   private readonly troublesBefore: number
   private isStopping = false
 
-  constructor(world: MachineWorld, machine: VirtualMachine) {
-    this.world = world
+  constructor(sim: MachineContext, machine: VirtualMachine) {
+    this.sim = sim
     this.machine = machine
     this.self = machine.id
     this.troublesBefore = machine.disk.troubles
@@ -226,7 +227,7 @@ export class VirtualProcess {
 
   schedule(delayMs: number, act: () => void): Timer {
     let isCancelled = false
-    const timer = this.world.queue.after(delayMs, () => {
+    const timer = this.sim.queue.after(delayMs, () => {
       const fire = (): void => {
         if (!isCancelled) act()
       }
@@ -253,10 +254,10 @@ export class VirtualProcess {
   }
 
   open(): void {
-    const { world, self } = this
+    const { sim, self } = this
     this.enter(() => {
       openNode({
-        config: world.configOf(self),
+        config: sim.configOf(self),
         doors: this.doors(),
         onEvent: (event) => this.told(event),
       }).then(
@@ -274,7 +275,7 @@ export class VirtualProcess {
   async stop(): Promise<void> {
     if (this.node === undefined || this.isStopping) return
     this.isStopping = true
-    this.world.trace.say(this.machine.name, 'stops in good order')
+    this.sim.trace.say(this.machine.name, 'stops in good order')
     try {
       await this.node.stop()
     } finally {
@@ -284,7 +285,7 @@ export class VirtualProcess {
   }
 
   private doors(): NodeEnvironment {
-    const { machine, world } = this
+    const { machine, sim } = this
     const { prng, disk } = machine
     const clock = processClock(
       machine.clock,
@@ -299,23 +300,23 @@ export class VirtualProcess {
       openState: async () => disk.openState(this),
       openLog: async (directory) => {
         const log = await openWal({
-          ...world.plan.log,
+          ...sim.plan.log,
           clock,
           directory: directory.wal,
-          files: disk.filesFor(this, () => world.rollCallBegins(machine)),
+          files: disk.filesFor(this, () => sim.endMarkerWriteBegins(machine)),
           newMark: () => random(1, 2 ** 32),
         })
-        return world.watchLog(machine, log)
+        return sim.watchLog(machine, log)
       },
       measure: async () => ({ diskFreeBytes: 2 ** 40, diskUsedBytes: 1 }),
       connectPeers: (options) => {
-        this.peers = new VirtualPeers(world.peers, this, options)
+        this.peers = new VirtualPeers(sim.peers, this, options)
         return this.peers
       },
       readKeyFile: (path) => Buffer.from(path.padEnd(32).slice(0, 32)).toString('base64'),
       createExecutor: (config, executorClock, secrets) =>
         new VirtualExecutor({
-          world: world.executor,
+          sim: sim.executor,
           clock: executorClock,
           node: this.self,
           concurrency: config.webhook.concurrency,
@@ -335,7 +336,7 @@ export class VirtualProcess {
   }
 
   private told(event: NodeEvent): void {
-    this.world.onNodeEvent(this.machine, event)
+    this.sim.onNodeEvent(this.machine, event)
     if (event.type === 'restart' || event.type === 'removed') {
       void this.stop().then(() => event.type === 'removed' || this.machine.startLater(0))
       return
@@ -343,24 +344,24 @@ export class VirtualProcess {
     if (event.type !== 'fatal') return
     this.hasFailed = true
     if (!this.isExcused(event.error)) {
-      this.world.violated(`${this.machine.name} ended itself: ${textOf(event.error)}`)
+      this.sim.violated(`${this.machine.name} ended itself: ${textOf(event.error)}`)
     }
-    this.world.trace.say(this.machine.name, `ends itself: ${firstLine(event.error)}`)
+    this.sim.trace.say(this.machine.name, `ends itself: ${firstLine(event.error)}`)
     this.leave()
   }
 
   private refused(error: unknown): void {
-    this.world.trace.say(this.machine.name, `does not start: ${firstLine(error)}`)
+    this.sim.trace.say(this.machine.name, `does not start: ${firstLine(error)}`)
     const { machine } = this
     if (!this.isExcused(error)) {
-      this.world.violated(`${machine.name} refuses to start: ${textOf(error)}`)
+      this.sim.violated(`${machine.name} refuses to start: ${textOf(error)}`)
     }
     this.leave()
   }
 
   /** In a turn of its own: the code that failed is still on the stack. */
   private leave(): void {
-    this.world.queue.after(0, () => {
+    this.sim.queue.after(0, () => {
       if (this.machine.process !== this) return
       this.machine.end('killed')
       this.machine.startLater(1_000)

@@ -1,12 +1,12 @@
-// The network between the machines of a world: what is sent arrives late, twice, out of order or
-// never, as drawn; links are cut one way or both.
+// The network between the machines of a simulation: what is sent arrives late, twice, out of order
+// or never, as drawn; links are cut one way or both.
 // Owns: links and their faults, and who listens.  Does not: know what it carries
-// (virtual-peers.ts), or when a fault begins (storm.ts).
+// (virtual-peers.ts), or when a fault begins (fault-injector.ts).
 
 import type { Prng, Ratio } from '#base/prng'
 import type { EventQueue } from './event-queue.ts'
 
-export interface NetworkWeather {
+export interface NetworkFaults {
   readonly loss: Ratio
   readonly duplicate: Ratio
   readonly delayMsMin: number
@@ -16,7 +16,7 @@ export interface NetworkWeather {
   readonly reorders: boolean
 }
 
-export const fairWeather: NetworkWeather = {
+export const noNetworkFaults: NetworkFaults = {
   loss: { numerator: 0, denominator: 100 },
   duplicate: { numerator: 0, denominator: 100 },
   delayMsMin: 0.2,
@@ -37,7 +37,7 @@ interface Link {
 const nothing = (): void => {}
 
 export class VirtualNetwork {
-  weather: NetworkWeather = fairWeather
+  networkFaults: NetworkFaults = noNetworkFaults
   /** Streams break off in the middle, many of them. */
   breaksStreams = false
   sentCount = 0
@@ -58,12 +58,12 @@ export class VirtualNetwork {
   send(from: number, to: number, arrive: () => void): boolean {
     this.sentCount += 1
     const link = this.link(from, to)
-    if (link.isCut || this.prng.chance(this.weather.loss)) {
+    if (link.isCut || this.prng.chance(this.networkFaults.loss)) {
       this.lostCount += 1
       return false
     }
     this.carry(link, arrive)
-    if (this.prng.chance(this.weather.duplicate)) this.carry(link, arrive)
+    if (this.prng.chance(this.networkFaults.duplicate)) this.carry(link, arrive)
     return true
   }
 
@@ -74,7 +74,7 @@ export class VirtualNetwork {
   sendOnce(from: number, to: number, arrive: () => void, lost: () => void = nothing): void {
     this.sentCount += 1
     const link = this.link(from, to)
-    if (link.isCut || this.prng.chance(this.weather.loss)) {
+    if (link.isCut || this.prng.chance(this.networkFaults.loss)) {
       this.lostCount += 1
       lost()
       return
@@ -88,14 +88,14 @@ export class VirtualNetwork {
   }
 
   delayMs(): number {
-    const { delayMsMin, delayMsMean } = this.weather
+    const { delayMsMin, delayMsMean } = this.networkFaults
     const unit = (this.prng.next() + 1) / 4_294_967_297
     return delayMsMin - Math.log(unit) * delayMsMean
   }
 
   private carry(link: Link, arrive: () => void): void {
     let atMs = Math.max(this.queue.nowMs + this.delayMs(), link.cloggedUntilMs)
-    if (!this.weather.reorders) atMs = Math.max(atMs, link.lastArrivalMs)
+    if (!this.networkFaults.reorders) atMs = Math.max(atMs, link.lastArrivalMs)
     link.lastArrivalMs = Math.max(atMs, link.lastArrivalMs)
     // What was cut meanwhile does not arrive.
     this.queue.at(atMs, () => {
@@ -115,7 +115,7 @@ export class VirtualNetwork {
     return this.link(from, to).isCut
   }
 
-  /** What is sent now arrives, as far as the weather lets it. */
+  /** What is sent now arrives, as far as the network faults lets it. */
   isOpen(from: number, to: number): boolean {
     const { isCut, cloggedUntilMs } = this.link(from, to)
     return !isCut && cloggedUntilMs <= this.queue.nowMs

@@ -1,5 +1,5 @@
-// The peer door of one process in a world: frames, calls, pings and snapshots over the virtual
-// network, through the real codecs for a share of them.
+// The peer network of one process in a simulation: frames, calls, pings and snapshots over the
+// virtual network, through the real codecs for a share of them.
 // Owns: what a lost or late message means to the sender.  Does not: lose anything itself.
 
 import { type GroupId, type NodeId, nodeOf } from '#base/brand'
@@ -58,7 +58,7 @@ const reconnectMs = 100
 /** The answer to a snapshot is waited for so long. */
 const keepaliveMs = 5_000
 
-/** What the door needs of its process. */
+/** What the network needs of its process. */
 export interface PeerProcess {
   readonly self: NodeId
   /** Runs in the process after so much true time, unless it is dead by then. */
@@ -67,7 +67,7 @@ export interface PeerProcess {
   enter(act: () => void): void
 }
 
-export interface PeerWorld {
+export interface PeerContext {
   readonly network: VirtualNetwork
   readonly prng: Prng
   /** Who answers on a node's peer port now. */
@@ -83,7 +83,7 @@ export interface PeerWorld {
 }
 
 export class VirtualPeers implements PeerNetwork {
-  private readonly world: PeerWorld
+  private readonly sim: PeerContext
   private readonly process: PeerProcess
   private readonly o: PeerTransportOptions
   private handler: TransportHandler | undefined
@@ -95,8 +95,8 @@ export class VirtualPeers implements PeerNetwork {
   /** Snapshots that leave: they break off when the process dies. */
   private readonly streams = new Set<() => void>()
 
-  constructor(world: PeerWorld, process: PeerProcess, options: PeerTransportOptions) {
-    this.world = world
+  constructor(sim: PeerContext, process: PeerProcess, options: PeerTransportOptions) {
+    this.sim = sim
     this.process = process
     this.o = options
     this.peers = options.peers
@@ -107,7 +107,7 @@ export class VirtualPeers implements PeerNetwork {
   }
 
   async listen(): Promise<void> {
-    this.world.listening.set(this.o.self, this)
+    this.sim.listening.set(this.o.self, this)
   }
 
   start(handler: TransportHandler): void {
@@ -117,12 +117,12 @@ export class VirtualPeers implements PeerNetwork {
 
   async close(): Promise<void> {
     this.isClosed = true
-    if (this.world.listening.get(this.o.self) === this) this.world.listening.delete(this.o.self)
+    if (this.sim.listening.get(this.o.self) === this) this.sim.listening.delete(this.o.self)
   }
 
   /** The process died: its connections break, and its machine tells the others, if it is on. */
   die(): void {
-    const { listening, isOn } = this.world
+    const { listening, isOn } = this.sim
     const { self } = this.o
     this.breakStreams()
     if (listening.get(self) !== this) return
@@ -135,7 +135,7 @@ export class VirtualPeers implements PeerNetwork {
     if (this.refusing.has(node)) return
     this.refusing.add(node)
     const tryAgain = (): void => {
-      const { network, isOn } = this.world
+      const { network, isOn } = this.sim
       const { self } = this.o
       if (this.isClosed || this.target(node) !== undefined) {
         this.refusing.delete(node)
@@ -156,19 +156,19 @@ export class VirtualPeers implements PeerNetwork {
   }
 
   private target(to: NodeId): VirtualPeers | undefined {
-    return this.world.listening.get(to)
+    return this.sim.listening.get(to)
   }
 
   // ---------------------------------------------------------------------------------------- frames
 
   send(to: NodeId, group: GroupId, message: PeerMessage): void {
-    this.world.onRaft(this.o.self, group, message)
+    this.sim.onRaft(this.o.self, group, message)
     this.frameTo(nodeOf(to)).messages.push({ group, message })
   }
 
   sendBeat(to: NodeId, beat: NodeBeat): void {
     for (const { group, message } of beat.messages) {
-      this.world.onRaft(this.o.self, group, message)
+      this.sim.onRaft(this.o.self, group, message)
     }
     this.frameTo(to).beats.push(beat)
   }
@@ -189,7 +189,7 @@ export class VirtualPeers implements PeerNetwork {
   }
 
   private sendFrame(to: NodeId, frame: Frame): void {
-    const { network, prng, codecEvery } = this.world
+    const { network, prng, codecEvery } = this.sim
     const arriving = prng.range(0, codecEvery) === 0 ? throughCodec(this.o.self, to, frame) : frame
     const isDown = this.target(to) === undefined
     const left = network.send(this.o.self, to, () => {
@@ -201,7 +201,7 @@ export class VirtualPeers implements PeerNetwork {
       })
     })
     if (left && !isDown) return
-    if (left && this.world.isOn(to)) {
+    if (left && this.sim.isOn(to)) {
       this.refusedBy(to)
       return
     }
@@ -234,7 +234,7 @@ export class VirtualPeers implements PeerNetwork {
     timeoutMs: number,
     answer: (peer: VirtualPeers) => Promise<T>,
   ): Promise<T> {
-    const { network } = this.world
+    const { network } = this.sim
     const { self } = this.o
     return new Promise((resolve, reject) => {
       this.process.schedule(timeoutMs, () => reject(new Error('DEADLINE_EXCEEDED')))
@@ -342,7 +342,7 @@ export class VirtualPeers implements PeerNetwork {
     stream: SnapshotStream,
   ): Promise<SnapshotAnswer | undefined> {
     const to = nodeOf(route.to)
-    const { network, snapshots, prng } = this.world
+    const { network, snapshots, prng } = this.sim
     const { self } = this.o
     const { promise, resolve } = Promise.withResolvers<SnapshotAnswer | undefined>()
     const pipe = createSnapshotPipe()
@@ -399,10 +399,10 @@ export class VirtualPeers implements PeerNetwork {
       readonly resolve: (answer: SnapshotAnswer | undefined) => void
     },
   ): void {
-    const { network } = this.world
+    const { network } = this.sim
     const { self } = this.o
     const answer = (came: SnapshotAnswer | undefined): void => {
-      if (came?.staged === true) this.world.snapshots.staged += 1
+      if (came?.staged === true) this.sim.snapshots.staged += 1
       network.sendOnce(peer.o.self, self, () => this.process.enter(() => sent.resolve(came)))
     }
     const source: SnapshotStream = {

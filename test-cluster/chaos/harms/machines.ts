@@ -43,7 +43,9 @@ export async function clock(
   }
 }
 
-/** How long it took them until they led nothing (C4); where all disks are slow everybody stays. */
+/**
+ * How long it took them until they led nothing (CLOCK-4); where all disks are slow everybody stays.
+ */
 async function handOver(rig: Rig, nodes: readonly number[]): Promise<string> {
   const { recorder } = rig
   const ledNow = (): number => nodes.flatMap((id) => rig.shardsLedBy(id)).length

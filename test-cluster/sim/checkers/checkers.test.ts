@@ -1,4 +1,4 @@
-// If this breaks, the simulation is green because nobody looks. Each history here is bad in one
+// If this breaks, the simulation passes because nobody looks. Each history here is bad in one
 // way, made by hand; the checker that owns the rule has to say so, and has to be silent on the
 // good one.
 

@@ -10,7 +10,7 @@ import type { OccurrenceChecker } from './occurrences.ts'
 import type { Violated } from './raft-log.ts'
 import type { StartChecker } from './starts.ts'
 
-export interface DeliveryWorld {
+export interface DeliveryContext {
   readonly history: History
   readonly starts: Pick<StartChecker, 'arrived'>
   readonly occurrences: Pick<OccurrenceChecker, 'arrived'>
@@ -21,11 +21,11 @@ export interface DeliveryWorld {
 
 export class DeliveryChecker {
   readonly byTask = new Map<string, Arrival[]>()
-  private readonly world: DeliveryWorld
+  private readonly sim: DeliveryContext
   private readonly violated: Violated
 
-  constructor(world: DeliveryWorld, violated: Violated) {
-    this.world = world
+  constructor(sim: DeliveryContext, violated: Violated) {
+    this.sim = sim
     this.violated = violated
   }
 
@@ -35,21 +35,21 @@ export class DeliveryChecker {
     this.byTask.set(key, [...before, arrival])
     this.checkOrder(before, arrival)
     if (CallbackChecker.isOne(key)) {
-      this.world.callbacks.arrived(arrival)
+      this.sim.callbacks.arrived(arrival)
       return
     }
     if (arrival.scheduleId !== '') {
       this.checkOccurrence(arrival)
       return
     }
-    const story = this.world.history.storyOf(key, arrival.body)
+    const story = this.sim.history.storyOf(key, arrival.body)
     if (story === undefined || story.writes[0]?.outcome === 'refused') {
       this.violated(`${key} arrived, and nobody made it`)
       return
     }
     this.checkDefinition(story, arrival)
     this.checkEnd(story, arrival)
-    this.world.starts.arrived(story, arrival)
+    this.sim.starts.arrived(story, arrival)
     // Who starts a dead letter anew asks for another try.
     const tries =
       1 +
@@ -71,7 +71,7 @@ export class DeliveryChecker {
       this.violated(`${key}: attempt ${attempt} carried ${body}, and it is ${bodies} by now`)
       return
     }
-    if (allowed.length === 1 && attempt > 0) this.world.history.saw('one definition')
+    if (allowed.length === 1 && attempt > 0) this.sim.history.saw('one definition')
     const saysMs = arrival.scheduledMs - epochMs
     // Who starts it now says nothing of what it is: where a change is in doubt, of any of them.
     const fits = allowed.filter(
@@ -86,7 +86,7 @@ export class DeliveryChecker {
 
   private checkTime(arrival: Arrival, dueMs: number): void {
     const earlyMs = dueMs - arrival.sentMs
-    const allowedMs = this.world.aheadMsMax()
+    const allowedMs = this.sim.aheadMsMax()
     if (earlyMs <= allowedMs) return
     this.violated(
       `${arrival.key} was sent ${earlyMs.toFixed(3)} ms early ` +
@@ -111,12 +111,12 @@ export class DeliveryChecker {
   private checkOccurrence(arrival: Arrival): void {
     const { key, scheduledMs } = arrival
     const scheduleKey = key.slice(0, key.lastIndexOf('@'))
-    const story = this.world.history.schedules.get(scheduleKey)
+    const story = this.sim.history.schedules.get(scheduleKey)
     if (story === undefined) {
       this.violated(`${key} arrived, and nobody made its schedule`)
       return
     }
-    this.world.occurrences.arrived(story, arrival)
+    this.sim.occurrences.arrived(story, arrival)
     this.checkTime(arrival, scheduledMs - epochMs)
   }
 

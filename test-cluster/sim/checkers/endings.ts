@@ -10,7 +10,7 @@ import type { Arrival } from '../receivers.ts'
 import type { Violated } from './raft-log.ts'
 import { judgeRegister } from './task-register.ts'
 
-export interface EndingWorld {
+export interface EndingContext {
   readonly history: History
   readonly arrivalsOf: (key: string) => readonly Arrival[]
   /** The record on the most advanced live replica of the task's shard. */
@@ -32,22 +32,22 @@ export const endStates: readonly string[] = [
   'SKIPPED',
 ]
 
-export function checkEndings(world: EndingWorld, violated: Violated): void {
-  for (const story of world.history.acknowledged()) checkTask(world, story, violated)
-  for (const story of world.history.tasks.values()) {
-    checkRegister(world, story, violated)
-    const record = world.recordOf(story.key)
+export function checkEndings(sim: EndingContext, violated: Violated): void {
+  for (const story of sim.history.acknowledged()) checkTask(sim, story, violated)
+  for (const story of sim.history.tasks.values()) {
+    checkRegister(sim, story, violated)
+    const record = sim.recordOf(story.key)
     if (record === undefined) continue
     if (story.writes[0]?.outcome === 'refused') {
       violated(`${story.key} is on record, and its creation was refused`)
     }
-    checkRecord(world, record, violated)
+    checkRecord(sim, record, violated)
   }
 }
 
-function checkTask(world: EndingWorld, story: TaskStory, violated: Violated): void {
+function checkTask(sim: EndingContext, story: TaskStory, violated: Violated): void {
   const { key, writes } = story
-  const record = world.recordOf(key)
+  const record = sim.recordOf(key)
   if (record === undefined) {
     if (!wasAsked(story, ['delete'])) violated(`${key} was acknowledged, and is lost`)
     return
@@ -62,7 +62,7 @@ function checkTask(world: EndingWorld, story: TaskStory, violated: Violated): vo
   if (record.state === 'CANCELLED' && !mayEnd) {
     violated(`${key} is cancelled, and nobody asked for it`)
   }
-  checkNamed(world, story, record, violated)
+  checkNamed(sim, story, record, violated)
   const asked = writes.filter(({ type, outcome }) => type === 'redrive' && outcome !== 'refused')
   const redrives = record.extra?.redriveCount ?? 0
   const least = asked.filter(({ outcome, isBulk }) => outcome === 'done' && isBulk !== true).length
@@ -73,7 +73,7 @@ function checkTask(world: EndingWorld, story: TaskStory, violated: Violated): vo
 
 /** An acknowledged cancellation named the attempt that it cut off, and no other. */
 function checkNamed(
-  { history }: EndingWorld,
+  { history }: EndingContext,
   { key, writes }: TaskStory,
   { state, attempts }: TaskRecord,
   violated: Violated,
@@ -90,7 +90,7 @@ function checkNamed(
 }
 
 /** Its calls and readings fit into one order. */
-function checkRegister({ history }: EndingWorld, story: TaskStory, violated: Violated): void {
+function checkRegister({ history }: EndingContext, story: TaskStory, violated: Violated): void {
   if (story.readings.length === 0) return
   const { verdict } = judgeRegister(story)
   history.saw(`register ${verdict}`)
@@ -109,9 +109,9 @@ function checkRegister({ history }: EndingWorld, story: TaskStory, violated: Vio
 }
 
 /** One task's record against its arrivals. */
-export function checkRecord(world: EndingWorld, record: TaskRecord, violated: Violated): void {
+export function checkRecord(sim: EndingContext, record: TaskRecord, violated: Violated): void {
   const { key, state, attempts } = record
-  const arrivals = world.arrivalsOf(key)
+  const arrivals = sim.arrivalsOf(key)
   const succeeded = attempts.filter(({ outcome }) => outcome === 'SUCCEEDED')
   if (state === 'COMPLETED') {
     const [success] = succeeded
@@ -129,7 +129,7 @@ export function checkRecord(world: EndingWorld, record: TaskRecord, violated: Vi
     // What was cut off before anybody said when it had begun has no time.
     if (attempt !== undefined && attempt.startedAtMs > 0) {
       const offMs = attempt.startedAtMs - epochMs - arrival.arrivedMs
-      if (offMs > world.slackMs || offMs < -wayMsMax - world.slackMs) {
+      if (offMs > sim.slackMs || offMs < -wayMsMax - sim.slackMs) {
         const by = `${Math.abs(offMs).toFixed(0)} ms ${offMs > 0 ? 'after' : 'before'}`
         violated(`${key}: attempt ${arrival.attempt} began ${by} its arrival, says its record`)
       }
@@ -141,6 +141,6 @@ export function checkRecord(world: EndingWorld, record: TaskRecord, violated: Vi
     if (isLater && attempt?.outcome === 'SUCCEEDED') {
       violated(`${key}: attempt ${arrival.attempt} is a success on record and was repeated`)
     }
-    if (isLater && world.isCalm) violated(`${key} was repeated, and nothing was wrong`)
+    if (isLater && sim.isCalm) violated(`${key} was repeated, and nothing was wrong`)
   }
 }

@@ -21,11 +21,11 @@ export class LeaderChecker {
   /** Times that a group was without a leader, and had one again in time. */
   gapCount = 0
   private readonly groups = new Map<number, Watched>()
-  private readonly patienceMs: number
+  private readonly waitMsMax: number
   private readonly violated: Violated
 
-  constructor(patienceMs: number, violated: Violated) {
-    this.patienceMs = patienceMs
+  constructor(waitMsMax: number, violated: Violated) {
+    this.waitMsMax = waitMsMax
     this.violated = violated
   }
 
@@ -34,13 +34,13 @@ export class LeaderChecker {
     this.groups.set(group, watched)
     watched.sinceMs = new Map(quorums.map((name) => [name, watched.sinceMs.get(name) ?? nowMs]))
     if (isLed) {
-      if (nowMs - watched.ledMs > this.patienceMs / 10) this.gapCount += 1
+      if (nowMs - watched.ledMs > this.waitMsMax / 10) this.gapCount += 1
       watched.ledMs = nowMs
       return
     }
     for (const [name, sinceMs] of watched.sinceMs) {
       const missingMs = nowMs - Math.max(sinceMs, watched.ledMs)
-      if (missingMs <= this.patienceMs) continue
+      if (missingMs <= this.waitMsMax) continue
       this.violated(`group ${group} has no leader for ${missingMs} ms, though ${name} are well`)
       watched.ledMs = nowMs
       return

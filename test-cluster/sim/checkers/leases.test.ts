@@ -1,4 +1,4 @@
-// If this breaks, workers of a world may do what they like, and the simulation is green.
+// If this breaks, workers of a simulation may do what they like, and the simulation passes.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

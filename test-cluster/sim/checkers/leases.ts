@@ -76,11 +76,13 @@ export class LeaseChecker {
   /** The cluster took a result that was sent at `sentMs`. */
   took(lease: WorkLease, sentMs: number): void {
     const { key, token } = lease
-    const heir = this.byTask
+    const successor = this.byTask
       .get(key)
       ?.find((other) => other.token > token && other.givenMs <= sentMs)
-    if (heir !== undefined) {
-      this.violated(`${key}: a result under token ${token} counts, and ${heir.token} was given`)
+    if (successor !== undefined) {
+      this.violated(
+        `${key}: a result under token ${token} counts, and ${successor.token} was given`,
+      )
     }
     const before = this.taken.get(key)
     if (before !== undefined && before !== token) {

@@ -17,7 +17,7 @@ export class Life {
   last = 0
   term = 0
   vote = 0
-  /** At the last roll call, and the least that the log ended at since. */
+  /** At the last durable-end marker, and the least that the log ended at since. */
   called = { term: 0, last: 0 }
 
   copy(): Life {
@@ -56,7 +56,7 @@ export class Life {
     return entries[this.last - snapshot.index - 1]?.term === this.terms.get(this.last)
   }
 
-  /** What was found lacks rounds since the last roll call at most. */
+  /** What was found lacks rounds since the last durable-end marker at most. */
   isCalledIn(found: RecoveredGroup): boolean {
     return found.hardState.term >= this.called.term && lastOf(found) >= this.called.last
   }
@@ -67,7 +67,12 @@ export class Life {
 }
 
 /** What a restart found of a life: `torn`: with the write that was under way. */
-export type Finding = 'whole' | 'torn' | 'named as damaged' | 'lost since the roll call' | 'lost'
+export type Finding =
+  | 'whole'
+  | 'torn'
+  | 'named as damaged'
+  | 'lost since the durable-end marker'
+  | 'lost'
 
 export class MemberLives {
   private readonly current = new Map<NodeId, Map<GroupId, Life>>()
@@ -140,7 +145,7 @@ export class MemberLives {
     return life?.member === undefined ? life : undefined
   }
 
-  rollCallBegins(node: NodeId): () => void {
+  endMarkerWriteBegins(node: NodeId): () => void {
     const marks = [...this.livesOf(node).values()].map((life) => {
       const { term, last } = life
       return { life, term, last }
@@ -166,7 +171,8 @@ export class MemberLives {
       else if (life.isIn(found)) findings.set(group, 'whole')
       else if (this.afterFlight(node, group, life)?.isIn(found) === true)
         findings.set(group, 'torn')
-      else findings.set(group, life.isCalledIn(found) ? 'lost since the roll call' : 'lost')
+      else
+        findings.set(group, life.isCalledIn(found) ? 'lost since the durable-end marker' : 'lost')
     }
     return findings
   }

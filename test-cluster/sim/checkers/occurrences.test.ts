@@ -64,8 +64,8 @@ function fateOf(fates: Readonly<Record<number, Fate>>, name: string): TaskRecord
 function judge(fates: Readonly<Record<number, Fate>>, change: Partial<ScheduleStory> = {}): string {
   const { found, violated } = collector()
   const recordOf = (name: string): TaskRecord | undefined => fateOf(fates, name)
-  const world = { history: new History(), recordOf, beganMs: 0, slackMs: 20 }
-  const checker = new OccurrenceChecker(world, violated)
+  const sim = { history: new History(), recordOf, beganMs: 0, slackMs: 20 }
+  const checker = new OccurrenceChecker(sim, violated)
   const story = storyOf(change)
   const open = checker.whatIsOpen(story, 4_000)
   checker.judge(story, 4_000)
@@ -164,10 +164,10 @@ describe('times of a schedule', () => {
 describe('arrivals of occurrences', () => {
   function arrived(atMs: number, body: string, change: Partial<ScheduleStory> = {}): string {
     const { found, violated } = collector()
-    const world = { history: new History(), recordOf: () => undefined, beganMs: 0, slackMs: 20 }
+    const sim = { history: new History(), recordOf: () => undefined, beganMs: 0, slackMs: 20 }
     const key = nameOfRun('default/s', atMs)
     const seen = { ...arrival, key, scheduledMs: epochMs + atMs, body, sentMs: atMs + 5 }
-    new OccurrenceChecker(world, violated).arrived(storyOf(change), seen)
+    new OccurrenceChecker(sim, violated).arrived(storyOf(change), seen)
     return found.join('; ')
   }
 

@@ -13,12 +13,12 @@ import {
   hasSecond,
   nameOfRun,
   type ScheduleStory,
-  worldMsOf,
+  trueMsOf,
 } from '../schedule-story.ts'
 import { isEnd } from '../workload/wire.ts'
 import type { Violated } from './raft-log.ts'
 
-export interface OccurrenceWorld {
+export interface OccurrenceContext {
   readonly history: History
   readonly recordOf: (key: string) => TaskRecord | undefined
   /** A whole second; nothing was made before. */
@@ -33,23 +33,23 @@ type Word = 'yes' | 'no' | 'maybe'
 const rangeMin = 33
 
 export class OccurrenceChecker {
-  private readonly world: OccurrenceWorld
+  private readonly sim: OccurrenceContext
   private readonly violated: Violated
 
-  constructor(world: OccurrenceWorld, violated: Violated) {
-    this.world = world
+  constructor(sim: OccurrenceContext, violated: Violated) {
+    this.sim = sim
     this.violated = violated
   }
 
   // ------------------------------------------------------------------------------ what ought to be
 
   /** The definitions that may be in force at a time: the first is the oldest of them. */
-  possibleAt(story: ScheduleStory, worldMs: number): DefinitionChange[] {
-    const { slackMs } = this.world
+  possibleAt(story: ScheduleStory, trueMs: number): DefinitionChange[] {
+    const { slackMs } = this.sim
     const possible: DefinitionChange[] = []
     for (const change of story.definitions) {
-      if (change.outcome === 'refused' || worldMs <= change.invokedMs - slackMs) continue
-      const isSure = change.outcome === 'done' && worldMs > change.answeredMs + slackMs
+      if (change.outcome === 'refused' || trueMs <= change.invokedMs - slackMs) continue
+      const isSure = change.outcome === 'done' && trueMs > change.answeredMs + slackMs
       if (isSure) possible.length = 0
       possible.push(change)
     }
@@ -57,32 +57,32 @@ export class OccurrenceChecker {
   }
 
   /** Whether the schedule has this time, by its rules. */
-  isTime(story: ScheduleStory, worldMs: number): Word {
-    const { slackMs } = this.world
+  isTime(story: ScheduleStory, trueMs: number): Word {
+    const { slackMs } = this.sim
     const { deletion } = story
     const [created] = story.definitions
-    if (created === undefined || worldMs <= created.invokedMs - slackMs) return 'no'
-    const isGone = deletion?.outcome === 'done' && worldMs > deletion.answeredMs + slackMs
+    if (created === undefined || trueMs <= created.invokedMs - slackMs) return 'no'
+    const isGone = deletion?.outcome === 'done' && trueMs > deletion.answeredMs + slackMs
     if (isGone) return 'no'
-    const second = Math.floor((worldMs + epochMs) / 1_000)
-    const isWhole = (worldMs + epochMs) % 1_000 === 0
-    const words = this.possibleAt(story, worldMs).map(
+    const second = Math.floor((trueMs + epochMs) / 1_000)
+    const isWhole = (trueMs + epochMs) % 1_000 === 0
+    const words = this.possibleAt(story, trueMs).map(
       ({ rule }) => isWhole && hasSecond(rule, second),
     )
     if (!words.includes(true)) return 'no'
     // What had not been made when it was deleted is left out.
     if (deletion !== undefined && deletion.outcome !== 'refused') return 'maybe'
-    const isSureToBe = created.outcome === 'done' && worldMs > created.answeredMs + slackMs
+    const isSureToBe = created.outcome === 'done' && trueMs > created.answeredMs + slackMs
     return isSureToBe && !words.includes(false) ? 'yes' : 'maybe'
   }
 
   /** Whether it was paused then, and is not caught up with. */
-  isPaused(story: ScheduleStory, worldMs: number): Word {
-    const { slackMs } = this.world
+  isPaused(story: ScheduleStory, trueMs: number): Word {
+    const { slackMs } = this.sim
     let word: Word = 'no'
     for (const { type, invokedMs, answeredMs, outcome } of story.pauses) {
-      if (outcome === 'refused' || worldMs <= invokedMs - slackMs) continue
-      const isSure = outcome === 'done' && worldMs > answeredMs + slackMs
+      if (outcome === 'refused' || trueMs <= invokedMs - slackMs) continue
+      const isSure = outcome === 'done' && trueMs > answeredMs + slackMs
       if (isSure) word = type === 'pause' ? 'yes' : 'no'
       else word = 'maybe'
     }
@@ -90,7 +90,7 @@ export class OccurrenceChecker {
     // A resumption that catches up takes the whole pause as missed.
     const next = story.pauses.find(
       ({ type, outcome, answeredMs }) =>
-        type === 'resume' && outcome !== 'refused' && answeredMs + slackMs >= worldMs,
+        type === 'resume' && outcome !== 'refused' && answeredMs + slackMs >= trueMs,
     )
     return next?.catchUp === true ? 'maybe' : word
   }
@@ -100,13 +100,13 @@ export class OccurrenceChecker {
   /** What still keeps it from being settled up to a time, in words; '': nothing. */
   whatIsOpen(story: ScheduleStory, untilMs: number): string {
     for (const trigger of story.triggers) {
-      const record = trigger.key === '' ? undefined : this.world.recordOf(trigger.key)
+      const record = trigger.key === '' ? undefined : this.sim.recordOf(trigger.key)
       if (record !== undefined && !isEnd(record.state)) return `${trigger.key} is ${record.state}`
     }
     for (let ms = this.firstMs(story); ms <= untilMs; ms += 1_000) {
       if (this.isTime(story, ms) !== 'no') {
         const name = nameOfRun(story.key, ms)
-        const record = this.world.recordOf(name) ?? this.rangeOf(story, ms, untilMs)
+        const record = this.sim.recordOf(name) ?? this.rangeOf(story, ms, untilMs)
         const isOwed = this.isTime(story, ms) === 'yes' && this.isPaused(story, ms) !== 'yes'
         if (record === undefined && isOwed) return `${name} has not come`
         if (record !== undefined && !isEnd(record.state)) return `${name} is ${record.state}`
@@ -118,45 +118,45 @@ export class OccurrenceChecker {
 
   private firstMs(story: ScheduleStory): number {
     const fromMs = Math.max(story.definitions[0]?.invokedMs ?? 0, story.checkedMs + 1)
-    return worldMsOf(firstSecond(fromMs))
+    return trueMsOf(firstSecond(fromMs))
   }
 
   /** The record that this time shares with others, skipped in a row. */
-  private rangeOf(story: ScheduleStory, worldMs: number, untilMs: number): TaskRecord | undefined {
+  private rangeOf(story: ScheduleStory, trueMs: number, untilMs: number): TaskRecord | undefined {
     const fromMs = story.definitions[0]?.invokedMs ?? 0
-    for (let lastMs = worldMs; lastMs <= untilMs; lastMs += 1_000) {
+    for (let lastMs = trueMs; lastMs <= untilMs; lastMs += 1_000) {
       const most = Math.ceil((lastMs - fromMs) / 1_000) + 1
       for (let count = rangeMin; count <= most; count += 1) {
-        const record = this.world.recordOf(`${nameOfRun(story.key, lastMs)}~skipped-${count}`)
+        const record = this.sim.recordOf(`${nameOfRun(story.key, lastMs)}~skipped-${count}`)
         const firstMs = (record?.origin?.run?.firstMissedMs ?? Infinity) - epochMs
-        if (firstMs <= worldMs) return record
+        if (firstMs <= trueMs) return record
       }
     }
     return undefined
   }
 
-  /** At the end: every second of the world. */
+  /** At the end: every second of the simulation. */
   judge(story: ScheduleStory, untilMs: number): void {
-    for (let ms = this.world.beganMs; ms <= untilMs; ms += 1_000) {
+    for (let ms = this.sim.beganMs; ms <= untilMs; ms += 1_000) {
       this.judgeTime(story, ms, untilMs)
     }
     for (const { key, outcome } of story.triggers) {
       if (outcome !== 'done') continue
-      this.world.history.saw('triggered run')
-      if (this.world.recordOf(key) === undefined) this.violated(`${key} was triggered, and is lost`)
+      this.sim.history.saw('triggered run')
+      if (this.sim.recordOf(key) === undefined) this.violated(`${key} was triggered, and is lost`)
     }
     this.judgeBackfills(story)
     this.judgeOverlap(story, untilMs)
   }
 
-  private judgeTime(story: ScheduleStory, worldMs: number, untilMs: number): void {
-    const { history, recordOf } = this.world
-    const name = nameOfRun(story.key, worldMs)
-    const word = this.isTime(story, worldMs)
-    const paused = this.isPaused(story, worldMs)
+  private judgeTime(story: ScheduleStory, trueMs: number, untilMs: number): void {
+    const { history, recordOf } = this.sim
+    const name = nameOfRun(story.key, trueMs)
+    const word = this.isTime(story, trueMs)
+    const paused = this.isPaused(story, trueMs)
     const record =
-      recordOf(name) ?? (word === 'yes' ? this.rangeOf(story, worldMs, untilMs) : undefined)
-    const isExtra = this.isFilled(story, worldMs, 'maybe')
+      recordOf(name) ?? (word === 'yes' ? this.rangeOf(story, trueMs, untilMs) : undefined)
+    const isExtra = this.isFilled(story, trueMs, 'maybe')
     if (record === undefined) {
       if (word === 'yes' && paused !== 'yes') this.violated(`${name} is missing`)
       return
@@ -198,10 +198,10 @@ export class OccurrenceChecker {
     }
   }
 
-  private isFilled(story: ScheduleStory, worldMs: number, least: 'maybe' | 'yes'): boolean {
+  private isFilled(story: ScheduleStory, trueMs: number, least: 'maybe' | 'yes'): boolean {
     return story.backfills.some(({ fromMs, untilMs, outcome }) => {
       if (outcome === 'refused' || (least === 'yes' && outcome !== 'done')) return false
-      return worldMs >= fromMs && worldMs < untilMs
+      return trueMs >= fromMs && trueMs < untilMs
     })
   }
 
@@ -209,17 +209,17 @@ export class OccurrenceChecker {
   private judgeBackfills(story: ScheduleStory): void {
     for (const { fromMs, untilMs, outcome, invokedMs, answeredMs } of story.backfills) {
       if (outcome !== 'done') continue
-      const before = this.possibleAt(story, invokedMs - this.world.slackMs)
-      const after = this.possibleAt(story, answeredMs + this.world.slackMs + 1)
+      const before = this.possibleAt(story, invokedMs - this.sim.slackMs)
+      const after = this.possibleAt(story, answeredMs + this.sim.slackMs + 1)
       const [only] = after
       if (after.length !== 1 || before.length !== 1 || before[0] !== only || only === undefined) {
         continue
       }
-      for (let ms = worldMsOf(firstSecond(fromMs)); ms < untilMs; ms += 1_000) {
+      for (let ms = trueMsOf(firstSecond(fromMs)); ms < untilMs; ms += 1_000) {
         if (!hasSecond(only.rule, Math.floor((ms + epochMs) / 1_000))) continue
         const name = nameOfRun(story.key, ms)
-        const record = this.world.recordOf(name)
-        this.world.history.saw('backfilled run')
+        const record = this.sim.recordOf(name)
+        this.sim.history.saw('backfilled run')
         // One that waited was left alone, and may have had to give way afterwards.
         if (record?.state === 'SKIPPED' && this.gaveWay(story, record)) continue
         if (record === undefined || record.state === 'SKIPPED') {
@@ -242,12 +242,12 @@ export class OccurrenceChecker {
     if (overlap === 'ALLOW_ALL' || triggers.length > 0 || backfills.length > 0) return
     let last = { name: '', token: 0 }
     const fromMs = story.definitions[0]?.invokedMs ?? 0
-    for (let ms = worldMsOf(firstSecond(fromMs)); ms <= untilMs; ms += 1_000) {
+    for (let ms = trueMsOf(firstSecond(fromMs)); ms <= untilMs; ms += 1_000) {
       const name = nameOfRun(story.key, ms)
-      const record = this.world.recordOf(name)
+      const record = this.sim.recordOf(name)
       const attempts = record?.attempts ?? []
       if (record === undefined || attempts.length === 0) continue
-      this.world.history.saw('overlap')
+      this.sim.history.saw('overlap')
       const first = attempts[0]?.token ?? 0
       if (first <= last.token) {
         this.violated(
@@ -270,11 +270,11 @@ export class OccurrenceChecker {
     const atOnce = this.possibleAt(story, nominalMs)
     const later = story.definitions.filter(
       ({ invokedMs, outcome }) =>
-        outcome !== 'refused' && invokedMs <= sentMs && invokedMs >= nominalMs - this.world.slackMs,
+        outcome !== 'refused' && invokedMs <= sentMs && invokedMs >= nominalMs - this.sim.slackMs,
     )
     const isExtra = this.isExtraRun(story, arrival)
     const allowed = [...atOnce, ...later, ...(isExtra ? story.definitions : [])]
-    this.world.history.saw('occurrence arrived')
+    this.sim.history.saw('occurrence arrived')
     if (allowed.some((definition) => definition.body === body)) return
     const bodies = allowed.map((definition) => definition.body).join(' or ')
     this.violated(`${key} carried ${body}, and its schedule says ${bodies} by then`)

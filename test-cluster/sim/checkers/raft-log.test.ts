@@ -1,5 +1,5 @@
 // If this breaks, a simulated node may vote twice, acknowledge what it does not hold, or go on as
-// who it was after it lost what it had promised, and no world notices.
+// who it was after it lost what it had promised, and no simulation notices.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -61,7 +61,7 @@ const foundAs = (count: number, of: number, vote: NodeId | 0 = 0): RecoveredGrou
   }
 }
 
-test('one vote per term, and only what is on the disk (R2)', () => {
+test('one vote per term, and only what is on the disk (PITFALL-2)', () => {
   const { log, found, persist } = witness()
   persist(two, { hardState: hardState(4, one) })
   log.left(two, group, granted(two, one, 4))
@@ -74,7 +74,7 @@ test('one vote per term, and only what is on the disk (R2)', () => {
   assert.deepEqual(found, [])
 })
 
-test('acknowledged is what is on the disk (H1)', () => {
+test('acknowledged is what is on the disk (HOST-1)', () => {
   const { log, found, persist } = witness()
   persist(two, { entries: entries(2) })
   log.left(two, group, accepted(two, 2))
@@ -83,7 +83,7 @@ test('acknowledged is what is on the disk (H1)', () => {
   assert.match(found[0] ?? '', /acknowledges 3, and its disk ends at 2/)
 })
 
-test('who lost its disk comes back as another member, or is named (R13)', () => {
+test('who lost its disk comes back as another member, or is named (PITFALL-13)', () => {
   for (const isRenewed of [true, false]) {
     const { log, found, persist } = witness()
     persist(two, { entries: entries(2), hardState: hardState(1) })
@@ -96,7 +96,7 @@ test('who lost its disk comes back as another member, or is named (R13)', () => 
   }
 })
 
-test('a replica that begins afresh is not who it was (N3)', () => {
+test('a replica that begins afresh is not who it was (NODE-3)', () => {
   const { log, found, persist } = witness()
   persist(two, { entries: entries(2), hardState: hardState(1) })
   log.left(two, group, accepted(two, 2))
@@ -107,7 +107,7 @@ test('a replica that begins afresh is not who it was (N3)', () => {
   assert.match(found[0] ?? '', /member 2 .* it lost what it had promised/)
 })
 
-test('a restart has what was acknowledged, or says that it has not (N1)', () => {
+test('a restart has what was acknowledged, or says that it has not (NODE-1)', () => {
   const cases = [
     { found: [foundAs(2, 3, one)], damaged: [], isSound: true },
     { found: [foundAs(2, 3)], damaged: [], isSound: false },
@@ -132,18 +132,18 @@ test('a restart has what was acknowledged, or says that it has not (N1)', () => 
   assert.match(found[0] ?? '', /lost acknowledged writes/, 'of a disk that nobody harmed')
 })
 
-test('what nothing on a disk can tell: only rounds after the last roll call', () => {
+test('what nothing on a disk can tell: only rounds after the last durable-end marker', () => {
   const { log, persist } = witness()
   persist(two, { entries: entries(1), hardState: hardState(1) })
-  const isDurable = log.lives.rollCallBegins(two)
+  const isDurable = log.lives.endMarkerWriteBegins(two)
   persist(two, { entries: entries(3).slice(1) })
   isDurable()
   const finding = (count: number): string | undefined =>
     log.lives.findings(two, [foundAs(count, 1)], []).get(group)
   assert.deepEqual([3, 2, 1, 0].map(finding), [
     'whole',
-    'lost since the roll call',
-    'lost since the roll call',
+    'lost since the durable-end marker',
+    'lost since the durable-end marker',
     'lost',
   ])
 })

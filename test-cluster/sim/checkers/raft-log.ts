@@ -1,8 +1,9 @@
 // Raft as a witness outside sees it: what leaves a node, what its disk holds, what it applies.
 // Owns: one leader per term, one vote per term and member, one history of entries, nothing
 // acknowledged that is not durable, nothing applied that no majority holds, no acknowledged write
-// lost by a restart unnoticed, no word of a member that lost what it had promised (R2, R13, R18,
-// R20, S1, H1, N1, N2, N3).  Does not: look into a replica.
+// lost by a restart unnoticed, no word of a member that lost what it had promised (PITFALL-2,
+// PITFALL-13, PITFALL-18, PITFALL-20, STORAGE-1, HOST-1, NODE-1, NODE-2, NODE-3).  Does not: look
+// into a replica.
 
 import { type GroupId, type NodeId, nodeOf } from '#base/brand'
 import type { PeerMessage } from '#raft/core'

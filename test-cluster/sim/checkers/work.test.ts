@@ -1,4 +1,4 @@
-// If this breaks, the simulation is green though clients see what must not be: each history here is
+// If this breaks, the simulation passes though clients see what must not be: each history here is
 // bad in one way, made by hand, and the checker that owns the rule has to say so.
 
 import assert from 'node:assert/strict'
@@ -10,7 +10,7 @@ import type { WireTask } from '../workload/wire.ts'
 import { arrival, collector, created, historyOf, judge, wireTask } from './bad-histories.ts'
 import { CallbackChecker } from './callbacks.ts'
 import { DeliveryChecker } from './deliveries.ts'
-import { checkEndings, type EndingWorld } from './endings.ts'
+import { checkEndings, type EndingContext } from './endings.ts'
 import { ReadingChecker, type Seen } from './readings.ts'
 
 const updated: TaskWrite = {
@@ -267,9 +267,9 @@ describe('endings', () => {
       ...change,
     }) as unknown as TaskRecord
 
-  function end(change: Partial<EndingWorld> = {}, story: Partial<TaskStory> = {}): string {
+  function end(change: Partial<EndingContext> = {}, story: Partial<TaskStory> = {}): string {
     const { found, violated } = collector()
-    const world: EndingWorld = {
+    const sim: EndingContext = {
       history: historyOf(story).history,
       arrivalsOf: () => [arrival],
       recordOf: () => record(),
@@ -277,7 +277,7 @@ describe('endings', () => {
       slackMs: 100,
       ...change,
     }
-    checkEndings(world, violated)
+    checkEndings(sim, violated)
     return found.join('; ')
   }
 

@@ -3,7 +3,7 @@
 // Owns: the requests, and what their numbers must be.  Does not: know queues (holds.ts).
 
 import { isKnown, type OperationStory, type TaskStory, type TaskWrite } from '../history.ts'
-import type { Desk } from './desk.ts'
+import type { RecordingClient } from './recording-client.ts'
 import type { TaskBook } from './task-book.ts'
 import { isEnd, type WireOperation, type WireTask } from './wire.ts'
 
@@ -12,29 +12,32 @@ const lookEveryMs = 250
 const looksMax = 400
 
 /** True: it has ended well. */
-export async function waitForOperation(desk: Desk, answer: object): Promise<boolean> {
+export async function waitForOperation(api: RecordingClient, answer: object): Promise<boolean> {
   const { operation } = answer as { readonly operation: WireOperation | null }
   // There was nothing that takes time.
   if (operation === null) return true
-  return (await endOf(desk, operation)) !== undefined
+  return (await endOf(api, operation)) !== undefined
 }
 
-async function endOf(desk: Desk, begun: WireOperation): Promise<WireOperation | undefined> {
+async function endOf(
+  api: RecordingClient,
+  begun: WireOperation,
+): Promise<WireOperation | undefined> {
   const { operationId } = begun
   let last = begun
   for (let looks = 0; looks < looksMax; looks += 1) {
     const { state } = last
     if (state === 'OPERATION_STATE_SUCCEEDED') return last
     if (state === 'OPERATION_STATE_FAILED' || state === 'OPERATION_STATE_CANCELLED') {
-      desk.world.violated(`operation ${operationId} is ${state}, and nobody ended it`)
+      api.sim.violated(`operation ${operationId} is ${state}, and nobody ended it`)
       return undefined
     }
-    await desk.world.pause(lookEveryMs)
+    await api.sim.pause(lookEveryMs)
     const read = { operationId }
     try {
-      const answer = await desk.call('OperationService/GetOperation', read)
+      const answer = await api.call('OperationService/GetOperation', read)
       const { operation } = answer as { readonly operation: WireOperation }
-      checkProgress(desk, last, operation)
+      checkProgress(api, last, operation)
       last = operation
     } catch {
       // It is asked again.
@@ -44,11 +47,11 @@ async function endOf(desk: Desk, begun: WireOperation): Promise<WireOperation | 
 }
 
 /** What is counted only grows. */
-function checkProgress(desk: Desk, before: WireOperation, now: WireOperation): void {
+function checkProgress(api: RecordingClient, before: WireOperation, now: WireOperation): void {
   const names = ['succeededCount', 'unchangedCount', 'failedCount'] as const
   for (const name of names) {
     if (Number(now[name]) >= Number(before[name])) continue
-    desk.world.violated(
+    api.sim.violated(
       `operation ${now.operationId}: ${name} went from ${before[name]} to ${now[name]}`,
     )
   }
@@ -75,8 +78,8 @@ export class Bulk {
 
   async act(): Promise<void> {
     const { book } = this
-    const { desk } = book
-    const { prng, number, world } = desk
+    const { api } = book
+    const { prng, number, sim } = api
     const group = prng.pick(['a', 'b', 'c'])
     const kind = prng.pick(kinds)
     const stories = book.maybeThere((story) => story.group === group)
@@ -93,26 +96,26 @@ export class Bulk {
     const more = kind === 'relabel' ? { setLabels: { mark } } : {}
     const operation: OperationStory = {
       kind,
-      invokedMs: desk.nowMs,
+      invokedMs: api.nowMs,
       endedMs: Number.POSITIVE_INFINITY,
       outcome: 'pending',
     }
-    world.history.operations.push(operation)
-    const term = world.directoryTerm?.()
-    const told = await desk.write(methods[kind], { filter, ...pace, ...more }, { isFirm: true })
+    sim.history.operations.push(operation)
+    const term = sim.directoryTerm?.()
+    const told = await api.write(methods[kind], { filter, ...pace, ...more }, { isFirm: true })
     const begun =
       told.outcome === 'done' ? (told.answer as { operation: WireOperation }) : undefined
-    const end = begun === undefined ? undefined : await endOf(desk, begun.operation)
-    operation.endedMs = desk.nowMs
+    const end = begun === undefined ? undefined : await endOf(api, begun.operation)
+    operation.endedMs = api.nowMs
     operation.outcome = end === undefined ? 'unknown' : 'done'
     for (const write of writes) {
-      write.answeredMs = desk.nowMs
+      write.answeredMs = api.nowMs
       write.outcome = operation.outcome
     }
-    desk.say(`bulk ${kind} of group ${group}: ${operation.outcome}`)
+    api.say(`bulk ${kind} of group ${group}: ${operation.outcome}`)
     if (end === undefined) return
-    world.history.wasDone(`bulk ${kind}`)
-    const isByOne = term !== undefined && term === world.directoryTerm?.()
+    sim.history.wasDone(`bulk ${kind}`)
+    const isByOne = term !== undefined && term === sim.directoryTerm?.()
     await this.look({ kind, mark, before, most: stories.length, end, isByOne })
     // What was seen before is not so any more.
     for (const story of stories) if (kind !== 'relabel') story.stateSeen = ''
@@ -120,7 +123,7 @@ export class Bulk {
 
   private begin(story: TaskStory, kind: Kind): TaskWrite {
     const { book } = this
-    const nowMs = book.desk.nowMs
+    const nowMs = book.api.nowMs
     const definitions = {
       run: book.dueNow(story),
       redrive: { ...book.dueNow(story), dueMs: nowMs },
@@ -140,14 +143,14 @@ export class Bulk {
     readonly isByOne: boolean
   }): Promise<void> {
     const { kind, mark, before, most, end, isByOne } = of
-    const { desk } = this.book
-    const { history, violated } = desk.world
+    const { api } = this.book
+    const { history, violated } = api.sim
     const changed = Number(end.succeededCount)
     const ends = [...before.values()].filter(isEnd).length
     if (changed > most) {
       violated(`an operation changed ${changed} tasks, and its filter fits ${most}`)
     }
-    // Who goes on for a runner that died finds nothing of what that one deleted last (OP2).
+    // Who goes on for a runner that died finds nothing of what that one deleted last (OPERATION-2).
     if (kind === 'delete' && isByOne && changed + Number(end.unchangedCount) < ends) {
       violated(`of ${ends} tasks that had ended an operation deleted ${changed}`)
     }
@@ -173,13 +176,13 @@ export class Bulk {
   }
 
   private async read(story: TaskStory): Promise<WireTask | undefined> {
-    const { desk } = this.book
-    const seen = { atLeast: story.versionSeen, isStale: false, invokedMs: desk.nowMs, isFull: true }
+    const { api } = this.book
+    const seen = { atLeast: story.versionSeen, isStale: false, invokedMs: api.nowMs, isFull: true }
     const request = { taskId: story.taskId, view: 'VIEW_FULL' }
     try {
-      const answer = await desk.call('TaskService/GetTask', request)
+      const answer = await api.call('TaskService/GetTask', request)
       const { task } = answer as { readonly task: WireTask }
-      desk.world.readings.read(story, task, seen)
+      api.sim.readings.read(story, task, seen)
       return task
     } catch {
       return undefined

@@ -4,7 +4,7 @@
 // Does not: share keys between clients.
 
 import { type TaskStory, type TaskWrite, wasAsked } from '../history.ts'
-import type { Told } from './desk.ts'
+import type { Told } from './recording-client.ts'
 import type { TaskBook } from './task-book.ts'
 import { duration, isEnd, type WireTask } from './wire.ts'
 
@@ -46,7 +46,7 @@ export class Dedupe {
 
   async act(): Promise<void> {
     const { book } = this
-    const { prng, number, world } = book.desk
+    const { prng, number, sim } = book.api
     const key = `d${number}-${prng.range(0, keysPerClient)}`
     if (this.lost.has(key)) return
     const holder = this.holders.get(key)
@@ -71,33 +71,33 @@ export class Dedupe {
     const window = windowMs === 0 ? {} : { window: duration(windowMs) }
     const dedupe = { key, onConflict: `DEDUPE_CONFLICT_${conflict}`, ...window }
     const request = { task: { ...book.wireTask(story), dedupe } }
-    const told = await book.desk.write('TaskService/CreateTask', request)
+    const told = await book.api.write('TaskService/CreateTask', request)
     const asked = { key, conflict, story, holder, replace }
     if (told.outcome === 'unknown' || (told.outcome === 'refused' && told.code === 'GAVE_UP')) {
       this.giveUp(asked, told)
       return
     }
-    world.history.wasDone('dedupe')
+    sim.history.wasDone('dedupe')
     this.judge(asked, told, windowMs)
   }
 
   private giveUp({ key, story, replace }: Asked, told: Told): void {
     const { book } = this
     book.settle(story, story.writes[0] as TaskWrite, told)
-    if (replace !== undefined) settled(replace, book.desk.nowMs, told.outcome)
+    if (replace !== undefined) settled(replace, book.api.nowMs, told.outcome)
     if (told.outcome === 'unknown') this.lost.add(key)
     else this.forget(story)
   }
 
   /** It was not made: nobody will hear of it. */
   private forget(story: TaskStory): void {
-    this.book.desk.world.history.unnamed.delete(story.writes[0]?.definition?.body ?? '')
+    this.book.api.sim.history.unnamed.delete(story.writes[0]?.definition?.body ?? '')
   }
 
   private judge(asked: Asked, told: Told, windowMs: number): void {
     const { key, conflict, story, holder, replace } = asked
     const { book } = this
-    const { history, violated } = book.desk.world
+    const { history, violated } = book.api.sim
     const created = story.writes[0] as TaskWrite
     const { answer } = told as { readonly answer?: object }
     const made = answer as CreateAnswer | undefined
@@ -111,7 +111,7 @@ export class Dedupe {
         violated(`${key} is held by ${holder?.story.key}, and a second one made`)
       }
       // Had a try before changed the holder, this one would be told of it, ended or not.
-      if (replace !== undefined) settled(replace, book.desk.nowMs, 'refused')
+      if (replace !== undefined) settled(replace, book.api.nowMs, 'refused')
       const isAdopted = story.key !== ''
       story.taskId = made.task?.taskId ?? story.taskId
       story.key = `default/${story.taskId}`
@@ -123,7 +123,7 @@ export class Dedupe {
       return
     }
     this.forget(story)
-    settled(created, book.desk.nowMs, 'refused')
+    settled(created, book.api.nowMs, 'refused')
     history.saw(`dedupe ${conflict}`)
     const mayBeOlder = told.outcome === 'done' && told.mayBeOlder === true
     const isOlder = existing && mayBeOlder && replace !== undefined
@@ -141,15 +141,15 @@ export class Dedupe {
       return
     }
     const { task } = (told as { readonly answer: CreateAnswer }).answer
-    const { violated, readings } = book.desk.world
+    const { violated, readings } = book.api.sim
     if (conflict === 'REJECT') violated(`${holder.story.key}: REJECT was answered with the holder`)
     if (task !== null) readings.read(holder.story, task, { atLeast: 0, isStale: false })
   }
 
   private rejected({ key, conflict, holder, replace }: Asked, told: Told): void {
-    const { violated } = this.book.desk.world
+    const { violated } = this.book.api.sim
     const { code, metadata } = told as Extract<Told, { code: string }>
-    if (replace !== undefined) settled(replace, this.book.desk.nowMs, 'refused')
+    if (replace !== undefined) settled(replace, this.book.api.nowMs, 'refused')
     if (code !== 'DEDUPE_KEY_HELD') violated(`${key}: the refusal is ${code}`)
     else if (metadata['task'] !== holder?.story.key) {
       violated(`${key} is held by ${holder?.story.key}, and the refusal names ${metadata['task']}`)
@@ -159,7 +159,7 @@ export class Dedupe {
 
   /** Whether the key is held now, as far as can be known without the cluster's clock. */
   private isHeld({ windowMs, story, heldFromMs }: Holder): 'yes' | 'no' | 'maybe' {
-    const { nowMs } = this.book.desk
+    const { nowMs } = this.book.api
     if (windowMs > 0) return nowMs - heldFromMs < windowMs / 2 ? 'yes' : 'maybe'
     if (isEnd(story.stateSeen)) return 'no'
     return this.isWaiting({ story }) ? 'yes' : 'maybe'
@@ -168,7 +168,7 @@ export class Dedupe {
   /** Before its time it can not have begun or ended, unless somebody ended it. */
   private isWaiting({ story }: Pick<Holder, 'story'>): boolean {
     const { dueMs = 0 } = story.writes.at(-1)?.definition ?? {}
-    return story.writes.length === 1 && dueMs > this.book.desk.nowMs + dueMarginMs
+    return story.writes.length === 1 && dueMs > this.book.api.nowMs + dueMarginMs
   }
 }
 

@@ -16,17 +16,17 @@ export class Holds {
 
   constructor(book: TaskBook) {
     this.book = book
-    this.queueId = `q${book.desk.number}`
+    this.queueId = `q${book.api.number}`
   }
 
   /** Without a queue its client makes its tasks in `default`. */
   async make(): Promise<void> {
-    const { desk } = this.book
+    const { api } = this.book
     const request = { queue: { queueId: this.queueId } }
-    const told = await desk.write('QueueService/CreateQueue', request)
+    const told = await api.write('QueueService/CreateQueue', request)
     if (told.outcome !== 'done') return
-    desk.world.history.wasDone('createQueue')
-    const { queues, keys } = desk.world.history
+    api.sim.history.wasDone('createQueue')
+    const { queues, keys } = api.sim.history
     queues.set(this.queueId, { name: this.queueId, spans: [] })
     for (const key of concurrencyKeys) {
       const name = `${this.queueId}/${key}`
@@ -35,7 +35,7 @@ export class Holds {
   }
 
   private get queue(): HoldStory | undefined {
-    return this.book.desk.world.history.queues.get(this.queueId)
+    return this.book.api.sim.history.queues.get(this.queueId)
   }
 
   async actOnQueue(): Promise<void> {
@@ -44,7 +44,7 @@ export class Holds {
       await this.make()
       return
     }
-    const kind = this.book.desk.prng.range(0, 8)
+    const kind = this.book.api.prng.range(0, 8)
     if (kind === 0) await this.purge()
     else if (kind === 1) await this.removeAndMake(queue)
     else if (isHeld(queue)) await this.resume(queue, 'Queue', {})
@@ -52,19 +52,19 @@ export class Holds {
   }
 
   async actOnKey(): Promise<void> {
-    const { desk } = this.book
-    const key = desk.prng.pick(concurrencyKeys)
-    const story = desk.world.history.keys.get(`${this.queueId}/${key}`)
+    const { api } = this.book
+    const key = api.prng.pick(concurrencyKeys)
+    const story = api.sim.history.keys.get(`${this.queueId}/${key}`)
     if (story === undefined) await this.make()
     else if (isHeld(story)) await this.resume(story, 'Key', { key })
     else await this.pause(story, 'Key', { key })
   }
 
   private async pause(story: HoldStory, what: 'Queue' | 'Key', named: object): Promise<void> {
-    const { desk } = this.book
+    const { api } = this.book
     const request = { queueId: this.queueId, ...named }
-    const told = await desk.write(`QueueService/Pause${what}`, request)
-    desk.say(`pause ${story.name}: ${told.outcome}`)
+    const told = await api.write(`QueueService/Pause${what}`, request)
+    api.say(`pause ${story.name}: ${told.outcome}`)
     if (told.outcome !== 'done') {
       // It may hold all the same: nothing is said about what may start, and it is resumed.
       if (told.outcome !== 'unknown') return
@@ -72,18 +72,18 @@ export class Holds {
       await this.resume(story, what, named)
       return
     }
-    desk.world.history.wasDone(`pause${what}`)
-    story.spans.push({ fromMs: desk.nowMs, untilMs: Number.POSITIVE_INFINITY })
+    api.sim.history.wasDone(`pause${what}`)
+    story.spans.push({ fromMs: api.nowMs, untilMs: Number.POSITIVE_INFINITY })
   }
 
   private async resume(story: HoldStory, what: 'Queue' | 'Key', named: object): Promise<void> {
-    const { desk } = this.book
+    const { api } = this.book
     const span = story.spans.at(-1)
-    if (span !== undefined) span.untilMs = Math.min(span.untilMs, desk.nowMs)
+    if (span !== undefined) span.untilMs = Math.min(span.untilMs, api.nowMs)
     const request = { queueId: this.queueId, ...named }
-    const told = await desk.write(`QueueService/Resume${what}`, request, { isFirm: true })
-    desk.say(`resume ${story.name}: ${told.outcome}`)
-    if (told.outcome === 'done') desk.world.history.wasDone(`resume${what}`)
+    const told = await api.write(`QueueService/Resume${what}`, request, { isFirm: true })
+    api.say(`resume ${story.name}: ${told.outcome}`)
+    if (told.outcome === 'done') api.sim.history.wasDone(`resume${what}`)
   }
 
   /** Cancels what waits. */
@@ -93,14 +93,14 @@ export class Holds {
 
   /** With its tasks; and a new one of its name, which is not paused. */
   private async removeAndMake(queue: HoldStory): Promise<void> {
-    const { desk } = this.book
-    const { history } = desk.world
+    const { api } = this.book
+    const { history } = api.sim
     history.queues.delete(this.queueId)
     const keys = concurrencyKeys.map((key) => history.keys.get(`${this.queueId}/${key}`))
     const held = [queue, ...keys].filter((story) => story !== undefined)
     for (const { spans } of held) {
       const span = spans.at(-1)
-      if (span !== undefined) span.untilMs = Math.min(span.untilMs, desk.nowMs)
+      if (span !== undefined) span.untilMs = Math.min(span.untilMs, api.nowMs)
     }
     const request = { queueId: this.queueId, force: true, allowMissing: true }
     const isDone = await this.cancelAll('cancel', 'QueueService/DeleteQueue', request)
@@ -119,20 +119,20 @@ export class Holds {
     request: object,
   ): Promise<boolean> {
     const { book, queueId } = this
-    const { desk } = book
+    const { api } = book
     const stories = book.maybeThere(({ queue }) => queue === queueId)
     const writes = stories.map((story) => book.begin(story, type, undefined, { isBulk: true }))
-    const told = await desk.write(method, request, { isFirm: true })
-    const isOver = told.outcome === 'done' && (await waitForOperation(desk, told.answer))
-    for (const write of writes) settle(write, desk.nowMs, isOver ? 'done' : 'unknown')
-    desk.say(`${type} of ${queueId}: ${isOver ? 'done' : 'unknown'}`)
-    if (isOver && type === 'purge') desk.world.history.wasDone('purgeQueue')
+    const told = await api.write(method, request, { isFirm: true })
+    const isOver = told.outcome === 'done' && (await waitForOperation(api, told.answer))
+    for (const write of writes) settle(write, api.nowMs, isOver ? 'done' : 'unknown')
+    api.say(`${type} of ${queueId}: ${isOver ? 'done' : 'unknown'}`)
+    if (isOver && type === 'purge') api.sim.history.wasDone('purgeQueue')
     return isOver
   }
 
   /** Nothing stays held when its client goes. */
   async end(): Promise<void> {
-    const { history } = this.book.desk.world
+    const { history } = this.book.api.sim
     const queue = this.queue ?? this.doubtful
     if (queue !== undefined && mayBeHeld(queue)) await this.resume(queue, 'Queue', {})
     for (const key of concurrencyKeys) {

@@ -4,7 +4,7 @@
 // are divided among shards.
 
 import type { Arrival } from '../receivers.ts'
-import { Guests, type Party, type PartyWorld } from './party.ts'
+import { Guests, type Party, type PartyContext } from './party.ts'
 import { duration } from './wire.ts'
 
 const perQueue = 40
@@ -23,7 +23,7 @@ const slackPercent = 5
 const usedLaterMs = 100
 
 export class Limited implements Party {
-  private readonly world: PartyWorld
+  private readonly sim: PartyContext
   readonly guests: Guests
   /** Attempts of a queue that are under way, by the newest replica of each shard. */
   private readonly underWay: (queue: string) => number
@@ -31,26 +31,26 @@ export class Limited implements Party {
   private readonly beganMs: (key: string, token: number) => number
 
   constructor(
-    world: PartyWorld,
+    sim: PartyContext,
     of: Readonly<{
       underWay: (queue: string) => number
       beganMs: (key: string, token: number) => number
     }>,
   ) {
-    this.world = world
+    this.sim = sim
     this.underWay = of.underWay
     this.beganMs = of.beganMs
-    this.guests = new Guests(world)
+    this.guests = new Guests(sim)
   }
 
   async run(): Promise<void> {
-    const { desk } = this.world
+    const { api } = this.sim
     for (const [queueId, rateLimit] of Object.entries(queues)) {
       const queue = { queueId, rateLimit, slowStart: duration(0) }
-      const told = await desk.write('QueueService/CreateQueue', { queue }, { isFirm: true })
+      const told = await api.write('QueueService/CreateQueue', { queue }, { isFirm: true })
       if (told.outcome !== 'done') return
     }
-    const dueMs = Math.ceil(desk.nowMs) + aheadMs
+    const dueMs = Math.ceil(api.nowMs) + aheadMs
     const names = Object.keys(queues).flatMap((queueId) =>
       Array.from({ length: perQueue }, (_, i) => ({ queueId, name: `${queueId} ${i}` })),
     )
@@ -61,18 +61,18 @@ export class Limited implements Party {
 
   arrived(arrival: Arrival): void {
     if (this.guests.arrived(arrival) === undefined) return
-    const { violated, desk } = this.world
+    const { violated, api } = this.sim
     const count = this.underWay('default/narrow')
-    if (count > 0) desk.world.history.saw('limited concurrency')
+    if (count > 0) api.sim.history.saw('limited concurrency')
     if (count > concurrentMax)
       violated(`${count} attempts of a queue that may have ${concurrentMax}`)
   }
 
   /** In each span that begins with a start, what the rate allows in it, and one burst. */
   judge(): void {
-    const { violated, desk } = this.world
+    const { violated, api } = this.sim
     const began = this.startsOf('paced')
-    if (began.length > 0) desk.world.history.saw('limited rate')
+    if (began.length > 0) api.sim.history.saw('limited rate')
     for (const [first, fromMs] of began.entries()) {
       for (const [others, untilMs] of began.slice(first).entries()) {
         const most = startsIn(untilMs - fromMs)

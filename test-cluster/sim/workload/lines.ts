@@ -3,20 +3,20 @@
 // Owns: the tasks, and their order as receivers see it.  Does not: judge what one task alone shows.
 
 import type { Arrival } from '../receivers.ts'
-import { type Guest, Guests, type Party, type PartyWorld } from './party.ts'
+import { type Guest, Guests, type Party, type PartyContext } from './party.ts'
 
 const keys = ['one', 'two'] as const
 const perKeyMax = 25
 
 export class Lines implements Party {
-  private readonly world: PartyWorld
+  private readonly sim: PartyContext
   readonly guests: Guests
   /** By key, as they were acknowledged: what is in doubt may come at any place. */
   private readonly lines = new Map<string, Guest[]>()
 
-  constructor(world: PartyWorld) {
-    this.world = world
-    this.guests = new Guests(world)
+  constructor(sim: PartyContext) {
+    this.sim = sim
+    this.guests = new Guests(sim)
   }
 
   async run(isOver: () => boolean): Promise<void> {
@@ -24,15 +24,15 @@ export class Lines implements Party {
   }
 
   private async fill(orderingKey: string, isOver: () => boolean): Promise<void> {
-    const { desk } = this.world
+    const { api } = this.sim
     const line: Guest[] = []
     this.lines.set(orderingKey, line)
     let dueMs = 0
     for (let number = 1; number <= perKeyMax && !isOver(); number += 1) {
-      dueMs = Math.max(dueMs, Math.ceil(desk.nowMs) + desk.prng.pick([0, 0, 200, 1_500]))
+      dueMs = Math.max(dueMs, Math.ceil(api.nowMs) + api.prng.pick([0, 0, 200, 1_500]))
       const guest = await this.guests.make(`line ${orderingKey} ${number}`, dueMs, { orderingKey })
       if (guest !== undefined) line.push(guest)
-      await desk.world.pause(desk.prng.range(5, 300))
+      await api.sim.pause(api.prng.range(5, 300))
     }
   }
 
@@ -42,7 +42,7 @@ export class Lines implements Party {
 
   /** Tokens of a shard grow: one that came first has no grant after the first of the next. */
   judge(): void {
-    const { violated, desk } = this.world
+    const { violated, api } = this.sim
     for (const [key, line] of this.lines) {
       let before: { readonly guest: Guest; readonly token: number } | undefined
       for (const guest of line) {
@@ -50,7 +50,7 @@ export class Lines implements Party {
         if (tokens.length === 0) continue
         const first = Math.min(...tokens)
         if (before !== undefined) {
-          desk.world.history.saw('in order')
+          api.sim.history.saw('in order')
           if (first <= before.token) {
             const late = `${before.guest.body} under token ${before.token}`
             violated(`${key}: ${guest.body} began under token ${first}, and ${late}`)

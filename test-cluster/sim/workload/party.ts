@@ -1,9 +1,9 @@
-// What a world does besides its clients: work of one kind, with a checker of its own.
+// What a simulation does besides its clients: work of one kind, with a checker of its own.
 // Owns: the shape, and how arrivals find their party.  Does not: know any of them.
 
 import type { TaskRecord } from '#machine'
 import type { Arrival } from '../receivers.ts'
-import type { Desk, Told } from './desk.ts'
+import type { RecordingClient, Told } from './recording-client.ts'
 import { duration, timestamp } from './wire.ts'
 
 export interface Party {
@@ -23,8 +23,8 @@ export interface Guest {
   readonly arrivals: Arrival[]
 }
 
-export interface PartyWorld {
-  readonly desk: Desk
+export interface PartyContext {
+  readonly api: RecordingClient
   /** In the newest replica. */
   readonly recordOf: (key: string) => TaskRecord | undefined
   /** Nothing goes wrong in it. */
@@ -38,19 +38,19 @@ export const isOfParty = (body: string): boolean => body.startsWith(mark)
 
 export class Guests {
   readonly all = new Map<string, Guest>()
-  private readonly world: PartyWorld
+  private readonly sim: PartyContext
 
-  constructor(world: PartyWorld) {
-    this.world = world
+  constructor(sim: PartyContext) {
+    this.sim = sim
   }
 
   /** Makes a task, and says whether that is sure. */
   async make(name: string, dueMs: number, more: object): Promise<Guest | undefined> {
-    const { desk } = this.world
+    const { api } = this.sim
     const guest: Guest = { body: `${mark}${name}`, dueMs, key: '', arrivals: [] }
     this.all.set(guest.body, guest)
     const task = {
-      target: { webhook: { url: desk.world.targets.task } },
+      target: { webhook: { url: api.sim.targets.task } },
       payload: Buffer.from(guest.body),
       scheduleTime: timestamp(dueMs),
       attemptTimeout: duration(2_000),
@@ -58,7 +58,7 @@ export class Guests {
       retention: duration(86_400_000),
       ...more,
     }
-    const told: Told = await desk.write('TaskService/CreateTask', { task })
+    const told: Told = await api.write('TaskService/CreateTask', { task })
     if (told.outcome !== 'done') return undefined
     const { taskId } = (told.answer as { task: { taskId: string } }).task
     guest.key = `default/${taskId}`
@@ -67,7 +67,7 @@ export class Guests {
 
   arrived(arrival: Arrival): Guest | undefined {
     const guest = this.all.get(arrival.body)
-    if (guest === undefined) this.world.violated(`${arrival.key} arrived, and nobody made it`)
+    if (guest === undefined) this.sim.violated(`${arrival.key} arrived, and nobody made it`)
     guest?.arrivals.push(arrival)
     return guest
   }
@@ -80,7 +80,7 @@ export class Guests {
   /** '' when all have ended. */
   whatIsOpen(): string {
     for (const { key, body } of this.sure()) {
-      const state = this.world.recordOf(key)?.state ?? 'gone'
+      const state = this.sim.recordOf(key)?.state ?? 'gone'
       if (state !== 'COMPLETED' && state !== 'FAILED') return `${body} (${key}) is ${state}`
     }
     return ''

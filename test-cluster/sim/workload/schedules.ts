@@ -4,7 +4,7 @@
 
 import { isInDoubt, type Rule, type ScheduleStory, specOf } from '../schedule-story.ts'
 import { waitForOperation } from './bulk.ts'
-import type { Desk, Told } from './desk.ts'
+import type { RecordingClient, Told } from './recording-client.ts'
 import { retention } from './task-book.ts'
 import { duration, timestamp } from './wire.ts'
 
@@ -21,19 +21,19 @@ const overlaps = [
 const catchups = ['ALL', 'ALL', 'ONCE', 'SKIP'] as const
 
 export class Schedules {
-  private readonly desk: Desk
+  private readonly api: RecordingClient
   private readonly own: ScheduleStory[] = []
   private serial = 0
 
-  constructor(desk: Desk) {
-    this.desk = desk
+  constructor(api: RecordingClient) {
+    this.api = api
   }
 
   async act(): Promise<void> {
-    const { desk } = this
+    const { api } = this
     const open = this.own.filter((story) => !isInDoubt(story) && story.deletion === undefined)
-    const story = open.length === 0 ? undefined : desk.prng.pick(open)
-    if (story === undefined || (this.own.length < schedulesMax && desk.prng.range(0, 3) === 0)) {
+    const story = open.length === 0 ? undefined : api.prng.pick(open)
+    if (story === undefined || (this.own.length < schedulesMax && api.prng.range(0, 3) === 0)) {
       if (this.own.length < schedulesMax) await this.create()
       return
     }
@@ -45,22 +45,22 @@ export class Schedules {
       () => this.trigger(story),
       () => this.backfill(story),
       () => this.read(story),
-      async () => (desk.prng.range(0, 2) === 0 ? await this.remove(story) : undefined),
+      async () => (api.prng.range(0, 2) === 0 ? await this.remove(story) : undefined),
     ]
-    await desk.prng.pick(acts)()
+    await api.prng.pick(acts)()
   }
 
   async create(): Promise<void> {
-    const { desk } = this
-    const { history, plan } = desk.world
+    const { api } = this
+    const { history, plan } = api.sim
     this.serial += 1
-    const scheduleId = `w${plan.seed}-s${desk.number}-${this.serial}`
+    const scheduleId = `w${plan.seed}-s${api.number}-${this.serial}`
     const rule = this.someRule()
     const story: ScheduleStory = {
       key: `default/${scheduleId}`,
-      overlap: desk.prng.pick(overlaps),
-      catchup: desk.prng.pick(catchups),
-      graceMs: desk.prng.pick([1_000, 3_000, 60_000]),
+      overlap: api.prng.pick(overlaps),
+      catchup: api.prng.pick(catchups),
+      graceMs: api.prng.pick([1_000, 3_000, 60_000]),
       definitions: [],
       pauses: [],
       triggers: [],
@@ -72,7 +72,7 @@ export class Schedules {
     const definition = { ...this.asked(), rule, body }
     story.definitions.push(definition)
     history.schedules.set(story.key, story)
-    const told = await desk.write('ScheduleService/CreateSchedule', {
+    const told = await api.write('ScheduleService/CreateSchedule', {
       schedule: {
         scheduleId,
         spec: specOf(rule),
@@ -84,7 +84,7 @@ export class Schedules {
           misfireGrace: duration(story.graceMs),
         },
         taskTemplate: {
-          target: { webhook: { url: desk.world.targets.task } },
+          target: { webhook: { url: api.sim.targets.task } },
           payload: Buffer.from(body),
           attemptTimeout: duration(2_000),
           retryPolicy: { minBackoff: duration(200), maxBackoff: duration(1_000), maxAttempts: 30 },
@@ -99,7 +99,7 @@ export class Schedules {
   }
 
   private someRule(): Rule {
-    const { prng } = this.desk
+    const { prng } = this.api
     const everyS = prng.pick([1, 2, 5])
     if (prng.range(0, 2) === 0) {
       return { type: 'interval', everyS, phaseS: prng.range(0, everyS) }
@@ -112,14 +112,14 @@ export class Schedules {
 
   private asked() {
     const never = Number.POSITIVE_INFINITY
-    return { invokedMs: this.desk.nowMs, answeredMs: never, outcome: 'pending' as const }
+    return { invokedMs: this.api.nowMs, answeredMs: never, outcome: 'pending' as const }
   }
 
   private settle(asked: { answeredMs: number; outcome: string }, told: Told, what: string): void {
-    asked.answeredMs = this.desk.nowMs
+    asked.answeredMs = this.api.nowMs
     asked.outcome = told.outcome
     const code = told.outcome === 'done' ? '' : ` (${told.code})`
-    this.desk.say(`${what}: ${told.outcome}${code}`)
+    this.api.say(`${what}: ${told.outcome}${code}`)
   }
 
   private idOf({ key }: ScheduleStory): string {
@@ -128,22 +128,22 @@ export class Schedules {
 
   /** Its times, or what its runs carry, or both. */
   private async update(story: ScheduleStory): Promise<void> {
-    const { desk } = this
+    const { api } = this
     const { definitions } = story
     const last = definitions.findLast(({ outcome }) => outcome === 'done')
     if (last === undefined) return
     const scheduleId = this.idOf(story)
-    const newRule = desk.prng.range(0, 3) > 0
+    const newRule = api.prng.range(0, 3) > 0
     const rule = newRule ? this.someRule() : last.rule
     const body = `${scheduleId}#${definitions.length}`
     const definition = { ...this.asked(), rule, body }
     definitions.push(definition)
-    const told = await desk.write('ScheduleService/UpdateSchedule', {
+    const told = await api.write('ScheduleService/UpdateSchedule', {
       schedule: { scheduleId, spec: specOf(rule), taskTemplate: { payload: Buffer.from(body) } },
       updateMask: { paths: [...(newRule ? ['spec'] : []), 'task_template.payload'] },
     })
     this.settle(definition, told, `update schedule ${scheduleId}`)
-    if (told.outcome === 'done') desk.world.history.wasDone('updateSchedule')
+    if (told.outcome === 'done') api.sim.history.wasDone('updateSchedule')
   }
 
   private async pauseOrResume(story: ScheduleStory): Promise<void> {
@@ -153,48 +153,48 @@ export class Schedules {
   }
 
   private async pause(story: ScheduleStory): Promise<void> {
-    const { desk } = this
+    const { api } = this
     const change = { ...this.asked(), type: 'pause' as const, catchUp: false }
     story.pauses.push(change)
     const request = { scheduleId: this.idOf(story) }
-    const told = await desk.write('ScheduleService/PauseSchedule', request)
+    const told = await api.write('ScheduleService/PauseSchedule', request)
     this.settle(change, told, `pause schedule ${this.idOf(story)}`)
-    if (told.outcome === 'done') desk.world.history.wasDone('pauseSchedule')
+    if (told.outcome === 'done') api.sim.history.wasDone('pauseSchedule')
     // Nothing stays paused that nobody knows of.
     else if (told.outcome === 'unknown') await this.resume(story, { isFirm: true })
   }
 
   private async resume(story: ScheduleStory, how: { readonly isFirm?: boolean }): Promise<void> {
-    const { desk } = this
-    const catchUp = desk.prng.range(0, 3) === 0
+    const { api } = this
+    const catchUp = api.prng.range(0, 3) === 0
     const change = { ...this.asked(), type: 'resume' as const, catchUp }
     story.pauses.push(change)
     const request = { scheduleId: this.idOf(story), catchUp }
-    const told = await desk.write('ScheduleService/ResumeSchedule', request, how)
+    const told = await api.write('ScheduleService/ResumeSchedule', request, how)
     this.settle(change, told, `resume schedule ${this.idOf(story)}`)
-    if (told.outcome === 'done') desk.world.history.wasDone('resumeSchedule')
+    if (told.outcome === 'done') api.sim.history.wasDone('resumeSchedule')
   }
 
   private async trigger(story: ScheduleStory): Promise<void> {
-    const { desk } = this
+    const { api } = this
     const trigger = { ...this.asked(), key: '' }
     story.triggers.push(trigger)
     const request = { scheduleId: this.idOf(story) }
-    const told = await desk.write('ScheduleService/TriggerSchedule', request)
+    const told = await api.write('ScheduleService/TriggerSchedule', request)
     this.settle(trigger, told, `trigger schedule ${this.idOf(story)}`)
     if (told.outcome !== 'done') return
     const { task } = told.answer as { readonly task: { readonly taskId: string } }
     trigger.key = `default/${task.taskId}`
-    desk.world.history.wasDone('triggerSchedule')
+    api.sim.history.wasDone('triggerSchedule')
   }
 
   /** The last few seconds, so that not all of it had run. */
   private async backfill(story: ScheduleStory): Promise<void> {
-    const { desk } = this
-    const untilMs = Math.floor(desk.nowMs - desk.prng.range(1_000, 4_000))
+    const { api } = this
+    const untilMs = Math.floor(api.nowMs - api.prng.range(1_000, 4_000))
     const run = { ...this.asked(), fromMs: untilMs - 5_000, untilMs }
     story.backfills.push(run)
-    const told = await desk.write(
+    const told = await api.write(
       'ScheduleService/BackfillSchedule',
       {
         scheduleId: this.idOf(story),
@@ -205,33 +205,33 @@ export class Schedules {
       },
       { isFirm: true },
     )
-    const isOver = told.outcome === 'done' && (await waitForOperation(desk, told.answer))
+    const isOver = told.outcome === 'done' && (await waitForOperation(api, told.answer))
     const { requestId } = told
     const unknown = { outcome: 'unknown', code: 'OPERATION', metadata: {}, requestId } as const
     this.settle(run, told.outcome === 'done' && !isOver ? unknown : told, 'backfill')
-    if (isOver) desk.world.history.wasDone('backfillSchedule')
+    if (isOver) api.sim.history.wasDone('backfillSchedule')
   }
 
   private async read(story: ScheduleStory): Promise<void> {
-    const { desk } = this
+    const { api } = this
     const request = { scheduleId: this.idOf(story) }
     try {
-      await desk.call('ScheduleService/GetSchedule', request)
-      desk.world.history.wasDone('readSchedule')
+      await api.call('ScheduleService/GetSchedule', request)
+      api.sim.history.wasDone('readSchedule')
     } catch {
       // Another time.
     }
   }
 
   private async remove(story: ScheduleStory): Promise<void> {
-    const { desk } = this
+    const { api } = this
     const deletion = this.asked()
     story.deletion = deletion
     const request = { scheduleId: this.idOf(story), allowMissing: true }
-    const told = await desk.write('ScheduleService/DeleteSchedule', request)
+    const told = await api.write('ScheduleService/DeleteSchedule', request)
     this.settle(deletion, told, `delete schedule ${this.idOf(story)}`)
     if (told.outcome === 'refused') story.deletion = undefined
-    if (told.outcome === 'done') desk.world.history.wasDone('deleteSchedule')
+    if (told.outcome === 'done') api.sim.history.wasDone('deleteSchedule')
   }
 
   /** Nothing stays paused when its client goes; some are deleted. */
@@ -242,7 +242,7 @@ export class Schedules {
       if (last?.type === 'pause') await this.resume(story, { isFirm: true })
       // Runs that wait for the one before them end with their schedule.
       const oneIn = story.overlap.startsWith('BUFFER') ? 2 : 8
-      if (!isInDoubt(story) && this.desk.prng.range(0, oneIn) === 0) await this.remove(story)
+      if (!isInDoubt(story) && this.api.prng.range(0, oneIn) === 0) await this.remove(story)
     }
   }
 }

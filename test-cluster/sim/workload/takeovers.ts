@@ -4,34 +4,34 @@
 
 import { SchedulerError } from '#engine/kernel/errors'
 import { type Arrival, reportWithinMs } from '../receivers.ts'
-import { type Guest, Guests, type Party, type PartyWorld } from './party.ts'
+import { type Guest, Guests, type Party, type PartyContext } from './party.ts'
 
 const tasksMax = 40
 /** A report that is on its way so long before the deadline comes in time. */
 const marginMs = 1_000
 
 export class Takeovers implements Party {
-  private readonly world: PartyWorld
+  private readonly sim: PartyContext
   readonly guests: Guests
   /** The token under which a report was taken, by body. */
   private readonly taken = new Map<string, number>()
 
-  constructor(world: PartyWorld) {
-    this.world = world
-    this.guests = new Guests(world)
+  constructor(sim: PartyContext) {
+    this.sim = sim
+    this.guests = new Guests(sim)
   }
 
   async run(isOver: () => boolean): Promise<void> {
-    const { desk } = this.world
+    const { api } = this.sim
     for (let number = 1; number <= tasksMax && !isOver(); number += 1) {
-      const dueMs = Math.ceil(desk.nowMs) + desk.prng.pick([0, 0, 500])
+      const dueMs = Math.ceil(api.nowMs) + api.prng.pick([0, 0, 500])
       await this.guests.make(`later ${number}`, dueMs, {})
-      await desk.world.pause(desk.prng.range(50, 500))
+      await api.sim.pause(api.prng.range(50, 500))
     }
   }
 
   arrived(arrival: Arrival): void {
-    const { violated, isCalm } = this.world
+    const { violated, isCalm } = this.sim
     const guest = this.guests.arrived(arrival)
     if (guest === undefined) return
     const before = guest.arrivals.at(-2)
@@ -43,20 +43,20 @@ export class Takeovers implements Party {
   }
 
   private async report(guest: Guest, { token, reportToken, arrivedMs }: Arrival): Promise<void> {
-    const { desk, isCalm, violated } = this.world
-    const { history } = desk.world
-    const afterMs = desk.prng.pick([0, 5, 300, 1_500, reportWithinMs - 2 * marginMs, Infinity])
+    const { api, isCalm, violated } = this.sim
+    const { history } = api.sim
+    const afterMs = api.prng.pick([0, 5, 300, 1_500, reportWithinMs - 2 * marginMs, Infinity])
     // Never: its deadline ends the attempt, and there is another one.
     if (afterMs === Infinity) return
-    await desk.world.pause(afterMs)
+    await api.sim.pause(afterMs)
     const request = {
       report: { reportToken },
       completed: { data: Buffer.from(`reported under ${token}`) },
     }
-    while (desk.nowMs < arrivedMs + 4 * reportWithinMs) {
-      const sentMs = desk.nowMs
+    while (api.nowMs < arrivedMs + 4 * reportWithinMs) {
+      const sentMs = api.nowMs
       try {
-        await desk.call('WorkerService/CompleteTask', request)
+        await api.call('WorkerService/CompleteTask', request)
         history.saw('reported later')
         const other = this.taken.get(guest.body)
         if (other !== undefined && other !== token) {
@@ -70,14 +70,14 @@ export class Takeovers implements Party {
           violated(`${guest.body}: a report in time was refused: ${error.message}`)
         }
         if (isRefused) return
-        await desk.world.pause(desk.prng.range(20, 400))
+        await api.sim.pause(api.prng.range(20, 400))
       }
     }
   }
 
   /** What was taken is the end, and its result is on record. */
   judge(): void {
-    const { recordOf, violated } = this.world
+    const { recordOf, violated } = this.sim
     for (const { body, key } of this.guests.sure()) {
       const token = this.taken.get(body)
       if (token === undefined) continue

@@ -2,7 +2,7 @@
 // Owns: making tasks up, settling writes.  Does not: choose what to do (client.ts).
 
 import { definitionNow, isKnown, type TaskStory, type TaskWrite } from '../history.ts'
-import type { Desk, Told } from './desk.ts'
+import type { RecordingClient, Told } from './recording-client.ts'
 import { duration, isEnd, timestamp, type WireTask } from './wire.ts'
 
 const roundMs = 500
@@ -10,7 +10,7 @@ const dueAheadMsMax = 6_000
 /** What operations by filter choose among. */
 const groups = ['a', 'b', 'c'] as const
 const concurrencyKeys = ['', '', 'k1', 'k2'] as const
-/** Nothing is removed while a world lives. */
+/** Nothing is removed while a simulation lives. */
 export const retention = duration(86_400_000)
 const backoff = { minBackoff: duration(200), maxBackoff: duration(2_000) }
 
@@ -28,13 +28,13 @@ interface WriteAnswer {
 }
 
 export class TaskBook {
-  readonly desk: Desk
+  readonly api: RecordingClient
   readonly own: TaskStory[] = []
   readonly lastCalls = new Map<TaskStory, LastCall>()
   private serial = 0
 
-  constructor(desk: Desk) {
-    this.desk = desk
+  constructor(api: RecordingClient) {
+    this.api = api
   }
 
   /** Tasks that may be changed: nothing is in doubt, and they are there. */
@@ -44,8 +44,8 @@ export class TaskBook {
 
   /** All that an operation by filter may find: in doubt, or without a name yet. */
   maybeThere(fits: (story: TaskStory) => boolean): TaskStory[] {
-    const { history } = this.desk.world
-    const unnamed = [...history.unnamed.values()].filter(({ owner }) => owner === this.desk.number)
+    const { history } = this.api.sim
+    const unnamed = [...history.unnamed.values()].filter(({ owner }) => owner === this.api.number)
     const named = this.own.filter(({ writes }) => writes[0]?.outcome !== 'refused')
     return [...new Set([...named, ...unnamed])].filter(fits)
   }
@@ -57,7 +57,7 @@ export class TaskBook {
 
   /** One to change; those that the word fits first. */
   pick(fits: (story: TaskStory) => boolean): TaskStory | undefined {
-    const { prng } = this.desk
+    const { prng } = this.api
     const open = this.open()
     const fitting = open.filter(fits)
     if (fitting.length > 0 && prng.range(0, 5) > 0) return prng.pick(fitting)
@@ -65,8 +65,8 @@ export class TaskBook {
   }
 
   newStory(how: { readonly isNamed: boolean; readonly dedupeKey?: string }): TaskStory {
-    const { prng, world, number } = this.desk
-    const { plan, history } = world
+    const { prng, sim, number } = this.api
+    const { plan, history } = sim
     this.serial += 1
     const taskId = `w${plan.seed}-c${number}-${this.serial}`
     const { tellsOneIn } = plan.work
@@ -103,7 +103,7 @@ export class TaskBook {
 
   /** Half of them are round: tasks of many clients are due together, and granted by one entry. */
   someTime(): number {
-    const { prng, nowMs } = this.desk
+    const { prng, nowMs } = this.api
     const aheadMs = prng.pick([0, 50, 500, 2_000, dueAheadMsMax])
     const timeMs = Math.ceil(nowMs + aheadMs * (prng.range(0, 100) / 100))
     return prng.range(0, 2) === 0 ? timeMs : Math.ceil(timeMs / roundMs) * roundMs
@@ -124,7 +124,7 @@ export class TaskBook {
     const write: TaskWrite = {
       type,
       definition,
-      invokedMs: this.desk.nowMs,
+      invokedMs: this.api.nowMs,
       seenBefore: story.versionSeen,
       answeredMs: Number.POSITIVE_INFINITY,
       outcome: 'pending',
@@ -143,12 +143,12 @@ export class TaskBook {
     readonly isNow: true
   } {
     const { body, dueMs } = definitionNow(story)
-    return { body, dueMs: Math.min(dueMs, this.desk.nowMs), isNow: true }
+    return { body, dueMs: Math.min(dueMs, this.api.nowMs), isNow: true }
   }
 
   wireTask(story: TaskStory): object {
     const { definition } = story.writes[0] as TaskWrite
-    const { prng, world, number } = this.desk
+    const { prng, sim, number } = this.api
     const callbacks = [
       {
         events: [
@@ -156,21 +156,21 @@ export class TaskBook {
           'CALLBACK_EVENT_DEAD_LETTER',
           'CALLBACK_EVENT_CANCELLED',
         ],
-        target: { webhook: { url: world.targets.callback } },
+        target: { webhook: { url: sim.targets.callback } },
       },
     ]
     return {
       taskId: story.taskId,
       queue: story.queue,
       concurrencyKey: story.concurrencyKey,
-      target: { webhook: { url: world.targets.task } },
+      target: { webhook: { url: sim.targets.task } },
       payload: Buffer.from(definition?.body ?? ''),
       scheduleTime: timestamp(definition?.dueMs ?? 0),
       attemptTimeout: duration(2_000),
       deliveryGuarantee: story.atMostOnce
         ? 'DELIVERY_GUARANTEE_AT_MOST_ONCE'
         : 'DELIVERY_GUARANTEE_AT_LEAST_ONCE',
-      retryPolicy: { ...backoff, maxAttempts: prng.pick(world.plan.work.attempts) },
+      retryPolicy: { ...backoff, maxAttempts: prng.pick(sim.plan.work.attempts) },
       retention,
       labels: { client: String(number), group: story.group },
       ...(story.tells ? { callbacks } : {}),
@@ -179,7 +179,7 @@ export class TaskBook {
 
   /** Does a write of one task and notes what came of it. */
   async send(story: TaskStory, write: TaskWrite, method: string, request: object): Promise<Told> {
-    const told = await this.desk.write(method, request)
+    const told = await this.api.write(method, request)
     this.settle(story, write, told)
     const { requestId } = told
     if (told.outcome === 'done') this.lastCalls.set(story, { method, request, requestId, write })
@@ -187,14 +187,14 @@ export class TaskBook {
   }
 
   settle(story: TaskStory, write: TaskWrite, told: Told): void {
-    const { desk } = this
-    const { history, readings } = desk.world
-    write.answeredMs = desk.nowMs
+    const { api } = this
+    const { history, readings } = api.sim
+    write.answeredMs = api.nowMs
     write.outcome = told.outcome
     const name = story.taskId || story.writes[0]?.definition?.body
     if (told.outcome !== 'done') {
       write.code = told.code
-      desk.say(`${write.type} ${name}: ${told.outcome} (${told.code})`)
+      api.say(`${write.type} ${name}: ${told.outcome} (${told.code})`)
       return
     }
     const { task, inFlightAttempt } = told.answer as WriteAnswer
@@ -204,12 +204,12 @@ export class TaskBook {
       write.outcome = 'refused'
       write.code = 'TASK_ENDED'
       if (task !== null && task !== undefined && !isEnd(task.state)) {
-        desk.world.violated(`${name}: a cancellation is answered with ${task.state}`)
+        api.sim.violated(`${name}: a cancellation is answered with ${task.state}`)
       }
     } else history.wasDone(write.type)
     if (task !== null && task !== undefined) {
       readings.read(story, task, { atLeast: write.seenBefore, isStale: false })
     }
-    desk.say(`${write.type} ${name}: done`)
+    api.say(`${write.type} ${name}: done`)
   }
 }

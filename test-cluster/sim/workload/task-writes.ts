@@ -36,12 +36,12 @@ export class TaskWrites {
 
   async batchCreate(): Promise<void> {
     const { book } = this
-    const { desk } = book
-    const count = desk.prng.range(2, desk.world.plan.work.batchMax)
+    const { api } = book
+    const count = api.prng.range(2, api.sim.plan.work.batchMax)
     const stories = Array.from({ length: count }, () => book.newStory({ isNamed: true }))
     const tasks = stories.map((story) => book.wireTask(story))
     const request = { tasks, returnTasks: true }
-    const told = await desk.write('TaskService/BatchCreateTasks', request)
+    const told = await api.write('TaskService/BatchCreateTasks', request)
     const results = told.outcome === 'done' ? (told.answer as BatchAnswer).results : []
     for (const [i, story] of stories.entries()) {
       const write = story.writes[0]
@@ -55,20 +55,20 @@ export class TaskWrites {
         book.settle(story, write, { outcome: 'unknown', code: 'BATCH', metadata: {}, requestId })
       }
     }
-    if (told.outcome === 'done') desk.world.history.wasDone('batchCreate')
+    if (told.outcome === 'done') api.sim.history.wasDone('batchCreate')
   }
 
   // ----------------------------------------------------------------------------------- changes
 
   async update(how: { readonly byEtag: boolean }): Promise<void> {
     const { book } = this
-    const { desk } = book
+    const { api } = book
     const story = book.pick(({ stateSeen }) => !isEnd(stateSeen))
     if (story === undefined) return
     const body = book.newBody(story)
     const dueMs = book.someTime()
     const seen = story.versionSeen
-    const version = how.byEtag ? Math.max(1, seen - desk.prng.pick([0, 0, 1])) : 0
+    const version = how.byEtag ? Math.max(1, seen - api.prng.pick([0, 0, 1])) : 0
     const write = book.begin(story, 'update', { body, dueMs })
     const task = {
       taskId: story.taskId,
@@ -79,7 +79,7 @@ export class TaskWrites {
     const updateMask = { paths: ['payload', 'schedule_time'] }
     const told = await book.send(story, write, 'TaskService/UpdateTask', { task, updateMask })
     if (!how.byEtag) return
-    const { history, violated } = desk.world
+    const { history, violated } = api.sim
     if (told.outcome === 'done') history.wasDone('updateByEtag')
     if (told.outcome === 'refused' && told.code === 'VERSION_MISMATCH') history.saw('old etag')
     if (told.outcome === 'done' && version < seen) {
@@ -108,8 +108,8 @@ export class TaskWrites {
 
   async cancel(): Promise<void> {
     const { book } = this
-    const { desk } = book
-    const wanted = desk.prng.pick(['PENDING', 'READY', 'RUNNING', 'RETRYING', 'COMPLETED'])
+    const { api } = book
+    const wanted = api.prng.pick(['PENDING', 'READY', 'RUNNING', 'RETRYING', 'COMPLETED'])
     const story = book.pick(({ stateSeen }) => stateSeen === `TASK_STATE_${wanted}`)
     if (story === undefined) return
     const write = book.begin(story, 'cancel')
@@ -118,15 +118,15 @@ export class TaskWrites {
 
   async batchCancel(): Promise<void> {
     const { book } = this
-    const { desk } = book
+    const { api } = book
     const open = book.open()
     if (open.length === 0) return
-    const some = Array.from({ length: desk.prng.range(1, cancelsMax) }, () => desk.prng.pick(open))
+    const some = Array.from({ length: api.prng.range(1, cancelsMax) }, () => api.prng.pick(open))
     const stories = [...new Set(some)]
     const writes = stories.map((story) => book.begin(story, 'cancel'))
     const taskIds = stories.map(({ taskId }) => taskId)
     const request = { taskIds, returnTasks: true }
-    const told = await desk.write('TaskService/BatchCancelTasks', request)
+    const told = await api.write('TaskService/BatchCancelTasks', request)
     const results = told.outcome === 'done' ? (told.answer as BatchAnswer).results : []
     for (const [i, story] of stories.entries()) {
       const write = writes[i]
@@ -142,13 +142,13 @@ export class TaskWrites {
         book.settle(story, write, { outcome: 'unknown', code: 'BATCH', metadata: {}, requestId })
       }
     }
-    if (told.outcome === 'done') desk.world.history.wasDone('batchCancel')
+    if (told.outcome === 'done') api.sim.history.wasDone('batchCancel')
   }
 
   async remove(): Promise<void> {
     const { book } = this
-    const { desk } = book
-    const force = desk.prng.range(0, 2) === 0
+    const { api } = book
+    const force = api.prng.range(0, 2) === 0
     const story = book.pick(({ stateSeen }) => force || isEnd(stateSeen))
     if (story === undefined) return
     const write = book.begin(story, 'delete')
@@ -162,10 +162,10 @@ export class TaskWrites {
     const { book } = this
     const story = book.pick(({ stateSeen }) => stateSeen === 'TASK_STATE_FAILED')
     if (story === undefined) return
-    const write = book.begin(story, 'redrive', { ...book.dueNow(story), dueMs: book.desk.nowMs })
+    const write = book.begin(story, 'redrive', { ...book.dueNow(story), dueMs: book.api.nowMs })
     const request = { taskId: story.taskId }
     const told = await book.send(story, write, 'TaskService/RetryTask', request)
-    if (told.outcome === 'done') book.desk.world.history.wasDone('retry')
+    if (told.outcome === 'done') book.api.sim.history.wasDone('retry')
   }
 
   /** With another payload. */
@@ -174,7 +174,7 @@ export class TaskWrites {
     const story = book.pick(({ stateSeen }) => stateSeen === 'TASK_STATE_FAILED')
     if (story === undefined) return
     const body = book.newBody(story)
-    const write = book.begin(story, 'redrive', { body, dueMs: book.desk.nowMs, isNow: true })
+    const write = book.begin(story, 'redrive', { body, dueMs: book.api.nowMs, isNow: true })
     const overrides = { payload: Buffer.from(body), overridePayload: true }
     const request = { taskId: story.taskId, overrides }
     await book.send(story, write, 'QueueService/RedriveDeadLetter', request)
@@ -185,12 +185,12 @@ export class TaskWrites {
   /** The last write of a task again, under its request id: the same answer, and nothing happens. */
   async repeat(): Promise<void> {
     const { book } = this
-    const { desk } = book
-    const { history, violated } = desk.world
+    const { api } = book
+    const { history, violated } = api.sim
     const found = this.answered()
     if (found === undefined) return
     const [story, { method, request, requestId, write }] = found
-    const told = await desk.write(method, request, { requestId })
+    const told = await api.write(method, request, { requestId })
     if (told.outcome === 'unknown') return
     if (told.outcome !== 'done' && told.code === 'GAVE_UP') return
     history.wasDone('repeat')
@@ -210,21 +210,21 @@ export class TaskWrites {
       )
     }
     if (task !== null && task !== undefined) {
-      desk.world.readings.read(story, task, { atLeast: write.seenBefore, isStale: false })
+      api.sim.readings.read(story, task, { atLeast: write.seenBefore, isStale: false })
     }
   }
 
   /** Its creation's request id with other content. */
   async reuse(): Promise<void> {
     const { book } = this
-    const { desk } = book
-    const { history, violated } = desk.world
+    const { api } = book
+    const { history, violated } = api.sim
     const found = this.answered(({ method }) => method === 'TaskService/CreateTask')
     if (found === undefined) return
     const [story, { method, request, requestId }] = found
     const { task } = request as { readonly task: object }
     const other = { task: { ...task, payload: Buffer.from('something else') } }
-    const told = await desk.write(method, other, { requestId })
+    const told = await api.write(method, other, { requestId })
     if (told.outcome === 'unknown') return
     if (told.outcome === 'refused' && told.code === 'GAVE_UP') return
     history.wasDone('reuse')
@@ -239,7 +239,7 @@ export class TaskWrites {
     const isLast = ([story, { write }]: readonly [TaskStory, LastCall]): boolean =>
       story.writes.at(-1) === write
     const found = [...book.lastCalls].filter((entry) => isLast(entry) && fits(entry[1]))
-    return found.length === 0 ? undefined : book.desk.prng.pick(found)
+    return found.length === 0 ? undefined : book.api.prng.pick(found)
   }
 }
 

@@ -2,7 +2,7 @@
 // Owns: the tasks, and how long the few may wait.  Does not: know shards' lanes.
 
 import type { Arrival } from '../receivers.ts'
-import { type Guest, Guests, type Party, type PartyWorld } from './party.ts'
+import { type Guest, Guests, type Party, type PartyContext } from './party.ts'
 
 const manyCount = 90
 const fewCount = 5
@@ -11,7 +11,7 @@ const few = ['b', 'c'] as const
 const aheadMs = 12_000
 
 export class Tenants implements Party {
-  private readonly world: PartyWorld
+  private readonly sim: PartyContext
   readonly guests: Guests
   private readonly atOnce: number
   private readonly shardOf: (key: string) => number
@@ -19,17 +19,17 @@ export class Tenants implements Party {
 
   /** `atOnce`: attempts that all nodes together have under way. */
   constructor(
-    world: PartyWorld,
+    sim: PartyContext,
     of: { readonly atOnce: number; readonly shardOf: (key: string) => number },
   ) {
-    this.world = world
+    this.sim = sim
     this.atOnce = of.atOnce
     this.shardOf = of.shardOf
-    this.guests = new Guests(world)
+    this.guests = new Guests(sim)
   }
 
   async run(): Promise<void> {
-    const dueMs = Math.ceil(this.world.desk.nowMs) + aheadMs
+    const dueMs = Math.ceil(this.sim.api.nowMs) + aheadMs
     await this.fill('a', manyCount, dueMs)
     for (const tenant of few) await this.fill(tenant, fewCount, dueMs)
   }
@@ -40,7 +40,7 @@ export class Tenants implements Party {
     )
     const made = await Promise.all(all)
     // Who comes late has missed the first turns.
-    const isInTime = this.world.desk.nowMs < dueMs
+    const isInTime = this.sim.api.nowMs < dueMs
     this.byTenant.set(tenant, isInTime ? made.filter((guest) => guest !== undefined) : [])
   }
 
@@ -50,15 +50,15 @@ export class Tenants implements Party {
 
   /** In a shard the n-th of the few has n of the many before it, and what a step takes. */
   judge(): void {
-    if (!this.world.isCalm) return
+    if (!this.sim.isCalm) return
     const many = this.firstTokens('a')
     for (const tenant of few) {
       for (const [shard, tokens] of this.firstTokens(tenant)) {
         for (const [n, token] of tokens.entries()) {
           const before = (many.get(shard) ?? []).filter((other) => other < token).length
-          this.world.desk.world.history.saw('fair share')
+          this.sim.api.sim.history.saw('fair share')
           if (before <= n + 1 + 2 * this.atOnce) continue
-          this.world.violated(
+          this.sim.violated(
             `${tenant}'s task ${n + 1} of shard ${shard} came after ${before} of a's`,
           )
         }

@@ -1,5 +1,5 @@
-// What clients of a world send and read: times of the world as the API has them, tasks as it tells
-// them. Owns: the shapes.  Does not: call anything.
+// What clients of a simulation send and read: times of the simulation as the API has them, tasks as
+// it tells them. Owns: the shapes.  Does not: call anything.
 
 import { epochMs } from '../machine-clock.ts'
 
@@ -41,14 +41,14 @@ export interface WireOperation {
   readonly failedCount: string
 }
 
-/** A world's time as the API wants it. */
-export function timestamp(worldMs: number): WireTimestamp {
-  const ms = epochMs + worldMs
+/** A simulation's time as the API wants it. */
+export function timestamp(trueMs: number): WireTimestamp {
+  const ms = epochMs + trueMs
   const seconds = Math.floor(ms / 1_000)
   return { seconds: String(seconds), nanos: (ms - seconds * 1_000) * 1_000_000 }
 }
 
-/** A time of the API as the world's; undefined: none was told. */
+/** A time of the API as the simulation's; undefined: none was told. */
 export function msOf(value: WireTimestamp | null | undefined): number | undefined {
   if (value === undefined || value === null) return undefined
   return Number(value.seconds ?? 0) * 1_000 + Math.round((value.nanos ?? 0) / 1_000_000) - epochMs

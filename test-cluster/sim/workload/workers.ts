@@ -1,4 +1,4 @@
-// Workers of a world, and the tasks that they are there for: good ones, slow ones, some that
+// Workers of a simulation, and the tasks that they are there for: good ones, slow ones, some that
 // report when their lease is long gone, and some that are never heard of again.
 // Owns: what they do.  Does not: judge what they are given (checkers/leases.ts).
 
@@ -7,7 +7,7 @@ import { SchedulerError } from '#engine/kernel/errors'
 import type { TaskRecord } from '#machine'
 import { endStates } from '../checkers/endings.ts'
 import { type LeaseChecker, resultOf, type WorkLease } from '../checkers/leases.ts'
-import { Desk } from './desk.ts'
+import { RecordingClient } from './recording-client.ts'
 import { duration, timestamp, type WireTimestamp } from './wire.ts'
 
 const tasksMax = 40
@@ -24,7 +24,7 @@ interface Assigned {
   readonly attempt: { readonly attemptNumber: number; readonly leaseToken: string }
 }
 
-export interface WorkersWorld {
+export interface WorkersContext {
   readonly leases: LeaseChecker
   /** In the end. */
   readonly recordOf: (key: string) => TaskRecord | undefined
@@ -35,8 +35,8 @@ export interface WorkersWorld {
 }
 
 export class Workers {
-  private readonly desk: Desk
-  private readonly world: WorkersWorld
+  private readonly api: RecordingClient
+  private readonly sim: WorkersContext
   private readonly count: number
   /** When they are due, by key; acknowledged ones have to be done in the end. */
   private readonly dueMs = new Map<string, number>()
@@ -44,9 +44,9 @@ export class Workers {
   private hasTime = (): boolean => true
   private serial = 0
 
-  constructor(desk: Desk, world: WorkersWorld, count: number) {
-    this.desk = desk
-    this.world = world
+  constructor(api: RecordingClient, sim: WorkersContext, count: number) {
+    this.api = api
+    this.sim = sim
     this.count = count
   }
 
@@ -66,7 +66,7 @@ export class Workers {
   /** '' when all that was to be done is done. */
   whatIsOpen(): string {
     for (const key of this.dueMs.keys()) {
-      const state = this.world.stateOf(key)
+      const state = this.sim.stateOf(key)
       if (state === undefined && !this.acknowledged.has(key)) continue
       if (state === undefined) return `${key} is gone`
       if (!endStates.includes(state)) return `${key}, for workers, is ${state}`
@@ -75,16 +75,16 @@ export class Workers {
   }
 
   judge(): void {
-    for (const key of this.acknowledged) this.world.leases.judge(key, this.world.recordOf(key))
+    for (const key of this.acknowledged) this.sim.leases.judge(key, this.sim.recordOf(key))
   }
 
   private async create(): Promise<void> {
-    const { desk } = this
-    const { prng } = desk
+    const { api } = this
+    const { prng } = api
     while (this.hasTime() && this.dueMs.size < tasksMax) {
       const taskId = `work-${this.dueMs.size + 1}`
       const key = `default/${taskId}`
-      const someMs = Math.ceil(desk.nowMs) + prng.pick([0, 0, 500, 3_000])
+      const someMs = Math.ceil(api.nowMs) + prng.pick([0, 0, 500, 3_000])
       // Every other one is due together with some more: workers get them in batches.
       const isOfBatch = this.dueMs.size % 2 === 1
       const dueMs = isOfBatch ? Math.ceil(someMs / batchEveryMs) * batchEveryMs : someMs
@@ -95,66 +95,66 @@ export class Workers {
         retryPolicy: { minBackoff: duration(100), maxBackoff: duration(500), maxAttempts: 100 },
         retention: duration(3_600_000),
       }
-      const { outcome } = await desk.write('TaskService/CreateTask', { task })
+      const { outcome } = await api.write('TaskService/CreateTask', { task })
       if (outcome === 'done') this.acknowledged.add(key)
-      await desk.world.pause(prng.range(50, 600))
+      await api.sim.pause(prng.range(50, 600))
     }
   }
 
   private async live(worker: string, isAllDone: () => boolean): Promise<void> {
-    const { desk } = this
+    const { api } = this
     while (!isAllDone()) {
       const leases = await this.ask(worker)
-      if (leases.length > 1) desk.world.history.saw('work in a batch')
+      if (leases.length > 1) api.sim.history.saw('work in a batch')
       if (worker === 'worker-1') await this.workTogether(leases)
       else for (const lease of leases) await this.work(lease)
-      await desk.world.pause(desk.prng.range(20, 300))
+      await api.sim.pause(api.prng.range(20, 300))
     }
   }
 
-  /** A call without an answer is made again, and finds what it was given before (K6). */
+  /** A call without an answer is made again, and finds what it was given before (WORKER-6). */
   private async ask(worker: string): Promise<WorkLease[]> {
-    const { desk } = this
+    const { api } = this
     this.serial += 1
     const request = {
       ...{ workerId: worker, queues: [queue], requestId: `${worker}-${this.serial}` },
-      ...{ maxTasks: desk.prng.range(1, 4), wait: duration(desk.prng.pick([0, 1_000])) },
+      ...{ maxTasks: api.prng.range(1, 4), wait: duration(api.prng.pick([0, 1_000])) },
       leaseTtl: duration(ttlMs),
     }
     for (let tries = 0; tries < 3; tries += 1) {
-      const sentMs = desk.nowMs
+      const sentMs = api.nowMs
       try {
-        const answer = await desk.call('WorkerService/LeaseTasks', request)
+        const answer = await api.call('WorkerService/LeaseTasks', request)
         const { assignments } = answer as { assignments: readonly Assigned[] }
         return assignments.map((assigned) => this.given(worker, assigned, sentMs))
       } catch {
-        await desk.world.pause(desk.prng.range(20, 400))
+        await api.sim.pause(api.prng.range(20, 400))
       }
     }
     return []
   }
 
   private given(worker: string, { task, attempt }: Assigned, sentMs: number): WorkLease {
-    const { desk, world } = this
+    const { api, sim } = this
     const key = `default/${task.taskId}`
     const lease: WorkLease = {
       ...{ key, worker, token: Number(attempt.leaseToken), attempt: attempt.attemptNumber },
-      ...{ givenMs: desk.nowMs, trustedMs: sentMs + ttlMs, stoppedMs: Number.POSITIVE_INFINITY },
+      ...{ givenMs: api.nowMs, trustedMs: sentMs + ttlMs, stoppedMs: Number.POSITIVE_INFINITY },
     }
-    desk.world.history.saw('work given')
-    if (attempt.attemptNumber > 1) desk.world.history.saw('work given again')
-    desk.world.trace.say(worker, `gets ${key} under token ${lease.token}`)
-    world.leases.given(lease, (this.dueMs.get(key) ?? 0) - world.aheadMsMax())
+    api.sim.history.saw('work given')
+    if (attempt.attemptNumber > 1) api.sim.history.saw('work given again')
+    api.sim.trace.say(worker, `gets ${key} under token ${lease.token}`)
+    sim.leases.given(lease, (this.dueMs.get(key) ?? 0) - sim.aheadMsMax())
     return lease
   }
 
   /** All of a batch at the same time, and so it is reported, to one node. */
   private async workTogether(leases: readonly WorkLease[]): Promise<void> {
-    const { desk } = this
-    await desk.world.pause(desk.prng.range(5, 500))
-    const node = desk.prng.pick(desk.world.nodes)
+    const { api } = this
+    await api.sim.pause(api.prng.range(5, 500))
+    const node = api.prng.pick(api.sim.nodes)
     const reports = leases.map((lease) => {
-      lease.stoppedMs = Math.min(desk.nowMs, lease.trustedMs)
+      lease.stoppedMs = Math.min(api.nowMs, lease.trustedMs)
       return this.complete(lease, node)
     })
     await Promise.all(reports)
@@ -166,18 +166,18 @@ export class Workers {
   }
 
   private async work(lease: WorkLease): Promise<void> {
-    const { desk } = this
-    const { prng, world } = desk
+    const { api } = this
+    const { prng, sim } = api
     const isCalm = !this.hasTime()
     const manner: Manner = isCalm ? 'works' : prng.pick([...manners, 'gives back'] as const)
     if (manner === 'vanishes') {
-      lease.stoppedMs = desk.nowMs
+      lease.stoppedMs = api.nowMs
       return
     }
     if (manner === 'slow') await this.workLong(lease)
     else if (manner === 'zombie') await this.outstay(lease)
-    else await world.pause(prng.range(5, 500))
-    lease.stoppedMs = Math.min(desk.nowMs, lease.trustedMs)
+    else await sim.pause(prng.range(5, 500))
+    lease.stoppedMs = Math.min(api.nowMs, lease.trustedMs)
     if (manner === 'gives back') await this.report('ReleaseTask', lease, {})
     else if (manner === 'puts off') {
       await this.report('SnoozeTask', lease, { snoozed: { delay: duration(1_000) } })
@@ -189,39 +189,39 @@ export class Workers {
    * when it can not trust its lease any more.
    */
   private async workLong(lease: WorkLease): Promise<void> {
-    const { desk, world } = this
-    const endsMs = desk.nowMs + ttlMs * 2
-    const isCutOff = desk.prng.range(0, 3) === 0
-    while (desk.nowMs < endsMs && desk.nowMs < lease.trustedMs) {
-      const sentMs = desk.nowMs
+    const { api, sim } = this
+    const endsMs = api.nowMs + ttlMs * 2
+    const isCutOff = api.prng.range(0, 3) === 0
+    while (api.nowMs < endsMs && api.nowMs < lease.trustedMs) {
+      const sentMs = api.nowMs
       try {
         const request = { report: reportOf(lease) }
-        const answer = await desk.call('WorkerService/HeartbeatTask', request)
+        const answer = await api.call('WorkerService/HeartbeatTask', request)
         const { leaseTtl } = answer as { leaseTtl: WireTimestamp | null }
         const grantedMs = Number(leaseTtl?.seconds ?? 0) * 1_000 + (leaseTtl?.nanos ?? 0) / 1e6
-        world.leases.renewed(lease, sentMs + grantedMs, desk.nowMs)
-        desk.world.history.saw('work renewed')
+        sim.leases.renewed(lease, sentMs + grantedMs, api.nowMs)
+        api.sim.history.saw('work renewed')
         if (isCutOff) {
-          await desk.world.pause(Math.max(0, lease.trustedMs - desk.nowMs))
+          await api.sim.pause(Math.max(0, lease.trustedMs - api.nowMs))
           return
         }
       } catch (error) {
         if (isStale(error)) {
-          world.leases.lost(lease, desk.nowMs, true)
+          sim.leases.lost(lease, api.nowMs, true)
           return
         }
       }
-      await desk.world.pause(ttlMs / 5)
+      await api.sim.pause(ttlMs / 5)
     }
   }
 
   /** It reports at the worst moment: when another one runs the task, if one does in time. */
   private async outstay(lease: WorkLease): Promise<void> {
-    const { desk, world } = this
-    await desk.world.pause(ttlMs)
-    const untilMs = desk.nowMs + ttlMs * 3
-    while (desk.nowMs < untilMs && !world.leases.isElsewhere(lease, desk.nowMs)) {
-      await desk.world.pause(25)
+    const { api, sim } = this
+    await api.sim.pause(ttlMs)
+    const untilMs = api.nowMs + ttlMs * 3
+    while (api.nowMs < untilMs && !sim.leases.isElsewhere(lease, api.nowMs)) {
+      await api.sim.pause(25)
     }
   }
 
@@ -232,16 +232,16 @@ export class Workers {
     outcome: object,
     node?: NodeId,
   ): Promise<void> {
-    const { desk, world } = this
-    const { history } = desk.world
+    const { api, sim } = this
+    const { history } = api.sim
     const request = { report: reportOf(lease), ...outcome }
     for (let tries = 0; tries < 40; tries += 1) {
-      const sentMs = desk.nowMs
+      const sentMs = api.nowMs
       try {
         const name = `WorkerService/${method}`
-        if (node === undefined || tries > 0) await desk.call(name, request)
-        else await desk.callAt(node, name, request)
-        if (method === 'CompleteTask') world.leases.took(lease, sentMs)
+        if (node === undefined || tries > 0) await api.call(name, request)
+        else await api.callAt(node, name, request)
+        if (method === 'CompleteTask') sim.leases.took(lease, sentMs)
         history.saw(`work ${method}`)
         return
       } catch (error) {
@@ -249,11 +249,11 @@ export class Workers {
           history.saw('late report refused')
           // Nodes ask each other again as well, and of what was put off or given back the shard
           // knows only the last (shard/work-results.ts).
-          const mayBeForgotten = method !== 'CompleteTask' && world.leases.wasGivenOn(lease)
-          world.leases.lost(lease, desk.nowMs, tries === 0 && !mayBeForgotten)
+          const mayBeForgotten = method !== 'CompleteTask' && sim.leases.wasGivenOn(lease)
+          sim.leases.lost(lease, api.nowMs, tries === 0 && !mayBeForgotten)
           return
         }
-        await desk.world.pause(desk.prng.range(20, 400))
+        await api.sim.pause(api.prng.range(20, 400))
       }
     }
   }

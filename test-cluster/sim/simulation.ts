@@ -1,5 +1,5 @@
 // A whole cluster in one thread: real nodes on virtual machines, with clients, receivers, faults.
-// Owns: the composition of a world and its checkers.  Does not: run it (run.ts).
+// Owns: the composition of a simulation and its checkers.  Does not: run it (run.ts).
 
 import { groupId, type GroupId, type NodeId } from '#base/brand'
 import { createPrng, type Prng } from '#base/prng'
@@ -24,20 +24,20 @@ import { ReplicaChecker } from './checkers/replicas.ts'
 import { type Span, StartChecker } from './checkers/starts.ts'
 import { Client } from './client.ts'
 import { EventQueue } from './event-queue.ts'
+import { FaultInjector, jumpMsMax } from './fault-injector.ts'
 import { History } from './history.ts'
 import { MachineClock } from './machine-clock.ts'
-import type { FaultKind, WorldPlan } from './plan.ts'
-import { canElect, leaderPatienceMs, lookAtGroup } from './quorums.ts'
+import type { FaultKind, SimulationPlan } from './plan.ts'
+import { canElect, leaderWaitMsMax, lookAtGroup } from './quorums.ts'
 import { handlesOf, isRebuilt } from './rebuilt.ts'
 import { keyOf, Receivers } from './receivers.ts'
-import { jumpMsMax, Storm } from './storm.ts'
 import { Trace } from './trace.ts'
 import { VirtualDisk } from './virtual-disk.ts'
-import { type MachineWorld, VirtualMachine, type VirtualProcess } from './virtual-machine.ts'
+import { type MachineContext, VirtualMachine, type VirtualProcess } from './virtual-machine.ts'
 import { VirtualNetwork } from './virtual-network.ts'
-import { type ClientWorld, Desk } from './workload/desk.ts'
-import { partyOf, type WorldParty } from './workload/parties.ts'
+import { partyOf, type SimulatedParty } from './workload/parties.ts'
 import { isOfParty } from './workload/party.ts'
+import { type ClientContext, RecordingClient } from './workload/recording-client.ts'
 import { Workers } from './workload/workers.ts'
 
 const callTimeoutMs = 5_000
@@ -50,8 +50,8 @@ const leaderLookMs = 100
 /** Violations kept; the first says the most. */
 const violationsMax = 20
 
-export class World {
-  readonly plan: WorldPlan
+export class Simulation {
+  readonly plan: SimulationPlan
   readonly queue = new EventQueue()
   readonly trace = new Trace(() => this.queue.nowMs)
   readonly history = new History()
@@ -59,10 +59,10 @@ export class World {
   readonly network: VirtualNetwork
   readonly machines: readonly VirtualMachine[]
   readonly receivers: Receivers
-  readonly storm: Storm
+  readonly injector: FaultInjector
   readonly clients: readonly Client[]
   readonly workers: Workers
-  readonly party: WorldParty | undefined
+  readonly party: SimulatedParty | undefined
   readonly raftLog: RaftLogChecker
   readonly replicas: ReplicaChecker
   readonly deliveries: DeliveryChecker
@@ -85,7 +85,7 @@ export class World {
   /** Who voted when something was applied there last. */
   private readonly voters = new WeakMap<LocalShard, readonly NodeId[]>()
 
-  constructor(plan: WorldPlan) {
+  constructor(plan: SimulationPlan) {
     this.plan = plan
     const violated = (what: string): void => this.violated(what)
     const stream = (number: number): Prng => createPrng(Math.imul(plan.seed, 0x9e3779b1) + number)
@@ -94,7 +94,7 @@ export class World {
     this.receivers = new Receivers(stream(3), plan.manners)
     this.raftLog = new RaftLogChecker(violated)
     this.replicas = new ReplicaChecker(violated)
-    this.leaders = new LeaderChecker(leaderPatienceMs(plan), violated)
+    this.leaders = new LeaderChecker(leaderWaitMsMax(plan), violated)
     const { history } = this
     const nowMs = (): number => this.queue.nowMs
     this.readings = new ReadingChecker(history, violated, nowMs)
@@ -112,14 +112,14 @@ export class World {
     const aheadMsMax = (): number => this.aheadMsMax()
     const seen = { history, starts, occurrences, callbacks, aheadMsMax }
     this.deliveries = new DeliveryChecker(seen, violated)
-    const machineWorld = this.machineWorld(stream(4))
+    const machineContext = this.machineContext(stream(4))
     const ids = Array.from({ length: plan.nodes }, (_, i) => (i + 1) as NodeId)
     this.machines = ids.map((id) => {
       const prng = stream(100 + id)
       const disk = new VirtualDisk(stream(200 + id), plan.disk)
-      return new VirtualMachine(machineWorld, { id, disk, clock: this.clockOf(prng), prng })
+      return new VirtualMachine(machineContext, { id, disk, clock: this.clockOf(prng), prng })
     })
-    this.storm = new Storm(
+    this.injector = new FaultInjector(
       {
         plan,
         queue: this.queue,
@@ -129,7 +129,7 @@ export class World {
         onWipe: (machine) => this.raftLog.wiped(machine.id),
         isRebuilt: (machine) => isRebuilt(machine, this.machines),
         breakStreams: () => {
-          const senders = [...machineWorld.peers.listening.values()]
+          const senders = [...machineContext.peers.listening.values()]
           return senders.reduce((sum, sender) => sum + sender.breakStreams(), 0)
         },
       },
@@ -139,11 +139,11 @@ export class World {
       this.client(i + 1, stream(300 + i)),
     )
     const leases = new LeaseChecker(violated)
-    const desk = new Desk(this.clientWorld(), 0, stream(6))
+    const api = new RecordingClient(this.clientContext(), 0, stream(6))
     const stateOf = (key: string): string | undefined => recordOf(key)?.state
-    this.workers = new Workers(desk, { leases, recordOf, stateOf, aheadMsMax }, plan.workers)
+    this.workers = new Workers(api, { leases, recordOf, stateOf, aheadMsMax }, plan.workers)
     this.party = partyOf(plan, {
-      desk: new Desk(this.clientWorld(), 99, stream(7)),
+      api: new RecordingClient(this.clientContext(), 99, stream(7)),
       recordOf,
       isCalm: plan.faults.length === 0,
       violated,
@@ -177,7 +177,7 @@ export class World {
     return most
   }
 
-  private machineWorld(peerPrng: Prng): MachineWorld {
+  private machineContext(peerPrng: Prng): MachineContext {
     const { plan, queue, trace, network } = this
     return {
       plan,
@@ -212,7 +212,7 @@ export class World {
         trace.mix(machine.id)
       },
       watchLog: (machine, log) => this.watchLog(machine, log),
-      rollCallBegins: (machine) => this.raftLog.lives.rollCallBegins(machine.id),
+      endMarkerWriteBegins: (machine) => this.raftLog.lives.endMarkerWriteBegins(machine.id),
       examine: (machine) => this.examine(machine),
       onNodeEvent: (machine, event) => {
         if (event.type === 'warning') trace.say(machine.name, `warns: ${event.message}`)
@@ -273,8 +273,9 @@ export class World {
   }
 
   /**
-   * What nothing on a disk can tell: rounds after the last roll call, with nothing valid behind
-   * them. A log that would go on without them is none to start with; the machine gets another disk.
+   * What nothing on a disk can tell: rounds after the last durable-end marker, with nothing valid
+   * behind them. A log that would go on without them is none to start with; the machine gets
+   * another disk.
    */
   private async examine(machine: VirtualMachine): Promise<void> {
     const { raftLog, trace } = this
@@ -282,7 +283,7 @@ export class World {
     const found = raftLog.lives.findings(machine.id, log.recovered(), log.damagedGroups())
     const findings = [...found.values()]
     trace.say(machine.name, `its log: ${[...found].map((each) => each.join(' ')).join(', ')}`)
-    if (!findings.includes('lost since the roll call')) return
+    if (!findings.includes('lost since the durable-end marker')) return
     this.unprovable += 1
     trace.say(machine.name, 'gets another disk: nothing would tell what it lost')
     raftLog.wiped(machine.id)
@@ -290,10 +291,10 @@ export class World {
   }
 
   private client(number: number, prng: Prng): Client {
-    return new Client(this.clientWorld(), number, prng)
+    return new Client(this.clientContext(), number, prng)
   }
 
-  private clientWorld(): ClientWorld {
+  private clientContext(): ClientContext {
     return {
       plan: this.plan,
       targets: { task: 'http://receiver.test/hook', callback: 'http://receiver.test/callback' },
@@ -370,11 +371,11 @@ export class World {
     }
   }
 
-  /** From now on, as long as the world lives: each group that can have a leader has one. */
+  /** From now on, as long as the simulation lives: each group that can have a leader has one. */
   watchLeaders(): void {
     const { plan, queue, machines, network } = this
     queue.after(leaderLookMs, () => this.watchLeaders())
-    if (!canElect({ ...plan, weather: network.weather })) return
+    if (!canElect({ ...plan, networkFaults: network.networkFaults })) return
     for (let group: number = metadataGroupId; group <= plan.shards; group += 1) {
       const look = lookAtGroup(group as GroupId, machines, network)
       this.leaders.look(group, queue.nowMs, look)
@@ -457,7 +458,7 @@ export class World {
 
 const directoryOf = (node: number): string => `/node-${node}`
 const walOf = (node: number): string => `${directoryOf(node)}/wal`
-/** Faults that let a node know what the clocks of a majority show, all the time (C3). */
+/** Faults that let a node know what the clocks of a majority show, all the time (CLOCK-3). */
 const leavesMajorityKnown: readonly FaultKind[] = [
   'clockJump',
   'clockRate',
@@ -466,7 +467,7 @@ const leavesMajorityKnown: readonly FaultKind[] = [
 ]
 
 /** By how much a node may be wrong about when a call came. */
-export function callSlackMs({ clockOffsetMsMax, faults }: WorldPlan): number {
+export function callSlackMs({ clockOffsetMsMax, faults }: SimulationPlan): number {
   const mayLie = faults.includes('clockJump') || faults.includes('clockRate')
   if (!mayLie) return 2 * clockOffsetMsMax + 50
   // One that has just started, or is cut off, goes by its own clock (found by seed 4061).

@@ -7,11 +7,11 @@ import type { Prng } from '#base/prng'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { ReadingChecker } from '../checkers/readings.ts'
 import type { History, WriteOutcome } from '../history.ts'
-import type { WorldPlan } from '../plan.ts'
+import type { SimulationPlan } from '../plan.ts'
 import type { Trace } from '../trace.ts'
 
-export interface ClientWorld {
-  readonly plan: Pick<WorldPlan, 'seed' | 'clients' | 'thinkMs' | 'schedules' | 'work'>
+export interface ClientContext {
+  readonly plan: Pick<SimulationPlan, 'seed' | 'clients' | 'thinkMs' | 'schedules' | 'work'>
   /** Where tasks go, and what is told of them. */
   readonly targets: { readonly task: string; readonly callback: string }
   readonly history: History
@@ -49,26 +49,26 @@ export type Told =
       readonly requestId: string
     }
 
-export class Desk {
-  readonly world: ClientWorld
+export class RecordingClient {
+  readonly sim: ClientContext
   readonly prng: Prng
   readonly number: number
   readonly name: string
   private serial = 0
 
-  constructor(world: ClientWorld, number: number, prng: Prng) {
-    this.world = world
+  constructor(sim: ClientContext, number: number, prng: Prng) {
+    this.sim = sim
     this.number = number
     this.prng = prng
     this.name = `client ${number}`
   }
 
   get nowMs(): number {
-    return this.world.nowMs()
+    return this.sim.nowMs()
   }
 
   say(what: string): void {
-    this.world.trace.say(this.name, what)
+    this.sim.trace.say(this.name, what)
   }
 
   newRequestId(): string {
@@ -102,7 +102,7 @@ export class Desk {
           const outcome = maybeDone ? 'unknown' : 'refused'
           return this.failed({ outcome, code, metadata, requestId })
         }
-        await this.world.pause(this.prng.range(20, 400))
+        await this.sim.pause(this.prng.range(20, 400))
       }
     }
     return this.failed({ outcome: maybeDone ? 'unknown' : 'refused', code: 'GAVE_UP', requestId })
@@ -114,7 +114,7 @@ export class Desk {
     readonly metadata?: Readonly<Record<string, string>>
     readonly requestId: string
   }): Told {
-    const { history } = this.world
+    const { history } = this.sim
     history.wasRefused(failed.code)
     if (failed.outcome === 'unknown') history.unknownCalls += 1
     return { metadata: {}, ...failed }
@@ -122,12 +122,12 @@ export class Desk {
 
   /** One call, once, through any node. */
   call(method: string, request: object): Promise<object> {
-    return this.callAt(this.prng.pick(this.world.nodes), method, request)
+    return this.callAt(this.prng.pick(this.sim.nodes), method, request)
   }
 
   callAt(node: NodeId, method: string, request: object): Promise<object> {
-    this.world.history.calls += 1
-    return this.world.call(node, method, request)
+    this.sim.history.calls += 1
+    return this.sim.call(node, method, request)
   }
 }
 

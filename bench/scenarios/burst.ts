@@ -23,10 +23,10 @@ const probesPerSecond = 100
 const cancelEvery = 4
 const hourMs = 3_600_000
 
-export const herd: ComparedScenario = {
-  name: 'herd',
+export const burst: ComparedScenario = {
+  name: 'burst',
   summary: 'all tasks due at the same millisecond, to one local receiver; 100 createTask/s beside',
-  columns: ['drain', 'lateness p99', 'probe ack p99'],
+  columns: ['drain', 'dispatch delay p99', 'probe ack p99'],
   run,
 }
 
@@ -34,7 +34,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
   const count = options.tasks ?? tasksDefault
   let perMs = 0
   await warmUp(async (turn) => {
-    perMs = await smallHerd(subject, `warm-${options.run}-${turn}-`)
+    perMs = await smallBurst(subject, `warm-${options.run}-${turn}-`)
   })
   const { prefix, dueMs, errors } = await registerAhead(subject, { run: options.run, count, perMs })
   const probe = new Probe(subject, `probe-${options.run}-`)
@@ -56,15 +56,15 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
     const value = subject.peakMemoryBytes() / 2 ** 20
     ofLeaders.push({ name: 'peak memory of a node', value, unit: 'MiB' })
   }
-  const { p50, p99, max } = stats.latenessMs
+  const { p50, p99, max } = stats.dispatchDelayMs
   const rate = ((stats.count - 1) * 1_000) / stats.spanMs
   return {
     figures: [
       { name: 'drain', value: rate, unit: 'deliveries/s', bar: { atLeast: 15_000 } },
       { name: 'first delivery after', value: stats.firstWallMs - dueMs, unit: 'ms' },
-      { name: 'lateness p50', value: p50, unit: 'ms' },
-      { name: 'lateness p99', value: p99, unit: 'ms' },
-      { name: 'lateness max', value: max, unit: 'ms' },
+      { name: 'dispatch delay p50', value: p50, unit: 'ms' },
+      { name: 'dispatch delay p99', value: p99, unit: 'ms' },
+      { name: 'dispatch delay max', value: max, unit: 'ms' },
       { name: 'connections', value: stats.connections, unit: '' },
       { name: 'probes', value: probe.ackMs.length, unit: '' },
       ...latencyFigures('probe ack', probe.ackMs),
@@ -80,7 +80,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
 }
 
 /** Returns how many it registered per millisecond. */
-async function smallHerd(subject: Subject, prefix: string): Promise<number> {
+async function smallBurst(subject: Subject, prefix: string): Promise<number> {
   await subject.sink.clear()
   const dueMs = Date.now() + 3_000
   const { elapsedMs } = await register({
@@ -94,7 +94,7 @@ async function smallHerd(subject: Subject, prefix: string): Promise<number> {
 }
 
 /**
- * Registers the herd so early that it waits whole when it falls due. A machine that slowed down
+ * Registers the burst so early that it waits whole when it falls due. A machine that slowed down
  * meanwhile gets another try, with twice the time; the one that came too late is let through first.
  */
 async function registerAhead(
@@ -107,7 +107,7 @@ async function registerAhead(
 }> {
   for (let attempt = 0; attempt < triesMax; attempt += 1) {
     await subject.sink.clear()
-    const prefix = `herd-${plan.run}-${attempt}-`
+    const prefix = `burst-${plan.run}-${attempt}-`
     const neededMs = (1.5 * 2 ** attempt * plan.count) / plan.perMs
     const dueMs = Math.ceil(Date.now() + neededMs + quietBeforeMs)
     const { errors } = await register({
@@ -119,7 +119,7 @@ async function registerAhead(
     if (dueMs - Date.now() >= spareMs) return { prefix, dueMs, errors }
     await subject.sink.arrived(plan.count, drainMsFor(plan.count))
   }
-  throw new Error(`the herd could not be registered before it was due, in ${triesMax} tries`)
+  throw new Error(`the burst could not be registered before it was due, in ${triesMax} tries`)
 }
 
 /** Single calls at a fixed pace; waiting is counted from when a call should have been made. */

@@ -6,7 +6,7 @@ import { shardOf } from '#proto'
 import type { TaskInput } from '#sdk'
 import { startFixture, within } from './cluster-fixture.ts'
 
-// If it broke, a tenant's herd would make everybody else wait for its end.
+// If it broke, a tenant's burst would make everybody else wait for its end.
 test('ten tasks of one tenant do not wait for the thousands of another', async (t) => {
   const shards = 8
   const { client, receiver } = await startFixture(t, {

@@ -1,17 +1,17 @@
-// The faults of a world: which, when, whom, for how long.
+// The faults of a simulation: which, when, whom, for how long.
 // Owns: the choice, within the atlas (plan.ts), and healing.  Does not: know what is right.
 
 import type { NodeId } from '#base/brand'
 import type { Prng } from '#base/prng'
 import type { EventQueue } from './event-queue.ts'
-import { type FaultKind, maskCount, type WorldPlan } from './plan.ts'
+import { type FaultKind, maskCount, type SimulationPlan } from './plan.ts'
 import type { Trace } from './trace.ts'
 import { lies, logRots } from './virtual-disk.ts'
 import type { VirtualMachine } from './virtual-machine.ts'
-import { fairWeather, type VirtualNetwork } from './virtual-network.ts'
+import { noNetworkFaults, type VirtualNetwork } from './virtual-network.ts'
 
-export interface StormWorld {
-  readonly plan: WorldPlan
+export interface FaultContext {
+  readonly plan: SimulationPlan
   readonly queue: EventQueue
   readonly trace: Trace
   readonly network: VirtualNetwork
@@ -33,8 +33,8 @@ export const maskName = (number: number): string => `mask ${number}`
 /** Wall clocks jump by up to this much (Jepsen's range). */
 export const jumpMsMax = 288_000
 
-export class Storm {
-  private readonly world: StormWorld
+export class FaultInjector {
+  private readonly sim: FaultContext
   private readonly prng: Prng
   private isOver = false
   private maskNumber: number
@@ -46,20 +46,20 @@ export class Storm {
   /** Times that a log has rotted. */
   private rotCount = 0
 
-  constructor(world: StormWorld, prng: Prng) {
-    this.world = world
+  constructor(sim: FaultContext, prng: Prng) {
+    this.sim = sim
     this.prng = prng
-    this.maskNumber = world.plan.firstMask
+    this.maskNumber = sim.plan.firstMask
   }
 
   begin(): void {
-    const { plan, network } = this.world
-    network.weather = plan.weather
+    const { plan, network } = this.sim
+    network.networkFaults = plan.networkFaults
     if (plan.faults.length > 0) this.next()
   }
 
   private next(): void {
-    const { plan, queue } = this.world
+    const { plan, queue } = this.sim
     queue.after((plan.faultEveryMs * this.prng.range(10, 200)) / 100, () => {
       if (this.isOver) return
       this.strike(this.prng.pick(plan.faults))
@@ -73,12 +73,12 @@ export class Storm {
 
   private strike(kind: FaultKind): void {
     this.faultCount += 1
-    const machine = this.prng.pick(this.world.machines)
+    const machine = this.prng.pick(this.sim.machines)
     const acts: Readonly<Record<FaultKind, () => boolean>> = {
       powerLoss: () => this.crash(machine, 'lost power'),
       kill: () => this.crash(machine, 'killed'),
       powerLossOfAll: () => {
-        const { machines } = this.world
+        const { machines } = this.sim
         return machines.filter((each) => this.crash(each, 'lost power')).length > 0
       },
       restart: () => this.restart(machine),
@@ -112,12 +112,12 @@ export class Storm {
   }
 
   private say(what: string): void {
-    this.world.trace.say('storm', what)
+    this.sim.trace.say('injector', what)
   }
 
   /** Does it now, and undoes it after a spell unless everything is healed by then. */
   private forASpell(undo: () => void): void {
-    this.world.queue.after(this.spellMs, () => {
+    this.sim.queue.after(this.spellMs, () => {
       if (!this.isOver) undo()
     })
   }
@@ -143,7 +143,7 @@ export class Storm {
         .catch((error: unknown) => this.say(`${machine.name} stops badly: ${String(error)}`))
     })
     machine.startLater(this.spellMs + 3_000)
-    this.world.queue.after(20_000, () => machine.start())
+    this.sim.queue.after(20_000, () => machine.start())
     return true
   }
 
@@ -160,7 +160,7 @@ export class Storm {
 
   /** Others use the machines too, or one of them: whoever has a turn late has everything late. */
   private starve(machine: VirtualMachine): boolean {
-    const { machines } = this.world
+    const { machines } = this.sim
     const starved = this.prng.range(0, 2) === 0 ? [machine] : machines
     const everyMs = this.prng.pick([100, 500, 2_000])
     this.say(`${starved.map(({ name }) => name).join(', ')}: a turn in ${everyMs} ms`)
@@ -173,7 +173,7 @@ export class Storm {
 
   private isolate(machine: VirtualMachine): boolean {
     this.say(`isolates ${machine.name}`)
-    const others = this.world.machines.filter((other) => other !== machine)
+    const others = this.sim.machines.filter((other) => other !== machine)
     const links = others.flatMap(({ id }) => [
       [machine.id, id],
       [id, machine.id],
@@ -183,8 +183,8 @@ export class Storm {
   }
 
   private oneWay(): boolean {
-    const from = this.prng.pick(this.world.machines).id
-    const to = this.prng.pick(this.world.machines).id
+    const from = this.prng.pick(this.sim.machines).id
+    const to = this.prng.pick(this.sim.machines).id
     if (from === to) return false
     this.say(`cuts the way from node ${from} to node ${to}`)
     this.cutForASpell([[from, to]])
@@ -195,7 +195,7 @@ export class Storm {
   private mask(): boolean {
     const number = this.maskNumber
     this.maskNumber = (number + 1) % maskCount
-    const ids = this.world.machines.slice(0, 3).map(({ id }) => id)
+    const ids = this.sim.machines.slice(0, 3).map(({ id }) => id)
     const links = ids.flatMap((from) => ids.filter((to) => to !== from).map((to) => [from, to]))
     const cut = links.filter((_, bit) => (number >> bit) & 1)
     this.say(`cuts links by mask ${number.toString(2).padStart(6, '0')}`)
@@ -205,7 +205,7 @@ export class Storm {
   }
 
   private cutForASpell(links: readonly (readonly [NodeId, NodeId])[]): void {
-    const { network } = this.world
+    const { network } = this.sim
     for (const [from, to] of links) network.cut(from, to)
     this.forASpell(() => {
       for (const [from, to] of links) network.mend(from, to)
@@ -213,7 +213,7 @@ export class Storm {
   }
 
   private clog(): boolean {
-    const { network, queue, machines } = this.world
+    const { network, queue, machines } = this.sim
     const from = this.prng.pick(machines).id
     const to = this.prng.pick(machines).id
     if (from === to) return false
@@ -242,7 +242,7 @@ export class Storm {
   }
 
   private misled(change: (clock: VirtualMachine['clock']) => void): boolean {
-    const { plan, machines } = this.world
+    const { plan, machines } = this.sim
     const misled = machines.filter(({ id }) => plan.misledClocks.includes(id))
     if (misled.length === 0) return false
     const machine = this.prng.pick(misled)
@@ -292,7 +292,7 @@ export class Storm {
     if (others.length === 0) return false
     const to = this.prng.pick(others).id
     const group = position + 1
-    const hasMore = before.length > this.world.plan.replicationFactor
+    const hasMore = before.length > this.sim.plan.replicationFactor
     const moves = this.prng.range(0, 3) > 0
     const kept = moves || hasMore ? before.filter((id) => id !== from) : before
     const after = moves || !hasMore ? [...kept, to] : kept
@@ -312,8 +312,8 @@ export class Storm {
   /** At rest, between two lives of its process. */
   private rot(): boolean {
     return this.harmAtRest((machine) => {
-      // Dealt, not drawn: some hundred worlds have all kinds.
-      const kind = logRots[(this.world.plan.seed + this.rotCount) % logRots.length]
+      // Dealt, not drawn: some hundred simulations have all kinds.
+      const kind = logRots[(this.sim.plan.seed + this.rotCount) % logRots.length]
       if (kind === undefined || !machine.disk.rotLog(kind)) return undefined
       this.rotCount += 1
       this.counted(`rot ${kind}`)
@@ -353,7 +353,7 @@ export class Storm {
   }
 
   private crashLater(machine: VirtualMachine): void {
-    this.world.queue.after(this.spellMs, () => {
+    this.sim.queue.after(this.spellMs, () => {
       machine.end(this.prng.range(0, 2) === 0 ? 'killed' : 'lost power')
       machine.startLater(this.spellMs)
     })
@@ -364,7 +364,7 @@ export class Storm {
     if (machine === undefined) return false
     machine.end('killed')
     machine.disk.wipe()
-    this.world.onWipe(machine)
+    this.sim.onWipe(machine)
     machine.startLater(this.spellMs)
     return this.harmed(machine, 'it has lost everything')
   }
@@ -380,7 +380,7 @@ export class Storm {
 
   /** Whoever lost something before has it back, or is it again, or few enough have not. */
   private victim(): VirtualMachine | undefined {
-    const { machines, plan, isRebuilt } = this.world
+    const { machines, plan, isRebuilt } = this.sim
     for (const victim of this.victims) if (isRebuilt(victim)) this.victims.delete(victim)
     const isFull = this.victims.size >= plan.lossesAtOnce
     const possible = isFull ? [...this.victims] : machines
@@ -389,8 +389,8 @@ export class Storm {
   }
 
   private breakStreams(): boolean {
-    const { network } = this.world
-    const count = this.world.breakStreams()
+    const { network } = this.sim
+    const count = this.sim.breakStreams()
     this.say(`breaks ${count} snapshot(s) off, and more to come`)
     network.breaksStreams = true
     this.forASpell(() => {
@@ -400,22 +400,22 @@ export class Storm {
   }
 
   private remember(machine: VirtualMachine): void {
-    if (this.world.plan.lossesAtOnce > 0) machine.disk.remember()
+    if (this.sim.plan.lossesAtOnce > 0) machine.disk.remember()
   }
 
   /** The faults are over; what was lost has to be made anew from what others have. */
   end(): void {
     this.isOver = true
-    const { network, machines } = this.world
+    const { network, machines } = this.sim
     this.say('is over: everything is healed')
     network.healAll()
-    network.weather = fairWeather
+    network.networkFaults = noNetworkFaults
     for (const machine of machines) {
       machine.disk.mood = 'well'
       machine.disk.slowness = 1
       machine.stumbles = 0
       machine.starve(0)
-      const { plan } = this.world
+      const { plan } = this.sim
       if (plan.misledClocks.includes(machine.id)) machine.clock.set(0, 1)
       machine.resume()
       // Somebody looks at all disks, and whose is not well has to start anew.
