@@ -1,6 +1,5 @@
-// While a simulation runs, the real simulation is out of reach: who touches its time, chance or
-// files is named. Owns: the trap, and taking it away again.
-// A run that touched any of them could not be run again.
+// Reports simulated code that touches real time, randomness or files: such a run cannot be
+// replayed.
 
 import crypto from 'node:crypto'
 import fs from 'node:fs'
@@ -14,9 +13,13 @@ const timerNames = ['setTimeout', 'setInterval', 'setImmediate'] as const
 
 type Patched = Record<string, unknown>
 
-/** Node itself and the runner of tests live on meanwhile, and may do what they like. */
+const simulatedFolders = ['base', 'raft', 'storage', 'engine', 'proto', 'sdk'].map(
+  (folder) => new URL(`../../${folder}/`, import.meta.url).href,
+)
+
+/** Node and the test runner keep running during a simulation and are exempt. */
 function isSimulated(stack: string): boolean {
-  return /\/(?:base|raft|storage|engine|proto|sdk|node_modules)\//.test(stack)
+  return stack.includes('/node_modules/') || simulatedFolders.some((url) => stack.includes(url))
 }
 
 /** Returns what takes the trap away. */
