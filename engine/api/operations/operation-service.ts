@@ -19,6 +19,7 @@ import { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs, toTimestamp } from '#engine/kernel/wire-time'
 import { apiCodec, apiLimits, type MessageOutputs, namePatterns } from '#proto'
 import { checkLabels } from '../request/label-input.ts'
+import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
 import { checkText } from '../request/policy-input.ts'
 import {
@@ -373,4 +374,28 @@ function defaultPace(kind: OperationKind): number {
 function newId({ random }: ResourceContext, requestId: string, call: CallContext): string {
   if (requestId === '') return `op-${drawHex(random, 9)}`
   return `op-${hash53(`operation ${ownId(requestId, call)}`).toString(36)}`
+}
+
+export const startOperation = (
+  context: ResourceContext,
+  started: Started,
+  options: BulkOptions,
+  call: CallContext,
+): Promise<object> => new OperationService(context).start(started, options, call)
+export const operationOfRequest = (
+  context: ResourceContext,
+  requestId: string,
+  call: CallContext,
+): OperationMessage | undefined => new OperationService(context).begun(requestId, call)
+export const activeOperation = (
+  context: ResourceContext,
+  kind: OperationKind,
+  matches: (request: OperationRequest) => boolean,
+): OperationMessage | undefined => new OperationService(context).underWay(kind, matches)
+
+export const operationMethods: Methods<'OperationService', ResourceContext> = {
+  GetOperation: (context, request, call) => new OperationService(context).get(request, call),
+  ListOperations: (context, request, call) => new OperationService(context).list(request, call),
+  WaitOperation: (context, request, call) => new OperationService(context).wait(request, call),
+  CancelOperation: (context, request, call) => new OperationService(context).cancel(request, call),
 }

@@ -3,26 +3,15 @@
 // Owns: etags, request ids, retries against other writers, refusals as errors.  Does not: know
 // what a resource means.
 
-import type { Clock } from '#base/clock'
-import type { RandomInt } from '#base/prng'
-import type { ResourceStore } from '#engine/catalog/resource-store'
 import type { ResourceChange, ResourceOutcome } from '#engine/catalog/resource-table'
-import type { ResourceView } from '#engine/catalog/resource-view'
 import { SchedulerError } from '#engine/kernel/errors'
 import { hash53 } from '#engine/kernel/hash'
-import type { CallContext } from './status.ts'
+import type { CallContext, ResourceContext } from './context.ts'
 
 /** Tries of a change without etag when someone else writes at the same time. */
 const changeTriesMax = 8
 
-export interface ResourceContext {
-  readonly door: ResourceStore
-  readonly view: ResourceView
-  readonly clock: Clock
-  readonly random: RandomInt
-  /** `tasks.payloadBytesMax` of this node. Absent: as by default. */
-  readonly payloadBytesMax?: number
-}
+export type { ResourceContext }
 
 export interface WriteCall {
   readonly call: CallContext

@@ -4,8 +4,8 @@
 import type { GroupId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { ScheduleRecord } from '#machine'
-import type { ServiceContext } from '../tasks/task-service.ts'
-import type { CallContext } from './status.ts'
+import type { CallContext, ShardContext } from './context.ts'
+import { onEveryShard } from './shard-calls.ts'
 
 /** Schedules that one page of a shard brings. */
 const pageMax = 500
@@ -20,9 +20,7 @@ export type QueueUsers = (
   call: CallContext,
 ) => Promise<readonly string[]>
 
-export function queueUsers(
-  context: Pick<ServiceContext, 'router' | 'clock' | 'shardCount'>,
-): QueueUsers {
+export function queueUsers(context: ShardContext): QueueUsers {
   return ({ namespace, queue }, call) => {
     const isUser = ({ template }: ScheduleRecord): boolean => template.queue === queue
     return schedulesThat(context, { namespace, isUser }, call)
@@ -38,21 +36,19 @@ interface Wanted {
 
 /** Ids of the schedules that use it; unless all are wanted, some of them if there are many. */
 export async function schedulesThat(
-  context: Pick<ServiceContext, 'router' | 'clock' | 'shardCount'>,
+  context: ShardContext,
   wanted: Wanted,
   call: CallContext,
 ): Promise<readonly string[]> {
-  const deadlineMs = context.clock.monotonicMs() + call.timeoutMs
-  const shards = Array.from({ length: context.shardCount() }, (_, i) => (i + 1) as GroupId)
-  const found = await Promise.all(
-    shards.map((shard) => usersOnShard(context, wanted, { shard, deadlineMs })),
+  const found = await onEveryShard(context, call, (shard, deadlineMs) =>
+    usersOnShard(context, wanted, { shard, deadlineMs }),
   )
   const users = found.flat().sort()
   return wanted.isAll === true ? users : users.slice(0, namedMax)
 }
 
 async function usersOnShard(
-  { router }: Pick<ServiceContext, 'router'>,
+  { router }: ShardContext,
   { namespace, isUser, isAll = false }: Wanted,
   { shard, deadlineMs }: { readonly shard: GroupId; readonly deadlineMs: number },
 ): Promise<string[]> {

@@ -18,11 +18,9 @@ import {
   type StatusDetail,
   statusDetailsKey,
 } from '#proto'
-import type { Caller, Proof } from '../access/callers.ts'
-import type { Demand } from '../access/guard.ts'
+import type { CallContext, Demand, Proof } from './context.ts'
 
-/** Answers one method; the request is as the codec gives it. */
-export type Handler = (request: never, call: CallContext) => Promise<object>
+export type { Handler } from './methods.ts'
 
 /**
  * Answers one method with a stream, until the promise is settled or the caller has hung up. What
@@ -75,30 +73,7 @@ export const waitMaxMs: number = apiLimits.waitMsMax + 10_000
 /** A call that waits keeps this much of its time for its answer. */
 export const answerMs = 500
 
-export interface CallContext {
-  /** Milliseconds that were left for the call when it came. */
-  readonly timeoutMs: number
-  /**
-   * When its time is over, by the monotonic clock: no task or schedule is written then, whatever
-   * was done for the call first. Absent: as long as `timeoutMs` says, from each step on.
-   */
-  readonly untilMs?: number
-  /** Where it came from. Absent: from inside. */
-  readonly peer?: string
-  /** Who asks, as audit events name it. Absent: nobody had to say. */
-  readonly actor?: string
-  /** What it showed of who it is. Absent: nobody has to show anything. */
-  readonly proof?: Proof
-  /** Whom that proved. */
-  readonly caller?: Caller
-  /**
-   * Throws if the caller has lost its rights since: asked by what waits, before it gives something
-   * away. Absent: nobody needs any.
-   */
-  readonly assertStillMay?: () => void
-  /** Part of what is applied together: a credential that it names may come later. */
-  readonly isApplied?: boolean
-}
+export type { CallContext }
 
 /** A call that has so much time from now on, whatever is done for it first. */
 export function callWithin(

@@ -2,9 +2,13 @@
 // Owns: the table.  Does not: implement methods.
 
 import { OperationService } from '../operations/operation-service.ts'
+import type { ServiceContext as Context } from '../request/context.ts'
+import type { Handler, Handlers } from '../request/methods.ts'
 import type { ResourceContext } from '../request/resource-calls.ts'
-import type { Handler } from '../request/status.ts'
 import type { ServiceContext } from '../tasks/task-calls.ts'
+import { TaskDefaults } from '../tasks/task-defaults.ts'
+import { TaskQuotas } from '../tasks/task-quotas.ts'
+import { usageReader } from '../tasks/usage-reader.ts'
 import { OccurrenceLists } from './occurrences.ts'
 import { ScheduleActions } from './schedule-actions.ts'
 import { Backfills } from './schedule-backfill.ts'
@@ -40,5 +44,20 @@ export function scheduleHandlers(
     'ScheduleService/BackfillSchedule': (request, call) => backfills.start(request, call),
     'ScheduleService/ListOccurrences': (request, call) => occurrences.list(request, call),
     'ScheduleService/ExplainSchedule': (request, call) => explanations.explain(request, call),
+  }
+}
+
+export function scheduleService(context: Context, { keepsCompleted = false } = {}): Handlers {
+  const operations = new OperationService(context)
+  const quotas = new TaskQuotas(context, usageReader(context))
+  return {
+    ...scheduleHandlers({ ...context, quotas, defaults: new TaskDefaults(context) }, context, {
+      heedsCompleted: keepsCompleted,
+    }),
+    'OperationService/BulkPauseSchedules': (request, call) => operations.startPauses(request, call),
+    'OperationService/BulkResumeSchedules': (request, call) =>
+      operations.startResumptions(request, call),
+    'OperationService/BulkDeleteSchedules': (request, call) =>
+      operations.startDeletions(request, call),
   }
 }

@@ -1,0 +1,68 @@
+// The context of every API method: the node's services, and the deadline and identity of one call.
+
+import type { Clock } from '#base/clock'
+import type { RandomInt } from '#base/prng'
+import type { ResourceStore } from '#engine/catalog/resource-store'
+import type { ResourceView } from '#engine/catalog/resource-view'
+import type { Router } from '#engine/cluster/router'
+import type { MessageOutputs } from '#proto'
+
+/** Access to the resources of the metadata group: namespaces, queues, calendars and so on. */
+export interface ResourceContext {
+  readonly door: ResourceStore
+  readonly view: ResourceView
+  readonly clock: Clock
+  readonly random: RandomInt
+  /** `tasks.payloadBytesMax` of this node. Absent: the default. */
+  readonly payloadBytesMax?: number
+}
+
+/** Access to the shards, which hold tasks and schedules. */
+export interface ShardContext {
+  readonly router: Router
+  readonly clock: Clock
+  readonly shardCount: () => number
+}
+
+export interface ServiceContext extends ResourceContext, ShardContext {}
+
+export interface CallContext {
+  /** The time that the call had left on arrival. */
+  readonly timeoutMs: number
+  /**
+   * The deadline on the monotonic clock: no task or schedule is written after it, however long
+   * earlier steps took. Absent: each step gets `timeoutMs`.
+   */
+  readonly untilMs?: number
+  /** The client's address. Absent: an internal call. */
+  readonly peer?: string
+  /** The caller's name in the audit log. Absent, like the next three, without access control. */
+  readonly actor?: string
+  readonly proof?: Proof
+  readonly caller?: Caller
+  /** Throws if the caller's rights were revoked meanwhile. A long poll checks before it replies. */
+  readonly assertStillMay?: () => void
+  /** Part of an ApplyResources call: a credential that it names may be created later. */
+  readonly isApplied?: boolean
+}
+
+/** The credentials that a caller presented; '' and undefined mean none. */
+export interface Proof {
+  readonly authorization: string
+  /** The common name of a client certificate signed by the cluster's CA. */
+  readonly certificate?: string | undefined
+  /** The subject and expiry of a verified JWT. */
+  readonly token?: { readonly subject: string; readonly untilMs: number }
+}
+
+export interface Caller {
+  /** `key/ID`, `user/NAME` or `anonymous`. */
+  readonly actor: string
+  readonly grants: readonly Grant[]
+}
+
+export type Grant = MessageOutputs['Grant']
+export type Role = Exclude<Grant['role'], 'ROLE_UNSPECIFIED'>
+
+/** Throws unless the caller has the role in the namespace. */
+export type Demand = (role: Role, namespace: string) => void

@@ -1,0 +1,34 @@
+// Typed method tables: a service implements each RPC under its name, which types the request.
+
+import type { MessageOutputs, ServiceDefinitions, ServiceName } from '#proto'
+import type { CallContext, ServiceContext } from './context.ts'
+
+/** The decoded request of a method, for example `RequestOf<'CreateTask'>`. */
+export type RequestOf<M> = MessageOutputs[`${M & string}Request` & keyof MessageOutputs]
+
+/** Some of the unary methods of a service. */
+export type Methods<S extends ServiceName, Context = ServiceContext> = {
+  readonly [M in keyof ServiceDefinitions[S] as string extends M ? never : M]?: (
+    context: Context,
+    request: RequestOf<M>,
+    call: CallContext,
+  ) => Promise<object>
+}
+
+/** A method bound to its context. */
+export type Handler = (request: never, call: CallContext) => Promise<object>
+
+/** Handlers by `Service/Method`. */
+export type Handlers = Readonly<Record<string, Handler>>
+
+export function serve<S extends ServiceName, Context>(
+  service: S,
+  context: Context,
+  ...tables: readonly NoInfer<Methods<S, Context>>[]
+): Handlers {
+  type Table = Record<string, (context: Context, ...rest: Parameters<Handler>) => Promise<object>>
+  const methods = tables.flatMap((table) => Object.entries(table as Table))
+  return Object.fromEntries(
+    methods.map(([name, method]) => [`${service}/${name}`, method.bind(undefined, context)]),
+  )
+}
