@@ -1,5 +1,5 @@
-// Makes `node_modules` what package-lock.json says, and proves that there is a Node which can run
-// the sources. `setup.mjs script.ts argument ...` then runs that script on it.
+// Installs the packages of package-lock.json, brings proto/gen up to date, and finds a Node that
+// can run the sources. `setup.mjs script.ts argument ...` then runs that script on it.
 // Owns: node_modules and its stamp.  Does not: change package.json or the lock file.
 // Plain JavaScript without dependencies: it must run on Node 18 before anything is installed.
 // It is the first word of the npm scripts and not a `pre` script, since npm skips those with
@@ -75,9 +75,15 @@ async function main() {
   }
   const problem = pinnedNodeProblem()
   if (problem !== undefined) fallBackToOwnNode(problem)
-  const [script, ...args] = process.argv.slice(2)
-  if (script !== undefined)
-    runScript(problem === undefined ? pinnedNode : process.execPath, [script, ...args])
+  const node = problem === undefined ? pinnedNode : process.execPath
+  generate(node)
+  if (process.argv.length > 2) runScript(node, process.argv.slice(2))
+}
+
+/** The generator compares its own stamp, and does nothing if no input has changed. */
+function generate(node) {
+  const { status } = spawnSync(node, [join(root, 'proto', 'generate.ts')], { stdio: 'inherit' })
+  if (status !== 0) throw new SetupFailure('proto/gen could not be generated; the reason is above')
 }
 
 /** The stamp also names the platform: a shared folder must not keep another machine's binaries. */
@@ -218,7 +224,7 @@ function fallBackToOwnNode(problem) {
 
 /** Ends as the script ends. */
 function runScript(node, args) {
-  // Measured: our processes start a third faster when they need not compile their sources anew.
+  // Measured: our processes start a third faster when they need not recompile their sources.
   const env = { NODE_COMPILE_CACHE: join(modules, '.cache', 'compile'), ...process.env }
   const child = spawn(node, args, { stdio: 'inherit', env })
   for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal))

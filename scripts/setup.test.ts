@@ -40,6 +40,8 @@ function createProject(script: string): Project {
   const binaries = join(root, 'path')
   mkdirSync(join(root, 'scripts'), { recursive: true })
   mkdirSync(binaries)
+  mkdirSync(join(root, 'proto'))
+  writeFileSync(join(root, 'proto', 'generate.ts'), '')
   copyFileSync(join(import.meta.dirname, 'setup.mjs'), join(root, 'scripts', 'setup.mjs'))
   writeFileSync(join(root, 'package-lock.json'), lockText('1'))
   const log = join(root, 'installs')
@@ -118,6 +120,14 @@ describe('setup', () => {
     const result = project.run({}, script)
     assert.equal(result.code, 1)
     assert.doesNotMatch(result.said, /ran/)
+  })
+
+  test('does not run the script if proto/gen cannot be generated', () => {
+    const project = createProject(installWell)
+    writeFileSync(join(project.root, 'proto', 'generate.ts'), 'process.exit(1)')
+    const result = project.run({}, '--print', '6 * 7')
+    assert.equal(result.code, 1)
+    assert.match(result.said, /proto\/gen could not be generated; the reason is above\.\n$/)
   })
 
   const failures: readonly (readonly [string, RegExp])[] = [
