@@ -11,10 +11,14 @@ import type { GroupReport } from './node-status.ts'
 export type ReportedGroupStatus = ReadonlyMap<number, GroupReport>
 
 export async function reportedGroupStatus(
-  cluster: Pick<NodeCalls, 'facts'>,
+  cluster: Pick<NodeCalls, 'facts'> | Pick<NodeCalls, 'tryCall'>,
   nodes: readonly number[],
 ): Promise<ReportedGroupStatus> {
-  const answers = await Promise.all(nodes.map((node) => cluster.facts(node as NodeId)))
+  const answers = await Promise.all(
+    nodes.map((node) =>
+      'tryCall' in cluster ? cluster.tryCall(node, 'status', {}) : cluster.facts(node as NodeId),
+    ),
+  )
   const word = new Map<number, GroupReport>()
   for (const facts of answers.flatMap((answer) => answer?.groups ?? [])) {
     // An old leader that was not told yet is of an earlier term.

@@ -1,64 +1,43 @@
-// One node asks another about itself, and has a leader hand over.
-// Owns: the questions and how long they wait.  Does not: put answers together (cluster-view.ts).
+// The typed table of node calls: requests to a particular node rather than to a shard's leader.
+// The handlers are in node/node-call-handlers.ts.
 
 import { Packr } from 'msgpackr'
-import { type GroupId, type NodeId, nodeOf } from '#base/brand'
-import { type Clock, pause } from '#base/clock'
+import type { GroupId, NodeId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
-import type { NodeExecutor } from '#engine/node/node-executor'
-import type { LocalShard } from '#engine/scheduler/local-shard'
+import type { Call } from '#engine/scheduler/local-shard'
 import type { IndexedDigest } from '#engine/shard/digest-ring'
 import type { RevokedLease } from '#machine'
-import type { GroupHandle } from '#raft/host'
-import type { DiskDamage } from '#storage'
-import {
-  type BackupSource,
-  BackupWriter,
-  type PartOrder,
-  type PartState,
-} from './backup/backup-writer.ts'
-import type { MetadataGroup } from './metadata/metadata-group.ts'
-import { drainOf, metadataGroupId } from './metadata/topology.ts'
-import { type DiskReport, groupFacts, type NodeReport } from './node-status.ts'
+import type { PartOrder, PartState } from './backup/backup-writer.ts'
+import type { NodeReport } from './node-status.ts'
 import type { RecoveryOrder } from './recovery/recovery-order.ts'
-import { ScrubJobs, type ScrubState } from './scrub-jobs.ts'
+import type { ScrubState } from './scrub-jobs.ts'
+import { callPeer } from './transport/peer-call.ts'
+import type { PeerNetwork } from './transport/peer-transport.ts'
 
-/** A node that does not answer within this is left out of the picture. */
-export const factsTimeoutMs = 1_000
-/** A leadership that is handed over has arrived within this, or it is said that it has not. */
-export const transferTimeoutMs = 5_000
-const transferLookMs = 20
-const orderTimeoutMs = 5_000
-/** What waits for the disk is written first. */
-const compactTimeoutMs = 8_000
-/** Its answer leaves before. */
-const restartAfterMs = 300
-/** The size of the files is looked at this often at most. */
-const diskEveryMs = 10_000
-/** Indexes in one question for digests. */
-export const digestIndexesMax = 8_192
-
-export type ClusterAsk =
-  | { readonly type: 'facts' }
-  | { readonly type: 'transfer'; readonly group: number; readonly target: number }
-  /** The digests of these entries, as far as they are remembered. */
-  | { readonly type: 'digests'; readonly group: number; readonly from: number }
-  /** What was done in these shards, from a step on. */
-  | { readonly type: 'activity'; readonly groups: readonly number[]; readonly from: number }
-  | { readonly type: 'backup'; readonly order: PartOrder }
-  /** Reads all files of the node, or says what came of it. */
-  | { readonly type: 'scrub'; readonly job: string }
-  /** Lets go of the log that its state on disk stands for. */
-  | { readonly type: 'compact'; readonly group: number }
-  /** Who is connected there. */
-  | { readonly type: 'workers' }
-  /** What to do at the next start for groups without a majority; none: never mind. */
-  | { readonly type: 'recover'; readonly order?: RecoveryOrder }
-  | { readonly type: 'restart' }
-  /** Answered when the node heeds the pause that the directory told before. */
-  | { readonly type: 'heedPause'; readonly timeoutMs: number }
-  /** Leases that were taken from its executor, of a shard that it has no replica of. */
-  | { readonly type: 'revoke'; readonly group: number; readonly leases: readonly RevokedLease[] }
+/** The property names of requests and answers are a wire format. */
+export interface NodeCallTable {
+  status: Call<object, NodeReport>
+  /** To a group's leader: transfer leadership to the node `target`. Returns the leader after it. */
+  transfer: Call<{ group: number; target: number }, { leader: number }>
+  /** The digests that the replica still has, from an index on. */
+  digests: Call<{ group: number; from: number }, DigestAnswer>
+  /** The summed activity counts of these shards (shard/activity.ts), from a time step on. */
+  activity: Call<{ groups: readonly number[]; from: number }, ActivityAnswer>
+  /** Starts writing a backup part from the node's replica, or polls its progress. */
+  backup: Call<{ order: PartOrder }, PartState>
+  /** Starts verifying all of the node's files, or polls the result. */
+  scrub: Call<{ job: string }, ScrubState>
+  /** Cuts a snapshot and releases the log up to the returned index. */
+  compact: Call<{ group: number }, { index: number }>
+  workers: Call<object, { workers: readonly object[] }>
+  /** Durably stores a forced recovery for the next start; without `order`, cancels it. */
+  recover: Call<{ order?: RecoveryOrder | undefined }, void>
+  restart: Call<object, void>
+  /** Returns once the node obeys the committed cluster pause and starts no more attempts. */
+  pauseBarrier: Call<{ timeoutMs: number }, void>
+  /** For an executor with no replica of the shard. If lost, the attempts only run on in vain. */
+  revoke: Call<{ group: GroupId; leases: readonly RevokedLease[] }, void>
+}
 
 export interface DigestAnswer {
   readonly applied: number
@@ -66,328 +45,123 @@ export interface DigestAnswer {
   readonly digests: readonly IndexedDigest[]
 }
 
-export interface CompactAnswer {
-  /** The log on disk starts after it. */
-  readonly index: number
-}
-
 export interface ActivityAnswer {
-  /** Place and counts (shard/activity.ts), in no order. */
-  readonly steps: readonly (readonly [place: number, counts: readonly number[]])[]
+  /** Unordered. */
+  readonly steps: readonly (readonly [step: number, counts: readonly number[]])[]
 }
 
-export interface WorkersAnswer {
-  readonly workers: readonly object[]
+type Name = keyof NodeCallTable
+type Request<N extends Name> = NodeCallTable[N]['request']
+type Answer<N extends Name> = NodeCallTable[N]['answer']
+export type NodeCallHandlers = {
+  readonly [N in Name]: (request: Request<N>) => Answer<N> | Promise<Answer<N>>
 }
 
-export interface TransferAnswer {
-  /** Who leads now. */
-  readonly leader: number
+/** A node that takes longer to answer is left out of status reports. */
+const nodeCallTimeoutMs = 1_000
+/** A leadership transfer that takes longer is reported as not done. */
+export const transferTimeoutMs = 5_000
+const longTimeoutsMs: Partial<Record<Name, number>> = {
+  transfer: transferTimeoutMs + nodeCallTimeoutMs,
+  recover: 5_000,
+  // Pending state is flushed first.
+  compact: 8_000,
 }
 
-export interface NodeCallsOptions {
-  readonly self: NodeId
-  readonly clock: Clock
-  readonly startedMs: number
-  readonly directory: () => Pick<MetadataGroup, 'handle' | 'state' | 'directory'>
-  readonly shards: () => ReadonlyMap<GroupId, LocalShard>
-  readonly measure: () => Promise<DiskReport>
-  /** Of a group's state on disk, about. */
-  readonly sizeOf: (group: GroupId) => Promise<number>
-  readonly writeP99Ms: () => number | undefined
-  readonly heard: () => NonNullable<NodeReport['heard']>
-  readonly healthWarnings: () => string[]
-  readonly executor: () => Pick<NodeExecutor, 'facts' | 'revoke'>
-  /** Resolves when it is on disk. */
-  readonly orderRecovery: (order: RecoveryOrder | undefined) => Promise<void>
-  readonly restart: () => void
-  /** Resolves when the log on disk has let go of what was released before. */
-  readonly settleLog: () => Promise<void>
-  readonly findDamage: () => Promise<readonly DiskDamage[]>
-  /** Told damage that harms what is served. */
-  readonly onServedDamage: () => void
-  readonly heedPause: (timeoutMs: number) => Promise<void>
-  /** Asks another node; rejects with a SchedulerError. */
-  readonly ask: (node: NodeId, body: Uint8Array, timeoutMs: number) => Promise<Uint8Array>
+/** A request travels as `{ type, ...request }`; `type` is the call's name, except for these. */
+const wireNames: Partial<Record<Name, string>> = {
+  status: 'facts', // released name
+  pauseBarrier: 'heedPause', // released name
 }
-
-/** What is looked up on the disk. */
-interface Measured {
-  readonly disk: DiskReport
-  /** Of the state of each group. */
-  readonly sizes: ReadonlyMap<GroupId, number>
-}
-
-const unmeasured: DiskReport = { diskFreeBytes: 0, diskUsedBytes: 0 }
+const namesByWire = new Map(Object.entries(wireNames).map(([name, wire]) => [wire, name]))
 
 const packr = new Packr({ useRecords: false })
 
 export class NodeCalls {
-  private readonly o: NodeCallsOptions
-  private readonly backups: BackupWriter
-  private readonly scrubs: ScrubJobs
-  /** Workers that are connected to this node; set when they are served. */
+  private readonly self: NodeId
+  private readonly transport: PeerNetwork
+  private readonly handlers: NodeCallHandlers
+  /** The workers connected to this node; set by the API server. */
   workersHere: () => readonly object[] = () => []
-  /** Of the key that may do everything here; '' : everybody may; undefined until it is known. */
+  /** Set by the API server; '' if authentication is off. */
   rootKeyId: string | undefined
-  private disk: { atMs: number; facts: Promise<Measured> } | undefined
 
-  constructor(options: NodeCallsOptions) {
-    this.o = options
-    this.backups = new BackupWriter(options.self, options.clock)
-    this.scrubs = new ScrubJobs(options.findDamage, options.onServedDamage)
+  constructor(self: NodeId, transport: PeerNetwork, handlers: NodeCallHandlers) {
+    this.self = self
+    this.transport = transport
+    this.handlers = handlers
   }
 
-  /** Undefined: the node does not answer. */
-  async facts(node: NodeId): Promise<NodeReport | undefined> {
-    try {
-      return (await this.ask(node, { type: 'facts' }, factsTimeoutMs)) as NodeReport
-    } catch {
-      return undefined
-    }
+  /** Rejects with a SchedulerError. */
+  async call<N extends Name>(
+    to: number,
+    name: N,
+    request: Request<N>,
+    timeoutMs: number = longTimeoutsMs[name] ?? nodeCallTimeoutMs,
+  ): Promise<Answer<N>> {
+    if (to === this.self) return await this.handlers[name](request)
+    const body = packr.pack({ type: wireNames[name] ?? name, ...request })
+    const call = { kind: 'cluster', from: this.self, to, body, timeoutMs }
+    return packr.unpack(await callPeer(this.transport, call)) as Answer<N>
   }
 
-  /** Asks the leader of a group to hand it to the node `target`. */
-  async transfer(leader: NodeId, group: GroupId, target: NodeId): Promise<TransferAnswer> {
-    const ask = { type: 'transfer', group, target } as const
-    return (await this.ask(leader, ask, transferTimeoutMs + factsTimeoutMs)) as TransferAnswer
+  /** Undefined if the node refuses or does not answer. */
+  tryCall<N extends Name>(
+    to: number,
+    name: N,
+    request: Request<N>,
+  ): Promise<Answer<N> | undefined> {
+    return this.call(to, name, request).catch(() => undefined)
   }
 
-  async digests(node: NodeId, group: GroupId, from: number): Promise<DigestAnswer> {
-    return (await this.ask(node, { type: 'digests', group, from }, factsTimeoutMs)) as DigestAnswer
+  async serve(body: Uint8Array): Promise<Uint8Array> {
+    const { type, ...request } = packr.unpack(body) as { type: string }
+    const name = namesByWire.get(type) ?? type
+    if (!Object.hasOwn(this.handlers, name)) throw unknownCall()
+    return packr.pack((await this.call(this.self, name as Name, request)) ?? {})
   }
 
-  /** Undefined: the node does not answer. */
-  async activity(
+  // Deprecated wrappers begin.
+  facts(node: NodeId): Promise<NodeReport | undefined> {
+    return this.tryCall(node, 'status', {})
+  }
+  transfer(node: NodeId, group: GroupId, target: NodeId): Promise<Answer<'transfer'>> {
+    return this.call(node, 'transfer', { group, target })
+  }
+  digests(node: NodeId, group: GroupId, from: number): Promise<DigestAnswer> {
+    return this.call(node, 'digests', { group, from })
+  }
+  activity(
     node: NodeId,
     groups: readonly number[],
     from: number,
   ): Promise<ActivityAnswer | undefined> {
-    try {
-      const ask = { type: 'activity', groups, from } as const
-      return (await this.ask(node, ask, factsTimeoutMs)) as ActivityAnswer
-    } catch {
-      return undefined
-    }
+    return this.tryCall(node, 'activity', { groups, from })
   }
-
-  /** Has a node write a part of a backup, of its own replica; or asks how far it is. */
-  async backup(node: NodeId, order: PartOrder): Promise<PartState> {
-    return (await this.ask(node, { type: 'backup', order }, factsTimeoutMs)) as PartState
+  backup(node: NodeId, order: PartOrder): Promise<PartState> {
+    return this.call(node, 'backup', { order })
   }
-
-  /** Has a node read all of its files; or asks what came of it. */
-  async scrub(node: NodeId, job: string): Promise<ScrubState> {
-    return (await this.ask(node, { type: 'scrub', job }, factsTimeoutMs)) as ScrubState
+  scrub(node: NodeId, job: string): Promise<ScrubState> {
+    return this.call(node, 'scrub', { job })
   }
-
-  /** Has a node cut a snapshot of its replica and let go of the log before it. */
-  async compact(node: NodeId, group: number): Promise<CompactAnswer> {
-    return (await this.ask(node, { type: 'compact', group }, compactTimeoutMs)) as CompactAnswer
+  compact(node: NodeId, group: number): Promise<Answer<'compact'>> {
+    return this.call(node, 'compact', { group })
   }
-
-  /** Resolves when the order is on the node's disk. */
-  async orderRecovery(node: NodeId, order: RecoveryOrder | undefined): Promise<void> {
-    const ask = { type: 'recover', ...(order === undefined ? {} : { order }) } as const
-    await this.ask(node, ask, orderTimeoutMs)
+  orderRecovery(node: NodeId, order: RecoveryOrder | undefined): Promise<void> {
+    return this.call(node, 'recover', { order })
   }
-
-  /** Has a node start again, soon. */
-  async restart(node: NodeId): Promise<void> {
-    await this.ask(node, { type: 'restart' }, factsTimeoutMs)
+  restart(node: NodeId): Promise<void> {
+    return this.call(node, 'restart', {})
   }
-
-  /** Resolves when nothing begins on the node any more: it heeds the pause of the cluster. */
-  async heedPause(node: NodeId, timeoutMs: number): Promise<void> {
-    await this.ask(node, { type: 'heedPause', timeoutMs }, timeoutMs)
+  heedPause(node: NodeId, timeoutMs: number): Promise<void> {
+    return this.call(node, 'pauseBarrier', { timeoutMs }, timeoutMs)
   }
-
-  /** None when the node does not answer. */
   async workers(node: NodeId): Promise<readonly object[]> {
-    try {
-      const answer = (await this.ask(node, { type: 'workers' }, factsTimeoutMs)) as WorkersAnswer
-      return answer.workers
-    } catch {
-      return []
-    }
+    return (await this.tryCall(node, 'workers', {}))?.workers ?? []
   }
+  // Deprecated wrappers end.
+}
 
-  /** What it does not hear runs on for nothing: its result does not count. */
-  async revoke(node: NodeId, group: GroupId, leases: readonly RevokedLease[]): Promise<void> {
-    await this.ask(node, { type: 'revoke', group, leases }, factsTimeoutMs).catch(() => {})
-  }
-
-  private async ask(node: NodeId, ask: ClusterAsk, timeoutMs: number): Promise<object> {
-    if (node === this.o.self) return await this.answer(ask)
-    return packr.unpack(await this.o.ask(node, packr.pack(ask), timeoutMs)) as object
-  }
-
-  /** Another node asks. */
-  async serve(body: Uint8Array): Promise<Uint8Array> {
-    return packr.pack(await this.answer(packr.unpack(body) as ClusterAsk))
-  }
-
-  private async answer(ask: ClusterAsk): Promise<object> {
-    switch (ask.type) {
-      case 'facts':
-        return await this.ownFacts()
-      case 'transfer':
-        return await this.handOver(this.handleOf(ask.group), ask.target as NodeId)
-      case 'digests':
-        return this.ownDigests(ask.group as GroupId, ask.from)
-      case 'activity':
-        return this.ownActivity(ask.groups, ask.from)
-      case 'backup':
-        return this.backups.order(ask.order, this.sourceOf(ask.order.group))
-      case 'scrub':
-        return this.scrubs.order(ask.job)
-      case 'compact':
-        return await this.compactOwn(ask.group)
-      case 'workers':
-        return { workers: this.workersHere() }
-      case 'recover':
-        await this.o.orderRecovery(ask.order)
-        return {}
-      case 'restart':
-        this.o.clock.after(restartAfterMs, this.o.restart)
-        return {}
-      case 'heedPause':
-        await this.o.heedPause(ask.timeoutMs)
-        return {}
-      case 'revoke':
-        this.o.executor().revoke(ask.group as GroupId, ask.leases)
-        return {}
-      default:
-        throw new SchedulerError('UNIMPLEMENTED', 'this node is of an older version')
-    }
-  }
-
-  private async ownFacts(): Promise<NodeReport> {
-    const { self, startedMs, directory, shards } = this.o
-    const { disk, sizes } = await this.ownDisk()
-    const groups = [groupFacts(self, directory().handle)]
-    for (const shard of shards().values()) groups.push(groupFacts(self, shard.handle, shard))
-    return {
-      startedMs,
-      memoryBytes: process.memoryUsage.rss(),
-      ...disk,
-      tzdataVersion: process.versions['tz'] ?? '',
-      rootKeyId: this.rootKeyId,
-      warnings: this.ownWarnings(),
-      attempts: this.o.executor().facts(),
-      writeP99Ms: this.o.writeP99Ms(),
-      heard: this.o.heard(),
-      groups: groups.map((one) => ({ ...one, stateBytes: sizes.get(one.group as GroupId) ?? 0 })),
-    }
-  }
-
-  private ownDisk(): Promise<Measured> {
-    const nowMs = this.o.clock.monotonicMs()
-    if (this.disk === undefined || nowMs - this.disk.atMs > diskEveryMs) {
-      this.disk = { atMs: nowMs, facts: this.measure() }
-    }
-    return this.disk.facts
-  }
-
-  /** A folder may go while it is looked at: what else the node knows counts all the same. */
-  private async measure(): Promise<Measured> {
-    const groups = [metadataGroupId, ...this.o.shards().keys()]
-    const size = async (group: GroupId) => [group, await this.o.sizeOf(group)] as const
-    const [disk, sizes] = await Promise.all([
-      this.o.measure().catch(() => unmeasured),
-      Promise.all(groups.map(size)).catch(() => []),
-    ])
-    return { disk, sizes: new Map(sizes) }
-  }
-
-  private ownWarnings(): string[] {
-    const { self, directory, healthWarnings } = this.o
-    const warnings = healthWarnings()
-    const drain = drainOf(directory().state, self)
-    if (drain !== undefined) {
-      warnings.push(`it is drained${drain.reason === '' ? '' : `: ${drain.reason}`}`)
-    }
-    return warnings
-  }
-
-  private handleOf(group: number): GroupHandle {
-    const { directory, shards } = this.o
-    if (group === metadataGroupId) return directory().handle
-    const shard = shards().get(group as GroupId)
-    if (shard !== undefined) return shard.handle
-    throw new SchedulerError('NO_LEADER', `shard ${group} is not served by this node`)
-  }
-
-  private sourceOf(group: number): BackupSource {
-    const { directory, shards } = this.o
-    const handle = this.handleOf(group)
-    if (group === metadataGroupId) {
-      return { handle, cutSnapshot: () => directory().directory.cutSnapshot() }
-    }
-    const replica = shards().get(group as GroupId)?.replica
-    return { handle, cutSnapshot: () => replica?.cutSnapshot() ?? Promise.resolve(undefined) }
-  }
-
-  /** Followers that lag get what they lack from memory (raft/host/group.ts), as after any flush. */
-  private async compactOwn(group: number): Promise<CompactAnswer> {
-    const cut = await this.sourceOf(group).cutSnapshot()
-    if (cut === undefined) {
-      const message = `the replica of shard ${group} is being replaced by a snapshot; try again`
-      throw new SchedulerError('NO_LEADER', message, { retryAfterMs: 1_000 })
-    }
-    await cut.close()
-    await this.o.settleLog()
-    return { index: cut.meta.index }
-  }
-
-  private async handOver(handle: GroupHandle, target: NodeId): Promise<TransferAnswer> {
-    const { clock } = this.o
-    if (!handle.isLeader) {
-      const leader = String(nodeOf(handle.leader))
-      throw new SchedulerError('NOT_LEADER', `shard ${handle.id} is not led by this node`, {
-        metadata: { leader },
-      })
-    }
-    const member = handle.voters.find((voter) => nodeOf(voter) === target)
-    if (member === undefined) {
-      throw new SchedulerError(
-        'REPLICA_UNFIT',
-        `node ${target} does not vote in shard ${handle.id}`,
-      )
-    }
-    handle.transferLeadership(member)
-    const untilMs = clock.monotonicMs() + transferTimeoutMs
-    while (clock.monotonicMs() < untilMs) {
-      if (!handle.isLeader && nodeOf(handle.leader) === target) break
-      await pause(clock, transferLookMs)
-    }
-    return { leader: nodeOf(handle.leader) }
-  }
-
-  private ownActivity(groups: readonly number[], from: number): ActivityAnswer {
-    const sums = new Map<number, Uint32Array>()
-    for (const group of groups) {
-      this.o
-        .shards()
-        .get(group as GroupId)
-        ?.replica.rates.activity.addTo(sums, from)
-    }
-    return { steps: [...sums].map(([place, counts]) => [place, [...counts]] as const) }
-  }
-
-  private ownDigests(group: GroupId, from: number): DigestAnswer {
-    const ring = this.o.shards().get(group)?.replica.digests
-    const latest = ring?.latest
-    if (ring === undefined || latest === undefined) return { applied: 0, digests: [] }
-    const digests: IndexedDigest[] = []
-    for (
-      let index = Math.max(from, latest.index - digestIndexesMax + 1);
-      index <= latest.index;
-      index += 1
-    ) {
-      const digest = ring.at(index)
-      if (digest !== undefined) digests.push(digest)
-    }
-    return { applied: latest.index, digests }
-  }
+export function unknownCall(): SchedulerError {
+  return new SchedulerError('UNIMPLEMENTED', 'this node is of an older version')
 }

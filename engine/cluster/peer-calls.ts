@@ -1,8 +1,9 @@
-// Requests for a shard's leader as the bodies of peer calls, and back.
-// Owns: the encoding.  Does not: route.
+// Dispatch of incoming peer calls, and the wire encoding of shard calls (`ShardCalls`).
 
 import { Packr } from 'msgpackr'
-import { type ErrorCode, errorTable, SchedulerError } from '#engine/kernel/errors'
+import type { GroupId, NodeId } from '#base/brand'
+import { SchedulerError } from '#engine/kernel/errors'
+import type { AnswerOf, LocalShard, ShardCallName } from '#engine/scheduler/local-shard'
 import {
   decodeSchedule,
   decodeTask,
@@ -10,66 +11,104 @@ import {
   encodeTask,
 } from '#engine/shard/codec/record-codec'
 import type { ScheduleRecord, TaskRecord } from '#machine'
-import type { ShardAnswer, ShardRequest } from './router.ts'
-import type { WireCallAnswer, WireCallError } from './transport/wire.ts'
+import { serveCheckIn } from './membership/admission-handler.ts'
+import type { MetadataClient } from './metadata/metadata-client.ts'
+import { type NodeCalls, unknownCall } from './node-calls.ts'
+import { answerLocally, type RemoteCall, type ShardRequest } from './router.ts'
+import { callPeer, errorToWire } from './transport/peer-call.ts'
+import type { PeerNetwork } from './transport/peer-transport.ts'
+import type { WireCall, WireCallAnswer } from './transport/wire.ts'
 
-const packr = new Packr({ useRecords: false })
-
-export function encodeRequest(request: ShardRequest): Uint8Array {
-  return packr.pack(request)
+/** A request travels as `{ type: wireName, [wireName]: request }`. */
+const wireNames: Readonly<Record<ShardCallName, string>> = {
+  write: 'write',
+  read: 'read',
+  list: 'list',
+  count: 'count',
+  deadLetters: 'deadLetters',
+  queueStats: 'queueStats',
+  queueKeys: 'queueKeys',
+  usage: 'usage',
+  retained: 'kept',
+  events: 'events',
+  allowances: 'allowances',
+  awaitWork: 'awaitWork',
+  leaseWork: 'leaseWork',
+  touchWork: 'touchWork',
+  steal: 'takeSurplus', // released name
 }
+const namesByWire = new Map(Object.entries(wireNames).map(([name, wire]) => [wire, name]))
 
-export function decodeRequest(body: Uint8Array): ShardRequest {
-  return packr.unpack(body) as ShardRequest
-}
-
+/** Records travel in their stored encoding (0: absent). Both lists are always sent. */
 interface WireAnswer {
   readonly tasks: (Uint8Array | 0)[]
   readonly schedules: (Uint8Array | 0)[]
   readonly rest: object
 }
 
-export function encodeAnswer(answer: ShardAnswer): Uint8Array {
-  const { tasks, schedules, ...rest } = answer
-  const wire: WireAnswer = {
+interface Records {
+  readonly tasks?: readonly (TaskRecord | undefined)[]
+  readonly schedules?: readonly (ScheduleRecord | undefined)[]
+}
+
+/** A stopping node offers only `node`. */
+interface Services {
+  readonly node: NodeCalls
+  readonly shards?: ReadonlyMap<GroupId, LocalShard>
+  readonly metadata?: MetadataClient | undefined
+}
+
+const packr = new Packr({ useRecords: false })
+
+export async function serveCall(call: WireCall, services: Services): Promise<WireCallAnswer> {
+  const { node, shards, metadata } = services
+  const { kind, body, deadlineMs } = call
+  try {
+    if (kind === 'cluster') return { body: await node.serve(body) }
+    if (kind === 'directory' || kind === 'admission') {
+      if (metadata === undefined) throw notServed('the metadata group')
+      if (kind === 'admission') return { body: await serveCheckIn(metadata, call) }
+      return { body: await metadata.serve(body, deadlineMs) }
+    }
+    const local = shards?.get(call.shard as GroupId)
+    if (local === undefined) throw notServed(`shard ${call.shard}`)
+    return { body: encodeAnswer(await answerLocally(local, decodeRequest(body), deadlineMs)) }
+  } catch (error) {
+    return { error: errorToWire(error) }
+  }
+}
+
+export function notServed(group: string): SchedulerError {
+  return new SchedulerError('NO_LEADER', `${group} is not served by this node`)
+}
+
+export function remoteShards(transport: PeerNetwork, from: NodeId): RemoteCall {
+  return async (to, shard, { name, request }, timeoutMs) => {
+    const kind = wireNames[name]
+    const body = packr.pack({ type: kind, [kind]: request })
+    return decodeAnswer(await callPeer(transport, { kind, from, to, shard, body, timeoutMs }))
+  }
+}
+
+function decodeRequest(body: Uint8Array): ShardRequest {
+  const wire = packr.unpack(body) as { type: string; [wireName: string]: unknown }
+  const name = namesByWire.get(wire.type)
+  if (name === undefined) throw unknownCall()
+  return { name, request: wire[wire.type] } as ShardRequest
+}
+
+export function encodeAnswer(answer: AnswerOf<ShardCallName>): Uint8Array {
+  const { tasks = [], schedules = [], ...rest } = answer as Records
+  return packr.pack({
     tasks: tasks.map((task) => (task === undefined ? 0 : encodeTask(task))),
     schedules: schedules.map((schedule) => (schedule === undefined ? 0 : encodeSchedule(schedule))),
     rest,
-  }
-  return packr.pack(wire)
+  } satisfies WireAnswer)
 }
 
-export function decodeAnswer(body: Uint8Array): ShardAnswer {
+export function decodeAnswer(body: Uint8Array): AnswerOf<ShardCallName> {
   const wire = packr.unpack(body) as WireAnswer
-  const tasks = wire.tasks.map((b): TaskRecord | undefined => (b === 0 ? undefined : decodeTask(b)))
-  const schedules = wire.schedules.map((b): ScheduleRecord | undefined =>
-    b === 0 ? undefined : decodeSchedule(b),
-  )
-  return { ...wire.rest, tasks, schedules } as unknown as ShardAnswer
-}
-
-export function errorToWire(error: unknown): WireCallError {
-  const known = error instanceof SchedulerError
-  return {
-    code: known ? error.code : 'INTERNAL',
-    message: error instanceof Error ? error.message : String(error),
-    leaderHint: known ? Number(error.metadata['leader'] ?? 0) : 0,
-    status: new Uint8Array(0),
-    retryAfterMs: known ? error.retryAfterMs : 0,
-  }
-}
-
-export function answerFromWire(answer: WireCallAnswer): ShardAnswer {
-  return decodeAnswer(bodyFromWire(answer))
-}
-
-/** The body of an answer; what the other node refused is thrown as it said it. */
-export function bodyFromWire(answer: WireCallAnswer): Uint8Array {
-  const { error, body } = answer
-  if (error !== null && error !== undefined) {
-    const code = (error.code in errorTable ? error.code : 'INTERNAL') as ErrorCode
-    const metadata = error.leaderHint === 0 ? {} : { leader: String(error.leaderHint) }
-    throw new SchedulerError(code, error.message, { metadata, retryAfterMs: error.retryAfterMs })
-  }
-  return body ?? new Uint8Array(0)
+  const tasks = wire.tasks.map((bytes) => (bytes === 0 ? undefined : decodeTask(bytes)))
+  const schedules = wire.schedules.map((bytes) => (bytes === 0 ? undefined : decodeSchedule(bytes)))
+  return { ...wire.rest, tasks, schedules } as unknown as AnswerOf<ShardCallName>
 }

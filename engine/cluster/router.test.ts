@@ -62,9 +62,9 @@ const nodesOf = (asked: readonly Asked[]): number[] => asked.map(({ node }) => n
 
 test('a hint leads to the leader at once, and is remembered', async () => {
   const { router, asked, clock } = routerTo(({ node }) => (node === 3 ? answer : notLeader(3)))
-  assert.equal(await router.write(shard, write, clock.monotonicMs() + 1_000), answer)
+  assert.equal(await router.call(shard, 'write', write, clock.monotonicMs() + 1_000), answer)
   assert.deepEqual(nodesOf(asked), [1, 3])
-  await router.write(shard, write, clock.monotonicMs() + 1_000)
+  await router.call(shard, 'write', write, clock.monotonicMs() + 1_000)
   assert.deepEqual(nodesOf(asked), [1, 3, 3])
 })
 
@@ -74,7 +74,7 @@ test('a hint that does not lead on is dropped, and every replica is asked in tur
     if (count === 1) return notLeader(2)
     return node === 3 ? answer : silent
   })
-  assert.equal(await router.write(shard, write, clock.monotonicMs() + 10_000), answer)
+  assert.equal(await router.call(shard, 'write', write, clock.monotonicMs() + 10_000), answer)
   assert.deepEqual(nodesOf(asked).slice(0, 2), [1, 2])
   assert.equal(asked.at(-1)?.node, 3)
 })
@@ -83,11 +83,11 @@ test('every try carries the very same request: its hashes make it happen once', 
   const { router, asked, clock } = routerTo((_, count) =>
     count < 4 ? new SchedulerError('OUTCOME_UNKNOWN', 'lost') : answer,
   )
-  await router.write(shard, write, clock.monotonicMs() + 10_000)
+  await router.call(shard, 'write', write, clock.monotonicMs() + 10_000)
   assert.equal(asked.length, 4)
   for (const { request } of asked) {
-    assert.ok(request.type === 'write')
-    assert.equal(request.write, write)
+    assert.equal(request.name, 'write')
+    assert.equal(request.request, write)
   }
 })
 
@@ -97,7 +97,7 @@ test('what may be tried again is, until the deadline; a refusal is final', async
     const { router, asked, clock } = routerTo(() => error)
     // Each try takes a millisecond of this clock; the wait that comes next must fit into the rest.
     const deadlineMs = clock.monotonicMs() + 14
-    await assert.rejects(router.write(shard, write, deadlineMs), error)
+    await assert.rejects(router.call(shard, 'write', write, deadlineMs), error)
     const again = error.tryAgain !== 'no' && code !== 'OVERLOADED' && code !== 'STOPPING'
     assert.equal(asked.length > 1, again, `${code} was asked ${asked.length} times`)
     assert.ok(clock.monotonicMs() <= deadlineMs, 'not beyond the deadline')
@@ -109,34 +109,34 @@ test('a write that may have been done is unknown, whatever later tries were told
   const lost = new SchedulerError('OUTCOME_UNKNOWN', 'lost')
   const none = new SchedulerError('NO_LEADER', 'none')
   const { router, clock } = routerTo((_, count) => (count === 1 ? lost : none))
-  await assert.rejects(router.write(shard, write, clock.monotonicMs() + 14), lost)
+  await assert.rejects(router.call(shard, 'write', write, clock.monotonicMs() + 14), lost)
   const read = { tasks: [], schedules: [], stale: false }
   const { router: reader, clock: other } = routerTo((_, count) => (count === 1 ? lost : none))
-  await assert.rejects(reader.read(shard, read, other.monotonicMs() + 14), none)
+  await assert.rejects(reader.call(shard, 'read', read, other.monotonicMs() + 14), none)
   // What the shard's leader refused was not done before either: it would know its own answer.
   const ended = new SchedulerError('TASK_ENDED', 'over')
   const { router: refused, clock: third } = routerTo((_, count) => (count === 1 ? lost : ended))
-  await assert.rejects(refused.write(shard, write, third.monotonicMs() + 1_000), ended)
+  await assert.rejects(refused.call(shard, 'write', write, third.monotonicMs() + 1_000), ended)
 })
 
 test('a call waits no longer than what is left', async () => {
   const { router, asked, clock } = routerTo((_, count) =>
     count < 3 ? new SchedulerError('NO_LEADER', 'none') : answer,
   )
-  await router.write(shard, write, clock.monotonicMs() + 60)
+  await router.call(shard, 'write', write, clock.monotonicMs() + 60)
   assert.deepEqual(
     asked.map(({ timeoutMs }) => timeoutMs),
     [60, 59, 58],
   )
   const { router: patient, asked: capped, clock: other } = routerTo(() => answer)
-  await patient.write(shard, write, other.monotonicMs() + 1e6)
+  await patient.call(shard, 'write', write, other.monotonicMs() + 1e6)
   assert.ok((capped[0]?.timeoutMs ?? 0) < 10_000, 'a dead node does not eat the whole deadline')
 })
 
 test('nodes that point at each other are not asked in a ring', async () => {
   const { router, asked, clock } = routerTo(({ node }) => notLeader(node === 1 ? 2 : 1))
   const deadlineMs = clock.monotonicMs() + 40
-  const ended = router.write(shard, write, deadlineMs).then(
+  const ended = router.call(shard, 'write', write, deadlineMs).then(
     () => 'answered',
     (error: SchedulerError) => error.code,
   )
@@ -155,14 +155,19 @@ test('errors that are ours, not the shard’s, are not retried', async () => {
     return Promise.reject(broken)
   }
   const options = { self, clock, shards: new Map(), replicasOf: () => replicas, remote }
-  await assert.rejects(new Router(options).write(shard, write, clock.monotonicMs() + 1e3), broken)
+  await assert.rejects(
+    new Router(options).call(shard, 'write', write, clock.monotonicMs() + 1e3),
+    broken,
+  )
   assert.equal(calls, 1)
 })
 
 test('a stopped router tries once more nowhere', async () => {
   const { router, asked, clock } = routerTo(() => new SchedulerError('NO_LEADER', 'none'))
   router.stop()
-  await assert.rejects(router.write(shard, write, clock.monotonicMs() + 1e6), { code: 'NO_LEADER' })
+  await assert.rejects(router.call(shard, 'write', write, clock.monotonicMs() + 1e6), {
+    code: 'NO_LEADER',
+  })
   assert.equal(asked.length, 1)
 })
 
@@ -176,17 +181,19 @@ test('the leader here is asked here; without any replica known nobody leads', as
     requestHash: 1,
   })
   const request = { ...write, commands: [create], returnTasks: ['default/a'] }
-  const created = await router.write(local.group, request, clock.monotonicMs() + 1e6)
+  const created = await router.call(local.group, 'write', request, clock.monotonicMs() + 1e6)
   assert.equal(created.tasks[0]?.version, 1)
   const read = { tasks: ['default/a', 'default/b'], schedules: [], stale: false }
-  const seen = await router.read(local.group, read, clock.monotonicMs() + 1e6)
+  const seen = await router.call(local.group, 'read', read, clock.monotonicMs() + 1e6)
   assert.deepEqual(seen.tasks[0]?.definition, anyDefinition)
   assert.equal(seen.tasks[1], undefined)
   assert.deepEqual(asked, [])
 
   const remote: RemoteCall = () => Promise.reject(new Error('nobody to ask'))
   const lost = new Router({ self, clock, shards: new Map(), replicasOf: () => [], remote })
-  await assert.rejects(lost.write(shard, write, clock.monotonicMs() + 1), { code: 'NO_LEADER' })
+  await assert.rejects(lost.call(shard, 'write', write, clock.monotonicMs() + 1), {
+    code: 'NO_LEADER',
+  })
 })
 
 test('TOPOLOGY-17: a leader of an older build is not sent what it does not know', async () => {
@@ -197,15 +204,14 @@ test('TOPOLOGY-17: a leader of an older build is not sent what it does not know'
   const news = commandToFields({ ...create, claim: { ...claim, maxWaitMs: 3 } })
   for (const hasNews of [false, true]) {
     const { asked, clock, router } = routerTo(() => answer, new Map(), { hasNews: () => hasNews })
-    await router.write(shard, { ...write, commands: [news] }, clock.monotonicMs() + 1_000)
-    const sent = asked[0]?.request
-    assert.deepEqual(sent?.type === 'write' && sent.write.commands, [hasNews ? news : known])
+    await router.call(shard, 'write', { ...write, commands: [news] }, clock.monotonicMs() + 1_000)
+    assert.deepEqual(asked[0]?.request.request, { ...write, commands: [hasNews ? news : known] })
   }
 })
 
 test('a node that stood still does not write what its client has given up', async () => {
   const { router, asked, clock } = routerTo(() => answer)
-  const late = router.write(shard, write, clock.monotonicMs())
+  const late = router.call(shard, 'write', write, clock.monotonicMs())
   await assert.rejects(late, { code: 'PROPOSAL_DROPPED' })
   assert.deepEqual(asked, [])
 })
@@ -215,7 +221,7 @@ test('a disk that fails under a question is no answer to it', async (t) => {
   const place = { kind: 'schedule', namespace: '', afterId: '', filter: {} } as const
   const list = { ...place, scanMax: 10, limit: 10, stale: true }
   const ask = async (): Promise<unknown> =>
-    await answerLocally(local, { type: 'list', list }, 1_000)
+    await answerLocally(local, { name: 'list', request: list }, 1_000)
   await ask()
   Object.assign(store, { failure: new StateDamageError('for the test') })
   await assert.rejects(ask(), (error: unknown) => {
@@ -233,7 +239,7 @@ test('an order is under way while somebody may grant it, and not between two tri
     sizes.push(router.orders.size)
     return count === 1 ? new SchedulerError('NO_LEADER', 'none') : answer
   })
-  const ordered = router.takeSurplus(shard, {} as never, clock.monotonicMs() + 1_000)
+  const ordered = router.call(shard, 'steal', {} as never, clock.monotonicMs() + 1_000)
   await until(() => asked.length === 1)
   await nextTurn()
   assert.equal(router.orders.size, 0)

@@ -9,7 +9,6 @@ import { Holds } from '#engine/catalog/holds'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { Keyring } from '#engine/catalog/secrets/keyring'
 import { StoredSecrets } from '#engine/catalog/secrets/secret-source'
-import { askDirectory, askPeer, serveCall } from '#engine/cluster/ask-peer'
 import { awaitAdmission, PeerIncarnations } from '#engine/cluster/membership/admission'
 import { type AskDirectory, askerOf } from '#engine/cluster/membership/admission-handler'
 import { MemberRecords, membershipOf } from '#engine/cluster/membership/member-record'
@@ -25,9 +24,11 @@ import {
   wantedIn,
 } from '#engine/cluster/metadata/topology'
 import { NodeCalls } from '#engine/cluster/node-calls'
+import { remoteShards, serveCall } from '#engine/cluster/peer-calls'
 import { PeerRegistry } from '#engine/cluster/peer-registry'
 import { RecoveryNews } from '#engine/cluster/recovery/recovery-reporter'
 import { Router } from '#engine/cluster/router'
+import { callPeer } from '#engine/cluster/transport/peer-call'
 import type { PeerNetwork } from '#engine/cluster/transport/peer-transport'
 import type { Executor } from '#engine/delivery/attempt'
 import { ConnectionRegistry } from '#engine/delivery/brokers/connection-registry'
@@ -43,7 +44,7 @@ import type { NodeEnvironment } from './environment.ts'
 import { shutDownGracefully } from './graceful-shutdown.ts'
 import { Leaderships } from './leaderships.ts'
 import { directoryWork } from './metadata-wiring.ts'
-import { clusterWork } from './node-call-wiring.ts'
+import { nodeCallHandlers } from './node-call-handlers.ts'
 import type { NodeEvent } from './node-events.ts'
 import { raftConfigOf } from './raft-options.ts'
 import { ReplicaManager, type RunningMember } from './replica-manager.ts'
@@ -74,17 +75,17 @@ export class SchedNode {
   readonly peers: PeerRegistry
   readonly cluster: NodeCalls
   readonly host: Host
-  private readonly directoryFiles: DataDirectory
-  private readonly store: StateStore
+  readonly files: DataDirectory
+  readonly store: StateStore
   private readonly log: LogStore
   private readonly onEvent: (event: NodeEvent) => void
   readonly doors: NodeEnvironment
   private readonly transport: PeerNetwork
   private readonly pulse: WakeupScheduler
-  private readonly scrubber: Scrubber
+  readonly scrubber: Scrubber
   private readonly news: RecoveryNews
   private readonly members: MembershipDriver
-  private readonly leaderships: Leaderships
+  readonly leaderships: Leaderships
   private readonly raftConfig: RaftConfig
   /** What the log held at the start; handed out once. */
   private readonly recovered = new Map<GroupId, RecoveredGroup>()
@@ -115,7 +116,7 @@ export class SchedNode {
     this.doors = doors
     this.clock = clock
     this.onEvent = options.onEvent
-    this.directoryFiles = options.directory
+    this.files = options.directory
     this.store = options.store
     this.log = options.log
     this.self = config.node.id as NodeId
@@ -167,7 +168,7 @@ export class SchedNode {
     this.shards = this.createShards()
     this.router = this.createRouter()
     this.members = this.createMembershipDriver()
-    this.cluster = this.createClusterDoor()
+    this.cluster = new NodeCalls(self, transport, nodeCallHandlers(this))
     this.keeper = this.createKeeper()
   }
 
@@ -201,7 +202,7 @@ export class SchedNode {
       isDrained: () => this.stopping || this.isDrained(),
       webhook: this.config.webhook,
       door: () => this.resources,
-      revoke: (node, group, leases) => void this.cluster.revoke(node, group, leases),
+      revoke: (node, group, leases) => void this.cluster.tryCall(node, 'revoke', { group, leases }),
       currentSession: (node) => this.peers.sessionOf(node),
       schedules: new ScheduleCache(sourcesOf(() => new ResourceView(this.resources), random)),
       onFatal: (error) => this.fatal(error),
@@ -234,11 +235,6 @@ export class SchedNode {
       onFatal: (error) => this.fatal(error),
       say: (message, fields) => this.warn(message, fields),
     })
-  }
-
-  private createClusterDoor(): NodeCalls {
-    const { directoryFiles: files, store, transport, leaderships, scrubber } = this
-    return new NodeCalls(clusterWork(this, { files, store, transport, leaderships, scrubber }))
   }
 
   private createMembershipDriver(): MembershipDriver {
@@ -283,8 +279,7 @@ export class SchedNode {
       ...{ self: this.self, clock, hasNews: this.hasNews },
       shards: this.shards.locals,
       replicasOf: (group) => this.replicasOf(group),
-      remote: (node, group, request, timeoutMs) =>
-        askPeer(this.transport, this.self, { node, group, request, timeoutMs }),
+      remote: remoteShards(this.transport, this.self),
     })
   }
 
@@ -297,8 +292,11 @@ export class SchedNode {
       incarnation,
       admit: (peer, theirs) => incarnations.admit(peer, theirs),
       onCall: (call) =>
-        serveCall(this.stopping ? undefined : this.shards.locals, this.directory?.door, call, () =>
-          this.cluster.serve(call.body),
+        serveCall(
+          call,
+          this.stopping
+            ? { node: this.cluster }
+            : { node: this.cluster, shards: this.shards.locals, metadata: this.directory?.door },
         ),
     })
   }
@@ -398,8 +396,8 @@ export class SchedNode {
       raftConfig: { ...this.raftConfig, self: id },
       bootstrap,
       recovered: this.recovered.get(metadataGroupId),
-      askLeader: (leader, body, timeoutMs) =>
-        askDirectory(this.transport, this.self, { leader, body, timeoutMs }),
+      askLeader: (to, body, timeoutMs) =>
+        callPeer(this.transport, { kind: 'directory', from: this.self, to, body, timeoutMs }),
       ...directoryWork(this),
       onChange: (state) => this.directoryChanged(state),
       onResources: () => this.shards.resourcesChanged(),
@@ -495,6 +493,6 @@ export class SchedNode {
     await this.transport.close()
     await this.log.close()
     await this.store.close()
-    this.directoryFiles.release()
+    this.files.release()
   }
 }

@@ -264,7 +264,7 @@ export class ShardSet {
       ask: async (home, asks) => {
         const deadlineMs = clock.monotonicMs() + allowanceLimits.timeoutMs
         const request = { shard: group, asks }
-        return (await o.router().allowances(home, request, deadlineMs)).allowances
+        return (await o.router().call(home, 'allowances', request, deadlineMs)).allowances
       },
       onNews: () => {
         const waiting = duties()

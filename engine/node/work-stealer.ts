@@ -121,7 +121,7 @@ export class WorkStealer {
     const order = { nodeId, sessionId, ttlMs, count, isInDoubt }
     this.ordering.add(group)
     try {
-      const answer = await router().takeSurplus(group, order, deadlineMs)
+      const answer = await router().call(group, 'steal', order, deadlineMs)
       if (answer.tasks.length > 0) session.renewed(askedAtMs)
       if (session.settledCount === settledCount) {
         this.begin(group, answer)

@@ -141,13 +141,13 @@ async function start(t: TestContext): Promise<Fixture> {
   const router = new Router({
     ...{ self: other, clock, shards: new Map(), replicasOf: () => [soloNode] },
     remote: async (_node, _group, request, timeoutMs) => {
-      if (request.type === 'takeSurplus') fixture.orders += 1
-      if (request.type === 'write' && fixture.refusals > 0) {
+      if (request.name === 'steal') fixture.orders += 1
+      if (request.name === 'write' && fixture.refusals > 0) {
         fixture.refusals -= 1
         throw new SchedulerError('OVERLOADED', 'too much')
       }
       const answer = encodeAnswer(await answerLocally(local, request, timeoutMs))
-      if (request.type === 'takeSurplus' && !fixture.onAnswer()) {
+      if (request.name === 'steal' && !fixture.onAnswer()) {
         throw new SchedulerError('OUTCOME_UNKNOWN', 'the answer was lost')
       }
       return decodeAnswer(answer)

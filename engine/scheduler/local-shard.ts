@@ -1,5 +1,5 @@
-// What a shard's leader answers: writes and reads, for this node's API and for other nodes alike.
-// Owns: nothing.  Does not: find the leader (router.ts).
+// The typed table of shard calls, and the local replica's handlers for them. They serve this node's
+// API and other nodes alike; cluster/router.ts finds the leader.
 
 import { defined } from '#base/assert'
 import { type GroupId, nodeOf } from '#base/brand'
@@ -54,6 +54,44 @@ import type {
 import type { WorkStealingSource } from './work-stealing.ts'
 import type { WorkerMatcher } from './worker-matcher.ts'
 
+export interface Call<Request, Answer> {
+  readonly request: Request
+  readonly answer: Answer
+}
+
+/** Every call to a shard's leader. The property names of requests and answers are a wire format. */
+export interface ShardCalls {
+  write: Call<WriteRequest, WriteAnswer>
+  read: Call<ReadRequest, WriteAnswer>
+  list: Call<ListRequest, ListAnswer>
+  count: Call<TaskCountQuery & Consistency, CountedTasks>
+  deadLetters: Call<DeadLetterQuery & Consistency, DeadLetterAnswer>
+  queueStats: Call<QueueStatsQuery & Consistency, ShardQueueStats>
+  queueKeys: Call<QueueKeysQuery & Consistency, QueueKeys>
+  usage: Call<UsageQuery & Consistency, Usage>
+  /** Finished tasks, for the trimmer that bounds their number. */
+  retained: Call<KeptRequest, KeptTasks>
+  events: Call<EventsRequest, EventsAnswer>
+  /** To the home shard of limit scopes: one allowance per requested scope, in order. */
+  allowances: Call<AllowanceRequest, { readonly allowances: readonly Allowance[] }>
+  awaitWork: Call<AwaitWorkRequest, AwaitWorkAnswer>
+  leaseWork: Call<LeaseWorkRequest, LeaseWorkAnswer>
+  touchWork: Call<TouchWorkRequest, TouchWorkAnswer>
+  steal: Call<StealRequest, StealAnswer>
+}
+
+export type ShardCallName = keyof ShardCalls
+export type RequestOf<N extends ShardCallName> = ShardCalls[N]['request']
+export type AnswerOf<N extends ShardCallName> = ShardCalls[N]['answer']
+export type ShardHandlers = {
+  readonly [N in ShardCallName]: (request: RequestOf<N>, timeoutMs: number) => Promise<AnswerOf<N>>
+}
+
+interface Consistency {
+  /** False: linearizable, by a read index. True: this replica's current state. */
+  readonly stale: boolean
+}
+
 export interface WriteRequest {
   readonly commands: readonly CommandFields[]
   /** Estimate of their encoded size. */
@@ -67,50 +105,25 @@ export interface WriteAnswer {
   readonly outcomes: readonly Outcome[]
   readonly tasks: readonly (TaskRecord | undefined)[]
   readonly schedules: readonly (ScheduleRecord | undefined)[]
-  /** Shard time of the answer: what READY means in it. */
+  /** Shard time of the answer; it decides which of the tasks are READY. */
   readonly clockMs: number
-  /** Of a read, what each task waits for. Absent: not known. */
+  /** For a read on the leader: the reason each task waits. */
   readonly holds?: readonly (TaskHold | undefined)[]
 }
 
-export interface ReadRequest {
+export interface ReadRequest extends Consistency {
   readonly tasks: readonly string[]
   readonly schedules: readonly string[]
-  /** False: linearizable, by a read index; true: what this replica has. */
-  readonly stale: boolean
   /** Answers when this task is in one of the states, is gone, or the time is up. */
   readonly wait?: TaskWait
-  /** Tells all that is known of what the tasks wait for. */
+  /** Include every known detail in `holds`. */
   readonly explains?: boolean
 }
 
-export interface CountRequest extends TaskCountQuery {
-  readonly stale: boolean
-}
-
-export interface CountAnswer extends CountedTasks {
+interface DeadLetterAnswer {
   readonly tasks: readonly TaskRecord[]
-  readonly schedules: readonly ScheduleRecord[]
-}
-
-export interface DeadLetterRequest extends DeadLetterQuery {
-  readonly stale: boolean
-}
-
-export interface DeadLetterAnswer {
-  readonly tasks: readonly TaskRecord[]
-  readonly schedules: readonly ScheduleRecord[]
   readonly next: DeadCursor | undefined
   readonly clockMs: number
-}
-
-export interface QueueStatsRequest extends QueueStatsQuery {
-  readonly stale: boolean
-}
-
-export interface QueueStatsAnswer extends ShardQueueStats {
-  readonly tasks: readonly []
-  readonly schedules: readonly []
 }
 
 export interface DueNow {
@@ -118,51 +131,20 @@ export interface DueNow {
   readonly held: ReadonlyMap<HoldReason, number>
 }
 
-export interface AllowanceAnswer {
-  /** One for each place that was asked for, in the same order. */
-  readonly allowances: readonly Allowance[]
-  readonly tasks: readonly []
-  readonly schedules: readonly []
-}
-
-export interface QueueKeysRequest extends QueueKeysQuery {
-  readonly stale: boolean
-}
-
-export interface QueueKeysAnswer extends QueueKeys {
-  readonly tasks: readonly []
-  readonly schedules: readonly []
-}
-
-export interface KeptAnswer extends KeptTasks {
-  readonly tasks: readonly []
-  readonly schedules: readonly []
-}
-
-export interface UsageRequest extends UsageQuery {
-  readonly stale: boolean
-}
-
-export interface UsageAnswer extends Usage {
-  readonly tasks: readonly []
-  readonly schedules: readonly []
-}
-
-export interface ListRequest {
+export interface ListRequest extends Consistency {
   /** Occurrences: those of the schedule that the filter names, the newest first. */
   readonly kind: 'task' | 'schedule' | 'occurrence'
-  /** Of schedules: '' stands for all, and `afterId` then names the namespace too. */
+  /** For schedules, '' means all namespaces; `afterId` then includes the namespace. */
   readonly namespace: string
-  /** Ids after this one; '' from the start. Of occurrences: nominal times before this one. */
+  /** Ids after this one; '' from the start. For occurrences: nominal times before this one. */
   readonly afterId: string
   /** Records looked at, matching or not: bounds the work of one call. */
   readonly scanMax: number
   readonly limit: number
-  /** Of tasks, rough bytes; a last one may go beyond. Absent: as much as one message holds. */
+  /** Approximate size bound for tasks; the last may exceed it. Default: one full message. */
   readonly bytesMax?: number
-  /** Which tasks; schedules are all meant. */
+  /** Applies to tasks only. */
   readonly filter: TaskFilter
-  readonly stale: boolean
 }
 
 export interface ListAnswer {
@@ -174,9 +156,9 @@ export interface ListAnswer {
 }
 
 export interface EventsAnswer extends FoundEvents {
-  /** Of each event, the task as it is now, in the same order; absent: it is gone, or none. */
+  /** The current record of each event's task, in order; undefined if there is none. */
   readonly tasks: readonly (TaskRecord | undefined)[]
-  readonly schedules: readonly []
+  readonly schedules?: readonly []
   readonly clockMs: number
 }
 
@@ -188,60 +170,54 @@ const noReasons: WaitReasons = {
   hostDelaysOf: () => [],
 }
 
-export class LocalShard {
+interface LocalShardOptions {
+  readonly handle: GroupHandle
+  readonly replica: ShardReplica
+  readonly proposer: Proposer
+  readonly store: StateStore
+  readonly clock: Clock
+  /** Absent: nothing is limited. */
+  readonly limits?: Pick<LimitView, 'limitOf'>
+  readonly work?: WorkerMatcher
+  readonly bounds?: RetentionCounts
+  readonly surplus?: WorkStealingSource
+  /** Absent: the reasons why tasks wait are unknown. */
+  readonly reasons?: WaitReasons
+}
+
+export class LocalShard implements ShardHandlers {
   readonly group: GroupId
   readonly handle: GroupHandle
   readonly replica: ShardReplica
-  private readonly proposer: Proposer
-  private readonly store: StateStore
-  private readonly clock: Clock
-  private readonly work: WorkerMatcher | undefined
-  private readonly surplus: WorkStealingSource | undefined
+  private readonly o: LocalShardOptions
   private readonly waits: TaskWaits
   private readonly dueTally: DueTally
-  private readonly desk: RateLimiterHome
-  private readonly kept: KeptScan | undefined
+  private readonly limiter: RateLimiterHome
+  private readonly retainedScan: KeptScan | undefined
   private readonly reasons: WaitReasons
 
-  constructor(options: {
-    readonly handle: GroupHandle
-    readonly replica: ShardReplica
-    readonly proposer: Proposer
-    readonly store: StateStore
-    readonly clock: Clock
-    /** Absent: nothing is limited. */
-    readonly limits?: Pick<LimitView, 'limitOf'>
-    readonly work?: WorkerMatcher
-    readonly bounds?: RetentionCounts
-    readonly surplus?: WorkStealingSource
-    /** Absent: nothing is known of why tasks wait. */
-    readonly reasons?: WaitReasons
-  }) {
-    this.group = options.handle.id
-    this.handle = options.handle
-    this.replica = options.replica
-    this.proposer = options.proposer
-    this.store = options.store
-    this.clock = options.clock
-    this.work = options.work
-    this.surplus = options.surplus
-    this.waits = new TaskWaits(() => this.replica.machine, this.clock)
+  constructor(options: LocalShardOptions) {
+    const { handle, replica, clock, bounds } = options
+    this.o = options
+    this.group = handle.id
+    this.handle = handle
+    this.replica = replica
+    this.waits = new TaskWaits(() => replica.machine, clock)
     this.reasons = options.reasons ?? noReasons
-    this.desk = new RateLimiterHome(options.limits ?? { limitOf: () => undefined }, this.clock)
-    const { bounds } = options
-    this.kept = bounds && new KeptScan(bounds, this.replica.endedRuns)
-    this.dueTally = new DueTally(() => this.replica.machine, this.clock)
-    this.replica.listen({ touched: (keys) => this.waits.touched(keys) })
+    this.limiter = new RateLimiterHome(options.limits ?? { limitOf: () => undefined }, clock)
+    this.retainedScan = bounds && new KeptScan(bounds, replica.endedRuns)
+    this.dueTally = new DueTally(() => replica.machine, clock)
+    replica.listen({ touched: (touched) => this.waits.touched(touched) })
   }
 
   /** Proposes and waits until it is committed and applied here. */
   write(request: WriteRequest, timeoutMs: number): Promise<WriteAnswer> {
     return new Promise((resolve, reject) => {
-      const deadlineMs = this.clock.monotonicMs() + timeoutMs
+      const deadlineMs = this.o.clock.monotonicMs() + timeoutMs
       const { commands, bytes } = request
-      const reports = isWaitBegun(commands) ? this.surplus?.reports : undefined
-      const door = reports ?? this.proposer
-      door.propose(commands, { bytes, deadlineMs }, (error, outcomes) => {
+      const reports = isWaitBegun(commands) ? this.o.surplus?.reports : undefined
+      const proposer = reports ?? this.o.proposer
+      proposer.propose(commands, { bytes, deadlineMs }, (error, outcomes) => {
         if (error !== undefined) {
           reject(error)
           return
@@ -262,14 +238,14 @@ export class LocalShard {
     if (request.wait !== undefined) await this.waits.until(request.wait)
     const { machine } = this.replica
     const tasks = request.tasks.map((key) => taskView(machine, key))
-    const tell = request.explains === true ? explainedHold : holdOf
+    const describe = request.explains === true ? explainedHold : holdOf
     return {
       outcomes: [],
       tasks,
       schedules: request.schedules.map((key) => machine.readSchedule(key)),
       clockMs: machine.clockMs,
       ...(this.handle.isLeader
-        ? { holds: tasks.map((task) => task && tell(machine, task, this.reasons)) }
+        ? { holds: tasks.map((task) => task && describe(machine, task, this.reasons)) }
         : {}),
     }
   }
@@ -286,128 +262,116 @@ export class LocalShard {
     }
   }
 
-  async count(request: CountRequest, timeoutMs: number): Promise<CountAnswer> {
+  async count(request: RequestOf<'count'>, timeoutMs: number): Promise<CountedTasks> {
     if (!request.stale) await this.readIndex(timeoutMs)
-    const counted = await countTasks(this.source, request, () => this.replica.written())
-    return { ...counted, tasks: [], schedules: [] }
+    return await countTasks(this.source, request, () => this.replica.written())
   }
 
-  async deadLetters(request: DeadLetterRequest, timeoutMs: number): Promise<DeadLetterAnswer> {
-    if (!request.stale) await this.readIndex(timeoutMs)
-    const found = await findDeadLetters(this.source, request, this.written)
-    return { ...found, schedules: [], clockMs: this.replica.machine.clockMs }
+  async deadLetters(query: RequestOf<'deadLetters'>, timeoutMs: number): Promise<DeadLetterAnswer> {
+    if (!query.stale) await this.readIndex(timeoutMs)
+    const found = await findDeadLetters(this.source, query, this.written)
+    return { ...found, clockMs: this.replica.machine.clockMs }
   }
 
-  async queueStats(request: QueueStatsRequest, timeoutMs: number): Promise<QueueStatsAnswer> {
+  async queueStats(request: RequestOf<'queueStats'>, timeoutMs: number): Promise<ShardQueueStats> {
     if (!request.stale) await this.readIndex(timeoutMs)
     const { namespace, queue } = request
     const due = await this.dueTally.of(namespace, queue)
-    const { machine, rates: book } = this.replica
-    const rates = book.of(namespace, queue, this.clock.wallMs())
-    const { reasons } = this
-    const stats = shardQueueStats(machine, request, { due, rates, reasons })
-    return { ...stats, tasks: [], schedules: [] }
+    const rates = this.replica.rates.of(namespace, queue, this.o.clock.wallMs())
+    return shardQueueStats(this.replica.machine, request, { due, rates, reasons: this.reasons })
   }
 
-  /** What is due by `namespace/queue`, and of it what is held back, by reason. */
+  /** Due tasks by `namespace/queue`, and how many of them are held back, by reason. */
   async dueNow(): Promise<DueNow> {
     const held = heldByReason(this.replica.machine, this.reasons)
     return { queues: await this.dueTally.look(), held }
   }
 
-  async queueKeys(request: QueueKeysRequest, timeoutMs: number): Promise<QueueKeysAnswer> {
+  async queueKeys(request: RequestOf<'queueKeys'>, timeoutMs: number): Promise<QueueKeys> {
     if (!request.stale) await this.readIndex(timeoutMs)
-    const { found, ...more } = await queueKeys(this.source, request, () => this.replica.written())
-    const place = `${request.namespace}/${request.queue}`
-    for (const counts of found) {
-      counts.throttledUntilMs = this.reasons.throttledUntilMs(`${place}/${counts.key}`)
+    const answer = await queueKeys(this.source, request, () => this.replica.written())
+    const scope = `${request.namespace}/${request.queue}`
+    for (const counts of answer.found) {
+      counts.throttledUntilMs = this.reasons.throttledUntilMs(`${scope}/${counts.key}`)
     }
-    return { found, ...more, tasks: [], schedules: [] }
+    return answer
   }
 
-  /** Writes that clients have asked for since the start. */
+  /** Client writes since the start. */
   get callCount(): number {
-    return this.proposer.callCount
+    return this.o.proposer.callCount
   }
 
-  /** This replica leads, or leads no more. */
   leadershipChanged(): void {
-    this.desk.reset()
+    this.limiter.reset()
   }
 
-  /** As the home of the places: only while this replica leads. */
-  allowances(request: AllowanceRequest): AllowanceAnswer {
+  async allowances(request: AllowanceRequest): Promise<AnswerOf<'allowances'>> {
     this.checkLeads()
-    const allowances = this.desk.answer(request)
-    return { allowances, tasks: [], schedules: [] }
+    return { allowances: this.limiter.answer(request) }
   }
 
-  async usage(request: UsageRequest, timeoutMs: number): Promise<UsageAnswer> {
+  async usage(request: RequestOf<'usage'>, timeoutMs: number): Promise<Usage> {
     if (!request.stale) await this.readIndex(timeoutMs)
     const scheduleCount = request.countsSchedules ? await this.countSchedules(request) : 0
     const { machine, rates, durable } = this.replica
-    const known = { rates, nowMs: this.clock.wallMs(), payloadBytes: durable.payloadBytes ?? [] }
-    const usage = usageOf(machine, request, { ...known, scheduleCount })
-    return { ...usage, tasks: [], schedules: [] }
+    const known = { rates, nowMs: this.o.clock.wallMs(), payloadBytes: durable.payloadBytes ?? [] }
+    return usageOf(machine, request, { ...known, scheduleCount })
   }
 
-  /** Finished tasks that are kept, for whoever sees to it that they are not too many. */
-  async keptTasks(request: KeptRequest): Promise<KeptAnswer> {
+  async retained(request: KeptRequest): Promise<KeptTasks> {
     this.checkLeads()
-    const kept = defined(this.kept, 'a shard that is served knows the bounds of what is kept')
+    const scan = defined(this.retainedScan, 'a served shard has retention bounds')
     const written = (): Promise<void> => this.replica.written()
-    const moment = { ...this.source, nowMs: this.clock.wallMs(), written }
-    const found = await kept.answer(moment, request)
-    return { ...found, tasks: [], schedules: [] }
+    return await scan.answer({ ...this.source, nowMs: this.o.clock.wallMs(), written }, request)
   }
 
   awaitWork(request: AwaitWorkRequest): Promise<AwaitWorkAnswer> {
-    return this.workDesk().await(request)
+    return this.matcher().await(request)
   }
 
   leaseWork(request: LeaseWorkRequest, timeoutMs: number): Promise<LeaseWorkAnswer> {
-    return this.workDesk().lease(request, timeoutMs)
+    return this.matcher().lease(request, timeoutMs)
   }
 
   touchWork(request: TouchWorkRequest, timeoutMs: number): Promise<TouchWorkAnswer> {
-    return this.workDesk().touch(request, timeoutMs)
+    return this.matcher().touch(request, timeoutMs)
   }
 
-  takeSurplus(order: StealRequest, timeoutMs: number): Promise<StealAnswer> {
-    const desk = defined(this.surplus, 'a shard that is served has a desk for other nodes')
-    return desk.order(order, timeoutMs)
+  steal(request: StealRequest, timeoutMs: number): Promise<StealAnswer> {
+    return defined(this.o.surplus, 'a served shard allows stealing').order(request, timeoutMs)
   }
 
-  private workDesk(): WorkerMatcher {
-    return defined(this.work, 'a shard that is served has a desk for workers')
+  private matcher(): WorkerMatcher {
+    return defined(this.o.work, 'a served shard has a worker matcher')
   }
 
-  private async countSchedules({ namespace }: UsageRequest): Promise<number> {
+  private async countSchedules({ namespace }: UsageQuery): Promise<number> {
     await this.replica.flush()
     const range = keys.scheduleRange(this.group, { prefix: `${namespace}/` })
     let count = 0
-    for await (const page of this.store.scan(range)) count += page.length
+    for await (const page of this.o.store.scan(range)) count += page.length
     return count
   }
 
   private get source(): TaskSource {
-    return { group: this.group, store: this.store, machine: this.replica.machine }
+    return { group: this.group, store: this.o.store, machine: this.replica.machine }
   }
 
   /**
-   * A list, and where a stream begins, are of the present. Who follows goes on behind a position,
-   * which is the same on every replica: it is enough that this one is not left behind.
+   * A list and the start of a stream are linearizable. A stream continues after a position, which
+   * is the same on every replica, so it suffices that this replica is not left behind.
    */
   async events(request: EventsRequest, timeoutMs: number): Promise<EventsAnswer> {
     const { after, backwards } = request
     if (backwards || after === undefined) await this.readIndex(timeoutMs)
     else this.checkLeads()
-    const found = await readEvents(this.replica.events, this.clock, request)
+    const found = await readEvents(this.replica.events, this.o.clock, request)
     const { machine } = this.replica
     const tasks = found.events.map(({ key, state }) =>
       state === undefined ? undefined : machine.readTask(key),
     )
-    return { ...found, tasks, schedules: [], clockMs: machine.clockMs }
+    return { ...found, tasks, clockMs: machine.clockMs }
   }
 
   private readonly written = (isFirst: boolean): Promise<void> =>
@@ -420,7 +384,7 @@ export class LocalShard {
 
   private readIndex(timeoutMs: number): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.handle.read(this.clock.monotonicMs() + timeoutMs, (outcome) => {
+      this.handle.read(this.o.clock.monotonicMs() + timeoutMs, (outcome) => {
         if (outcome.type === 'ready') resolve()
         else reject(readRefused(this.handle, outcome.reason, nodeOf(outcome.leader)))
       })
@@ -430,8 +394,7 @@ export class LocalShard {
   private async listTasks(request: ListRequest): Promise<ListAnswer> {
     const { machine } = this.replica
     const query = { ...request, after: request.afterId }
-    const found = await searchTasks(this.source, query, this.written)
-    const { tasks, next: nextAfterId } = found
+    const { tasks, next: nextAfterId } = await searchTasks(this.source, query, this.written)
     return { tasks, schedules: [], nextAfterId, clockMs: machine.clockMs }
   }
 
@@ -440,9 +403,8 @@ export class LocalShard {
     await this.replica.flush()
     const { machine } = this.replica
     const scheduleKey = `${namespace}/${filter.scheduleId ?? ''}`
-    const source = { group: this.group, store: this.store, machine }
     const query = { scheduleKey, beforeMs: Number(afterId), limit }
-    const { tasks, isCut } = await scanOccurrences(source, query)
+    const { tasks, isCut } = await scanOccurrences(this.source, query)
     const schedule = machine.readSchedule(scheduleKey)
     const schedules = schedule === undefined ? [] : [schedule]
     const nextAfterId = isCut ? String(tasks.at(-1)?.origin?.nominalMs ?? 0) : undefined
@@ -464,7 +426,7 @@ function readRefused(handle: GroupHandle, reason: string, leader: number): Sched
       retryAfterMs: 50,
     })
   }
-  if (leader === 0 || leader === undefined) {
+  if (leader === 0) {
     return new SchedulerError('NO_LEADER', `shard ${handle.id} has no leader at the moment`)
   }
   return new SchedulerError('NOT_LEADER', `shard ${handle.id} is led by node ${leader}`, {

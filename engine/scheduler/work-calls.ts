@@ -1,20 +1,17 @@
-// What a gateway of workers asks the leader of a shard, and what it hears.
-// Owns: the words.  Does not: answer (worker-matcher.ts), ask (workers/).
+// Requests and answers between a worker gateway (api/workers/) and a shard's leader
+// (worker-matcher.ts). Property names are a wire format.
 
 import type { AttemptReport } from '#engine/delivery/attempt'
 import type { TaskRecord } from '#machine'
 
-/**
- * Sessions of workers have ids of their own range: above all that a node's processes ever have, so
- * that nobody takes one for the session of a process that is gone.
- */
+/** Worker session ids lie above all process session ids, so none looks like a dead process. */
 export const workerSessionsFrom: number = 2 ** 52
 
 export function isWorkerSession(sessionId: number): boolean {
   return sessionId >= workerSessionsFrom
 }
 
-/** A queue, and which handlers of it; none: all. A task without a handler is for all. */
+/** A queue and its handlers (empty: all). A task without a handler matches every interest. */
 export interface Interest {
   readonly namespace: string
   readonly queue: string
@@ -24,35 +21,35 @@ export interface Interest {
 export interface HeldTask {
   readonly key: string
   readonly token: number
-  /** The receiver of a webhook says so, and has proved that it is. */
+  /** Reported by the authenticated receiver of a webhook. */
   readonly byReceiver?: true
   /** Its worker was asked to end it. */
   readonly isAsked?: boolean
 }
 
-/** Up to which arrivals of work a gateway knows: of one leader's term. */
+/** How many arrivals of work a gateway has seen in one leader's term. */
 export interface WorkMark {
   readonly term: number
   readonly arrivals: number
 }
 
-/** Waits until there is work behind the mark, or a lease does not stand any more. */
+/** Long poll: returns when work arrives after `after`, or when one of the leases ends. */
 export interface AwaitWorkRequest {
   readonly interests: readonly Interest[]
-  /** What workers of the gateway hold. */
+  /** Held by the gateway's workers. */
   readonly leases: readonly HeldTask[]
-  /** Undefined: all that waits is news. */
+  /** Undefined: all waiting work counts as new. */
   readonly after: WorkMark | undefined
   readonly waitMs: number
 }
 
-/** REPLACED: the lease stands, but a later occurrence waits for its end. */
+/** REPLACED: the lease is valid, but a later occurrence waits for its end. */
 export type GoneReason = 'CANCELLED' | 'TERMINATED' | 'LEASE_LOST' | 'REPLACED'
 
 export interface AwaitWorkAnswer {
-  readonly tasks: readonly []
-  readonly schedules: readonly []
-  /** Of interests for which work waits, where they stand among those that were asked for. */
+  readonly tasks?: readonly []
+  readonly schedules?: readonly []
+  /** Indexes of the requested interests that have waiting work. */
   readonly waiting: readonly number[]
   readonly gone: readonly (HeldTask & { readonly reason: GoneReason })[]
   readonly mark: WorkMark
@@ -70,14 +67,14 @@ export interface WorkOrder {
 
 export interface LeaseWorkRequest {
   readonly orders: readonly WorkOrder[]
-  /** Rough bytes of the tasks, if less than an answer holds; a last one may go beyond. */
+  /** Approximate size bound, if lower than an answer's; the last task may exceed it. */
   readonly bytesMax?: number
 }
 
 export interface LeaseWorkAnswer {
-  /** The lease of each says whose it is. */
+  /** Each task's lease names its session. */
   readonly tasks: readonly TaskRecord[]
-  readonly schedules: readonly []
+  readonly schedules?: readonly []
   /** More may wait: a bound was met first. */
   readonly isCut: boolean
   /** Shard time of the answer. */
@@ -97,7 +94,7 @@ export interface TouchWorkRequest {
   /** To be renewed. */
   readonly sessions: readonly {
     readonly id: number
-    /** Lasts so long from now on; absent: as before. */
+    /** The new TTL; absent: unchanged. */
     readonly ttlMs?: number | undefined
   }[]
   readonly touches: readonly TouchedTask[]
@@ -110,15 +107,15 @@ export interface StandingLease extends HeldTask {
 }
 
 export interface TouchWorkAnswer {
-  /** Of each touch, then of each result: the task as it is now. */
+  /** The current task of each touch, then of each result. */
   readonly tasks: readonly (TaskRecord | undefined)[]
-  readonly schedules: readonly []
+  readonly schedules?: readonly []
   readonly sessions: readonly {
     readonly isAlive: boolean
     readonly ttlMs: number
     readonly leases: readonly StandingLease[]
   }[]
-  /** Whether the lease was in force; of results also: it was recorded before. */
+  /** Whether the lease was valid; also true for a result that was already recorded. */
   readonly touches: readonly boolean[]
   readonly results: readonly boolean[]
   readonly clockMs: number

@@ -15,7 +15,7 @@ import {
   type AdmissionOutcome,
   type Topology,
 } from '../metadata/topology.ts'
-import { bodyFromWire } from '../peer-calls.ts'
+import { callPeer } from '../transport/peer-call.ts'
 import type { PeerAddress, PeerNetwork } from '../transport/peer-transport.ts'
 import type { WireCall } from '../transport/wire.ts'
 
@@ -118,18 +118,11 @@ async function checkIn(
   peers: readonly NodeId[],
   request: CheckIn,
 ): Promise<AdmissionOutcome | undefined> {
-  const call = {
-    kind: 'admission',
-    shard: 0,
-    body: packr.pack(request),
-    deadlineMs: deskTimeoutMs,
-    from: request.node,
-    hops: 1,
-  }
-  for (const peer of peers) {
+  const call = { kind: 'admission', body: packr.pack(request), from: request.node }
+  for (const to of peers) {
     try {
-      const answer = await transport.call(peer, call, deskTimeoutMs)
-      if (answer !== undefined) return packr.unpack(bodyFromWire(answer)) as AdmissionOutcome
+      const answer = await callPeer(transport, { ...call, to, timeoutMs: deskTimeoutMs })
+      return packr.unpack(answer) as AdmissionOutcome
     } catch {
       // It is down, or it has no leader either: the next one may.
     }

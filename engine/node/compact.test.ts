@@ -1,0 +1,46 @@
+// If this breaks: an operator is told that the log was let go of while the state is not on disk, or
+// while the disk still has all of it.
+
+import assert from 'node:assert/strict'
+import test from 'node:test'
+import type { GroupId, NodeId } from '#base/brand'
+import { NodeCalls } from '#engine/cluster/node-calls'
+import { StandingClock } from '#engine/testing/solo-group'
+import { nodeCallHandlers } from './node-call-handlers.ts'
+
+const self = 1 as NodeId
+
+function callsWith(cutSnapshot: () => Promise<object | undefined>, done: string[]): NodeCalls {
+  const shard = { handle: {}, replica: { cutSnapshot } }
+  const node = {
+    self,
+    clock: new StandingClock(),
+    shards: { locals: new Map([[2 as GroupId, shard as never]]) },
+    host: { write: async () => void done.push('log') },
+  }
+  return new NodeCalls(self, {} as never, nodeCallHandlers(node as never))
+}
+
+test('the state is on disk before the log is let go of, and nothing is kept open', async () => {
+  const done: string[] = []
+  const calls = callsWith(async () => {
+    done.push('state')
+    return { meta: { index: 70 }, close: async () => void done.push('closed') }
+  }, done)
+  assert.deepEqual(await calls.call(self, 'compact', { group: 2 }), { index: 70 })
+  assert.deepEqual(done, ['state', 'closed', 'log', 'log'])
+})
+
+test('a replica that is being replaced is left alone, one that is elsewhere too', async () => {
+  const done: string[] = []
+  const calls = callsWith(() => Promise.resolve(undefined), done)
+  await assert.rejects(
+    calls.call(self, 'compact', { group: 2 }),
+    /is being replaced by a snapshot; try again/,
+  )
+  await assert.rejects(
+    calls.call(self, 'compact', { group: 3 }),
+    /shard 3 is not served by this node/,
+  )
+  assert.deepEqual(done, [])
+})

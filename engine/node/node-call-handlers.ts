@@ -1,0 +1,157 @@
+// This node's handlers for the node calls (cluster/node-calls.ts).
+
+import { type GroupId, nodeOf } from '#base/brand'
+import { type Clock, pause } from '#base/clock'
+import { type BackupSource, BackupWriter } from '#engine/cluster/backup/backup-writer'
+import { drainOf, metadataGroupId } from '#engine/cluster/metadata/topology'
+import {
+  type DigestAnswer,
+  type NodeCallHandlers,
+  transferTimeoutMs,
+} from '#engine/cluster/node-calls'
+import { type DiskReport, groupFacts, type NodeReport } from '#engine/cluster/node-status'
+import { notServed } from '#engine/cluster/peer-calls'
+import { noteOrder } from '#engine/cluster/recovery/recovery-order'
+import { ScrubJobs } from '#engine/cluster/scrub-jobs'
+import { SchedulerError } from '#engine/kernel/errors'
+import type { DigestRing, IndexedDigest } from '#engine/shard/digest-ring'
+import type { GroupHandle } from '#raft/host'
+import { findDamage, keys } from '#storage'
+import type { SchedNode as NodeParts } from './node.ts'
+import { heedPause } from './pause-barrier.ts'
+import { scrubBytesPerSecondMax } from './scrub.ts'
+
+const transferPollMs = 20
+/** Lets the answer leave before the restart. */
+const restartAfterMs = 300
+/** File sizes are measured at most this often. */
+const diskEveryMs = 10_000
+/** Digests in one answer. */
+const digestIndexesMax = 8_192
+
+interface DiskUsage {
+  readonly disk: DiskReport
+  readonly stateBytes: ReadonlyMap<number, number>
+}
+
+export function nodeCallHandlers(node: NodeParts): NodeCallHandlers {
+  const { self, clock, shards } = node
+  const backups = new BackupWriter(self, clock)
+  const scrubs = new ScrubJobs(
+    () => findDamage(node.files, { bytesPerSecondMax: scrubBytesPerSecondMax }),
+    () => node.scrubber.hasten(),
+  )
+  const replicaOf = (group: number) => shards.locals.get(group as GroupId)?.replica
+  let measured: { atMs: number; usage: Promise<DiskUsage> } | undefined
+  return {
+    status: async () => {
+      const nowMs = clock.monotonicMs()
+      if (measured === undefined || nowMs - measured.atMs > diskEveryMs) {
+        measured = { atMs: nowMs, usage: measureDisk(node) }
+      }
+      return nodeReport(node, await measured.usage)
+    },
+    transfer: ({ group, target }) => transfer(sourceOf(node, group).handle, target, clock),
+    digests: ({ group, from }) => digestsFrom(replicaOf(group)?.digests, from),
+    activity: ({ groups, from }) => {
+      const sums = new Map<number, Uint32Array>()
+      for (const group of groups) replicaOf(group)?.rates.activity.addTo(sums, from)
+      return { steps: [...sums].map(([step, counts]) => [step, [...counts]] as const) }
+    },
+    backup: ({ order }) => backups.order(order, sourceOf(node, order.group)),
+    scrub: ({ job }) => scrubs.order(job),
+    compact: ({ group }) => compact(node, group),
+    workers: () => ({ workers: node.cluster.workersHere() }),
+    recover: ({ order }) => noteOrder(node.store, order),
+    restart: () => void clock.after(restartAfterMs, () => node.tell({ type: 'restart' })),
+    pauseBarrier: ({ timeoutMs }) => heedPause(node, timeoutMs),
+    revoke: ({ group, leases }) => shards.executing.revoke(group, leases),
+  }
+}
+
+function nodeReport(node: NodeParts, { disk, stateBytes }: DiskUsage): NodeReport {
+  const { self, shards, leaderships } = node
+  const groups = [groupFacts(self, node.part.handle)]
+  for (const shard of shards.locals.values()) groups.push(groupFacts(self, shard.handle, shard))
+  const warnings = leaderships.warnings()
+  const drain = drainOf(node.topology, self)
+  if (drain) warnings.push(`it is drained${drain.reason === '' ? '' : `: ${drain.reason}`}`)
+  return {
+    startedMs: node.startedMs,
+    memoryBytes: process.memoryUsage.rss(),
+    ...disk,
+    tzdataVersion: process.versions['tz'] ?? '',
+    rootKeyId: node.cluster.rootKeyId,
+    warnings,
+    attempts: shards.executing.facts(),
+    writeP99Ms: leaderships.disk.times.p99Ms(),
+    heard: node.peers.lastHeard(),
+    groups: groups.map((one) => ({ ...one, stateBytes: stateBytes.get(one.group) ?? 0 })),
+  }
+}
+
+/** A folder may vanish during the measurement; the rest of the report is still valid. */
+async function measureDisk({ doors, files, shards, store }: NodeParts): Promise<DiskUsage> {
+  const sizeOf = async (id: GroupId) => [id, await store.sizeOf(keys.groupRange(id))] as const
+  const [disk, sizes] = await Promise.all([
+    doors.measure(files).catch(() => ({ diskFreeBytes: 0, diskUsedBytes: 0 })),
+    Promise.all([metadataGroupId, ...shards.locals.keys()].map(sizeOf)).catch(() => []),
+  ])
+  return { disk, stateBytes: new Map(sizes) }
+}
+
+function sourceOf(node: NodeParts, group: number): BackupSource {
+  if (group === metadataGroupId) {
+    return { handle: node.part.handle, cutSnapshot: () => node.part.directory.cutSnapshot() }
+  }
+  const shard = node.shards.locals.get(group as GroupId)
+  if (shard === undefined) throw notServed(`shard ${group}`)
+  return { handle: shard.handle, cutSnapshot: () => shard.replica.cutSnapshot() }
+}
+
+/** Lagging followers catch up from memory (raft/host/group.ts), as after any flush. */
+async function compact(node: NodeParts, group: number): Promise<{ index: number }> {
+  const cut = await sourceOf(node, group).cutSnapshot()
+  if (cut === undefined) {
+    const message = `the replica of shard ${group} is being replaced by a snapshot; try again`
+    throw new SchedulerError('NO_LEADER', message, { retryAfterMs: 1_000 })
+  }
+  await cut.close()
+  // A release waits until its entries are durable: the first write syncs them, the second releases.
+  await node.host.write([])
+  await node.host.write([])
+  return { index: cut.meta.index }
+}
+
+async function transfer(
+  handle: GroupHandle,
+  to: number,
+  clock: Clock,
+): Promise<{ leader: number }> {
+  if (!handle.isLeader) {
+    throw new SchedulerError('NOT_LEADER', `shard ${handle.id} is not led by this node`, {
+      metadata: { leader: String(nodeOf(handle.leader)) },
+    })
+  }
+  const member = handle.voters.find((voter) => nodeOf(voter) === to)
+  if (member === undefined) {
+    throw new SchedulerError('REPLICA_UNFIT', `node ${to} does not vote in shard ${handle.id}`)
+  }
+  handle.transferLeadership(member)
+  const untilMs = clock.monotonicMs() + transferTimeoutMs
+  while (clock.monotonicMs() < untilMs) {
+    if (!handle.isLeader && nodeOf(handle.leader) === to) break
+    await pause(clock, transferPollMs)
+  }
+  return { leader: nodeOf(handle.leader) }
+}
+
+function digestsFrom(ring: DigestRing | undefined, from: number): DigestAnswer {
+  const applied = ring?.latest?.index ?? 0
+  const digests: IndexedDigest[] = []
+  for (let index = Math.max(from, applied - digestIndexesMax + 1); index <= applied; index += 1) {
+    const digest = ring?.at(index)
+    if (digest !== undefined) digests.push(digest)
+  }
+  return { applied, digests }
+}
