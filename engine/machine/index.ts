@@ -44,3 +44,4 @@ export {
   taskAsMade,
 } from './tasks.ts'
 export * from './qualified-name.ts'
+export { attemptOutcomes, liveStates, namesByCode, taskStates, terminalStates } from './states.ts'

@@ -1,0 +1,70 @@
+// Task states and attempt outcomes, with the number that each stored format uses for them.
+// The numbers are formats: never change one. A new row takes the next free number of each column.
+
+/**
+ * `record`: in task records and retention lists, and the position in `QueueCounts.counts`.
+ * `event`: in the event log, where 0 means no state. `digest`: in the rolling digest.
+ * READY is not stored: a waiting task is ready when its next attempt is due (`stateAt`).
+ */
+export const taskStates = {
+  PENDING: { record: 0, event: 1, digest: 1, isTerminal: false, isLeased: false },
+  CLAIMED: { record: 1, event: 2, digest: 2, isTerminal: false, isLeased: true },
+  RUNNING: { record: 2, event: 3, digest: 3, isTerminal: false, isLeased: true },
+  RETRYING: { record: 3, event: 4, digest: 4, isTerminal: false, isLeased: false },
+  COMPLETED: { record: 4, event: 5, digest: 5, isTerminal: true, isLeased: false },
+  FAILED: { record: 5, event: 6, digest: 6, isTerminal: true, isLeased: false },
+  CANCELLED: { record: 6, event: 7, digest: 7, isTerminal: true, isLeased: false },
+  EXPIRED: { record: 7, event: 8, digest: 8, isTerminal: true, isLeased: false },
+  SKIPPED: { record: 8, event: 9, digest: 9, isTerminal: true, isLeased: false },
+} as const
+
+/**
+ * `record`: in attempt records. `command`: in the results of `CompleteAttempts`. `released`: in a
+ * task's last released attempt. An outcome without a column never occurs in that format.
+ */
+export const attemptOutcomes = {
+  SUCCEEDED: { record: 0, command: 0 },
+  FAILED_RETRYABLE: { record: 1, command: 1 },
+  FAILED_PERMANENT: { record: 2, command: 2 },
+  TIMED_OUT: { record: 3, command: 3 },
+  LEASE_EXPIRED: { record: 4 },
+  CANCELLED: { record: 5 },
+  /** The executor never started the attempt, so it does not count. */
+  NOT_SENT: { record: 6, command: 4, released: 0 },
+  /** The request was sent, but the connection closed before the response: the result is unknown. */
+  BROKEN_OFF: { record: 7, command: 5 },
+  /** Like FAILED_RETRYABLE; the target asked for a lower rate. */
+  THROTTLED: { record: 8, command: 6 },
+  /** Like FAILED_PERMANENT; the target reported that it is gone. */
+  TARGET_DISABLED: { record: 9, command: 7 },
+  /** The executor postponed the task. The attempt does not count. */
+  SNOOZED: { record: 10, command: 8, released: 1 },
+  /** The attempt goes on: the receiver reports its result within `backoffMs` (LEASE-6). */
+  ACCEPTED: { command: 9 },
+} as const
+
+export type TaskState = keyof typeof taskStates
+export type VisibleTaskState = TaskState | 'READY'
+export type OutcomeIn<Column extends string> = NameIn<typeof attemptOutcomes, Column>
+export type AttemptOutcome = OutcomeIn<'record'>
+
+/** All stored states, indexed by their `record` number. */
+export const countedStates: readonly TaskState[] = namesByCode(taskStates, 'record')
+export const terminalStates = countedStates.filter((state) => taskStates[state].isTerminal)
+export const liveStates = countedStates.filter((state) => !taskStates[state].isTerminal)
+
+type NameIn<Table, Column extends string> = {
+  [Name in keyof Table]: Column extends keyof Table[Name] ? Name : never
+}[keyof Table]
+
+/** Inverts one column for decoding: the name with number `n` is at index `n`. */
+export function namesByCode<Table extends object, Column extends string>(
+  table: Table,
+  column: Column,
+): readonly NameIn<Table, Column>[] {
+  const names: string[] = []
+  for (const [name, row] of Object.entries(table) as [string, Record<Column, number>][]) {
+    if (column in row) names[row[column]] = name
+  }
+  return names as NameIn<Table, Column>[]
+}
