@@ -488,3 +488,9 @@ function dueFrom(group: GroupId, dueMs: number): Uint8Array {
   writeDueMs(key, dueMs)
   return key
 }
+
+/** Undefined unless `bytes` is a key of the secondary index. */
+export function indexEntryOf(bytes: Uint8Array): { term: number; number: number } | undefined {
+  const key = parseKey(bytes)
+  return key?.type === 'facet' ? { term: key.facet, number: key.number } : undefined
+}

@@ -6,7 +6,7 @@
 //   value = version u8 (1), crc u32 (crc32 of key and payload, started with the version), payload
 
 import { crc32 } from 'node:zlib'
-import type { ClassicLevel } from 'classic-level'
+import type { Level } from 'level'
 import { assert } from '#base/assert'
 import { countsKey, keyBytesMax, nodePrefix, ownerOf, parseKey, prefixOf } from './keys.ts'
 import { StateDamageError } from './state-errors.ts'
@@ -73,7 +73,7 @@ export class LevelBatch implements StateBatch {
   // A chained batch copies at put(): measured 0.8 µs a row on the event loop, an array of
   // operations 1.2 µs, and the array needs one allocation per value where this one reuses its
   // scratch space.
-  readonly chained: ReturnType<ClassicLevel<Uint8Array, Uint8Array>['batch']>
+  readonly chained: ReturnType<Level<Uint8Array, Uint8Array>['batch']>
   size = 0
   bytes = 0
   private readonly scratch: Scratch
@@ -83,7 +83,7 @@ export class LevelBatch implements StateBatch {
   readonly facts = new Map<string, Uint8Array | undefined>()
   private lastPrefix = -1
 
-  constructor(db: ClassicLevel<Uint8Array, Uint8Array>, scratch: Scratch) {
+  constructor(db: Level<Uint8Array, Uint8Array>, scratch: Scratch) {
     this.chained = db.batch()
     this.scratch = scratch
   }

@@ -12,7 +12,7 @@ import {
 } from 'node:fs'
 import { basename, join } from 'node:path'
 import { test, type TestContext } from 'node:test'
-import { ClassicLevel } from 'classic-level'
+import { Level } from 'level'
 import { createPrng } from '#base/prng'
 import { checkStateFiles, findDropped } from './state-check.ts'
 import { crc32c, unmaskCrc } from './state-crc32c.ts'
@@ -333,7 +333,7 @@ test('what LevelDB drops from its log is found in its trace', async (t) => {
   // If this breaks, damage of a kind that our own check does not know goes unseen.
   const { directory } = await sampleInLog(t, 8)
   const open = async (): Promise<string | undefined> => {
-    const db = new ClassicLevel(directory)
+    const db = new Level(directory)
     await db.open()
     await db.close()
     return findDropped(directory)

@@ -9,7 +9,7 @@
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { ClassicLevel } from 'classic-level'
+import { Level } from 'level'
 import { isLost } from './files.ts'
 import { readFactSheet } from './node-metadata.ts'
 import { checkStateFiles, findDropped, isHalfMade } from './state-check.ts'
@@ -26,7 +26,7 @@ import { examineState, saveState } from './state-salvage.ts'
 import type { StateStoreOptions } from './state-store.ts'
 import { writeBufferOf } from './write-buffer.ts'
 
-export type Database = ClassicLevel<Uint8Array, Uint8Array>
+export type Database = Level<Uint8Array, Uint8Array>
 
 /** Begins a suspicion that outlives a crash: LevelDB had the files open, and did not like them. */
 const refusal = 'LevelDB refuses it: '
@@ -99,7 +99,7 @@ async function problemOf(check: Promise<unknown>): Promise<StateDamageError | un
 }
 
 function databaseIn(directory: string, options: StateStoreOptions): Database {
-  return new ClassicLevel<Uint8Array, Uint8Array>(directory, {
+  return new Level<Uint8Array, Uint8Array>(directory, {
     keyEncoding: 'view',
     valueEncoding: 'view',
     compression: options.compression ?? true,
@@ -116,7 +116,7 @@ function databaseIn(directory: string, options: StateStoreOptions): Database {
  * one.
  */
 async function assertUnlocked(directory: string): Promise<void> {
-  const probe = new ClassicLevel(directory, { createIfMissing: false, errorIfExists: true })
+  const probe = new Level(directory, { createIfMissing: false, errorIfExists: true })
   try {
     await probe.open()
   } catch (error) {

@@ -16,7 +16,7 @@ import {
 } from 'node:fs'
 import { basename, join } from 'node:path'
 import { test, type TestContext } from 'node:test'
-import { ClassicLevel } from 'classic-level'
+import { Level } from 'level'
 import { groupId, type GroupId } from '#base/brand'
 import { createPrng, type Prng } from '#base/prng'
 import {
@@ -353,7 +353,7 @@ test('who has read a damaged value looks at everything at its next start (STORAG
   }
   await store.close()
   // Altered before LevelDB took it: to LevelDB all is well.
-  const level = new ClassicLevel<Uint8Array, Uint8Array>(stateIn(folder), {
+  const level = new Level<Uint8Array, Uint8Array>(stateIn(folder), {
     keyEncoding: 'view',
     valueEncoding: 'view',
   })

@@ -9,7 +9,7 @@
 //   What ends before its last batches is an older state, but a whole one (STORAGE-1): the log
 //   proves whether it reaches back to it.
 
-import type { ClassicLevel } from 'classic-level'
+import type { Level } from 'level'
 import type { GroupId } from '#base/brand'
 import { sortedNumberKeys } from '#base/order'
 import type { DamagedGroup } from '#raft/host/ports'
@@ -30,7 +30,7 @@ import { StateDamageError } from './state-errors.ts'
 import { type SurveyListener, surveyState } from './state-survey.ts'
 import type { TableGap, TableRow } from './state-table-file.ts'
 
-type Database = ClassicLevel<Uint8Array, Uint8Array>
+type Database = Level<Uint8Array, Uint8Array>
 
 /** Says that a group's rows are gone; its value is the reason. */
 export const damagedFact = (group: GroupId): string => `damaged/${group}`

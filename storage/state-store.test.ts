@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { test } from 'node:test'
-import { ClassicLevel } from 'classic-level'
+import { Level } from 'level'
 import * as fc from 'fast-check'
 import { groupId, type GroupId } from '#base/brand'
 import { compareBytes, sortedTextKeys } from '#base/order'
@@ -213,14 +213,14 @@ test('a value that stands under another key is damage (STORAGE-7)', async (t) =>
   // If this breaks, a damaged key makes one task's record answer for another.
   const directory = temporaryDirectory(t)
   await (await openStateStore(directory)).close()
-  const db = new ClassicLevel<Uint8Array, Uint8Array>(directory, {
+  const db = new Level<Uint8Array, Uint8Array>(directory, {
     keyEncoding: 'view',
     valueEncoding: 'view',
   })
   const store = await openStateStore(join(directory, 'other'))
   await writeRows(store, [row(1)])
   await store.close()
-  const raw = new ClassicLevel<Uint8Array, Uint8Array>(join(directory, 'other'), {
+  const raw = new Level<Uint8Array, Uint8Array>(join(directory, 'other'), {
     keyEncoding: 'view',
     valueEncoding: 'view',
   })

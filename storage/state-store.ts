@@ -11,7 +11,7 @@
 //       stops.
 
 import { resolve } from 'node:path'
-import type { Iterator, IteratorOptions, Snapshot } from 'classic-level'
+import type { Iterator, IteratorOptions } from 'level'
 import { assert } from '#base/assert'
 import type { GroupId } from '#base/brand'
 import { pause, systemClock } from '#base/clock'
@@ -259,7 +259,7 @@ class LevelStateStore implements StateStore {
 
   async sizeOf(range: { from: Uint8Array; until: Uint8Array }): Promise<number> {
     this.assertSound()
-    return await this.db.approximateSize(range.from, range.until)
+    return await (this.db as Database & NodeOnly).approximateSize(range.from, range.until)
   }
 
   async clear(range: { from: Uint8Array; until: Uint8Array }): Promise<void> {
@@ -419,4 +419,11 @@ class LevelStateStore implements StateStore {
     this.failure ??= failure
     return failure ?? error
   }
+}
+
+type Snapshot = ReturnType<Database['snapshot']>
+
+/** The types of `level` cover only the methods that browsers have too. */
+interface NodeOnly {
+  approximateSize(from: Uint8Array, until: Uint8Array): Promise<number>
 }
