@@ -1,12 +1,9 @@
-// THE error table: what can go wrong at the edge, what it means for the caller, and how it looks on
+// The error table: what can go wrong at the edge, what it means for the caller, and how it looks on
 // gRPC. SDK behaviour and CLI exit codes derive from the same codes.
 
 import { status } from '@grpc/grpc-js'
 
-/**
- * May the caller try again? `sameRequestId`: it was maybe done, repeat it under the same request
- * id.
- */
+/** Whether the caller may retry. `sameRequestId`: the call may have taken effect already. */
 export type TryAgain = 'yes' | 'no' | 'sameRequestId'
 
 interface ErrorKind {
@@ -25,14 +22,14 @@ export const errorTable = {
   STOPPING: { grpc: status.UNAVAILABLE, tryAgain: 'yes' },
   /** Entered a log, the answer was lost. */
   OUTCOME_UNKNOWN: { grpc: status.DEADLINE_EXCEEDED, tryAgain: 'sameRequestId' },
-  /** A limit held; the message says which. */
+  /** A limit was reached; the message says which. */
   OVERLOADED: { grpc: status.RESOURCE_EXHAUSTED, tryAgain: 'yes' },
   INVALID_ARGUMENT: { grpc: status.INVALID_ARGUMENT, tryAgain: 'no' },
   TASK_EXISTS: { grpc: status.ALREADY_EXISTS, tryAgain: 'no' },
   TASK_NOT_FOUND: { grpc: status.NOT_FOUND, tryAgain: 'no' },
   /** The task is in a terminal state. */
   TASK_ENDED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
-  /** The task has not ended; what was asked takes `force`. */
+  /** The task has not ended; the request needs `force`. */
   TASK_NOT_ENDED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** The task is not a dead letter. */
   TASK_NOT_FAILED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
@@ -51,31 +48,31 @@ export const errorTable = {
   SESSION_NOT_FOUND: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   SCHEDULE_EXISTS: { grpc: status.ALREADY_EXISTS, tryAgain: 'no' },
   SCHEDULE_NOT_FOUND: { grpc: status.NOT_FOUND, tryAgain: 'no' },
-  /** A queue, namespace, calendar, operation or key is there already. */
+  /** A queue, namespace, calendar, operation or key already exists. */
   RESOURCE_EXISTS: { grpc: status.ALREADY_EXISTS, tryAgain: 'no' },
   RESOURCE_NOT_FOUND: { grpc: status.NOT_FOUND, tryAgain: 'no' },
-  /** What it holds, or what is under way with it, has to end first. */
+  /** The resource is not empty, or an operation on it is in progress. */
   RESOURCE_BUSY: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
-  /** The queue runs empty: it takes no new tasks. */
+  /** The queue is draining and accepts no new tasks. */
   QUEUE_DRAINING: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
-  /** A broker can not be reached, or does not let us in; nor can who knows the keys of tokens. */
+  /** A broker or the JWT key provider is unreachable or refuses access. */
   CONNECTION_FAILED: { grpc: status.UNAVAILABLE, tryAgain: 'yes' },
-  /** The node has no such replica, or one that can not do what was asked. */
+  /** The node has no such replica, or the replica cannot serve the request. */
   REPLICA_UNFIT: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
-  /** A node does not know yet what was asked; all nodes have to run this version. */
+  /** Some node does not support the request yet; all nodes must run this version. */
   NODE_TOO_OLD: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
-  /** It is new in the version that all nodes run, which the operator has not finalized. */
+  /** The feature is new in the running version, which the operator has not finalized. */
   UPGRADE_NOT_FINALIZED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** A backup can not be made or used; the message says why and what to do. */
   BACKUP_FAILED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** The node lacks a setting; the message names it. */
   NOT_CONFIGURED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
-  /** A resume token is older than what is kept. */
+  /** A resume token is older than the retained events. */
   EVENTS_GONE: { grpc: status.OUT_OF_RANGE, tryAgain: 'no' },
   STALE_OCCURRENCE: { grpc: status.ABORTED, tryAgain: 'no' },
-  /** Nobody is known by what the caller showed. */
+  /** The caller's credentials are missing or unknown. */
   UNAUTHENTICATED: { grpc: status.UNAUTHENTICATED, tryAgain: 'no' },
-  /** The message names the role that it needs. */
+  /** The message names the required role. */
   PERMISSION_DENIED: { grpc: status.PERMISSION_DENIED, tryAgain: 'no' },
   UNIMPLEMENTED: { grpc: status.UNIMPLEMENTED, tryAgain: 'no' },
   INTERNAL: { grpc: status.INTERNAL, tryAgain: 'no' },
@@ -92,9 +89,9 @@ export interface FieldViolation {
 export class SchedulerError extends Error {
   override readonly name = 'SchedulerError'
   readonly code: ErrorCode
-  /** Which fields are wrong and how to mend them (INVALID_ARGUMENT). */
+  /** Which fields are wrong and how to fix them (INVALID_ARGUMENT). */
   readonly violations: readonly FieldViolation[]
-  /** Facts for the client: leader address, limit name, current etag. */
+  /** Details for the client: leader address, limit name, current etag. */
   readonly metadata: Readonly<Record<string, string>>
   readonly retryAfterMs: number
 
@@ -120,9 +117,22 @@ export class SchedulerError extends Error {
   }
 }
 
+/** `leader`: the node that leads the shard, or 0 if none is known. */
+export function notLeaderError(shard: number, leader: number): SchedulerError {
+  const metadata = { leader: String(leader) }
+  return leader === 0
+    ? new SchedulerError('NO_LEADER', `shard ${shard} has no leader at the moment`)
+    : new SchedulerError('NOT_LEADER', `shard ${shard} is led by node ${leader}`, { metadata })
+}
+
+/** `limit` names the limit that was reached. */
+export function overloaded(limit: string, message: string, retryAfterMs = 100): SchedulerError {
+  return new SchedulerError('OVERLOADED', message, { metadata: { limit }, retryAfterMs })
+}
+
 /**
- * What follows a write that was done. If it fails in a way that says "try again", the caller would
- * take the write for undone: it is told that it may have been done instead.
+ * Wraps the work that follows a committed write. A retryable failure would suggest that the write
+ * did not happen, so it is reported as an unknown outcome instead.
  */
 export async function afterWrite<T>(rest: Promise<T>): Promise<T> {
   try {

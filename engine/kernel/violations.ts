@@ -1,4 +1,4 @@
-// Collects the field violations of one request, so that a client hears of all at once.
+// Collects the field violations of one request, so that the client gets them all at once.
 
 import { type FieldViolation, SchedulerError } from './errors.ts'
 
@@ -27,4 +27,11 @@ export class Violations {
   check(): void {
     if (this.any) throw this.toError()
   }
+}
+
+/** The error for a single violation. */
+export function invalid(field: string, description: string): SchedulerError {
+  const violations = new Violations()
+  violations.add(field, description)
+  return violations.toError()
 }

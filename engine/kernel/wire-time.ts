@@ -13,13 +13,11 @@ export function timestampMs(value: WireTimestamp | null | undefined): number | u
 
 export const durationMs = timestampMs
 
-export function toTimestamp(ms: number): WireTimestamp | null {
-  if (ms <= 0) return null
-  const seconds = Math.floor(ms / 1_000)
-  return { seconds: String(seconds), nanos: (ms - seconds * 1_000) * 1_000_000 }
+export function toTimestamp(ms: number): { seconds: string; nanos: number } | null {
+  return ms <= 0 ? null : toDuration(ms)
 }
 
-export function toDuration(ms: number): WireTimestamp {
+export function toDuration(ms: number): { seconds: string; nanos: number } {
   const seconds = Math.floor(ms / 1_000)
   return { seconds: String(seconds), nanos: Math.round((ms - seconds * 1_000) * 1_000_000) }
 }

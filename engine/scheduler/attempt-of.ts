@@ -1,4 +1,4 @@
-// A granted task as what an executor runs.
+// Builds the attempt that an executor runs from a leased task.
 
 import type { Attempt, Content, MessageDestination, WebhookRequest } from '#engine/delivery/attempt'
 import {
@@ -8,7 +8,7 @@ import {
   type SpecWebhook,
 } from '#engine/shard/codec/task-spec'
 import { payloadOf } from '#engine/shard/task-output'
-import type { TaskRecord } from '#machine'
+import { idOf, namespaceOf, type TaskRecord } from '#machine'
 import { apiLimits } from '#proto'
 import { filledIn } from './payload-template.ts'
 
@@ -17,19 +17,18 @@ export function attemptOf(task: TaskRecord, spec: Spec, shard: number): Attempt 
   const { lease, definition, origin } = task
   if (lease === undefined) return 'the task has no lease'
   const { webhook, queue } = spec.target ?? {}
-  const slash = task.key.indexOf('/')
-  const told = {
-    taskId: task.key.slice(slash + 1),
+  const values = {
+    taskId: idOf(task.key),
     attempt: lease.attempt,
     scheduledMs: origin?.nominalMs ?? definition.fireAtMs,
-    scheduleId: origin === undefined ? '' : origin.scheduleKey.slice(slash + 1),
+    scheduleId: origin === undefined ? '' : idOf(origin.scheduleKey),
   }
   const payload = payloadOf(task, spec.payload, shard)
-  const body = webhook?.templatePayload === true ? filledIn(payload, told) : payload
+  const body = webhook?.templatePayload === true ? filledIn(payload, values) : payload
   if (body === undefined) return 'the payload is not UTF-8, so that nothing can be filled in'
-  const facts = {
-    ...told,
-    namespace: task.key.slice(0, slash),
+  const common = {
+    ...values,
+    namespace: namespaceOf(task.key),
     maxAttempts: definition.retry.maxAttempts,
     token: lease.token,
     timeoutMs: definition.attemptTimeoutMs,
@@ -39,12 +38,12 @@ export function attemptOf(task: TaskRecord, spec: Spec, shard: number): Attempt 
     contentType: spec.contentType,
     ...(spec.traceContext ? { trace: spec.traceContext } : {}),
   }
-  if (webhook) return { ...facts, webhook: { ...content, ...requestOf(webhook) } }
+  if (webhook) return { ...common, webhook: { ...content, ...requestOf(webhook) } }
   const orderingKey = definition.extra?.orderingKey ?? ''
   const destination = queue ? destinationOf(queue, orderingKey) : undefined
   if (!queue || destination === undefined) return 'the task has no target that a node delivers to'
   const { connection, headers } = queue
-  return { ...facts, message: { ...content, connection, headers, destination } }
+  return { ...common, message: { ...content, connection, headers, destination } }
 }
 
 function requestOf(webhook: SpecWebhook): Omit<WebhookRequest, keyof Omit<Content, 'headers'>> {
@@ -53,12 +52,12 @@ function requestOf(webhook: SpecWebhook): Omit<WebhookRequest, keyof Omit<Conten
     url,
     method: httpMethods[webhook.method] || 'POST',
     headers,
-    responseBytesMax: keptBytesOf(webhook.responseBytesMax ?? 0),
+    responseBytesMax: responseBytesOf(webhook.responseBytesMax ?? 0),
     ...{ signingSecret, credential, unsigned },
   }
 }
 
-/** What is in order here stays so there: it goes to one partition, in one group. */
+/** The ordering key is the default partition or message group, so the broker keeps the order. */
 function destinationOf(message: SpecMessage, orderingKey: string): MessageDestination | undefined {
   const { rabbitmq, nats, redisStream, kafka, sqs } = message
   if (rabbitmq) return { type: 'RABBITMQ', ...rabbitmq }
@@ -70,7 +69,7 @@ function destinationOf(message: SpecMessage, orderingKey: string): MessageDestin
   return { type: 'SQS', queueUrl, messageGroupId: messageGroupId || orderingKey }
 }
 
-function keptBytesOf(asked: number): number {
-  if (asked === 0) return apiLimits.responseBytesDefault
-  return Math.max(0, Math.min(asked, apiLimits.responseBytesMax))
+function responseBytesOf(requested: number): number {
+  if (requested === 0) return apiLimits.responseBytesDefault
+  return Math.max(0, Math.min(requested, apiLimits.responseBytesMax))
 }

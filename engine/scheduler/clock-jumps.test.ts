@@ -4,44 +4,44 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { afterAdvance, type ClockJumpTracker, noted } from './clock-jumps.ts'
+import { afterAdvance, type ClockJumpTracker, withReading } from './clock-jumps.ts'
 
-const lifeMs = 3_000
+const ttlMs = 3_000
 const lossMaxMs = 1_000
 
 /** A shard's clock and one session, as the machine keeps them. */
 class Model {
   atMs = 500
   clockMs = 1_000_000
-  expiresMs = this.clockMs + lifeMs
+  expiresMs = this.clockMs + ttlMs
   renewedAtMs = this.atMs
   sparings = 0
-  leaps: ClockJumpTracker | undefined
+  jumps: ClockJumpTracker | undefined
 
   advance(toMs: number): void {
     const to = { clockMs: toMs, atMs: this.atMs }
-    const { spares, leaps } = afterAdvance(this.leaps, {
+    const { spares, jumps } = afterAdvance(this.jumps, {
       from: this.clockMs,
       to,
-      lifeMs,
+      ttlMs,
       lossMaxMs,
     })
-    this.leaps = leaps
+    this.jumps = jumps
     if (spares) this.expiresMs += toMs - this.clockMs
     if (spares) this.sparings += 1
     this.clockMs = toMs
   }
 
   renew(): void {
-    if (this.leaps === undefined) return
-    this.leaps = noted(this.leaps, this, lifeMs)
-    this.expiresMs = this.clockMs + lifeMs
+    if (this.jumps === undefined) return
+    this.jumps = withReading(this.jumps, this, ttlMs)
+    this.expiresMs = this.clockMs + ttlMs
     this.renewedAtMs = this.atMs
   }
 
   /** What is left of its life, and what would be left by the monotonic clock. */
   get lostMs(): number {
-    return lifeMs - (this.atMs - this.renewedAtMs) - (this.expiresMs - this.clockMs)
+    return ttlMs - (this.atMs - this.renewedAtMs) - (this.expiresMs - this.clockMs)
   }
 }
 
@@ -62,7 +62,7 @@ test('a session loses no more than time has passed, and the bound, however the c
         wallMs += passMs + leapMs
         if (!stands) model.advance(wallMs)
         // An executor that lives renews its session in time.
-        if (renews || model.atMs - model.renewedAtMs > lifeMs / 3) model.renew()
+        if (renews || model.atMs - model.renewedAtMs > ttlMs / 3) model.renew()
         assert.ok(model.lostMs <= lossMaxMs, `${model.lostMs} ms lost`)
       }
     }),

@@ -1,55 +1,58 @@
-// How much of their life the sessions of a shard lose to leaps of its clock, beyond what passes on
-// the leader's monotonic clock.
-// Owns: the count behind LEADER-5 (leader-scheduler.ts), as a plain value.  Does not: read a clock,
-// spare anyone. What counts is the lead of the shard's clock over the monotonic one, less what was
-// given back: a session has lost as much as the lead has grown since it was renewed. Nobody that
-// lives was renewed longer than a life ago, so the least lead of so long is enough to know; older
-// ones are forgotten, or clocks that drift apart would have the sessions spared for ever.
+// Clock-jump tracker (LEADER-5): measures how much TTL sessions lose when the shard clock advances
+// faster than the leader's monotonic clock. The lead is the shard clock minus the monotonic clock,
+// minus the time refunded by sparing (extending) sessions. A session has lost as much as the lead
+// has grown since its renewal. Every live session was renewed within one TTL, so the minimum lead
+// over that window is enough. Older values are dropped, or slowly drifting clocks would extend
+// sessions for ever.
 
 export interface ClockJumpTracker {
-  /** Given back by sparing, all together. */
+  /** Total time refunded to sessions. */
   readonly sparedMs: number
-  /** The least lead since `sinceMs`, and in the life of a session before. */
+  /** The minimum lead since `sinceMs`, and in the window before it. */
   readonly leastMs: number
   readonly leastBeforeMs: number
   readonly sinceMs: number
 }
 
 export interface Reading {
-  /** Of the shard. */
+  /** The shard clock. */
   readonly clockMs: number
-  /** By the leader's monotonic clock. */
+  /** The leader's monotonic clock. */
   readonly atMs: number
 }
 
 export interface Advance {
   readonly from: number
   readonly to: Reading
-  /** Of a session. */
-  readonly lifeMs: number
-  /** What a session may lose. */
+  /** The longest session TTL. */
+  readonly ttlMs: number
+  /** How much of its TTL a session may lose. */
   readonly lossMaxMs: number
 }
 
-/** Whether an advance has to spare the sessions, and what is known after it. */
+/** Whether a clock advance must spare the sessions, and the tracker after it. */
 export function afterAdvance(
-  leaps: ClockJumpTracker | undefined,
-  { from, to, lifeMs, lossMaxMs }: Advance,
-): { readonly spares: boolean; readonly leaps: ClockJumpTracker } {
-  if (leaps === undefined) return { spares: true, leaps: beginAt(to) }
-  const lostMs = leadOf(leaps, to) - Math.min(leaps.leastMs, leaps.leastBeforeMs)
+  jumps: ClockJumpTracker | undefined,
+  { from, to, ttlMs, lossMaxMs }: Advance,
+): { readonly spares: boolean; readonly jumps: ClockJumpTracker } {
+  if (jumps === undefined) return { spares: true, jumps: beginAt(to) }
+  const lostMs = leadOf(jumps, to) - Math.min(jumps.leastMs, jumps.leastBeforeMs)
   const spares = lostMs > lossMaxMs
-  const sparedMs = leaps.sparedMs + (spares ? to.clockMs - from : 0)
-  return { spares, leaps: noted({ ...leaps, sparedMs }, to, lifeMs) }
+  const sparedMs = jumps.sparedMs + (spares ? to.clockMs - from : 0)
+  return { spares, jumps: withReading({ ...jumps, sparedMs }, to, ttlMs) }
 }
 
-/** The clock stands there: who is renewed now counts from it. */
-export function noted(leaps: ClockJumpTracker, reading: Reading, lifeMs: number): ClockJumpTracker {
-  const leadMs = leadOf(leaps, reading)
-  if (reading.atMs - leaps.sinceMs < lifeMs) {
-    return { ...leaps, leastMs: Math.min(leaps.leastMs, leadMs) }
+/** Records a reading: a session that is renewed now counts its TTL from it. */
+export function withReading(
+  jumps: ClockJumpTracker,
+  reading: Reading,
+  ttlMs: number,
+): ClockJumpTracker {
+  const leadMs = leadOf(jumps, reading)
+  if (reading.atMs - jumps.sinceMs < ttlMs) {
+    return { ...jumps, leastMs: Math.min(jumps.leastMs, leadMs) }
   }
-  return { ...leaps, leastMs: leadMs, leastBeforeMs: leaps.leastMs, sinceMs: reading.atMs }
+  return { ...jumps, leastMs: leadMs, leastBeforeMs: jumps.leastMs, sinceMs: reading.atMs }
 }
 
 function beginAt({ clockMs, atMs }: Reading): ClockJumpTracker {

@@ -1,30 +1,23 @@
-// What time a majority of clocks agrees has come.
-// Owns: the offsets of the peers' clocks, from the answers to pings.  Does not: move any clock; the
-// leader asks here before it proposes AdvanceClock (approval happens before proposing, never as a
-// veto).
-//   CLOCK-1. A time is approved only when a majority of the voters' clocks has reached it, each
-//       peer's clock taken at the lower end of what its sample allows. So one fast clock can not
-//       fire a task early.
-//   CLOCK-2. A sample is used for `sampleAgeMaxMs` at most; without a majority of samples nothing
-//       is
-//     approved.
-//   CLOCK-3. While a majority is known, no moment that a node writes down is more than
-//       `clockErrorMaxMs` ahead of what the majority shows, nor behind it.
-//   CLOCK-4. A node whose own clock is far from a majority's says so, and hands what it leads to
-//       nodes that take leaderships, if there are any (node/clock-health.ts).
-//   CLOCK-5. A delay counts from a moment that no majority of a shard's clocks has passed when it
-//       is taken in: what is to come in five seconds never comes earlier, whosever clocks decide.
+// Clock quorum: the time that a majority of clocks has reached, estimated from ping responses.
+// The leader consults it before it proposes AdvanceClock; followers never veto a time.
+//   CLOCK-1. A time is approved only when a majority of the voters' clocks has reached it, taking
+//       the lower bound for each peer. So one fast clock cannot fire a task early.
+//   CLOCK-2. A sample is used for `sampleAgeMaxMs` at most; without samples of a majority no time
+//       is approved.
+//   CLOCK-3. While a majority is known, no timestamp that a node records is behind the majority's
+//       time, or more than `clockErrorMaxMs` ahead of it.
+//   CLOCK-4. A node whose clock is far from the majority's reports that, and transfers its
+//       leaderships to eligible nodes, if there are any (node/clock-health.ts).
+//   CLOCK-5. A delay counts from a time that no majority of the shard's clocks has passed when the
+//       request is accepted, so it never elapses early, whichever clocks decide.
 
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
 
-/**
- * A node's own clock is taken for wrong when it is this far from what a majority shows: more than a
- * sample can be behind for the way of its ping.
- */
+/** A clock this far from the majority's is wrong: ping latency cannot explain the difference. */
 export const clockErrorMaxMs = 1_000
 
-/** Samples older than this say nothing about a peer's clock any more. */
+/** Older samples of a peer's clock are ignored. */
 export const sampleAgeMaxMs = 10_000
 /** Samples kept per peer; the one with the shortest round trip counts. */
 export const samplesKeptMax = 16
@@ -45,7 +38,7 @@ export interface PeerClock {
   /** Peer's wall clock minus ours, and how far it may be off either way. */
   readonly offsetMs: number
   readonly errorMs: number
-  /** Of the ping that says most, the fastest one lately. */
+  /** Of the fastest recent ping, which is the most precise. */
   readonly roundTripMs: number
 }
 
@@ -53,7 +46,7 @@ export class ClockQuorum {
   private readonly self: NodeId
   private readonly clock: Clock
   private readonly samples = new Map<NodeId, Sample[]>()
-  /** Of each peer the sample that says most: it does so until it is too old. */
+  /** Caches each peer's sample with the highest lower bound, until it expires. */
   private readonly best = new Map<NodeId, Sample>()
 
   constructor(self: NodeId, clock: Clock) {
@@ -61,9 +54,7 @@ export class ClockQuorum {
     this.clock = clock
   }
 
-  /**
-   * A ping to `peer` left at `sentMs` and its answer came at `receivedMs` (both monotonic, ours).
-   */
+  /** Records a ping. `sentMs` and `receivedMs` are on this node's monotonic clock. */
   observe(
     peer: NodeId,
     ping: { readonly sentMs: number; readonly receivedMs: number; readonly peerWallMs: number },
@@ -76,16 +67,15 @@ export class ClockQuorum {
       // It was written after the ping left. A clock of whole milliseconds cuts off the rest.
       highestWallMs: ping.peerWallMs + ping.receivedMs - ping.sentMs + 1,
     }
-    // An older sample that says more than the peer's clock can show now, or less, is of before it
-    // was set.
-    const kept = (this.samples.get(peer) ?? []).filter(
+    // A sample that contradicts the new one was taken before the peer's clock was set.
+    const samples = (this.samples.get(peer) ?? []).filter(
       (old) =>
-        extrapolate(old, ping.receivedMs) <= sample.highestWallMs &&
+        lowestAt(old, ping.receivedMs) <= sample.highestWallMs &&
         highestAt(old, ping.receivedMs) >= sample.lowestWallMs,
     )
-    kept.push(sample)
-    if (kept.length > samplesKeptMax) kept.shift()
-    this.samples.set(peer, kept)
+    samples.push(sample)
+    if (samples.length > samplesKeptMax) samples.shift()
+    this.samples.set(peer, samples)
     this.best.delete(peer)
   }
 
@@ -94,9 +84,7 @@ export class ClockQuorum {
     this.best.delete(peer)
   }
 
-  /**
-   * The latest time that a majority of `voters` has reached; undefined: too few clocks are known.
-   */
+  /** The latest time that a majority of `voters` has reached; undefined: too few are known. */
   approvedMs(voters: readonly NodeId[]): number | undefined {
     const nowMs = this.clock.monotonicMs()
     const walls: number[] = []
@@ -111,8 +99,8 @@ export class ClockQuorum {
   }
 
   /**
-   * What the clocks of a majority of `voters` of these nodes can show now at most, whichever nodes
-   * those are. Who is not known may show anything.
+   * An upper bound of the time that any group of `voters` of these nodes can approve now. An
+   * unknown clock may show any time.
    */
   latestMs(nodes: readonly NodeId[], voters: number): number {
     const nowMs = this.clock.monotonicMs()
@@ -123,8 +111,8 @@ export class ClockQuorum {
     }
     walls.sort((a, b) => b - a)
     const majority = Math.floor(Math.min(voters, nodes.length) / 2) + 1
-    const place = Math.max(0, majority - 1 - (nodes.length - walls.length))
-    return Math.ceil(walls[place] ?? this.clock.wallMs() + 1)
+    const position = Math.max(0, majority - 1 - (nodes.length - walls.length))
+    return Math.ceil(walls[position] ?? this.clock.wallMs() + 1)
   }
 
   /** The lowest of the upper bounds that a peer's samples give for its clock now. */
@@ -145,15 +133,15 @@ export class ClockQuorum {
       if (best === undefined) return undefined
       this.best.set(peer, best)
     }
-    return extrapolate(best, nowMs)
+    return lowestAt(best, nowMs)
   }
 
-  /** All samples grow alike: which one says most does not change with time. */
+  /** All bounds grow at the same rate, so the best sample stays the best. */
   private bestOf(peer: NodeId, nowMs: number): Sample | undefined {
     let best: Sample | undefined
     for (const sample of this.samples.get(peer) ?? []) {
       if (nowMs - sample.atMonotonicMs > sampleAgeMaxMs) continue
-      const isBetter = best === undefined || extrapolate(sample, nowMs) > extrapolate(best, nowMs)
+      const isBetter = best === undefined || lowestAt(sample, nowMs) > lowestAt(best, nowMs)
       if (isBetter) best = sample
     }
     return best
@@ -165,11 +153,8 @@ export class ClockQuorum {
     const wallMs = this.clock.wallMs()
     const result: PeerClock[] = []
     for (const [node, samples] of this.samples) {
-      let best: Sample | undefined
-      for (const sample of samples) {
-        if (nowMs - sample.atMonotonicMs > sampleAgeMaxMs) continue
-        if (best === undefined || sample.roundTripMs < best.roundTripMs) best = sample
-      }
+      const fresh = samples.filter((sample) => nowMs - sample.atMonotonicMs <= sampleAgeMaxMs)
+      const [best] = fresh.sort((a, b) => a.roundTripMs - b.roundTripMs)
       if (best === undefined) continue
       const peerWallMs = best.lowestWallMs + best.roundTripMs / 2 + (nowMs - best.atMonotonicMs)
       const { roundTripMs } = best
@@ -180,22 +165,22 @@ export class ClockQuorum {
   }
 }
 
-/** What the peer's clock shows at least at `nowMs` (monotonic, ours). */
-function extrapolate(sample: Sample, nowMs: number): number {
+/** Lower bound of the peer's clock at this node's monotonic time `nowMs`. */
+function lowestAt(sample: Sample, nowMs: number): number {
   const ageMs = nowMs - sample.atMonotonicMs
   return sample.lowestWallMs + ageMs * (1 - driftPerMillion / 1_000_000)
 }
 
-/** What the peer's clock shows at most at `nowMs` (monotonic, ours). */
+/** The matching upper bound. */
 function highestAt(sample: Sample, nowMs: number): number {
   const ageMs = nowMs - sample.atMonotonicMs
   return sample.highestWallMs + ageMs * (1 + driftPerMillion / 1_000_000)
 }
 
 /**
- * The clock by which a node writes moments down: its own, kept near to what a majority shows as far
- * as that is known. So a clock that is minutes off does not pass over the occurrences of a schedule
- * that is changed through its node, put off what is to run now, or end a pause.
+ * The clock for timestamps that a node records: its own, clamped to the majority's time if that is
+ * known (CLOCK-3). A clock that is minutes off then cannot skip occurrences of a schedule updated
+ * through this node, delay a task that should run now, or end a pause.
  */
 export function quorumBoundedClock(
   clock: Clock,

@@ -292,7 +292,7 @@ test('the newest lease of a task is the only one that runs', () => {
   }
   session.start(under(9), dueMs)
   session.start(under(12), dueMs)
-  assert.deepEqual(cut, ['it was granted anew'])
+  assert.deepEqual(cut, ['it was granted again'])
   session.start(under(10), dueMs)
   assert.equal(started.length, 2)
   assert.equal(cut.length, 1)

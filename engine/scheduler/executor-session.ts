@@ -1,9 +1,7 @@
-// This node as an executor of one shard: what it runs under which lease, and what it has to report.
-// Owns: the session's trust, the attempts under way, the results not yet recorded.  Does not:
-// choose tasks (leader-scheduler.ts) or talk to receivers (executor/).
-//   LEADER-3. An attempt is started only while the session is trusted, and that ends before the
-//       shard can give its leases away: trust counts from when the renewal was proposed, by the
-//       monotonic clock.
+// Executor session: this node's leases in one shard, its running attempts and unreported results.
+//   LEADER-3. An attempt starts only while the session is trusted, and trust ends before the shard
+//       can reassign its leases: it counts from the proposal of the renewal, on the monotonic
+//       clock.
 
 import type { GroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -16,13 +14,9 @@ import { type CommandFields, commandToFields } from '#engine/shard/codec/command
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import type { AttemptResult, FailureKind, Machine, Outcome, TaskRecord } from '#machine'
 import { attemptOf } from './attempt-of.ts'
-import { plainRules, rulesOf } from './rules-of.ts'
-import { putOffIfUnsent } from './unsent-attempts.ts'
+import { rulesOf, snoozeIfUnsent } from './retry-policy.ts'
 
-/**
- * While leases stand, the shard's clock lags behind by this much at most (LEADER-4,
- * leader-scheduler.ts).
- */
+/** While leases are held, the shard clock lags by this much at most (LEADER-4). */
 export const clockLagMaxMs = 1_000
 /** Results in one entry. */
 export const resultsPerEntryMax = 500
@@ -32,7 +26,7 @@ export const resultBytesPerEntryMax: number = 1 << 20
 const resultBytes = 64
 
 interface Running {
-  /** All tasks of one grant have the same. */
+  /** The fencing token; all tasks of one grant share it. */
   readonly token: number
   readonly run: RunningAttempt
   /** Its lease is gone: nobody waits for its result. */
@@ -50,17 +44,26 @@ export interface SessionReport {
 /** Targets to which nothing is sent any more. */
 export type TargetDoor = Pick<DisabledTargets, 'refusalOf' | 'disable'>
 
-export class ExecutorSession {
+interface ExecutorSessionOptions {
   readonly group: GroupId
   readonly sessionId: number
   readonly nodeId: number
   readonly ttlMs: number
-  private readonly clock: Clock
-  private readonly executor: Pick<Executor, 'start'>
-  private readonly random: () => number
-  private readonly onResult: () => void
-  private readonly targets: TargetDoor | undefined
-  /** Task number → what runs here, under which token. */
+  readonly clock: Clock
+  readonly executor: Pick<Executor, 'start'>
+  /** Uniform in [0, 65536): the jitter of retries. */
+  readonly random: () => number
+  readonly onResult: () => void
+  /** Absent: every target is enabled. */
+  readonly targets?: TargetDoor
+}
+
+export class ExecutorSession {
+  readonly group: GroupId
+  readonly sessionId: number
+  readonly ttlMs: number
+  private readonly o: ExecutorSessionOptions
+  /** By task number. */
   private readonly running = new SlotMap<number, Running>()
   private results: AttemptResult[] = []
   /** Results on their way to the shard. */
@@ -68,33 +71,16 @@ export class ExecutorSession {
   private readonly trust = new SessionDeadline()
   private renewedAtMs = Number.NEGATIVE_INFINITY
   /**
-   * Times that this node's own duties granted to it, or that leases were given back: what another
-   * leader granted before, and told too late, may be among them.
+   * Counts local grants and lease releases. When it has changed, a late answer from another leader
+   * may name leases that were already released or granted again.
    */
   settledCount = 0
 
-  constructor(options: {
-    readonly group: GroupId
-    readonly sessionId: number
-    readonly nodeId: number
-    readonly ttlMs: number
-    readonly clock: Clock
-    readonly executor: Pick<Executor, 'start'>
-    /** Uniform in [0, 65536): the jitter of retries. */
-    readonly random: () => number
-    readonly onResult: () => void
-    /** Absent: every target is enabled. */
-    readonly targets?: TargetDoor
-  }) {
+  constructor(options: ExecutorSessionOptions) {
+    this.o = options
     this.group = options.group
     this.sessionId = options.sessionId
-    this.nodeId = options.nodeId
     this.ttlMs = options.ttlMs
-    this.clock = options.clock
-    this.executor = options.executor
-    this.random = options.random
-    this.onResult = options.onResult
-    this.targets = options.targets
   }
 
   get hasWork(): boolean {
@@ -115,75 +101,71 @@ export class ExecutorSession {
     return this.results.some(isIt) || [...this.reporting].some(isIt)
   }
 
-  /** A lease stands that nothing runs under: the answer to its grant was lost. */
+  /** Whether a lease has no attempt, because the answer to its grant was lost. */
   hasIdleLease(machine: Machine): boolean {
     const leases = machine.leasesOf(this.sessionId)
     return leases.some(({ number, token }) => !this.isRunning(number, token))
   }
 
-  /** The command that opens the session or renews it: it stands before grants in their entry. */
+  /** The command that opens or renews the session. It precedes the grants in their entry. */
   open(): CommandFields {
     this.settledCount += 1
-    return commandToFields({
-      type: 'OpenSession',
-      sessionId: this.sessionId,
-      nodeId: this.nodeId,
-      ttlMs: this.ttlMs,
-    })
+    const { sessionId, nodeId, ttlMs } = this.o
+    return commandToFields({ type: 'OpenSession', sessionId, nodeId, ttlMs })
   }
 
   /** A renewal proposed at `atMonotonicMs` was applied. */
   renewed(atMonotonicMs: number): void {
     this.renewedAtMs = Math.max(this.renewedAtMs, atMonotonicMs)
-    // The shard's clock may lag by clockLagMaxMs; one percent for clocks that run at different
-    // speeds, and a tenth for the way to the receiver.
+    // The shard clock may lag by clockLagMaxMs. Leave 1 % for clock drift and 10 % for the network
+    // path to the receiver.
     const trustMs = (this.ttlMs - clockLagMaxMs) * 0.89
-    this.trust.extend(this.clock.monotonicMs(), atMonotonicMs + trustMs)
+    this.trust.extend(this.o.clock.monotonicMs(), atMonotonicMs + trustMs)
   }
 
-  /** Starts what was granted to this session, as it is now by the shard's clock. */
+  /** Starts a granted task. `task` and the shard's `clockMs` must be current. */
   start(task: TaskRecord, clockMs: number): void {
     const { lease, number } = task
     if (lease === undefined || lease.sessionId !== this.sessionId) return
-    // A grant that was told too late: its lease is over, since a newer one was given.
+    // A grant that arrived late: a newer lease has replaced it.
     if ((this.running.get(number)?.token ?? 0) >= lease.token) return
-    const made = this.prepare(task, clockMs)
-    if ('outcome' in made) this.finish(number, lease.token, made)
-    else this.run(task, lease.token, made)
+    const prepared = this.prepare(task, clockMs)
+    if ('outcome' in prepared) this.finish(number, lease.token, prepared)
+    else this.run(task, lease.token, prepared)
   }
 
   /** The attempt that is to be made, or why there is none. */
-  private prepare(task: TaskRecord, clockMs: number): MadeAttempt | AttemptReport {
-    const nowMs = this.clock.wallMs()
-    // This node stood still between the grant and now; another one led and took the update.
+  private prepare(task: TaskRecord, clockMs: number): PreparedAttempt | AttemptReport {
+    const nowMs = this.o.clock.wallMs()
+    // This node stalled after the grant, and another leader accepted an update meanwhile.
     const isLater = task.definition.fireAtMs > clockMs
     if (isLater) return notStarted(nowMs, 'it was moved to a later time')
-    if (!this.trust.isHeld(this.clock.monotonicMs())) {
+    if (!this.trust.isHeld(this.o.clock.monotonicMs())) {
       return notStarted(nowMs, 'its session was not renewed in time')
     }
-    const made = tryAttemptOf(task, this.group)
-    if (typeof made === 'string') {
-      return { ...notStarted(nowMs, made), ...failedAs('FAILED_PERMANENT', 'CONFIGURATION') }
+    const prepared = tryAttemptOf(task, this.group)
+    if (typeof prepared === 'string') {
+      return { ...notStarted(nowMs, prepared), ...failedAs('FAILED_PERMANENT', 'CONFIGURATION') }
     }
-    const target = targetOf(made.attempt)
-    const disabled = target === undefined ? undefined : this.targets?.refusalOf(target)
-    if (disabled === undefined) return made
+    const target = targetOf(prepared.attempt)
+    const disabled = target === undefined ? undefined : this.o.targets?.refusalOf(target)
+    if (disabled === undefined) return prepared
     return { ...notStarted(nowMs, disabled), ...failedAs('TARGET_DISABLED', 'TARGET_DISABLED') }
   }
 
-  private run(task: TaskRecord, token: number, { attempt, rules }: MadeAttempt): void {
+  private run(task: TaskRecord, token: number, { attempt, rules }: PreparedAttempt): void {
     const { number } = task
-    this.running.get(number)?.run.cut('it was granted anew')
-    const run = this.executor.start({ ...attempt, trust: this.trust.lease() }, (report) => {
+    this.running.get(number)?.run.cut('it was granted again')
+    const run = this.o.executor.start({ ...attempt, trust: this.trust.lease() }, (report) => {
       // The lease may have been lost meanwhile, and the task granted again: that is another run.
       if (this.running.get(number) === running) this.running.delete(number)
       if (running.isRevoked) {
-        this.onResult()
+        this.o.onResult()
         return
       }
       const judged = judge(rules, report)
       if (judged.outcome === 'TARGET_DISABLED') this.disable(attempt, judged.error)
-      this.finish(number, token, putOffIfUnsent(task, judged))
+      this.finish(number, token, snoozeIfUnsent(task, judged))
     })
     // The report never comes within `start`.
     const running: Running = { token, run, isRevoked: false }
@@ -192,12 +174,10 @@ export class ExecutorSession {
 
   private disable(attempt: Attempt, reason: string): void {
     const target = targetOf(attempt)
-    if (target !== undefined) this.targets?.disable(target, { taskId: attempt.taskId, reason })
+    if (target !== undefined) this.o.targets?.disable(target, { taskId: attempt.taskId, reason })
   }
 
-  /**
-   * The task was cancelled and its lease is gone: what runs is cut off, and has nothing to report.
-   */
+  /** The task was cancelled and its lease is gone: aborts the attempt without a report. */
   revoke(task: number, token: number): void {
     const running = this.running.get(task)
     if (running?.token !== token) return
@@ -205,16 +185,16 @@ export class ExecutorSession {
     running.run.cut('the task was cancelled')
   }
 
-  /** A later occurrence waits for the end of this run: it is cut off, and that is its result. */
+  /** A later occurrence replaces this run: aborts the attempt and reports that as its result. */
   askToEnd(task: number, token: number): void {
     const running = this.running.get(task)
     if (running?.token === token) running.run.cut('a later occurrence takes its place')
   }
 
-  /** A lease of ours that nothing runs under: its grant's answer was lost. It goes back, unsent. */
+  /** Releases a lease that has no attempt, because the answer to its grant was lost. */
   giveBack(task: number, token: number): void {
     this.settledCount += 1
-    this.finish(task, token, notStarted(this.clock.wallMs(), 'the grant was confirmed too late'))
+    this.finish(task, token, notStarted(this.o.clock.wallMs(), 'the grant was confirmed too late'))
   }
 
   private finish(task: number, token: number, report: AttemptReport): void {
@@ -228,31 +208,28 @@ export class ExecutorSession {
       startedAtMs: report.startedAtMs,
       endedAtMs: report.endedAtMs,
       retryAfterMs: report.retryAfterMs,
-      jitter: this.random(),
+      jitter: this.o.random(),
       ...(report.details === undefined ? {} : { details: report.details }),
       ...(report.backoffMs === undefined ? {} : { backoffMs: report.backoffMs }),
       ...(report.agesAnew === true ? { agesAnew: true } : {}),
     })
-    this.onResult()
+    this.o.onResult()
   }
 
   /**
-   * What the shard has to be told now, or undefined. The caller must answer with `reported`. A
-   * renewal counts from the shard's clock: without an approved time there is none.
+   * The pending results and renewal, if any. The caller must follow up with `reported`. A renewal
+   * counts from the shard clock, so it needs an approved time (`mayRenew`).
    */
   takeReport(mayRenew: boolean): SessionReport | undefined {
-    const nowMs = this.clock.monotonicMs()
+    const { sessionId, clock } = this.o
+    const nowMs = clock.monotonicMs()
     const commands: CommandFields[] = []
     const { results, bytes } = this.takeResults()
     if (results.length > 0) {
-      commands.push(
-        commandToFields({ type: 'CompleteAttempts', sessionId: this.sessionId, results }),
-      )
+      commands.push(commandToFields({ type: 'CompleteAttempts', sessionId, results }))
     }
     const renews = mayRenew && this.hasWork && nowMs - this.renewedAtMs >= this.ttlMs / 3
-    if (renews) {
-      commands.push(commandToFields({ type: 'RenewSession', sessionId: this.sessionId }))
-    }
+    if (renews) commands.push(commandToFields({ type: 'RenewSession', sessionId }))
     if (commands.length === 0) return undefined
     for (const result of results) this.reporting.add(result)
     return { commands, bytes: bytes + 32, results, renews, atMonotonicMs: nowMs }
@@ -269,10 +246,7 @@ export class ExecutorSession {
     return { results: this.results.splice(0, count), bytes }
   }
 
-  /**
-   * The report was applied with these outcomes, one per command; undefined: it was not, or nobody
-   * knows: then its results are told again (a second time does no harm).
-   */
+  /** `outcomes` undefined: the report may not have been applied. Resending it is harmless. */
   reported(report: SessionReport, outcomes: readonly Outcome[] | undefined): void {
     for (const result of report.results) this.reporting.delete(result)
     if (outcomes !== undefined) {
@@ -284,19 +258,18 @@ export class ExecutorSession {
   }
 }
 
-/** One task whose definition can not be read here must harm no other, nor this node. */
-function tryAttemptOf(task: TaskRecord, shard: number): MadeAttempt | string {
+/** An unreadable definition must fail only its own task, not the node. */
+function tryAttemptOf(task: TaskRecord, shard: number): PreparedAttempt | string {
   try {
     const spec = decodeSpec(task.definition.spec)
     const attempt = attemptOf(task, spec, shard)
-    const rules = spec.retryPolicy ? rulesOf(spec) : plainRules
-    return typeof attempt === 'string' ? attempt : { attempt, rules }
+    return typeof attempt === 'string' ? attempt : { attempt, rules: rulesOf(spec) }
   } catch (error) {
     return `its definition can not be read: ${String(error)}`
   }
 }
 
-interface MadeAttempt {
+interface PreparedAttempt {
   readonly attempt: Attempt
   readonly rules: AttemptRules
 }
@@ -308,7 +281,7 @@ function failedAs(
   return { outcome, details: { kind, errorType: '', contentType: '', truncated: false } }
 }
 
-/** Undefined: no URL is disabled by an answer to it. */
+/** Only webhook targets can be disabled. */
 function targetOf({ namespace, webhook }: Attempt): TargetName | undefined {
   if (webhook === undefined) return undefined
   return { namespace, url: webhook.url, credential: webhook.credential ?? '' }

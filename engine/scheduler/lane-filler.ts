@@ -1,26 +1,20 @@
-// Moves what is due from a leader's wheel into its ready lanes, a bounded number in each turn.
-// Owns: how fast.  Does not: know what waits in the lanes (machine/ready.ts) or take from them.
-// A herd of a million is in the lanes after seconds, however far apart the steps of the duties lie:
-// what is urgent, and due after a herd, must not wait until the herd has left.
+// Moves due tasks from the leader's timing wheel into its ready lanes, in bounded batches.
+// It runs on its own timer, so a burst of a million tasks is in the lanes within seconds however
+// rarely the scheduler steps: an urgent task due after a burst must not wait for it to drain.
 
-import type { Clock } from '#base/clock'
-import type { Machine } from '#machine'
+import type { LeaderContext } from './work-plan.ts'
 
-/** Timers that are moved in one turn, which takes about half a millisecond. */
+/** Timers moved in one batch, which takes about half a millisecond. */
 const collectMax = 500
-/** The next ones follow after so many times what a turn took. */
+/** The pause after a batch, as a multiple of the batch's duration. */
 const restPerTurn = 30
-/** Between two turns, at least. */
+/** The shortest pause between two batches. */
 export const collectAgainMs = 25
-/** And at most: a process may stand still within a turn, and a herd must not wait for that. */
+/** The longest pause: the process may stall during a batch, and a burst must not pay for that. */
 export const collectAgainMsMax = 250
 
-export interface LaneFillerOptions {
-  readonly machine: () => Machine
-  readonly clock: Clock
+interface LaneFillerOptions extends Pick<LeaderContext, 'machine' | 'clock' | 'wakeAt'> {
   readonly isActive: () => boolean
-  /** The duties are to look at the lanes again. */
-  readonly wakeAt: (wallMs: number) => void
 }
 
 export class LaneFiller {
@@ -31,10 +25,10 @@ export class LaneFiller {
     this.o = options
   }
 
-  /** Collects what is due as of `asOfMs`; what is too much for one turn follows on its own. */
+  /** Collects the tasks due at `asOfMs`, and schedules further batches if one is not enough. */
   fill(asOfMs: number): void {
     const { machine, clock, isActive, wakeAt } = this.o
-    // The duties ask at each step: what they have will do until the next turn.
+    // The scheduler calls this at every step; it has enough ready tasks until the next batch.
     if (this.isFilling && machine().readyCount >= collectMax) return
     const beganMs = clock.monotonicMs()
     if (machine().collectDue(collectMax, asOfMs) < collectMax || this.isFilling) return

@@ -1,4 +1,4 @@
-// What the duties of a shard's leader need of the node around them.
+// The dependencies that a node provides to a shard's leader scheduler.
 
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -34,30 +34,19 @@ export interface LeaderSchedulerOptions {
   readonly schedules: ScheduleCache
   /** Absent: no workers are served. */
   readonly work?: WorkerMatcher
-  /** Absent: nothing goes to other nodes. */
+  /** Absent: other nodes cannot steal work. */
   readonly surplus?: WorkStealingSource
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
-  /** Whose tasks are held back now. */
+  /** The pauses in force. */
   readonly holds: Pick<Holds, 'placeOf' | 'isHeld' | 'nextEndMs'>
-  /** What limited queues and keys may start. */
-  readonly limits: Pick<
-    GrantLimits,
-    | 'reset'
-    | 'begin'
-    | 'placesOf'
-    | 'hostPlaceOf'
-    | 'blockedAt'
-    | 'take'
-    | 'roomAt'
-    | 'weightOf'
-    | 'askHomes'
-  >
-  /** Absent: no host is ever in the way of others. */
+  /** Rate and concurrency limits. */
+  readonly limits: Pick<GrantLimits, keyof GrantLimits>
+  /** Circuit breakers of hosts; absent: none. */
   readonly hosts?: ResourceQueues
-  /** Absent: no answer lowers the share of a concurrency key. */
+  /** Throttling of concurrency keys; absent: responses never throttle a key. */
   readonly keys?: ResourceQueues
   /** How long a task of a queue waits until its priority counts one higher. */
   readonly agingMsOf: (namespace: string, queue: string) => number
-  /** Wants to be called again at this time (wall clock). */
+  /** Runs the scheduler again at this time. */
   readonly wakeAt: (wallMs: number) => void
 }

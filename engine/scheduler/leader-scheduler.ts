@@ -1,14 +1,13 @@
-// What the leader of a shard does: moves its clock, hands out what is due, records what came back.
-// Owns: nothing that cannot be lost (LEADER-1): the machine's facts decide, this only proposes.
-//   LEADER-1. It holds nothing that cannot be lost.
+// Leader scheduler: advances a shard's clock, grants leases on due tasks and records their results.
+// One scheduler entry per shard is in flight at a time; work that accumulates shares the next one.
+// In this folder `asOfMs` is the shard clock at the moment when the planned entry is applied.
+//   LEADER-1. The scheduler holds no durable state: it only proposes, and the machine decides.
 //   LEADER-2. An executor sees a task only after its grant is committed and applied here.
-//   LEADER-4. While leases stand the shard's clock is of now: a session is not found expired by a
-//       clock that stood still while it was renewed.
-//   LEADER-5. A session loses no more of its life than time has passed on the leader's monotonic
-//       clock, and clockLagMaxMs: where the approved time leaps (a late answer, a clock that was
-//       set), once or little by little, the sessions are spared (clock-jumps.ts).
-// One entry of duties is on its way per shard at a time; what gathers meanwhile shares the next
-// one.
+//   LEADER-4. While leases are held the shard clock stays current, so a session never expires
+//       because it was renewed against a stale clock.
+//   LEADER-5. A session loses no more of its TTL than the time elapsed on the leader's monotonic
+//       clock, plus clockLagMaxMs. When the approved time jumps (a late ping, a clock that was
+//       set), at once or gradually, the sessions are extended (clock-jumps.ts).
 
 import { type NodeId, nodeOf } from '#base/brand'
 import type { SchedulerError } from '#engine/kernel/errors'
@@ -16,35 +15,38 @@ import { type CommandFields, commandToFields } from '#engine/shard/codec/command
 import {
   type Machine,
   missedStart,
+  namespaceOf,
   type Outcome,
   type ScheduleRecord,
   type TaskRecord,
 } from '#machine'
-import { afterAdvance, type ClockJumpTracker, noted } from './clock-jumps.ts'
+import { afterAdvance, type ClockJumpTracker, withReading } from './clock-jumps.ts'
 import { clockLagMaxMs, type SessionReport } from './executor-session.ts'
 import { LaneFiller } from './lane-filler.ts'
 import type { LeaderSchedulerOptions } from './leader-options.ts'
-import { isHostPlace, type ResourceQueues } from './limits/resource-queues.ts'
-import { WaitTimeouts } from './limits/wait-timeouts.ts'
-import { type Poisoned, ScheduleDriver } from './schedules/schedule-driver.ts'
-import { Gates, limitGate, otherPlaces, pauseGate } from './start-conditions.ts'
+import { isHostWaitList, type ResourceQueues } from './limits/resource-queues.ts'
+import {
+  externalWaitLists,
+  limitCondition,
+  pauseCondition,
+  StartConditions,
+} from './limits/start-conditions.ts'
+import { ScheduleDriver } from './schedules/schedule-driver.ts'
+import { WaitTimeouts } from './wait-timeouts.ts'
 import { isWorkerSession } from './work-calls.ts'
 import { joined, type WorkPlan } from './work-plan.ts'
 
 /** Grants in one entry. */
 export const grantsPerEntryMax = 256
-/**
- * Two clock advances of a shard lie at least this far apart: bounds entries, adds this much
- * lateness.
- */
+/** Minimum time between two clock advances: bounds the entries, adds this much dispatch delay. */
 export const advanceIntervalMs = 3
-/** How long a duty waits for its entry. */
-const dutyTimeoutMs = 5_000
-/** Tasks that one step holds back or releases: bounds its turn. */
+/** How long the scheduler waits for its entry to be applied. */
+const entryTimeoutMs = 5_000
+/** Tasks that one step holds back or releases: bounds its time on the event loop. */
 export const holdsPerStepMax = 5_000
-/** A step looks at so few tasks first: each is read, and perhaps none of them may start. */
-const firstBite = 16
-/** After a refusal the leader tries again so much later. */
+/** A step starts with a small batch: each task costs a read, and perhaps none may start. */
+const firstBatchSize = 16
+/** The delay before the leader retries a refused entry. */
 const afterRefusalMs = 20
 
 interface Plan {
@@ -55,14 +57,13 @@ interface Plan {
   reportAt: number
   granted: readonly TaskRecord[]
   grantAt: number
-  reserved: number
-  /** Taken to be expired: they go back into the lanes when the entry is dropped. */
+  /** Tasks to expire. They return to the lanes if the entry is dropped. */
   expired: readonly string[]
   schedules: readonly ScheduleRecord[]
   work: WorkPlan | undefined
   workAt: number
-  /** What is known of leaps once it is applied; undefined: what was known before. */
-  leaps: ClockJumpTracker | undefined
+  /** The tracker once the entry is applied; undefined: unchanged. */
+  jumps: ClockJumpTracker | undefined
   readonly startedMs: number
 }
 
@@ -73,17 +74,19 @@ export class LeaderScheduler {
   private inFlight: Plan | undefined
   private advancedAtMs = Number.NEGATIVE_INFINITY
   private reconcile = false
-  /** The last due time of what waits aside: the clock has to come so far, though nothing starts. */
-  private asideDueMs = 0
+  /** The longest TTL among the sessions found in the machine in this term. */
+  private inheritedTtlMs = 0
+  /** The latest due time in the wait lists: the clock must reach it even if nothing starts. */
+  private heldDueMs = 0
   /** Undefined: the sessions were not spared in this term yet (LEADER-5). */
-  private leaps: ClockJumpTracker | undefined
+  private jumps: ClockJumpTracker | undefined
 
   private readonly lanes: LaneFiller
   private readonly schedules: ScheduleDriver
-  private readonly gates: Gates
-  private readonly patience: WaitTimeouts | undefined
-  /** What attempts burden: hosts, concurrency keys. */
-  private readonly turns: readonly ResourceQueues[]
+  private readonly conditions: StartConditions
+  private readonly waitTimeouts: WaitTimeouts | undefined
+  /** The resources that attempts occupy: hosts and concurrency keys. */
+  private readonly resources: readonly ResourceQueues[]
 
   constructor(options: LeaderSchedulerOptions) {
     this.o = options
@@ -92,25 +95,23 @@ export class LeaderScheduler {
     this.lanes = new LaneFiller({ machine, clock, wakeAt, isActive: () => this.active })
     this.schedules = new ScheduleDriver({ machine, clock, cache, warn })
     const { holds, limits, hosts, keys } = options
-    this.turns = [hosts, keys].filter((turns) => turns !== undefined)
-    if (hosts !== undefined) {
-      const troubleAt = (place: string): string | undefined => hosts.troubleAt(place)
-      this.patience = new WaitTimeouts({ ...options, machine, troubleAt })
-    }
-    this.gates = new Gates([
-      pauseGate(holds),
-      otherPlaces,
-      ...this.turns.map((turns) => turns.gate(machine)),
-      limitGate(limits, machine),
+    this.resources = [hosts, keys].filter((queues) => queues !== undefined)
+    this.waitTimeouts = hosts && new WaitTimeouts({ machine, clock, wakeAt }, hosts)
+    this.conditions = new StartConditions([
+      pauseCondition(holds),
+      externalWaitLists,
+      ...this.resources.map((queues) => queues.condition(machine)),
+      limitCondition(limits, machine),
     ])
   }
 
   lead(term: number): void {
     this.leading = true
     this.term = term
-    this.leaps = undefined
+    this.jumps = undefined
     this.reconcile = true
-    this.asideDueMs = 0
+    this.heldDueMs = 0
+    this.inheritedTtlMs = 0
     const { limits, replica, work, surplus } = this.o
     limits.reset()
     replica.machine.weighBy((queue, key) => limits.weightOf(queue, key))
@@ -121,7 +122,7 @@ export class LeaderScheduler {
   follow(): void {
     this.leading = false
     this.o.limits.reset()
-    for (const turns of this.turns) turns.reset()
+    for (const queues of this.resources) queues.reset()
     this.o.work?.follow()
     this.o.surplus?.follow()
   }
@@ -131,25 +132,25 @@ export class LeaderScheduler {
     return this.leading && this.o.replica.appliedTerm >= this.term
   }
 
-  /** Nothing that it proposed may still be applied, and started here. */
+  /** No proposal is in flight that could still start an attempt here. */
   get isSettled(): boolean {
     return this.inFlight === undefined
   }
 
-  /** Another one for each step that is on its way; undefined: none is. */
+  /** Identifies the entry in flight, if there is one. */
   get underWay(): object | undefined {
     return this.inFlight
   }
 
   /** An attempt that ends, of whichever shard, may make room for tasks of this one. */
   get waitsForTurns(): boolean {
-    return this.active && this.turns.some((turns) => turns.waits(this.o.replica.machine))
+    return this.active && this.resources.some((queues) => queues.waits(this.o.replica.machine))
   }
 
-  /** Does what can be done now; cheap when there is nothing. */
+  /** Plans and proposes the next entry. Cheap when there is nothing to do. */
   pump(): void {
     if (!this.active || this.inFlight !== undefined) return
-    for (const turns of this.turns) turns.begin(this.o.replica.machine)
+    for (const queues of this.resources) queues.begin(this.o.replica.machine)
     const plan: Plan = {
       commands: [],
       bytes: 64,
@@ -157,65 +158,55 @@ export class LeaderScheduler {
       reportAt: 0,
       granted: [],
       grantAt: -1,
-      reserved: 0,
       expired: [],
       schedules: [],
       work: undefined,
       workAt: 0,
-      leaps: undefined,
+      jumps: undefined,
       startedMs: this.o.clock.monotonicMs(),
     }
     if (this.reconcile) this.settleOldSessions(plan)
     const nowMs = this.o.clocks.approvedMs(this.o.handle.voters.map(nodeOf))
     this.planReport(plan, nowMs)
     if (nowMs !== undefined) {
-      // Not without an approved time: a session that is opened by the clock of before an outage is
-      // found expired as soon as the clock moves.
+      // Grants need an approved time: a session opened against the clock from before an outage
+      // would expire as soon as the clock advances.
       const asOfMs = Math.max(nowMs, this.o.replica.machine.clockMs)
       this.planGrants(plan, asOfMs)
       this.planOccurrences(plan, asOfMs)
       this.planWork(plan, asOfMs)
     }
-    this.askForAllowances()
+    this.requestAllowances()
     this.planClock(plan, nowMs)
     if (plan.commands.length === 0) {
-      // There was nothing for those who asked for work.
+      // Callers that requested work still get an empty answer.
       plan.work?.settle(undefined, [])
       return
     }
     this.inFlight = plan
     const { commands, bytes } = plan
-    const deadlineMs = plan.startedMs + dutyTimeoutMs
-    this.o.proposer.propose(
-      commands,
-      { bytes, deadlineMs, isLeaderCommand: true },
-      (error, outcomes) => {
-        this.inFlight = undefined
-        this.settle(plan, error, outcomes)
-        for (const turns of this.turns) turns.settled(this.o.replica.machine)
-        // What was applied has asked for the next step already. After a refusal not at once: it would
-        // be refused again, in the same turn.
-        if (error !== undefined) this.o.wakeAt(this.o.clock.wallMs() + afterRefusalMs)
-      },
-    )
+    const options = { bytes, deadlineMs: plan.startedMs + entryTimeoutMs, isLeaderCommand: true }
+    this.o.proposer.propose(commands, options, (error, outcomes) => {
+      this.inFlight = undefined
+      this.settle(plan, error, outcomes)
+      for (const queues of this.resources) queues.settled(this.o.replica.machine)
+      // An applied entry triggers the next step itself. An immediate retry would be refused again.
+      if (error !== undefined) this.o.wakeAt(this.o.clock.wallMs() + afterRefusalMs)
+    })
   }
 
-  /**
-   * Sessions of processes that are gone give their leases back at once; ours lose what nothing
-   * runs.
-   */
+  /** Closes the sessions of dead processes, and releases this node's leases without an attempt. */
   private settleOldSessions(plan: Plan): void {
     const { machine } = this.o.replica
-    const { session, work, surplus } = this.o
+    const { session } = this.o
     this.reconcile = false
-    work?.countLives()
-    surplus?.countLives()
-    for (const id of [...machine.sessions.keys()].sort((a, b) => a - b)) {
-      // A worker lives on when the node that it was connected to does not.
+    const sessions = [...machine.sessions.values()].sort((a, b) => a.id - b.id)
+    for (const { id, nodeId, ttlMs } of sessions) {
+      this.inheritedTtlMs = Math.max(this.inheritedTtlMs, ttlMs)
+      // A worker outlives the node that it was connected to.
       if (isWorkerSession(id)) continue
-      const node = machine.sessions.get(id)?.nodeId as NodeId
-      const current = this.o.currentSession(node)
-      // Ids of a node's processes grow: a newer one than we know of is not gone.
+      const current = this.o.currentSession(nodeId as NodeId)
+      // A node's session ids grow: an id above the known one belongs to a newer process.
       if (current === undefined || id >= current) continue
       plan.commands.push(commandToFields({ type: 'CloseSession', sessionId: id }))
     }
@@ -225,14 +216,12 @@ export class LeaderScheduler {
     }
   }
 
-  /** A node's process was replaced: what the old one held is to be given back. */
+  /** A node has restarted: the leases of its old process must be released. */
   sessionsChanged(): void {
     this.reconcile = true
   }
 
-  /**
-   * Now and then: a lease of ours that nothing runs under (its grant's answer was lost) goes back.
-   */
+  /** Called periodically to release leases whose grant was applied but never confirmed. */
   sweep(): void {
     if (!this.active) return
     if (this.o.session.hasIdleLease(this.o.replica.machine)) this.reconcile = true
@@ -249,9 +238,8 @@ export class LeaderScheduler {
   }
 
   /**
-   * Moves the clock when something is due, and in front of everything else that is proposed: a
-   * session that is opened or renewed counts its life from the shard's clock, so that must be of
-   * now (LEADER-4).
+   * Advances the clock when something is due, and ahead of any other command: a session's TTL
+   * counts from the shard clock, which must therefore be current (LEADER-4).
    */
   private planClock(plan: Plan, nowMs: number | undefined): void {
     const { machine } = this.o.replica
@@ -271,13 +259,13 @@ export class LeaderScheduler {
         plan.workAt += 1
         return
       }
-    } else if (plan.commands.length > 0 && this.leaps !== undefined) {
-      // What is renewed now counts from a clock that stands.
+    } else if (plan.commands.length > 0 && this.jumps !== undefined) {
+      // A session renewed now counts from a clock that has not moved.
       const reading = { clockMs: machine.clockMs, atMs: plan.startedMs }
-      plan.leaps = noted(this.leaps, reading, this.lifeMs)
+      plan.jumps = withReading(this.jumps, reading, this.ttlMs)
     }
     if (!moves && dueMs !== undefined && dueMs <= machine.clockMs) {
-      // One entry acts on a bounded number of timers: what stayed due needs another one (WHEEL-4).
+      // One entry fires a bounded number of timers; the rest need another entry (WHEEL-4).
       const again = { type: 'AdvanceClock', clockMs: machine.clockMs } as const
       plan.commands.push(commandToFields({ ...again, sparesSessions: false }))
       return
@@ -287,37 +275,37 @@ export class LeaderScheduler {
     this.o.wakeAt(this.o.clock.wallMs() + waitMs)
   }
 
-  /** When the clock has to move. What is due is READY by it, whatever it waits for besides. */
+  /** When the clock must advance. A due task becomes READY then, even in a wait list. */
   private nextDueMs(): number | undefined {
     const { machine } = this.o.replica
     const timerMs = machine.nextDueMs()
-    if (this.asideDueMs <= machine.clockMs) return timerMs
-    return Math.min(timerMs ?? this.asideDueMs, this.asideDueMs)
+    if (this.heldDueMs <= machine.clockMs) return timerMs
+    return Math.min(timerMs ?? this.heldDueMs, this.heldDueMs)
   }
 
-  /** The longest life of a session. */
-  private get lifeMs(): number {
+  /** The longest session TTL. */
+  private get ttlMs(): number {
     const { session, work, surplus } = this.o
-    return Math.max(session.ttlMs, work?.longestLifeMs ?? 0, surplus?.longestLifeMs ?? 0)
+    const openedMs = Math.max(work?.longestTtlMs ?? 0, surplus?.longestTtlMs ?? 0)
+    return Math.max(session.ttlMs, this.inheritedTtlMs, openedMs)
   }
 
   /** LEADER-5. */
   private sparesAt(clockMs: number, plan: Plan): boolean {
-    const { spares, leaps } = afterAdvance(this.leaps, {
+    const { spares, jumps } = afterAdvance(this.jumps, {
       from: this.o.replica.machine.clockMs,
       to: { clockMs, atMs: plan.startedMs },
-      lifeMs: this.lifeMs,
+      ttlMs: this.ttlMs,
       lossMaxMs: clockLagMaxMs,
     })
-    plan.leaps = leaps
+    plan.jumps = jumps
     return spares
   }
 
-  /** `asOfMs`: where the clock stands when these grants are applied, in the same entry. */
   private planGrants(plan: Plan, asOfMs: number): void {
     const { machine } = this.o.replica
     if (asOfMs > machine.clockMs && plan.startedMs < this.advancedAtMs + advanceIntervalMs) {
-      // So soon after the last one an entry is worth its price only if it carries something anyway.
+      // So soon after the last advance, an entry is worthwhile only if tasks are ready already.
       this.lanes.fill(machine.clockMs)
       if (machine.readyCount === 0 && !this.waitsForTurns) return
     }
@@ -325,19 +313,19 @@ export class LeaderScheduler {
     this.releaseHeld()
     this.lanes.fill(asOfMs)
     if (machine.readyCount === 0) return
-    this.sortWork(asOfMs)
-    // Not more than there are tasks: who gets fewer is held back, and steps further apart.
+    this.routeWorkerTasks(asOfMs)
+    // Reserve no more than needed: a shortfall counts as backpressure and spaces out the steps.
     const slots = this.o.slots.reserve(Math.min(grantsPerEntryMax, machine.readyCount))
     if (slots === 0) return
     const granted: TaskRecord[] = []
     const expired: string[] = []
     for (const task of this.takeUnheld(slots, asOfMs)) {
-      // By the machine's own rule: what it does not end would come back here for ever.
+      // Must match the machine's rule: a task that it does not expire would return here for ever.
       if (missedStart(task, asOfMs)) expired.push(task.key)
       else granted.push(task)
     }
-    // Rows from before there was a lane of work come by those of webhooks.
-    this.sortWork(asOfMs)
+    // Due rows stored before the worker lane existed arrive through the webhook lanes.
+    this.routeWorkerTasks(asOfMs)
     this.o.slots.release(slots - granted.length)
     plan.expired = expired
     if (expired.length > 0)
@@ -346,46 +334,47 @@ export class LeaderScheduler {
     plan.commands.push(this.o.session.open())
     plan.grantAt = plan.commands.length
     plan.granted = granted
-    plan.reserved = granted.length
     plan.bytes += granted.length * 48
-    plan.commands.push(
-      commandToFields({
-        type: 'GrantLeases',
-        sessionId: this.o.session.sessionId,
-        start: true,
-        keys: granted.map((task) => task.key),
-      }),
-    )
+    const { sessionId } = this.o.session
+    const keys = granted.map((task) => task.key)
+    plan.commands.push(commandToFields({ type: 'GrantLeases', sessionId, start: true, keys }))
   }
 
-  private hold(task: TaskRecord, place: string): void {
-    this.o.replica.machine.holdReady(task.key, place)
-    this.asideDueMs = Math.max(this.asideDueMs, task.nextAttemptAtMs)
+  private hold(task: TaskRecord, waitList: string): void {
+    this.o.replica.machine.holdReady(task.key, waitList)
+    this.heldDueMs = Math.max(this.heldDueMs, task.nextAttemptAtMs)
   }
 
-  /** Takes ready tasks; what a gate holds back waits outside of the lanes. */
+  /** Takes ready tasks. Those that fail a start condition move to a wait list. */
   private takeUnheld(slots: number, asOfMs: number): TaskRecord[] {
     const { machine } = this.o.replica
     const taken: TaskRecord[] = []
-    const isTired = (): boolean => this.o.hosts?.isTired === true
-    let bite = firstBite
-    for (let looked = 0; taken.length < slots && looked < holdsPerStepMax && !isTired(); ) {
-      const some = machine.takeReady(Math.min(bite, slots - taken.length), asOfMs, this.agingMsOf)
+    const isOverBudget = (): boolean => this.o.hosts?.isOverBudget === true
+    let batchSize = firstBatchSize
+    for (
+      let examined = 0;
+      taken.length < slots && examined < holdsPerStepMax && !isOverBudget();
+    ) {
+      const some = machine.takeReady(
+        Math.min(batchSize, slots - taken.length),
+        asOfMs,
+        this.agingMsOf,
+      )
       if (some.length === 0) return taken
-      looked += some.length
-      bite *= 2
+      examined += some.length
+      batchSize *= 2
       const behind: string[] = []
       for (const task of some) {
-        // Who was released has room: it must not stand in line once more.
-        if (isTired() && !machine.cameBack(task.key)) {
+        // A task released from a wait list has capacity reserved, and must not queue again.
+        if (isOverBudget() && !machine.cameBack(task.key)) {
           behind.push(task.key)
           continue
         }
-        const place = this.gates.enter(task, asOfMs)
-        if (place === undefined) taken.push(task)
+        const waitList = this.conditions.admit(task, asOfMs)
+        if (waitList === undefined) taken.push(task)
         else {
-          this.hold(task, place)
-          if (isHostPlace(place)) this.patience?.note(task, asOfMs)
+          this.hold(task, waitList)
+          if (isHostWaitList(waitList)) this.waitTimeouts?.note(task, asOfMs)
         }
       }
       for (const key of behind.reverse()) machine.putBackReady(key)
@@ -395,8 +384,8 @@ export class LeaderScheduler {
     return taken
   }
 
-  /** What workers pull waits at their desk, whether this node's executor has room or not. */
-  private sortWork(asOfMs: number): void {
+  /** Moves tasks for workers to their wait lists, even while this node's executor is full. */
+  private routeWorkerTasks(asOfMs: number): void {
     const { machine } = this.o.replica
     const { work, holds, clock } = this.o
     if (work === undefined) return
@@ -404,31 +393,31 @@ export class LeaderScheduler {
     for (const task of tasks) {
       const { queue, extra } = task.definition
       const held = holds.placeOf(task.key, queue, extra?.concurrencyKey)
-      this.hold(task, held ?? work.placeFor(task))
+      this.hold(task, held ?? work.waitListFor(task))
     }
     if (tasks.length === holdsPerStepMax) this.o.wakeAt(clock.wallMs() + 1)
   }
 
   private readonly agingMsOf = ({ key, definition }: TaskRecord): number =>
-    this.o.agingMsOf(key.slice(0, key.indexOf('/')), definition.queue)
+    this.o.agingMsOf(namespaceOf(key), definition.queue)
 
   private releaseHeld(): void {
     const { machine } = this.o.replica
     const { holds, clock } = this.o
-    for (const place of machine.waitLists()) {
-      const room = Math.min(Math.floor(this.gates.roomAt(place)), holdsPerStepMax)
+    for (const waitList of machine.waitLists()) {
+      const room = Math.min(Math.floor(this.conditions.roomAt(waitList)), holdsPerStepMax)
       if (room < 1) continue
-      const released = machine.releaseHeld(place, room, this.agingMsOf)
+      const released = machine.releaseHeld(waitList, room, this.agingMsOf)
       if (released === holdsPerStepMax) this.o.wakeAt(clock.wallMs() + 1)
     }
     if (machine.waitLists().length > 0 && holds.nextEndMs !== Number.POSITIVE_INFINITY) {
       this.o.wakeAt(holds.nextEndMs)
     }
-    const tryInMs = Math.min(...this.turns.map((turns) => turns.nextTryInMs(machine)))
+    const tryInMs = Math.min(...this.resources.map((queues) => queues.nextTryInMs(machine)))
     if (tryInMs !== Number.POSITIVE_INFINITY) this.o.wakeAt(clock.wallMs() + Math.ceil(tryInMs))
   }
 
-  private askForAllowances(): void {
+  private requestAllowances(): void {
     const { limits, clock, wakeAt } = this.o
     const againMs = limits.askHomes()
     if (againMs === Number.POSITIVE_INFINITY) return
@@ -442,7 +431,7 @@ export class LeaderScheduler {
       return taken
     }
     const elsewhere = this.o.surplus?.plan(asOfMs, take)
-    const work = joined([elsewhere, this.o.work?.plan(asOfMs), this.patience?.plan(asOfMs)])
+    const work = joined([elsewhere, this.o.work?.plan(asOfMs), this.waitTimeouts?.plan(asOfMs)])
     if (work === undefined) return
     plan.work = work
     plan.workAt = plan.commands.length
@@ -457,11 +446,6 @@ export class LeaderScheduler {
     plan.schedules = schedules
   }
 
-  /** Schedules that could not be evaluated here when they were due. */
-  poisonedSchedules(): Poisoned[] {
-    return this.schedules.poisonedSchedules()
-  }
-
   private settle(
     plan: Plan,
     error: SchedulerError | undefined,
@@ -474,26 +458,26 @@ export class LeaderScheduler {
       const answers = outcomes.slice(plan.reportAt, until)
       session.reported(plan.report, error === undefined ? answers : undefined)
     }
-    this.o.slots.release(plan.reserved)
+    this.o.slots.release(plan.granted.length)
     const { work, workAt } = plan
     work?.settle(error, outcomes.slice(workAt, workAt + work.commands.length))
     if (error !== undefined) {
       for (const task of plan.granted) machine.putBackReady(task.key)
       for (const key of plan.expired) machine.putBackReady(key)
       for (const schedule of plan.schedules) machine.putBackSchedule(schedule.key)
-      // It may have been applied all the same: then leases of ours stand with nothing running.
+      // The entry may have been applied anyway, leaving this node leases without attempts.
       this.reconcile = true
       return
     }
-    // Not of an entry that nobody knows of: sparing again does no harm.
-    if (plan.leaps !== undefined) this.leaps = plan.leaps
+    // Only after success: if the outcome is unknown, sparing the sessions again is harmless.
+    if (plan.jumps !== undefined) this.jumps = plan.jumps
     if (plan.grantAt < 0) return
     const outcome = outcomes[plan.grantAt]
     if (outcome === undefined || !outcome.ok) {
       for (const task of plan.granted) machine.putBackReady(task.key)
       return
     }
-    // Only now: a grant that was refused says that the session is over.
+    // Only now: a refused grant means that the session has expired.
     session.renewed(plan.startedMs)
     for (const position of outcome.granted ?? []) {
       const key = plan.granted[position]?.key

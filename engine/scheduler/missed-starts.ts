@@ -1,26 +1,20 @@
-// Tasks that wait for workers and have to have started by a time.
-// Owns: the look for those that have not; its list holds a task until its time at the longest.
-// Does not: hold tasks, decide (the record does, when the entry is applied).
+// Start deadlines of tasks that wait for workers: proposes to expire those that no worker took.
+// The machine checks each task again when the entry is applied.
 
-import type { Clock } from '#base/clock'
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import { dueAtMs, type Machine, missedStart, type TaskRecord } from '#machine'
-import { itemBytes, type WorkPlan } from './work-plan.ts'
+import { dueAtMs, missedStart, type TaskRecord } from '#machine'
+import { itemBytes, type LeaderContext, type WorkPlan } from './work-plan.ts'
 
-/** They are looked for this often at most. */
-export const missedLookMs = 250
+/** Minimum time between two scans for missed start deadlines. */
+export const scanIntervalMs = 250
 /** Tasks that one entry ends. */
 export const missedPerEntryMax = 256
 
 export class MissedStarts {
-  private readonly o: {
-    readonly machine: () => Machine
-    readonly clock: Clock
-    readonly wakeAt: (wallMs: number) => void
-  }
-  /** By when it has to have started (shard time). */
+  private readonly o: Pick<LeaderContext, 'machine' | 'clock' | 'wakeAt'>
+  /** By task key, in shard time. An entry stays until its deadline at most. */
   private readonly deadlines = new Map<string, number>()
-  private lookAtMs = 0
+  private scanAtMs = 0
 
   constructor(options: MissedStarts['o']) {
     this.o = options
@@ -35,11 +29,11 @@ export class MissedStarts {
   plan(asOfMs: number): WorkPlan | undefined {
     const { clock, wakeAt } = this.o
     const nowMs = clock.monotonicMs()
-    if (this.deadlines.size === 0 || nowMs < this.lookAtMs) return undefined
-    this.lookAtMs = nowMs + missedLookMs
-    const { keys, nextMs } = this.look(asOfMs)
+    if (this.deadlines.size === 0 || nowMs < this.scanAtMs) return undefined
+    this.scanAtMs = nowMs + scanIntervalMs
+    const { keys, nextMs } = this.scan(asOfMs)
     if (nextMs !== undefined) {
-      wakeAt(clock.wallMs() + Math.max(missedLookMs, nextMs - asOfMs + 1))
+      wakeAt(clock.wallMs() + Math.max(scanIntervalMs, nextMs - asOfMs + 1))
     }
     if (keys.length === 0) return undefined
     return {
@@ -52,7 +46,7 @@ export class MissedStarts {
     }
   }
 
-  private look(asOfMs: number): { readonly keys: string[]; readonly nextMs: number | undefined } {
+  private scan(asOfMs: number): { readonly keys: string[]; readonly nextMs: number | undefined } {
     const machine = this.o.machine()
     const keys: string[] = []
     let nextMs: number | undefined

@@ -1,5 +1,4 @@
-// Payloads that name what only an attempt knows.
-// Owns: which names there are. Others stay as they are written.
+// Payload templates: fills in placeholders such as `{{attempt}}`, and leaves unknown ones alone.
 
 import { isUtf8 } from 'node:buffer'
 

@@ -1,81 +1,35 @@
-// What other nodes tell of attempts after which something waits, on its way into the shard's log.
-// Owns: these reports until they are in an entry of duties.  Does not: propose (leader-scheduler.ts
-// does).
-//   LEADER-10. How long a task waits after an attempt counts from when that was told. The shard's
-//       clock
-//        stands still while nothing is due; in an entry of duties it moves first (LEADER-4,
-//        LEADER-5).
-// A node has one report of a shard on its way, so no more wait here than there are nodes.
+// Routes other nodes' attempt results that start a backoff through the leader scheduler's entry.
+// A node has one report in flight per shard, so the number of nodes bounds the queue.
+//   LEADER-10. The wait after an attempt counts from the time of its report. The shard clock stands
+//       still while nothing is due, but a scheduler entry advances it first (LEADER-4, LEADER-5).
 
-import type { Clock, Timer } from '#base/clock'
-import { SchedulerError } from '#engine/kernel/errors'
-import type { CommandFields } from '#engine/shard/codec/command-codec'
+import type { Clock } from '#base/clock'
+import type { SchedulerError } from '#engine/kernel/errors'
 import type { Proposer } from '#engine/shard/proposer'
-import type { GroupHandle } from '#raft/host'
+import { CallQueue } from './call-queue.ts'
 import { resultBytesPerEntryMax } from './executor-session.ts'
-import { notLeading } from './not-leading.ts'
-import { joined, type WorkPlan } from './work-plan.ts'
-
-interface Waiting {
-  readonly plan: WorkPlan
-  readonly timer: Timer
-}
+import { joined, type LeaderContext, type WorkPlan } from './work-plan.ts'
 
 export class WaitReports {
-  private readonly o: {
-    readonly handle: GroupHandle
-    readonly clock: Clock
-    readonly pump: () => void
-  }
-  private readonly waiting: Waiting[] = []
+  private readonly clock: Clock
+  private readonly calls: CallQueue<WorkPlan & { reject: (error: SchedulerError) => void }>
 
-  constructor(options: WaitReports['o']) {
-    this.o = options
+  constructor(options: Pick<LeaderContext, 'handle' | 'clock' | 'pump'>) {
+    this.clock = options.clock
+    this.calls = new CallQueue(options)
   }
 
-  /** As Proposer.propose. */
-  readonly propose: Proposer['propose'] = (
-    commands: readonly CommandFields[],
-    { bytes, deadlineMs },
-    settle,
-  ) => {
-    const { handle, clock, pump } = this.o
-    if (!handle.isLeader) {
-      settle(notLeading(handle), [])
-      return
-    }
-    const waiting: Waiting = {
-      plan: { commands, bytes, settle },
-      timer: clock.after(Math.max(0, deadlineMs - clock.monotonicMs()), () => {
-        this.waiting.splice(this.waiting.indexOf(waiting), 1)
-        const late = `shard ${handle.id} did not come to it in time; nothing happened`
-        settle(new SchedulerError('PROPOSAL_DROPPED', late), [])
-      }),
-    }
-    this.waiting.push(waiting)
-    pump()
+  readonly propose: Proposer['propose'] = (commands, { bytes, deadlineMs }, settle) => {
+    const timeoutMs = Math.max(0, deadlineMs - this.clock.monotonicMs())
+    this.calls.add({ commands, bytes, settle, reject: (error) => settle(error, []) }, timeoutMs)
   }
 
-  /** For the next entry of duties. */
   plan(): WorkPlan | undefined {
-    const plans: WorkPlan[] = []
-    let bytes = 0
-    while (bytes < resultBytesPerEntryMax) {
-      const next = this.waiting.shift()
-      if (next === undefined) break
-      next.timer.cancel()
-      bytes += next.plan.bytes
-      plans.push(next.plan)
-    }
-    if (this.waiting.length > 0) this.o.pump()
-    return joined(plans)
+    if (this.calls.size === 0) return undefined
+    return joined(this.calls.plan(resultBytesPerEntryMax, (report) => report))
   }
 
-  /** Another one leads: it is told instead. */
   follow(): void {
-    for (const { plan, timer } of this.waiting.splice(0)) {
-      timer.cancel()
-      plan.settle(notLeading(this.o.handle), [])
-    }
+    this.calls.follow()
   }
 }

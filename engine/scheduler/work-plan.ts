@@ -1,16 +1,30 @@
-// What a desk adds to an entry of duties: that of workers, and that of other nodes.
+// The contract between the leader scheduler and its parts: each part gets a context, and returns a
+// plan with its commands for the leader's next log entry.
 
+import type { Clock } from '#base/clock'
 import type { SchedulerError } from '#engine/kernel/errors'
 import type { CommandFields } from '#engine/shard/codec/command-codec'
-import type { Outcome } from '#machine'
+import type { Machine, Outcome, TaskRecord } from '#machine'
+import type { GroupHandle } from '#raft/host'
 
-/** Rough bytes of a report or grant in an entry, without its texts. */
+export interface LeaderContext {
+  readonly handle: GroupHandle
+  /** A function, because installing a snapshot replaces the machine. */
+  readonly machine: () => Machine
+  readonly clock: Clock
+  /** Runs the leader scheduler soon. */
+  readonly pump: () => void
+  /** Runs the leader scheduler at this time. */
+  readonly wakeAt: (wallMs: number) => void
+}
+
+/** Approximate bytes of a report or grant in an entry, without its texts. */
 export const itemBytes = 96
 
 export interface WorkPlan {
   readonly commands: readonly CommandFields[]
   readonly bytes: number
-  /** Of each command its outcome, or why the entry is not known to be applied. */
+  /** Receives one outcome per command, or the reason why the entry may not have been applied. */
   readonly settle: (error: SchedulerError | undefined, outcomes: readonly Outcome[]) => void
 }
 
@@ -29,4 +43,22 @@ export function joined(parts: readonly (WorkPlan | undefined)[]): WorkPlan | und
       }
     },
   }
+}
+
+/** The tasks that a GrantLeases command leased (LEADER-2). If it failed, they are requeued. */
+export function settleGrant(
+  machine: Machine,
+  tasks: readonly TaskRecord[],
+  outcome: Outcome | undefined,
+  read: (machine: Machine, key: string) => TaskRecord | undefined,
+): TaskRecord[] {
+  if (outcome?.ok !== true) {
+    for (const { key } of tasks) machine.putBackReady(key)
+    return []
+  }
+  return (outcome.granted ?? []).flatMap((position) => {
+    const task = read(machine, tasks[position]?.key ?? '')
+    // A cancellation may share the entry.
+    return task?.lease === undefined ? [] : [task]
+  })
 }

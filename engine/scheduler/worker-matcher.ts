@@ -1,23 +1,17 @@
-// The desk at which workers get tasks of a shard: at its leader, for the gateways of all nodes.
-// Owns: what gateways have asked and is not answered yet.  Does not: propose (leader-scheduler.ts
-// does, with everything else of its entry), know streams (workers/), hold anything that cannot be
-// lost: a new leader's desk is empty.
-//   LEADER-6. A task is told to a gateway only after its grant is committed and applied here (as
-//       LEADER-2).
+// Worker matcher: matches a shard's due tasks with the workers of all gateways (api/workers/).
+// Owns: pending calls and long polls. None of it is durable: a new leader starts empty.
+//   LEADER-6. A gateway sees a task only after its grant is committed and applied here (LEADER-2).
 
-import type { Clock, Timer } from '#base/clock'
 import type { Holds } from '#engine/catalog/holds'
-import { SchedulerError } from '#engine/kernel/errors'
+import { overloaded } from '#engine/kernel/errors'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { taskView } from '#engine/shard/task-view'
-import { type Command, type Machine, missedStart, type Outcome, type TaskRecord } from '#machine'
-import type { GroupHandle } from '#raft/host'
+import { type Command, missedStart, type TaskRecord } from '#machine'
+import { CallQueue, notLeading, type PendingCall } from './call-queue.ts'
 import type { GrantLimits } from './limits/grant-limits.ts'
 import type { ResourceQueues } from './limits/resource-queues.ts'
-import { placeOfWork, WorkerWaitLists } from './limits/worker-wait-lists.ts'
+import { limitCondition, pauseCondition, StartConditions } from './limits/start-conditions.ts'
 import { MissedStarts } from './missed-starts.ts'
-import { notLeading } from './not-leading.ts'
-import { Gates, limitGate, pauseGate } from './start-conditions.ts'
 import {
   type AwaitWorkAnswer,
   type AwaitWorkRequest,
@@ -29,53 +23,45 @@ import {
   type TouchWorkRequest,
   type WorkOrder,
 } from './work-calls.ts'
-import { itemBytes, joined, type WorkPlan } from './work-plan.ts'
+import { itemBytes, joined, type LeaderContext, settleGrant, type WorkPlan } from './work-plan.ts'
 import { planTouch } from './worker-updates.ts'
+import { workerWaitListOf, WorkerWaitLists } from './worker-wait-lists.ts'
 
 export const workLimits = {
   /** Tasks that one entry grants to workers. */
   grantsPerEntryMax: 256,
   /** Rough bytes of the tasks in one answer; a last one may go beyond. */
   answerBytesMax: 4 << 20,
-  /** Tasks that one order looks at: what is held back leads to the next one. */
+  /** Tasks examined for one order, including those that turn out to be held back. */
   looksPerOrderMax: 1_000,
   /** Calls that wait for an entry; beyond it gateways are refused. */
   callsWaitingMax: 10_000,
   /** Rough bytes of reports in one entry. */
   reportBytesPerEntryMax: 1 << 20,
-  /** Calls that wait for work; beyond it the eldest is answered. */
+  /** Long polls that wait for work; beyond it the oldest is answered. */
   pollsMax: 1_000,
 } as const
 
-export interface WorkerMatcherOptions {
-  readonly handle: GroupHandle
-  readonly machine: () => Machine
-  readonly clock: Clock
+export interface WorkerMatcherOptions extends LeaderContext {
   readonly holds: Pick<Holds, 'placeOf' | 'isHeld'>
   /** Rates and concurrency of queues and keys. */
   readonly limits: Pick<GrantLimits, 'placesOf' | 'hostPlaceOf' | 'blockedAt' | 'take' | 'roomAt'>
-  /** Shares of concurrency keys; absent: no answer lowers them. */
+  /** Throttling of concurrency keys; absent: responses never throttle a key. */
   readonly keys?: ResourceQueues
   /** Uniform in [0, 65536): the jitter of retries. */
   readonly random: () => number
-  /** Has the duties run soon. */
-  readonly pump: () => void
-  readonly wakeAt: (wallMs: number) => void
 }
 
-interface Waiting<Q, A> {
-  readonly request: Q
-  readonly resolve: (answer: A) => void
-  readonly reject: (error: SchedulerError) => void
-  readonly timer: Timer
-}
+type LeaseCall = PendingCall<LeaseWorkRequest, LeaseWorkAnswer>
+type TouchCall = PendingCall<TouchWorkRequest, TouchWorkAnswer>
 
-type Touching = Waiting<TouchWorkRequest, TouchWorkAnswer>
-
-/** What may still be granted: tasks by the entry, bytes of records by the call's answer. */
-interface Left {
-  tasks: number
-  bytes: number
+/** The state of planning one lease call. */
+interface Matching {
+  readonly waitLists: WorkerWaitLists
+  readonly asOfMs: number
+  /** Remaining budget: tasks of the entry, bytes of the call's answer. */
+  tasksLeft: number
+  bytesLeft: number
 }
 
 interface Poll {
@@ -83,82 +69,73 @@ interface Poll {
   readonly finish: (answer: AwaitWorkAnswer) => void
 }
 
-type Granted = readonly { readonly at: number; readonly tasks: readonly TaskRecord[] }[]
-
 export class WorkerMatcher {
   private readonly o: WorkerMatcherOptions
-  private readonly leases: Waiting<LeaseWorkRequest, LeaseWorkAnswer>[] = []
-  private readonly touches: Waiting<TouchWorkRequest, TouchWorkAnswer>[] = []
+  private readonly leases: CallQueue<LeaseCall>
+  private readonly touches: CallQueue<TouchCall>
   private readonly polls = new Set<Poll>()
-  /** When work last came to a place: `arrivals` then. */
+  /** By wait list: the value of `arrivals` when a task last entered it. */
   private readonly arrivedAt = new Map<string, number>()
   private arrivals = 0
   private term = 0
   private waking = false
   private readonly starts: MissedStarts
-  private readonly gates: Gates
-  private turn = 0
-  /** The longest life of a worker's session in this term (LEADER-5). */
-  private longestMs = 0
+  private readonly conditions: StartConditions
+  private rotation = 0
+  /** The longest TTL of a worker session opened here in this term (LEADER-5). */
+  longestTtlMs = 0
 
   constructor(options: WorkerMatcherOptions) {
     this.o = options
+    this.leases = new CallQueue(options)
+    this.touches = new CallQueue(options)
     this.starts = new MissedStarts(options)
     const { holds, limits, keys, machine } = options
-    const ofKeys = keys === undefined ? [] : [keys.gate(machine)]
-    this.gates = new Gates([pauseGate(holds), ...ofKeys, limitGate(limits, machine)])
+    const ofKeys = keys === undefined ? [] : [keys.condition(machine)]
+    this.conditions = new StartConditions([
+      pauseCondition(holds),
+      ...ofKeys,
+      limitCondition(limits, machine),
+    ])
   }
 
-  // ---- what the duties call
+  // ---- called by the leader scheduler
 
   lead(term: number): void {
     this.term = term
     this.arrivals = 0
     this.arrivedAt.clear()
-    this.longestMs = 0
+    this.longestTtlMs = 0
   }
 
-  /** Of before this term; the machine has to be up to date. */
-  countLives(): void {
-    for (const { id, ttlMs } of this.o.machine().sessions.values()) this.noteLife(id, ttlMs)
-  }
-
-  /** Another one leads: it is asked instead. */
   follow(): void {
-    const error = this.notLeading()
-    for (const { reject } of this.leases.splice(0)) reject(error)
-    for (const { reject } of this.touches.splice(0)) reject(error)
-    this.wake(true)
+    this.leases.follow()
+    this.touches.follow()
+    this.finishPolls()
   }
 
-  get longestLifeMs(): number {
-    return this.longestMs
-  }
-
-  /** Where a task for workers is held, in this turn. Limits are asked when a worker does. */
-  placeFor(task: TaskRecord): string {
-    const place = placeOfWork(task)
+  /** Announces a due task and returns its wait list. Limits are checked when a worker takes it. */
+  waitListFor(task: TaskRecord): string {
+    const waitList = workerWaitListOf(task)
     this.arrivals += 1
-    this.arrivedAt.set(place, this.arrivals)
+    this.arrivedAt.set(waitList, this.arrivals)
     this.starts.note(task)
-    this.wake(false)
-    return place
+    this.wakePolls()
+    return waitList
   }
 
-  /** Leases were taken from sessions: their gateways are told. */
+  /** Notifies gateways that these sessions have lost leases. */
   revoked(sessionIds: readonly number[]): void {
-    if (sessionIds.some(isWorkerSession)) this.wake(true)
+    if (sessionIds.some(isWorkerSession)) this.finishPolls()
   }
 
-  /** `asOfMs`: where the clock stands when it is applied. */
   plan(asOfMs: number): WorkPlan | undefined {
     const missed = this.starts.plan(asOfMs)
-    const parts: WorkPlan[] = missed === undefined ? [] : [missed]
-    parts.push(...this.planTouches(), ...this.planLeases(asOfMs))
-    return joined(parts)
+    const touches = this.touches.plan(workLimits.reportBytesPerEntryMax, this.planTouch)
+    return joined([missed, ...touches, ...this.planLeases(asOfMs)])
   }
 
-  // ---- what gateways ask
+  // ---- called by gateways
 
   lease(request: LeaseWorkRequest, timeoutMs: number): Promise<LeaseWorkAnswer> {
     return this.enqueue(this.leases, request, timeoutMs)
@@ -169,16 +146,10 @@ export class WorkerMatcher {
   }
 
   await(request: AwaitWorkRequest): Promise<AwaitWorkAnswer> {
-    return new Promise((resolve, reject) => {
-      if (!this.o.handle.isLeader) {
-        reject(this.notLeading())
-        return
-      }
-      const now = this.look(request)
-      if (now.waiting.length > 0 || now.gone.length > 0) {
-        resolve(now)
-        return
-      }
+    if (!this.o.handle.isLeader) return Promise.reject(notLeading(this.o.handle))
+    const now = this.pollAnswer(request)
+    if (now.waiting.length > 0 || now.gone.length > 0) return Promise.resolve(now)
+    return new Promise((resolve) => {
       const poll: Poll = {
         request,
         finish: (answer) => {
@@ -187,127 +158,99 @@ export class WorkerMatcher {
           resolve(answer)
         },
       }
-      const timer = this.o.clock.after(request.waitMs, () => poll.finish(this.look(request)))
+      const timer = this.o.clock.after(request.waitMs, () => poll.finish(this.pollAnswer(request)))
       this.polls.add(poll)
-      const [eldest] = this.polls
-      if (this.polls.size > workLimits.pollsMax) eldest?.finish(this.look(eldest.request))
+      const [oldest] = this.polls
+      if (this.polls.size > workLimits.pollsMax) oldest?.finish(this.pollAnswer(oldest.request))
     })
   }
 
-  private enqueue<Q, A>(queue: Waiting<Q, A>[], request: Q, timeoutMs: number): Promise<A> {
-    return new Promise((resolve, reject) => {
-      if (!this.o.handle.isLeader) {
-        reject(this.notLeading())
-        return
-      }
-      if (queue.length >= workLimits.callsWaitingMax) {
-        const message = `shard ${this.o.handle.id} has ${queue.length} calls of workers waiting`
-        const metadata = { limit: 'callsWaitingMax' }
-        reject(new SchedulerError('OVERLOADED', message, { metadata, retryAfterMs: 100 }))
-        return
-      }
-      const timer = this.o.clock.after(timeoutMs, () => {
-        const at = queue.indexOf(waiting)
-        if (at < 0) return
-        queue.splice(at, 1)
-        const message = `shard ${this.o.handle.id} did not come to it in time; nothing happened`
-        reject(new SchedulerError('PROPOSAL_DROPPED', message))
-      })
-      const waiting = { request, resolve, reject, timer }
-      queue.push(waiting)
-      this.o.pump()
-    })
-  }
-
-  private notLeading(): SchedulerError {
-    return notLeading(this.o.handle)
-  }
-
-  private noteLife(session: number, ttlMs: number): void {
-    if (isWorkerSession(session)) this.longestMs = Math.max(this.longestMs, ttlMs)
-  }
-
-  // ---- waiting for work
-
-  /** Once for all that comes in a turn. `all`: leases have gone, so everybody looks again. */
-  private wake(all: boolean): void {
-    if (all) {
-      for (const poll of [...this.polls]) poll.finish(this.look(poll.request))
-      return
+  private enqueue<Q, A>(
+    queue: CallQueue<PendingCall<Q, A>>,
+    request: Q,
+    timeoutMs: number,
+  ): Promise<A> {
+    if (queue.size >= workLimits.callsWaitingMax) {
+      const message = `shard ${this.o.handle.id} has ${queue.size} calls of workers waiting`
+      return Promise.reject(overloaded('callsWaitingMax', message))
     }
+    return new Promise((resolve, reject) => queue.add({ request, resolve, reject }, timeoutMs))
+  }
+
+  private noteTtl(session: number, ttlMs: number): void {
+    if (isWorkerSession(session)) this.longestTtlMs = Math.max(this.longestTtlMs, ttlMs)
+  }
+
+  // ---- long polls
+
+  private finishPolls(): void {
+    for (const poll of this.polls) poll.finish(this.pollAnswer(poll.request))
+  }
+
+  /** Answers the polls that have work, once for all tasks that arrive in this event-loop turn. */
+  private wakePolls(): void {
     if (this.waking || this.polls.size === 0) return
     this.waking = true
     this.o.clock.soon(() => {
       this.waking = false
-      const places = new WorkerWaitLists(this.o.machine().waitLists())
-      for (const poll of [...this.polls]) {
-        const waiting = this.waitingFor(poll.request, places)
-        if (waiting.length > 0) poll.finish({ ...this.nothing(), waiting })
+      const waitLists = new WorkerWaitLists(this.o.machine().waitLists())
+      for (const poll of this.polls) {
+        const waiting = this.waitingFor(poll.request, waitLists)
+        if (waiting.length > 0) poll.finish({ ...this.emptyAnswer(), waiting })
       }
     })
   }
 
-  private nothing(): AwaitWorkAnswer {
+  private emptyAnswer(): AwaitWorkAnswer {
     const mark = { term: this.term, arrivals: this.arrivals }
     return { tasks: [], schedules: [], waiting: [], gone: [], mark }
   }
 
-  private look(request: AwaitWorkRequest): AwaitWorkAnswer {
+  private pollAnswer(request: AwaitWorkRequest): AwaitWorkAnswer {
     const machine = this.o.machine()
-    const places = new WorkerWaitLists(machine.waitLists())
+    const waitLists = new WorkerWaitLists(machine.waitLists())
     const gone = request.leases.flatMap(({ key, token, isAsked }) => {
       const task = machine.readTask(key)
       if (task?.lease?.token !== token) return [{ key, token, reason: goneReason(task) }]
-      // The run of a schedule makes room for the next one. A debounced task goes on to its end: of
-      // edits that come faster than it takes, none would ever be done.
+      // A schedule's run makes room for the next one. A debounced task runs to its end: otherwise
+      // edits that arrive faster than it runs would keep it from ever completing.
       const makesRoom = task.extra?.isReplaced === true && task.origin !== undefined
-      const isNews = makesRoom && isAsked !== true
-      return isNews ? [{ key, token, reason: 'REPLACED' as const }] : []
+      return makesRoom && isAsked !== true ? [{ key, token, reason: 'REPLACED' as const }] : []
     })
-    return { ...this.nothing(), gone, waiting: this.waitingFor(request, places) }
+    return { ...this.emptyAnswer(), gone, waiting: this.waitingFor(request, waitLists) }
   }
 
-  private waitingFor({ interests, after }: AwaitWorkRequest, places: WorkerWaitLists): number[] {
+  private waitingFor({ interests, after }: AwaitWorkRequest, waitLists: WorkerWaitLists): number[] {
     const known = after?.term === this.term ? after.arrivals : -1
     return interests.flatMap((interest, at) => {
-      const isNews = (name: string): boolean => (this.arrivedAt.get(name) ?? 0) > known
-      return places.of([interest]).some(isNews) ? [at] : []
+      const hasArrivals = (name: string): boolean => (this.arrivedAt.get(name) ?? 0) > known
+      return waitLists.of([interest]).some(hasArrivals) ? [at] : []
     })
   }
 
-  // ---- grants
+  // ---- grants, renewals and reports
 
   private planLeases(asOfMs: number): WorkPlan[] {
-    if (this.leases.length === 0) return []
-    const places = new WorkerWaitLists(this.o.machine().waitLists())
-    const plans: WorkPlan[] = []
-    const left = { tasks: workLimits.grantsPerEntryMax as number, bytes: 0 }
-    while (left.tasks > 0) {
-      const waiting = this.leases.shift()
-      if (waiting === undefined) break
-      waiting.timer.cancel()
-      const { bytesMax = workLimits.answerBytesMax } = waiting.request
-      left.bytes = Math.min(bytesMax, workLimits.answerBytesMax)
-      plans.push(this.planLease(waiting, { places, asOfMs, left }))
-    }
-    if (this.leases.length > 0) this.o.pump()
-    return plans
+    if (this.leases.size === 0) return []
+    const waitLists = new WorkerWaitLists(this.o.machine().waitLists())
+    return this.leases.plan(workLimits.grantsPerEntryMax * itemBytes, (call, entryBytesLeft) => {
+      const tasksLeft = entryBytesLeft / itemBytes
+      const bytesLeft = Math.min(call.request.bytesMax ?? Infinity, workLimits.answerBytesMax)
+      return this.planLease(call, { waitLists, asOfMs, tasksLeft, bytesLeft })
+    })
   }
 
-  private planLease(
-    { request, resolve, reject }: Waiting<LeaseWorkRequest, LeaseWorkAnswer>,
-    of: { readonly places: WorkerWaitLists; readonly asOfMs: number; readonly left: Left },
-  ): WorkPlan {
+  private planLease({ request, resolve, reject }: LeaseCall, matching: Matching): WorkPlan {
     const commands: Command[] = []
     const granted: { at: number; tasks: TaskRecord[] }[] = []
-    const before = of.left.tasks
+    const before = matching.tasksLeft
     let isCut = false
     for (const order of request.orders) {
-      const { tasks, ...found } = this.takeFor(order, of)
+      const { tasks, ...found } = this.takeFor(order, matching)
       isCut ||= found.isCut
       if (tasks.length === 0) continue
       const { sessionId, nodeId, ttlMs, worker } = order
-      this.noteLife(sessionId, ttlMs)
+      this.noteTtl(sessionId, ttlMs)
       commands.push({ type: 'OpenSession', sessionId, nodeId, ttlMs })
       granted.push({ at: commands.length, tasks })
       const keys = tasks.map(({ key }) => key)
@@ -315,96 +258,58 @@ export class WorkerMatcher {
     }
     return {
       commands: commands.map(commandToFields),
-      bytes: (before - of.left.tasks) * itemBytes,
+      bytes: (before - matching.tasksLeft) * itemBytes,
       settle: (error, outcomes) => {
-        const tasks = this.settleGrants(granted, error, outcomes)
+        const tasks = granted.flatMap((grant) =>
+          settleGrant(this.o.machine(), grant.tasks, outcomes[grant.at], taskView),
+        )
         if (error !== undefined) reject(error)
         else resolve({ tasks, schedules: [], isCut, clockMs: this.o.machine().clockMs })
       },
     }
   }
 
-  /** `isCut`: it came to a bound, and more may wait. */
-  private takeFor(
-    { interests, count }: WorkOrder,
-    { places, asOfMs, left }: Parameters<WorkerMatcher['planLease']>[1],
-  ): { readonly tasks: TaskRecord[]; readonly isCut: boolean } {
+  /** `isCut`: a limit was reached, and more tasks may be waiting. */
+  private takeFor(order: WorkOrder, matching: Matching): { tasks: TaskRecord[]; isCut: boolean } {
+    const { waitLists, asOfMs } = matching
     const machine = this.o.machine()
     const tasks: TaskRecord[] = []
-    const missed: { key: string; place: string }[] = []
-    let looked = 0
+    const missed: { key: string; waitList: string }[] = []
+    let examined = 0
     let isCut = false
-    this.turn += 1
-    for (const place of places.of(interests, this.turn)) {
-      while (tasks.length < count) {
-        isCut = left.tasks <= 0 || left.bytes <= 0 || looked === workLimits.looksPerOrderMax
+    this.rotation += 1
+    for (const waitList of waitLists.of(order.interests, this.rotation)) {
+      while (tasks.length < order.count) {
+        const { tasksLeft, bytesLeft } = matching
+        isCut = tasksLeft <= 0 || bytesLeft <= 0 || examined === workLimits.looksPerOrderMax
         if (isCut) break
-        const [task] = machine.takeHeld(place, 1, asOfMs)
+        const [task] = machine.takeHeld(waitList, 1, asOfMs)
         if (task === undefined) break
-        looked += 1
+        examined += 1
         if (missedStart(task, asOfMs)) {
-          missed.push({ key: task.key, place })
+          missed.push({ key: task.key, waitList })
           this.starts.note(task)
           continue
         }
-        // A pause or a limit may hold it back although a worker asks for it.
-        const elsewhere = this.gates.enter(task, asOfMs)
+        // A pause or a limit may hold the task back although a worker is free.
+        const elsewhere = this.conditions.admit(task, asOfMs)
         if (elsewhere !== undefined) {
           machine.holdReady(task.key, elsewhere)
           continue
         }
         tasks.push(task)
-        left.tasks -= 1
-        left.bytes -= task.definition.spec.length + itemBytes
+        matching.tasksLeft -= 1
+        matching.bytesLeft -= task.definition.spec.length + itemBytes
       }
     }
-    // They wait as before: the next look ends them.
-    for (const { key, place } of missed) machine.holdReady(key, place)
+    // Tasks past their start deadline stay in their wait list until MissedStarts expires them.
+    for (const { key, waitList } of missed) machine.holdReady(key, waitList)
     return { tasks, isCut }
   }
 
-  /** Only what is granted and applied is told (LEADER-6); the rest waits again. */
-  private settleGrants(
-    granted: Granted,
-    error: SchedulerError | undefined,
-    outcomes: readonly Outcome[],
-  ): TaskRecord[] {
-    const machine = this.o.machine()
-    return granted.flatMap(({ at, tasks }) => {
-      const outcome = outcomes[at]
-      if (error !== undefined || outcome?.ok !== true) {
-        for (const { key } of tasks) machine.putBackReady(key)
-        return []
-      }
-      return (outcome.granted ?? []).flatMap((position) => {
-        const task = taskView(machine, tasks[position]?.key ?? '')
-        // A cancellation may share the entry.
-        return task?.lease === undefined ? [] : [task]
-      })
-    })
-  }
-
-  // ---- renewals, reports
-
-  private planTouches(): WorkPlan[] {
-    const plans: WorkPlan[] = []
-    let bytes = 0
-    while (bytes < workLimits.reportBytesPerEntryMax) {
-      const waiting = this.touches.shift()
-      if (waiting === undefined) break
-      waiting.timer.cancel()
-      const plan = this.planTouch(waiting)
-      bytes += plan.bytes
-      plans.push(plan)
-    }
-    if (this.touches.length > 0) this.o.pump()
-    return plans
-  }
-
-  private planTouch({ request, resolve, reject }: Touching): WorkPlan {
-    const { random } = this.o
-    for (const { id, ttlMs = 0 } of request.sessions) this.noteLife(id, ttlMs)
-    const { commands, bytes, answer } = planTouch(request, { machine: this.o.machine, random })
+  private readonly planTouch = ({ request, resolve, reject }: TouchCall): WorkPlan => {
+    for (const { id, ttlMs = 0 } of request.sessions) this.noteTtl(id, ttlMs)
+    const { commands, bytes, answer } = planTouch(request, this.o)
     return {
       commands: commands.map(commandToFields),
       bytes,

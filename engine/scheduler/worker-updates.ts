@@ -1,9 +1,20 @@
-// Renewals of workers' sessions, and what workers say of their attempts, as commands of one entry.
-// Owns: how they are put and answered.  Does not: queue them (worker-matcher.ts).
-//   LEADER-7. A report counts under the lease in the record (LEASE-4), at whichever node it came;
-//       one that was recorded before is taken as recorded, so that it can be told again.
+// Turns workers' session renewals, progress and results into commands, and outcomes into answers.
+//   LEADER-7. A report is checked against the lease in the record (LEASE-4), whichever node
+//       received it. A duplicate of a recorded report succeeds, so that reports can be retried.
 
-import { type Command, limits, type Machine, noSession, type Outcome } from '#machine'
+import type { AttemptReport } from '#engine/delivery/attempt'
+import { judge } from '#engine/delivery/retry-rules'
+import { decodeSpec } from '#engine/shard/codec/task-spec'
+import {
+  type AttemptResult,
+  type Command,
+  limits,
+  type Machine,
+  noSession,
+  type Outcome,
+  type TaskRecord,
+} from '#machine'
+import { defaultRules, rulesOf } from './retry-policy.ts'
 import {
   type HeldTask,
   isWorkerSession,
@@ -12,7 +23,6 @@ import {
   type TouchWorkRequest,
 } from './work-calls.ts'
 import { itemBytes } from './work-plan.ts'
-import { resultOf, wasRecorded } from './work-results.ts'
 
 interface PlannedTouch {
   readonly commands: readonly Command[]
@@ -44,15 +54,15 @@ export function planTouch(
     const { key, report } = reported
     const { sessionIds, task } = leaseOf(machine, reported)
     const record = task === 0 ? undefined : machine.readTask(key)
-    const told = record === undefined ? [] : [resultOf(record, report, of.random())]
-    for (const { error, response } of told) bytes += itemBytes + error.length + response.length
-    return put(sessionIds, (sessionId) => ({ type: 'CompleteAttempts', sessionId, results: told }))
+    const sent = record === undefined ? [] : [resultOf(record, report, of.random())]
+    for (const { error, response } of sent) bytes += itemBytes + error.length + response.length
+    return put(sessionIds, (sessionId) => ({ type: 'CompleteAttempts', sessionId, results: sent }))
   })
   const answer = (outcomes: readonly Outcome[]): TouchWorkAnswer => {
-    // A snapshot may have put another machine in its place.
+    // A snapshot may have replaced the machine.
     const now = of.machine()
-    const counts = (places: readonly number[] = []): boolean =>
-      places.some((at) => {
+    const counts = (positions: readonly number[] = []): boolean =>
+      positions.some((at) => {
         const outcome = outcomes[at]
         return outcome?.ok === true && (outcome.granted ?? []).length > 0
       })
@@ -76,9 +86,10 @@ export function planTouch(
 }
 
 /**
- * Task number 0: there is no such lease of a worker. A node's own attempts are its to report, or
- * their receivers': one that is fast reports before its answer has arrived (LEASE-6). That answer
- * may share the entry, and hand the lease over in front of the report: so it is tried as both.
+ * Task number 0: the reporter holds no such lease. A node's own attempts are reported by the node
+ * or by their receiver, and a fast receiver reports before its 202 response is recorded (LEASE-6).
+ * That response may precede the report in the same entry and hand the lease over, so the report is
+ * tried under both sessions.
  */
 function leaseOf(
   machine: Machine,
@@ -92,8 +103,8 @@ function leaseOf(
     return { task: 0, sessionIds: [noSession] }
   }
   const { sessionId } = lease
-  const isOnItsWay = byReceiver === true && sessionId !== noSession
-  return { task: record.number, sessionIds: isOnItsWay ? [sessionId, noSession] : [sessionId] }
+  const mayBeHandedOver = byReceiver === true && sessionId !== noSession
+  return { task: record.number, sessionIds: mayBeHandedOver ? [sessionId, noSession] : [sessionId] }
 }
 
 function standing(machine: Machine, sessionId: number): StandingLease[] {
@@ -101,4 +112,48 @@ function standing(machine: Machine, sessionId: number): StandingLease[] {
     const deadlineMs = machine.readTask(key)?.lease?.deadlineMs ?? 0
     return { key, token, timeoutAtMs: deadlineMs - limits.leaseGraceMs }
   })
+}
+
+/** `jitter` in [0, 65536): spreads the backoff. */
+function resultOf(task: TaskRecord, sent: AttemptReport, jitter: number): AttemptResult {
+  const report = judged(task, sent)
+  return {
+    task: task.number,
+    token: task.lease?.token ?? 0,
+    outcome: report.outcome,
+    status: report.status,
+    error: report.error,
+    response: report.response,
+    startedAtMs: task.lease?.startedAtMs ?? task.lease?.grantedAtMs ?? report.startedAtMs,
+    endedAtMs: report.endedAtMs,
+    retryAfterMs: report.retryAfterMs,
+    jitter,
+    ...(report.details === undefined ? {} : { details: report.details }),
+    ...(report.backoffMs === undefined ? {} : { backoffMs: report.backoffMs }),
+    ...(report.resetsAttempts === true ? { resetsAttempts: true } : {}),
+    ...(report.agesAnew === true ? { agesAnew: true } : {}),
+  }
+}
+
+function judged(task: TaskRecord, report: AttemptReport): AttemptReport {
+  if (report.outcome === 'NOT_SENT' || report.outcome === 'SNOOZED') return report
+  if (report.outcome === 'ACCEPTED') return report
+  try {
+    return judge(rulesOf(decodeSpec(task.definition.spec)), report)
+  } catch {
+    // An unreadable spec has no rules of its own.
+    return judge(defaultRules, report)
+  }
+}
+
+/**
+ * Whether the attempt already has this outcome, because the answer to an earlier report was lost.
+ * Of snoozed and released attempts only the last is known.
+ */
+function wasRecorded(task: TaskRecord | undefined, token: number, report: AttemptReport): boolean {
+  const undone = task?.extra?.undone
+  if (undone?.token === token) return undone.outcome === report.outcome
+  const attempt = task?.attempts.find((one) => one.token === token)
+  if (task === undefined || attempt === undefined) return false
+  return attempt.outcome === judged(task, report).outcome
 }

@@ -1,22 +1,27 @@
-// How late attempts start, as counts in buckets: small, to be added up over shards and nodes.
-// Owns: the buckets.  Does not: keep counts.
+// Dispatch delay (how late attempts start) as a small histogram that shards and nodes can add up.
 
 /** Buckets: four to each doubling, from 1 ms to about 18 hours. */
 const perDoubling = 4
 export const latenessBuckets = 26 * perDoubling + 1
 
-/** Bucket 0 is up to a millisecond; each one after it reaches a quarter of a doubling further. */
+/** Bucket 0 ends at 1 ms; each further one ends a quarter of a doubling later. */
 export function bucketOf(lateMs: number): number {
   if (lateMs <= 1) return 0
   return Math.min(Math.ceil(Math.log2(lateMs) * perDoubling), latenessBuckets - 1)
 }
 
-/** The most that is in a bucket, in milliseconds. */
+/** The upper bound of a bucket. */
 export function bucketMaxMs(bucket: number): number {
   return Math.round(2 ** (bucket / perDoubling))
 }
 
-/** The lateness that a share of the attempts kept to; undefined: there were none. */
+export function sumHistograms(histograms: readonly (readonly number[])[]): number[] {
+  return Array.from({ length: latenessBuckets }, (_, bucket) =>
+    histograms.reduce((sum, counts) => sum + (counts[bucket] ?? 0), 0),
+  )
+}
+
+/** The delay that `share` of the attempts did not exceed; undefined: there were none. */
 export function quantileMs(lateness: readonly number[], share: number): number | undefined {
   const all = lateness.reduce((total, count) => total + count, 0)
   if (all === 0) return undefined

@@ -5,6 +5,7 @@
 import { defined } from '#base/assert'
 import type { LogIndex, Term } from '#base/brand'
 import type { Prng } from '#base/prng'
+import { createPlainSchedule, fireOccurrence } from '#engine/machine/testing/plain-schedule'
 import { commandToFields, encodeBatch } from '#engine/shard/codec/command-codec'
 import { asMembership, ShardReplica } from '#engine/shard/replica'
 import type { AttemptResult, Command, TaskDefinition } from '#machine'
@@ -167,14 +168,15 @@ export function nextCommands(prng: Prng, { replica, clock }: DrivenReplica): Com
   for (const schedule of machine.takeDueSchedules(2)) {
     const nominalMs = schedule.nextNominalMs
     machine.putBackSchedule(schedule.key)
-    commands.push({
-      type: 'FireSchedule',
-      key: schedule.key,
-      expectedVersion: schedule.version,
-      nominalMs,
-      fireAtMs: nominalMs,
-      nextNominalMs: nominalMs + prng.pick([1_000, 300_000]),
-    })
+    commands.push(
+      fireOccurrence({
+        key: schedule.key,
+        expectedVersion: schedule.version,
+        nominalMs,
+        fireAtMs: nominalMs,
+        nextNominalMs: nominalMs + prng.pick([1_000, 300_000]),
+      }),
+    )
   }
   return commands
 }
@@ -196,13 +198,12 @@ function write(prng: Prng, clock: StandingClock): Command {
     case 2: {
       const nextNominalMs = clock.wallMs() + prng.range(1, 100_000)
       const schedule = { key: `default/s${prng.range(0, 3)}`, spec: Buffer.from('s') }
-      return {
-        type: 'CreateSchedule',
+      return createPlainSchedule({
         ...schedule,
         template: definition,
         nextNominalMs,
         requestHash: 0,
-      }
+      })
     }
     default:
       return { type: 'CreateTask', key, definition, requestHash: prng.range(0, 3) }

@@ -1,10 +1,8 @@
-// What a shard's leader may start of limited queues, keys and hosts: the part that their homes
-// allow it.
-// Owns: tokens and shares in hand, asking for more.  Does not: choose tasks (leader-scheduler.ts),
-// divide limits (rate-limiter.ts).
-//   LIMIT-4. A grant at a limited place takes a token, and keeps what is in flight within the
-//       share.
-//   LIMIT-5. What was asked for before a leadership, or too long ago, is worth nothing.
+// Distributed rate limiter, the client side: the tokens and concurrency shares that a shard's
+// leader holds, and its requests for more to each scope's home shard (rate-limiter.ts).
+//   LIMIT-4. A grant in a limited scope takes a token, and keeps the attempts in flight within the
+//       shard's share.
+//   LIMIT-5. An allowance is void if it was requested before this leadership, or too long ago.
 
 import type { GroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -13,230 +11,212 @@ import type { TaskRecord } from '#machine'
 import { type LimitedPlace, type LimitView, type PlaceLimit, placeOfHost } from './limit-view.ts'
 import { type Allowance, type AllowanceAsk, allowanceLimits } from './rate-limiter.ts'
 
-/** Why tasks wait at a place. */
+/** The kind of limit that blocks a scope. */
 export type LimitKind = 'rate' | 'concurrency'
 
 export interface GrantLimitsOptions {
   readonly view: Pick<LimitView, 'placesOf' | 'limitOf' | 'limitedHosts' | 'weightOf'>
   readonly clock: Clock
-  /** Attempts in flight there, of this shard. */
-  readonly used: (place: LimitedPlace) => number
-  /** Tasks of this shard that wait there. */
-  readonly waiting: (place: LimitedPlace) => number
-  readonly homeOf: (place: LimitedPlace) => GroupId
-  /** Attempts in flight count at these places as well. */
+  /** This shard's attempts in flight in the scope. */
+  readonly used: (scope: LimitedPlace) => number
+  /** This shard's tasks that wait for the scope. */
+  readonly waiting: (scope: LimitedPlace) => number
+  readonly homeOf: (scope: LimitedPlace) => GroupId
+  /** Makes the machine count each attempt in flight in one more scope. */
   readonly placeLeases?: (placeOf: (task: TaskRecord) => LimitedPlace | undefined) => void
   /** Rejects when the home did not answer in time. */
-  readonly ask: (home: GroupId, asks: readonly AllowanceAsk[]) => Promise<readonly Allowance[]>
-  /** There may be more to start now. */
+  readonly ask: (home: GroupId, demands: readonly AllowanceAsk[]) => Promise<readonly Allowance[]>
+  /** Called when more tasks may be able to start. */
   readonly onNews: () => void
 }
 
 const noHosts: ReadonlySet<LimitedPlace> = new Set()
+const noAllowance: Allowance = { tokens: 0, share: 0 }
 
-interface InHand {
+interface Balance {
   tokens: number
   share: number
   untilMs: number
-  /** Taken by the plan that is being made or on its way. */
+  /** Starts in the entry that is being planned or in flight. */
   taken: number
-  /** Since when the rate grows, as its home said last, and when that was (LIMIT-14). */
+  /** The beginning of the slow start as last reported by the home, and when (LIMIT-14). */
   growsFromMs: number
-  heardMs: number
+  reportedMs: number
 }
 
 export class GrantLimits {
   private readonly o: GrantLimitsOptions
-  private readonly inHand = new Map<LimitedPlace, InHand>()
-  /** Homes that were asked and have not answered. */
-  private readonly asking = new Set<GroupId>()
-  private readonly askAtMs = new Map<GroupId, number>()
-  private run = 0
-  /** By which the attempts in flight were counted. */
+  private readonly balances = new Map<LimitedPlace, Balance>()
+  /** Homes with a request in flight. */
+  private readonly requesting = new Set<GroupId>()
+  private readonly nextRequestMs = new Map<GroupId, number>()
+  private epoch = 0
+  /** The limited hosts by which attempts in flight are currently counted. */
   private countedHosts: ReadonlySet<LimitedPlace> = noHosts
 
   constructor(options: GrantLimitsOptions) {
     this.o = options
   }
 
-  /** Leads, or leads no more (LIMIT-5). */
+  /** Called when a leadership begins or ends (LIMIT-5). */
   reset(): void {
-    this.run += 1
+    this.epoch += 1
     this.countedHosts = noHosts
-    this.inHand.clear()
-    this.asking.clear()
-    this.askAtMs.clear()
+    this.balances.clear()
+    this.requesting.clear()
+    this.nextRequestMs.clear()
   }
 
-  /** A new plan: what the one before took is in flight by now, or came back. */
+  /** Starts a plan. The starts of the previous one are by now leased or requeued. */
   begin(): void {
-    for (const hand of this.inHand.values()) hand.taken = 0
+    for (const balance of this.balances.values()) balance.taken = 0
     const hosts = this.o.view.limitedHosts()
     if (hosts === this.countedHosts || hosts.size + this.countedHosts.size === 0) return
     this.countedHosts = hosts
     this.o.placeLeases?.((task) => this.hostPlaceOf(task))
   }
 
-  /** The place of the task's host, if that has a limit. */
+  /** The scope of the task's host, if that has a limit. */
   hostPlaceOf(task: Pick<TaskRecord, 'key' | 'definition'>): LimitedPlace | undefined {
     const hosts = this.o.view.limitedHosts()
     if (hosts.size === 0) return undefined
-    const place = placeOfHost(hostOfTask(task))
-    return hosts.has(place) ? place : undefined
+    const scope = placeOfHost(hostOfTask(task))
+    return hosts.has(scope) ? scope : undefined
   }
 
-  /** The limited places that a task stands in, the narrowest first. */
+  /** The limited scopes of a task, the narrowest first. */
   placesOf(taskKey: string, queue: string, concurrencyKey?: string): readonly LimitedPlace[] {
     return this.o.view.placesOf(taskKey, queue, concurrencyKey)
   }
 
-  /** A task starts that stands in these places: it takes a token of each (LIMIT-4). */
-  take(places: readonly LimitedPlace[]): void {
-    for (const place of places) {
-      const hand = this.handOf(place)
-      hand.tokens -= 1
-      hand.taken += 1
+  /** Takes a token from each scope for a task that starts (LIMIT-4). */
+  take(scopes: readonly LimitedPlace[]): void {
+    for (const scope of scopes) {
+      const balance = this.balanceOf(scope)
+      balance.tokens -= 1
+      balance.taken += 1
     }
   }
 
-  /** An operator's word on a key's share of its queue; 0: none. */
+  /** The weight that an operator gave to a key within its queue; 0: none. */
   weightOf(queue: LimitedPlace, key: string): number {
     return this.o.view.weightOf(queue, key)
   }
 
-  /** How many tasks that wait there may be looked at again now. */
-  roomAt(place: LimitedPlace): number {
-    const limit = this.o.view.limitOf(place)
+  /** How many tasks may be released from the scope's wait list now. */
+  roomAt(scope: LimitedPlace): number {
+    const limit = this.o.view.limitOf(scope)
     if (limit === undefined) return Number.POSITIVE_INFINITY
-    const { tokens, share } = this.goodAt(place, limit)
-    return Math.max(0, Math.min(tokens, share - this.usedAt(place)))
+    const { tokens, share } = this.validAllowance(scope, limit)
+    return Math.max(0, Math.min(tokens, share - this.usedAt(scope)))
   }
 
-  /** Why nothing may start there now; undefined: something may. */
-  blockedAt(place: LimitedPlace): LimitKind | undefined {
-    const limit = this.o.view.limitOf(place)
+  /** The limit that blocks the scope now, if any. */
+  blockedAt(scope: LimitedPlace): LimitKind | undefined {
+    const limit = this.o.view.limitOf(scope)
     if (limit === undefined) return undefined
-    const { tokens, share } = this.goodAt(place, limit)
-    if (this.usedAt(place) >= share) return 'concurrency'
+    const { tokens, share } = this.validAllowance(scope, limit)
+    if (this.usedAt(scope) >= share) return 'concurrency'
     return tokens < 1 ? 'rate' : undefined
   }
 
-  private usedAt(place: LimitedPlace): number {
-    return this.o.used(place) + this.handOf(place).taken
+  private usedAt(scope: LimitedPlace): number {
+    return this.o.used(scope) + this.balanceOf(scope).taken
   }
 
-  private goodAt(
-    place: LimitedPlace,
-    limit: PlaceLimit,
-  ): { readonly tokens: number; readonly share: number } {
-    const hand = this.handOf(place)
-    const isGood = this.o.clock.monotonicMs() < hand.untilMs
-    const free = Number.POSITIVE_INFINITY
+  private validAllowance(scope: LimitedPlace, limit: PlaceLimit): Allowance {
+    const balance = this.balanceOf(scope)
+    const { tokens, share } = this.o.clock.monotonicMs() < balance.untilMs ? balance : noAllowance
     return {
-      tokens: limit.ratePerSecond === free ? free : isGood ? hand.tokens : 0,
-      // A limit that was lowered holds here at once.
-      share:
-        limit.concurrentMax === free
-          ? free
-          : isGood
-            ? Math.min(hand.share, limit.concurrentMax)
-            : 0,
+      tokens: limit.ratePerSecond === Infinity ? Infinity : tokens,
+      // A lowered limit applies at once.
+      share: limit.concurrentMax === Infinity ? Infinity : Math.min(share, limit.concurrentMax),
     }
   }
 
-  private handOf(place: LimitedPlace): InHand {
-    let hand = this.inHand.get(place)
-    if (hand === undefined) {
+  private balanceOf(scope: LimitedPlace): Balance {
+    let balance = this.balances.get(scope)
+    if (balance === undefined) {
       const never = Number.NEGATIVE_INFINITY
-      hand = { tokens: 0, share: 0, untilMs: never, taken: 0, growsFromMs: 0, heardMs: never }
-      this.inHand.set(place, hand)
+      balance = { tokens: 0, share: 0, untilMs: never, taken: 0, growsFromMs: 0, reportedMs: never }
+      this.balances.set(scope, balance)
     }
-    return hand
+    return balance
   }
 
   /**
-   * Asks the homes of places where something waits or is in flight. When it has to be called again
-   * at the latest, by the monotonic clock; Infinity: when something changes.
+   * Requests allowances for scopes with waiting or running tasks. Returns the monotonic time by
+   * which it must be called again; Infinity: only when something changes.
    */
   askHomes(): number {
     const nowMs = this.o.clock.monotonicMs()
     const byHome = new Map<GroupId, AllowanceAsk[]>()
     let againMs = Number.POSITIVE_INFINITY
-    for (const [place, hand] of this.inHand) {
-      const wanted = this.o.waiting(place)
-      const used = this.usedAt(place)
-      if (wanted === 0 && used === 0 && nowMs >= hand.untilMs) {
-        this.inHand.delete(place)
+    for (const [scope, balance] of this.balances) {
+      const wanted = this.o.waiting(scope)
+      const used = this.usedAt(scope)
+      if (wanted === 0 && used === 0) {
+        if (nowMs >= balance.untilMs) this.balances.delete(scope)
         continue
       }
-      if (wanted === 0 && used === 0) continue
-      const home = this.o.homeOf(place)
+      const home = this.o.homeOf(scope)
       const dueMs = Math.max(
-        this.askAtMs.get(home) ?? 0,
-        wanted > 0 ? 0 : hand.untilMs - allowanceLimits.validMs + allowanceLimits.reportMs,
+        this.nextRequestMs.get(home) ?? 0,
+        wanted > 0 ? 0 : balance.untilMs - allowanceLimits.validMs + allowanceLimits.reportMs,
       )
-      if (dueMs > nowMs || this.asking.has(home)) {
+      if (dueMs > nowMs || this.requesting.has(home)) {
         againMs = Math.min(againMs, Math.max(dueMs, nowMs + 1))
         continue
       }
-      const asks = byHome.get(home) ?? []
-      if (asks.length === 0) byHome.set(home, asks)
-      const share = nowMs < hand.untilMs ? hand.share : 0
-      const growsForMs = growthOf(hand, nowMs)
-      if (asks.length < allowanceLimits.asksMax) {
-        asks.push({ place, wanted, used, share, growsForMs })
+      const demands = byHome.get(home) ?? []
+      if (demands.length === 0) byHome.set(home, demands)
+      const share = nowMs < balance.untilMs ? balance.share : 0
+      // An old report is ignored: the scope may have been idle since.
+      const isRecent = nowMs - balance.reportedMs < allowanceLimits.idleMs
+      const growsForMs = isRecent ? nowMs - balance.growsFromMs : 0
+      if (demands.length < allowanceLimits.asksMax) {
+        demands.push({ place: scope, wanted, used, share, growsForMs })
       }
     }
-    for (const [home, asks] of byHome) {
-      this.askHome(home, asks, nowMs)
-      // To the end: more places than one request has room for take turns.
-      for (const { place } of asks) {
-        const hand = this.handOf(place)
-        this.inHand.delete(place)
-        this.inHand.set(place, hand)
+    for (const [home, demands] of byHome) {
+      this.requestFrom(home, demands, nowMs)
+      // Move them to the end, so that scopes rotate when one request cannot hold them all.
+      for (const { place: scope } of demands) {
+        const balance = this.balanceOf(scope)
+        this.balances.delete(scope)
+        this.balances.set(scope, balance)
       }
     }
     return againMs
   }
 
-  private askHome(home: GroupId, asks: readonly AllowanceAsk[], nowMs: number): void {
-    const { run } = this
-    this.asking.add(home)
-    this.askAtMs.set(home, nowMs + allowanceLimits.intervalMs)
-    this.o.ask(home, asks).then(
-      (answers) => {
-        if (run !== this.run) return
-        this.asking.delete(home)
-        for (const [position, answer] of answers.entries()) {
-          const place = asks[position]?.place
-          if (place !== undefined) this.received(place, answer, nowMs)
-        }
-        this.o.onNews()
-      },
-      () => {
-        // Nobody leads the home at the moment: what is in hand ends, and nothing starts.
-        if (run !== this.run) return
-        this.asking.delete(home)
-        this.o.onNews()
-      },
-    )
+  private requestFrom(home: GroupId, demands: readonly AllowanceAsk[], nowMs: number): void {
+    const { epoch } = this
+    this.requesting.add(home)
+    this.nextRequestMs.set(home, nowMs + allowanceLimits.intervalMs)
+    const settle = (answers: readonly Allowance[]): void => {
+      if (epoch !== this.epoch) return
+      this.requesting.delete(home)
+      for (const [position, answer] of answers.entries()) {
+        const scope = demands[position]?.place
+        if (scope !== undefined) this.received(scope, answer, nowMs)
+      }
+      this.o.onNews()
+    }
+    // While the home has no leader, the current allowances expire and nothing starts.
+    this.o.ask(home, demands).then(settle, () => settle([]))
   }
 
-  private received(place: LimitedPlace, answer: Allowance, askedMs: number): void {
+  private received(scope: LimitedPlace, answer: Allowance, requestedMs: number): void {
     const { tokens, share, growsForMs = 0 } = answer
-    const hand = this.handOf(place)
+    const balance = this.balanceOf(scope)
     const nowMs = this.o.clock.monotonicMs()
-    const wasGood = nowMs < hand.untilMs
-    hand.growsFromMs = nowMs - growsForMs
-    hand.heardMs = growsForMs === 0 ? Number.NEGATIVE_INFINITY : nowMs
-    hand.tokens = (wasGood ? Math.max(0, hand.tokens) : 0) + tokens
-    // Without a limit nobody looks at it; under one that comes later it is worth nothing.
-    hand.share = Math.max(0, share)
-    hand.untilMs = askedMs + allowanceLimits.validMs
+    const wasValid = nowMs < balance.untilMs
+    balance.growsFromMs = nowMs - growsForMs
+    balance.reportedMs = growsForMs === 0 ? Number.NEGATIVE_INFINITY : nowMs
+    balance.tokens = (wasValid ? Math.max(0, balance.tokens) : 0) + tokens
+    // The share -1 (unlimited) must not count under a limit that is set later.
+    balance.share = Math.max(0, share)
+    balance.untilMs = requestedMs + allowanceLimits.validMs
   }
-}
-
-/** Too old, it says nothing: the place may have been idle since. */
-function growthOf({ growsFromMs, heardMs }: InHand, nowMs: number): number {
-  return nowMs - heardMs < allowanceLimits.idleMs ? nowMs - growsFromMs : 0
 }

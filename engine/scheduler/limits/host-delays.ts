@@ -1,10 +1,9 @@
-// Hosts that due tasks wait for, as users are told of them.
-// Owns: the sums over queues, shards and nodes.  Does not: know why (circuit-breaker.ts).
+// Statistics on the hosts that due tasks wait for, summed over queues, shards and nodes.
 
 import { compareText } from '#base/order'
 import type { HostWait } from '#engine/delivery/circuit-breaker'
 
-/** Plain values: they travel between nodes. */
+/** Sent between nodes. */
 export interface HostDelay {
   /** `namespace/host`, as in delivery/host-of.ts. */
   readonly host: string
@@ -12,14 +11,14 @@ export interface HostDelay {
   /** Wall clock; 0: as soon as another attempt there ends. */
   readonly nextTryMs: number
   readonly waiting: number
-  /** Wall clock: since when it is given up; 0: it is not. Absent from nodes of before. */
+  /** Wall clock: since when the circuit breaker is open; 0 or absent: it is closed. */
   readonly sinceMs?: number
 }
 
 /** Hosts that one answer names. */
 export const hostDelaysMax = 20
 
-/** One for each host, those with the most tasks first; it is tried when the first node tries it. */
+/** One entry per host with its earliest probe time, the host with the most tasks first. */
 export function joinedDelays(delays: readonly HostDelay[]): HostDelay[] {
   const byHost = new Map<string, HostDelay>()
   for (const delay of delays) {

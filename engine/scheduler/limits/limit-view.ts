@@ -1,15 +1,11 @@
-// Which queues, concurrency keys, hosts and namespaces have limits of rate or concurrency, and
-// which; and the weights that operators give to keys.
-// Owns: reading them from the resources, once per change.  Does not: count or hold anything.
+// The configured rate limits, concurrency limits and key weights, decoded once per catalog change.
 
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import { durationMs } from '#engine/kernel/wire-time'
+import { siblingKey } from '#machine'
 import { apiCodec, type MessageOutputs } from '#proto'
 
-/**
- * `namespace/queue`, `namespace/queue/key` or `namespace/`, as in holds.ts; `namespace//host` of a
- * host, which is of no queue.
- */
+/** The scope of a limit: `namespace/`, `namespace/queue[/key]` or `namespace//host`. */
 export type LimitedPlace = string
 
 export interface PlaceLimit {
@@ -24,11 +20,7 @@ export interface PlaceLimit {
 }
 
 const slowStartDefaultMs = 10_000
-
-type RateLimit = Pick<
-  MessageOutputs['RateLimit'],
-  'maxDispatchesPerSecond' | 'maxBurstSize' | 'maxConcurrentDispatches'
->
+type RateLimit = MessageOutputs['RateLimit']
 
 interface QueueLimits {
   readonly own: PlaceLimit | undefined
@@ -48,38 +40,38 @@ export class LimitView {
     this.table = source.table
   }
 
-  /** The limited places that a task of this key and queue stands in, the narrowest first. */
+  /** The limited scopes of a task, the narrowest first. */
   placesOf(taskKey: string, queue: string, concurrencyKey?: string): readonly LimitedPlace[] {
     this.refresh()
     if (this.queues.size === 0 && this.keys.size === 0) return none
-    const ofQueue = `${taskKey.slice(0, taskKey.indexOf('/') + 1)}${queue}`
-    const places: LimitedPlace[] = []
+    const ofQueue = siblingKey(taskKey, queue)
+    const scopes: LimitedPlace[] = []
     if (concurrencyKey !== undefined) {
       const ofKey = `${ofQueue}/${concurrencyKey}`
-      if (this.limitOf(ofKey) !== undefined) places.push(ofKey)
+      if (this.limitOf(ofKey) !== undefined) scopes.push(ofKey)
     }
-    if (this.queues.get(ofQueue)?.own !== undefined) places.push(ofQueue)
-    const ofNamespace = taskKey.slice(0, taskKey.indexOf('/') + 1)
-    if (this.queues.has(ofNamespace)) places.push(ofNamespace)
-    return places
+    if (this.queues.get(ofQueue)?.own !== undefined) scopes.push(ofQueue)
+    const ofNamespace = siblingKey(taskKey, '')
+    if (this.queues.has(ofNamespace)) scopes.push(ofNamespace)
+    return scopes
   }
 
-  /** Places of the hosts that have a limit; the same object until there are others. */
+  /** The scopes of the limited hosts; the same object until the set changes. */
   limitedHosts(): ReadonlySet<LimitedPlace> {
     this.refresh()
     return this.hosts
   }
 
-  limitOf(place: LimitedPlace): PlaceLimit | undefined {
+  limitOf(scope: LimitedPlace): PlaceLimit | undefined {
     this.refresh()
     // A key may have slashes; namespaces and queues have none.
-    const keyAt = place.indexOf('/', place.indexOf('/') + 1)
-    if (keyAt === -1) return this.queues.get(place)?.own
-    if (this.keys.has(place)) return this.keys.get(place)
-    return this.queues.get(place.slice(0, keyAt))?.ofKeys
+    const keyAt = scope.indexOf('/', scope.indexOf('/') + 1)
+    if (keyAt === -1) return this.queues.get(scope)?.own
+    if (this.keys.has(scope)) return this.keys.get(scope)
+    return this.queues.get(scope.slice(0, keyAt))?.ofKeys
   }
 
-  /** What an operator says of a key's share of its queue, `namespace/queue`; 0: nothing. */
+  /** The weight that an operator gave to a key within `namespace/queue`; 0: none. */
   weightOf(queue: LimitedPlace, key: string): number {
     this.refresh()
     return this.weights.size === 0 ? 0 : (this.weights.get(`${queue}/${key}`) ?? 0)
@@ -97,7 +89,7 @@ export class LimitView {
       const ofKeys = limitFrom(defaultKeyLimit, slowStartMs)
       if (own !== undefined || ofKeys !== undefined) queues.set(key, { own, ofKeys, slowStartMs })
     }
-    // As a queue without a name: no queue has none.
+    // A namespace is stored as a queue with the empty name, which no real queue has.
     for (const { key, value } of table.list('namespace')) {
       const { quotas } = apiCodec('Namespace').decode(value)
       const own = quotas === null ? undefined : limitFrom({ ...quotas, maxBurstSize: 0 }, 0)
@@ -138,7 +130,7 @@ function limitFrom(limit: RateLimit | null, slowStartMs: number): PlaceLimit | u
   }
 }
 
-/** `host`: `namespace/host`, as hosts are named for their gates. */
+/** `host`: `namespace/host`, the name of its circuit breaker. */
 export function placeOfHost(host: string): LimitedPlace {
   return host.replace('/', '//')
 }

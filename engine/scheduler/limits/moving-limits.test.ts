@@ -116,7 +116,7 @@ test('a limit that is changed counts from then on', async () => {
 // If it broke, "one a minute" would be one every ten seconds, for tasks that come one by one.
 test('a low rate holds for what comes now and then, however many places there are (LIMIT-1)', () => {
   const limit = { ratePerSecond: 0.01, burst: 1, concurrentMax: Infinity, slowStartMs: 10_000 }
-  const bank = new DistributedRateLimiter(0)
+  const limiter = new DistributedRateLimiter(0)
   const others = Array.from({ length: 2 * allowanceLimits.placesKept }, (_, i) => `default/q/${i}`)
   let given = 0
   const minutes = 100
@@ -124,7 +124,7 @@ test('a low rate holds for what comes now and then, however many places there ar
     const atMs = minute * 60_000 + 61_000
     for (const place of [...others, 'default/q']) {
       const asked = { place, wanted: 1, used: 0, share: 0 }
-      const { tokens } = bank.give(1, asked, limit, atMs)
+      const { tokens } = limiter.give(1, asked, limit, atMs)
       if (place === 'default/q') given += tokens
     }
     // So that the others are many again each time.
@@ -138,9 +138,9 @@ test('a low rate holds for what comes now and then, however many places there ar
 // If it broke, the hundred mails of a quiet customer would take minutes where a burst is allowed.
 test('a burst that nobody has used starts at once, and fills again', () => {
   const limit = { ratePerSecond: 1, burst: 50, concurrentMax: Infinity, slowStartMs: 0 }
-  const bank = new DistributedRateLimiter(0)
+  const limiter = new DistributedRateLimiter(0)
   const give = (atMs: number): number =>
-    bank.give(1, { place: 'default/q', wanted: 80, used: 0, share: 0 }, limit, atMs).tokens
+    limiter.give(1, { place: 'default/q', wanted: 80, used: 0, share: 0 }, limit, atMs).tokens
   const given = [60_000, 60_050, 70_050, 130_000].map(give)
   assert.deepEqual(given, [50, 0, 10, 50])
 })

@@ -1,8 +1,7 @@
-// The bank of the places whose home a shard is, for as long as this replica leads it.
-// Owns: one bank per leadership.  Does not: find the home (grant-limits.ts), divide (the bank).
+// Serves allowance requests for the scopes whose home is this shard: one rate limiter per term.
 
 import type { Clock } from '#base/clock'
-import type { LimitedPlace, LimitView, PlaceLimit } from './limit-view.ts'
+import type { LimitView, PlaceLimit } from './limit-view.ts'
 import {
   type Allowance,
   type AllowanceAsk,
@@ -11,7 +10,7 @@ import {
 } from './rate-limiter.ts'
 
 export interface AllowanceRequest {
-  /** The shard that asks. */
+  /** The requesting shard. */
   readonly shard: number
   readonly asks: readonly AllowanceAsk[]
 }
@@ -24,27 +23,27 @@ const unlimited: PlaceLimit = {
 }
 
 export class RateLimiterHome {
-  private readonly limitOf: (place: LimitedPlace) => PlaceLimit | undefined
+  private readonly view: Pick<LimitView, 'limitOf'>
   private readonly clock: Clock
-  private bank: DistributedRateLimiter | undefined
+  private limiter: DistributedRateLimiter | undefined
 
   constructor(view: Pick<LimitView, 'limitOf'>, clock: Clock) {
-    this.limitOf = (place) => view.limitOf(place)
+    this.view = view
     this.clock = clock
   }
 
-  /** Another leadership, of this replica or not: its bank has promised what this one never knew. */
+  /** Called when the leadership changes: another leader may have issued unknown allowances. */
   reset(): void {
-    this.bank = undefined
+    this.limiter = undefined
   }
 
   /** Only while this replica leads. */
   answer({ shard, asks }: AllowanceRequest): Allowance[] {
     const nowMs = this.clock.monotonicMs()
-    this.bank ??= new DistributedRateLimiter(nowMs)
-    const { bank } = this
+    this.limiter ??= new DistributedRateLimiter(nowMs)
+    const { limiter } = this
     return asks
       .slice(0, allowanceLimits.asksMax)
-      .map((ask) => bank.give(shard, ask, this.limitOf(ask.place) ?? unlimited, nowMs))
+      .map((ask) => limiter.give(shard, ask, this.view.limitOf(ask.place) ?? unlimited, nowMs))
   }
 }

@@ -1,55 +1,50 @@
-// What a limited queue or key may start, given out in parts to the shards that hold its tasks. It
-// stands with the leader of one shard, the home of that place, and is not replicated.
-// Owns: a bucket of tokens and the shares of concurrency per place.  Does not: know what a shard
-// has waiting, or start anything.
-//   LIMIT-1. Tokens given out in any span are at most the rate of that span and one bucket.
-//   LIMIT-2. The shares that stand are together at most `concurrentMax`, but for attempts that were
-//       in flight already: under a lower limit, or under a bank of before.
-//   LIMIT-3. A bank that is new gives no share for as long as shares of the bank before it may
-//       stand.
-//   LIMIT-14. A rate that grows after a pause goes on growing when its home is led anew: the shards
-//     remember how far it was.
+// Distributed rate limiter: divides each scope's token bucket and concurrency limit among shards.
+// It runs on the leader of the scope's home shard and is not replicated.
+//   LIMIT-1. The tokens issued in any interval are at most the rate over it plus one bucket.
+//   LIMIT-2. Valid shares add up to at most `concurrentMax`, except for attempts that were in
+//       flight before the limit was lowered or the home's leader changed.
+//   LIMIT-3. A new limiter issues no share while shares of its predecessor may still be valid.
+//   LIMIT-14. A slow start continues across a failover of the home: shards remember its progress.
 
 import type { LimitedPlace, PlaceLimit } from './limit-view.ts'
 
 export const allowanceLimits = {
-  /** A share of concurrency, and tokens, are good for so long after they were asked for. */
+  /** Tokens and concurrency shares are valid this long after their request. */
   validMs: 2_000,
-  /** Shares count here for so much longer: clocks of two nodes run alike but not the same. */
+  /** The home counts a share this much longer, to allow for clock drift. */
   graceMs: 500,
-  /** A place that nobody asked for may be forgotten after this. */
+  /** A scope without requests may be evicted after this time, once its bucket is full. */
   forgetMs: 60_000,
-  /** After this it may, though its bucket would not be full yet. */
+  /** After this time a scope may be evicted even if its bucket is not full. */
   forgetMsMax: 3_600_000,
-  /** Places that are remembered without a look at how old they are. */
+  /** Scopes cached before eviction begins. */
   placesKept: 1_000,
-  /** A rate begins slowly after so long without demand. */
+  /** A slow start follows this much time without demand. */
   idleMs: 10_000,
-  /** Places in one request. */
+  /** Scopes in one request. */
   asksMax: 500,
-  /** A request that was not answered is made again. */
+  /** An unanswered request is retried after this time. */
   timeoutMs: 1_000,
-  /** Between two requests of a shard for the same home, if the one before brought nothing. */
+  /** Minimum time between two requests of a shard to the same home. */
   intervalMs: 50,
-  /** The least that a bucket holds: what its rate allows in this time. */
+  /** A bucket holds at least the tokens that accrue in this time. */
   bucketMsMin: 100,
-  /** What of a concurrency limit does not divide is another shard's after this. */
+  /** The remainder of a divided concurrency limit rotates among the shards at this interval. */
   turnMs: 500,
-  /** A shard with attempts in flight at a limited place says so this often. */
+  /** A shard reports its attempts in flight in a limited scope this often. */
   reportMs: 500,
 } as const
 
+/** Sent between nodes. */
 export interface AllowanceAsk {
   readonly place: LimitedPlace
-  /** Tasks that wait for it. */
+  /** Waiting tasks. */
   readonly wanted: number
   /** Attempts in flight. */
   readonly used: number
-  /** The share that it has now. */
+  /** The shard's current share. */
   readonly share: number
-  /**
-   * As the home said it, and grown since; 0, or absent from nodes of before: not known (LIMIT-14).
-   */
+  /** Time since the slow start began; 0 or absent: unknown (LIMIT-14). */
   readonly growsForMs?: number
 }
 
@@ -57,184 +52,185 @@ export interface Allowance {
   readonly tokens: number
   /** Attempts that the shard may have in flight; -1: there is no limit. */
   readonly share: number
-  /** How long ago the rate began to grow; 0: nothing was wanted lately, or there is no rate. */
+  /** Time since the slow start began; 0: no recent demand, or no rate limit. */
   readonly growsForMs?: number
 }
 
 interface ShareOfShard {
   wanted: number
-  /** Of those that wait: as many as its share has room for. */
+  /** Waiting tasks that fit into the shard's share. */
   mayStart: number
   used: number
-  /** The most that it may believe to have. */
+  /** The largest share that the shard may believe it holds. */
   share: number
   untilMs: number
 }
 
-interface Place {
+interface Bucket {
   tokens: number
   filledMs: number
   rampFromMs: number
   wantedMs: number
-  askedMs: number
-  /** When its bucket is full: before that, to forget the place would fill it. */
+  usedMs: number
+  /** When the bucket is full. Evicting the scope earlier would refill it too soon. */
   fullAtMs: number
   readonly shards: Map<number, ShareOfShard>
 }
 
 export class DistributedRateLimiter {
-  private readonly bornMs: number
-  private forgetAt: number = allowanceLimits.placesKept
-  private readonly places = new Map<LimitedPlace, Place>()
+  private readonly createdMs: number
+  private evictAt: number = allowanceLimits.placesKept
+  private readonly buckets = new Map<LimitedPlace, Bucket>()
 
   constructor(nowMs: number) {
-    this.bornMs = nowMs
+    this.createdMs = nowMs
   }
 
   get size(): number {
-    return this.places.size
+    return this.buckets.size
   }
 
   /** `nowMs` by a monotonic clock. */
-  give(shard: number, ask: AllowanceAsk, limit: PlaceLimit, nowMs: number): Allowance {
-    const place = this.placeOf(ask.place, nowMs)
-    this.goOn(place, ask.growsForMs ?? 0, nowMs)
+  give(shard: number, request: AllowanceAsk, limit: PlaceLimit, nowMs: number): Allowance {
+    const bucket = this.bucketOf(request.place, nowMs)
+    this.resumeSlowStart(bucket, request.growsForMs ?? 0, nowMs)
     const { validMs, graceMs } = allowanceLimits
-    for (const [id, { untilMs }] of place.shards) if (untilMs <= nowMs) place.shards.delete(id)
+    for (const [id, { untilMs }] of bucket.shards) if (untilMs <= nowMs) bucket.shards.delete(id)
     const untilMs = nowMs + validMs + graceMs
-    const asking: ShareOfShard = {
-      ...{ wanted: ask.wanted, mayStart: 0, used: ask.used },
-      ...{ share: Math.max(ask.share, ask.used), untilMs },
-    }
-    place.shards.set(shard, asking)
-    const share = this.shareFor(place, shard, limit, nowMs)
-    const mayStart = share === -1 ? ask.wanted : Math.max(0, Math.min(ask.wanted, share - ask.used))
-    asking.mayStart = mayStart
-    const tokens = this.tokensFor(place, mayStart, limit, nowMs)
-    const isIdle = nowMs - place.wantedMs >= allowanceLimits.idleMs
-    return { tokens, share, growsForMs: isIdle ? 0 : nowMs - place.rampFromMs }
+    const { wanted, used } = request
+    const requester = { wanted, used, mayStart: 0, share: Math.max(request.share, used), untilMs }
+    bucket.shards.set(shard, requester)
+    const share = this.shareFor(bucket, shard, limit, nowMs)
+    const mayStart = share === -1 ? wanted : Math.max(0, Math.min(wanted, share - used))
+    requester.mayStart = mayStart
+    const tokens = this.tokensFor(bucket, mayStart, limit, nowMs)
+    const isIdle = nowMs - bucket.wantedMs >= allowanceLimits.idleMs
+    return { tokens, share, growsForMs: isIdle ? 0 : nowMs - bucket.rampFromMs }
   }
 
-  /** What the bank before has said counts while it may have been wanted lately (LIMIT-14). */
-  private goOn(place: Place, growsForMs: number, nowMs: number): void {
-    if (growsForMs === 0 || nowMs - this.bornMs >= allowanceLimits.idleMs) return
-    if (place.wantedMs === never) {
-      place.tokens = 0
-      place.filledMs = nowMs
+  /** Adopts the previous limiter's slow start, unless the scope may have gone idle (LIMIT-14). */
+  private resumeSlowStart(bucket: Bucket, growsForMs: number, nowMs: number): void {
+    if (growsForMs === 0 || nowMs - this.createdMs >= allowanceLimits.idleMs) return
+    if (bucket.wantedMs === never) {
+      bucket.tokens = 0
+      bucket.filledMs = nowMs
     }
-    place.rampFromMs = Math.min(place.rampFromMs, nowMs - growsForMs)
-    place.wantedMs = nowMs
+    bucket.rampFromMs = Math.min(bucket.rampFromMs, nowMs - growsForMs)
+    bucket.wantedMs = nowMs
   }
 
-  private placeOf(name: LimitedPlace, nowMs: number): Place {
-    const known = this.places.get(name)
+  private bucketOf(name: LimitedPlace, nowMs: number): Bucket {
+    const known = this.buckets.get(name)
     if (known !== undefined) {
-      known.askedMs = nowMs
+      known.usedMs = nowMs
       return known
     }
-    if (this.places.size >= this.forgetAt) this.forget(nowMs)
-    // Nothing was given there since this bank began, or it was full when it was forgotten.
-    const since = { filledMs: this.bornMs, rampFromMs: this.bornMs, fullAtMs: nowMs }
-    const place: Place = {
-      ...{ tokens: 1, ...since, wantedMs: never, askedMs: nowMs },
+    if (this.buckets.size >= this.evictAt) this.evict(nowMs)
+    // This limiter has issued nothing for the scope, or evicted it with a full bucket.
+    const since = { filledMs: this.createdMs, rampFromMs: this.createdMs, fullAtMs: nowMs }
+    const bucket: Bucket = {
+      ...since,
+      tokens: 1,
+      wantedMs: never,
+      usedMs: nowMs,
       shards: new Map(),
     }
-    this.places.set(name, place)
-    return place
+    this.buckets.set(name, bucket)
+    return bucket
   }
 
-  /** A walk over all of them is worth it when they have doubled since the last one. */
-  private forget(nowMs: number): void {
+  /** Runs whenever the number of scopes has doubled, which amortizes the scan. */
+  private evict(nowMs: number): void {
     const { forgetMs, forgetMsMax, placesKept } = allowanceLimits
-    for (const [name, { askedMs, fullAtMs }] of this.places) {
-      const quietMs = nowMs - askedMs
+    for (const [name, { usedMs, fullAtMs }] of this.buckets) {
+      const quietMs = nowMs - usedMs
       const isFull = quietMs >= forgetMs && nowMs >= fullAtMs
-      if (isFull || quietMs >= forgetMsMax) this.places.delete(name)
+      if (isFull || quietMs >= forgetMsMax) this.buckets.delete(name)
     }
-    this.forgetAt = Math.max(placesKept, 2 * this.places.size)
+    this.evictAt = Math.max(placesKept, 2 * this.buckets.size)
   }
 
   /** LIMIT-2, LIMIT-3. */
-  private shareFor(place: Place, shard: number, limit: PlaceLimit, nowMs: number): number {
+  private shareFor(bucket: Bucket, shard: number, limit: PlaceLimit, nowMs: number): number {
     if (limit.concurrentMax === Number.POSITIVE_INFINITY) return -1
-    const asking = place.shards.get(shard) as ShareOfShard
+    const requester = bucket.shards.get(shard) as ShareOfShard
     const { validMs, graceMs } = allowanceLimits
-    if (nowMs - this.bornMs < validMs + graceMs) return asking.used
+    if (nowMs - this.createdMs < validMs + graceMs) return requester.used
     let others = 0
     let demand = 0
-    for (const [id, { share, used, wanted }] of place.shards) {
+    for (const [id, { share, used, wanted }] of bucket.shards) {
       demand += used + wanted
       if (id !== shard) others += Math.max(share, used)
     }
-    const own = asking.used + asking.wanted
+    const own = requester.used + requester.wanted
     const isEnough = demand <= limit.concurrentMax
-    const wanted = isEnough ? own : Math.min(own, fairShare(place, shard, limit, nowMs))
-    // Less than it has in flight: then what ends is not followed by another one there.
+    const wanted = isEnough ? own : Math.min(own, fairShare(bucket, shard, limit, nowMs))
+    // May be less than the shard has in flight: attempts that end are then not replaced.
     const share = Math.max(0, Math.min(wanted, limit.concurrentMax - others))
-    // The answer may be lost: then the shard goes on with what it had.
-    asking.share = Math.max(asking.share, share)
+    // The answer may be lost, and the shard then keeps its previous share.
+    requester.share = Math.max(requester.share, share)
     return share
   }
 
   /** LIMIT-1. */
-  private tokensFor(place: Place, mayStart: number, limit: PlaceLimit, nowMs: number): number {
+  private tokensFor(bucket: Bucket, mayStart: number, limit: PlaceLimit, nowMs: number): number {
     if (limit.ratePerSecond === Number.POSITIVE_INFINITY) return mayStart
-    place.tokens = Math.min(bucketOf(limit), place.tokens + filled(place, limit, nowMs))
-    place.filledMs = nowMs
+    bucket.tokens = Math.min(capacityOf(limit), bucket.tokens + filled(bucket, limit, nowMs))
+    bucket.filledMs = nowMs
     if (mayStart > 0) {
-      if (nowMs - place.wantedMs >= allowanceLimits.idleMs) beginSlowly(place, limit, nowMs)
-      place.wantedMs = nowMs
+      if (nowMs - bucket.wantedMs >= allowanceLimits.idleMs) beginSlowStart(bucket, limit, nowMs)
+      bucket.wantedMs = nowMs
     }
     let demand = 0
-    for (const shard of place.shards.values()) demand += shard.mayStart
-    // In proportion to what may start where; a rest of one goes to whoever asks first.
-    const part = Math.ceil((place.tokens * mayStart) / Math.max(1, demand))
-    const tokens = Math.min(mayStart, part, Math.floor(place.tokens))
-    place.tokens -= tokens
-    const lackingMs = ((bucketOf(limit) - place.tokens) * 1_000) / limit.ratePerSecond
-    place.fullAtMs = nowMs + lackingMs + limit.slowStartMs
+    for (const shard of bucket.shards.values()) demand += shard.mayStart
+    // Proportional to each shard's demand; the first requester gets a leftover token.
+    const part = Math.ceil((bucket.tokens * mayStart) / Math.max(1, demand))
+    const tokens = Math.min(mayStart, part, Math.floor(bucket.tokens))
+    bucket.tokens -= tokens
+    const lackingMs = ((capacityOf(limit) - bucket.tokens) * 1_000) / limit.ratePerSecond
+    bucket.fullAtMs = nowMs + lackingMs + limit.slowStartMs
     return tokens
   }
 }
 
 const never = Number.NEGATIVE_INFINITY
 
-/** After a pause: what has come together meanwhile is not for one moment. */
-function beginSlowly(place: Place, { burst, slowStartMs }: PlaceLimit, nowMs: number): void {
+/** Tokens that accrued during an idle period must not be spent all at once. */
+function beginSlowStart(bucket: Bucket, { burst, slowStartMs }: PlaceLimit, nowMs: number): void {
   if (slowStartMs === 0) return
-  place.rampFromMs = nowMs
-  place.tokens = Math.min(place.tokens, Math.max(1, burst / 10))
+  bucket.rampFromMs = nowMs
+  bucket.tokens = Math.min(bucket.tokens, Math.max(1, burst / 10))
 }
 
-/** Never less than comes together between two requests: a shard would not reach the rate. */
-function bucketOf({ burst, ratePerSecond }: PlaceLimit): number {
+/** At least the tokens that accrue between two requests, or a shard could not reach the rate. */
+function capacityOf({ burst, ratePerSecond }: PlaceLimit): number {
   return Math.max(burst, (ratePerSecond * allowanceLimits.bucketMsMin) / 1_000)
 }
 
 /**
- * In proportion to what a shard has in flight and waiting. What does not divide goes around, so
- * that a limit below the number of shards is not one shard's alone.
+ * Proportional to a shard's running and waiting tasks. The remainder rotates, so that a limit below
+ * the number of shards does not always go to the same ones.
  */
-function fairShare(place: Place, shard: number, limit: PlaceLimit, nowMs: number): number {
-  const demands = [...place.shards]
+function fairShare(bucket: Bucket, shard: number, limit: PlaceLimit, nowMs: number): number {
+  const demands = [...bucket.shards]
     .map(([id, { used, wanted }]) => ({ id, demand: used + wanted }))
     .filter(({ demand }) => demand > 0)
     .sort((a, b) => a.id - b.id)
   const all = demands.reduce((sum, { demand }) => sum + demand, 0)
   const partOf = (demand: number): number => Math.floor((limit.concurrentMax * demand) / all)
   const rest = limit.concurrentMax - demands.reduce((sum, d) => sum + partOf(d.demand), 0)
-  const turn = Math.floor(nowMs / allowanceLimits.turnMs)
+  const rotation = Math.floor(nowMs / allowanceLimits.turnMs)
   const at = demands.findIndex(({ id }) => id === shard)
   if (at === -1) return 0
-  const rank = (at + turn) % demands.length
+  const rank = (at + rotation) % demands.length
   return partOf(demands[at]?.demand ?? 0) + (rank < rest ? 1 : 0)
 }
 
-/** Tokens since the bucket was last looked at; the rate grows while it starts. */
-function filled(place: Place, limit: PlaceLimit, nowMs: number): number {
+/** Tokens accrued since the last refill, at a reduced rate during a slow start. */
+function filled(bucket: Bucket, limit: PlaceLimit, nowMs: number): number {
   const { ratePerSecond, slowStartMs } = limit
-  const sinceMs = nowMs - place.filledMs
-  const middleMs = place.filledMs + sinceMs / 2 - place.rampFromMs
+  const sinceMs = nowMs - bucket.filledMs
+  const middleMs = bucket.filledMs + sinceMs / 2 - bucket.rampFromMs
   const grown = slowStartMs === 0 ? 1 : Math.min(1, 0.1 + (0.9 * middleMs) / slowStartMs)
   return (ratePerSecond * grown * sinceMs) / 1_000
 }

@@ -1,15 +1,11 @@
-// Tasks of one shard before the gates of what they burden, their hosts or their concurrency keys:
-// who may start, and where the others wait.
-// Owns: passes of tasks that are being granted, names of waiting places.  Does not: open gates
-// (circuit-breaker.ts), hold tasks (the machine's ready lanes do).
-//   LIMIT-10. Who waits for a host waits at a place of its own, where nobody waits behind it, and
-//       comes
-//     back once, when there is room for it.
-//   LIMIT-12. An attempt that its receiver took over burdens the host no more, however long it
-//       takes.
-//   LIMIT-13. Who asks for less is heeded for the concurrency key as well, wherever its tasks go.
-//   LIMIT-15. Who shares a queue by turns starts past nobody of the queue that waits for the same
-//       host.
+// Wait lists in front of circuit breakers (delivery/circuit-breaker.ts), by host or concurrency
+// key.
+// Owns: the permits of this shard's attempts, from the planning of a grant to the end of its lease.
+//   LIMIT-10. A task waits for its host in that host's own wait list, where it blocks no other
+//       task, and is released once, when the host has room for it.
+//   LIMIT-12. An attempt that its receiver has taken over no longer counts against the host.
+//   LIMIT-13. A throttling response also throttles the concurrency key, on all hosts.
+//   LIMIT-15. A task with a fairness key never overtakes tasks of its queue that wait for its host.
 
 import { SlotMap } from '#base/slot-map'
 import type {
@@ -22,18 +18,20 @@ import { hostOfTask, signOf } from '#engine/delivery/host-of'
 import {
   type AttemptRecord,
   dueExtraOf,
+  idOf,
   isPutOff,
   type Machine,
   missedStart,
+  siblingKey,
   type TaskRecord,
 } from '#machine'
-import type { Gate } from '../start-conditions.ts'
 import { type HostDelay, joinedDelays } from './host-delays.ts'
+import type { StartCondition } from './start-conditions.ts'
 
-/** What an attempt burdens, and what its end says of that. */
+/** A resource that attempts occupy, and how an attempt's result reflects its health. */
 export interface LimitedResource {
   readonly kind: string
-  /** As its gate is called; '' : the task burdens nothing of the kind. */
+  /** The name of the task's circuit breaker; '': the task uses no such resource. */
   readonly nameOf: (task: TaskRecord) => string
   readonly signOf: (attempt: AttemptRecord | undefined) => HostSign
 }
@@ -41,16 +39,14 @@ export interface LimitedResource {
 const hosts: LimitedResource = { kind: 'host', nameOf: hostOfTask, signOf }
 
 /**
- * A concurrency key is burdened like a host, but for silence, which says something of the host
- * only. Its gates have no bound of their own: the answers alone lower its share.
+ * A concurrency key is limited like a host, except that a missing response counts only against the
+ * host. It has no fixed bound here: only throttling responses lower its share.
  */
 export const concurrencyKeys: LimitedResource = {
   kind: 'throttle',
   nameOf: ({ key, definition: { queue, extra } }) => {
     const concurrencyKey = extra?.concurrencyKey ?? ''
-    return concurrencyKey === ''
-      ? ''
-      : `${key.slice(0, key.indexOf('/'))}/${queue}/${concurrencyKey}`
+    return concurrencyKey === '' ? '' : `${siblingKey(key, queue)}/${concurrencyKey}`
   },
   signOf: (attempt) => {
     const sign = signOf(attempt)
@@ -58,22 +54,18 @@ export const concurrencyKeys: LimitedResource = {
   },
 }
 
-/** Tasks that one step of a shard moves aside for their hosts' sake: each is read for it. */
+/** Tasks that one scheduler step moves to the wait lists of hosts; each move costs a read. */
 export const hostMovesPerStepMax = 32
-/**
- * A move for a host that will have room in a moment counts as so many: what would be read now and
- * set aside would only be read again then.
- */
+/** The cost of a move for a host that will soon have room: the task would just be read twice. */
 const quickMoveWeight = 8
-/** So many answers within the last second make a move count for one more. */
+/** Each multiple of this many responses in the last second adds one to the cost of a move. */
 const answersPerWeight = 128
-/** So long a step that met such a host rests, unless an attempt ends before. */
+/** The pause after a step that met such a fast host, unless an attempt ends first. */
 const quickRestMs = 20
 
-interface InFlight {
+interface Permit {
   readonly pass: HostPass
   readonly task: number
-  readonly token: number
 }
 
 export class ResourceQueues {
@@ -82,21 +74,18 @@ export class ResourceQueues {
   private readonly gates: CircuitBreakers
   private readonly monotonicMs: () => number
   private readonly onRoom: () => void
-  /** Of tasks whose grants are planned or on their way, by key. */
-  private readonly passes = new SlotMap<
-    string,
-    { readonly pass: HostPass; readonly task: number }
-  >()
-  private readonly underWay = new SlotMap<string, InFlight>()
+  /** By task key: grants that are planned or proposed. */
+  private readonly planned = new SlotMap<string, Permit>()
+  private readonly leased = new SlotMap<string, Permit & { readonly token: number }>()
   private moved = 0
   private metQuick = false
-  /** Read once for the question and the pass. */
-  private asked: { readonly task: TaskRecord; readonly host: string } | undefined
+  /** Caches the last task's host between the check and the acquisition. */
+  private lastHost: { readonly task: TaskRecord; readonly host: string } | undefined
 
   constructor(options: {
     readonly gates: CircuitBreakers
     readonly monotonicMs: () => number
-    /** Something ended: tasks of any shard may have room now. */
+    /** An attempt has ended: tasks of any shard may have room now. */
     readonly onRoom: () => void
     /** Absent: hosts. */
     readonly of?: LimitedResource
@@ -108,184 +97,178 @@ export class ResourceQueues {
     this.onRoom = options.onRoom
   }
 
-  /** A new step of the shard. What ended since the last one is on record, wherever it ran. */
+  /** Starts a scheduler step: returns the permits of attempts that have ended, on any node. */
   begin(machine: Machine): void {
     this.moved = 0
     this.metQuick = false
-    const before = this.underWay.size
-    for (const [key, { pass, task, token }] of this.underWay) {
+    const before = this.leased.size
+    for (const [key, { pass, task, token }] of this.leased) {
       if (machine.leaseTokenOf(task) === token) {
         if (!machine.isTakenOver(task)) continue
-        // It has answered: how long it takes for the rest is its own affair.
-        this.underWay.delete(key)
+        // The receiver has responded and continues asynchronously (LIMIT-12).
+        this.leased.delete(key)
         this.gates.leave(pass, 'ANSWERED', this.monotonicMs())
         continue
       }
-      this.underWay.delete(key)
+      this.leased.delete(key)
       const record = machine.readTask(key)
       const attempt = record?.attempts.findLast((one) => one.token === token)
-      const askedMs = attempt?.details?.retryAfterMs
-      // Of an attempt that put its task off there is no record, but it was answered.
+      const retryAfterMs = attempt?.details?.retryAfterMs
+      // A snoozed attempt leaves no record, but the host did respond.
       const hasAnswered = attempt === undefined && record !== undefined && isPutOff(record)
       const sign = hasAnswered ? 'ANSWERED' : this.of.signOf(attempt)
-      this.gates.leave(pass, sign, this.monotonicMs(), askedMs)
+      this.gates.leave(pass, sign, this.monotonicMs(), retryAfterMs)
     }
-    if (this.underWay.size < before) this.onRoom()
+    if (this.leased.size < before) this.onRoom()
   }
 
-  /** Another node leads the shard: it counts anew. */
+  /** The leadership has ended; the next leader counts from zero. */
   reset(): void {
-    for (const { pass } of [...this.underWay.values(), ...this.passes.values()]) {
+    for (const { pass } of [...this.leased.values(), ...this.planned.values()]) {
       this.gates.leave(pass, 'NONE', this.monotonicMs())
     }
-    this.underWay.clear()
-    this.passes.clear()
+    this.leased.clear()
+    this.planned.clear()
   }
 
-  /** Enough was moved aside in this step. */
-  get isTired(): boolean {
+  /** Whether this step has used up its moves. */
+  get isOverBudget(): boolean {
     return this.moved >= hostMovesPerStepMax
   }
 
-  /** When the next step may look at those that this one did not. */
+  /** The delay before the next step examines the remaining tasks. */
   get restMs(): number {
     return this.metQuick ? quickRestMs : 1
   }
 
-  /** Holds tasks back whose hosts have no room; who starts has a pass until its lease is gone. */
-  gate(machine: () => Machine): Gate {
+  /** Holds back tasks whose host is full. A task that starts holds a permit during its lease. */
+  condition(machine: () => Machine): StartCondition {
     return {
       kinds: [this.of.kind],
-      placeFor: (task, asOfMs) => {
-        // What missed its start is no attempt: it waits for nothing.
+      waitListFor: (task, asOfMs) => {
+        // A task past its start deadline makes no attempt, so it need not wait.
         const host = missedStart(task, asOfMs) ? '' : this.hostOf(task)
         if (host === '') return undefined
-        const place = this.placeOf(task, host)
+        const waitList = this.waitListOf(task, host)
         const ready = machine()
-        // What was released for the room that there is has it before others.
-        const kept = ready.cameBack(task.key) ? 0 : ready.releasedCount(place)
+        // Tasks already released from the wait list have first call on the free capacity.
+        const reserved = ready.cameBack(task.key) ? 0 : ready.releasedCount(waitList)
         const nowMs = this.monotonicMs()
-        const hasRoom = this.gates.roomAt(host, nowMs) - kept >= 1
-        if (hasRoom && !this.wouldOvertake(task, place, ready)) return undefined
+        const hasRoom = this.gates.roomAt(host, nowMs) - reserved >= 1
+        if (hasRoom && !this.wouldOvertake(task, waitList, ready)) return undefined
         const weight = this.weightOfMove(host, nowMs)
         this.metQuick ||= weight >= quickMoveWeight
         this.moved += weight
-        return place
+        return waitList
       },
-      pass: (task, asOfMs) => {
-        if (!missedStart(task, asOfMs)) this.pass(task)
+      acquire: (task, asOfMs) => {
+        if (!missedStart(task, asOfMs)) this.acquire(task)
       },
-      roomAt: (place) =>
-        this.gates.roomAt(hostAt(place), this.monotonicMs()) - machine().releasedCount(place),
+      roomAt: (waitList) =>
+        this.gates.roomAt(hostAt(waitList), this.monotonicMs()) - machine().releasedCount(waitList),
     }
   }
 
-  /**
-   * LIMIT-15. Those that wait for the host take turns, and so do those that were released; past
-   * them its key would have more than its share.
-   */
-  private wouldOvertake(task: TaskRecord, place: string, ready: Machine): boolean {
+  /** LIMIT-15. A task that passed the fair queue would give its key more than its share. */
+  private wouldOvertake(task: TaskRecord, waitList: string, ready: Machine): boolean {
     const fairnessKey = dueExtraOf(task)?.fairnessKey ?? ''
     if (fairnessKey === '' || ready.cameBack(task.key)) return false
-    return ready.heldCount(place) > 0 || ready.releasedCount(place) > 0
+    return ready.heldCount(waitList) > 0 || ready.releasedCount(waitList) > 0
   }
 
-  /** The sooner its host has room, the less it is worth to look behind a task. */
+  /** The sooner a host has room, the less it pays to look past its tasks. */
   private weightOfMove(host: string, nowMs: number): number {
     if (this.gates.isFresh(host, nowMs)) return quickMoveWeight
     return 1 + Math.floor(this.gates.answersOf(host, nowMs) / answersPerWeight)
   }
 
   private hostOf(task: TaskRecord): string {
-    if (this.asked?.task !== task) this.asked = { task, host: this.of.nameOf(task) }
-    return this.asked.host
+    if (this.lastHost?.task !== task) this.lastHost = { task, host: this.of.nameOf(task) }
+    return this.lastHost.host
   }
 
-  private pass(task: TaskRecord): void {
+  private acquire(task: TaskRecord): void {
     const host = this.hostOf(task)
     const pass = host === '' ? undefined : this.gates.enter(host, this.monotonicMs())
-    if (pass !== undefined) this.passes.set(task.key, { pass, task: task.number })
+    if (pass !== undefined) this.planned.set(task.key, { pass, task: task.number })
   }
 
-  /** Other nodes' executors run these. */
+  /** Marks tasks that run on other nodes. */
   moveAway(tasks: readonly TaskRecord[]): void {
     for (const { key } of tasks) {
-      const planned = this.passes.get(key)
-      if (planned !== undefined) this.gates.moveAway(planned.pass)
+      const permit = this.planned.get(key)
+      if (permit !== undefined) this.gates.moveAway(permit.pass)
     }
   }
 
-  /** The entry has come that tasks were granted by, or never will: who has a lease has begun. */
+  /** The entry with the grants was applied or failed: tasks without a lease return their permit. */
   settled(machine: Machine): void {
-    for (const [key, { pass, task }] of this.passes) {
+    for (const [key, { pass, task }] of this.planned) {
       const token = machine.leaseTokenOf(task)
       if (token === undefined) this.gates.leave(pass, 'NONE', this.monotonicMs())
-      else this.underWay.set(key, { pass, task, token })
+      else this.leased.set(key, { pass, task, token })
     }
-    this.passes.clear()
+    this.planned.clear()
   }
 
   /** Some tasks wait for their hosts. */
   waits(machine: Machine): boolean {
-    return machine.waitLists().some((place) => place.startsWith(this.prefix))
+    return machine.waitLists().some((waitList) => waitList.startsWith(this.prefix))
   }
 
-  /** Why there is no room at a host's place; undefined: it is none's. */
-  reasonAt(place: string): HostWait['reason'] | undefined {
-    if (!place.startsWith(this.prefix)) return undefined
-    return this.gates.waitAt(hostAt(place), this.monotonicMs())?.reason ?? 'BUSY'
+  /** Why a wait list is blocked; undefined: it is of another kind. */
+  reasonAt(waitList: string): HostWait['reason'] | undefined {
+    if (!waitList.startsWith(this.prefix)) return undefined
+    return this.gates.waitAt(hostAt(waitList), this.monotonicMs())?.reason ?? 'BUSY'
   }
 
-  /** Why a host is given up for now, in words; '' : it is not. Undefined: the place is none's. */
-  troubleAt(place: string): string | undefined {
-    if (!place.startsWith(this.prefix)) return undefined
-    const host = hostAt(place)
+  /** Describes a host with an open breaker; '': it is closed; undefined: not a host's wait list. */
+  troubleAt(waitList: string): string | undefined {
+    if (!waitList.startsWith(this.prefix)) return undefined
+    const host = hostAt(waitList)
     const reason = this.gates.shutAt(host)
     if (reason === undefined) return ''
-    const name = host.slice(host.indexOf('/') + 1)
-    return `${name}, which ${reason === 'SILENT' ? 'did not answer' : 'had asked for less'}`
+    return `${idOf(host)}, which ${reason === 'SILENT' ? 'did not answer' : 'had lastHost for less'}`
   }
 
   /** Hosts that tasks of a queue, `namespace/queue`, wait for. */
   delaysOf(machine: Machine, queue: string, wallMs: number): HostDelay[] {
     const nowMs = this.monotonicMs()
-    const places = machine
-      .waitLists()
-      .filter((place) => place.startsWith(`${this.prefix}${queue}/`))
-    const delays = places.flatMap((place): HostDelay[] => {
-      const host = hostAt(place)
+    const delays = machine.waitLists().flatMap((waitList): HostDelay[] => {
+      if (!waitList.startsWith(`${this.prefix}${queue}/`)) return []
+      const host = hostAt(waitList)
       const wait = this.gates.waitAt(host, nowMs)
       if (wait === undefined) return []
       const { reason, untilMs, sinceMs } = wait
       const nextTryMs = untilMs === 0 ? 0 : wallMs + Math.ceil(untilMs - nowMs)
-      const shutMs = sinceMs === undefined ? 0 : wallMs - Math.ceil(nowMs - sinceMs)
-      return [{ host, reason, nextTryMs, waiting: machine.heldCount(place), sinceMs: shutMs }]
+      const openedMs = sinceMs === undefined ? 0 : wallMs - Math.ceil(nowMs - sinceMs)
+      return [{ host, reason, nextTryMs, waiting: machine.heldCount(waitList), sinceMs: openedMs }]
     })
     return joinedDelays(delays)
   }
 
-  /** In how many milliseconds a host where tasks wait is tried; Infinity: none is shut. */
+  /** Time until the next probe of a host with waiting tasks; Infinity: no breaker is open. */
   nextTryInMs(machine: Machine): number {
     const nowMs = this.monotonicMs()
     let inMs = Number.POSITIVE_INFINITY
-    for (const place of machine.waitLists()) {
-      if (!place.startsWith(this.prefix)) continue
-      const untilMs = this.gates.waitAt(hostAt(place), nowMs)?.untilMs ?? 0
+    for (const waitList of machine.waitLists()) {
+      if (!waitList.startsWith(this.prefix)) continue
+      const untilMs = this.gates.waitAt(hostAt(waitList), nowMs)?.untilMs ?? 0
       if (untilMs > nowMs) inMs = Math.min(inMs, untilMs - nowMs)
     }
     return inMs
   }
 
   /** `kind|namespace/queue/name`; neither of the first two holds a slash. */
-  private placeOf({ key, definition }: TaskRecord, name: string): string {
-    return `${this.prefix}${key.slice(0, key.indexOf('/'))}/${definition.queue}/${name}`
+  private waitListOf({ key, definition }: TaskRecord, name: string): string {
+    return `${this.prefix}${siblingKey(key, definition.queue)}/${name}`
   }
 }
 
-export function isHostPlace(place: string): boolean {
-  return place.startsWith('host|')
+export function isHostWaitList(waitList: string): boolean {
+  return waitList.startsWith('host|')
 }
 
-function hostAt(place: string): string {
-  return place.slice(place.indexOf('/', place.indexOf('/') + 1) + 1)
+function hostAt(waitList: string): string {
+  return waitList.slice(waitList.indexOf('/', waitList.indexOf('/') + 1) + 1)
 }

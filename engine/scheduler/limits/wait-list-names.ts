@@ -1,18 +1,17 @@
-// Where tasks that a limit holds back wait, among the places of ready tasks: one place for each
-// limited queue or key, so that those who wait there are in one line.
+// Names the wait list of each limit scope: all tasks held back by one limit share a fair queue.
 
 import type { LimitedPlace } from './limit-view.ts'
 
 export const limitKind = 'limit'
 
-/** No namespace has such a character: it is never the place of a pause. */
+/** A namespace cannot contain `|`, so these names never collide with those of pauses. */
 const prefix = `${limitKind}|`
 
-export function limitWaitList(place: LimitedPlace): string {
-  return prefix + place
+export function limitWaitList(scope: LimitedPlace): string {
+  return prefix + scope
 }
 
-/** The limited place of a waiting place; undefined: it is another one. */
+/** The limit scope of a wait list; undefined: the list is of another kind. */
 export function limitedAt(waiting: string): LimitedPlace | undefined {
   return waiting.startsWith(prefix) ? waiting.slice(prefix.length) : undefined
 }

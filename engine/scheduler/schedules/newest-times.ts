@@ -1,12 +1,12 @@
-// The newest times of a schedule before another one: an evaluator only goes forward.
-// Owns: the search backwards, by windows that double; its bound.
+// Finds a schedule's latest times before a bound. An evaluator only goes forward, so the search
+// doubles a window backwards, and bisects when the window holds too many times.
 
 import type { Evaluator } from '#engine/schedule/index'
 
-/** Times that one window may hold beyond what is wanted. */
+/** Times that one window may hold beyond those wanted. */
 const spareLooks = 2_000
 const firstWindowMs = 60_000
-/** Windows between two that hold too few and too many. */
+/** Bisection steps between a window with too few times and one with too many. */
 const halvingsMax = 30
 
 interface Wanted {
@@ -32,7 +32,7 @@ export function newestTimes(
     const found = timesIn(evaluator, { ...wanted, fromMs: untilMs - windowMs }, looksMax)
     looks += found.looks
     if (found.isCut) {
-      // A crowd at the window's far end: a smaller one.
+      // Too many times at the start of the window: shrink it.
       enough = windowMs
       halvings += 1
     } else {

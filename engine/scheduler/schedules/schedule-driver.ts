@@ -1,14 +1,13 @@
-// What the leader of a shard does about its schedules: the steps of those that are due, the ends
-// of pauses, the removal of what has ended long enough ago.
-// Owns: the bound of an entry, and what can not be evaluated here.  Does not: decide about times
-// (schedule-steps.ts), propose (leader-scheduler.ts).
-//   SCHEDULE-8. A schedule that can not be evaluated here harms no other: it is put aside for a
-//       while, is tried again, and is told of.
+// Schedule driver: plans the leader's commands for due schedules, which start occurrences
+// (schedule-steps.ts), end timed pauses and remove schedules past their retention.
+//   SCHEDULE-8. A schedule that cannot be evaluated on this node harms no other: it is quarantined
+//       for a while, logged and retried.
 
 import type { Clock } from '#base/clock'
+import { setBounded } from '#engine/kernel/caches'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
 import { lifeOf, type Machine, type ScheduleRecord } from '#machine'
-import { planStep, stepLimits } from './schedule-steps.ts'
+import { type PlannedStep, planStep, type StepBounds, stepLimits } from './schedule-steps.ts'
 import type { ScheduleCache } from './schedule-times.ts'
 
 export const scheduleDriverLimits = {
@@ -16,22 +15,16 @@ export const scheduleDriverLimits = {
   schedulesMax: 64,
   /** Runs that one entry starts, over all schedules. */
   runsMax: 256,
-  /** Times that are looked at for one entry: about ten milliseconds of work. */
+  /** Times evaluated for one entry: about ten milliseconds of work. */
   looksMax: 10_000,
-  /** A schedule that can not be evaluated here is looked at again so much later. */
+  /** A schedule that cannot be evaluated is retried after this time. */
   poisonedWaitMs: 5_000,
-  /** Of such schedules those that are told of. */
-  poisonedToldMax: 100,
+  /** Such schedules that are remembered, so that each is logged once. */
+  poisonedLoggedMax: 100,
 } as const
 
 const stepBytes = 96
 const itemBytes = 24
-
-export interface Poisoned {
-  readonly key: string
-  readonly version: number
-  readonly error: string
-}
 
 export interface PlannedSchedules {
   readonly commands: CommandFields[]
@@ -48,18 +41,14 @@ export interface ScheduleDriverOptions {
 
 export class ScheduleDriver {
   private readonly o: ScheduleDriverOptions
-  private readonly poisoned = new Map<string, Poisoned>()
+  /** By key: the version whose failure was logged. */
+  private readonly poisoned = new Map<string, number>()
 
   constructor(options: ScheduleDriverOptions) {
     this.o = options
   }
 
-  /** Schedules that could not be evaluated when they were due. */
-  poisonedSchedules(): Poisoned[] {
-    return [...this.poisoned.values()]
-  }
-
-  /** Commands for what is due; the schedules are handed out until their entry has come. */
+  /** The returned schedules stay out of the due lane until their entry is settled. */
   plan(asOfMs: number): PlannedSchedules {
     const { schedulesMax, runsMax, looksMax } = scheduleDriverLimits
     const machine = this.o.machine()
@@ -78,66 +67,47 @@ export class ScheduleDriver {
         bytes += stepBytes
         continue
       }
-      const planned = this.step(schedule, asOfMs, {
+      const planned = this.tryStep(schedule, {
+        nowMs: asOfMs,
         runsMax: runsMax - runs,
         looksMax: Math.min(looksMax - looks, stepLimits.looksMax),
       })
       if (planned === undefined) continue
+      const { step } = planned
       schedules.push(schedule)
-      commands.push(planned.command)
-      bytes += stepBytes + planned.items * itemBytes
-      runs += planned.runs
+      commands.push(commandToFields({ type: 'StepSchedule', key: schedule.key, step }))
+      bytes += stepBytes + step.items.length * itemBytes
+      runs += step.items.filter((item) => item.type === 'run').length
       looks += planned.looks
     }
     return { commands, bytes, schedules }
   }
 
   /** SCHEDULE-8. */
-  private step(
-    schedule: ScheduleRecord,
-    nowMs: number,
-    bounds: { readonly runsMax: number; readonly looksMax: number },
-  ):
-    | {
-        readonly command: CommandFields
-        readonly items: number
-        readonly runs: number
-        readonly looks: number
-      }
-    | undefined {
-    const { key, version } = schedule
+  private tryStep(schedule: ScheduleRecord, bounds: StepBounds): PlannedStep | undefined {
     try {
-      const times = this.o.cache.timesOf(schedule)
-      const { step, looks } = planStep(schedule, times, { nowMs, ...bounds })
-      this.poisoned.delete(key)
-      const runs = step.items.filter((item) => item.type === 'run').length
-      const command = commandToFields({ type: 'StepSchedule', key, step })
-      return { command, items: step.items.length, runs, looks }
+      const planned = planStep(schedule, this.o.cache.timesOf(schedule), bounds)
+      this.poisoned.delete(schedule.key)
+      return planned
     } catch (cause) {
-      const error = cause instanceof Error ? cause.message : String(cause)
-      this.moveToQuarantine({ key, version, error })
+      this.quarantine(schedule, cause)
       return undefined
     }
   }
 
-  private moveToQuarantine(poisoned: Poisoned): void {
-    const { key, version } = poisoned
+  private quarantine({ key, version }: ScheduleRecord, cause: unknown): void {
     const { clock, warn } = this.o
-    if (this.poisoned.get(key)?.version !== version) {
-      warn('a schedule can not be evaluated on this node; its occurrences wait', { ...poisoned })
+    if (this.poisoned.get(key) !== version) {
+      const fields = { key, version, error: cause instanceof Error ? cause.message : String(cause) }
+      warn('a schedule can not be evaluated on this node; its occurrences wait', fields)
     }
-    this.poisoned.delete(key)
-    this.poisoned.set(key, poisoned)
-    for (const oldest of this.poisoned.keys()) {
-      if (this.poisoned.size <= scheduleDriverLimits.poisonedToldMax) break
-      this.poisoned.delete(oldest)
-    }
-    // It stays out of the lane meanwhile, so that the leader is not busy with it alone.
+    setBounded(this.poisoned, key, version, scheduleDriverLimits.poisonedLoggedMax)
+    // The schedule stays out of the due lane meanwhile, or the leader would spin on it.
     clock.after(scheduleDriverLimits.poisonedWaitMs, () => this.o.machine().putBackSchedule(key))
   }
 }
 
-/** What needs no times: the end of a pause, and the end of a record. */
+/** The commands that need no evaluation: ending a pause and removing an ended schedule. */
 function plainCommand(schedule: ScheduleRecord): CommandFields | undefined {
   const { key, version: expectedVersion, paused } = schedule
   const { pause, endedAtMs } = lifeOf(schedule)

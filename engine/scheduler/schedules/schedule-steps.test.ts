@@ -229,14 +229,11 @@ test('a schedule that can not be evaluated harms no other, and is told of (SCHED
     machine: () => shell.machine,
     clock,
     cache,
-    warn: (message) => warned.push(message),
+    warn: (_, { key }) => warned.push(String(key)),
   })
   const planned = duties.plan(nowMs)
   assert.equal(planned.commands.length, good.length)
-  assert.deepEqual(
-    duties.poisonedSchedules().map(({ key }) => key),
-    [bad.key],
-  )
+  assert.deepEqual(warned, [bad.key])
   assert.equal(warned.length, 1)
   assert.equal(duties.plan(nowMs).commands.length, 0, 'it is out of the way')
   clock.pass(scheduleDriverLimits.poisonedWaitMs)

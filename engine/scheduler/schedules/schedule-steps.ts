@@ -1,13 +1,11 @@
-// What the leader decides about a schedule's times: which occurrences run, which do not and why,
-// and which one is next.
-// Owns: catch-up, pauses that are over, ranges, the bound of one step.  Does not: know what an
-// overlap policy makes of an occurrence (the machine does), compute times (schedule/).
-//   SCHEDULE-6. What is decided depends on the record, the clock and the time zone data alone: a
-//       new leader goes on where the record says. A backlog is bounded once, when it is met, and
-//       the record keeps the bounds (`Backlog`).
-//   SCHEDULE-7. Work is bounded: a step looks at so many times, and the next step goes on.
-//   SCHEDULE-9. A changed calendar moves what is to come; what has passed was decided by the
-//       calendars of then, and does not run for it.
+// Plans a schedule's step: which occurrences run or are skipped (catch-up, pauses, calendars), and
+// which is next. The machine applies the overlap policy; engine/schedule computes the times.
+//   SCHEDULE-6. Decisions depend only on the record, the clock and the time zone data, so a new
+//       leader continues from the record. The bounds of a backlog are fixed when it is first seen,
+//       and stored in the record (`Backlog`).
+//   SCHEDULE-7. A step evaluates a bounded number of times; the next step continues from there.
+//   SCHEDULE-9. A calendar change affects only future times. Past times were decided under the old
+//       calendar and do not run because of the change.
 
 import {
   type Backlog,
@@ -23,13 +21,13 @@ import { newestTimes } from './newest-times.ts'
 import type { ScheduleTimes } from './schedule-times.ts'
 
 export const stepLimits = {
-  /** Times that one step looks at. */
+  /** Times that one step evaluates. */
   looksMax: 10_000,
-  /** Occurrences skipped in a row for one reason that have a record each; more share one. */
+  /** Consecutive skips with one reason that get a record each; a longer series shares one. */
   singlesMax: 32,
-  /** A search that found nothing within its bounds goes on so much later: it costs an entry. */
+  /** A search that reached its bounds continues after this delay, since it costs an entry. */
   searchAgainMs: 60_000,
-  /** Or so much later, when it has not come further than that. */
+  /** The shortest such delay, for a search that has not got far ahead of the clock. */
   searchAgainMinMs: 1_000,
 } as const
 
@@ -41,11 +39,11 @@ export interface StepBounds {
 
 export interface PlannedStep {
   readonly step: ScheduleStep
-  /** Times that were looked at: what it cost. */
+  /** The cost: how many times were evaluated. */
   readonly looks: number
 }
 
-/** Everything that is due by `nowMs`, as far as the bounds go. */
+/** Decides the occurrences due by `nowMs`, within the bounds. */
 export function planStep(
   schedule: ScheduleRecord,
   times: ScheduleTimes,
@@ -55,9 +53,9 @@ export function planStep(
 }
 
 /**
- * The next time of a schedule that is not due, as its calendars have it now. Undefined: it stays,
- * also where a calendar moves runs: the planned one may stand for a day that has passed. A step
- * that has not settled all until `nowMs` is to be followed by another one.
+ * Recomputes the next time of a schedule that is not due, after a calendar change. Undefined: the
+ * time stays. It also stays if a calendar moves runs, since it may stand for a day that has passed.
+ * A step that does not settle everything until `nowMs` needs a further one.
  */
 export function planAgain(
   schedule: ScheduleRecord,
@@ -67,11 +65,11 @@ export function planAgain(
   return new StepPlanner(schedule, times, { ...bounds, runsMax: 0 }).planAgain()
 }
 
-/** Skipped in a row, for the same reason. */
-interface SkipRow {
+/** Consecutive occurrences skipped for the same reason. */
+interface SkipSeries {
   readonly reason: SkipReason
   readonly isMissed: boolean
-  /** All of them, while they are few. */
+  /** The first `singlesMax` of them. */
   readonly first: number[]
   lastMs: number
   count: number
@@ -83,7 +81,7 @@ class StepPlanner {
   private readonly times: ScheduleTimes
   private readonly bounds: StepBounds
   private readonly items: StepItem[] = []
-  private row: SkipRow | undefined
+  private series: SkipSeries | undefined
   private runs = 0
   private looks = 0
   private settledMs: number
@@ -104,10 +102,10 @@ class StepPlanner {
     const { nowMs, runsMax, looksMax } = this.bounds
     let timeMs = this.schedule.nextNominalMs
     const isDue = timeMs !== 0 && timeMs <= nowMs
-    timeMs = isDue ? this.asOfToday(timeMs) : this.nextAfter(this.settledMs)
+    timeMs = isDue ? this.underCurrentRules(timeMs) : this.nextAfter(this.settledMs)
     while (isDue && timeMs !== 0 && timeMs <= nowMs) {
       if (this.runs >= runsMax || this.looks >= looksMax) break
-      if (!this.leaveOut(timeMs)) break
+      if (!this.skipExcluded(timeMs)) break
       this.decide(timeMs)
       this.settledMs = Math.max(this.settledMs, timeMs)
       timeMs = this.nextAfter(timeMs)
@@ -124,19 +122,19 @@ class StepPlanner {
     if (isDue || isExhausted || this.times.evaluator.moves) return undefined
     const timeMs = this.nextAfter(Math.max(this.settledMs, nowMs))
     if (timeMs === plannedMs || this.mayHaveRun(timeMs)) return undefined
-    // Made by an older build, and never run: nothing is settled.
+    // A record from an older build that has never run has no settled time.
     if (this.settledMs === 0) this.settledMs = this.schedule.createdAtMs
-    if (!this.leaveOut(nowMs + 1)) {
+    if (!this.skipExcluded(nowMs + 1)) {
       this.lookAtMs = lookAtMs
       return this.stepTo(plannedMs)
     }
     this.settledMs = Math.max(this.settledMs, nowMs)
-    // The day may be taken out again: until then it is not over.
+    // The exclusion may be reverted, so the schedule does not end before the planned time.
     if (timeMs === 0 && !this.awaitsEnd && this.lookAtMs === 0) this.lookAtMs = plannedMs
     return this.stepTo(timeMs)
   }
 
-  /** Where the zone has other rules than when the last one ran, an earlier time may be that one. */
+  /** If the zone's rules changed since the last run, an earlier time may be that same run. */
   private mayHaveRun(timeMs: number): boolean {
     const { evaluator } = this.times
     const { nextNominalMs, lastNominalMs } = this.schedule
@@ -147,7 +145,7 @@ class StepPlanner {
   }
 
   private stepTo(timeMs: number): PlannedStep {
-    this.closeRow()
+    this.closeSeries()
     const isPast = this.backlog !== undefined && (timeMs === 0 || timeMs > this.backlog.untilMs)
     const { version, nextNominalMs } = this.schedule
     const step: ScheduleStep = {
@@ -165,14 +163,14 @@ class StepPlanner {
   }
 
   /**
-   * A time that is due, as the rules have it now: the zone's or a calendar may have changed since
-   * it was written down. The one that was meant lies nearer to it than to what was decided before:
-   * that ran by the old rules, and does not run again where the new ones would have it.
+   * Re-evaluates a due time, since zone rules or calendars may have changed after it was stored.
+   * The search starts halfway from the previous occurrence, so that one, which ran under the old
+   * rules, does not run again at its new time.
    */
-  private asOfToday(timeMs: number): number {
+  private underCurrentRules(timeMs: number): number {
     const { evaluator } = this.times
     if (evaluator.followsRuns) return timeMs
-    // Made by an older build, and never run: nothing is settled.
+    // A record from an older build that has never run has no settled time.
     const beforeMs = this.settledMs === 0 ? this.schedule.createdAtMs : this.settledMs
     const middleMs = beforeMs + Math.floor((timeMs - beforeMs) / 2)
     const { timeMs: currentMs, isComplete } = evaluator.search(Math.min(middleMs, timeMs - 1))
@@ -191,7 +189,7 @@ class StepPlanner {
       this.skip(timeMs, this.reasonFor(timeMs, backlog), true)
       return
     }
-    this.closeRow()
+    this.closeSeries()
     this.runs += 1
     const isMissed = backlog !== undefined && timeMs < backlog.missedUntilMs
     this.items.push({
@@ -202,7 +200,7 @@ class StepPlanner {
     })
   }
 
-  /** Of a pause that is over; or of the one that is, where an update settles what it passed. */
+  /** Whether the time falls in a past pause, or in the current one (settled by an update). */
   private isPaused(timeMs: number): boolean {
     const { pause, pauses } = this.life
     if (pause !== undefined && timeMs >= pause.atMs) return true
@@ -217,7 +215,7 @@ class StepPlanner {
 
   // ----------------------------------------------------------------------------------- catch-up
 
-  /** The backlog that a time belongs to; undefined: it is in time. */
+  /** The backlog that an occurrence belongs to; undefined: it is on time. */
   private backlogAt(timeMs: number): Backlog | undefined {
     if (this.backlog !== undefined && timeMs <= this.backlog.untilMs) return this.backlog
     const { nowMs } = this.bounds
@@ -229,12 +227,12 @@ class StepPlanner {
     return this.backlog
   }
 
-  /** From where on what was missed runs. */
+  /** The earliest missed time that still runs. */
   private runFrom(timeMs: number, missedUntilMs: number): number {
     const { catchup, catchupRunsMax } = this.life.policy
     if (catchup === 'SKIP') return missedUntilMs
     if (catchup === 'ONCE') {
-      // The newest stands for all: also for those before it that are only late.
+      // The newest occurrence stands for all, including earlier ones that are merely late.
       const inTimeMs = this.newest(missedUntilMs, this.bounds.nowMs + 1, 1)
       if (inTimeMs !== undefined) return inTimeMs
     }
@@ -246,8 +244,8 @@ class StepPlanner {
   }
 
   /**
-   * The window's beginning. The default one is at least as long as it is to the next time: who said
-   * nothing does not mean that a month goes without its run because an outage took two days.
+   * The start of the catch-up window. The default window always includes the newest missed time: a
+   * monthly schedule should not lose its run because an outage took two days.
    */
   private windowFrom(timeMs: number, missedUntilMs: number): number {
     const { catchupWindowMs } = this.life.policy
@@ -257,13 +255,13 @@ class StepPlanner {
     return Math.min(fromMs, this.newest(timeMs, missedUntilMs, 1) ?? fromMs)
   }
 
-  /** The first of the newest `count` occurrences in a range that are not of a pause. */
+  /** The first of the newest `count` unpaused occurrences in a range. */
   private newest(fromMs: number, untilMs: number, count: number): number | undefined {
     const { evaluator } = this.times
     const isWanted = (timeMs: number): boolean => !this.isPaused(timeMs)
     const found = newestTimes(evaluator, { fromMs, untilMs, count, isWanted })
     this.looks += found.looks
-    // One that is counted from the end of a run is not among the listed times.
+    // A time counted from the end of a run is not among the listed times.
     const due = this.schedule.nextNominalMs
     const isOwn = evaluator.followsRuns && due >= fromMs && due < untilMs && isWanted(due)
     const first = found.times[0]
@@ -274,22 +272,22 @@ class StepPlanner {
   // -------------------------------------------------------------------------------------- skips
 
   private skip(timeMs: number, reason: SkipReason, isMissed: boolean): void {
-    const { row } = this
-    if (row?.reason === reason && row.isMissed === isMissed) {
-      row.count += 1
-      row.lastMs = timeMs
-      if (row.first.length < stepLimits.singlesMax) row.first.push(timeMs)
+    const { series } = this
+    if (series?.reason === reason && series.isMissed === isMissed) {
+      series.count += 1
+      series.lastMs = timeMs
+      if (series.first.length < stepLimits.singlesMax) series.first.push(timeMs)
       return
     }
-    this.closeRow()
-    this.row = { reason, isMissed, first: [timeMs], lastMs: timeMs, count: 1 }
+    this.closeSeries()
+    this.series = { reason, isMissed, first: [timeMs], lastMs: timeMs, count: 1 }
   }
 
-  private closeRow(): void {
-    const { row } = this
-    this.row = undefined
-    if (row === undefined) return
-    const { reason, isMissed, first, lastMs, count } = row
+  private closeSeries(): void {
+    const { series } = this
+    this.series = undefined
+    if (series === undefined) return
+    const { reason, isMissed, first, lastMs, count } = series
     if (count > first.length) {
       const firstMs = first[0] as number
       this.items.push({ type: 'skip', firstMs, lastMs, count, reason, isMissed })
@@ -301,8 +299,8 @@ class StepPlanner {
     }
   }
 
-  /** Listed times that do not run, before the one that does. False: there are more than fit. */
-  private leaveOut(untilMs: number): boolean {
+  /** Skips the excluded times before `untilMs`. False: there are more than fit into this step. */
+  private skipExcluded(untilMs: number): boolean {
     const { evaluator } = this.times
     if (!evaluator.skips) return true
     const limit = this.bounds.looksMax - this.looks
@@ -328,12 +326,11 @@ class StepPlanner {
     const isRunning = runningCount + buffer.length + this.runs > 0
     this.awaitsEnd = isRunning
     const countedMs = isRunning ? undefined : evaluator.nextAfterEnd(lastEndMs, afterMs)
-    return Math.min(listedMs ?? Infinity, countedMs ?? Infinity) === Infinity
-      ? 0
-      : Math.min(listedMs ?? Infinity, countedMs ?? Infinity)
+    const nextMs = Math.min(listedMs ?? Infinity, countedMs ?? Infinity)
+    return nextMs === Infinity ? 0 : nextMs
   }
 
-  /** Before the time that it has come to, or what it finds behind that would be late. */
+  /** The search must continue before the clock reaches `searchedMs`, or its result is late. */
   private searchAgainAt(searchedMs: number): number {
     const { nowMs } = this.bounds
     const { searchAgainMs, searchAgainMinMs } = stepLimits

@@ -1,9 +1,9 @@
-// Schedules with their times compiled, kept for who asks again.
-// Owns: the cache.  Does not: compute (schedule/), decide (schedule-steps.ts). Zone data and
-// calendars may differ between nodes, so nothing of this runs inside apply.
+// Cache of compiled schedules.
+// Time zone data and calendars may differ between nodes, so none of this runs inside apply.
 
 import type { RandomInt } from '#base/prng'
 import type { ResourceView } from '#engine/catalog/resource-view'
+import { setBounded } from '#engine/kernel/caches'
 import {
   compileSpec,
   type Evaluator,
@@ -11,9 +11,9 @@ import {
   stableJitterMs,
 } from '#engine/schedule/index'
 import { decodeSchedule, plainSpecOf, type StoredSchedule } from '#engine/shard/codec/schedule-spec'
-import type { ScheduleRecord } from '#machine'
+import { namespaceOf, type ScheduleRecord } from '#machine'
 
-/** Compiled schedules kept; the oldest goes first. */
+/** Compiled schedules in the cache; the oldest is evicted first. */
 const compiledMax = 10_000
 
 export interface Calendars {
@@ -22,7 +22,7 @@ export interface Calendars {
   calendar(namespace: string, id: string): PlainCalendar | undefined
 }
 
-/** Of the resources that this node has applied. */
+/** The calendars that this node has applied. */
 export function calendarsOf(view: () => ResourceView): Calendars {
   return {
     get generation() {
@@ -37,7 +37,7 @@ export function calendarsOf(view: () => ResourceView): Calendars {
   }
 }
 
-/** What the times of schedules depend on beside their definitions. */
+/** The inputs of schedule times other than the definition. */
 export interface TimeSources {
   readonly calendars: Calendars
   readonly random: RandomInt
@@ -47,7 +47,7 @@ export function sourcesOf(view: () => ResourceView, random: RandomInt): TimeSour
   return { calendars: calendarsOf(view), random }
 }
 
-/** Without calendars, and everything at the beginning of its window; for tests. */
+/** No calendars and no random jitter; for tests. */
 export const plainSources: TimeSources = {
   calendars: { generation: 0, calendar: () => undefined },
   random: (from) => from,
@@ -56,7 +56,7 @@ export const plainSources: TimeSources = {
 export interface ScheduleTimes {
   readonly stored: StoredSchedule
   readonly evaluator: Evaluator
-  /** How much later than its time an occurrence is due. */
+  /** The delay between an occurrence's nominal time and its due time. */
   jitterMs(nominalMs: number): number
 }
 
@@ -90,17 +90,12 @@ export class ScheduleCache {
       number,
       generation: usesCalendars ? generation : 0,
     }
-    this.compiled.delete(key)
-    this.compiled.set(key, fresh)
-    for (const oldest of this.compiled.keys()) {
-      if (this.compiled.size <= compiledMax) break
-      this.compiled.delete(oldest)
-    }
+    setBounded(this.compiled, key, fresh, compiledMax)
     return fresh
   }
 }
 
-/** `key` places what is written with `H`, and stable jitter. */
+/** `key` seeds the cron field `H` and stable jitter. */
 export function compiledOf(
   key: string,
   stored: StoredSchedule,
@@ -109,7 +104,7 @@ export function compiledOf(
   const { message, jitter } = stored
   const { spec } = message
   if (spec === null) throw new RangeError('the schedule has no spec')
-  const namespace = key.slice(0, key.indexOf('/'))
+  const namespace = namespaceOf(key)
   const calendarOf = (id: string): PlainCalendar | undefined => calendars.calendar(namespace, id)
   const stableMs = stableJitterMs(key, jitter.maxMs)
   return {

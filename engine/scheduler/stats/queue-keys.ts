@@ -1,19 +1,16 @@
-// The concurrency keys of a queue that have tasks, with how many; and the shards' parts as one
-// page.
-// Owns: the walk over a queue's tasks with keys, and its bound.  Does not: know limits and pauses
-// (engine/catalog/key-record.ts).
+// Task counts per concurrency key of a queue: a bounded scan per shard, merged into one page.
 
 import { indexTermOf } from '#engine/shard/query/index-terms'
 import type { TaskSource } from '#engine/shard/query/task-scan'
 import { keys } from '#storage'
 
-/** Tasks with a key that one call looks at in a shard; that there are others is told. */
+/** Keyed tasks that one call scans per shard; beyond it the answer is marked incomplete. */
 export const keyedTasksMax = 50_000
 
 export interface QueueKeysQuery {
   readonly namespace: string
   readonly queue: string
-  /** Keys behind this one; '' : from the first. */
+  /** Keys after this one; '': from the first. */
   readonly after: string
   readonly prefix: string
   readonly limit: number
@@ -25,16 +22,16 @@ export interface KeyCounts {
   inFlight: number
   /** Not due, or between attempts. */
   pending: number
-  /** Wall clock: answers of its targets hold it back until then; absent or 0: they do not. */
+  /** Wall clock: responses have throttled the key until then; absent or 0: not throttled. */
   throttledUntilMs?: number
 }
 
 export interface QueueKeys {
   /** In the order of the keys. */
   readonly found: readonly KeyCounts[]
-  /** There are more behind the last one. */
+  /** More keys follow the last one. */
   readonly isCut: boolean
-  /** Not all tasks were looked at. */
+  /** Not all tasks were scanned. */
   readonly isIncomplete: boolean
 }
 
@@ -43,7 +40,7 @@ export async function queueKeys(
   query: QueueKeysQuery,
   written: () => Promise<void>,
 ): Promise<QueueKeys> {
-  // The index shows what is on disk.
+  // The index covers only flushed records.
   await written()
   const { namespace, queue } = query
   const counts = new Map<string, KeyCounts>()
@@ -71,14 +68,13 @@ export async function queueKeys(
   return { found: sorted.slice(0, query.limit), isCut: sorted.length > query.limit, isIncomplete }
 }
 
-/** Of all shards, in the order of the keys: as far as every shard has told everything. */
+/** Merges the shards' pages up to the last key for which all of them are complete. */
 export function mergedKeys(parts: readonly QueueKeys[]): QueueKeys {
   const cuts = parts.flatMap(({ found, isCut }) => (isCut ? [found.at(-1)?.key ?? ''] : []))
-  const cut = cuts.length === 0 ? undefined : cuts.reduce((a, b) => (a < b ? a : b))
+  const [cut] = cuts.sort()
+  const all = parts.flatMap(({ found }) => found)
   const sums = new Map<string, KeyCounts>()
-  for (const { key, ready, inFlight, pending, throttledUntilMs = 0 } of parts.flatMap(
-    ({ found }) => found,
-  )) {
+  for (const { key, ready, inFlight, pending, throttledUntilMs = 0 } of all) {
     if (cut !== undefined && key > cut) continue
     const sum = sums.get(key) ?? { key, ready: 0, inFlight: 0, pending: 0 }
     sum.ready += ready

@@ -1,9 +1,8 @@
-// What one shard knows of a queue, and how the shards' parts become one answer.
-// Owns: the sums.  Does not: count (engine/machine/counts.ts), look for what is due (due-tally.ts).
+// Queue statistics: one shard's part, and the sum over all shards.
 
-import { quantileMs } from '#engine/shard/dispatch-delay'
+import { quantileMs, sumHistograms } from '#engine/shard/dispatch-delay'
 import type { DueOfQueue } from '#engine/shard/query/due-tally'
-import { noRates, type QueueRates, rateLimits } from '#engine/shard/queue-rates'
+import { type QueueRates, rateLimits } from '#engine/shard/queue-rates'
 import { countedStates, type Machine, type TaskState, workerWaitList } from '#machine'
 import { type HostDelay, joinedDelays } from '../limits/host-delays.ts'
 import { type HoldReason, reasonAt, type WaitReasons } from './task-hold.ts'
@@ -13,7 +12,7 @@ export interface QueueStatsQuery {
   readonly queue: string
 }
 
-/** Of one shard; plain values, they travel between nodes. */
+/** Sent between nodes. */
 export interface ShardQueueStats {
   /** In the order of `countedStates`. */
   readonly counts: readonly number[]
@@ -24,23 +23,18 @@ export interface ShardQueueStats {
   readonly rates: QueueRates
   /** Why tasks are held back: pauses, limits, hosts, their order. */
   readonly limitedBy: readonly HoldReason[]
-  /** Handlers of due tasks that wait until a worker asks for them. */
+  /** Handlers of the due tasks that wait for a worker. */
   readonly handlersWaiting: readonly string[]
-  /** Absent from nodes of before. */
-  readonly hostDelays?: readonly HostDelay[]
+  readonly hostDelays: readonly HostDelay[]
 }
 
 export function shardQueueStats(
   machine: Machine,
   { namespace, queue }: QueueStatsQuery,
-  known: {
-    readonly due: DueOfQueue
-    readonly rates: QueueRates
-    readonly reasons: WaitReasons
-  },
+  known: { readonly due: DueOfQueue; readonly rates: QueueRates; readonly reasons: WaitReasons },
 ): ShardQueueStats {
   const { pending, retrying, oldestMs } = known.due
-  const places = machine.waitLists()
+  const waitLists = machine.waitLists()
   return {
     counts: machine.countsOf(namespace, queue) ?? [],
     duePending: pending,
@@ -48,23 +42,25 @@ export function shardQueueStats(
     oldestDueMs: Number.isFinite(oldestMs) ? oldestMs : 0,
     rates: known.rates,
     limitedBy: limitedBy(machine, `${namespace}/${queue}`, known.reasons),
-    handlersWaiting: handlersAt(places, `${workerWaitList}${namespace}/${queue}/`),
+    handlersWaiting: handlersAt(waitLists, `${workerWaitList}${namespace}/${queue}/`),
     hostDelays: known.reasons.hostDelaysOf(`${namespace}/${queue}`),
   }
 }
 
-/** Places of work end with handler and priority. */
-function handlersAt(places: readonly string[], prefix: string): string[] {
-  const found = places.filter((place) => place.startsWith(prefix))
-  return [...new Set(found.map((place) => place.slice(prefix.length, place.lastIndexOf('/'))))]
+/** The name of a worker wait list ends with handler and priority. */
+function handlersAt(waitLists: readonly string[], prefix: string): string[] {
+  const found = waitLists.filter((waitList) => waitList.startsWith(prefix))
+  return [
+    ...new Set(found.map((waitList) => waitList.slice(prefix.length, waitList.lastIndexOf('/')))),
+  ]
 }
 
-/** Whether a task that waits for a worker lacks one is not known here. */
+/** Omits NO_WORKER: a shard does not know whether workers are connected. */
 function limitedBy(machine: Machine, queue: string, reasons: WaitReasons): HoldReason[] {
   const found = new Set<HoldReason>()
-  for (const place of machine.waitLists()) {
-    if (place.startsWith(workerWaitList) || machine.heldCount(place, queue) === 0) continue
-    found.add(reasonAt(place, reasons))
+  for (const waitList of machine.waitLists()) {
+    if (waitList.startsWith(workerWaitList) || machine.heldCount(waitList, queue) === 0) continue
+    found.add(reasonAt(waitList, reasons))
   }
   return [...found]
 }
@@ -87,26 +83,19 @@ export interface QueueNumbers {
 }
 
 export function combined(parts: readonly ShardQueueStats[]): QueueNumbers {
+  const sum = (value: (part: ShardQueueStats) => number): number =>
+    parts.reduce((total, part) => total + value(part), 0)
   const byState = {} as Record<TaskState, number>
-  for (const [place, state] of countedStates.entries()) {
-    byState[state] = sumOf(parts, ({ counts }) => counts[place] ?? 0)
+  for (const [position, state] of countedStates.entries()) {
+    byState[state] = sum(({ counts }) => counts[position] ?? 0)
   }
-  // What is due is looked at a moment before or after it is counted.
-  const duePending = Math.min(
-    sumOf(parts, (part) => part.duePending),
-    byState.PENDING,
-  )
-  const dueRetrying = Math.min(
-    sumOf(parts, (part) => part.dueRetrying),
-    byState.RETRYING,
-  )
+  // Due tasks are sampled at a slightly different moment than the counters, and may exceed them.
+  const sampledPending = sum((part) => part.duePending)
+  const sampledRetrying = sum((part) => part.dueRetrying)
+  const duePending = Math.min(sampledPending, byState.PENDING)
+  const dueRetrying = Math.min(sampledRetrying, byState.RETRYING)
   const oldest = parts.map(({ oldestDueMs }) => oldestDueMs).filter((ms) => ms > 0)
-  const lateness: number[] = [...noRates.lateness]
-  for (const { rates } of parts) {
-    for (const [bucket, count] of rates.lateness.entries()) {
-      lateness[bucket] = (lateness[bucket] ?? 0) + count
-    }
-  }
+  const delays = sumHistograms(parts.map(({ rates }) => rates.lateness)) // released name
   const perSecond = (count: number): number => count / (rateLimits.windowMs / 1_000)
   return {
     byState,
@@ -114,16 +103,12 @@ export function combined(parts: readonly ShardQueueStats[]): QueueNumbers {
     pending: byState.PENDING - duePending,
     retrying: byState.RETRYING - dueRetrying,
     oldestDueMs: oldest.length === 0 ? 0 : Math.min(...oldest),
-    startedPerSecond: perSecond(sumOf(parts, ({ rates }) => rates.started)),
-    failedPerSecond: perSecond(sumOf(parts, ({ rates }) => rates.failed)),
-    latenessP50Ms: quantileMs(lateness, 0.5),
-    latenessP99Ms: quantileMs(lateness, 0.99),
+    startedPerSecond: perSecond(sum(({ rates }) => rates.started)),
+    failedPerSecond: perSecond(sum(({ rates }) => rates.failed)),
+    latenessP50Ms: quantileMs(delays, 0.5),
+    latenessP99Ms: quantileMs(delays, 0.99),
     limitedBy: [...new Set(parts.flatMap((part) => part.limitedBy))],
     handlersWaiting: [...new Set(parts.flatMap((part) => part.handlersWaiting))],
-    hostDelays: joinedDelays(parts.flatMap((part) => part.hostDelays ?? [])),
+    hostDelays: joinedDelays(parts.flatMap((part) => part.hostDelays)),
   }
-}
-
-function sumOf<T>(items: readonly T[], value: (item: T) => number): number {
-  return items.reduce((total, item) => total + value(item), 0)
 }

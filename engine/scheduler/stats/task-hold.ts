@@ -1,12 +1,11 @@
-// What due tasks wait for, told by the places where their leader holds them.
-// Owns: places as reasons, and what else is known of one task's wait.  Does not: hold tasks (the
-// machine's places do), know why a limit or a host has no room (`WaitReasons`).
+// Explains why a due task has not started, from the wait list in which its leader holds it.
 
 import { clusterPlace } from '#engine/catalog/holds'
 import type { HostWait } from '#engine/delivery/circuit-breaker'
 import {
   type Machine,
   orderWaitList,
+  siblingKey,
   type TaskRecord,
   type VisibleTaskState,
   workerWaitList,
@@ -35,16 +34,16 @@ export type HoldReason =
   | 'HOST_RATE'
   | 'HOST_CONCURRENCY'
 
-/** What only the leader knows of those that wait. */
+/** The state of limits and circuit breakers, which only the leader knows. */
 export interface WaitReasons {
-  /** Why nothing starts at a limited place now. */
-  readonly limitKindAt: (place: LimitedPlace) => LimitKind | undefined
-  /** They wait there because answers lowered the share of their concurrency key. */
-  readonly isThrottledKey: (place: string) => boolean
-  /** Wall clock: until when nothing of a key, `namespace/queue/key`, starts for that; 0: it may. */
+  /** The limit that blocks a scope now. */
+  readonly limitKindAt: (scope: LimitedPlace) => LimitKind | undefined
+  /** Whether the wait list belongs to a throttled concurrency key. */
+  readonly isThrottledKey: (waitList: string) => boolean
+  /** Wall clock: until when `namespace/queue/key` is throttled; 0: it is not. */
   readonly throttledUntilMs: (key: string) => number
-  /** Why a host's waiting place has no room; undefined: it is none. */
-  readonly hostReasonAt: (place: string) => HostWait['reason'] | undefined
+  /** Why a host's wait list is blocked; undefined: the list is of another kind. */
+  readonly hostReasonAt: (waitList: string) => HostWait['reason'] | undefined
   /** Hosts that tasks of `namespace/queue` wait for. */
   readonly hostDelaysOf: (queue: string) => readonly HostDelay[]
 }
@@ -55,69 +54,66 @@ export const hostReasons: Readonly<Record<HostWait['reason'], HoldReason>> = {
   BUSY: 'HOST_BUSY',
 }
 
-export function reasonAt(place: string, reasons: WaitReasons): HoldReason {
-  if (place === clusterPlace) return 'CLUSTER_PAUSED'
-  if (place === orderWaitList) return 'ORDERING'
-  if (place.startsWith(workerWaitList)) return 'NO_WORKER'
-  if (reasons.isThrottledKey(place)) return 'KEY_THROTTLED'
-  const host = reasons.hostReasonAt(place)
+export function reasonAt(waitList: string, reasons: WaitReasons): HoldReason {
+  if (waitList === clusterPlace) return 'CLUSTER_PAUSED'
+  if (waitList === orderWaitList) return 'ORDERING'
+  if (waitList.startsWith(workerWaitList)) return 'NO_WORKER'
+  if (reasons.isThrottledKey(waitList)) return 'KEY_THROTTLED'
+  const host = reasons.hostReasonAt(waitList)
   if (host !== undefined) return hostReasons[host]
-  const limited = limitedAt(place)
-  const what = scopeOf(limited ?? place)
+  const limited = limitedAt(waitList)
+  const what = scopeOf(limited ?? waitList)
   if (what === 'NAMESPACE') return what
   if (limited === undefined) return what === 'QUEUE' ? 'QUEUE_PAUSED' : 'KEY_PAUSED'
-  // Where one may start at this moment, they wait for a rate's next token.
+  // If no limit blocks at this instant, the tasks are waiting for the next token.
   return reasons.limitKindAt(limited) === 'concurrency' ? `${what}_CONCURRENCY` : `${what}_RATE`
 }
 
-/** How many due tasks wait for what. */
-export function heldByReason(
-  machine: Machine,
-  reasons: WaitReasons,
-): ReadonlyMap<HoldReason, number> {
+/** The number of waiting due tasks by reason. */
+export function heldByReason(machine: Machine, reasons: WaitReasons): Map<HoldReason, number> {
   const found = new Map<HoldReason, number>()
-  for (const place of machine.waitLists()) {
-    const reason = reasonAt(place, reasons)
-    found.set(reason, (found.get(reason) ?? 0) + machine.heldCount(place))
+  for (const waitList of machine.waitLists()) {
+    const reason = reasonAt(waitList, reasons)
+    found.set(reason, (found.get(reason) ?? 0) + machine.heldCount(waitList))
   }
   return found
 }
 
 /** `namespace/`, `namespace/queue`, `namespace/queue/key` or `namespace//host`. */
-function scopeOf(place: string): 'NAMESPACE' | 'QUEUE' | 'KEY' | 'HOST' {
-  const queueAt = place.indexOf('/') + 1
-  if (queueAt === place.length) return 'NAMESPACE'
-  if (place[queueAt] === '/') return 'HOST'
-  return place.includes('/', queueAt) ? 'KEY' : 'QUEUE'
+function scopeOf(scope: string): 'NAMESPACE' | 'QUEUE' | 'KEY' | 'HOST' {
+  const queueAt = scope.indexOf('/') + 1
+  if (queueAt === scope.length) return 'NAMESPACE'
+  if (scope[queueAt] === '/') return 'HOST'
+  return scope.includes('/', queueAt) ? 'KEY' : 'QUEUE'
 }
 
-/** Of one due task; plain values, they travel between nodes. */
+/** Why one due task waits. Sent between nodes. */
 export interface TaskHold {
   readonly reason: HoldReason
-  /** ORDERING: whose turn it is before. */
+  /** For ORDERING: the task that must finish first. */
   readonly ahead?: TaskAhead | undefined
-  /** Its host, if that is what it waits for. */
+  /** The host that the task waits for. */
   readonly host?: HostDelay | undefined
 }
 
 export interface TaskAhead {
   readonly key: string
   readonly state: VisibleTaskState
-  /** Since when it is so; of RETRYING and PENDING until when. */
+  /** When its lease was granted or, without one, when its next attempt is due. */
   readonly atMs: number
 }
 
-/** Undefined: nothing holds it back but the room of executors, or it is not due. */
+/** Undefined: the task is not due, or waits only for an executor slot. */
 export function holdOf(
   machine: Machine,
   task: TaskRecord,
   reasons: WaitReasons,
 ): TaskHold | undefined {
-  const place = machine.stateOf(task) === 'READY' ? machine.heldAt(task.key) : undefined
-  return place === undefined ? undefined : { reason: reasonAt(place, reasons) }
+  const waitList = machine.stateOf(task) === 'READY' ? machine.heldAt(task.key) : undefined
+  return waitList === undefined ? undefined : { reason: reasonAt(waitList, reasons) }
 }
 
-/** With all that is known of it: costs a look at others. */
+/** As `holdOf`, with details that cost further reads. */
 export function explainedHold(
   machine: Machine,
   task: TaskRecord,
@@ -125,11 +121,10 @@ export function explainedHold(
 ): TaskHold | undefined {
   const hold = holdOf(machine, task, reasons)
   if (hold?.reason === 'ORDERING') return { ...hold, ahead: aheadOf(machine, task) }
-  const place = machine.heldAt(task.key) ?? ''
-  if (hold === undefined || reasons.hostReasonAt(place) === undefined) return hold
-  const { key, definition } = task
-  const delays = reasons.hostDelaysOf(`${key.slice(0, key.indexOf('/'))}/${definition.queue}`)
-  return { ...hold, host: delays.find(({ host }) => place.endsWith(`/${host}`)) }
+  const waitList = machine.heldAt(task.key) ?? ''
+  if (hold === undefined || reasons.hostReasonAt(waitList) === undefined) return hold
+  const delays = reasons.hostDelaysOf(siblingKey(task.key, task.definition.queue))
+  return { ...hold, host: delays.find(({ host }) => waitList.endsWith(`/${host}`)) }
 }
 
 function aheadOf(machine: Machine, task: TaskRecord): TaskAhead | undefined {

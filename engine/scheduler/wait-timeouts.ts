@@ -1,55 +1,39 @@
-// Tasks that wait for hosts, and by when that has to be over.
-// Owns: when each of them is looked at, and the proposal that ends it.  Does not: hold tasks (the
-// machine's places do), decide: the record does, when the entry is applied.
-//   LIMIT-11. Who waits for a host ends by its start deadline, whatever the host does; and by the
-//     maximum age of its retry policy while the host's gate is shut. One whose age was over before
-//     it came to wait here, behind a pause or an outage, has its whole age again.
+// Wait timeouts: proposes to end tasks that have waited too long for their host.
+//   LIMIT-11. A task that waits for a host ends at its start deadline, whatever the host does, and
+//       at its retry policy's maximum age while the host's circuit breaker is open. A task that was
+//       already too old when it began to wait, after a pause or an outage, gets its full age again.
 
-import type { Clock } from '#base/clock'
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import {
-  ageBeginsMs,
-  dueAtMs,
-  isTooOld,
-  type Machine,
-  missedStart,
-  type TaskRecord,
-  TimingWheel,
-} from '#machine'
-import { itemBytes, type WorkPlan } from '../work-plan.ts'
+import { ageBeginsMs, dueAtMs, isTooOld, missedStart, type TaskRecord, TimingWheel } from '#machine'
+import type { ResourceQueues } from './limits/resource-queues.ts'
+import { itemBytes, type LeaderContext, type WorkPlan } from './work-plan.ts'
 
 /** Tasks that one entry ends. */
 export const endsPerEntryMax = 256
-/** What is too old for a host that answers, slowly, is looked at again after this. */
+/** A task past its maximum age whose host is slow but responding is rechecked after this time. */
 const lookAgainMs = 60_000
-/** Timers of tasks that went on are dropped when there are twice as many as then. */
+/** Stale timers are swept above this count, and then whenever the count has doubled. */
 const sweepFrom = 4_096
 
-export interface WaitTimeoutsOptions {
-  readonly machine: () => Machine
-  readonly clock: Clock
-  /** Why a place's host is given up, in words; '' : it is not. Undefined: it is no host's. */
-  readonly troubleAt: (place: string) => string | undefined
-  readonly wakeAt: (wallMs: number) => void
-}
-
 export class WaitTimeouts {
-  private readonly o: WaitTimeoutsOptions
-  /** Hints, a few bytes each: what became of their tasks shows when they are due. */
+  private readonly o: Pick<LeaderContext, 'machine' | 'clock' | 'wakeAt'>
+  private readonly hosts: ResourceQueues
+  /** Timers are only hints: the task's record is checked when one fires. */
   private readonly wheel = new TimingWheel()
   private sweepAt = sweepFrom
 
-  constructor(options: WaitTimeoutsOptions) {
+  constructor(options: WaitTimeouts['o'], hosts: ResourceQueues) {
     this.o = options
+    this.hosts = hosts
   }
 
-  /** It begins to wait for its host. */
+  /** Called when a task begins to wait for its host. */
   note(task: TaskRecord, asOfMs: number): void {
     const endMs = endOfWait(task, asOfMs)
     if (endMs === Infinity) return
     this.set(task, endMs + 1)
     if (this.wheel.size <= this.sweepAt) return
-    this.wheel.sweep(({ key }) => !this.waits(key))
+    this.wheel.sweep(({ key }) => this.troubleOf(key) === undefined)
     this.sweepAt = Math.max(sweepFrom, 2 * this.wheel.size)
   }
 
@@ -62,10 +46,10 @@ export class WaitTimeouts {
     }
     const ended: TaskRecord[] = []
     const notes: string[] = []
-    for (let looked = 1; looked <= endsPerEntryMax; looked += 1) {
+    for (let examined = 1; examined <= endsPerEntryMax; examined += 1) {
       const row = this.wheel.pop(asOfMs)
       if (row === undefined) break
-      if (looked === endsPerEntryMax) this.o.wakeAt(this.o.clock.wallMs() + 1)
+      if (examined === endsPerEntryMax) this.o.wakeAt(this.o.clock.wallMs() + 1)
       const task = this.o.machine().readTask(row.key)
       const trouble = this.troubleOf(row.key)
       if (task === undefined || trouble === undefined) continue
@@ -91,18 +75,14 @@ export class WaitTimeouts {
     this.wheel.insert({ dueMs, number, kind: 'FIRE', priority: 0, key })
   }
 
-  private waits(key: string): boolean {
-    return this.troubleOf(key) !== undefined
-  }
-
-  /** Undefined: it does not wait for a host any more. */
+  /** Undefined: the task no longer waits for a host. */
   private troubleOf(key: string): string | undefined {
-    const place = this.o.machine().heldAt(key)
-    return place === undefined ? undefined : this.o.troubleAt(place)
+    const waitList = this.o.machine().heldAt(key)
+    return waitList === undefined ? undefined : this.hosts.troubleAt(waitList)
   }
 }
 
-/** The last moment at which it may wait; Infinity: it may for ever. */
+/** The last moment at which the task may still wait; Infinity: there is no limit. */
 function endOfWait(task: TaskRecord, asOfMs: number): number {
   const { startDeadlineMs, retry } = task.definition
   const dueMs = dueAtMs(task.definition)

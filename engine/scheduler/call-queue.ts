@@ -1,0 +1,79 @@
+// Queue of calls that wait at a shard's leader for its next log entry.
+// A call leaves the queue exactly once: it is planned, it times out, or the leadership ends.
+
+import { nodeOf } from '#base/brand'
+import type { Timer } from '#base/clock'
+import { notLeaderError, SchedulerError } from '#engine/kernel/errors'
+import type { GroupHandle } from '#raft/host'
+import type { LeaderContext, WorkPlan } from './work-plan.ts'
+
+export interface PendingCall<Request, Answer> {
+  readonly request: Request
+  readonly resolve: (answer: Answer) => void
+  readonly reject: (error: SchedulerError) => void
+}
+
+export class CallQueue<Call extends { readonly reject: (error: SchedulerError) => void }> {
+  private readonly o: Pick<LeaderContext, 'handle' | 'clock' | 'pump'>
+  private readonly waiting: { readonly call: Call; readonly timer: Timer }[] = []
+
+  constructor(options: CallQueue<Call>['o']) {
+    this.o = options
+  }
+
+  get size(): number {
+    return this.waiting.length
+  }
+
+  add(call: Call, timeoutMs: number): void {
+    const { handle, clock, pump } = this.o
+    if (!handle.isLeader) return call.reject(notLeading(handle))
+    const timer = clock.after(timeoutMs, () => {
+      this.drop((other) => other === call, `shard ${handle.id} did not process the call in time`)
+    })
+    this.waiting.push({ call, timer })
+    pump()
+  }
+
+  /** Removes a call, by default the oldest. The caller must answer it. */
+  take(position = 0): Call | undefined {
+    if (position < 0 || position >= this.size) return undefined
+    const [taken] = this.waiting.splice(position, 1)
+    taken?.timer.cancel()
+    return taken?.call
+  }
+
+  takeAll(): Call[] {
+    for (const { timer } of this.waiting) timer.cancel()
+    return this.waiting.splice(0).map(({ call }) => call)
+  }
+
+  /** Plans the oldest calls until `bytesMax` is reached; the rest wait for the next entry. */
+  plan(bytesMax: number, planCall: (call: Call, bytesLeft: number) => WorkPlan): WorkPlan[] {
+    const plans: WorkPlan[] = []
+    for (let bytesLeft = bytesMax; bytesLeft > 0; ) {
+      const call = this.take()
+      if (call === undefined) break
+      const plan = planCall(call, bytesLeft)
+      bytesLeft -= plan.bytes
+      plans.push(plan)
+    }
+    if (this.size > 0) this.o.pump()
+    return plans
+  }
+
+  /** Rejects the first matching call, if there is one. */
+  drop(matches: (call: Call) => boolean, why: string): void {
+    const dropped = this.take(this.waiting.findIndex(({ call }) => matches(call)))
+    dropped?.reject(new SchedulerError('PROPOSAL_DROPPED', `${why}; nothing happened`))
+  }
+
+  /** The leadership has ended: redirects all callers to the new leader. */
+  follow(): void {
+    for (const { reject } of this.takeAll()) reject(notLeading(this.o.handle))
+  }
+}
+
+export function notLeading(handle: GroupHandle): SchedulerError {
+  return notLeaderError(handle.id, handle.isLeader ? 0 : nodeOf(handle.leader))
+}

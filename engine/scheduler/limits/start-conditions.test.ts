@@ -1,0 +1,54 @@
+// If this breaks: a task waits at a place that nobody opens, or a start that does not happen uses
+// up what others could have started with.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { anyDefinition } from '#engine/testing/solo-shard'
+import { type TaskRecord, workerWaitList } from '#machine'
+import {
+  externalWaitLists,
+  pauseCondition,
+  type StartCondition,
+  StartConditions,
+} from './start-conditions.ts'
+
+const task = { key: 'work/t', definition: anyDefinition, state: 'PENDING' } as TaskRecord
+
+test('LEADER-9: who is held back by a later gate takes nothing from an earlier one', () => {
+  let tokens = 1
+  let isFull = true
+  const rate: StartCondition = {
+    kinds: ['rate'],
+    waitListFor: () => (tokens === 0 ? 'rate|q' : undefined),
+    acquire: () => {
+      tokens -= 1
+    },
+    roomAt: () => tokens,
+  }
+  const host: StartCondition = {
+    kinds: ['host'],
+    waitListFor: () => (isFull ? 'host|example.com' : undefined),
+    roomAt: () => (isFull ? 0 : 1),
+  }
+  const conditions = new StartConditions([rate, host])
+  assert.equal(conditions.admit(task, 0), 'host|example.com')
+  assert.equal(tokens, 1)
+  assert.deepEqual([conditions.roomAt('host|example.com'), conditions.roomAt('rate|q')], [0, 1])
+  isFull = false
+  assert.equal(conditions.admit(task, 0), undefined)
+  assert.equal(tokens, 0)
+  assert.equal(conditions.admit(task, 0), 'rate|q')
+})
+
+test('a pause is over also for a namespace or a key whose name looks like another kind', () => {
+  const paused = new Set<string>()
+  const holds = { placeOf: () => undefined, isHeld: (waitList: string) => paused.has(waitList) }
+  const conditions = new StartConditions([pauseCondition(holds), externalWaitLists])
+  for (const waitList of ['work/mail', 'n/q/work|a', 'work/']) {
+    paused.add(waitList)
+    assert.equal(conditions.roomAt(waitList), 0, waitList)
+    paused.delete(waitList)
+    assert.equal(conditions.roomAt(waitList), Number.POSITIVE_INFINITY, waitList)
+  }
+  assert.equal(conditions.roomAt(`${workerWaitList}n/q//0`), 0)
+})

@@ -1,0 +1,108 @@
+// Start conditions: the checks that a due task must pass, and the wait list for each failed check.
+// To add a reason to wait, add a condition to the list in leader-scheduler.ts. Its wait lists are
+// named `kind|…`; those of pauses have no kind.
+//   LEADER-9. A task acquires tokens and permits only when no start condition holds it back.
+
+import type { Holds } from '#engine/catalog/holds'
+import { type Machine, missedStart, orderWaitList, type TaskRecord, workerWaitList } from '#machine'
+import type { GrantLimits } from './grant-limits.ts'
+import { limitedAt, limitKind, limitWaitList } from './wait-list-names.ts'
+
+export interface StartCondition {
+  /** The kinds of its wait lists. */
+  readonly kinds: readonly string[]
+  /** Where the task must wait; undefined: it may start. Acquires nothing. */
+  readonly waitListFor: (task: TaskRecord, asOfMs: number) => string | undefined
+  /** Acquires what the task needs to start. */
+  readonly acquire?: (task: TaskRecord, asOfMs: number) => void
+  /** How many tasks may be released from one of its wait lists now. */
+  readonly roomAt: (waitList: string) => number
+}
+
+export class StartConditions {
+  private readonly conditions: readonly StartCondition[]
+  private readonly byKind = new Map<string, StartCondition>()
+
+  /** The conditions are checked in this order. */
+  constructor(conditions: readonly StartCondition[]) {
+    this.conditions = conditions
+    for (const condition of conditions)
+      for (const kind of condition.kinds) this.byKind.set(kind, condition)
+  }
+
+  /** Where a task must wait; undefined: it may start, and has acquired what it needs. */
+  admit(task: TaskRecord, asOfMs: number): string | undefined {
+    for (const condition of this.conditions) {
+      const waitList = condition.waitListFor(task, asOfMs)
+      if (waitList !== undefined) return waitList
+    }
+    for (const condition of this.conditions) condition.acquire?.(task, asOfMs)
+    return undefined
+  }
+
+  /** How many tasks may be released from a wait list now. */
+  roomAt(waitList: string): number {
+    return this.byKind.get(kindOf(waitList))?.roomAt(waitList) ?? Number.POSITIVE_INFINITY
+  }
+}
+
+/** A namespace cannot contain `|`, but a concurrency key can. */
+function kindOf(waitList: string): string {
+  const end = waitList.indexOf('|')
+  return end === -1 || waitList.lastIndexOf('/', end) !== -1 ? '' : waitList.slice(0, end)
+}
+
+/** Namespaces, queues and keys that are paused. */
+export function pauseCondition(holds: Pick<Holds, 'placeOf' | 'isHeld'>): StartCondition {
+  return {
+    kinds: [''],
+    waitListFor: ({ key, definition }) =>
+      holds.placeOf(key, definition.queue, definition.extra?.concurrencyKey),
+    roomAt: (waitList) => (holds.isHeld(waitList) ? 0 : Number.POSITIVE_INFINITY),
+  }
+}
+
+/** Wait lists that others release: the worker matcher, and the machine for ordering keys. */
+export const externalWaitLists: StartCondition = {
+  kinds: [workerWaitList, orderWaitList].map((waitList) =>
+    waitList.slice(0, waitList.indexOf('|')),
+  ),
+  waitListFor: () => undefined,
+  roomAt: () => 0,
+}
+
+/** Rate and concurrency limits. A task past its start deadline makes no attempt and is exempt. */
+export function limitCondition(
+  limits: Pick<GrantLimits, 'placesOf' | 'hostPlaceOf' | 'blockedAt' | 'take' | 'roomAt'>,
+  machine: () => Pick<Machine, 'heldCount' | 'releasedCount' | 'cameBack'>,
+): StartCondition {
+  const placesOf = (task: TaskRecord): readonly string[] => {
+    const { key, definition } = task
+    const scopes = limits.placesOf(key, definition.queue, definition.extra?.concurrencyKey)
+    const host = limits.hostPlaceOf(task)
+    return host === undefined ? scopes : [host, ...scopes]
+  }
+  /** A new task queues behind waiting ones, so that the fair queue decides the order. */
+  const isBehind = ({ key }: TaskRecord, waiting: string): boolean => {
+    const { heldCount, releasedCount, cameBack } = machine()
+    return !cameBack(key) && (heldCount(waiting) > 0 || releasedCount(waiting) > 0)
+  }
+  return {
+    kinds: [limitKind],
+    waitListFor: (task, asOfMs) => {
+      if (missedStart(task, asOfMs)) return undefined
+      for (const scope of placesOf(task)) {
+        const waiting = limitWaitList(scope)
+        if (limits.blockedAt(scope) !== undefined || isBehind(task, waiting)) return waiting
+      }
+      return undefined
+    },
+    acquire: (task, asOfMs) => {
+      if (!missedStart(task, asOfMs)) limits.take(placesOf(task))
+    },
+    roomAt: (waiting) => {
+      const scope = limitedAt(waiting)
+      return scope === undefined ? 0 : limits.roomAt(scope) - machine().releasedCount(waiting)
+    },
+  }
+}

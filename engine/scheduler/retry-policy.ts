@@ -1,0 +1,92 @@
+// A task's retry policy as executors apply it: the rules of its spec, with defaults filled in.
+
+import type { AttemptReport } from '#engine/delivery/attempt'
+import type { AttemptRules, RetryAction, RetryRule } from '#engine/delivery/retry-rules'
+import { durationMs } from '#engine/kernel/wire-time'
+import type { Spec, SpecRetry } from '#engine/shard/codec/task-spec'
+import type { FailureKind, TaskRecord } from '#machine'
+import { apiLimits } from '#proto'
+
+/** By their numbers in sched.v1.FailureKind. */
+const kinds: readonly FailureKind[] = [
+  'NONE',
+  'HTTP_STATUS',
+  'TIMEOUT',
+  'CONNECT',
+  'DNS',
+  'TLS',
+  'BLOCKED',
+  'BROKER',
+  'WORKER',
+  'LEASE_LOST',
+  'CONFIGURATION',
+  'TARGET_DISABLED',
+]
+
+/** By their numbers in sched.v1.RetryAction; unspecified: RETRY. */
+const actions: readonly RetryAction[] = [
+  'RETRY',
+  'RETRY',
+  'FAIL',
+  'THROTTLE',
+  'DISABLE_TARGET',
+  'SUCCEED',
+]
+
+/** For tasks without a retry policy. */
+export const defaultRules: AttemptRules = {
+  rules: [],
+  heedsRetryAfter: true,
+  retryAfterMaxMs: apiLimits.maxRetryAfterMsDefault,
+  snoozeMaxMs: apiLimits.snoozeMsMax,
+}
+
+export function rulesOf({ retryPolicy }: Spec): AttemptRules {
+  if (retryPolicy === null || retryPolicy === undefined) return defaultRules
+  const { ignoreRetryAfter, maxRetryAfter, rules } = retryPolicy
+  const ownMaxMs = durationMs(maxRetryAfter)
+  return {
+    rules: rules.map(ruleOf),
+    heedsRetryAfter: !ignoreRetryAfter,
+    retryAfterMaxMs: ownMaxMs ?? apiLimits.maxRetryAfterMsDefault,
+    snoozeMaxMs: ownMaxMs ?? apiLimits.snoozeMsMax,
+  }
+}
+
+function ruleOf(rule: SpecRetry['rules'][number]): RetryRule {
+  return {
+    statuses: rule.httpStatuses.map(({ first, last }) => ({ first, last: last || first })),
+    kinds: rule.kinds.map((code) => kinds[code] ?? 'NONE'),
+    errorTypes: rule.errorTypes,
+    action: actions[rule.action] ?? 'RETRY',
+    backoffMs: durationMs(rule.backoff),
+  }
+}
+
+/** Doublings of the backoff; the policy's maximum backoff usually caps it first. */
+const doublingsMax = 16
+
+/** A retryable failure of these kinds happened before anything was sent. */
+const unsentKinds: readonly unknown[] = ['CONNECT', 'DNS', 'TLS', 'BLOCKED', 'CONFIGURATION']
+
+/**
+ * Retries an AT_MOST_ONCE task of which nothing was sent. The machine ends such a task at any
+ * failure, since it cannot know what the receiver saw. The executor therefore snoozes the task: the
+ * attempt does not count, and only the maximum age ends the retries.
+ */
+export function snoozeIfUnsent(
+  { definition, extra }: Pick<TaskRecord, 'definition' | 'extra'>,
+  report: AttemptReport,
+): AttemptReport {
+  if (definition.guarantee !== 'AT_MOST_ONCE' || report.outcome !== 'FAILED_RETRYABLE') {
+    return report
+  }
+  if (!unsentKinds.includes(report.details?.kind)) return report
+  const { minBackoffMs, maxBackoffMs } = definition.retry
+  const waitMs = minBackoffMs * 2 ** Math.min(extra?.snoozeCount ?? 0, doublingsMax)
+  return {
+    ...report,
+    outcome: 'SNOOZED',
+    backoffMs: report.backoffMs ?? Math.min(waitMs, maxBackoffMs),
+  }
+}
