@@ -4,6 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { createPlainSchedule } from '#engine/machine/testing/plain-schedule'
 import {
   at,
   get,
@@ -210,14 +211,15 @@ test('a schedule of the first format goes on, and takes policies when it is chan
   const { machine } = fixture.shard.replica
   await make(fixture, { scheduleId: 'like' })
   const like = machine.readSchedule('default/like')
-  await fixture.apply({
-    type: 'CreateSchedule',
-    key: 'default/s',
-    spec: encodeOldSchedule({ everyMs: minuteMs, description: 'old' }),
-    template: like?.template as never,
-    nextNominalMs: nowMs + minuteMs,
-    requestHash: 0,
-  })
+  await fixture.apply(
+    createPlainSchedule({
+      key: 'default/s',
+      spec: encodeOldSchedule({ everyMs: minuteMs, description: 'old' }),
+      template: like?.template as never,
+      nextNominalMs: nowMs + minuteMs,
+      requestHash: 0,
+    }),
+  )
   const old = await get(fixture)
   assert.equal(old.overlapPolicy, 'OVERLAP_POLICY_ALLOW_ALL')
   assert.equal(old.description, 'old')
