@@ -45,7 +45,7 @@ const named = `PreVoteWithCheckQuorum PreVoteWithSplitVote FreeStuckCandidateWit
   LeaderTransferDemoteNode LeaderTransferBack LeaderTransferSecondTransferToAnotherNode
   LeaderTransferSecondTransferToSameNode RawNodeJointAutoLeave RawNodeBoundedLogGrowthWithPartition
   RawNodeCommitPaginationAfterRestart RawNodeRestartFromSnapshot`
-const classes = Array.from({ length: 34 }, (_, i) => `R${i + 1}`)
+const classes = Array.from({ length: 34 }, (_, i) => `PITFALL-${i + 1}`)
 /** Whoever adds the test takes the number out here and the words out of the page. */
 const notYet: readonly string[] = []
 

@@ -10,17 +10,13 @@ export interface RaftConfig {
   /** Ticks between a leader's heartbeats. */
   readonly heartbeatTicks: number
   /**
-   * Seed of election jitter and of the first read request id; the only randomness there is. It must
-   * be another one after each restart: an old answer to a read must not fit a new read
-   * (READINDEX-1).
+   * Seeds the election jitter and the first read request id, the core's only randomness. It must
+   * differ after each restart, so that an old reply cannot match a new read (READINDEX-1).
    */
   readonly seed: number
-  /** Ask before campaigning (thesis section 9.6). */
+  /** Run a pre-vote before each election (thesis 9.6). */
   readonly preVote: boolean
-  /**
-   * Leaders without a quorum step down; voters with a live leader refuse votes (thesis section
-   * 6.2).
-   */
+  /** A leader without a quorum steps down; a voter with a live leader denies votes (thesis 6.2). */
   readonly checkQuorum: boolean
   /** Bytes of entries in one AppendEntries. One entry is always sent, whatever its size. */
   readonly appendBytesMax: number
@@ -35,15 +31,13 @@ export interface RaftConfig {
   /** Reads waiting for their quorum. */
   readonly pendingReadsMax: number
   /**
-   * Followers hear of a commit at once, by an append of its own if no other leaves. False: with the
-   * next append or heartbeat, which costs nothing (P 5.3). Of changed members, and of the first
-   * entry of a term, they hear at once.
+   * True: a commit is announced at once, by an empty append if necessary. False: it rides on the
+   * next append or heartbeat (paper 5.3), except for membership changes and a term's first entry.
    */
   readonly tellsCommits: boolean
   /**
-   * How long a voter stands by the leader it heard, in milliseconds of its monotonic clock, so that
-   * the leader may answer reads by itself. 0: every read asks a quorum. At most an election
-   * timeout, and the same at all replicas; lease.ts says what it rests on.
+   * Length of the leader's read lease on the monotonic clock (lease.ts); 0: every read needs a
+   * quorum. At most an election timeout, and equal on all replicas.
    */
   readonly leaseMs: number
   /** By how much the monotonic clocks of two replicas may drift apart during `leaseMs`. */

@@ -1,6 +1,5 @@
-// A replica that follows: it accepts what the leader of its term sends, and waits.
-// Owns: the follower's handlers.  Does not: promise anything before it is on disk; every acceptance
-// goes through Raft.send, which keeps it behind the write.
+// Message handlers of a follower. Every acknowledgement goes through `raft.send`, which holds it
+// back until the write is durable.
 
 import { logIndex, term, type Term } from '#base/brand'
 import { isValidSlice } from './log-slice.ts'
@@ -14,50 +13,50 @@ import type {
   Tick,
   TimeoutNow,
 } from './messages.ts'
-import type { Raft } from './raft.ts'
+import type { RaftState } from './raft-state.ts'
 import { mayCampaign, startCampaign } from './voting.ts'
 
 const noTerm: Term = term(0)
 
-export function tick(raft: Raft, { slept }: Tick): void {
-  // What it knew of its leader while it slept counts like a heartbeat.
+export function tick(raft: RaftState, { slept }: Tick): void {
+  // After quiescence the timer resumes from the leader's last sleep notice, as from a heartbeat.
   raft.electionElapsed = slept ?? raft.electionElapsed + 1
-  if (raft.electionElapsed < raft.electionTimeout || !mayAsk(raft)) return
+  if (raft.electionElapsed < raft.electionTimeout || !mayStartElection(raft)) return
   startCampaign(raft, raft.config.preVote ? 'preVote' : 'election')
 }
 
-export function campaign(raft: Raft, _message: Campaign): void {
-  if (mayAsk(raft)) startCampaign(raft, raft.config.preVote ? 'preVote' : 'election')
+export function campaign(raft: RaftState, _message: Campaign): void {
+  if (mayStartElection(raft)) startCampaign(raft, raft.config.preVote ? 'preVote' : 'election')
 }
 
-/** Nobody campaigns against a leader that it promised to stand by (READLEASE-1). */
-function mayAsk(raft: Raft): boolean {
+/** A follower does not campaign while it has promised the leader a lease (READLEASE-1). */
+function mayStartElection(raft: RaftState): boolean {
   return mayCampaign(raft) && !raft.leasePromise.isBound
 }
 
-/** Whoever counts on leases has promised more than the host may take back (READLEASE-1). */
-export function forgetLeader(raft: Raft, _message: ForgetLeader): void {
+/** Ignored with read leases: the host cannot revoke the follower's promise (READLEASE-1). */
+export function forgetLeader(raft: RaftState, _message: ForgetLeader): void {
   if (raft.config.leaseMs === 0) raft.leader = 0
 }
 
-/** T 3.10. The leader vouches that this log is complete, so no pre-vote is needed. */
-export function timeoutNow(raft: Raft, _message: TimeoutNow): void {
+/** Thesis 3.10. The leader vouches that this log is complete, so no pre-vote is needed. */
+export function timeoutNow(raft: RaftState, _message: TimeoutNow): void {
   raft.mayTakeOver = true
   takeOverIfReady(raft)
 }
 
-/** A leader that is removed hands over just when the heir still applies that very change. */
-export function takeOverIfReady(raft: Raft): void {
+/** A removed leader may send TimeoutNow before the target has applied that membership change. */
+export function takeOverIfReady(raft: RaftState): void {
   if (raft.mayTakeOver && mayCampaign(raft)) startCampaign(raft, 'transfer')
 }
 
-/** P 5.3. */
-export function append(raft: Raft, message: AppendEntries): void {
+/** Paper 5.3. */
+export function append(raft: RaftState, message: AppendEntries): void {
   if (!isValidSlice(message, message.term)) return
   raft.follow(message.from)
   const { log } = raft
   if (message.prevIndex < log.committed) {
-    // Late or duplicated: all of that is committed here, and so is the same there (R4).
+    // Late or duplicated. The committed prefix is the same on the leader (RAFT-4).
     accept(raft, message, log.committed)
     return
   }
@@ -71,7 +70,7 @@ export function append(raft: Raft, message: AppendEntries): void {
   accept(raft, message, lastNew)
 }
 
-function accept(raft: Raft, message: AppendEntries | InstallSnapshot, index: number): void {
+function accept(raft: RaftState, message: AppendEntries | InstallSnapshot, index: number): void {
   raft.send({
     type: 'AppendEntriesReply',
     from: raft.self,
@@ -88,7 +87,7 @@ function accept(raft: Raft, message: AppendEntries | InstallSnapshot, index: num
  * The logs cannot meet above the last entry here whose term is at most `prevTerm`: everything later
  * is of terms that the leader's log does not have at or before `prevIndex`.
  */
-function reject(raft: Raft, message: AppendEntries): void {
+function reject(raft: RaftState, message: AppendEntries): void {
   const { log } = raft
   const hintIndex = log.lastIndexUpToTerm(message.prevIndex, message.prevTerm)
   raft.send({
@@ -103,11 +102,11 @@ function reject(raft: Raft, message: AppendEntries): void {
   })
 }
 
-/** P 5.2. */
-export function heartbeat(raft: Raft, message: Heartbeat): void {
+/** Paper 5.2. */
+export function heartbeat(raft: RaftState, message: Heartbeat): void {
   raft.follow(message.from)
-  // The leader names only what this replica has acknowledged. More than the log holds would mean
-  // that acknowledged entries are gone; believing it could not make them come back.
+  // The leader sends only a commit index that this replica acknowledged. One beyond the log would
+  // mean that acknowledged entries were lost, and accepting it would not restore them.
   if (message.commit <= raft.log.lastIndex) raft.log.commitTo(message.commit)
   raft.send({
     type: 'HeartbeatReply',
@@ -118,15 +117,14 @@ export function heartbeat(raft: Raft, message: Heartbeat): void {
   })
 }
 
-/** P 7. The image is staged beside the live state; this decides whether it is wanted. */
-export function install(raft: Raft, message: InstallSnapshot): void {
+/** Paper 7. The image is staged beside the live state; this decides whether it is wanted. */
+export function install(raft: RaftState, message: InstallSnapshot): void {
   raft.follow(message.from)
   const { log } = raft
   const { snapshot } = message
   if (snapshot.index > log.committed) {
     if (log.matches(snapshot.index, snapshot.term)) {
-      // The log has it all, only the news of the commit was missing. Keep the entries behind it
-      // (R16).
+      // Only the commit index was missing. Keep the entries after the snapshot (PITFALL-16).
       log.commitTo(snapshot.index)
     } else if (isMember(snapshot.membership, raft.self)) {
       raft.restore(snapshot)

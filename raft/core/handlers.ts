@@ -1,27 +1,26 @@
-// THE TABLE: what a replica does with a message, by its role. Removing a cell does not compile.
-// Owns: the dispatch.  Does not: look at terms; raft.ts has settled them: what arrives here has
-// this replica's term, or is a pre-vote question or answer, which never changes one (T 9.6).
+// The dispatch table: one handler per role and message type. A missing cell does not compile.
+// terms.ts runs first, so a message here has this replica's term or is a pre-vote (thesis 9.6).
 
 import { AssertionFailure } from '#base/assert'
 import * as candidate from './candidate.ts'
 import * as follower from './follower.ts'
 import * as leader from './leader.ts'
 import type { Message } from './messages.ts'
-import type { Raft } from './raft.ts'
+import type { RaftState } from './raft-state.ts'
 import * as reading from './reading.ts'
 import type { Role } from './types.ts'
 import { grantOrDeny } from './voting.ts'
 
-export type Handler<M> = (raft: Raft, message: M) => void
+export type Handler<M> = (raft: RaftState, message: M) => void
 type Handlers = {
   readonly [T in Message['type']]: Handler<Extract<Message, { readonly type: T }>>
 }
 
-/** Normal, but of no use to this role: late answers, wishes that only a leader can fulfil. */
+/** Expected but irrelevant to this role: late replies, requests that only a leader serves. */
 const ignore = (): void => {}
 
-/** Two leaders in one term: votes were lost or forged (R2). Going on could fork the log. */
-const impossible = (raft: Raft, message: Message): void => {
+/** Two leaders in one term: votes were lost or forged (RAFT-2). Going on could fork the log. */
+const impossible = (raft: RaftState, message: Message): void => {
   throw new AssertionFailure(`leader ${raft.self} got ${message.type} of its own term ${raft.term}`)
 }
 
@@ -74,7 +73,7 @@ const handlers: Readonly<Record<Role, Handlers>> = {
   },
 }
 
-export function dispatch(raft: Raft, message: Message): void {
+export function dispatch(raft: RaftState, message: Message): void {
   // The table's type pairs each name with its handler; an indexed access cannot express that.
   const handle = handlers[raft.role][message.type] as Handler<Message>
   handle(raft, message)

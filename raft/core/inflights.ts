@@ -1,5 +1,4 @@
-// The window of appends that one follower has not acknowledged: bounded in messages and in bytes.
-// Owns: a ring of (last index, bytes).  Does not: decide what to send (replication.ts).
+// Flow control: a ring of one follower's unacknowledged appends, bounded in messages and bytes.
 //   INFLIGHT-1. At most `messagesMax` messages; nothing is added to a full window.
 //   INFLIGHT-2. Indexes grow from the oldest to the newest.
 

@@ -1,6 +1,4 @@
-// Everything about one replica that must hold between any two steps; run after each in tests.
-// Owns: the checks that are too dear for production.  Does not: compare replicas (the simulations
-// do).
+// Invariants of a single replica. Too costly for production; tests check them after every step.
 
 import { assert, defined } from '#base/assert'
 import { entryBytes } from './log-slice.ts'
@@ -18,9 +16,9 @@ export function checkInvariants(node: RaftNode): void {
 
 function checkLog({ log, term }: Raft): void {
   const { tail, snapshotIndex, lastIndex, committed, applying, applied } = log
-  assert(applied <= applying, 'applied is handed out first (R3)')
-  assert(applying <= committed, 'only committed entries are handed out (R3)')
-  assert(committed <= lastIndex, 'committed is in the log (R3)')
+  assert(applied <= applying, 'applied is handed out first (RAFT-3)')
+  assert(applying <= committed, 'only committed entries are handed out (RAFT-3)')
+  assert(committed <= lastIndex, 'committed is in the log (RAFT-3)')
   assert(snapshotIndex <= committed, 'a snapshot holds what is committed')
   assert(
     tail.durable <= Math.max(tail.handedOut, snapshotIndex),
@@ -32,7 +30,7 @@ function checkLog({ log, term }: Raft): void {
   let before = log.snapshotTerm
   for (let at = snapshotIndex + 1; at <= lastIndex; at++) {
     const entry = log.entryAt(at)
-    assert(entry.index === at, 'entries are where their index says (R19)')
+    assert(entry.index === at, 'entries are where their index says (RAFT-10)')
     assert(entry.term >= before, 'terms never decrease in a log')
     before = entry.term
   }
@@ -41,11 +39,11 @@ function checkLog({ log, term }: Raft): void {
 
 function checkRole(raft: Raft): void {
   const { role, self, leader, vote, leadership, term, log } = raft
-  assert(log.tail.durableTerm <= term, 'the term on disk is not ahead (R1)')
-  assert((role === 'leader') === (leadership !== undefined), 'who leads has the state of a leader')
-  assert((role === 'leader') === (leader === self), 'who leads knows it')
+  assert(log.tail.durableTerm <= term, 'the term on disk is not ahead (RAFT-1)')
+  assert((role === 'leader') === (leadership !== undefined), 'only the leader has leader state')
+  assert((role === 'leader') === (leader === self), 'only the leader names itself as leader')
   if (role === 'candidate' || role === 'leader') {
-    assert(vote === self, 'who campaigns votes for itself (R2)')
+    assert(vote === self, 'a candidate votes for itself (RAFT-2)')
   }
   if (role === 'candidate' || role === 'preCandidate') assert(leader === 0, 'no leader is known')
   if (role !== 'follower') assert(isVoter(raft.membership, self), 'only voters campaign or lead')
@@ -62,7 +60,7 @@ function checkRole(raft: Raft): void {
   }
   assert(leadership.uncommittedBytes === waiting, 'waiting bytes are counted (LEADERSHIP-2)')
   const own = defined(leadership.peer(self), 'a leader follows itself')
-  assert(own.match <= log.tail.durable, 'own entries count once they are on disk (R7)')
+  assert(own.match <= log.tail.durable, 'own entries count once they are on disk (RAFT-7)')
 }
 
 function checkPeer(raft: Raft, peer: Progress): void {

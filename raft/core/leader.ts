@@ -1,6 +1,5 @@
-// A replica that leads: counts acknowledgements, keeps followers fed, hands over.
-// Owns: the leader's handlers, but for reads (reading.ts).  Does not: ever change its own log but
-// at the end (R5).
+// Message handlers of the leader: acknowledgements, quorum check, snapshots, leadership transfer.
+// Reads are in reading.ts.
 
 import { logIndex } from '#base/brand'
 import { isVoter } from './membership.ts'
@@ -15,21 +14,21 @@ import type {
 } from './messages.ts'
 import type { Progress } from './progress.ts'
 import { quorumIndex, voteResult } from './quorum.ts'
-import type { Raft } from './raft.ts'
+import type { RaftState } from './raft-state.ts'
 import { contextReturned } from './reading.ts'
 import { sendHeartbeats } from './replication.ts'
 
 // ------------------------------------------------------------------------------------------- time
 
-export function tick(raft: Raft, { isBeat, slept }: Tick): void {
+export function tick(raft: RaftState, { isBeat, slept }: Tick): void {
   const leadership = raft.leading()
-  // Nobody was silent for longer than an election timeout. If somebody was for so long, the quorum
-  // check is due: it finds all there, and the next one finds out who is there still.
+  // During quiescence no peer was silent for longer than an election timeout. If one reached it,
+  // the quorum check is due now and passes; the next check finds the peers that are gone.
   if (slept !== undefined) for (const peer of leadership.peers) peer.answered()
   raft.electionElapsed = Math.max(raft.electionElapsed + 1, slept ?? 0)
   leadership.heartbeatElapsed++
   leadership.transferElapsed++
-  // A transfer that took an election timeout has failed; take proposals again (T 3.10).
+  // A transfer that took an election timeout has failed; take proposals again (thesis 3.10).
   if (leadership.transferElapsed >= raft.config.electionTicks) leadership.transferTarget = 0
   if (raft.electionElapsed >= raft.config.electionTicks) {
     raft.electionElapsed = 0
@@ -39,14 +38,14 @@ export function tick(raft: Raft, { isBeat, slept }: Tick): void {
     }
   }
   const isDue = isBeat ?? leadership.heartbeatElapsed >= raft.config.heartbeatTicks
-  // Who wakes up wakes the others.
+  // A leader that wakes sends heartbeats at once, to wake its followers.
   if (!isDue && slept === undefined) return
   leadership.heartbeatElapsed = 0
   sendHeartbeats(raft, leadership)
 }
 
-/** T 6.2: a leader cut off from its quorum must not keep clients waiting. */
-function hasActiveQuorum(raft: Raft): boolean {
+/** Thesis 6.2: a leader cut off from its quorum must not keep clients waiting. */
+function hasActiveQuorum(raft: RaftState): boolean {
   const leadership = raft.leading()
   const self = leadership.peer(raft.self)
   if (self !== undefined) self.recentActive = true
@@ -57,11 +56,10 @@ function hasActiveQuorum(raft: Raft): boolean {
 
 // ------------------------------------------------------------------------------------ replication
 
-export function appendReply(raft: Raft, message: AppendEntriesReply): void {
+export function appendReply(raft: RaftState, message: AppendEntriesReply): void {
   const leadership = raft.leading()
   const peer = leadership.peer(message.from)
-  // Nobody acknowledges what this leader does not have; a removed node's answers are of no use
-  // (R23).
+  // Ignore removed nodes, and acknowledgements of entries this leader does not have (PITFALL-23).
   if (peer === undefined || message.index > raft.log.lastIndex) return
   peer.answered()
   leadership.appendsDue = true
@@ -69,9 +67,9 @@ export function appendReply(raft: Raft, message: AppendEntriesReply): void {
   else rejected(raft, peer, message)
 }
 
-function accepted(raft: Raft, peer: Progress, message: AppendEntriesReply): void {
-  const isNews = peer.accepted(message.index)
-  const hasMet = isNews || message.index === peer.match
+function accepted(raft: RaftState, peer: Progress, message: AppendEntriesReply): void {
+  const hasAdvanced = peer.accepted(message.index)
+  const hasMet = hasAdvanced || message.index === peer.match
   switch (peer.state) {
     case 'probe':
       if (hasMet) peer.becomeReplicate()
@@ -80,27 +78,27 @@ function accepted(raft: Raft, peer: Progress, message: AppendEntriesReply): void
       peer.inflights.freeUpTo(message.index)
       break
     case 'snapshot':
-      // Whatever snapshot it got, and from wherever: this log can take it on from there.
-      if (isNews && peer.match >= raft.log.snapshotIndex) peer.becomeReplicate()
+      // Whichever snapshot the follower installed, this log can continue from it.
+      if (hasAdvanced && peer.match >= raft.log.snapshotIndex) peer.becomeReplicate()
       break
   }
-  if (!isNews) return
+  if (!hasAdvanced) return
   advanceCommit(raft)
   handOverIfReady(raft, peer)
 }
 
-function rejected(raft: Raft, peer: Progress, message: AppendEntriesReply): void {
-  // The follower skipped its terms above ours; skip our terms above its (P 5.3, last paragraphs).
+function rejected(raft: RaftState, peer: Progress, message: AppendEntriesReply): void {
+  // The follower skipped its terms above ours; skip our terms above its (paper 5.3, last
+  // paragraphs).
   const hint = raft.log.lastIndexUpToTerm(message.hintIndex, message.hintTerm)
   peer.rejected(message.index, hint)
 }
 
 /**
- * Commits what a quorum has on disk, if it is of this leader's own term: an older entry on a
- * majority can still be overwritten, figure 8 (P 5.4.2, R1 of the bug classes). What is before it
- * follows.
+ * Commits the highest entry of this term that a quorum has on disk, and all before it. An older
+ * term's entry on a majority can still be overwritten (paper 5.4.2, figure 8; PITFALL-1).
  */
-export function advanceCommit(raft: Raft): void {
+export function advanceCommit(raft: RaftState): void {
   const { log } = raft
   const leadership = raft.leading()
   const index = quorumIndex(raft.membership, leadership.matchOf)
@@ -108,19 +106,19 @@ export function advanceCommit(raft: Raft): void {
   raft.commitAsLeader(logIndex(index))
 }
 
-export function heartbeatReply(raft: Raft, message: HeartbeatReply): void {
+export function heartbeatReply(raft: RaftState, message: HeartbeatReply): void {
   const leadership = raft.leading()
   const peer = leadership.peer(message.from)
   if (peer === undefined) return
   peer.answered()
-  // Appends or their answers may have been lost; one append, empty if need be, tells.
+  // Appends or their replies may have been lost. One more append, possibly empty, detects that.
   peer.probeSent = false
   if (peer.state === 'replicate' && peer.match < raft.log.lastIndex) peer.checkDue = true
   leadership.appendsDue = true
   contextReturned(raft, message.from, message.readContext)
 }
 
-export function unreachable(raft: Raft, message: Unreachable): void {
+export function unreachable(raft: RaftState, message: Unreachable): void {
   const peer = raft.leading().peer(message.peer)
   if (peer?.state !== 'replicate') return
   peer.becomeProbe()
@@ -129,26 +127,26 @@ export function unreachable(raft: Raft, message: Unreachable): void {
 
 // -------------------------------------------------------------------------------------- snapshots
 
-export function snapshotStarted(raft: Raft, message: SnapshotStarted): void {
+export function snapshotStarted(raft: RaftState, message: SnapshotStarted): void {
   const peer = raft.leading().peer(message.peer)
   if (peer?.state !== 'snapshot' || message.index > raft.log.lastIndex) return
   peer.snapshotIndex = message.index
 }
 
-export function snapshotEnded(raft: Raft, message: SnapshotEnded): void {
+export function snapshotEnded(raft: RaftState, message: SnapshotEnded): void {
   const peer = raft.leading().peer(message.peer)
   if (peer?.state !== 'snapshot') return
   if (!message.delivered) peer.snapshotIndex = logIndex(0)
   peer.becomeProbe()
-  // Not at once: the follower still writes it down, or it is in no state to take the next one. Its
-  // acknowledgement or its next heartbeat's answer goes on.
+  // Do not probe yet: the follower is still installing, or cannot take another snapshot. Its
+  // acknowledgement or its next heartbeat reply resumes replication.
   peer.probeSent = true
 }
 
 // --------------------------------------------------------------------------------------- transfer
 
-/** T 3.10: stop taking proposals, bring the target up to date, tell it to campaign now. */
-export function transfer(raft: Raft, message: TransferLeadership): void {
+/** Thesis 3.10: stop taking proposals, bring the target up to date, tell it to campaign now. */
+export function transfer(raft: RaftState, message: TransferLeadership): void {
   const leadership = raft.leading()
   const { target } = message
   if (target === raft.self) {
@@ -164,7 +162,7 @@ export function transfer(raft: Raft, message: TransferLeadership): void {
   handOverIfReady(raft, peer)
 }
 
-function handOverIfReady(raft: Raft, peer: Progress): void {
+function handOverIfReady(raft: RaftState, peer: Progress): void {
   if (raft.leading().transferTarget !== peer.node) return
   if (peer.match !== raft.log.lastIndex) return
   raft.leading().lease.giveUp()

@@ -1,9 +1,5 @@
-// What a replica knows and owes only while it leads.
-// Owns: the followers' progress, the transfer under way, the pending membership change, the bytes
-// that wait for a quorum.  Does not: act on them (leader.ts, replication.ts). It dies with the
-// leadership.
-//   LEADERSHIP-1. `peers` are exactly the members in force, this replica included, ascending by
-//       node.
+// State that exists only while a replica leads: follower progress, transfer, uncommitted bytes.
+//   LEADERSHIP-1. `peers` are exactly the current members, this replica included, sorted by node.
 //   LEADERSHIP-2. `uncommittedBytes` is the cost of the entries above the commit index.
 
 import { logIndex, type LogIndex, type NodeId } from '#base/brand'
@@ -17,20 +13,20 @@ export class Leadership {
   readonly config: RaftConfig
   peers: Progress[] = []
   heartbeatElapsed = 0
-  /** Who is to take over, 0 if nobody. Proposals are refused meanwhile. */
+  /** Target of the leadership transfer, or 0. Proposals are refused during a transfer. */
   transferTarget: NodeId | 0 = 0
-  /** Ticks since the transfer began. Not the quorum check's: wishes must not put that off. */
+  /** Separate from the election timer, so that transfers cannot postpone the quorum check. */
   transferElapsed = 0
   readonly lease: LeaderLease
-  /** No membership entry is proposed before everything up to here is applied (R9, R10). */
+  /** No membership entry is proposed until this index is applied (PITFALL-9, PITFALL-10). */
   pendingMembershipIndex: LogIndex
   uncommittedBytes = 0
   /**
-   * The last entry that followers hear of at once when it is committed: a change of members, or the
-   * first of a term, since what waits for it was proposed elsewhere.
+   * The last entry whose commit is announced at once: a membership change, or a term's first entry,
+   * which commits proposals that wait on other replicas.
    */
-  commitToTell: LogIndex = logIndex(0)
-  /** Something changed that may let an append leave. */
+  commitToAnnounce: LogIndex = logIndex(0)
+  /** Set whenever an append may have become sendable. */
   appendsDue = true
 
   constructor(config: RaftConfig, pendingMembershipIndex: LogIndex) {
@@ -44,19 +40,19 @@ export class Leadership {
     return undefined
   }
 
-  /** Follows the members in force; whoever stays keeps its progress. New ones start at `next`. */
+  /** Tracks a new membership. Existing peers keep their progress; new ones start at `next`. */
   adopt(membership: Membership, next: LogIndex): void {
     this.peers = members(membership).map((node) => {
       const known = this.peer(node)
       if (known !== undefined) return known
       const added = new Progress(node, next, this.config)
-      // Not heard of yet, but the next quorum check must not count it as gone.
+      // It has not replied yet, but the next quorum check must not count it as down.
       added.recentActive = true
       return added
     })
   }
 
-  // Bound once: quorum.ts asks them for each voter, and the hot path makes no closures.
+  // Bound once: quorum.ts calls these per voter, and the hot path allocates no closures.
   readonly matchOf = (node: NodeId): number => this.peer(node)?.match ?? 0
   readonly readContextOf = (node: NodeId): number => this.peer(node)?.readContext ?? 0
   readonly isActive = (node: NodeId): boolean => this.peer(node)?.recentActive ?? false

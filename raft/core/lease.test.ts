@@ -160,7 +160,7 @@ class Group {
       () => this.#restart(third),
       () => this.#waitOutPromise(leader, third),
       () => this.#hearAfterStall(leader, third),
-      () => third.node.step(newsOfTerm(third.id, back)),
+      () => third.node.step(messageOfTerm(third.id, back)),
     ])()
     this.#cut = leader.id
     this.#underWay = []
@@ -219,7 +219,7 @@ class Group {
 }
 
 /** From somebody who is ahead by a term, as a late answer to a candidacy of long ago. */
-function newsOfTerm(to: NodeId, { id, node }: Replica): PeerMessage {
+function messageOfTerm(to: NodeId, { id, node }: Replica): PeerMessage {
   return {
     type: 'RequestVoteReply',
     from: id,
@@ -233,7 +233,8 @@ function newsOfTerm(to: NodeId, { id, node }: Replica): PeerMessage {
 }
 
 test('READLEASE-1, READLEASE-2, READLEASE-3: no read under a lease is older than what anybody has committed', () => {
-  // If this breaks, a client reads from a leader what another leader has changed already (R15).
+  // If this breaks, a client reads from a leader what another leader has changed already
+  // (PITFALL-15).
   const seedsMax = Number(process.env['SEEDS'] ?? 300)
   let leaseReads = 0
   let elections = 0

@@ -1,23 +1,22 @@
-// Leader leases: linearizable reads that ask nobody (thesis section 6.4.1). Off unless `leaseMs` is
-// set: a virtual machine that is paused may stop its clock too, and then a lease has no end.
-// Owns: a voter's promise and a leader's lease, both on monotonic clocks. Time is data here: it
-// comes with ticks and with reads.  Does not: count quorums (leader.ts), read a clock.
-//   READLEASE-1. Who heard a leader, or has just started, neither votes nor campaigns until a tick
-//       shows that `leaseMs` have passed since, whatever terms it sees meanwhile. Only the leader's
-//       own order to take over is an exception (T 3.10).
-//   READLEASE-2. A lease counts from before its heartbeat left, and ends `leaseDriftMs` earlier
-//       than the promises of the quorum that answered it.
-//   READLEASE-3. A leader that told anybody to take over has no lease any more: the order may
-//       arrive at any time as long as the term lasts.
+// Leader read leases: linearizable reads without a round trip (thesis 6.4.1). Off unless `leaseMs`
+// is set, because a paused virtual machine may stop its clock and so extend a lease for ever.
+// Monotonic time arrives with ticks and reads.
+//   READLEASE-1. After a leader's message or a restart, a voter neither votes nor campaigns for
+//       `leaseMs`, whatever terms it sees. The only exception is a leadership transfer (thesis
+//       3.10).
+//   READLEASE-2. A lease starts before its heartbeat was sent, and ends `leaseDriftMs` before the
+//       promises of the quorum that replied.
+//   READLEASE-3. A leader that sent TimeoutNow has no lease for the rest of its term, because the
+//       message may arrive at any time.
 
 import { assert } from '#base/assert'
 
-/** How long this replica stands by the leader that it heard (READLEASE-1). */
+/** A voter's promise not to depose the current leader (READLEASE-1). */
 export class LeasePromise {
   readonly #leaseMs: number
   /**
-   * A leader was heard since the last tick. When exactly is not known, so the promise begins with
-   * the next tick. A replica that starts may have promised something in its former life.
+   * A leader's message arrived since the last tick. Its exact time is unknown, so the promise
+   * starts with the next tick. Initially true: a promise may date from before the restart.
    */
   #heard = true
   #nowMs = Number.NEGATIVE_INFINITY
@@ -39,7 +38,7 @@ export class LeasePromise {
     this.#untilMs = nowMs + this.#leaseMs
   }
 
-  /** The time of the last tick: at most what the clock says now. */
+  /** A lower bound of the current time. */
   get lastTickMs(): number {
     return this.#nowMs
   }
@@ -67,7 +66,7 @@ export class LeaderLease {
     this.#lengthMs = options.leaseMs - options.leaseDriftMs
   }
 
-  /** Heartbeats with `context` leave now; `atMs` is at most the time it is. */
+  /** Records heartbeats sent with `context`; `atMs` is a lower bound of the current time. */
   sent(context: number, atMs: number): void {
     this.#sent = this.#sent.filter((sent) => sent.atMs + this.#lengthMs > atMs)
     if (this.#sent.at(-1)?.atMs !== atMs) this.#sent.push({ context, atMs })

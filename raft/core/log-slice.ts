@@ -1,10 +1,8 @@
-// A run of entries as it comes from a peer, and the one check at the gate.
-// Owns: what a well-formed run is.  Does not: look at any log; log.ts relies on these four facts.
-//   1. Indexes follow `prevIndex` without a gap (R19).
-//   2. Terms never decrease, beginning with `prevTerm`: a log is written by leaders of growing
-//      terms.
-//   3. No entry is newer than the leader that sends it.
-//   4. All numbers are safe integers (decoded at the edge, but a hole here would be for ever).
+// Validation of the entries in an AppendEntries message. log.ts relies on four properties:
+//   1. Indexes follow `prevIndex` without a gap (RAFT-10).
+//   2. Terms never decrease, starting from `prevTerm`.
+//   3. No entry has a later term than the leader that sends it.
+//   4. All numbers are safe integers. The decoder checks too, but a gap here would be permanent.
 
 import type { Entry } from './types.ts'
 
@@ -28,7 +26,7 @@ export function isValidSlice(slice: LogSlice, leaderTerm: number): boolean {
   return Number.isSafeInteger(index) && term <= leaderTerm
 }
 
-/** What an entry costs in every byte limit: its payload and a share for index, term and framing. */
+/** Added to the payload size in every byte limit, for index, term and framing. */
 export const entryOverheadBytes = 24
 
 export function entryBytes(entry: Entry): number {

@@ -1,10 +1,10 @@
-// The log of one replica: a snapshot's place, the entries after it, and four cursors.
-// Owns: entries in memory and the order of the cursors.  Does not: talk to a disk; unstable-log.ts
-// knows what is there. Payloads are shared, never copied and never changed.
-//   R3.  applied <= handed out to apply <= committed <= last index.
-//   R4.  What is committed never changes: nothing at or below `committed` is ever replaced (R18).
-//   R6.  Same index and term, same prefix: `matches` is all a follower has to check.
-//   R19. Entries are contiguous from `snapshotIndex + 1`.
+// The in-memory Raft log: the snapshot position, the entries after it, and the commit and apply
+// cursors. unstable-log.ts tracks durability. Payloads are shared, never copied or changed.
+//   RAFT-3. applied <= handed out to apply <= committed <= last index.
+//   RAFT-4. A committed entry is never replaced (PITFALL-18).
+//   RAFT-6. Log matching: equal index and term imply an equal prefix, so `matches` is the only
+//       check.
+//   RAFT-10. Entries are contiguous from `snapshotIndex + 1`.
 
 import { assert, defined } from '#base/assert'
 import { logIndex, type LogIndex, type Term, term as toTerm } from '#base/brand'
@@ -21,7 +21,7 @@ export class RaftLog {
   /** Entries up to here were handed out to be applied. */
   applying: LogIndex
   applied: LogIndex
-  /** Set when a membership entry was committed; whoever writes the commit index resets it. */
+  /** Set when a membership entry commits; cleared when the commit index is handed out to write. */
   membershipCommitted = false
   readonly tail: UnstableLog
   #entries: Entry[]
@@ -33,14 +33,14 @@ export class RaftLog {
     this.snapshotTerm = snapshot.term
     this.#entries = []
     for (const entry of entries) {
-      assert(entry.index === this.lastIndex + 1, 'restored entries are contiguous (R19)')
+      assert(entry.index === this.lastIndex + 1, 'restored entries are contiguous (RAFT-10)')
       assert(entry.term >= this.lastTerm, 'restored terms never decrease')
       this.#entries.push(entry)
     }
     assert(applied >= snapshot.index, 'the state machine is not behind the log start')
     assert(applied <= this.lastIndex, 'the state machine is not ahead of the log')
-    assert(hardState.commit <= this.lastIndex, 'what was committed is still there (R4)')
-    assert(this.lastTerm <= hardState.term, 'no entry is newer than the term (R1)')
+    assert(hardState.commit <= this.lastIndex, 'what was committed is still there (RAFT-4)')
+    assert(this.lastTerm <= hardState.term, 'no entry is newer than the term (RAFT-1)')
     this.committed = logIndex(Math.max(applied, hardState.commit))
     this.applying = applied
     this.applied = applied
@@ -95,17 +95,16 @@ export class RaftLog {
     return this.#entries.slice(begin, end)
   }
 
-  /** Leader only: its log grows at the end and nowhere else (R5). */
+  /** Leader only: its log grows at the end and nowhere else (RAFT-5). */
   append(entry: Entry): void {
-    assert(entry.index === this.lastIndex + 1, 'an entry follows the last one (R19)')
+    assert(entry.index === this.lastIndex + 1, 'an entry follows the last one (RAFT-10)')
     assert(entry.term >= this.lastTerm, 'terms never decrease')
     this.#entries.push(entry)
   }
 
   /**
-   * Follower: entries after a position that `matches`. What is there already stays; the first
-   * conflict and everything after it is replaced (paper section 5.3). A late, short message cuts
-   * nothing off.
+   * Appends entries after a position that `matches`. Only a conflict truncates the log (paper 5.3),
+   * so a late, short message removes nothing.
    */
   appendMatching(entries: readonly Entry[]): void {
     let skip = 0
@@ -120,7 +119,7 @@ export class RaftLog {
   }
 
   #truncate(from: LogIndex): void {
-    assert(from > this.committed, 'nothing committed is cut off (R4)', () => ({
+    assert(from > this.committed, 'nothing committed is cut off (RAFT-4)', () => ({
       from,
       committed: this.committed,
     }))
@@ -131,7 +130,7 @@ export class RaftLog {
   /** Raises the commit index; never lowers it. True if it moved. */
   commitTo(index: LogIndex): boolean {
     if (index <= this.committed) return false
-    assert(index <= this.lastIndex, 'only what is in the log is committed (R3)')
+    assert(index <= this.lastIndex, 'only what is in the log is committed (RAFT-3)')
     for (let at = this.committed + 1; at <= index; at++) {
       if (this.entryAt(at).kind === 'membership') this.membershipCommitted = true
     }
@@ -187,7 +186,7 @@ export class RaftLog {
   }
 
   appliedTo(index: LogIndex): void {
-    assert(index <= this.applying, 'only what was handed out is applied (R3)')
+    assert(index <= this.applying, 'only what was handed out is applied (RAFT-3)')
     assert(index >= this.applied, 'entries are applied once')
     this.applied = index
   }
@@ -205,7 +204,10 @@ export class RaftLog {
 
   /** A snapshot from the leader replaces the log; it still has to reach this disk. */
   restore(snapshot: SnapshotMeta): void {
-    assert(snapshot.index > this.committed, 'a snapshot never takes back what is committed (R4)')
+    assert(
+      snapshot.index > this.committed,
+      'a snapshot never takes back what is committed (RAFT-4)',
+    )
     this.#entries = []
     this.snapshotIndex = snapshot.index
     this.snapshotTerm = snapshot.term

@@ -1,14 +1,12 @@
-// The bytes of a membership entry. They are in logs for ever: add a version, never change one.
-// Owns: that format.  Does not: check that a change makes sense (membership.ts).
+// The stored format of a membership entry. Logs keep it for ever: add a version, never change one.
 //
 //   version 1:  01 | transition (1) | changes: count (2), count x (action (1), node (6))
 //               | autoLeave (1) | voters | votersOutgoing | learners | learnersNext
 //   a list is count (2), count x node (6). Integers are big-endian; node ids reach 2^48 - 1.
-//   transition: 0 auto, 1 jointImplicit, 2 jointExplicit. action: 0 addVoter, 1 addLearner, 2
-//   remove.
+//   transition and action are positions in the lists below.
 //
-// The entry carries the wish and the membership it leads to. A replica that joins later replays the
-// log without knowing the membership it began with; the wish alone would lead it elsewhere.
+// The entry holds both the change and the resulting membership. A replica that joins later replays
+// the log without knowing the initial membership, so the change alone would not be enough.
 
 import { assert, defined } from '#base/assert'
 import { nodeId, type NodeId } from '#base/brand'
@@ -77,10 +75,6 @@ export function decodeMembershipEntry(bytes: Uint8Array): MembershipEntry {
   assert(reader.isAtEnd, 'a membership entry ends where it says')
   const next = { voters, votersOutgoing, learners, learnersNext, autoLeave }
   return { change: { changes, transition }, next }
-}
-
-export function decodeMembershipChange(bytes: Uint8Array): MembershipChange {
-  return decodeMembershipEntry(bytes).change
 }
 
 class Reader {

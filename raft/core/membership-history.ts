@@ -1,6 +1,5 @@
-// Which membership was in force at which applied index, back to the start of the log.
-// Owns: the steps.  Does not: compute them (membership.ts). A snapshot cut below the applied
-// index needs the membership of that index, not today's.
+// The membership at each applied index, back to the start of the log. A snapshot taken below the
+// applied index needs the membership of its own index, not the current one.
 
 import { assert } from '#base/assert'
 import type { LogIndex } from '#base/brand'

@@ -1,13 +1,10 @@
-// Who votes: from one membership to the next, by joint consensus when more than one voter changes.
-// Owns: the arithmetic of changes (thesis section 4.3) and which wishes are refused.
-// Does not: decide when a change may be proposed (leader.ts) or takes effect (raft.ts: when
-// applied).
+// Computes membership changes, by joint consensus when more than one voter changes (thesis 4.3).
+// proposing.ts decides when a change may be proposed; it takes effect when applied.
 //   MEMBERSHIP-1. There is always a voter, in every half that counts.
 //   MEMBERSHIP-2. Two consecutive memberships share a quorum: one voter differs, or the state
 //       between is joint.
-//   MEMBERSHIP-3. Nobody is voter and learner of the same half.
-//   MEMBERSHIP-4. All lists are ascending, so that equal memberships are equal bytes on every
-//       replica.
+//   MEMBERSHIP-3. No node is both voter and learner in the same half.
+//   MEMBERSHIP-4. All lists are sorted, so equal memberships have equal bytes on every replica.
 
 import { assert } from '#base/assert'
 import type { NodeId } from '#base/brand'
@@ -21,7 +18,7 @@ export type MembershipPlan =
       readonly reason: 'joint' | 'notJoint' | 'noVoter' | 'twice' | 'nothing' | 'badNode'
     }
 
-/** The membership after `change`, or why it is none. The same on every replica. */
+/** The membership after `change`, or the reason for refusing it. Deterministic. */
 export function planChange(current: Membership, change: MembershipChange): MembershipPlan {
   if (change.changes.length === 0) return leave(current)
   if (isJoint(current)) return { ok: false, reason: 'joint' }
@@ -65,8 +62,7 @@ function enter(current: Membership, change: MembershipChange): MembershipPlan {
   const next: Membership = {
     voters: ascending([...voters]),
     votersOutgoing: joint ? ascending(current.voters) : [],
-    // A voter of the outgoing half still votes there; it learns once the joint state is left
-    // (MEMBERSHIP-3).
+    // A demoted voter becomes a learner only when the joint state is left (MEMBERSHIP-3).
     learners: ascending([...learners].filter((node) => !demoted.includes(node))),
     learnersNext: ascending(demoted),
     autoLeave: joint && change.transition !== 'jointExplicit',
@@ -90,12 +86,12 @@ export function isMember(membership: Membership, node: NodeId): boolean {
   return isVoter(membership, node) || membership.learners.includes(node)
 }
 
-/** Everyone the leader replicates to, itself included, ascending. */
+/** Voters and learners, sorted. */
 export function members(membership: Membership): readonly NodeId[] {
   return ascending([...membership.voters, ...membership.votersOutgoing, ...membership.learners])
 }
 
-/** Everyone whose vote counts, ascending. */
+/** The voters of both halves, sorted. */
 export function allVoters(membership: Membership): readonly NodeId[] {
   return ascending([...membership.voters, ...membership.votersOutgoing])
 }
@@ -114,8 +110,8 @@ export function assertMembership(membership: Membership): void {
   for (const node of learners)
     assert(!isVoter(membership, node), 'a learner has no vote (MEMBERSHIP-3)')
   for (const node of learnersNext) {
-    assert(votersOutgoing.includes(node), 'who will learn is an outgoing voter')
-    assert(!voters.includes(node), 'who will learn is no incoming voter (MEMBERSHIP-3)')
+    assert(votersOutgoing.includes(node), 'a future learner is an outgoing voter')
+    assert(!voters.includes(node), 'a future learner is no incoming voter (MEMBERSHIP-3)')
   }
   assert(!membership.autoLeave || isJoint(membership), 'only a joint state is left')
 }

@@ -1,26 +1,22 @@
-// Everything that can reach a replica: messages from peers and local inputs, as one union.
-// Each names the section of the Raft paper (P), of Ongaro's thesis (T) it comes from.
+// The inputs of a replica: messages from peers and local messages from the host.
 
 import type { LogIndex, NodeId, Term } from '#base/brand'
-import type { Entry, Membership, SnapshotMeta } from './types.ts'
+import type { Entry, SnapshotMeta } from './types.ts'
 
 interface FromPeer {
   readonly from: NodeId
   readonly to: NodeId
-  /** The sender's term; for pre-votes the term it would campaign in (T 9.6). */
+  /** The sender's term; for pre-votes the term it would campaign in (thesis 9.6). */
   readonly term: Term
 }
 
-/** P 5.2, 5.4.1; with `preVote` T 9.6. */
+/** Paper 5.2, 5.4.1; with `preVote` thesis 9.6. */
 export interface RequestVote extends FromPeer {
   readonly type: 'RequestVote'
   readonly preVote: boolean
   readonly lastIndex: LogIndex
   readonly lastTerm: Term
-  /**
-   * Set when a leader asked the candidate to take over: it overrides the recent-leader rule (T
-   * 3.10).
-   */
+  /** Set in a leadership transfer: voters grant it even if their leader is live (thesis 3.10). */
   readonly transfer: boolean
 }
 
@@ -29,15 +25,14 @@ export interface RequestVoteReply extends FromPeer {
   readonly preVote: boolean
   readonly granted: boolean
   /**
-   * The last entry that the voter knows to be committed. A candidate that was denied may have
-   * missed that its membership change was committed, and depend for ever on a voter that was
-   * removed by it.
+   * The voter's commit point. Without it a denied candidate might never learn that a membership
+   * change committed, and wait for ever for a voter that the change removed.
    */
   readonly commitIndex: LogIndex
   readonly commitTerm: Term
 }
 
-/** P 5.3. */
+/** Paper 5.3. */
 export interface AppendEntries extends FromPeer {
   readonly type: 'AppendEntries'
   readonly prevIndex: LogIndex
@@ -51,15 +46,12 @@ export interface AppendEntriesReply extends FromPeer {
   readonly accepted: boolean
   /** Accepted: last index known to match. Rejected: the `prevIndex` that was refused. */
   readonly index: LogIndex
-  /**
-   * Rejected: where the leader should try next, and the follower's term there (P 5.3, last
-   * paragraphs).
-   */
+  /** Rejected: the index to try next, and the follower's term there (end of paper 5.3). */
   readonly hintIndex: LogIndex
   readonly hintTerm: Term
 }
 
-/** P 5.2. Carries no entries; `readContext` echoes the newest pending read (T 6.4). */
+/** Paper 5.2. Carries no entries; `readContext` echoes the newest pending read (thesis 6.4). */
 export interface Heartbeat extends FromPeer {
   readonly type: 'Heartbeat'
   readonly commit: LogIndex
@@ -72,15 +64,16 @@ export interface HeartbeatReply extends FromPeer {
 }
 
 /**
- * P 7. The data travels beside the core: the host streams and stages it, then steps this message.
- * `from` and `term` are those of the leader that sent the stream, as they were when it did.
+ * paper 7. The data travels beside the core: the host streams and stages it, then steps this
+ * message. `from` and `term` are those of the leader that sent the stream, as they were when it
+ * did.
  */
 export interface InstallSnapshot extends FromPeer {
   readonly type: 'InstallSnapshot'
   readonly snapshot: SnapshotMeta
 }
 
-/** T 3.10. */
+/** Thesis 3.10. */
 export interface TimeoutNow extends FromPeer {
   readonly type: 'TimeoutNow'
 }
@@ -112,16 +105,16 @@ export type PeerMessage =
 /** One step of logical time. */
 export interface Tick {
   readonly type: 'Tick'
-  /** What the monotonic clock says; needed with `leaseMs`, else of no use. */
+  /** Monotonic time; needed only with `leaseMs`. */
   readonly nowMs?: number
   /**
-   * Whether a leader's heartbeats leave with this tick, so that those of all groups of a node leave
-   * with the same one. Left out: this replica counts its `heartbeatTicks` by itself.
+   * Whether a leader sends heartbeats on this tick, so that the host can batch all its groups.
+   * Absent: the replica counts `heartbeatTicks` itself.
    */
   readonly isBeat?: boolean
   /**
-   * The first tick after the host let this quiet replica sleep: so many ticks ago it last knew that
-   * the others still slept. Of a follower: its leader, in this term. Of a leader: all members.
+   * Set on the first tick after quiescence: ticks since the last sleep notice from the leader (on a
+   * follower) or from the longest-silent member (on a leader).
    */
   readonly slept?: number
 }
@@ -151,14 +144,14 @@ export interface SnapshotEnded {
   readonly delivered: boolean
 }
 
-/** Hand the leadership to `target` (T 3.10); to this leader itself: take back the wish before. */
+/** Transfers leadership to `target` (thesis 3.10). Naming the leader itself cancels a transfer. */
 export interface TransferLeadership {
   readonly type: 'TransferLeadership'
   readonly target: NodeId
 }
 
 /**
- * The host knows that the leader is gone: its node is down, or was told to stop. The followers may
+ * The host knows that the leader is gone: its node is down or stopping. The followers may
  * then elect another one without waiting. Term, vote and election timer stay as they are.
  */
 export interface ForgetLeader {
@@ -176,7 +169,7 @@ export type LocalMessage =
 
 export type Message = PeerMessage | LocalMessage
 
-/** A wish to change who votes. Applied when its entry is applied. */
+/** A requested change of members. It takes effect when its entry is applied. */
 export interface MembershipChange {
   /** Node by node; an empty list leaves the joint state. */
   readonly changes: readonly {
@@ -186,5 +179,3 @@ export interface MembershipChange {
   /** `auto`: joint only when more than one voter changes. */
   readonly transition: 'auto' | 'jointImplicit' | 'jointExplicit'
 }
-
-export type { Membership }

@@ -1,5 +1,4 @@
-// The public face of one replica: inputs in, outputs out, nothing else. See output.ts for the
-// order.
+// The interface of one replica. index.ts explains how to drive it.
 
 import type { LogIndex, NodeId, Term } from '#base/brand'
 import type { MembershipChange, Message } from './messages.ts'
@@ -10,11 +9,7 @@ export type ProposeResult =
   | { readonly ok: true; readonly index: LogIndex; readonly term: Term }
   | { readonly ok: false; readonly reason: ProposeRefusal; readonly leader: NodeId | 0 }
 
-/**
- * Why nothing entered the log. `notLeader`: ask `leader`. `transferring`: leadership is being
- * handed over. `uncommittedLimit`: too many bytes wait for a quorum. `membershipPending`: one
- * change at a time.
- */
+/** Why a proposal was not appended. Only one membership change may be pending at a time. */
 export type ProposeRefusal =
   | 'notLeader'
   | 'transferring'
@@ -52,15 +47,12 @@ export interface RaftStatus {
   readonly commit: LogIndex
   readonly applied: LogIndex
   readonly membership: Membership
-  /** Followed peers; empty unless this replica leads. */
+  /** Empty unless this replica is the leader. */
   readonly peers: readonly PeerStatus[]
 }
 
 export interface RaftNode {
-  /**
-   * Hands in one message. Never throws for what a peer sent; stale and foreign messages are
-   * ignored.
-   */
+  /** Processes one message. Stale, malformed and misaddressed ones are ignored. */
   step(message: Message): void
   /** Appends a command if this replica leads. A refusal means that nothing entered the log. */
   propose(payload: Uint8Array): ProposeResult
@@ -74,20 +66,15 @@ export interface RaftNode {
    */
   readIndex(nowMs?: number): ReadIndexResult
   hasOutput(): boolean
-  /**
-   * Nothing is under way here, and a leader knows of nothing that is under way at the others: as
-   * long as everybody is there it would not matter if no tick came.
-   */
+  /** True if no work is pending, so ticks may stop while all members stay up (quiescence.ts). */
   isQuiet(): boolean
-  /** Takes what is to be done now; the replica may be stepped further while it is under way. */
+  /** Takes the pending work. The caller may keep stepping while it carries that out. */
   takeOutput(): RaftOutput
   /** The output that carried `mark` and all outputs before it are on disk. */
   persisted(mark: EntryId): void
   /** Entries up to `index` are applied; a membership entry among them takes effect here. */
   appliedTo(index: LogIndex): void
-  /**
-   * Entries up to `index <= applied` may be forgotten; a follower that needs them gets a snapshot.
-   */
+  /** Drops entries up to `index <= applied`; a follower that needs them gets a snapshot. */
   compact(index: LogIndex): void
   readonly role: Role
   readonly term: Term
@@ -98,9 +85,7 @@ export interface RaftNode {
   readonly lastIndex: LogIndex
   readonly membership: Membership
   termAt(index: LogIndex): Term | undefined
-  /**
-   * The membership in force after `index`; undefined if not applied yet or before the log's start.
-   */
+  /** The membership after `index`; undefined if that is not applied yet, or compacted. */
   membershipAt(index: LogIndex): Membership | undefined
   status(): RaftStatus
 }

@@ -1,5 +1,4 @@
-// What has piled up for the next output: messages, answers to reads, wishes to the host.
-// Owns: the lists and which of the two message lists is the right one.  Does not: know the log.
+// Collects messages and read results for the next output, and holds back those that need a write.
 
 import type { NodeId, Term } from '#base/brand'
 import type { AppendEntriesReply, PeerMessage } from './messages.ts'
@@ -24,14 +23,14 @@ export class Outbox {
   #readsDropped: number[] = []
   #snapshotsNeeded: NodeId[] = []
 
-  /** A term that is not on disk yet must not be seen outside either (R1). */
+  /** A term that is not on disk yet must not be seen outside either (RAFT-1). */
   send(message: PeerMessage, terms: { readonly term: Term; readonly durableTerm: Term }): void {
     if (message.type === 'AppendEntriesReply' && message.accepted) this.#acknowledge(message)
     else if (terms.term !== terms.durableTerm || promises(message)) this.#afterPersist.push(message)
     else this.#now.push(message)
   }
 
-  /** Of several acknowledgements that leave together the furthest says it all. */
+  /** Merges consecutive acknowledgements: the highest index implies the others. */
   #acknowledge(message: AppendEntriesReply): void {
     const last = this.#afterPersist.at(-1)
     const isSame = last?.type === 'AppendEntriesReply' && last.accepted && last.to === message.to
@@ -60,7 +59,7 @@ export class Outbox {
     if (!this.#snapshotsNeeded.includes(node)) this.#snapshotsNeeded.push(node)
   }
 
-  /** Wishes of a leader that no longer leads. */
+  /** Drops the snapshot requests of a leader that stepped down. */
   forgetSnapshots(): void {
     this.#snapshotsNeeded = []
   }

@@ -1,9 +1,7 @@
-// What the host was told last, so that an output carries only news.
-// Owns: the hard state and the leadership last handed out.  Does not: decide them.
+// The hard state and leadership last given to the host, so that an output carries only changes.
 //
-// The commit index alone causes no write: on restart it may lag, the leader will tell. But it goes
-// along with every write of entries (R8 in raft.ts says why that is more than an optimisation), and
-// the commit of a membership entry is written for its own sake (R9).
+// The commit index alone causes no write: after a restart the leader supplies it. It is written
+// with every batch of entries (RAFT-8), and on its own when a membership entry commits (RAFT-9).
 
 import type { LogIndex, NodeId, Term } from '#base/brand'
 import type { LeadershipChange } from './output.ts'
@@ -27,7 +25,7 @@ export class OutputState {
     this.#leadership = { role: 'follower', term: hardState.term, leader: 0 }
   }
 
-  hasNews(current: Current): boolean {
+  hasChanges(current: Current): boolean {
     return this.#needsWrite(current) || this.#hasNewLeadership(current)
   }
 

@@ -1,6 +1,6 @@
-// What a replica asks of the world, and in which order. Nothing here has happened yet.
+// The output of a replica: the work that the host must carry out, and in which order.
 //
-// The order contract, the heart of idea 6 ("no promise before fsync"):
+// The ordering contract ("no promise before fsync"):
 //   1. `sendNow` may leave at once, also while the write below is under way: it promises nothing
 //      about this replica's disk (thesis section 10.2.1: the leader writes in parallel with its
 //      followers).
@@ -14,7 +14,7 @@
 //      void.
 // An output without a write still waits with `sendAfterPersist` for the writes of the outputs
 // before it. `hardState` and `entries` of one output must survive or be lost together: a replica
-// that has an entry also remembers the commit index of that moment (raft.ts, R8).
+// that has an entry also remembers the commit index of that moment (raft.ts, RAFT-8).
 
 import type { LogIndex, NodeId, Term } from '#base/brand'
 import type { PeerMessage } from './messages.ts'
@@ -55,8 +55,8 @@ export interface RaftOutput {
   readonly readsDropped: readonly number[]
   /**
    * Followers that lag behind the log's start: cut a snapshot, step `SnapshotStarted`, stream it,
-   * step `SnapshotEnded`. Named once; nothing is sent to such a peer before `SnapshotEnded` (which
-   * is also the answer if no snapshot could be cut) or before it catches up otherwise.
+   * step `SnapshotEnded` (also if none could be cut). Each is listed once, and gets no appends
+   * until then, unless it catches up in another way.
    */
   readonly snapshotsNeeded: readonly NodeId[]
   /** Present when role, term or known leader changed since the last output. */

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { logIndex, nodeId, term } from '#base/brand'
 import { createPrng } from '#base/prng'
-import { describeStatus } from './describe.ts'
 import { createRaftNode, defaultRaftConfig, type Membership, type RaftNode } from './index.ts'
 import type { PeerMessage } from './messages.ts'
+import { describeStatus } from './testing/describe.ts'
 
-// If this breaks, a half-dead switch can keep a group from ever having a leader (R6: six hours and
-// a half at one provider in 2020), or make it change leaders for ever.
+// If this breaks, a half-dead switch can keep a group from ever having a leader (PITFALL-6: six
+// hours and a half at one provider in 2020), or make it change leaders for ever.
 
 const roundsMax = 40 * defaultRaftConfig.electionTicks
 const stableRounds = 10 * defaultRaftConfig.electionTicks
@@ -77,7 +77,7 @@ function workingLeader(nodes: readonly RaftNode[], mask: Mask): RaftNode | undef
   })
 }
 
-test('R6: whichever one-way links of three are cut, two that can talk keep one leader', () => {
+test('PITFALL-6: whichever one-way links of three are cut, two that can talk keep one leader', () => {
   const directions = ['1>2', '1>3', '2>1', '2>3', '3>1', '3>2']
   for (let subset = 0; subset < 64; subset++) {
     const mask = new Set(directions.filter((_, bit) => ((subset >> bit) & 1) === 1))
@@ -87,7 +87,7 @@ test('R6: whichever one-way links of three are cut, two that can talk keep one l
   }
 })
 
-test('R6: of five, three that can talk keep one leader, whichever other links are cut', () => {
+test('PITFALL-6: of five, three that can talk keep one leader, whichever other links are cut', () => {
   // Three that can all talk: if one alone reaches a majority, but with a log that another one of it
   // knows to be incomplete, no Raft elects anybody.
   for (let seed = 1; seed <= 150; seed++) {

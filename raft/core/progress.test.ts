@@ -15,7 +15,7 @@ function replicating(match: number): Progress {
   return peer
 }
 
-test('PROGRESS-2: late and repeated answers take nothing back (R23)', () => {
+test('PROGRESS-2: late and repeated answers take nothing back (PITFALL-23)', () => {
   // If this breaks, an old acknowledgement makes the leader forget what a follower holds.
   const peer = replicating(5)
   peer.sent(3, 100)
@@ -59,7 +59,7 @@ test('after a delivered snapshot the follower is expected behind it, else where 
 test('a commit index is sent once, and only as far as it means something', () => {
   // If this breaks, followers get an empty append for every commit, or never hear of the last one.
   const peer = replicating(20)
-  assert.equal(peer.isSendable(log, log.committed), true, 'the commit index is news')
+  assert.equal(peer.isSendable(log, log.committed), true, 'the commit index is not sent yet')
   peer.commitSent = log.committed
   assert.equal(peer.isSendable(log, log.committed), false)
   assert.equal(peer.isSendable(log, logIndex(11)), true)
@@ -74,7 +74,7 @@ test('INFLIGHT-1: the window ends at its messages or its bytes, and opens as ack
       byCount.add(round * 3 + i, 10)
     }
     assert.equal(byCount.isFull, true)
-    assert.throws(() => byCount.add(99, 1), /F1/)
+    assert.throws(() => byCount.add(99, 1), /INFLIGHT-1/)
     byCount.freeUpTo(round * 3 + 1)
     assert.equal(byCount.count, 2)
     byCount.freeUpTo(round * 3 + 3)

@@ -1,16 +1,13 @@
-// A leader's view of one follower.
-// Owns: match, next and the state of the flow to it.  Does not: send (replication.ts), count
-// (quorum.ts).
+// The leader's replication progress for one follower: match index, next index and flow state.
 //
 //   probe ──accepted──▶ replicate ──rejected, unreachable──▶ probe
 //     │                     │
 //     └──log too old────────┴──▶ snapshot ──caught up, or the stream ended──▶ probe
 //
-// probe: one append at a time until the logs are known to meet. replicate: appends are sent ahead
-// of their acknowledgements, as far as the window allows. snapshot: nothing until the stream is
-// over.
+// probe: one append at a time until the logs are known to match. replicate: appends are pipelined
+// up to the window. snapshot: no appends until the stream ends.
 //   PROGRESS-1. match < next <= leader's last index + 1.
-//   PROGRESS-2. match only grows: a late acknowledgement takes nothing back (R23).
+//   PROGRESS-2. match only grows: a late acknowledgement takes nothing back (PITFALL-23).
 
 import { assert } from '#base/assert'
 import { logIndex, type LogIndex, type NodeId } from '#base/brand'
@@ -25,17 +22,17 @@ export class Progress {
   match: LogIndex = logIndex(0)
   next: LogIndex
   #state: ProgressState = 'probe'
-  /** probe: the one append is out; wait for an answer or for the next heartbeat's. */
+  /** probe: an append is outstanding; wait for its reply or the next heartbeat reply. */
   probeSent = false
   /** Send one append even if it is empty: it finds out whether earlier ones were lost. */
   checkDue = false
-  /** Highest commit index the follower was told of, as far as its log reached. */
+  /** Highest commit index sent to the follower, capped by the entries sent. */
   commitSent: LogIndex = logIndex(0)
   /** snapshot: index of the snapshot under way, 0 until the host has cut it. */
   snapshotIndex: LogIndex = logIndex(0)
-  /** Heard of since the last quorum check, or not to be missed by the next (thesis section 6.2). */
+  /** Counts as active in the next quorum check (thesis 6.2). */
   recentActive = false
-  /** It has answered since the last quorum check; between the one before and that one. */
+  /** Whether it replied in the current quorum-check period, and in the previous one. */
   answeredNow = false
   answeredBefore = false
   /** Newest read context that came back (thesis section 6.4). */
@@ -86,21 +83,19 @@ export class Progress {
     this.answeredNow = true
   }
 
-  /** A quorum check begins to count anew. */
+  /** Starts a new quorum-check period. */
   checked(): void {
     this.recentActive = false
     this.answeredBefore = this.answeredNow
     this.answeredNow = false
   }
 
-  /**
-   * It was heard of not long ago, at any moment: a check has not made anybody silent who answers.
-   */
+  /** Spans two periods, so that a responsive peer does not look dead right after a check. */
   get isLive(): boolean {
     return this.answeredNow || this.answeredBefore
   }
 
-  /** The follower holds everything up to `index`. True if that is news. */
+  /** The follower holds everything up to `index`. True if `match` advanced. */
   accepted(index: LogIndex): boolean {
     if (index <= this.match) return false
     this.match = index
@@ -109,9 +104,7 @@ export class Progress {
     return true
   }
 
-  /**
-   * The follower refused an append after `refused`; it may meet us at `hint`. False: an old answer.
-   */
+  /** The follower refused the append after `refused` and may match at `hint`. False if stale. */
   rejected(refused: LogIndex, hint: LogIndex): boolean {
     if (this.#state === 'snapshot') return false
     if (this.#state === 'replicate') {
@@ -138,12 +131,12 @@ export class Progress {
     this.inflights.add(this.next - 1, bytes)
   }
 
-  /** An empty append is news while the follower has not heard that `toTell` is committed. */
-  isSendable(log: { readonly lastIndex: LogIndex }, toTell: LogIndex): boolean {
+  /** An empty append is worth sending until the follower knows that `toAnnounce` is committed. */
+  isSendable(log: { readonly lastIndex: LogIndex }, toAnnounce: LogIndex): boolean {
     if (this.#state === 'snapshot') return false
     if (this.#state === 'probe') return !this.probeSent
     if (this.checkDue) return true
     if (this.next <= log.lastIndex && !this.inflights.isFull) return true
-    return this.commitSent < toTell && this.commitSent < this.next - 1
+    return this.commitSent < toAnnounce && this.commitSent < this.next - 1
   }
 }

@@ -1,6 +1,4 @@
-// What may enter a leader's log, and what a committed membership entry does.
-// Owns: proposals, refusals, the switch to a new membership.  Does not: compute memberships
-// (membership.ts). A refusal means that nothing entered the log.
+// Proposals on the leader, and the switch to a new membership when its entry is applied.
 //   PROPOSAL-1. One membership change at a time: the one before is applied.
 //   PROPOSAL-2. None before an entry of the leader's own term is committed (Ongaro 2015).
 //   PROPOSAL-3. Waiting bytes are bounded; one oversized command passes when nothing else waits.
@@ -14,17 +12,17 @@ import { assertMembership, isJoint, isVoter, leaveJoint, planChange } from './me
 import type { MembershipChange } from './messages.ts'
 import type { ProposeRefusal, ProposeResult } from './node.ts'
 import type { Progress } from './progress.ts'
-import type { Raft } from './raft.ts'
+import type { RaftState } from './raft-state.ts'
 import { releaseReads } from './reading.ts'
 import type { Entry, EntryKind } from './types.ts'
 
-export function proposeCommand(raft: Raft, payload: Uint8Array): ProposeResult {
+export function proposeCommand(raft: RaftState, payload: Uint8Array): ProposeResult {
   const refusal = roleRefusal(raft)
   if (refusal !== undefined) return refuse(raft, refusal)
   return appendWithinLimit(raft, 'command', payload)
 }
 
-export function proposeMembership(raft: Raft, change: MembershipChange): ProposeResult {
+export function proposeMembership(raft: RaftState, change: MembershipChange): ProposeResult {
   const refusal = roleRefusal(raft)
   if (refusal !== undefined) return refuse(raft, refusal)
   const isLeave = change.changes.length === 0
@@ -38,21 +36,21 @@ export function proposeMembership(raft: Raft, change: MembershipChange): Propose
   return result
 }
 
-function roleRefusal(raft: Raft): ProposeRefusal | undefined {
+function roleRefusal(raft: RaftState): ProposeRefusal | undefined {
   if (raft.leadership === undefined) return 'notLeader'
   return raft.leadership.transferTarget === 0 ? undefined : 'transferring'
 }
 
-function refuse(raft: Raft, reason: ProposeRefusal): ProposeResult {
+function refuse(raft: RaftState, reason: ProposeRefusal): ProposeResult {
   return { ok: false, reason, leader: raft.leader }
 }
 
-function mayChangeMembership(raft: Raft): boolean {
+function mayChangeMembership(raft: RaftState): boolean {
   const isDone = raft.leading().pendingMembershipIndex <= raft.log.applied
   return isDone && raft.hasCommittedOwnTerm()
 }
 
-function appendWithinLimit(raft: Raft, kind: EntryKind, payload: Uint8Array): ProposeResult {
+function appendWithinLimit(raft: RaftState, kind: EntryKind, payload: Uint8Array): ProposeResult {
   const entry = newEntry(raft, kind, payload)
   const pending = raft.leading().uncommittedBytes
   const fits = pending === 0 || pending + entryBytes(entry) <= raft.config.uncommittedBytesMax
@@ -62,26 +60,25 @@ function appendWithinLimit(raft: Raft, kind: EntryKind, payload: Uint8Array): Pr
 }
 
 /** Paper section 8: a leader begins with an entry of its own term, so that it can commit. */
-export function appendEmpty(raft: Raft): void {
+export function appendEmpty(raft: RaftState): void {
   append(raft, newEntry(raft, 'empty', new Uint8Array(0)))
 }
 
-function newEntry(raft: Raft, kind: EntryKind, payload: Uint8Array): Entry {
+function newEntry(raft: RaftState, kind: EntryKind, payload: Uint8Array): Entry {
   return { index: logIndex(raft.log.lastIndex + 1), term: raft.term, kind, payload }
 }
 
-function append(raft: Raft, entry: Entry): void {
+function append(raft: RaftState, entry: Entry): void {
   const leadership = raft.leading()
   raft.log.append(entry)
   leadership.uncommittedBytes += entryBytes(entry)
   leadership.appendsDue = true
 }
 
-// -------------------------------------------------------------------------- membership, once
-// applied
+// ----------------------------------------------------------------------------- applied membership
 
-export function switchMembership(raft: Raft, entry: Entry): void {
-  // Who campaigns has applied every membership entry it knows to be committed (voting.ts).
+export function switchMembership(raft: RaftState, entry: Entry): void {
+  // A candidate has applied every membership entry it knows to be committed (voting.ts).
   const isCampaigning = raft.role === 'candidate' || raft.role === 'preCandidate'
   assert(!isCampaigning, 'no membership comes into force during a campaign')
   const { next } = decodeMembershipEntry(entry.payload)
@@ -90,21 +87,21 @@ export function switchMembership(raft: Raft, entry: Entry): void {
   raft.history.add(entry.index, next)
   if (raft.leadership === undefined) return
   if (isVoter(next, raft.self)) leadNewMembers(raft)
-  else abdicate(raft)
+  else stepDown(raft)
 }
 
-/** R12: who is no voter does not lead. A voter that has the whole log may begin at once. */
-function abdicate(raft: Raft): void {
+/** A leader that lost its vote steps down (PITFALL-12) and hands over to an up-to-date voter. */
+function stepDown(raft: RaftState): void {
   const { peers } = raft.leading()
-  const isHeir = ({ node, match }: Progress): boolean =>
+  const isCaughtUp = ({ node, match }: Progress): boolean =>
     match === raft.log.lastIndex && raft.membership.voters.includes(node)
-  const heir = peers.find(isHeir)?.node
+  const target = peers.find(isCaughtUp)?.node
   raft.becomeFollower(raft.term, 0)
-  if (heir === undefined) return
-  raft.send({ type: 'TimeoutNow', from: raft.self, to: heir, term: raft.term })
+  if (target === undefined) return
+  raft.send({ type: 'TimeoutNow', from: raft.self, to: target, term: raft.term })
 }
 
-function leadNewMembers(raft: Raft): void {
+function leadNewMembers(raft: RaftState): void {
   const leadership = raft.leading()
   leadership.adopt(raft.membership, logIndex(raft.log.lastIndex + 1))
   leadership.appendsDue = true
@@ -117,8 +114,8 @@ function leadNewMembers(raft: Raft): void {
   releaseReads(raft)
 }
 
-/** Once: the entry that leaves the joint state is itself the pending change (R10). */
-export function leaveJointIfDue(raft: Raft): void {
+/** Once: the entry that leaves the joint state is itself the pending change (PITFALL-10). */
+export function leaveJointIfDue(raft: RaftState): void {
   if (raft.leadership === undefined || !raft.membership.autoLeave) return
   if (!mayChangeMembership(raft)) return
   const plan = planChange(raft.membership, leaveJoint)

@@ -1,8 +1,7 @@
-// What a majority, or two of them in a joint state, agrees on. Pure arithmetic over ids.
-// Owns: the two questions "which index do they share?" and "is the vote decided?".
-// Does not: know who counts; callers pass the voters of the membership in force, nobody else (R11).
+// Quorum arithmetic for commit indexes and votes, with two majorities in a joint state.
+// Callers pass the voters of the current membership only (PITFALL-11).
 //   QUORUM-1. An empty half agrees to everything: the outgoing half outside a joint state.
-//   QUORUM-2. Every answer is that of both halves.
+//   QUORUM-2. Every result needs both halves.
 
 import type { NodeId } from '#base/brand'
 
@@ -15,9 +14,8 @@ export interface Voters {
 }
 
 /**
- * Largest value that a majority of both halves has reached. Some voter has exactly that value, so
- * each voter's own is tried: groups are small, and this neither sorts nor allocates per
- * acknowledgement.
+ * The largest value that a majority of both halves has reached. Tries each voter's own value:
+ * groups are small, and this neither sorts nor allocates per acknowledgement.
  */
 export function quorumIndex(halves: Voters, reached: (node: NodeId) => number): number {
   return Math.min(
@@ -40,7 +38,7 @@ function majorityIndex(voters: readonly NodeId[], reached: (node: NodeId) => num
   return best
 }
 
-/** `answer` says what a voter said, undefined if nothing yet. */
+/** `answer` returns a voter's vote, or undefined if it has not replied. */
 export function voteResult(
   halves: Voters,
   answer: (node: NodeId) => boolean | undefined,
@@ -60,9 +58,9 @@ function majorityVote(
   let yes = 0
   let missing = 0
   for (const voter of voters) {
-    const said = answer(voter)
-    if (said === undefined) missing++
-    else if (said) yes++
+    const granted = answer(voter)
+    if (granted === undefined) missing++
+    else if (granted) yes++
   }
   if (yes >= needed) return 'won'
   return yes + missing >= needed ? 'pending' : 'lost'

@@ -28,7 +28,7 @@ function elect(node: RaftNode, voters: readonly number[]): void {
 
 const applied = (output: RaftOutput): readonly number[] => output.committed.map((e) => e.index)
 
-test('R17: a write that landed claims nothing that was replaced while it was under way', () => {
+test('PITFALL-17: a write that landed claims nothing that was replaced while it was under way', () => {
   // If this breaks, an entry is applied and counted that the next write in line takes off the disk.
   const node = start({ terms: [1] })
   const marks = []
@@ -72,7 +72,7 @@ test('the newest mark stands for all before it, an older or repeated one does no
   assert.deepEqual(applied(node.takeOutput()), [2, 3, 4])
 })
 
-test('R18: an append that conflicts with what is committed changes nothing', () => {
+test('PITFALL-18: an append that conflicts with what is committed changes nothing', () => {
   // If this breaks, a broken leader can take back what was acknowledged.
   const node = start({ terms: [1, 1, 1] })
   node.step(append(2, [3, 1], { commit: 3 }))
@@ -127,14 +127,14 @@ test('a snapshot voids what the writes under way would have claimed', () => {
   assert.deepEqual(applied(node.takeOutput()), [6, 7])
 })
 
-test('two leaders in one term end the process (R2)', () => {
+test('two leaders in one term end the process (RAFT-2)', () => {
   // If this breaks, a lost vote could fork the log in silence.
   const node = start({})
   elect(node, [2])
   assert.throws(() => node.step(append(node.term, [0, 0], {})), /own term/)
 })
 
-test('a commit that only moved costs no write, that of a membership entry does (R9)', () => {
+test('a commit that only moved costs no write, that of a membership entry does (RAFT-9)', () => {
   // If this breaks, each commit costs an fsync, or a power cut makes a group wait for removed
   // voters.
   const node = start({})
@@ -230,7 +230,7 @@ test('reads are bounded, and forwarded ones expire after an election timeout', (
 
 test('a restored replica waits for its membership entries before it campaigns', () => {
   // If this breaks, a replica elects itself with an outdated membership: two disjoint majorities
-  // (R8).
+  // (RAFT-8).
   const leader = start({ voters: [1] })
   leader.step({ type: 'Campaign' })
   finish(leader)

@@ -1,19 +1,15 @@
-// One replica of one group: its state, its transitions, and the term rules before every dispatch.
-// Owns: term, vote, role, and who may change them.  Does not: decide what a role does with a
-// message (handlers.ts), keep entries (log.ts), act on the world (the host does, see output.ts).
-//   R1. The term only grows; term and vote are on disk before any message that relies on them
-//       leaves.
-//   R2. One vote per term.
-//   R3. applied <= committed <= last index (log.ts).
-//   R4. What is committed never changes (log.ts).
-//   R5. A leader only appends to its own log.
-//   R6. Same index and term, same prefix (log.ts).
-//   R7. This replica's own vote and its own entries count for a quorum only once they are on disk.
-//   R8. Entries and the commit index known when they came are one write. A restarted replica that
-//       has a membership entry then knows that the membership entry before it was committed, and
-//       does not campaign with an older one: two changes apart, majorities need not meet.
-//   R9. That a membership entry was committed is written at once. Else a group could forget, in a
-//       power cut, that its former members are gone, and wait for their votes for ever.
+// One Raft replica: its state, its role transitions and its outputs. Message handling is in
+// handlers.ts; the log and its invariants are in log.ts.
+//   RAFT-1. The term only grows; term and vote are on disk before any message that relies on them
+//       is sent.
+//   RAFT-2. A replica casts one vote per term.
+//   RAFT-5. A leader only appends to its own log.
+//   RAFT-7. A replica's own vote and own entries count for a quorum only once they are on disk.
+//   RAFT-8. Entries are written atomically with the commit index known at the time. A restarted
+//       replica with a membership entry thus knows that the previous one committed, and does not
+//       campaign with an older membership: two changes apart, majorities need not overlap.
+//   RAFT-9. The commit of a membership entry is written at once. Otherwise a power cut could make a
+//       group forget that former members are gone, and wait for their votes for ever.
 
 import { assert, defined } from '#base/assert'
 import { logIndex, type LogIndex, type NodeId, type Term } from '#base/brand'
@@ -27,7 +23,7 @@ import { LeasePromise } from './lease.ts'
 import { entryBytes } from './log-slice.ts'
 import { RaftLog } from './log.ts'
 import { MembershipHistory } from './membership-history.ts'
-import { assertMembership } from './membership.ts'
+import { assertMembership, isVoter } from './membership.ts'
 import type { MembershipChange, Message, PeerMessage, Tick } from './messages.ts'
 import type { ProposeResult, RaftNode, RaftStatus, ReadIndexResult } from './node.ts'
 import { Outbox } from './outbox.ts'
@@ -41,10 +37,10 @@ import {
   switchMembership,
 } from './proposing.ts'
 import { isQuiet } from './quiescence.ts'
+import type { RaftState } from './raft-state.ts'
 import { PendingReads } from './read-index.ts'
-import { askForRead, releaseReads } from './reading.ts'
-import { statusOf } from './status.ts'
-import { hasOutput, takeOutput } from './take-output.ts'
+import { releaseReads, requestRead } from './reading.ts'
+import { hasAppendsToSend, sendAppends, sendHeartbeats } from './replication.ts'
 import { admit } from './terms.ts'
 import type { EntryId, Membership, RestoredState, Role, SnapshotMeta } from './types.ts'
 import { countVote, termAfter } from './voting.ts'
@@ -54,8 +50,8 @@ export function createRaftNode(config: RaftConfig, restored: RestoredState): Raf
   return new Raft(config, restored)
 }
 
-/** Its fields are for the handlers of this folder; everyone else sees a {@link RaftNode}. */
-export class Raft implements RaftNode {
+/** Handlers see a {@link RaftState}; the host sees a {@link RaftNode}. */
+export class Raft implements RaftNode, RaftState {
   readonly config: RaftConfig
   readonly self: NodeId
   readonly log: RaftLog
@@ -68,14 +64,10 @@ export class Raft implements RaftNode {
   role: Role = 'follower'
   leader: NodeId | 0 = 0
   membership: Membership
-  /** Ticks since the start. */
   ticks = 0
-  /** Ticks since this replica last heard of its leader, or since its own last quorum check. */
   electionElapsed = 0
   electionTimeout = 0
-  /** The leader of this term told this replica to take over. */
   mayTakeOver = false
-  /** Answers to this replica's campaign. */
   readonly votes: Map<NodeId, boolean> = new Map()
   readonly votesOf = (node: NodeId): boolean | undefined => this.votes.get(node)
   readonly #prng: Prng
@@ -93,8 +85,7 @@ export class Raft implements RaftNode {
     assertMembership(this.membership)
     this.term = restored.hardState.term
     this.vote = restored.hardState.vote
-    // Half the safe integers are left for counting up; the start differs with the seed
-    // (READINDEX-1).
+    // Half the safe integers remain for counting up; the start varies by seed (READINDEX-1).
     this.reads = new PendingReads(this.#prng.range(1, 2 ** 52))
     this.leasePromise = new LeasePromise(config.leaseMs)
     this.#reported = new OutputState(restored.hardState)
@@ -128,7 +119,7 @@ export class Raft implements RaftNode {
   }
 
   readIndex(nowMs?: number): ReadIndexResult {
-    return askForRead(this, nowMs)
+    return requestRead(this, nowMs)
   }
 
   // -------------------------------------------------------------------------------------- outputs
@@ -138,7 +129,11 @@ export class Raft implements RaftNode {
   }
 
   hasOutput(): boolean {
-    return hasOutput(this, this.#reported)
+    const { log, outbox, leadership } = this
+    if (!outbox.isEmpty || log.hasUnwritten() || log.hasCommittedToApply()) return true
+    if (this.#reported.hasChanges(this)) return true
+    if (leadership === undefined) return false
+    return this.reads.hasUnsent || hasAppendsToSend(this, leadership)
   }
 
   isQuiet(): boolean {
@@ -146,13 +141,40 @@ export class Raft implements RaftNode {
   }
 
   takeOutput(): RaftOutput {
-    return takeOutput(this, this.#reported)
+    const { log, outbox, leadership } = this
+    // Built last, so that all proposals and reads since the previous output share these messages.
+    if (leadership !== undefined) {
+      if (this.reads.hasUnsent) sendHeartbeats(this, leadership)
+      sendAppends(this, leadership)
+    }
+    const entries = log.entriesToWrite()
+    const snapshot = log.takeSnapshotToWrite()
+    const hasWrite = entries.length > 0 || snapshot !== undefined
+    const hardState = this.#reported.takeHardState(this, hasWrite)
+    let persistMark: EntryId | undefined
+    if (hasWrite || hardState !== undefined) {
+      persistMark = { index: log.lastIndex, term: log.lastTerm }
+      log.tail.handOut(persistMark, this)
+    }
+    return {
+      sendNow: outbox.takeNow(),
+      hardState,
+      entries,
+      snapshot,
+      sendAfterPersist: outbox.takeAfterPersist(),
+      persistMark,
+      committed: log.takeCommitted(this.config.applyBytesMax),
+      readStates: outbox.takeReadStates(),
+      readsDropped: outbox.takeReadsDropped(),
+      snapshotsNeeded: outbox.takeSnapshotsNeeded(),
+      leadership: this.#reported.takeLeadership(this),
+    }
   }
 
   persisted(mark: EntryId): void {
     const { tail } = this.log
     if (!tail.landed(mark)) return
-    // R7: from here on this replica counts for its own vote and its own entries.
+    // RAFT-7: from here on this replica counts for its own vote and its own entries.
     if (this.role === 'candidate') {
       const hasOwnVote = tail.durableTerm === this.term && tail.durableVote === this.self
       if (hasOwnVote) countVote(this, this.self, true)
@@ -208,7 +230,7 @@ export class Raft implements RaftNode {
     this.role = 'leader'
     this.leader = this.self
     const { log } = this
-    // Nobody knows which of the entries above the commit index are membership changes that count.
+    // Any entry above the commit index may be a pending membership change.
     const leadership = new Leadership(this.config, log.lastIndex)
     this.#leadership = leadership
     leadership.adopt(this.membership, logIndex(log.lastIndex + 1))
@@ -221,7 +243,7 @@ export class Raft implements RaftNode {
   }
 
   #reset(term: Term): void {
-    assert(term >= this.term, 'the term only grows (R1)')
+    assert(term >= this.term, 'the term only grows (RAFT-1)')
     if (term > this.term) {
       this.term = term
       this.vote = 0
@@ -242,7 +264,6 @@ export class Raft implements RaftNode {
     this.electionTimeout = this.#prng.range(electionTicks, 2 * electionTicks)
   }
 
-  /** The leader of this term was heard. */
   follow(leader: NodeId): void {
     assert(this.role === 'follower', 'only a follower follows')
     this.leader = leader
@@ -251,12 +272,11 @@ export class Raft implements RaftNode {
   }
 
   voteFor(node: NodeId): void {
-    assert(this.vote === 0 || this.vote === node, 'one vote per term (R2)')
+    assert(this.vote === 0 || this.vote === node, 'one vote per term (RAFT-2)')
     this.vote = node
     this.electionElapsed = 0
   }
 
-  /** The state of the leader, for handlers that run only at one. */
   leading(): Leadership {
     assert(this.#leadership !== undefined, 'only a leader has the state of one')
     return this.#leadership
@@ -272,7 +292,7 @@ export class Raft implements RaftNode {
     for (let at = log.committed + 1; at <= index; at++) {
       const entry = log.entryAt(at)
       leadership.uncommittedBytes -= entryBytes(entry)
-      if (entry.kind !== 'command') leadership.commitToTell = logIndex(at)
+      if (entry.kind !== 'command') leadership.commitToAnnounce = logIndex(at)
     }
     log.commitTo(index)
     leadership.appendsDue = true
@@ -280,7 +300,6 @@ export class Raft implements RaftNode {
     releaseReads(this)
   }
 
-  /** The leader's snapshot takes the place of this log; the host installs and then applies it. */
   restore(snapshot: SnapshotMeta): void {
     assert(this.role === 'follower', 'only a follower is restored')
     assertMembership(snapshot.membership)
@@ -316,12 +335,27 @@ export class Raft implements RaftNode {
     return this.history.at(index)
   }
 
-  /** The leader's state, undefined in other roles. */
   get leadership(): Leadership | undefined {
     return this.#leadership
   }
 
   status(): RaftStatus {
-    return statusOf(this)
+    const followers = (this.#leadership?.peers ?? []).filter(({ node }) => node !== this.self)
+    return {
+      self: this.self,
+      role: this.role,
+      term: this.term,
+      leader: this.leader,
+      firstIndex: this.firstIndex,
+      lastIndex: this.lastIndex,
+      lastTerm: this.log.lastTerm,
+      commit: this.committed,
+      applied: this.applied,
+      membership: this.membership,
+      peers: followers.map(({ node, match, next, state, isLive }) => {
+        const learner = !isVoter(this.membership, node)
+        return { node, match, next, state, recentActive: isLive, learner }
+      }),
+    }
   }
 }

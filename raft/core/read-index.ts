@@ -1,29 +1,24 @@
-// Linearizable reads without a log entry (thesis section 6.4).
-// Owns: reads waiting at this replica: as leader for a quorum, as follower for the leader's answer.
-// Does not: count quorums (leader.ts asks quorum.ts) or send.
+// ReadIndex (thesis 6.4): the linearizable reads that wait for a quorum, or for the leader's reply.
 //
-// Reads that arrive between two outputs share one context. A context is closed when it is sent with
-// a heartbeat: whoever answers it, or a newer one, took us for the leader after those reads had
-// come in.
+// Reads that arrive between two outputs share one context, which closes when a heartbeat carries
+// it. A peer that echoes it, or a newer one, accepted this leader after those reads arrived.
 //   READINDEX-1. Request ids and contexts are never used twice; ids not even after a restart, if
 //       the seed differs. Reuse let an old answer confirm a new read (etcd #20418).
 //   READINDEX-2. A read's index is at least the commit index at the moment of the request.
 //   READINDEX-3. A leader gives no index before it has committed an entry of its own term: until
-//       then it may not know what its predecessors committed (R14).
+//       then it may not know what its predecessors committed (PITFALL-14).
 
 import { assert } from '#base/assert'
 import type { LogIndex, NodeId } from '#base/brand'
 
-export interface PendingRead {
-  readonly requestId: number
-  /** Who asked: a follower, or 0 for this replica. */
-  readonly from: NodeId | 0
+export interface PendingRead extends WaitingRead {
   readonly index: LogIndex
   readonly context: number
 }
 
 interface WaitingRead {
   readonly requestId: number
+  /** The forwarding follower, or 0 for this replica. */
   readonly from: NodeId | 0
 }
 
@@ -121,7 +116,7 @@ export class PendingReads {
     return true
   }
 
-  /** Forwarded reads since `tick` or before: the question or the answer was lost. */
+  /** Takes the reads forwarded at or before `tick`: the request or its reply was lost. */
   takeExpired(tick: number): readonly number[] {
     const first = this.#forwarded[0]
     if (first === undefined || first.sinceTick > tick) return none

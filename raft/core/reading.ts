@@ -1,15 +1,13 @@
-// Linearizable reads at any role (thesis section 6.4): asked here, forwarded, confirmed, answered.
-// Owns: the way of a read.  Does not: keep the waiting ones (read-index.ts), judge leases
-// (lease.ts).
+// Handlers for linearizable reads in every role (thesis 6.4). read-index.ts holds the queues.
 
 import type { NodeId } from '#base/brand'
 import type { ReadIndex, ReadIndexReply } from './messages.ts'
 import type { ReadIndexResult } from './node.ts'
 import { quorumIndex } from './quorum.ts'
-import type { Raft } from './raft.ts'
+import type { RaftState } from './raft-state.ts'
 
 /** `nowMs`: the monotonic clock, read after the read came in; undefined: no use of a lease. */
-export function askForRead(raft: Raft, nowMs: number | undefined): ReadIndexResult {
+export function requestRead(raft: RaftState, nowMs: number | undefined): ReadIndexResult {
   const { reads, leader } = raft
   if (leader === 0) return { ok: false, reason: 'noLeader', leader: 0 }
   if (reads.count >= raft.config.pendingReadsMax) {
@@ -17,7 +15,8 @@ export function askForRead(raft: Raft, nowMs: number | undefined): ReadIndexResu
   }
   const requestId = reads.newRequestId()
   if (raft.role === 'leader') {
-    if (isCoveredByLease(raft, nowMs)) raft.outbox.readState({ requestId, index: raft.committed })
+    const index = raft.log.committed
+    if (isCoveredByLease(raft, nowMs)) raft.outbox.readState({ requestId, index })
     else registerRead(raft, requestId, 0)
     return { ok: true, requestId }
   }
@@ -26,14 +25,14 @@ export function askForRead(raft: Raft, nowMs: number | undefined): ReadIndexResu
   return { ok: true, requestId }
 }
 
-/** While the lease lasts nobody else can have been elected, so nobody else has committed. */
-function isCoveredByLease(raft: Raft, nowMs: number | undefined): boolean {
+/** While the lease lasts, no other leader can have been elected or have committed. */
+function isCoveredByLease(raft: RaftState, nowMs: number | undefined): boolean {
   if (nowMs === undefined || !raft.hasCommittedOwnTerm()) return false
   return raft.leading().lease.covers(nowMs)
 }
 
-/** T 6.4, with READINDEX-3: before the first own-term commit the read waits. */
-function registerRead(raft: Raft, requestId: number, from: NodeId | 0): void {
+/** Thesis 6.4, with READINDEX-3: before the first own-term commit the read waits. */
+function registerRead(raft: RaftState, requestId: number, from: NodeId | 0): void {
   if (!raft.hasCommittedOwnTerm()) {
     raft.reads.keepUntilOwnCommit({ requestId, from })
     return
@@ -42,19 +41,19 @@ function registerRead(raft: Raft, requestId: number, from: NodeId | 0): void {
   releaseReads(raft)
 }
 
-export function readIndexOfFollower(raft: Raft, message: ReadIndex): void {
-  // Overload is told by silence: the follower's read expires there.
+export function readIndexOfFollower(raft: RaftState, message: ReadIndex): void {
+  // On overload the request is dropped, and times out on the follower.
   if (raft.reads.count >= raft.config.pendingReadsMax) return
   registerRead(raft, message.requestId, message.from)
 }
 
-export function readIndexReply(raft: Raft, message: ReadIndexReply): void {
+export function readIndexReply(raft: RaftState, message: ReadIndexReply): void {
   if (!raft.reads.answered(message.requestId)) return
   raft.outbox.readState({ requestId: message.requestId, index: message.index })
 }
 
 /** A peer sent back `context`: it took this replica for the leader after the context was made. */
-export function contextReturned(raft: Raft, from: NodeId, context: number): void {
+export function contextReturned(raft: RaftState, from: NodeId, context: number): void {
   const leadership = raft.leading()
   const peer = leadership.peer(from)
   if (peer === undefined || context <= peer.readContext) return
@@ -65,7 +64,7 @@ export function contextReturned(raft: Raft, from: NodeId, context: number): void
 }
 
 /** Answers the reads whose context a quorum has sent back; alone in its group, at once. */
-export function releaseReads(raft: Raft): void {
+export function releaseReads(raft: RaftState): void {
   if (!raft.reads.hasRegistered) return
   for (const read of raft.reads.takeConfirmed(confirmedContext(raft))) {
     const { requestId, index } = read
@@ -77,7 +76,7 @@ export function releaseReads(raft: Raft): void {
   }
 }
 
-function confirmedContext(raft: Raft): number {
+function confirmedContext(raft: RaftState): number {
   const self = raft.leading().peer(raft.self)
   if (self !== undefined) self.readContext = raft.reads.ownContext
   return quorumIndex(raft.membership, raft.leading().readContextOf)

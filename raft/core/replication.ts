@@ -1,42 +1,41 @@
-// What a leader sends by itself: appends as far as the windows allow, and heartbeats.
-// Owns: building these messages.  Does not: decide when; appends leave with the next output, so
-// that many proposals share one message per follower.
+// Builds the leader's appends and heartbeats. Appends are sent with the next output, so that many
+// proposals share one message per follower.
 
 import { logIndex, type LogIndex } from '#base/brand'
 import type { Leadership } from './leadership.ts'
 import { entryBytes } from './log-slice.ts'
 import type { Progress } from './progress.ts'
-import type { Raft } from './raft.ts'
+import type { RaftState } from './raft-state.ts'
 
-export function hasAppendsToSend(raft: Raft, leadership: Leadership): boolean {
+export function hasAppendsToSend(raft: RaftState, leadership: Leadership): boolean {
   if (!leadership.appendsDue) return false
   for (const peer of leadership.peers) {
-    if (peer.node !== raft.self && hasNews(raft, leadership, peer)) return true
+    if (peer.node !== raft.self && needsAppend(raft, leadership, peer)) return true
   }
   return false
 }
 
-export function sendAppends(raft: Raft, leadership: Leadership): void {
+export function sendAppends(raft: RaftState, leadership: Leadership): void {
   if (!leadership.appendsDue) return
   leadership.appendsDue = false
   for (const peer of leadership.peers) {
     if (peer.node === raft.self) continue
-    while (hasNews(raft, leadership, peer)) sendAppend(raft, peer)
+    while (needsAppend(raft, leadership, peer)) sendAppend(raft, peer)
   }
 }
 
-function hasNews(raft: Raft, { commitToTell }: Leadership, peer: Progress): boolean {
-  const toTell = raft.config.tellsCommits ? raft.log.committed : commitToTell
-  return peer.isSendable(raft.log, toTell) && canReach(raft, peer)
+function needsAppend(raft: RaftState, { commitToAnnounce }: Leadership, peer: Progress): boolean {
+  const toAnnounce = raft.config.tellsCommits ? raft.log.committed : commitToAnnounce
+  return peer.isSendable(raft.log, toAnnounce) && canReach(raft, peer)
 }
 
-/** False if all there is for this follower is a snapshot, and it is not there to take it. */
-function canReach(raft: Raft, peer: Progress): boolean {
+/** False if the follower needs a snapshot but is not responding. */
+function canReach(raft: RaftState, peer: Progress): boolean {
   return peer.recentActive || raft.log.termAt(peer.next - 1) !== undefined
 }
 
-/** P 5.3. Each call moves `peer` on, so that the caller's loop ends. */
-function sendAppend(raft: Raft, peer: Progress): void {
+/** Paper 5.3. Each call moves `peer` on, so that the caller's loop ends. */
+function sendAppend(raft: RaftState, peer: Progress): void {
   const { log, config } = raft
   const prevIndex = logIndex(peer.next - 1)
   const prevTerm = log.termAt(prevIndex)
@@ -63,11 +62,8 @@ function sendAppend(raft: Raft, peer: Progress): void {
   })
 }
 
-/**
- * P 5.2. Carries the newest read context (T 6.4), and a commit index that the follower surely has:
- * what it acknowledged, nothing else.
- */
-export function sendHeartbeats(raft: Raft, leadership: Leadership): void {
+/** Carries the newest read context (thesis 6.4) and the commit index, capped at `match`. */
+export function sendHeartbeats(raft: RaftState, leadership: Leadership): void {
   const usesLeases = raft.config.leaseMs > 0
   const readContext = raft.reads.closeContext(usesLeases)
   if (usesLeases) leadership.lease.sent(readContext, raft.leasePromise.lastTickMs)

@@ -1,8 +1,8 @@
-// The nouns of one Raft group. Plain readonly data; names are those of the Raft paper.
+// The data types of one Raft group, named as in the Raft paper.
 
 import type { LogIndex, NodeId, Term } from '#base/brand'
 
-/** What an entry is for. `empty` is the entry a new leader commits first (paper section 8). */
+/** `empty` is the entry that a new leader commits first (paper 8). */
 export type EntryKind = 'command' | 'empty' | 'membership'
 
 export interface Entry {
@@ -13,26 +13,22 @@ export interface Entry {
   readonly payload: Uint8Array
 }
 
-/** Names one entry beyond doubt: same index and term means same entry and same prefix (R6). */
+/** Names one entry beyond doubt: same index and term means same entry and same prefix (RAFT-6). */
 export interface EntryId {
   readonly index: LogIndex
   readonly term: Term
 }
 
-/** What must be on disk before any message that relies on it leaves (R1). */
+/** State that must be on disk before any message that relies on it is sent (RAFT-1). */
 export interface HardState {
   readonly term: Term
-  /** Who got this term's vote, or 0. */
+  /** The candidate voted for in this term, or 0. */
   readonly vote: NodeId | 0
-  /**
-   * A lower bound of the committed index; it may lag, but not behind entries written with it (R8).
-   */
+  /** A lower bound of the commit index, current as of the entries written with it (RAFT-8). */
   readonly commit: LogIndex
 }
 
-/**
- * Who votes and who only follows. Joint while `votersOutgoing` is not empty (thesis section 4.3).
- */
+/** Voters and learners. Joint while `votersOutgoing` is not empty (thesis 4.3). */
 export interface Membership {
   readonly voters: readonly NodeId[]
   readonly votersOutgoing: readonly NodeId[]
@@ -43,7 +39,7 @@ export interface Membership {
   readonly autoLeave: boolean
 }
 
-/** A snapshot's place in the log: it stands for every entry up to and including `index`. */
+/** A snapshot's log position: it replaces every entry up to and including `index`. */
 export interface SnapshotMeta {
   readonly index: LogIndex
   readonly term: Term
@@ -52,9 +48,7 @@ export interface SnapshotMeta {
 
 export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader'
 
-/**
- * What a restarted replica knows. A fresh one has zeros, no entries and its bootstrap membership.
- */
+/** The state read from disk. A new replica has zeros, no entries and the initial membership. */
 export interface RestoredState {
   readonly hardState: HardState
   /** The snapshot the log starts after; index 0 for a log that starts at entry 1. */

@@ -1,29 +1,26 @@
-// Elections: asking for votes, giving them, counting them.
-// Owns: the rules of paper sections 5.2 and 5.4.1, pre-vote (T 9.6).  Does not: change terms
-// because of a message (raft.ts), become leader (raft.ts).
-//   R2. One vote per term, and it is on disk before anyone hears of it.
+// Leader election: requesting, granting and counting votes (paper 5.2, 5.4.1; thesis 9.6).
 
 import { defined } from '#base/assert'
 import { type LogIndex, type NodeId, term, type Term } from '#base/brand'
 import { allVoters, isVoter } from './membership.ts'
 import type { RequestVote, RequestVoteReply } from './messages.ts'
 import { voteResult } from './quorum.ts'
-import type { Raft } from './raft.ts'
+import type { RaftState } from './raft-state.ts'
 
-/** `transfer`: the leader told us to; nobody's loyalty to it counts (T 3.10). */
+/** `transfer`: the leader sent TimeoutNow, so voters disregard that it is live (thesis 3.10). */
 export type CampaignKind = 'preVote' | 'election' | 'transfer'
 
 /**
  * Only voters campaign, and only with the membership they know to be committed: two memberships
- * that are more than one change apart need not share a quorum (R9, MEMBERSHIP-2).
+ * that are more than one change apart need not share a quorum (PITFALL-9, MEMBERSHIP-2).
  */
-export function mayCampaign(raft: Raft): boolean {
+export function mayCampaign(raft: RaftState): boolean {
   if (!isVoter(raft.membership, raft.self)) return false
   if (!raft.log.snapshotIsDurable) return false
   return !raft.log.hasUnappliedMembership()
 }
 
-export function startCampaign(raft: Raft, kind: CampaignKind): void {
+export function startCampaign(raft: RaftState, kind: CampaignKind): void {
   if (kind === 'preVote') raft.becomePreCandidate()
   else raft.becomeCandidate()
   const { log } = raft
@@ -42,8 +39,7 @@ export function startCampaign(raft: Raft, kind: CampaignKind): void {
       transfer: kind === 'transfer',
     })
   }
-  // A pre-vote promises nothing and counts at once; the real vote for oneself counts when it is on
-  // disk, like everybody's (Raft.persisted).
+  // A pre-vote counts at once; the real self-vote counts only when it is on disk (RAFT-7).
   if (kind === 'preVote') countVote(raft, raft.self, true)
 }
 
@@ -51,14 +47,14 @@ export function termAfter(current: Term): Term {
   return term(current + 1)
 }
 
-/** P 5.4.1. Asked in any role: whoever gets here has settled whether the term is worth joining. */
-export function grantOrDeny(raft: Raft, message: RequestVote): void {
-  // Learners vote too when asked: they may not have applied yet that they became voters (R11).
+/** Paper 5.4.1. Runs in any role, after terms.ts has decided whether to adopt the term. */
+export function grantOrDeny(raft: RaftState, message: RequestVote): void {
+  // Learners vote too: they may not have applied their promotion yet (PITFALL-11).
   const isFree =
     raft.vote === message.from ||
     (raft.vote === 0 && raft.leader === 0) ||
     (message.preVote && message.term > raft.term)
-  // Also in a term that it joined without hearing of a leader there (READLEASE-1).
+  // The promise also holds in a later term whose leader is unknown (READLEASE-1).
   const isBound = raft.leasePromise.isBound && !message.transfer
   const isComplete = raft.log.isUpToDate(message.lastIndex, message.lastTerm)
   const granted = isFree && isComplete && !isBound
@@ -67,7 +63,7 @@ export function grantOrDeny(raft: Raft, message: RequestVote): void {
     type: 'RequestVoteReply',
     from: raft.self,
     to: message.from,
-    // A granted pre-vote speaks of the asked term; all else of the term this replica is in.
+    // A granted pre-vote carries the requested term; every other reply carries the current one.
     term: granted ? message.term : raft.term,
     preVote: message.preVote,
     granted,
@@ -75,21 +71,21 @@ export function grantOrDeny(raft: Raft, message: RequestVote): void {
   })
 }
 
-/** What is committed stays so, whoever says it and however late. */
-export function learnCommit(raft: Raft, message: RequestVoteReply): void {
+/** A commit is permanent, so it can be learned from any peer's reply, however stale. */
+export function learnCommit(raft: RaftState, message: RequestVoteReply): void {
   if (raft.role === 'leader' || !raft.log.matches(message.commitIndex, message.commitTerm)) return
   if (!raft.log.commitTo(message.commitIndex)) return
-  // The membership it campaigns with is over.
+  // The membership that this campaign counts on has been superseded.
   if (raft.role !== 'follower' && !mayCampaign(raft)) raft.becomeFollower(raft.term, 0)
 }
 
-export function commitOf({ log }: Raft): { commitIndex: LogIndex; commitTerm: Term } {
+export function commitOf({ log }: RaftState): { commitIndex: LogIndex; commitTerm: Term } {
   const commitTerm = defined(log.termAt(log.committed), 'the commit index is in the log')
   return { commitIndex: log.committed, commitTerm }
 }
 
-/** Counts what `from` said, the first time it says it. Votes of non-voters decide nothing (R11). */
-export function countVote(raft: Raft, from: NodeId, granted: boolean): void {
+/** Counts the first reply from each node. Votes of non-voters have no effect (PITFALL-11). */
+export function countVote(raft: RaftState, from: NodeId, granted: boolean): void {
   if (!raft.votes.has(from)) raft.votes.set(from, granted)
   const result = voteResult(raft.membership, raft.votesOf)
   if (result === 'pending') return

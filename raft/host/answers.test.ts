@@ -21,14 +21,14 @@ interface Ask {
   readonly outcomes: ProposalOutcome[]
 }
 
-interface Storm {
+interface Run {
   readonly trio: Trio
   readonly prng: Prng
   readonly asks: Ask[]
   readonly reads: ReadOutcome[][]
 }
 
-function ask({ trio, prng, asks, reads }: Storm): void {
+function ask({ trio, prng, asks, reads }: Run): void {
   const node = trio.node(prng.range(1, 4))
   const deadlineMs = systemClock.monotonicMs() + (oneIn(prng, 6) ? 1 : 1e9)
   if (oneIn(prng, 4)) {
@@ -44,7 +44,7 @@ function ask({ trio, prng, asks, reads }: Storm): void {
   )
 }
 
-function disturb({ trio, prng }: Storm): void {
+function disturb({ trio, prng }: Run): void {
   const node = trio.node(prng.range(1, 4))
   const { cutOff } = trio.network
   switch (prng.range(0, 8)) {
@@ -78,7 +78,7 @@ function disturb({ trio, prng }: Storm): void {
   }
 }
 
-async function settle({ trio }: Storm): Promise<void> {
+async function settle({ trio }: Run): Promise<void> {
   trio.network.cutOff.clear()
   for (const { disk } of trio.nodes) disk.release()
   for (;;) {
@@ -91,14 +91,14 @@ async function settle({ trio }: Storm): Promise<void> {
 }
 
 /** What the machine that is furthest holds; the others hold the beginning of it. */
-function historyOf({ trio }: Storm): readonly string[] {
+function historyOf({ trio }: Run): readonly string[] {
   const lists = trio.nodes.map(({ machine }) => machine.texts).sort((a, b) => b.length - a.length)
   const longest = lists[0] ?? []
   for (const texts of lists) assert.deepEqual(texts, longest.slice(0, texts.length))
   return longest
 }
 
-function judge({ asks, reads }: Storm, texts: readonly string[]): void {
+function judge({ asks, reads }: Run, texts: readonly string[]): void {
   const done = new Set(texts)
   const asked = texts.filter((text) => text !== 'last')
   assert.equal(new Set(asked).size, asked.length, 'none is applied twice')
@@ -116,28 +116,28 @@ test('every answer comes once and is true (HOST-3)', { timeout: 120_000 }, async
   const seen = new Map<string, number>()
   for (let seed = 1; seed <= seeds; seed += 1) {
     const prng = createPrng(seed)
-    const storm: Storm = { trio: new Trio({ seed, electionTicks: 4 }), prng, asks: [], reads: [] }
-    t.after(() => storm.trio.stop())
-    storm.trio.node(1).handle.campaign()
-    await storm.trio.leading()
+    const run: Run = { trio: new Trio({ seed, electionTicks: 4 }), prng, asks: [], reads: [] }
+    t.after(() => run.trio.stop())
+    run.trio.node(1).handle.campaign()
+    await run.trio.leading()
     for (let step = 0; step < steps; step += 1) {
-      for (let asks = prng.range(0, 6); asks > 0; asks -= 1) ask(storm)
-      if (oneIn(prng, 6)) disturb(storm)
+      for (let asks = prng.range(0, 6); asks > 0; asks -= 1) ask(run)
+      if (oneIn(prng, 6)) disturb(run)
       for (let turns = prng.range(0, 6); turns > 0; turns -= 1) await nextTurn()
     }
-    await settle(storm)
-    storm.trio.check()
-    await storm.trio.stop()
+    await settle(run)
+    run.trio.check()
+    await run.trio.stop()
     try {
-      judge(storm, historyOf(storm))
+      judge(run, historyOf(run))
     } catch (error) {
       throw new Error(`seed ${seed}`, { cause: error })
     }
-    for (const { outcomes } of storm.asks) {
+    for (const { outcomes } of run.asks) {
       const type = outcomes[0]?.type ?? ''
       seen.set(type, (seen.get(type) ?? 0) + 1)
     }
-    const installs = storm.trio.nodes.reduce((sum, { machine }) => sum + machine.installs, 0)
+    const installs = run.trio.nodes.reduce((sum, { machine }) => sum + machine.installs, 0)
     seen.set('snapshots', (seen.get('snapshots') ?? 0) + installs)
   }
   t.diagnostic([...seen].map(([type, count]) => `${count} ${type}`).join(', '))

@@ -32,9 +32,9 @@ test('a leader whose process ended is succeeded before any timer ends', async (t
     // The first to hear of it asks the other, which still waits for the leader and says nothing.
     await refusesAll(trio, dead)
     await refusesAll(trio, dead)
-    const heir = trio.leader()
-    assert.notEqual(heir, dead)
-    assert.equal((await propose(heir, 'after')).type, 'applied')
+    const successor = trio.leader()
+    assert.notEqual(successor, dead)
+    assert.equal((await propose(successor, 'after')).type, 'applied')
   }
 })
 
@@ -42,14 +42,14 @@ test('after a split vote one of them asks again, before any timer ends', async (
   for (const seed of [1, 2, 3]) {
     const trio = await startTrio(t, seed)
     const dead = trio.leader()
-    const heirs = trio.followers()
+    const survivors = trio.followers()
     trio.network.cutOff.add(dead.id)
-    for (const heir of heirs) {
-      refuses(trio, dead, heir)
-      heir.handle.campaign()
+    for (const successor of survivors) {
+      refuses(trio, dead, successor)
+      successor.handle.campaign()
     }
     await trio.settle()
-    const terms = heirs.map(({ core }) => (core.role === 'candidate' ? core.term : 0))
+    const terms = survivors.map(({ core }) => (core.role === 'candidate' ? core.term : 0))
     assert.deepEqual(terms, [2, 2], 'each has its own vote, and no other')
     for (let tries = 0; tries < 6; tries += 1) await refusesAll(trio, dead)
     assert.notEqual(trio.leader(), dead)

@@ -1,29 +1,24 @@
-// The process of a node has ended: what it led is taken over without waiting for its silence. The
-// machine under a process that was killed refuses connections at once, while an election timeout is
-// counted in ticks, and those come late on a machine that has too much to do.
-// Owns: who of the voters asks first, and how often.  Does not: elect anybody (raft/core), or find
-// out that a process has ended (the transport does).
-//   HOST-10. Nobody is deposed by it: who takes over asks first whether it could lead (T 9.6), and
-//        whoever still hears a leader lets it ask.
+// Fast failover: when a leader's process has ended, its groups elect a successor at once. The
+// machine of a killed process refuses connections immediately, whereas an election timeout counts
+// ticks, which run late under load. This file decides which voter campaigns when.
+//   HOST-10. Fast failover deposes no live leader: it starts with a pre-vote (thesis 9.6), which
+//       voters with a live leader ignore.
 
 import { type NodeId, nodeOf, type Term } from '#base/brand'
 import type { Group } from './group.ts'
 
 /**
- * Each voter is the first in turn, so many times: the others may hear of the end a little later,
- * and do not answer before. Where turns overlap, votes are split.
+ * Campaigns per voter before the next voter's turn. Peers may notice the failure slightly later and
+ * ignore pre-votes until then; overlapping turns would split the vote.
  */
-const asksInTurn = 3
-/**
- * After a split vote, where two are candidates of one term and the third vote never comes, all
- * begin anew. Before that, the votes of a term have so long to come in.
- */
+const campaignsPerTurn = 3
+/** Refused connections to wait for a term's votes. Then the vote counts as split: start over. */
 const refusalsPerElection = 2
 
 interface Orphan {
   /** The node that led. */
   readonly node: NodeId
-  /** How often it has refused since; below zero: an election is under way. */
+  /** Connections it has refused since; negative while an election is running. */
   refusals: number
   term: Term
 }
@@ -36,11 +31,11 @@ export class FastFailover {
     this.wake = wake
   }
 
-  /** Called again and again as long as nobody listens there. */
+  /** Called for every connection attempt that `node` refuses. */
   refused(groups: Iterable<Group>, node: NodeId): void {
     for (const group of groups) {
       if (group.installing) continue
-      // What has come in counts first: another one may lead by now.
+      // Process the mailbox first: there may be a new leader already.
       group.stepInputs()
       this.succeed(group, node)
       if (group.core.hasOutput()) this.wake(group)
@@ -55,17 +50,17 @@ export class FastFailover {
     }
     const orphan = this.orphans.get(group)
     if (orphan?.node !== node) return
-    // Asking again would begin another term, and void the votes of this one.
+    // Another campaign would start a new term and void the votes of this one.
     if (orphan.term !== core.term) {
       orphan.term = core.term
       orphan.refusals = -refusalsPerElection
     }
-    const heirs = core.membership.voters.filter((voter) => nodeOf(voter) !== node)
-    const turn = Math.floor(orphan.refusals / asksInTurn)
+    const survivors = core.membership.voters.filter((voter) => nodeOf(voter) !== node)
+    const turn = Math.floor(orphan.refusals / campaignsPerTurn)
     orphan.refusals += 1
-    if (core.leader !== 0 || turn >= heirs.length) this.orphans.delete(group)
-    // Not always the same one first: what one node led is spread over the others.
-    else if (turn >= 0 && heirs[(group.id + turn) % heirs.length] === group.self) {
+    if (core.leader !== 0 || turn >= survivors.length) this.orphans.delete(group)
+    // Rotating by group spreads the dead node's groups over the survivors.
+    else if (turn >= 0 && survivors[(group.id + turn) % survivors.length] === group.self) {
       core.step({ type: 'Campaign' })
     }
   }

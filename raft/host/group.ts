@@ -1,6 +1,4 @@
-// One replica in its host: what came in, what it waits for, what it keeps.
-// Owns: the bounded mailbox, the proposal queue, the apply queue, the retained-bytes account.
-// Does not: decide when anything happens (round.ts does).
+// One replica inside the host: its mailbox, proposal and apply queues, and log retention.
 
 import { assert } from '#base/assert'
 import type { GroupId, LogIndex, NodeId } from '#base/brand'
@@ -14,33 +12,26 @@ import {
 } from './pending.ts'
 import type { SleepNote, StateMachine } from './ports.ts'
 
-/**
- * Messages of one group that wait for the next round; beyond it the oldest rule of networks: drop.
- */
+/** Messages of one group that wait for the next round; further ones are dropped. */
 export const mailboxMessagesMax = 4096
 /** Proposals of one group that wait for the next round. */
 export const proposalsQueuedMax = 8192
 /** Reads of one group that wait for an answer, whatever they wait for. */
 export const readsQueuedMax = 10_000
-/**
- * Log bytes kept in memory behind the flushed state, so that a follower may lag without a snapshot.
- */
+/** Log bytes retained below the flushed state, so that a follower can lag without a snapshot. */
 export const retainedBytesMin: number = 1 << 20
-/**
- * Log bytes kept in memory for a live follower that lags; beyond it the follower gets a snapshot.
- */
+/** Log bytes retained for a live follower that lags; beyond this it gets a snapshot. */
 export const retainedBytesMax: number = 32 << 20
 /**
- * The same for one that is sent a snapshot, until it has caught up: under load more is written than
- * the above while that is on its way, and the next one would come too late as well.
+ * Log bytes retained for a follower that receives a snapshot. Under load the ordinary limit is
+ * passed during the transfer, and every further snapshot would be outdated too.
  */
-export const retainedBytesHelpedMax: number = 96 << 20
-/** So long after the snapshot was cut, whether the member says something or swaps it in. */
-export const helpedMsMax = 120_000
+export const retainedBytesCatchUpMax: number = 96 << 20
+/** How long the larger limit applies after a snapshot was cut, even if the follower is silent. */
+export const catchUpMsMax = 120_000
 /**
- * Log bytes of one group in memory, applied, flushed or not. It is reached when the state does not
- * become durable any more (a disk that hangs, a machine that can not go on): then proposals are
- * refused and appends dropped until it does.
+ * Total log bytes of one group in memory. Reached only when flushes stall (a hung disk, a blocked
+ * state machine); proposals are then refused and appends dropped.
  */
 export const logBytesMax: number = 128 << 20
 
@@ -49,14 +40,21 @@ interface QueuedProposal {
   readonly waiter: Waiter<ProposalOutcome>
 }
 
+export interface GroupOptions {
+  readonly id: GroupId
+  readonly core: RaftNode
+  readonly machine: StateMachine
+  readonly onLeadership: (change: LeadershipChange) => void
+}
+
 export class Group {
   readonly id: GroupId
-  /** This replica, as a member. */
+  /** This replica's member id. */
   readonly self: NodeId
   readonly core: RaftNode
   readonly machine: StateMachine
   readonly onLeadership: (change: LeadershipChange) => void
-  /** The monotonic clock; leases alone look at it (raft/core/lease.ts). */
+  /** The monotonic clock. */
   readonly nowMs: () => number
 
   mailbox: PeerMessage[] = []
@@ -64,7 +62,7 @@ export class Group {
   readonly pendingProposals: PendingProposals = new PendingProposals()
   readonly pendingReads: PendingReads = new PendingReads()
 
-  /** Committed entries that wait for the machine to load facts. */
+  /** Committed entries that wait for the state machine to load records. */
   applyQueue: Entry[] = []
   /** Outputs of this group that are not on disk yet. */
   writesInFlight = 0
@@ -72,38 +70,33 @@ export class Group {
   installing = false
   /** A snapshot of this group is being staged. */
   staging = false
-  /** It is staged, and the next round hears of it: until then nothing may take its place. */
+  /** A staged snapshot waits for the next round, and must not be overwritten until then. */
   announced = false
   droppedMessages = 0
 
-  // Sleep: these are quiescence.ts's.
+  // Owned by quiescence.ts.
   isAsleep = false
-  /** At a leader: for how many ticks nothing has come, and where its log ended all the while. */
+  /** On a leader: consecutive idle ticks, and the last log index during them. */
   restTicks = 0
   restIndex = 0 as LogIndex
-  /** When a node last said that it sleeps with us: of a follower its leader's, of a leader all. */
+  /** Tick of the last sleep notice per node: the leader's on a follower, all on a leader. */
   readonly heard: Map<NodeId, number> = new Map()
-  /** The last note that this replica agreed to, until that was said. */
+  /** A sleep notice that this follower accepted and has yet to acknowledge. */
   agreed: { readonly to: NodeId; readonly note: SleepNote } | undefined
 
-  /** The host stopped, or has removed it: there is no round any more that could answer. */
+  /** The host stopped or removed the group: no further round will run. */
   private closed = false
 
-  /** Members that were sent a snapshot and have not caught up since: its index, and until when. */
-  private readonly helped = new Map<NodeId, { readonly index: number; readonly untilMs: number }>()
+  /** Members catching up from a snapshot: its index, and when their extra retention ends. */
+  private readonly catchingUp = new Map<
+    NodeId,
+    { readonly index: number; readonly untilMs: number }
+  >()
   private sizes: { index: LogIndex; bytes: number }[] = []
   private retainedBytes = 0
   private readonly retainedBytesMin: number
 
-  constructor(options: {
-    readonly id: GroupId
-    readonly core: RaftNode
-    readonly machine: StateMachine
-    /** As {@link retainedBytesMin}, of this group. */
-    readonly retainedBytes: number
-    readonly onLeadership: (change: LeadershipChange) => void
-    readonly nowMs: () => number
-  }) {
+  constructor(options: GroupOptions & { retainedBytes: number; nowMs: () => number }) {
     this.id = options.id
     this.core = options.core
     this.self = options.core.status().self
@@ -174,9 +167,7 @@ export class Group {
       for (const { payload, waiter } of proposals) {
         const result = this.core.propose(payload)
         if (result.ok) this.pendingProposals.add(result.index, result.term, waiter)
-        else {
-          waiter.settle({ type: 'refused', reason: result.reason, leader: result.leader })
-        }
+        else waiter.settle({ type: 'refused', reason: result.reason, leader: result.leader })
       }
     }
     if (this.pendingReads.freshCount > 0) {
@@ -193,7 +184,7 @@ export class Group {
     }
   }
 
-  /** Applies what is committed, as far as the machine can go without loading. */
+  /** Applies committed entries until the state machine has to load records. */
   apply(committed: readonly Entry[]): void {
     if (this.applyQueue.length > 0) {
       this.applyQueue.push(...committed)
@@ -216,7 +207,7 @@ export class Group {
     assert(results.length === taken, 'one result per applied entry')
     if (taken === 0) return 0
     const last = entries[taken - 1] as Entry
-    assert(this.machine.appliedIndex === last.index, 'the machine applied what it said')
+    assert(this.machine.appliedIndex === last.index, 'the machine applied as many as it returned')
     this.core.appliedTo(last.index)
     for (let i = 0; i < taken; i += 1) {
       const entry = entries[i] as Entry
@@ -240,32 +231,31 @@ export class Group {
     }
   }
 
-  /** A snapshot took the place of the whole log. */
+  /** A snapshot replaced the whole log. */
   noteReplaced(): void {
     this.sizes = []
     this.retainedBytes = 0
   }
 
   /**
-   * How far the in-memory log may be forgotten when the state is durable up to `flushed`: followers
-   * that are alive and still need entries get them from memory as long as that costs at most
-   * retainedBytesMax, or retainedBytesHelpedMax.
+   * The index up to which the in-memory log may be dropped, given state durable up to `flushed`.
+   * Entries that live followers need are retained, within the limits above.
    */
   compactable(flushed: LogIndex): LogIndex {
     let needed = flushed as number
     const { peers } = this.core.status()
-    for (const node of this.helped.keys()) {
-      if (!peers.some((peer) => peer.node === node)) this.helped.delete(node)
+    for (const node of this.catchingUp.keys()) {
+      if (!peers.some((peer) => peer.node === node)) this.catchingUp.delete(node)
     }
     for (const { node, match, recentActive } of peers) {
-      const help = this.helped.get(node)
-      if (help !== undefined && (match >= flushed || this.nowMs() >= help.untilMs)) {
-        this.helped.delete(node)
+      const catchUp = this.catchingUp.get(node)
+      if (catchUp !== undefined && (match >= flushed || this.nowMs() >= catchUp.untilMs)) {
+        this.catchingUp.delete(node)
       }
-      if (this.helped.has(node)) needed = Math.min(needed, Math.max(match, help?.index ?? 0))
+      if (this.catchingUp.has(node)) needed = Math.min(needed, Math.max(match, catchUp?.index ?? 0))
       else if (recentActive) needed = Math.min(needed, match)
     }
-    const bytesMax = this.helped.size > 0 ? retainedBytesHelpedMax : retainedBytesMax
+    const bytesMax = this.catchingUp.size > 0 ? retainedBytesCatchUpMax : retainedBytesMax
     let bytes = this.retainedBytes
     let until = this.core.firstIndex - 1
     for (const { index, bytes: size } of this.sizes) {
@@ -278,9 +268,9 @@ export class Group {
     return until as LogIndex
   }
 
-  /** A snapshot of now is on its way to a member: what comes behind it is kept. */
-  help(peer: NodeId, index: LogIndex): void {
-    this.helped.set(peer, { index, untilMs: this.nowMs() + helpedMsMax })
+  /** Retains the entries after `index` for a peer that is being sent that snapshot. */
+  retainFor(peer: NodeId, index: LogIndex): void {
+    this.catchingUp.set(peer, { index, untilMs: this.nowMs() + catchUpMsMax })
   }
 
   compact(index: LogIndex): void {
@@ -295,8 +285,7 @@ export class Group {
   }
 
   expire(nowMs: number): void {
-    // What is still queued never entered the log: while a snapshot is swapped in nothing is
-    // proposed.
+    // Proposals stay queued during a snapshot install. They never entered the log.
     const late = this.proposals.filter(({ waiter }) => waiter.deadlineMs <= nowMs)
     if (late.length > 0) {
       this.proposals = this.proposals.filter(({ waiter }) => waiter.deadlineMs > nowMs)

@@ -14,7 +14,7 @@ import { PacedTrio } from './testing/paced-trio.ts'
 import { propose, read, Trio, type TrioNode } from './testing/trio.ts'
 
 const limits = { timeout: 60_000 }
-const turnsOfPatience = 60
+const turnsToWait = 60
 
 function startTrio(t: TestContext, seed = 1): Trio {
   const trio = new Trio({ seed })
@@ -86,7 +86,7 @@ test('followers acknowledge only what is on their disks (HOST-1)', limits, async
   leader.handle.propose(Buffer.from('held'), 1e12, (outcome) => outcomes.push(outcome))
   const sent = trio.network.countOf('AppendEntries')
   await until(() => trio.network.countOf('AppendEntries') > sent)
-  for (let turn = 0; turn < turnsOfPatience; turn += 1) await nextTurn()
+  for (let turn = 0; turn < turnsToWait; turn += 1) await nextTurn()
   assert.equal(trio.network.countOf('AppendEntriesReply'), before)
   assert.equal(outcomes.length, 0)
   followers[0]?.disk.release()
@@ -105,7 +105,7 @@ test("a leader's own disk counts like any other (HOST-1)", limits, async (t) => 
   })
   // The followers hear of it while the leader still writes.
   await until(() => trio.nodes.every(({ id, disk }) => id === leader.id || disk.lastIndex >= 3))
-  for (let turn = 0; turn < turnsOfPatience; turn += 1) await nextTurn()
+  for (let turn = 0; turn < turnsToWait; turn += 1) await nextTurn()
   assert.equal(isSettled, false, 'not applied before it is on the disk of the leader')
   leader.disk.release()
   await until(() => isSettled)
@@ -273,7 +273,7 @@ test('full queues refuse and drop by name, they do not grow', limits, async (t) 
   trio.check()
 })
 
-test('a machine that loads facts holds its own apply back, nothing else', limits, async (t) => {
+test('a machine that loads records holds its own apply back, nothing else', limits, async (t) => {
   const trio = startTrio(t)
   const leader = await applied(trio, 'first')
   leader.machine.stalled = true
@@ -322,21 +322,25 @@ test('who lags behind the log is sent a snapshot, and goes on from there', limit
   trio.check()
 })
 
-test('the log in memory is kept as far as the state is not durable (R24)', limits, async (t) => {
-  const trio = startTrio(t)
-  const leader = await applied(trio, 'first')
-  await applyEverywhere(trio, 1)
-  const early = defined(leader.handle.appliedMeta(), 'nothing is installed')
-  // More than is kept for anybody who lags.
-  const big = 'x'.repeat(retainedBytesMax / 16)
-  for (let i = 0; i < 20; i += 1) await applied(trio, `${i} ${big}`)
-  await until(() => leader.core.applied === leader.core.lastIndex)
-  leader.handle.flushed(early)
-  assert.ok(leader.core.firstIndex <= early.index + 1, `it begins at ${leader.core.firstIndex}`)
-  leader.handle.flushed(defined(leader.handle.appliedMeta(), 'nothing is installed'))
-  assert.ok(leader.core.firstIndex > early.index + 1, 'and no further')
-  trio.check()
-})
+test(
+  'the log in memory is kept as far as the state is not durable (PITFALL-24)',
+  limits,
+  async (t) => {
+    const trio = startTrio(t)
+    const leader = await applied(trio, 'first')
+    await applyEverywhere(trio, 1)
+    const early = defined(leader.handle.appliedMeta(), 'nothing is installed')
+    // More than is kept for anybody who lags.
+    const big = 'x'.repeat(retainedBytesMax / 16)
+    for (let i = 0; i < 20; i += 1) await applied(trio, `${i} ${big}`)
+    await until(() => leader.core.applied === leader.core.lastIndex)
+    leader.handle.flushed(early)
+    assert.ok(leader.core.firstIndex <= early.index + 1, `it begins at ${leader.core.firstIndex}`)
+    leader.handle.flushed(defined(leader.handle.appliedMeta(), 'nothing is installed'))
+    assert.ok(leader.core.firstIndex > early.index + 1, 'and no further')
+    trio.check()
+  },
+)
 
 test(
   'who was sent a snapshot does not need another one for what came meanwhile',

@@ -1,20 +1,18 @@
-// Many Raft groups in one process: one ticker, one log, one stream per peer.
-// Owns: the groups and their life.  Does not: know what they replicate.
+// The multi-Raft host: many groups in one process share one ticker, one log and one stream per
+// peer.
 
 import { assert } from '#base/assert'
 import { type GroupId, type LogIndex, type NodeId, nodeOf } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
 import type {
-  LeadershipChange,
   MembershipChange,
   PeerMessage,
   ProposeResult,
-  RaftNode,
   RaftStatus,
   SnapshotMeta,
 } from '#raft/core'
 import { FastFailover } from './fast-failover.ts'
-import { Group, retainedBytesMin } from './group.ts'
+import { Group, type GroupOptions, retainedBytesMin } from './group.ts'
 import { Outgoing } from './outgoing.ts'
 import type { ProposalOutcome, ReadOutcome } from './pending.ts'
 import type {
@@ -25,7 +23,6 @@ import type {
   SnapshotAnswer,
   SnapshotRoute,
   SnapshotStream,
-  StateMachine,
   Transport,
 } from './ports.ts'
 import { Quiescence } from './quiescence.ts'
@@ -33,7 +30,7 @@ import { RoundRunner } from './round.ts'
 import { SnapshotMover } from './snapshots.ts'
 import { createTicker, type Ticker } from './ticker.ts'
 
-/** Between two looks whether a removed group has come to its end. */
+/** Polling interval while a removed group finishes its pending work. */
 const endedLookMs = 20
 
 export interface HostOptions {
@@ -45,17 +42,10 @@ export interface HostOptions {
   /** As in the configuration of every group's core. */
   readonly electionTicks: number
   readonly heartbeatTicks: number
-  /** Of each group's log: `retainedBytesMin` if not given. */
+  /** Log bytes retained per group; defaults to `retainedBytesMin`. */
   readonly retainedBytes?: number
   /** Disk or assertion failure: the process has to end. Called once. */
   readonly onFatal: (error: unknown) => void
-}
-
-export interface GroupOptions {
-  readonly id: GroupId
-  readonly core: RaftNode
-  readonly machine: StateMachine
-  readonly onLeadership: (change: LeadershipChange) => void
 }
 
 export interface GroupHandle {
@@ -63,24 +53,19 @@ export interface GroupHandle {
   readonly isLeader: boolean
   readonly leader: NodeId | 0
   readonly voters: readonly NodeId[]
-  /** Nobody else can lead the group: there is nothing to wait for. */
+  /** No other replica can lead, so there is no reason to wait for an election timeout. */
   readonly isOnlyVoter: boolean
   /** `deadlineMs` is on the monotonic clock; afterwards the outcome is `unknown`. */
   propose(payload: Uint8Array, deadlineMs: number, settle: (outcome: ProposalOutcome) => void): void
-  /** Calls `act` soon, in front of a round: what it proposes is part of that. */
+  /** Calls `act` just before the next round, which then includes its proposals. */
   beforeRound(act: () => void): void
-  /**
-   * Linearizable: `ready` once the local state includes everything acknowledged before the call.
-   */
+  /** Linearizable: `ready` once the local state has all writes acknowledged before the call. */
   read(deadlineMs: number, settle: (outcome: ReadOutcome) => void): void
   campaign(): void
   transferLeadership(target: NodeId): void
   proposeMembership(change: MembershipChange): ProposeResult
   status(): RaftStatus
-  /**
-   * What a flush at this moment has to remember: applied index, its term, membership. Undefined
-   * while a snapshot is swapped in: there is nothing to write then.
-   */
+  /** The applied position for a flush to record. Undefined during a snapshot install: skip it. */
   appliedMeta(): SnapshotMeta | undefined
   /** The state is durable up to `meta.index`: the log before it may go. */
   flushed(meta: SnapshotMeta): void
@@ -91,44 +76,29 @@ export interface HostStats {
   readonly writes: number
   readonly snapshotsSent: number
   readonly snapshotsReceived: number
-  /** Streams that went on where they had broken off. */
+  /** Snapshot streams resumed after a broken connection. */
   readonly snapshotsResumed: number
   readonly droppedMessages: number
   readonly tickDelayMs: number
-  /** Groups that have nothing to do. */
+  /** Quiescent groups. */
   readonly groupsAsleep: number
 }
 
-export interface Host {
-  addGroup(options: GroupOptions): GroupHandle
-  /**
-   * Ends a replica that is no member any more. Afterwards nothing of it is sent, written or
-   * applied, and what belonged to it on disk may be erased.
-   */
-  removeGroup(id: GroupId): Promise<void>
-  /** Writes to the log what no round produced: the first record of a group, the reset of one. */
-  write(writes: readonly GroupWrite[]): Promise<void>
-  start(): void
-  stop(): Promise<void>
-  stats(): HostStats
-}
-
 export function createHost(options: HostOptions): Host {
-  return new MultiRaftHost(options)
+  return new Host(options)
 }
 
-class MultiRaftHost implements Host {
+export class Host {
   private readonly self: NodeId
   private readonly log: LogStore
   private readonly transport: Transport
   private readonly clock: Clock
   private readonly retainedBytes: number
   private readonly groups = new Map<GroupId, Group>()
-  private readonly outgoing: Outgoing
   private readonly runner: RoundRunner
   private readonly snapshots: SnapshotMover
   private readonly sleep: Quiescence
-  private readonly succession: FastFailover
+  private readonly failover: FastFailover
   private readonly ticker: Ticker
   private failed = false
 
@@ -143,30 +113,22 @@ class MultiRaftHost implements Host {
       this.failed = true
       options.onFatal(error)
     }
-    this.snapshots = new SnapshotMover({
-      transport: options.transport,
-      clock: options.clock,
-      wake: (group) => this.runner.wake(group),
-      onFatal,
-    })
-    this.outgoing = new Outgoing(options.transport)
-    this.runner = new RoundRunner({
-      clock: options.clock,
-      log: options.log,
-      outgoing: this.outgoing,
-      snapshots: this.snapshots,
-      onFatal,
-    })
+    const { transport, clock, log, electionTicks, heartbeatTicks } = options
+    const wake = (group: Group): void => this.runner.wake(group)
+    const snapshots = new SnapshotMover({ transport, clock, wake, onFatal })
+    const outgoing = new Outgoing(transport)
+    this.snapshots = snapshots
+    this.runner = new RoundRunner({ clock, log, outgoing, snapshots, onFatal })
     this.sleep = new Quiescence({
-      electionTicks: options.electionTicks,
-      heartbeatTicks: options.heartbeatTicks,
-      outgoing: this.outgoing,
+      electionTicks,
+      heartbeatTicks,
+      outgoing,
       groupOf: ({ group }) => this.groups.get(group),
-      wake: (group) => this.runner.wake(group),
+      wake,
     })
-    this.succession = new FastFailover((group) => this.runner.wake(group))
+    this.failover = new FastFailover(wake)
     this.ticker = createTicker({
-      clock: options.clock,
+      clock,
       tickMs: options.tickMs,
       onTick: () => this.runner.guard(() => this.tick()),
     })
@@ -185,17 +147,19 @@ class MultiRaftHost implements Host {
     return this.handleOf(group)
   }
 
+  /** Once this resolves the replica sends, writes and applies nothing; its data may be erased. */
   async removeGroup(id: GroupId): Promise<void> {
     const group = this.groups.get(id)
     if (group === undefined) return
     this.groups.delete(id)
     group.close()
-    // A snapshot that is being taken in ends by itself: its sender stops, or breaks off.
+    // An incoming snapshot ends by itself: its sender finishes or disconnects.
     while (group.writesInFlight > 0 || group.installing || group.staging) {
       await pause(this.clock, endedLookMs)
     }
   }
 
+  /** Writes outside a round: the first record of a group, or its reset. */
   write(writes: readonly GroupWrite[]): Promise<void> {
     return this.runner.write(writes)
   }
@@ -248,7 +212,7 @@ class MultiRaftHost implements Host {
       const group = this.groups.get(id)
       if (group === undefined) continue
       if (!isRoutine(group, message)) this.sleep.rouse(group)
-      // Of before its leader fell asleep: there is nothing in it any more.
+      // A heartbeat reply from before the leader fell asleep is obsolete.
       else if (group.isAsleep) continue
       group.receive(message)
       this.runner.wake(group)
@@ -268,7 +232,7 @@ class MultiRaftHost implements Host {
         if (nodeOf(peer.node) === node) group.core.step({ type: 'Unreachable', peer: peer.node })
       }
     }
-    if (isRefused) this.runner.guard(() => this.succession.refused(this.groups.values(), node))
+    if (isRefused) this.runner.guard(() => this.failover.refused(this.groups.values(), node))
   }
 
   private async stage(
@@ -276,8 +240,7 @@ class MultiRaftHost implements Host {
     stream: SnapshotStream,
   ): Promise<SnapshotAnswer | undefined> {
     if (nodeOf(route.to) !== this.self) return { staged: false, chunks: 0 }
-    const group = this.groups.get(route.group)
-    return await this.snapshots.receive({ route, group, stream })
+    return await this.snapshots.receive(this.groups.get(route.group), route, stream)
   }
 
   private handleOf(group: Group): GroupHandle {
@@ -344,7 +307,7 @@ class MultiRaftHost implements Host {
   }
 }
 
-/** Answers to heartbeats come as long as a group is awake: they do not keep it so. */
+/** Heartbeat replies arrive whenever a group is awake, so they must not keep it awake. */
 function isRoutine({ core }: Group, { type, term }: PeerMessage): boolean {
   return type === 'HeartbeatReply' && term === core.term
 }

@@ -1,11 +1,4 @@
-// Public face of the multi-group host.
+// The exports of the multi-Raft host.
 
-export {
-  createHost,
-  type GroupHandle,
-  type GroupOptions,
-  type Host,
-  type HostOptions,
-  type HostStats,
-} from './host.ts'
+export { createHost, type GroupHandle, type Host, type HostStats } from './host.ts'
 export type { ProposalOutcome, ReadOutcome } from './pending.ts'

@@ -78,7 +78,7 @@ test('a leader that is cut off answers no read from the past', async (t) => {
     assert.ok(isOverruled(), `seed ${seed}: the others went on`)
     const leader = others.find(({ core }) => core.role === 'leader')
     assert.ok(leader !== undefined)
-    const proposed = propose(leader, 'news')
+    const proposed = propose(leader, 'fresh')
     await trio.settle()
     assert.equal((await proposed).type, 'applied')
     await trio.stop()

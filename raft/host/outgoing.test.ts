@@ -9,8 +9,8 @@ import type { PeerMessage } from '#raft/core'
 import { Outgoing } from './outgoing.ts'
 import { beatMessagesMax, type GroupMessage, type NodeBeat, type Transport } from './ports.ts'
 
-/** A door that keeps what leaves, flush by flush. */
-class Door {
+/** A port that keeps what leaves, flush by flush. */
+class Port {
   readonly flushes: { to: NodeId; messages: GroupMessage[]; isBeat: boolean }[][] = []
   private queued: { to: NodeId; messages: GroupMessage[]; isBeat: boolean }[] = []
   readonly transport = {
@@ -48,13 +48,13 @@ const messageOf = ({ type, node, number, term, commit, readContext }: Drawn): Pe
 test('what arrives is what each core sent, in its order: one beat per node and round (HOST-4)', () => {
   fc.assert(
     fc.property(fc.array(fc.array(drawn, { maxLength: 30 }), { maxLength: 4 }), (rounds) => {
-      const door = new Door()
-      const outgoing = new Outgoing(door.transport)
+      const port = new Port()
+      const outgoing = new Outgoing(port.transport)
       for (const [at, round] of rounds.entries()) {
         const sent = round.map((one) => ({ group: one.group as GroupId, message: messageOf(one) }))
         for (const { group, message } of sent) outgoing.send({ id: group }, message)
         outgoing.flush()
-        const left = door.flushes[at] ?? []
+        const left = port.flushes[at] ?? []
         for (const node of [2, 3, 4]) {
           const toNode = left.filter(({ to }) => to === node)
           assert.ok(toNode.filter(({ isBeat }) => isBeat).length <= 1, 'one beat per node')
@@ -73,15 +73,15 @@ test('what arrives is what each core sent, in its order: one beat per node and r
 })
 
 test('more groups than a beat may have travel in several', () => {
-  const door = new Door()
-  const outgoing = new Outgoing(door.transport)
+  const port = new Port()
+  const outgoing = new Outgoing(port.transport)
   const count = 2 * beatMessagesMax + 3
   for (let i = 0; i < count; i += 1) {
     const at = { from: 1, to: 2, term: 1, commit: 0, readContext: i }
     outgoing.send({ id: 1 as GroupId }, { type: 'Heartbeat', ...at } as PeerMessage)
   }
   outgoing.flush()
-  const [left] = door.flushes
+  const [left] = port.flushes
   assert.deepEqual(
     left?.map(({ messages }) => messages.length),
     [beatMessagesMax, beatMessagesMax, 3],

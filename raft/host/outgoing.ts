@@ -1,9 +1,5 @@
-// What leaves for the peers: heartbeats, their answers and the notes of sleeping groups gathered to
-// one beat per peer, everything else as it comes.
-// Owns: the beats of the round.  Does not: change what a message says: each group's term, commit
-// and read context travel as they are, and as many times as its core said them.
-//   HOST-4. A beat is a way to travel, no message of its own: what arrives in one is what every
-//       group's core sent, one by one.
+// Heartbeat coalescing: heartbeats, their replies and sleep notices travel in one beat per peer.
+//   HOST-4. A beat is only an envelope: each core's messages arrive unchanged and unmerged.
 
 import { type GroupId, type NodeId, nodeOf } from '#base/brand'
 import type { PeerMessage } from '#raft/core'
@@ -31,17 +27,17 @@ export class Outgoing {
     } else this.transport.send(message.to, group.id, message)
   }
 
-  /** A group that is led here may sleep. */
+  /** Proposes sleep for a group that this node leads. */
   sleep(to: NodeId, note: SleepNote): void {
     this.gather(to).sleeps.push(note)
   }
 
-  /** A group that is led there sleeps here. */
+  /** Acknowledges the sleep notice of a group that `to` leads. */
   asleep(to: NodeId, note: SleepNote): void {
     this.gather(to).asleep.push(note)
   }
 
-  /** Where one more goes. */
+  /** The peer's beat, with room for one more item. */
   private gather(node: NodeId): Gathered {
     let gathered = this.beats.get(node)
     if (gathered !== undefined && gathered.count >= beatMessagesMax) {
@@ -62,7 +58,6 @@ export class Outgoing {
     this.transport.sendBeat(node, { messages, sleeps, asleep })
   }
 
-  /** Everything since the last time leaves now. */
   flush(): void {
     for (const [node, gathered] of this.beats) this.sendBeat(node, gathered)
     this.transport.flush()

@@ -1,14 +1,12 @@
-// Proposals and reads on their way: who waits for which log position.
-// Owns: the waiters of one group.  Does not: decide anything; it matches outcomes to callbacks.
+// Pending proposals and reads of one group: matches log positions to the callers that wait.
 //   HOST-3. Every accepted proposal and every read is answered exactly once.
 
 import { assert } from '#base/assert'
 import type { LogIndex, NodeId, Term } from '#base/brand'
 
 /**
- * A proposal's fate. `applied`: committed and applied here. `refused`: never entered a log.
- * `dropped`: another entry took its place, it will never be applied. `unknown`: it may or may not
- * be applied.
+ * `applied`: committed and applied here. `refused`: never entered a log. `dropped`: will never be
+ * applied, as when another entry replaced it. `unknown`: may or may not be applied.
  */
 export type ProposalOutcome =
   | { readonly type: 'applied'; readonly index: LogIndex; readonly result: unknown }
@@ -35,7 +33,7 @@ interface PendingRead {
   readonly waiters: readonly Waiter<ReadOutcome>[]
 }
 
-/** Stands where one was answered: the queue must not keep alive what has waited for it. */
+/** Overwrites a settled slot, so that the queue does not keep the caller's closure alive. */
 const answered: PendingProposal = {
   index: 0 as LogIndex,
   term: 0 as Term,
@@ -44,8 +42,7 @@ const answered: PendingProposal = {
 }
 
 export class PendingProposals {
-  // Ascending by index: a leader appends in order, and a term's leftovers are answered before new
-  // ones.
+  // Sorted by index: a leader appends in order, and `add` settles overtaken proposals first.
   private queue: PendingProposal[] = []
   private head = 0
 
@@ -54,9 +51,8 @@ export class PendingProposals {
   }
 
   add(index: LogIndex, term: Term, waiter: Waiter<ProposalOutcome>): void {
-    // A new leader may start below what an old term left waiting. What becomes of those is not
-    // known yet: until this term commits, a leader that still has them could (Raft paper, figure
-    // 8).
+    // A new term may reuse the indexes of waiting proposals. Their outcome is unknown: until this
+    // term commits, another leader could still commit them (paper, figure 8).
     while (this.size > 0 && (this.queue[this.queue.length - 1] as PendingProposal).index >= index) {
       const overtaken = this.queue.pop() as PendingProposal
       assert(overtaken.term < term, 'an index is proposed once per term')
@@ -78,9 +74,7 @@ export class PendingProposals {
     }
   }
 
-  /**
-   * Everything up to a snapshot's index was replaced by its state: what became of it is not known.
-   */
+  /** A snapshot replaced the entries up to `index`, so their outcomes are unknown. */
   overtakenBySnapshot(index: LogIndex): void {
     while (this.size > 0 && (this.queue[this.head] as PendingProposal).index <= index) {
       const first = this.queue[this.head] as PendingProposal
@@ -90,7 +84,7 @@ export class PendingProposals {
     this.shrink()
   }
 
-  /** Answers those whose caller no longer waits. They may still be applied. */
+  /** Settles proposals whose deadline has passed. They may still be applied. */
   expire(nowMs: number): void {
     if (this.size === 0) return
     const kept: PendingProposal[] = []
@@ -103,13 +97,8 @@ export class PendingProposals {
     this.head = 0
   }
 
-  /** The host stops. */
   close(): void {
-    for (let i = this.head; i < this.queue.length; i += 1) {
-      ;(this.queue[i] as PendingProposal).settle({ type: 'unknown' })
-    }
-    this.queue = []
-    this.head = 0
+    this.expire(Number.POSITIVE_INFINITY)
   }
 
   private leaveFirst(): void {
@@ -125,7 +114,7 @@ export class PendingProposals {
 }
 
 export class PendingReads {
-  /** Reads that have not asked for an index yet: all of a round share one. */
+  /** Reads without a ReadIndex request yet; those of one round share a request. */
   private fresh: Waiter<ReadOutcome>[] = []
   private readonly asked = new Map<number, readonly Waiter<ReadOutcome>[]>()
   private confirmed: PendingRead[] = []
@@ -138,7 +127,6 @@ export class PendingReads {
     return this.fresh.length
   }
 
-  /** All that are not answered yet. */
   get size(): number {
     let count = this.fresh.length
     for (const waiters of this.asked.values()) count += waiters.length

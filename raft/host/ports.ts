@@ -1,5 +1,4 @@
-// The only doors of the host: to the disk (LogStore), to the peers (Transport), to the state
-// machine.
+// The host's ports: the disk (LogStore), the peers (Transport) and the StateMachine.
 
 import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
 import type {
@@ -8,20 +7,17 @@ import type {
   Heartbeat,
   HeartbeatReply,
   PeerMessage,
-  RestoredState,
   SnapshotMeta,
 } from '#raft/core'
 
 // -------------------------------------------------------------------------------------------- disk
 
-/**
- * What one group adds to the log in one round. Order of the fields is the order of their effect.
- */
+/** One group's writes in one round. The fields take effect in this order. */
 export interface GroupWrite {
   readonly group: GroupId
   /**
-   * Everything the log holds of the group is forgotten first, its term and vote and its damage too:
-   * only for a member that begins afresh under a number that never voted.
+   * First erases the group, including its term, vote and damage record. Only for a replica that
+   * restarts under a member id that has never voted.
    */
   readonly erase?: true | undefined
   /** The log now starts after this snapshot: every entry of the group is dropped first. */
@@ -31,7 +27,7 @@ export interface GroupWrite {
   readonly hardState?: HardState | undefined
 }
 
-/** What the log holds of one group after a restart. */
+/** One group's log after a restart. */
 export interface RecoveredGroup {
   readonly group: GroupId
   readonly hardState: HardState
@@ -40,13 +36,12 @@ export interface RecoveredGroup {
 }
 
 /**
- * A group of which this disk has lost something that may have been acknowledged. Its replica must
- * not be started as the member that it was: it could vote twice in a term, or make a majority for
- * what it has forgotten.
+ * A group that may have lost acknowledged data on this disk. It must not restart under the same
+ * member id: it could vote twice in a term, or count in a quorum for entries that it lost.
  */
 export interface DamagedGroup {
   readonly group: GroupId
-  /** For operators: which file, where, what. */
+  /** For operators: file, offset and finding. */
   readonly reason: string
 }
 
@@ -59,9 +54,8 @@ export interface LogStore {
   /** All groups found on disk, in ascending order of id. Valid once, right after opening. */
   recovered(): readonly RecoveredGroup[]
   /**
-   * What was put aside at this opening or at an earlier one: `recovered` does not name these groups
-   * and `write` takes nothing for them, until one that says `erase`. Where even the names are lost,
-   * a group that should be there is in neither list: that is damage as well.
+   * Groups quarantined at this or an earlier opening. `recovered` omits them and `write` refuses
+   * them until an `erase`. An expected group that is in neither list is damaged too.
    */
   damagedGroups(): readonly DamagedGroup[]
   write(round: readonly GroupWrite[]): Promise<void>
@@ -78,21 +72,21 @@ export interface LogStore {
 /** A state machine's image of one moment, for as long as it is kept open. */
 export interface SnapshotCut {
   readonly meta: SnapshotMeta
-  /** Opaque, ordered, the same ones each time; without the first `from` of them. */
+  /** Opaque and repeatable; skips the first `from` chunks. */
   chunks(from: number): AsyncIterable<Uint8Array>
   close(): Promise<void>
 }
 
-/** What a snapshot on its way is told from all others by. */
+/** Identifies one snapshot transfer. */
 export interface SnapshotHead {
   readonly meta: SnapshotMeta
   /** The sending leader's term. */
   readonly term: Term
-  /** Of sender, term, place and cut: chunks of two names never mix. */
+  /** Unique per sender, term, log position and cut. Chunks of different names never mix. */
   readonly name: string
 }
 
-/** A snapshot on its way, or the rest of one. */
+/** A snapshot transfer, or the remainder of one. */
 export interface SnapshotStream extends SnapshotHead {
   /** The position of the first of `chunks`. */
   readonly first: number
@@ -100,15 +94,13 @@ export interface SnapshotStream extends SnapshotHead {
   readonly chunks: AsyncIterable<Uint8Array>
 }
 
-/** What came of a stream. */
 export interface SnapshotAnswer {
   /** It is complete and durable beside the live state. */
   readonly staged: boolean
-  /** Else: so many chunks of this name are, and need not be sent again. */
+  /** If not staged: the number of chunks that are durable and need not be sent again. */
   readonly chunks: number
 }
 
-/** Between which members a snapshot goes. */
 export interface SnapshotRoute {
   readonly group: GroupId
   readonly from: NodeId
@@ -121,8 +113,8 @@ export interface TransportHandler {
   /** Before the messages of the frame that it came in. */
   onBeat(from: NodeId, beat: NodeBeat): void
   /**
-   * The connection to a peer was lost (messages may have been dropped). `isRefused`: its machine
-   * says that nobody listens there, so its process has ended. Told again at each try to connect.
+   * The connection to a peer was lost, and messages may have been dropped. `isRefused`: its
+   * machine refused to connect, so the process has ended. Called for every failed attempt.
    */
   onUnreachable(peer: NodeId, isRefused?: boolean): void
   /** Stages a snapshot beside the live state. Undefined: another one is under way. */
@@ -136,7 +128,7 @@ export interface GroupMessage {
   readonly message: PeerMessage
 }
 
-/** Messages and notes in one beat, sent or taken; with more groups a peer gets several. */
+/** Messages and sleep notices in one beat; with more groups a peer gets several beats. */
 export const beatMessagesMax = 4_096
 
 export interface BeatMessage {
@@ -144,25 +136,23 @@ export interface BeatMessage {
   readonly message: Heartbeat | HeartbeatReply
 }
 
-/** A group that has nothing to do: in this term its log ends, committed, at `index`. */
+/** A sleep notice: the group is idle in this term, with its whole log committed up to `index`. */
 export interface SleepNote {
   readonly group: GroupId
   readonly term: Term
   readonly index: LogIndex
 }
 
-/** The heartbeats of all groups to one peer, and the answers to its own. */
+/** The heartbeats and heartbeat replies of all groups to one peer. */
 export interface NodeBeat {
   readonly messages: readonly BeatMessage[]
   /** Groups that the sender leads and that may sleep (quiescence.ts). */
   readonly sleeps: readonly SleepNote[]
-  /** Groups that the receiver leads: the sender agreed to such a note since its last beat. */
+  /** Groups that the receiver leads: notices that the sender accepted since its last beat. */
   readonly asleep: readonly SleepNote[]
 }
 
-/**
- * Unreliable and unordered between peers, like the network: Raft repairs. Bounded: drops when full.
- */
+/** May lose and reorder messages, and drops them when its queue is full. Raft recovers. */
 export interface Transport {
   start(handler: TransportHandler): void
   /** Queues for `to`; leaves with `flush()`. */
@@ -171,7 +161,7 @@ export interface Transport {
   sendBeat(to: NodeId, beat: NodeBeat): void
   /** Sends what is queued, one frame per peer. */
   flush(): void
-  /** Streams a snapshot; undefined: the connection broke, nobody knows how far it came. */
+  /** Streams a snapshot; undefined: the connection broke at an unknown position. */
   sendSnapshot(route: SnapshotRoute, stream: SnapshotStream): Promise<SnapshotAnswer | undefined>
   /** How many chunks of this snapshot the peer has; undefined: it did not answer. */
   askSnapshot(route: SnapshotRoute, head: SnapshotHead): Promise<number | undefined>
@@ -186,15 +176,14 @@ export interface StateMachine {
   readonly appliedIndex: LogIndex
   /**
    * Applies entries in order, pushes one result for each it took and returns how many it took.
-   * Fewer than given means that it has to load facts first; `resume` (see `attach`) tells when to
-   * go on.
+   * It takes fewer if it must load records first, and then calls `resume` (see `attach`).
    */
   apply(entries: readonly Entry[], results: unknown[]): number
   /** Given by the host before anything else: call `resume` when a stopped apply can go on. */
   attach(resume: () => void): void
   /**
    * Cuts a consistent image of the state at an index at or after `appliedIndex` of this moment; its
-   * `meta` names it. Undefined: not now, the state is being replaced. Whoever asked closes it.
+   * `meta` names it. Undefined while the state is being replaced. The caller closes the cut.
    */
   cutSnapshot(): Promise<SnapshotCut | undefined>
   /** Puts a streamed image beside the live state, checked and durable. */
@@ -204,5 +193,3 @@ export interface StateMachine {
   /** Swaps the staged image in; crash-safe, afterwards `appliedIndex === meta.index`. */
   installSnapshot(meta: SnapshotMeta): Promise<void>
 }
-
-export type { RestoredState }

@@ -62,14 +62,14 @@ test('a proposal wakes the group, is applied everywhere, and it sleeps again (HO
 test('whatever is asked of a sleeping replica, it is awake when it looks at it (HOST-8)', async (t) => {
   const trio = await startTrio(t)
   const leader = await trio.asleep()
-  const [heir] = trio.followers() as [TrioNode]
+  const [successor] = trio.followers() as [TrioNode]
   const change = { changes: [], transition: 'auto' } as const
   const wishes: Readonly<Record<string, () => unknown>> = {
     propose: () => leader.handle.propose(Buffer.from('a'), 1e12, () => {}),
     read: () => leader.handle.read(1e12, () => {}),
     change: () => leader.handle.proposeMembership(change),
     campaign: () => leader.handle.campaign(),
-    transfer: () => leader.handle.transferLeadership(heir.id),
+    transfer: () => leader.handle.transferLeadership(successor.id),
   }
   for (const [name, wish] of Object.entries(wishes)) {
     wish()
@@ -110,7 +110,7 @@ test('when the leader’s node falls silent another one leads (HOST-6)', async (
     // The first of two timers, each drawn from one to two timeouts; a split vote costs another.
     assert.ok(ticks <= 4 * electionTicks, `seed ${seed}: ${ticks} ticks`)
     assert.equal((await propose(trio.leader(), 'after')).type, 'applied')
-    // The old one is told by its members' silence, and does not lead on for ever (T 6.2).
+    // The old one is told by its members' silence, and does not lead on for ever (thesis 6.2).
     await trio.ticksUntil('it steps down', () => dead.core.role !== 'leader', 3 * electionTicks)
     trio.network.cutOff.delete(dead.id)
     await trio.asleep()
@@ -195,7 +195,7 @@ test('what is under way at a follower keeps it awake', async (t) => {
   await trio.asleep()
 })
 
-test('a sleeping follower refuses to depose a leader that it hears of (T 6.2)', async (t) => {
+test('a sleeping follower refuses to depose a leader that it hears of (thesis 6.2)', async (t) => {
   const trio = await startTrio(t)
   const leader = await trio.asleep()
   const { term } = leader.core
@@ -229,10 +229,10 @@ test('a late answer to a heartbeat wakes no leader, a newer term does (HOST-8)',
 test('the leadership of a sleeping group can be handed over', async (t) => {
   const trio = await startTrio(t)
   const leader = await trio.asleep()
-  const [heir] = trio.followers() as [TrioNode]
-  leader.handle.transferLeadership(heir.id)
+  const [successor] = trio.followers() as [TrioNode]
+  leader.handle.transferLeadership(successor.id)
   await trio.settle()
-  assert.equal(trio.leader(), heir)
+  assert.equal(trio.leader(), successor)
   await trio.asleep()
 })
 

@@ -1,29 +1,22 @@
-// Groups that have nothing to do sleep: no ticks, no heartbeats. A line in the beat between two
-// nodes, three numbers long, stands for them.
-// Owns: who sleeps, how that is agreed, and who has to be woken.  Does not: judge whether a replica
-// has something to do (raft/core/quiescence.ts).
-//   HOST-5. A note "sleep at this term and index" leaves a node only while its replica leads the
-//       group in this term and all of its log, up to this index, is committed, applied and on the
-//       disks of all members. It says what a heartbeat says, to whoever is in that term.
-//   HOST-6. A follower sleeps only on a note of its own leader, term and last index, all of it
-//       applied and on its disk. It answers the note in its next beat. When electionTicks have
-//       passed without another one (the leader's node died, or stopped to lead) it wakes, its
-//       election timer as far as if those ticks had been counted one by one.
-//   HOST-7. A leader falls asleep when all members, learners too, have answered its notes, and
-//       wakes when one of them has not done so for electionTicks. So its quorum check (T 6.2) goes
-//       on by other means. The answers confirm no read and prolong no lease: those are only
-//       promises to heartbeats.
-//   HOST-8. Whatever comes for a sleeping replica wakes it before it is looked at: messages,
-//       proposals, reads, wishes, a broken connection to a node that it counts on. Only an answer
-//       to a heartbeat of before it fell asleep does not. A leader that wakes sends heartbeats at
-//       once.
+// Quiescence: idle groups sleep, without ticks or heartbeats. A sleep notice of three numbers in
+// the beat between two nodes replaces them. raft/core/quiescence.ts decides whether a replica is
+// idle.
+//   HOST-5. A notice (term, index) is sent only by that term's leader, and only when its whole log
+//       is committed, applied and on all members' disks. Within the term it acts as a heartbeat.
+//   HOST-6. A follower sleeps only on a notice that matches its leader, term and last index, with
+//       everything applied and durable. It acknowledges in its next beat. After electionTicks
+//       without a notice it wakes, with its election timer advanced by those ticks.
+//   HOST-7. A leader sleeps once all members, learners included, have acknowledged, and wakes when
+//       one is silent for electionTicks. This continues the quorum check (thesis 6.2). Unlike
+//       heartbeat replies, the acknowledgements confirm no read and extend no lease.
+//   HOST-8. Every input wakes a replica before it is processed: a message, proposal, read, request
+//       from the host, or broken connection to a node it depends on. The only exception is a late
+//       heartbeat reply. A leader that wakes sends heartbeats at once.
 //
-// Why nothing in Raft's safety rests on this: a sleeping replica keeps term, vote and log, and
-// answers votes, appends and reads as if it were awake, for then it is. What a sleep can do at most
-// is what a lost heartbeat or a late tick can do: delay an election, or cause one. Notes that are
-// lost, late, doubled or out of order are heartbeats that are so. A note of an old term finds no
-// follower that is in it, or one that has not heard of the new term yet: who asks for its vote
-// there, or leads it, wakes it.
+// Raft's safety does not depend on this. A sleeping replica keeps term, vote and log, and wakes to
+// handle any message. At worst, sleep delays or causes an election, as a lost heartbeat or late
+// tick can. Lost, late, duplicated or reordered notices act like such heartbeats. A notice from an
+// old term affects only a follower still in that term, which a new candidate or leader wakes.
 
 import { type NodeId, nodeOf } from '#base/brand'
 import { members } from '#raft/core'
@@ -41,9 +34,7 @@ export interface QuiescenceOptions {
 
 export class Quiescence {
   private readonly o: QuiescenceOptions
-  /** A leader proposes to sleep when nothing came for so long. */
-  private readonly restTicks: number
-  /** Notes leave this often: four before silence is a fact, but not more often than heartbeats. */
+  /** Ticks between notices: four per election timeout, but no more often than heartbeats. */
   private readonly noteTicks: number
   /** Ticks since the start. */
   private now = 0
@@ -51,11 +42,10 @@ export class Quiescence {
   constructor(options: QuiescenceOptions) {
     this.o = options
     const { electionTicks, heartbeatTicks } = options
-    this.restTicks = electionTicks
     this.noteTicks = Math.max(heartbeatTicks, Math.floor(electionTicks / 4))
   }
 
-  /** The ticks of all groups, and what leaves with them. */
+  /** Ticks all groups and queues their sleep notices. */
   tick(groups: Iterable<Group>, nowMs: number): void {
     this.now += 1
     const isBeat = this.now % this.o.heartbeatTicks === 0
@@ -67,7 +57,7 @@ export class Quiescence {
   }
 
   private tickOne(group: Group, nowMs: number, isBeat: boolean): void {
-    // What has come in counts before the time that passed meanwhile (R34).
+    // Process received messages before counting the time that has passed (PITFALL-34).
     if (!group.installing) group.stepInputs()
     group.expire(nowMs)
     if (group.installing) return
@@ -91,15 +81,16 @@ export class Quiescence {
       return false
     }
     group.restTicks += 1
-    if (!this.isDrowsy(group)) return false
+    if (!this.proposesSleep(group)) return false
     return this.silentTicks(group) < this.o.electionTicks
   }
 
-  private isDrowsy(group: Group): boolean {
-    return group.restTicks >= this.restTicks
+  /** A leader proposes sleep after being idle for an election timeout. */
+  private proposesSleep(group: Group): boolean {
+    return group.restTicks >= this.o.electionTicks
   }
 
-  /** Since when nothing was heard of whom a replica counts on (HOST-6, HOST-7). */
+  /** The longest silence among the nodes that this replica depends on (HOST-6, HOST-7). */
   private silentTicks(group: Group): number {
     const { core, heard, self } = group
     if (core.role !== 'leader') return this.now - (heard.get(nodeOf(core.leader) as NodeId) ?? 0)
@@ -117,7 +108,7 @@ export class Quiescence {
     if (this.silentTicks(group) >= this.o.electionTicks) this.rouse(group)
   }
 
-  /** Before anything is done with a group (HOST-8). */
+  /** Wakes a group. Call before giving it any input (HOST-8). */
   rouse(group: Group): void {
     group.restTicks = 0
     if (!group.isAsleep) return
@@ -127,7 +118,7 @@ export class Quiescence {
     this.o.wake(group)
   }
 
-  /** The connection to a node broke: who counts on it does not wait for its silence. */
+  /** The connection to `node` broke: wakes the groups that depend on it, without a timeout. */
   broken(groups: Iterable<Group>, node: NodeId): void {
     for (const group of groups) if (group.isAsleep && countsOn(group, node)) this.rouse(group)
   }
@@ -137,7 +128,7 @@ export class Quiescence {
     for (const group of groups) {
       const { core, id, agreed, self } = group
       if (core.role === 'leader') {
-        if (!group.isAsleep && !this.isDrowsy(group)) continue
+        if (!group.isAsleep && !this.proposesSleep(group)) continue
         const note = { group: id, term: core.term, index: core.lastIndex }
         for (const member of members(core.membership)) {
           if (member !== self) outgoing.sleep(nodeOf(member), note)

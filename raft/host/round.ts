@@ -1,9 +1,7 @@
-// The round: collect → step → send what promises nothing → apply → persist (one fsync for all
-// groups) → send what promised. Nothing reacts to a socket directly; inputs wait in mailboxes until
-// a round.
-//   HOST-1. Nothing that promises durability leaves before its write returned.
-//   HOST-2. One write is in flight; what the following rounds produce waits and shares the next
-//       one.
+// The host's round, with group commit: step → send appends → apply → persist (one fsync for all
+// groups) → send votes and acknowledgements. Inputs wait in mailboxes until the next round.
+//   HOST-1. No message that promises durability is sent before its write has returned.
+//   HOST-2. One write is in flight; the rounds that run meanwhile share the next one.
 
 import { assert } from '#base/assert'
 import { type Clock, nextTurn } from '#base/clock'
@@ -13,9 +11,9 @@ import type { Outgoing } from './outgoing.ts'
 import type { GroupWrite, LogStore } from './ports.ts'
 import type { SnapshotMover } from './snapshots.ts'
 
-/** Rounds that follow each other without giving other work of the event loop a turn. */
+/** Consecutive rounds before the host yields to the event loop. */
 const roundsPerTurnMax = 4
-/** A turn that has taken so long leaves the other groups to the next one. */
+/** Time budget of one event-loop turn; the remaining groups wait for the next. */
 const turnMsMax = 5
 
 interface Promised {
@@ -67,12 +65,10 @@ export class RoundRunner {
   /** The group has something to do: it takes part in the next round. */
   wake(group: Group): void {
     this.dirty.add(group)
-    if (this.scheduled || this.stopped) return
-    this.scheduled = true
-    this.clock.soon(this.turn)
+    this.flushSoon()
   }
 
-  /** What was gathered for the peers leaves soon, with what a round has for them, if one comes. */
+  /** Schedules a turn, which runs any pending rounds and flushes outgoing messages. */
   flushSoon(): void {
     if (this.scheduled || this.stopped) return
     this.scheduled = true
@@ -80,8 +76,8 @@ export class RoundRunner {
   }
 
   /**
-   * Calls `act` in a later turn of the event loop, in front of its rounds: they carry what it has
-   * for them. Asked for a turn of its own, it would have them wait for the next one.
+   * Calls `act` at the start of the next turn, so that its proposals join that turn's rounds.
+   * Scheduled separately, they would wait one turn longer.
    */
   beforeRound(act: () => void): void {
     if (this.stopped) {
@@ -105,7 +101,7 @@ export class RoundRunner {
         if (this.clock.monotonicMs() >= untilMs) break
       }
     })
-    // Who was called may have asked again; that is answered by a host that has stopped as well.
+    // A callback may have queued another one, which runs even if the host has stopped.
     const hasMore = this.before.length > 0 || (this.dirty.size > 0 && !this.stopped)
     if (hasMore && !this.scheduled) {
       this.scheduled = true
@@ -124,16 +120,22 @@ export class RoundRunner {
     }
   }
 
+  private fail(error: unknown): void {
+    if (this.stopped) return
+    this.stopped = true
+    this.onFatal(error)
+  }
+
   private round(untilMs: number): void {
     this.roundCount += 1
     const groups = [...this.dirty]
     this.dirty.clear()
-    for (const [place, group] of groups.entries()) {
-      if (place > 0 && this.clock.monotonicMs() >= untilMs) {
-        // In front of who has woken meanwhile: each has its turn.
+    for (const [position, group] of groups.entries()) {
+      if (position > 0 && this.clock.monotonicMs() >= untilMs) {
+        // For fairness, the skipped groups go before those that woke meanwhile.
         const woken = [...this.dirty]
         this.dirty.clear()
-        for (const late of [...groups.slice(place), ...woken]) this.dirty.add(late)
+        for (const late of [...groups.slice(position), ...woken]) this.dirty.add(late)
         break
       }
       if (group.installing || group.isClosed) continue
@@ -179,9 +181,7 @@ export class RoundRunner {
     this.promised.push({ group, mark: persistMark, messages: sendAfterPersist })
   }
 
-  /**
-   * Writes what no round produced, in its turn (HOST-2). A failure ends the node, like any other.
-   */
+  /** Queues a write from outside a round (HOST-2). A failure stops the node. */
   write(writes: readonly GroupWrite[]): Promise<void> {
     if (this.stopped) return Promise.reject(new Error('the log is not written any more'))
     return new Promise((resolve, reject) => {
@@ -205,9 +205,7 @@ export class RoundRunner {
         for (const { resolve } of direct) resolve()
       },
       (error: unknown) => {
-        this.guard(() => {
-          throw error
-        })
+        this.fail(error)
         for (const { reject } of direct) reject(error)
       },
     )
@@ -231,10 +229,7 @@ export class RoundRunner {
     }
   }
 
-  /**
-   * Swaps a staged snapshot in. State first, log second: a crash between the two is told by the
-   * state.
-   */
+  /** Installs a staged snapshot: state first, then log. The state reveals a crash between them. */
   private install(group: Group, output: RaftOutput): void {
     const snapshot = output.snapshot
     assert(snapshot !== undefined, 'called with a snapshot')
@@ -262,11 +257,7 @@ export class RoundRunner {
     }
     this.installed(group, output).then(
       () => this.guard(finish),
-      (error: unknown) => {
-        this.guard(() => {
-          throw error
-        })
-      },
+      (error: unknown) => this.fail(error),
     )
   }
 

@@ -1,9 +1,6 @@
-// Snapshots between replicas: cut at the leader, streamed beside the log, staged at the follower.
-// Owns: how many are under way, and how one goes on that broke off.  Does not: know what is in them
-// (the state machine does).
-//   HOST-9. A stream goes on only with chunks of the very cut that it began with, sent by the
-//       leader of the term in which it was cut: its name says group, sender, term, place and which
-//       cut of this process. Another leader, another term or another cut begins with nothing.
+// Snapshot transfer: cut on the leader, streamed beside the log, staged on the follower, resumable.
+//   HOST-9. A stream resumes only with the same cut, sent by the same leader in the same term. Its
+//       name holds group, sender, term, log position and cut number; a new name starts from zero.
 
 import type { NodeId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
@@ -18,16 +15,13 @@ import type {
   Transport,
 } from './ports.ts'
 
-/** Snapshots that one node sends at a time; the others wait for the next request of the core. */
+/** Snapshots that one node sends at a time. */
 export const snapshotsSentMax = 2
-/** Snapshots that wait for their turn; beyond it the core is told that it failed and asks again. */
+/** Queued snapshots; a further one is reported as failed, and the core requests it again. */
 export const snapshotsWaitingMax = 1_024
-/** Between a broken connection and the question how far it came. */
+/** Delay between a broken connection and the query for the follower's progress. */
 export const snapshotResumeMs = 500
-/**
- * So often it is asked in vain, one after the other: a follower that restarts has so many times
- * snapshotResumeMs. Then the cut is let go; the next one begins anew.
- */
+/** Resume attempts in a row without progress, enough for a restart. Then the cut is dropped. */
 export const fruitlessResumesMax = 20
 
 interface Job {
@@ -35,30 +29,25 @@ interface Job {
   readonly peer: NodeId
 }
 
+interface MoverOptions {
+  readonly transport: Transport
+  readonly clock: Clock
+  readonly wake: (group: Group) => void
+  readonly onFatal: (error: unknown) => void
+}
+
 export class SnapshotMover {
-  private readonly transport: Transport
-  private readonly clock: Clock
-  private readonly wake: (group: Group) => void
-  private readonly onFatal: (error: unknown) => void
+  private readonly o: MoverOptions
   private readonly waiting: Job[] = []
   private underWay = 0
   private cutCount = 0
   private stopped = false
   sentCount = 0
   receivedCount = 0
-  /** Streams that went on where they had broken off. */
   resumedCount = 0
 
-  constructor(options: {
-    readonly transport: Transport
-    readonly clock: Clock
-    readonly wake: (group: Group) => void
-    readonly onFatal: (error: unknown) => void
-  }) {
-    this.transport = options.transport
-    this.clock = options.clock
-    this.wake = options.wake
-    this.onFatal = options.onFatal
+  constructor(options: MoverOptions) {
+    this.o = options
   }
 
   stop(): void {
@@ -69,7 +58,7 @@ export class SnapshotMover {
   send(group: Group, peer: NodeId): void {
     if (this.waiting.some((job) => job.group === group && job.peer === peer)) return
     if (this.waiting.length >= snapshotsWaitingMax) {
-      this.clock.soon(() => this.ended({ group, peer }, false))
+      this.o.clock.soon(() => this.ended({ group, peer }, false))
       return
     }
     this.waiting.push({ group, peer })
@@ -83,7 +72,7 @@ export class SnapshotMover {
       this.underWay += 1
       this.stream(job)
         .catch((error: unknown) => {
-          this.onFatal(error)
+          this.o.onFatal(error)
           return false
         })
         .then((delivered) => {
@@ -92,13 +81,13 @@ export class SnapshotMover {
           this.ended(job, delivered)
           this.next()
         })
-        .catch(this.onFatal)
+        .catch(this.o.onFatal)
     }
   }
 
   private ended({ group, peer }: Job, delivered: boolean): void {
     group.core.step({ type: 'SnapshotEnded', peer, delivered })
-    this.wake(group)
+    this.o.wake(group)
   }
 
   private async stream({ group, peer }: Job): Promise<boolean> {
@@ -109,40 +98,39 @@ export class SnapshotMover {
     if (cut === undefined) return false
     try {
       core.step({ type: 'SnapshotStarted', peer, index: cut.meta.index })
-      group.help(peer, cut.meta.index)
+      group.retainFor(peer, cut.meta.index)
       this.cutCount += 1
       const { index, term: at } = cut.meta
       const name = `${group.id}/${self}/${term}/${index}/${at}/${this.cutCount}`
       const route = { group: group.id, from: self, to: peer }
-      const goesOn = (): boolean => !this.stopped && core.role === 'leader' && core.term === term
-      return await this.deliver({ route, cut, head: { meta: cut.meta, term, name }, goesOn })
+      const isLeading = (): boolean => !this.stopped && core.role === 'leader' && core.term === term
+      return await this.deliver(route, cut, { meta: cut.meta, term, name }, isLeading)
     } finally {
       await cut.close()
     }
   }
 
-  /** Sends until the peer has all, or nothing gets through any more. */
-  private async deliver(parts: {
-    readonly route: SnapshotRoute
-    readonly cut: SnapshotCut
-    readonly head: SnapshotHead
-    readonly goesOn: () => boolean
-  }): Promise<boolean> {
-    const { route, cut, head, goesOn } = parts
+  /** Sends until the peer has every chunk, or the transfer stops making progress. */
+  private async deliver(
+    route: SnapshotRoute,
+    cut: SnapshotCut,
+    head: SnapshotHead,
+    isLeading: () => boolean,
+  ): Promise<boolean> {
     let reached = 0
     let first: number | undefined = 0
-    for (let fruitless = 0; fruitless < fruitlessResumesMax && goesOn(); ) {
-      // While nobody says how far it came nothing is sent: what is there would be thrown away.
+    for (let fruitless = 0; fruitless < fruitlessResumesMax && isLeading(); ) {
+      // Send nothing while the progress is unknown: a restart would discard the staged chunks.
       if (first !== undefined) {
         const stream = { ...head, first, chunks: cut.chunks(first) }
-        const answer = await this.transport.sendSnapshot(route, stream)
+        const answer = await this.o.transport.sendSnapshot(route, stream)
         if (answer?.staged === true) return true
         // Refused, or damaged: the core asks for another one.
         if (answer?.chunks === 0) return false
       }
-      await pause(this.clock, snapshotResumeMs)
-      if (!goesOn()) return false
-      first = await this.transport.askSnapshot(route, head)
+      await pause(this.o.clock, snapshotResumeMs)
+      if (!isLeading()) return false
+      first = await this.o.transport.askSnapshot(route, head)
       fruitless = (first ?? 0) > reached ? 0 : fruitless + 1
       if ((first ?? 0) > 0) this.resumedCount += 1
       reached = first ?? reached
@@ -150,7 +138,7 @@ export class SnapshotMover {
     return false
   }
 
-  /** How far a snapshot has come here. Undefined: ask again, another one is under way. */
+  /** The number of chunks staged here. Undefined: retry, another transfer is running. */
   asked(
     group: Group | undefined,
     route: SnapshotRoute,
@@ -161,21 +149,17 @@ export class SnapshotMover {
     return route.to === group.self ? group.machine.stagedChunks(name) : 0
   }
 
-  /**
-   * A peer streams a snapshot to us: stage it, then let the core decide. Undefined: it was not
-   * looked at, another one is under way.
-   */
-  async receive(options: {
-    readonly group: Group | undefined
-    readonly route: SnapshotRoute
-    readonly stream: SnapshotStream
-  }): Promise<SnapshotAnswer | undefined> {
-    const { group, route, stream } = options
+  /** Stages an incoming snapshot for the core. Undefined: another transfer is running. */
+  async receive(
+    group: Group | undefined,
+    route: SnapshotRoute,
+    stream: SnapshotStream,
+  ): Promise<SnapshotAnswer | undefined> {
     const refused = { staged: false, chunks: 0 }
     if (group === undefined) return refused
-    // For a replica that was here before this one, or that is still to come.
+    // Addressed to an earlier or a future replica on this node.
     if (route.to !== group.self) return refused
-    // Of a leader that is none any more: its chunks must not take the place of a newer one's.
+    // A deposed leader's chunks must not overwrite those of its successor.
     if (stream.term < group.core.term) return refused
     if (isBusy(group)) return undefined
     if (stream.meta.index <= group.core.applied) return { staged: true, chunks: 0 }
@@ -196,7 +180,7 @@ export class SnapshotMover {
       group.receive(message)
       group.announced = true
       this.receivedCount += 1
-      this.wake(group)
+      this.o.wake(group)
       return answer
     } finally {
       group.staging = false
@@ -204,7 +188,7 @@ export class SnapshotMover {
   }
 }
 
-/** What is staged, or about to be swapped in, must stay as it is until then. */
+/** A staged snapshot must not be overwritten before it is installed. */
 function isBusy(group: Group): boolean {
   return group.staging || group.announced || group.installing
 }

@@ -74,7 +74,7 @@ describe('a tick', () => {
     assert.deepEqual(seen, ['tick', 'message', 'tick', 'message', 'tick', 'message'])
   })
 
-  test('that is late counts once, after what came in meanwhile (R34)', () => {
+  test('that is late counts once, after what came in meanwhile (PITFALL-34)', () => {
     const { loop, seen } = record()
     loop.arrived.push(() => seen.push('message'))
     loop.turn(5_000)
@@ -125,7 +125,7 @@ describe('a follower', () => {
   }
 
   /** Ticks that it lets pass in silence before it asks for votes. */
-  function patienceOf(seed: number): number {
+  function timeoutOf(seed: number): number {
     const { loop, network, arrive } = start(seed)
     arrive()
     loop.turn(0)
@@ -137,20 +137,20 @@ describe('a follower', () => {
     throw new Error('it never asks for votes')
   }
 
-  test('that stood still hears its leader before it counts (R34)', async () => {
+  test('that stood still hears its leader before it counts (PITFALL-34)', async () => {
     for (let seed = 1; seed <= 20; seed += 1) {
-      const patience = patienceOf(seed)
+      const timeoutTicks = timeoutOf(seed)
       const { loop, node, network, arrive } = start(seed)
       arrive()
       loop.turn(0)
-      for (let ticks = 1; ticks < patience; ticks += 1) loop.turn(1)
+      for (let ticks = 1; ticks < timeoutTicks; ticks += 1) loop.turn(1)
       assert.equal(network.countOf('RequestVote'), 0, `seed ${seed}`)
       loop.arrived.push(arrive)
       loop.turn(60_000)
       loop.turn(0)
       assert.equal(network.countOf('RequestVote'), 0, `seed ${seed}: it heard its leader`)
       // Whoever is silent afterwards is given the whole time again, not what the stall left of it.
-      for (let ticks = 2; ticks < patience; ticks += 1) loop.turn(1)
+      for (let ticks = 2; ticks < timeoutTicks; ticks += 1) loop.turn(1)
       assert.equal(network.countOf('RequestVote'), 0, `seed ${seed}: the stall was one tick`)
       await settled()
       assert.deepEqual(node.fatal, [])
@@ -160,12 +160,12 @@ describe('a follower', () => {
 
   test('that stood still and hears nothing asks for votes as late as any other', () => {
     for (let seed = 1; seed <= 20; seed += 1) {
-      const patience = patienceOf(seed)
+      const timeoutTicks = timeoutOf(seed)
       const { loop, network, arrive } = start(seed)
       arrive()
       loop.turn(0)
       loop.turn(60_000)
-      for (let ticks = 2; ticks < patience; ticks += 1) loop.turn(1)
+      for (let ticks = 2; ticks < timeoutTicks; ticks += 1) loop.turn(1)
       loop.turn(0)
       assert.equal(network.countOf('RequestVote'), 0, `seed ${seed}: the stall was one tick`)
       loop.turn(1)

@@ -1,9 +1,6 @@
-// Logical time of all groups of a node: one timer, one tick for everyone.
-// Owns: what becomes of a tick that is late.  Does not: know what a tick means.
-// A node that stood still must not take its own stall for the silence of others (R34). So a late
-// tick counts once, however many it stands for; and it waits for a turn of the event loop, in which
-// what came in meanwhile is read: an event loop that was blocked runs its timers before it looks at
-// its sockets.
+// The ticker: one timer gives logical time to all groups of a node.
+// A stalled node must not mistake its own stall for its peers' silence (PITFALL-34). So a late tick
+// counts once, and first yields to the event loop, which runs timers before it reads sockets.
 
 import type { Clock, Timer } from '#base/clock'
 

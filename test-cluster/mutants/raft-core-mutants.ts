@@ -5,7 +5,7 @@ import type { Mutant } from './mutant.ts'
 export const raftCoreMutants: readonly Mutant[] = [
   {
     id: 'vote-twice',
-    rule: 'R2',
+    rule: 'PITFALL-2',
     file: 'raft/core/voting.ts',
     find: `raft.vote === message.from ||
     (raft.vote === 0 && raft.leader === 0) ||`,
@@ -14,7 +14,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'vote-before-fsync',
-    rule: 'R2',
+    rule: 'PITFALL-2',
     file: 'raft/core/outbox.ts',
     find: 'return message.granted && !message.preVote',
     replace: 'return false',
@@ -22,7 +22,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'own-vote-before-fsync',
-    rule: 'R2',
+    rule: 'PITFALL-2',
     file: 'raft/core/voting.ts',
     find: "if (kind === 'preVote') countVote(raft, raft.self, true)",
     replace: 'countVote(raft, raft.self, true)',
@@ -30,7 +30,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'term-before-fsync',
-    rule: 'R2',
+    rule: 'PITFALL-2',
     file: 'raft/core/outbox.ts',
     find: 'else if (terms.term !== terms.durableTerm || promises(message))',
     replace: 'else if (promises(message))',
@@ -38,7 +38,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'vote-for-shorter-log',
-    rule: 'R1',
+    rule: 'PITFALL-1',
     file: 'raft/core/log.ts',
     find: 'return lastTerm > own || (lastTerm === own && lastIndex >= this.lastIndex)',
     replace: 'return true',
@@ -46,7 +46,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'late-vote-counts',
-    rule: 'R23',
+    rule: 'PITFALL-23',
     file: 'raft/core/terms.ts',
     find: 'admitNewer(raft, message) : admitOlder(raft, message)',
     replace:
@@ -56,7 +56,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'pre-vote-raises-term',
-    rule: 'R4',
+    rule: 'PITFALL-4',
     file: 'raft/core/terms.ts',
     find: `    if (message.preVote) return true
   }`,
@@ -65,7 +65,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'pre-vote-denied-after-vote',
-    rule: 'R4',
+    rule: 'PITFALL-4',
     file: 'raft/core/voting.ts',
     find: '(message.preVote && message.term > raft.term)',
     replace: 'false',
@@ -73,7 +73,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'recent-leader-ignored',
-    rule: 'R7',
+    rule: 'PITFALL-7',
     file: 'raft/core/terms.ts',
     find: 'return raft.electionElapsed < raft.config.electionTicks',
     replace: 'return false',
@@ -81,7 +81,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'transfer-is-no-exception',
-    rule: 'R5',
+    rule: 'PITFALL-5',
     file: 'raft/core/terms.ts',
     find: 'if (!message.transfer && hasRecentLeader(raft)) return false',
     replace: 'if (hasRecentLeader(raft)) return false',
@@ -89,7 +89,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'stuck-candidate-not-freed',
-    rule: 'R5',
+    rule: 'PITFALL-5',
     file: 'raft/core/terms.ts',
     find: '} else if (isOfLeader(message)) {',
     replace: '} else if (message.term > term) {',
@@ -97,7 +97,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'no-quorum-check',
-    rule: 'R6',
+    rule: 'PITFALL-6',
     file: 'raft/core/leader.ts',
     find: 'if (raft.config.checkQuorum && !hasActiveQuorum(raft)) {',
     replace: 'if (raft.term < 0) {',
@@ -105,7 +105,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'removed-node-campaigns',
-    rule: 'R8',
+    rule: 'PITFALL-8',
     file: 'raft/core/voting.ts',
     find: `  if (!isVoter(raft.membership, raft.self)) return false
 `,
@@ -114,7 +114,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'change-before-own-term',
-    rule: 'R9',
+    rule: 'PITFALL-9',
     file: 'raft/core/proposing.ts',
     find: 'return isDone && raft.hasCommittedOwnTerm()',
     replace: 'return isDone',
@@ -122,7 +122,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'two-changes-at-once',
-    rule: 'R10',
+    rule: 'PITFALL-10',
     file: 'raft/core/proposing.ts',
     find: 'const isDone = raft.leading().pendingMembershipIndex <= raft.log.applied',
     replace: 'const isDone = true',
@@ -130,7 +130,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'leaves-joint-twice',
-    rule: 'R10',
+    rule: 'PITFALL-10',
     file: 'raft/core/proposing.ts',
     find: `  if (!mayChangeMembership(raft)) return
   const plan`,
@@ -139,7 +139,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'joint-ignores-outgoing-commit',
-    rule: 'R10',
+    rule: 'PITFALL-10',
     file: 'raft/core/quorum.ts',
     find: `    majorityIndex(halves.votersOutgoing, reached),
 `,
@@ -148,7 +148,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'joint-ignores-outgoing-vote',
-    rule: 'R10',
+    rule: 'PITFALL-10',
     file: 'raft/core/quorum.ts',
     find: 'const outgoing = majorityVote(halves.votersOutgoing, answer)',
     replace: 'const outgoing = incoming',
@@ -156,7 +156,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'two-voters-change-simply',
-    rule: 'R10',
+    rule: 'PITFALL-10',
     file: 'raft/core/membership.ts',
     find: "const joint = change.transition !== 'auto' || left + joined > 1",
     replace: "const joint = change.transition !== 'auto'",
@@ -164,7 +164,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'campaigns-with-old-members',
-    rule: 'R10',
+    rule: 'PITFALL-10',
     file: 'raft/core/voting.ts',
     find: 'return !raft.log.hasUnappliedMembership()',
     replace: 'return true',
@@ -172,7 +172,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'learners-acknowledge',
-    rule: 'R11',
+    rule: 'PITFALL-11',
     file: 'raft/core/leader.ts',
     find: 'const index = quorumIndex(raft.membership, leadership.matchOf)',
     replace:
@@ -183,7 +183,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'learner-denies-vote',
-    rule: 'R11',
+    rule: 'PITFALL-11',
     file: 'raft/core/voting.ts',
     find: 'const isComplete = raft.log.isUpToDate(',
     replace: 'const isComplete = isVoter(raft.membership, raft.self) && raft.log.isUpToDate(',
@@ -191,16 +191,16 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'removed-leader-leads-on',
-    rule: 'R12',
+    rule: 'PITFALL-12',
     file: 'raft/core/proposing.ts',
     find: `  if (isVoter(next, raft.self)) leadNewMembers(raft)
-  else abdicate(raft)`,
+  else stepDown(raft)`,
     replace: '  leadNewMembers(raft)',
     harm: 'a removed leader counts itself',
   },
   {
     id: 'membership-commit-not-written',
-    rule: 'R9 (raft.ts)',
+    rule: 'RAFT-9',
     file: 'raft/core/output-state.ts',
     find: `    if (log.membershipCommitted) return true
 `,
@@ -209,7 +209,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'commit-not-written-along',
-    rule: 'R8 (raft.ts)',
+    rule: 'RAFT-8',
     file: 'raft/core/output-state.ts',
     find: 'const commitGoesAlong = hasWrite && current.committed !== this.#hardState.commit',
     replace: 'const commitGoesAlong = hasWrite && current.committed < 0',
@@ -217,24 +217,24 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'transfer-takes-proposals',
-    rule: 'R29',
+    rule: 'PITFALL-29',
     file: 'raft/core/proposing.ts',
     find: "return raft.leadership.transferTarget === 0 ? undefined : 'transferring'",
     replace: 'return undefined',
     harm: 'a transfer never ends under load',
   },
   {
-    id: 'transfer-to-lagging-heir',
-    rule: 'R29',
+    id: 'transfer-to-lagging-target',
+    rule: 'PITFALL-29',
     file: 'raft/core/leader.ts',
     find: `  if (peer.match !== raft.log.lastIndex) return
 `,
     replace: '',
-    harm: 'the heir is told to campaign without the log and loses',
+    harm: 'the target is told to campaign without the log and loses',
   },
   {
     id: 'transfer-has-no-end',
-    rule: 'R29',
+    rule: 'PITFALL-29',
     file: 'raft/core/leader.ts',
     find:
       'if (leadership.transferElapsed >= raft.config.electionTicks)' +
@@ -244,7 +244,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'old-term-commit',
-    rule: 'R1',
+    rule: 'PITFALL-1',
     file: 'raft/core/leader.ts',
     find: 'if (index <= log.committed || !log.matches(index, raft.term)) return',
     replace: 'if (index <= log.committed) return',
@@ -252,7 +252,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'no-empty-entry',
-    rule: 'R1',
+    rule: 'PITFALL-1',
     file: 'raft/core/raft.ts',
     find: `    appendEmpty(this)
     leadership`,
@@ -261,7 +261,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'ack-before-fsync',
-    rule: 'R3',
+    rule: 'PITFALL-3',
     file: 'raft/core/outbox.ts',
     find: `this.#acknowledge(message)
     else`,
@@ -271,7 +271,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'own-entry-before-fsync',
-    rule: 'R3',
+    rule: 'PITFALL-3',
     file: 'raft/core/raft.ts',
     find: 'leadership.peer(this.self)?.accepted(log.tail.durable)',
     replace: 'leadership.peer(this.self)?.accepted(log.lastIndex)',
@@ -279,7 +279,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'apply-before-durable',
-    rule: 'R3',
+    rule: 'PITFALL-3',
     file: 'raft/core/log.ts',
     find: 'const until = Math.min(this.committed, this.tail.durable) + 1',
     replace: 'const until = this.committed + 1',
@@ -287,7 +287,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'no-log-check',
-    rule: 'R18',
+    rule: 'PITFALL-18',
     file: 'raft/core/follower.ts',
     find: 'if (!log.matches(message.prevIndex, message.prevTerm)) {',
     replace: 'if (message.prevIndex > log.lastIndex) {',
@@ -295,7 +295,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'commit-beyond-check',
-    rule: 'R18',
+    rule: 'PITFALL-18',
     file: 'raft/core/follower.ts',
     find: 'Math.min(message.commit, lastNew)',
     replace: 'Math.min(message.commit, log.lastIndex)',
@@ -303,15 +303,15 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'member-change-told-late',
-    rule: 'R10',
+    rule: 'PITFALL-10',
     file: 'raft/core/raft.ts',
-    find: "if (entry.kind !== 'command') leadership.commitToTell = logIndex(at)",
-    replace: "if (entry.kind === 'empty') leadership.commitToTell = logIndex(at)",
+    find: "if (entry.kind !== 'command') leadership.commitToAnnounce = logIndex(at)",
+    replace: "if (entry.kind === 'empty') leadership.commitToAnnounce = logIndex(at)",
     harm: 'a member that leaves never hears that it has left',
   },
   {
     id: 'heartbeat-commits-unseen',
-    rule: 'R18',
+    rule: 'PITFALL-18',
     file: 'raft/core/replication.ts',
     find: 'commit: lower(peer.match, raft.log.committed)',
     replace: 'commit: raft.log.committed',
@@ -319,7 +319,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'late-append-cuts',
-    rule: 'R18',
+    rule: 'PITFALL-18',
     file: 'raft/core/log.ts',
     find: 'if (!this.matches(entry.index, entry.term)) break',
     replace: 'if (entry.index > this.lastIndex - entries.length) break',
@@ -327,7 +327,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'aba-write',
-    rule: 'R17',
+    rule: 'PITFALL-17',
     file: 'raft/core/unstable-log.ts',
     find: `    for (const write of this.#writes) if (write.claim > kept) write.claim = kept
   }
@@ -340,7 +340,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'match-goes-back',
-    rule: 'R23',
+    rule: 'PITFALL-23',
     file: 'raft/core/progress.ts',
     find: 'if (index <= this.match) return false',
     replace: 'if (index === this.match) return false',
@@ -348,7 +348,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'gap-in-append',
-    rule: 'R19',
+    rule: 'PITFALL-19',
     file: 'raft/core/log-slice.ts',
     find: 'if (entry.index !== index + 1) return false',
     replace: 'if (entry.index <= index) return false',
@@ -356,7 +356,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'snapshot-takes-back',
-    rule: 'R16',
+    rule: 'PITFALL-16',
     file: 'raft/core/follower.ts',
     find: 'if (snapshot.index > log.committed) {',
     replace: 'if (snapshot.index > 0) {',
@@ -364,7 +364,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'snapshot-drops-entries',
-    rule: 'R16',
+    rule: 'PITFALL-16',
     file: 'raft/core/follower.ts',
     find: 'if (log.matches(snapshot.index, snapshot.term)) {',
     replace: 'if (snapshot.index < 0) {',
@@ -372,7 +372,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'snapshot-before-durable',
-    rule: 'R16',
+    rule: 'PITFALL-16',
     file: 'raft/core/voting.ts',
     find: `  if (!raft.log.snapshotIsDurable) return false
 `,
@@ -381,7 +381,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'read-before-own-commit',
-    rule: 'R14',
+    rule: 'PITFALL-14',
     file: 'raft/core/reading.ts',
     find: `if (!raft.hasCommittedOwnTerm()) {
     raft.reads`,
@@ -391,7 +391,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'read-id-reused',
-    rule: 'R14',
+    rule: 'PITFALL-14',
     file: 'raft/core/read-index.ts',
     find: 'return this.#nextRequestId++',
     replace: 'return this.#nextRequestId',
@@ -399,7 +399,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'read-joins-closed-context',
-    rule: 'R14',
+    rule: 'PITFALL-14',
     file: 'raft/core/read-index.ts',
     find: 'if (fresh || this.hasUnsent) this.#openContext++',
     replace: 'if (fresh) this.#openContext++',
@@ -407,7 +407,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'lease-ignores-drift',
-    rule: 'R15',
+    rule: 'PITFALL-15',
     file: 'raft/core/lease.ts',
     find: 'this.#lengthMs = options.leaseMs - options.leaseDriftMs',
     replace: 'this.#lengthMs = options.leaseMs + options.leaseDriftMs',
@@ -415,7 +415,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'lease-survives-hand-over',
-    rule: 'R15',
+    rule: 'PITFALL-15',
     file: 'raft/core/leader.ts',
     find: `  raft.leading().lease.giveUp()
 `,
@@ -424,7 +424,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'promise-forgotten-on-restart',
-    rule: 'R15',
+    rule: 'PITFALL-15',
     file: 'raft/core/lease.ts',
     find: `  #heard = true
 `,
@@ -434,7 +434,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'uncommitted-unbounded',
-    rule: 'R28',
+    rule: 'PITFALL-28',
     file: 'raft/core/proposing.ts',
     find:
       'const fits = pending === 0 || pending + entryBytes(entry) <=' +
@@ -444,7 +444,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'window-unbounded',
-    rule: 'R28',
+    rule: 'PITFALL-28',
     file: 'raft/core/inflights.ts',
     find: 'this.#bytesTotal >= this.#bytesMax',
     replace: 'this.#bytesTotal < 0',
@@ -486,7 +486,7 @@ export const raftCoreMutants: readonly Mutant[] = [
   },
   {
     id: 'check-silences-all',
-    rule: 'B6',
+    rule: 'TOPOLOGY-6',
     file: 'raft/core/progress.ts',
     find: 'return this.answeredNow || this.answeredBefore',
     replace: 'return this.answeredNow',

@@ -14,7 +14,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'promise-leaves-early',
-    rule: 'R3',
+    rule: 'PITFALL-3',
     file: 'raft/host/round.ts',
     find: 'if (!persists && group.writesInFlight === 0) {',
     replace: 'if (group.writesInFlight === 0) {',
@@ -22,14 +22,10 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'failed-write-ignored',
-    rule: 'R20',
+    rule: 'PITFALL-20',
     file: 'raft/host/round.ts',
-    find: `        this.guard(() => {
-          throw error
-        })
-        for`,
-    replace: `        this.writing = undefined
-        for`,
+    find: 'this.fail(error)\n        for',
+    replace: 'this.writing = undefined\n        for',
     harm: 'a node goes on after its disk failed',
   },
   {
@@ -51,7 +47,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'read-before-applied',
-    rule: 'R14',
+    rule: 'PITFALL-14',
     file: 'raft/host/pending.ts',
     find: 'if (index <= applied) for (const waiter of waiters)',
     replace: 'if (index >= 0) for (const waiter of waiters)',
@@ -59,7 +55,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'late-tick-before-sockets',
-    rule: 'R34',
+    rule: 'PITFALL-34',
     file: 'raft/host/ticker.ts',
     find: 'if (lastDelayMs < tickMs) onTick()',
     replace: 'if (lastDelayMs >= 0) onTick()',
@@ -67,7 +63,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'tick-before-mailbox',
-    rule: 'R34',
+    rule: 'PITFALL-34',
     file: 'raft/host/quiescence.ts',
     find: 'if (!group.installing) group.stepInputs()',
     replace: '',
@@ -75,7 +71,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'late-tick-counts-many',
-    rule: 'R34',
+    rule: 'PITFALL-34',
     file: 'raft/host/ticker.ts',
     find: 'else clock.soon(lateTick)',
     replace: 'else for (let ms = lastDelayMs; ms >= 0; ms -= tickMs) clock.soon(lateTick)',
@@ -83,7 +79,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'mailbox-unbounded',
-    rule: 'R28',
+    rule: 'PITFALL-28',
     file: 'raft/host/group.ts',
     find: 'if (this.mailbox.length >= mailboxMessagesMax || (isMore && this.isFull)) {',
     replace: 'if (isMore && this.isFull) {',
@@ -91,7 +87,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'lease-read-with-an-old-time',
-    rule: 'R15',
+    rule: 'PITFALL-15',
     file: 'raft/host/group.ts',
     find: 'const read = this.core.readIndex(this.nowMs())',
     replace: 'const read = this.core.readIndex(this.nowMs() - 20)',
@@ -99,7 +95,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'full-log-stays-full',
-    rule: 'R28',
+    rule: 'PITFALL-28',
     file: 'raft/host/round.ts',
     find: '      group.noteReplaced()\n',
     replace: '',
@@ -108,7 +104,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'full-log-grows',
-    rule: 'R28',
+    rule: 'PITFALL-28',
     file: 'raft/host/group.ts',
     find: 'if (this.mailbox.length >= mailboxMessagesMax || (isMore && this.isFull)) {',
     replace: 'if (this.mailbox.length >= mailboxMessagesMax) {',
@@ -125,7 +121,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'stalled-entries-dropped',
-    rule: 'R33',
+    rule: 'PITFALL-33',
     file: 'raft/host/group.ts',
     find: 'if (taken < committed.length) this.applyQueue = committed.slice(taken)',
     replace: '',
@@ -133,7 +129,7 @@ export const raftHostMutants: readonly Mutant[] = [
   },
   {
     id: 'log-forgotten-before-flush',
-    rule: 'R24',
+    rule: 'PITFALL-24',
     file: 'raft/host/group.ts',
     find: `      if (index > flushed) break
 `,
@@ -160,7 +156,7 @@ export const raftHostMutants: readonly Mutant[] = [
     // Here, and not where a flush looks whether the machine is still its own: an install waits for
     // the flush that is under way, and no other one begins before it is done.
     id: 'install-over-flush',
-    rule: 'R16',
+    rule: 'PITFALL-16',
     file: 'raft/host/host.ts',
     find: 'if (group.installing) return undefined',
     replace: '',

@@ -5,13 +5,13 @@
 
 import { assert } from '#base/assert'
 import type { LogIndex, NodeId } from '#base/brand'
-import { describeEntry, describeMembership } from '../describe.ts'
-import { decodeMembershipChange } from '../membership-codec.ts'
+import { decodeMembershipEntry } from '../membership-codec.ts'
 import { isJoint } from '../membership.ts'
 import type { PeerMessage } from '../messages.ts'
 import type { ReadState } from '../output.ts'
 import type { Voters } from '../quorum.ts'
 import type { Entry } from '../types.ts'
+import { describeEntry, describeMembership } from './describe.ts'
 import type { Applied, Replica } from './simulated-replica.ts'
 
 interface Committed {
@@ -76,7 +76,7 @@ export class Checkers {
       const term = node.termAt(index as LogIndex)
       const known = this.#committed[index - 1]
       if (known !== undefined) {
-        assert(known.term === term, 'one committed entry per index (R4)', () => ({
+        assert(known.term === term, 'one committed entry per index (RAFT-4)', () => ({
           index,
           known,
           term,
@@ -107,7 +107,7 @@ export class Checkers {
     }
   }
 
-  /** Entries as they are written: same index and term, same entry after the same entry (R6). */
+  /** Entries as they are written: same index and term, same entry after the same entry (RAFT-6). */
   written(entries: readonly Entry[], prevTerm: number | undefined): void {
     let before = prevTerm
     for (const entry of entries) {
@@ -115,7 +115,7 @@ export class Checkers {
       const picture = `${describeEntry(entry)} after ${before ?? '?'}`
       const known = this.#entries.get(key)
       if (known === undefined) this.#entries.set(key, picture)
-      else assert(known === picture, 'log matching (R6)', () => ({ known, picture }))
+      else assert(known === picture, 'log matching (RAFT-6)', () => ({ known, picture }))
       before = entry.term
     }
   }
@@ -126,13 +126,13 @@ export class Checkers {
       const known = this.#digests[entry.index - 1]
       if (known === undefined) this.#digests[entry.index - 1] = digest
       else assert(known === digest, 'state machine safety', () => ({ at: replica.id, entry }))
-      assert(entry.index <= this.#committed.length, 'only committed entries are applied (R3)')
+      assert(entry.index <= this.#committed.length, 'only committed entries are applied (RAFT-3)')
       const inForce = replica.node.membershipAt(entry.index) ?? membership
       const picture = describeMembership(membership)
       assert(describeMembership(inForce) === picture, 'the core and the machine agree on members')
       if (entry.kind !== 'membership') continue
-      const isLeave = decodeMembershipChange(entry.payload).changes.length === 0
-      assert(!isLeave || isJoint(before), 'a joint state is left once (R10)')
+      const isLeave = decodeMembershipEntry(entry.payload).change.changes.length === 0
+      assert(!isLeave || isJoint(before), 'a joint state is left once (PITFALL-10)')
       const other = this.#memberships.get(entry.index)
       if (other === undefined) this.#memberships.set(entry.index, picture)
       else assert(other === picture, 'one membership per index', () => ({ other, picture }))
@@ -147,7 +147,7 @@ export class Checkers {
     const candidate = isVote ? message.to : message.from
     const key = `${message.from}@${message.term}`
     const known = this.#votes.get(key)
-    assert(known === undefined || known === candidate, 'one vote per term (R2)', () => ({
+    assert(known === undefined || known === candidate, 'one vote per term (RAFT-2)', () => ({
       voter: key,
       candidates: [known, candidate],
     }))

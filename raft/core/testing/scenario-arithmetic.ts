@@ -8,10 +8,10 @@
 //   vote voters=1,2 [outgoing=3] 1:yes 2:no  what the answers so far decide
 
 import { nodeId } from '#base/brand'
-import { describeMembership } from '../describe.ts'
 import { assertMembership, planChange } from '../membership.ts'
 import { quorumIndex, voteResult, type Voters } from '../quorum.ts'
 import type { Membership } from '../types.ts'
+import { describeMembership } from './describe.ts'
 import { noMembers } from './scenario-group.ts'
 import { changeOf, type Command, idsOf, parseLine, playSections } from './scenario-player.ts'
 

@@ -6,9 +6,9 @@
 import { assert, defined } from '#base/assert'
 import { logIndex, nodeId, type NodeId, term } from '#base/brand'
 import { defaultRaftConfig, type RaftConfig } from '../config.ts'
-import { describeEntry, describeMessage, describeOutput } from '../describe.ts'
 import type { PeerMessage } from '../messages.ts'
 import type { Entry, Membership } from '../types.ts'
+import { describeEntry, describeMessage, describeOutput } from './describe.ts'
 import { Replica } from './simulated-replica.ts'
 
 export const noMembers: Membership = {

@@ -12,10 +12,10 @@
 
 import { assert } from '#base/assert'
 import { logIndex, nodeId, type NodeId } from '#base/brand'
-import { describePeer, describeStatus } from '../describe.ts'
 import { checkInvariants } from '../invariants.ts'
 import type { LocalMessage, MembershipChange } from '../messages.ts'
 import type { ProposeResult } from '../node.ts'
+import { describePeer, describeStatus } from './describe.ts'
 import { readMessage } from './message-line.ts'
 import { type Filter, noMembers, ScenarioGroup } from './scenario-group.ts'
 import type { Replica } from './simulated-replica.ts'

@@ -3,18 +3,19 @@
 // lose or reorder everything the contract leaves open.  Does not: choose what happens next.
 //   1. Outputs reach the disk whole and in order; a crash loses the outputs that did not.
 //   2. The machine's own disk lags behind its memory: a crash takes it back to the last flush.
-//   3. Promises are checked as they leave: what they promise is on this disk (R1, R7, HOST-1).
+//   3. Promises are checked as they leave: what they promise is on this disk (RAFT-1, RAFT-7,
+//   HOST-1).
 
 import { assert, defined } from '#base/assert'
 import { logIndex, type LogIndex, type NodeId } from '#base/brand'
 import type { RaftConfig } from '../config.ts'
-import { describeMessage } from '../describe.ts'
 import { decodeMembershipEntry } from '../membership-codec.ts'
 import type { PeerMessage } from '../messages.ts'
 import type { RaftNode } from '../node.ts'
 import type { RaftOutput } from '../output.ts'
 import { createRaftNode } from '../raft.ts'
 import type { Entry, HardState, Membership, SnapshotMeta } from '../types.ts'
+import { describeMessage } from './describe.ts'
 
 export interface Disk {
   hardState: HardState
@@ -135,7 +136,7 @@ export class Replica {
     const first = output.entries[0]
     if (first !== undefined) {
       assert(first.index > disk.snapshot.index, 'entries are written after the log start')
-      assert(first.index <= this.lastOnDisk() + 1, 'entries are written without a gap (R19)')
+      assert(first.index <= this.lastOnDisk() + 1, 'entries are written without a gap (PITFALL-19)')
       disk.entries.length = first.index - disk.snapshot.index - 1
       disk.entries.push(...output.entries)
     }
@@ -203,14 +204,18 @@ export class Replica {
       (message.type === 'RequestVote' || message.type === 'RequestVoteReply') && message.preVote
     if (isPreVote) return
     const picture = (): string => describeMessage(message)
-    assert(message.term <= hardState.term, 'a term is on disk before it is seen (R1)', picture)
+    assert(message.term <= hardState.term, 'a term is on disk before it is seen (RAFT-1)', picture)
     const isVote = message.type === 'RequestVoteReply' && message.granted
     const voted = isVote ? message.to : message.type === 'RequestVote' ? this.id : undefined
     if (voted !== undefined && message.term === hardState.term) {
-      assert(hardState.vote === voted, 'a vote is on disk before it is seen (R2)', picture)
+      assert(hardState.vote === voted, 'a vote is on disk before it is seen (RAFT-2)', picture)
     }
     if (message.type === 'AppendEntriesReply' && message.accepted) {
-      assert(message.index <= this.lastOnDisk(), 'entries are on disk before the ack (R7)', picture)
+      assert(
+        message.index <= this.lastOnDisk(),
+        'entries are on disk before the ack (RAFT-7)',
+        picture,
+      )
     }
   }
 }

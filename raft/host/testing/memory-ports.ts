@@ -1,6 +1,6 @@
-// The doors of a host in memory, for tests: logs whose writes can be held back, a network that can
+// The ports of a host in memory, for tests: logs whose writes can be held back, a network that can
 // be cut, state machines that are lists of texts.
-// Owns: the doors, and the judgement of what leaves through them (HOST-1).  Does not: choose
+// Owns: the ports, and the judgement of what leaves through them (HOST-1).  Does not: choose
 // faults.
 
 import { assert } from '#base/assert'
@@ -38,11 +38,11 @@ export function nextTurn(): Promise<void> {
 }
 
 /** Nothing in a test takes this long unless it never comes. */
-const patienceMs = 20_000
+const waitMsMax = 20_000
 
 /** Waits for a fact, turn by turn; throws if it does not come. */
 export async function until(holds: () => boolean): Promise<void> {
-  const givenUpMs = systemClock.monotonicMs() + patienceMs
+  const givenUpMs = systemClock.monotonicMs() + waitMsMax
   while (!holds()) {
     if (systemClock.monotonicMs() > givenUpMs)
       throw new Error(`waited in vain: ${holds.toString()}`)
@@ -141,7 +141,7 @@ export function portOf(log: HeldLog): LogStore {
   }
 }
 
-/** Throws when a message promises what is not on its sender's disk (HOST-1, R1, R2). */
+/** Throws when a message promises what is not on its sender's disk (HOST-1, RAFT-1, RAFT-2). */
 function judge(message: PeerMessage, disk: HeldLog): void {
   const { hardState } = disk
   const detail = () => ({ message, hardState, lastIndex: disk.lastIndex })
@@ -197,7 +197,7 @@ export class MemoryNetwork {
     return !this.cutOff.has(from) && !this.cutOff.has(to)
   }
 
-  doorOf(self: NodeId, disk: HeldLog): Transport {
+  transportOf(self: NodeId, disk: HeldLog): Transport {
     let queued: { to: NodeId; message?: GroupMessage; beat?: NodeBeat }[] = []
     const leaves = (message: PeerMessage): void => {
       try {
@@ -255,7 +255,7 @@ export class ListMachine implements StateMachine {
   term = 0 as Term
   texts: string[] = []
   installs = 0
-  /** Applies nothing while this is set, as a machine that has to load facts. */
+  /** Applies nothing while this is set, as a machine that has to load records. */
   stalled = false
   /** Chunks of a snapshot, as if they were on a disk. */
   private staged: { readonly name: string; readonly chunks: Uint8Array[] } | undefined

@@ -1,4 +1,4 @@
-// Three hosts on doors in memory, for tests.
+// Three hosts on ports in memory, for tests.
 // Owns: their composition.  Does not: choose faults or judge.
 
 import { assert } from '#base/assert'
@@ -59,7 +59,7 @@ export function startNode(
   const host = createHost({
     self: id,
     log: portOf(disk),
-    transport: network.doorOf(id, disk),
+    transport: network.transportOf(id, disk),
     clock,
     tickMs: 1,
     electionTicks,

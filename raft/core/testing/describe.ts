@@ -1,12 +1,11 @@
-// One-line human pictures of every type. Scenarios, traces and failure reports print these.
-// Owns: the words.  Does not: parse them.
+// One-line descriptions of the core's types, for scenarios, traces and failure reports.
 
 import { unreachable } from '#base/assert'
-import { decodeMembershipChange } from './membership-codec.ts'
-import type { MembershipChange, Message } from './messages.ts'
-import type { PeerStatus, RaftStatus } from './node.ts'
-import type { RaftOutput } from './output.ts'
-import type { Entry, EntryId, HardState, Membership, SnapshotMeta } from './types.ts'
+import { decodeMembershipEntry } from '../membership-codec.ts'
+import type { MembershipChange, Message } from '../messages.ts'
+import type { PeerStatus, RaftStatus } from '../node.ts'
+import type { RaftOutput } from '../output.ts'
+import type { Entry, EntryId, HardState, Membership, SnapshotMeta } from '../types.ts'
 
 /** Payload bytes beyond this are cut: a picture has one line. */
 const payloadCharsMax = 40
@@ -22,7 +21,7 @@ export function describeEntry(entry: Entry): string {
     case 'empty':
       return `${id} empty`
     case 'membership':
-      return `${id} ${describeMembershipChange(decodeMembershipChange(entry.payload))}`
+      return `${id} ${describeMembershipChange(decodeMembershipEntry(entry.payload).change)}`
     case 'command':
       return `${id} ${describePayload(entry.payload)}`
     default:
