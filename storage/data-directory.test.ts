@@ -88,8 +88,8 @@ test('every flipped bit of node.json is refused, or changes nothing (STORAGE-17)
 test('a file with a CRC of its own making is still checked for its fields', (t) => {
   // If this breaks, a hand-edited file gives a node the id "undefined".
   const path = temporaryDirectory(t)
-  const facts = { format: 1, clusterId: 'blue' }
-  const text = JSON.stringify({ ...facts, crc: crc32(JSON.stringify(facts)) })
+  const fields = { format: 1, clusterId: 'blue' }
+  const text = JSON.stringify({ ...fields, crc: crc32(JSON.stringify(fields)) })
   writeFileSync(join(path, 'node.json'), text)
   refuses(requestFor(path), 'DATA_DIR_DAMAGED', /node\.json/)
 })

@@ -1,37 +1,21 @@
-// A node's data directory: who it belongs to and who uses it now. Owns: its layout, node.json and
-// the pid file.  Does not: read or write what is inside wal/ and state/ (wal.ts, state-store.ts).
-//   STORAGE-16. A directory is only ever opened by the node it was created for, in the same
-//       cluster, and
-//        by a build that knows its format. Everything else is refused before a byte is changed.
-//   STORAGE-17. node.json is whole or absent: temporary file, fsync, rename, fsync of the
-//       directory.
-// The pid file refuses a second process early and by name. The lock that cannot be fooled is
-// LevelDB's own on state/, which the kernel drops with the process: open the state before writing
-// to the log.
+// A node's data directory: its layout, its identity (node.json) and its pid file.
+//   STORAGE-16. Only the node and cluster it was created for can open a directory, and only with a
+//       build that knows its format. Any other is refused before a byte is changed.
+//   STORAGE-17. node.json is whole or absent: temporary file, fsync, rename, directory fsync.
+// The pid file refuses a second process early, with a clear message. The authoritative lock is
+// LevelDB's on state/, which the kernel drops with the process: open the state before the log.
 //
 //   <dir>/node.json    format, cluster id, node id, created; with a CRC
 //   <dir>/schedd.pid   pid and start of the process that has the directory open
 //   <dir>/wal/         the Raft log of all groups
 //   <dir>/state/       LevelDB with the state of all groups
-//   <dir>/facts.json   the second home of the node's facts (node-metadata.ts)
-//   <dir>/state.*      what was put aside, or waits for its place (state-quarantine.ts)
+//   <dir>/facts.json   backup copy of the node metadata (node-metadata.ts); a released name
+//   <dir>/state.*      quarantined and salvaged states (state-quarantine.ts)
 
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  linkSync,
-  mkdirSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statfsSync,
-  writeSync,
-} from 'node:fs'
+import * as fs from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { crc32 } from 'node:zlib'
+import { codeOf, isDiskFull, writeSynced } from './files.ts'
 import { DiskFailure } from './state-errors.ts'
 import { discardUnfinished } from './state-quarantine.ts'
 
@@ -43,7 +27,7 @@ const names = {
   pid: 'schedd.pid',
   wal: 'wal',
   state: 'state',
-  facts: 'facts.json',
+  metadataCopy: 'facts.json', // released name
 } as const
 
 export interface DataIdentity {
@@ -55,10 +39,10 @@ export interface DataDirectory extends DataIdentity {
   readonly path: string
   readonly wal: string
   readonly state: string
-  /** The second home of what the node knows of itself and of its peers. */
+  /** The backup copy of the node metadata. */
   readonly facts: string
   readonly createdMs: number
-  /** True when this call created it: the node has no past here. */
+  /** True if this call created the directory. */
   readonly isNew: boolean
   /** Lets another process have it. Call after the log and the state are closed. */
   release(): void
@@ -82,15 +66,15 @@ export class DataDirectoryError extends Error {
   }
 
   /**
-   * No later start can do better: somebody has to mend something first. Who has the directory may
-   * end, and a disk that is not there yet, or read-only while it is checked, may come.
+   * Whether a restart cannot help. A lock holder may exit, and a disk that is not mounted yet, or
+   * read-only during a check, may become usable.
    */
   get isFinal(): boolean {
     return this.code !== 'DATA_DIR_LOCKED' && this.code !== 'DATA_DIR_REFUSED'
   }
 }
 
-/** The setting that names the directory; every message says it. */
+/** The configuration key that messages point to. */
 const setting = 'node.dataDirectory'
 /** With less room the first writes of a node would fail. */
 const roomBytesMin = 2 * 2 ** 20
@@ -101,10 +85,7 @@ export interface DataDirectoryRequest extends DataIdentity {
   readonly nowMs: number
 }
 
-/**
- * Opens the directory, or creates it where there is nothing yet. Throws DataDirectoryError, or
- * DiskFailure for a full disk.
- */
+/** Opens or creates the directory. Throws DataDirectoryError, or DiskFailure for a full disk. */
 export function openDataDirectory(request: DataDirectoryRequest): DataDirectory {
   const path = resolve(request.path)
   try {
@@ -114,10 +95,10 @@ export function openDataDirectory(request: DataDirectoryRequest): DataDirectory 
   }
 }
 
-/** What the system says of a file, said of the setting: which one it is, and what to do. */
+/** Translates a system error into one that names the setting and the remedy. */
 function explained(error: unknown, path: string): unknown {
-  const code = error instanceof Error && 'code' in error ? String(error.code) : ''
-  if (code === 'ENOSPC' || code === 'EDQUOT') {
+  const code = codeOf(error)
+  if (isDiskFull(error)) {
     return new DiskFailure('DISK_FULL', `${code} in ${path}, ${setting}`, { cause: error })
   }
   if (!['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'EEXIST'].includes(code)) return error
@@ -131,63 +112,59 @@ function explained(error: unknown, path: string): unknown {
 }
 
 function assertRoom(path: string): void {
-  const { bavail, bsize } = statfsSync(path)
+  const { bavail, bsize } = fs.statfsSync(path)
   if (bavail * bsize >= roomBytesMin) return
   const free = `${Math.floor((bavail * bsize) / 1024)} KiB free for ${path}, ${setting}`
   throw new DiskFailure('DISK_FULL', `${free}; a start needs ${roomBytesMin / 2 ** 20} MiB`)
 }
 
 function openAt(path: string, request: DataDirectoryRequest): DataDirectory {
-  // Whoever restores a backup may have another umask than a node.
-  const created = mkdirSync(path, { recursive: true, mode: 0o700 })
+  // An explicit mode, because a restore may run under another umask than the node.
+  const created = fs.mkdirSync(path, { recursive: true, mode: 0o700 })
   if (created !== undefined) syncFolder(dirname(path))
-  const found = readNodeFile(path)
+  const found = readDataIdentity(path)
   if (found === undefined) assertNothingInside(path)
   else assertSameNode(path, found, request)
   removeLeftovers(path)
   assertRoom(path)
-  const release = claim(path)
+  const release = lock(path)
   try {
     const wal = join(path, names.wal)
     const state = join(path, names.state)
-    mkdirSync(wal, { recursive: true })
-    mkdirSync(state, { recursive: true })
+    fs.mkdirSync(wal, { recursive: true })
+    fs.mkdirSync(state, { recursive: true })
     const identity = found ?? createNodeFile(path, request)
-    const facts = join(path, names.facts)
-    return { ...identity, path, wal, state, facts, isNew: found === undefined, release }
+    const paths = { path, wal, state }
+    const isNew = found === undefined
+    return { ...identity, ...paths, facts: join(path, names.metadataCopy), isNew, release }
   } catch (error) {
     release()
     throw error
   }
 }
 
-/** Who a directory belongs to, for tools that only look. Undefined: nobody yet. */
-export function readDataIdentity(path: string): (DataIdentity & { createdMs: number }) | undefined {
-  return readNodeFile(resolve(path))
-}
-
 // ---------------------------------------------------------------------------------------- identity
 
-interface NodeReport extends DataIdentity {
+interface StoredIdentity extends DataIdentity {
   readonly createdMs: number
 }
 
-function createNodeFile(path: string, request: DataDirectoryRequest): NodeReport {
+function createNodeFile(path: string, request: DataDirectoryRequest): StoredIdentity {
   const { clusterId, nodeId, nowMs } = request
-  const facts = { format: dataFormat, clusterId, nodeId, createdMs: nowMs }
-  const text = JSON.stringify({ ...facts, crc: crc32(JSON.stringify(facts)) })
+  const fields = { format: dataFormat, clusterId, nodeId, createdMs: nowMs }
+  const text = JSON.stringify({ ...fields, crc: crc32(JSON.stringify(fields)) })
   writeDurably(path, names.node, `${text}\n`)
   return { clusterId, nodeId, createdMs: nowMs }
 }
 
-function readNodeFile(path: string): NodeReport | undefined {
+/** Reads node.json; undefined if the directory has none yet. */
+export function readDataIdentity(path: string): StoredIdentity | undefined {
   const file = join(path, names.node)
   const text = readIfPresent(file)
   if (text === undefined) return undefined
-  const fields = parseObject(text, file)
-  const { crc, ...facts } = fields
-  // A newer format may be checked in another way, so it is named before the CRC is.
-  const { format } = facts
+  const { crc, ...fields } = parseObject(text, file)
+  const { format, clusterId, nodeId, createdMs } = fields
+  // Before the CRC, which a newer format may compute differently.
   if (typeof format === 'number' && format > dataFormat) {
     throw new DataDirectoryError(
       'DATA_DIR_FORMAT',
@@ -195,8 +172,7 @@ function readNodeFile(path: string): NodeReport | undefined {
         'Start it with that version or a later one.',
     )
   }
-  if (crc !== crc32(JSON.stringify(facts))) throw damagedNodeFile(file)
-  const { clusterId, nodeId, createdMs } = facts
+  if (crc !== crc32(JSON.stringify(fields))) throw damagedNodeFile(file)
   if (typeof clusterId !== 'string' || typeof nodeId !== 'number') throw damagedNodeFile(file)
   if (format !== dataFormat || typeof createdMs !== 'number') throw damagedNodeFile(file)
   return { clusterId, nodeId, createdMs }
@@ -222,7 +198,7 @@ function damagedNodeFile(file: string, cause?: unknown): DataDirectoryError {
   )
 }
 
-function assertSameNode(path: string, found: NodeReport, request: DataIdentity): void {
+function assertSameNode(path: string, found: StoredIdentity, request: DataIdentity): void {
   if (found.clusterId === request.clusterId && found.nodeId === request.nodeId) return
   throw new DataDirectoryError(
     'DATA_DIR_IDENTITY',
@@ -233,15 +209,12 @@ function assertSameNode(path: string, found: NodeReport, request: DataIdentity):
   )
 }
 
-/**
- * A creation that died half-way leaves empty folders and may be repeated; anything else is not
- * ours.
- */
+/** An interrupted creation leaves only empty folders and may be repeated. */
 function assertNothingInside(path: string): void {
   const folders: readonly string[] = [names.wal, names.state]
-  for (const name of readdirSync(path)) {
-    if (name === names.pid || isTemporary(name)) continue
-    if (folders.includes(name) && readdirSync(join(path, name)).length === 0) continue
+  for (const name of fs.readdirSync(path)) {
+    if (name === names.pid || temporaryForm.test(name)) continue
+    if (folders.includes(name) && fs.readdirSync(join(path, name)).length === 0) continue
     const reason = folders.includes(name)
       ? `${path} has data in ${name}/ but no ${names.node}, so it is unknown whose data this is. ` +
         'Restore that file, or move the directory aside and let the node rejoin as a new one.'
@@ -251,41 +224,41 @@ function assertNothingInside(path: string): void {
   }
 }
 
-// ------------------------------------------------------------------------------------------- claim
+// ---------------------------------------------------------------------------------------- pid file
 
-/** Takes the pid file; a file whose process is gone is replaced. Returns what gives it back. */
-function claim(path: string): () => void {
+/** Takes the pid file, replacing a stale one. Returns the function that releases it. */
+function lock(path: string): () => void {
   const file = join(path, names.pid)
   const mine = `${process.pid} ${startOf(process.pid) ?? '-'}\n`
   const temporary = join(path, temporaryName(names.pid))
   try {
-    writeFile(temporary, mine)
+    writeSynced(temporary, mine)
     for (let attempt = 0; !tryLink(temporary, file); attempt += 1) {
       const holder = readIfPresent(file)
       if (holder !== undefined && isAlive(holder)) throw lockedBy(path, holder)
       if (attempt > 0) throw lockedBy(path, holder ?? '')
-      rmSync(file, { force: true })
+      fs.rmSync(file, { force: true })
     }
   } finally {
-    rmSync(temporary, { force: true })
+    fs.rmSync(temporary, { force: true })
   }
   return () => {
-    if (readIfPresent(file) === mine) rmSync(file)
+    if (readIfPresent(file) === mine) fs.rmSync(file)
   }
 }
 
 /** Atomic: of several processes that try, one gets the name. */
 function tryLink(from: string, to: string): boolean {
   try {
-    linkSync(from, to)
+    fs.linkSync(from, to)
     return true
   } catch (error) {
-    if (hasCode(error, 'EEXIST')) return false
+    if (codeOf(error) === 'EEXIST') return false
     throw error
   }
 }
 
-/** A process with that pid that started at that time; a pid alone may have been given out again. */
+/** Compares the start time too, because pids are reused. */
 function isAlive(holder: string): boolean {
   const [pidText, start] = holder.trim().split(' ')
   const pid = Number(pidText)
@@ -294,7 +267,7 @@ function isAlive(holder: string): boolean {
     process.kill(pid, 0)
   } catch (error) {
     // EPERM: it lives, as another user.
-    if (!hasCode(error, 'EPERM')) return false
+    if (codeOf(error) !== 'EPERM') return false
   }
   const startNow = startOf(pid)
   return start === '-' || startNow === undefined || startNow === start
@@ -321,40 +294,30 @@ function lockedBy(path: string, holder: string): DataDirectoryError {
 function writeDurably(path: string, name: string, text: string): void {
   const temporary = join(path, temporaryName(name))
   try {
-    writeFile(temporary, text)
-    renameSync(temporary, join(path, name))
+    writeSynced(temporary, text)
+    fs.renameSync(temporary, join(path, name))
   } finally {
-    rmSync(temporary, { force: true })
+    fs.rmSync(temporary, { force: true })
   }
   syncFolder(path)
 }
 
-/** What processes left that ended while they wrote, or found no room. */
+/** Removes the temporary files of processes that crashed or ran out of space. */
 function removeLeftovers(path: string): void {
-  for (const name of readdirSync(path)) {
+  for (const name of fs.readdirSync(path)) {
     const pid = temporaryForm.exec(name)?.[1]
-    if (pid !== undefined && !isAlive(`${pid} -`)) rmSync(join(path, name), { force: true })
+    if (pid !== undefined && !isAlive(`${pid} -`)) fs.rmSync(join(path, name), { force: true })
   }
   const holder = readIfPresent(join(path, names.pid))
   if (holder === undefined || !isAlive(holder)) discardUnfinished(join(path, names.state))
 }
 
-function writeFile(file: string, text: string): void {
-  const handle = openSync(file, 'w')
-  try {
-    writeSync(handle, text)
-    fsyncSync(handle)
-  } finally {
-    closeSync(handle)
-  }
-}
-
 function syncFolder(path: string): void {
-  const handle = openSync(path, 'r')
+  const handle = fs.openSync(path, 'r')
   try {
-    fsyncSync(handle)
+    fs.fsyncSync(handle)
   } finally {
-    closeSync(handle)
+    fs.closeSync(handle)
   }
 }
 
@@ -364,20 +327,12 @@ function temporaryName(name: string): string {
 
 const temporaryForm = /^(?:node\.json|schedd\.pid)\.(\d+)\.tmp$/
 
-function isTemporary(name: string): boolean {
-  return temporaryForm.test(name)
-}
-
 function readIfPresent(file: string): string | undefined {
-  if (!existsSync(file)) return undefined
+  if (!fs.existsSync(file)) return undefined
   try {
-    return readFileSync(file, 'utf8')
+    return fs.readFileSync(file, 'utf8')
   } catch (error) {
-    if (hasCode(error, 'ENOENT')) return undefined
+    if (codeOf(error) === 'ENOENT') return undefined
     throw error
   }
-}
-
-function hasCode(error: unknown, code: string): boolean {
-  return error instanceof Error && 'code' in error && error.code === code
 }

@@ -1,34 +1,27 @@
-// Reads the files of a node that runs, and says which of them are damaged.
-// Owns: telling damage from what is being written at the moment.  Does not: change anything, or
-// stop anybody.
+// Online scrub: reads the files of a running node and reports the damaged ones. Changes nothing.
 
 import { pause, systemClock } from '#base/clock'
-import { walFindings } from './dump-wal.ts'
+import { type WalFinding, walFindings } from './dump-wal.ts'
 import { checkLogsOnline, checkTablesOnline } from './state-check.ts'
 import { StateDamageError } from './state-errors.ts'
 import { damagedSuffix } from './wal-quarantine.ts'
 
-/** What is there twice, this long apart, is no write under way and no file that has just gone. */
+/** A finding must repeat after this delay, to rule out a running write or a just-deleted file. */
 const againMs = 1_000
-/** The log is read in steps of this many bytes: then others have their turn. */
+/** Bytes of the log read between two pauses. */
 const stepBytes = 1 << 20
 
 export interface DiskDamage {
-  /** Below the data directory. */
+  /** Relative to the data directory. */
   readonly file: string
   readonly what: string
-  /** It is in what LevelDB reads while the node runs, and not in a log for the next start alone. */
+  /** The running node reads this file; false for logs that only the next start reads. */
   readonly isServed: boolean
 }
 
-export interface DiskPlaces {
-  readonly state: string
-  readonly wal: string
-}
-
-/** Each damaged file of the log; of the state the first table and the first write log. */
+/** Reports every damaged WAL file, and the state's first damaged table and write log. */
 export async function findDamage(
-  { state, wal }: DiskPlaces,
+  { state, wal }: { readonly state: string; readonly wal: string },
   { bytesPerSecondMax }: { readonly bytesPerSecondMax: number },
 ): Promise<readonly DiskDamage[]> {
   const pace = (bytes: number): Promise<void> =>
@@ -40,7 +33,7 @@ export async function findDamage(
   ]
   const found: DiskDamage[] = []
   for (const look of looks) found.push(...(await seenTwice(look)))
-  // One bad frame takes those behind it out of their chain: the first says where to look.
+  // One bad frame breaks the chain for all later ones, so report only the first per file.
   return found.filter(({ file }, i) => found.findIndex((each) => each.file === file) === i)
 }
 
@@ -81,8 +74,6 @@ async function inLog(
   }
   return found
 }
-
-type WalFinding = ReturnType<typeof walFindings> extends AsyncGenerator<infer F> ? F : never
 
 function problemOf(finding: WalFinding): string | undefined {
   switch (finding.type) {

@@ -1,11 +1,9 @@
-// Prints a write-ahead log directory for humans, damaged or not.
-// Owns: the walk over everything that can still be read, and its text.  Does not: judge whether a
-// node may start with it (wal-recovery.ts), change anything, or throw because of what it finds.
+// Prints a write-ahead log for humans. Read-only; damage becomes a finding, never an exception.
 
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { unreachable } from '#base/assert'
 import type { HardState, SnapshotMeta } from '#raft/core'
-import { type FilePort, nodeFiles, type OpenFile } from './files.ts'
+import { type FilePort, messageOf, nodeFiles, type OpenFile } from './files.ts'
 import { type EndMarker, endMarkerName, readEndMarker } from './wal-end-marker.ts'
 import {
   type ChainPoint,
@@ -21,47 +19,44 @@ import {
 } from './wal-format.ts'
 import type { WalPart } from './wal-parts.ts'
 import { damagedSuffix } from './wal-quarantine.ts'
-import { SegmentReader } from './wal-reader.ts'
+import { type Frame, SegmentReader } from './wal-reader.ts'
 
-export type WalFinding =
+export type WalFinding = { readonly name: string } & (
   | {
       readonly type: 'segment'
-      readonly name: string
       readonly size: number
       readonly header: SegmentHeader | undefined
       readonly problem: string | undefined
     }
   | {
       readonly type: 'frame'
-      readonly name: string
       readonly offset: number
       readonly end: number
       readonly head: FrameHead
       readonly parts: readonly WalPart[]
       readonly trail: Trail | undefined
-      /** What is wrong although the checksum holds. */
+      /** A defect despite a valid checksum. */
       readonly problem: string | undefined
     }
   /** No valid frame in [offset, until). */
   | {
       readonly type: 'unreadable'
-      readonly name: string
       readonly offset: number
       readonly until: number
       readonly reason: string
     }
   | {
       readonly type: 'rest'
-      readonly name: string
       readonly offset: number
       readonly until: number
       readonly isZero: boolean
       readonly reason: string
     }
-  | { readonly type: 'rollCall'; readonly name: string; readonly rollCall: EndMarker }
-  | { readonly type: 'failure'; readonly name: string; readonly reason: string }
+  | { readonly type: 'endMarker'; readonly endMarker: EndMarker }
+  | { readonly type: 'failure'; readonly reason: string }
+)
 
-/** Everything there is in the log of `directory`, in the order of the files. */
+/** Everything readable in the log of `directory`, in file order. */
 export async function* walFindings(
   directory: string,
   files: FilePort = nodeFiles,
@@ -70,25 +65,24 @@ export async function* walFindings(
   try {
     names = await files.list(directory)
   } catch (error) {
-    yield { type: 'failure', name: directory, reason: textOf(error) }
+    yield { type: 'failure', name: directory, reason: messageOf(error) }
     return
   }
   let chain: ChainPoint | undefined
   for (const name of names.filter(isSegment).sort()) {
     try {
-      chain = yield* segmentFindings({ files, directory, name, chain })
+      chain = yield* segmentFindings(await files.open(join(directory, name), 'read'), name, chain)
     } catch (error) {
-      yield { type: 'failure', name, reason: textOf(error) }
+      yield { type: 'failure', name, reason: messageOf(error) }
     }
   }
-  const rollCall = (await readEndMarker(files, directory))?.latest
-  if (rollCall !== undefined) yield { type: 'rollCall', name: endMarkerName, rollCall }
+  const endMarker = (await readEndMarker(files, directory))?.latest
+  if (endMarker !== undefined) yield { type: 'endMarker', name: endMarkerName, endMarker }
 }
 
-/** What was put aside is printed as well: it is kept to be looked at. */
+/** Includes quarantined segments, which are retained for inspection. */
 function isSegment(name: string): boolean {
-  const isAside = name.endsWith(damagedSuffix)
-  return segmentSequence(isAside ? name.slice(0, -damagedSuffix.length) : name) !== undefined
+  return segmentSequence(basename(name, damagedSuffix)) !== undefined
 }
 
 /** The findings as lines of text. */
@@ -106,28 +100,23 @@ export async function* dumpWal(
 
 type SegmentFindings = AsyncGenerator<WalFinding, ChainPoint | undefined, undefined>
 
-async function* segmentFindings(from: {
-  readonly files: FilePort
-  readonly directory: string
-  readonly name: string
-  readonly chain: ChainPoint | undefined
-}): SegmentFindings {
-  const { name } = from
-  const file = await from.files.open(join(from.directory, name), 'read')
+/** Closes `file`. */
+async function* segmentFindings(
+  file: OpenFile,
+  name: string,
+  chain: ChainPoint | undefined,
+): SegmentFindings {
   try {
     const size = await file.size()
     const { header, mark, problem } = await readHeader(file)
     const previous = header?.previous
-    const begins = from.chain === undefined || (header !== undefined && isNewBeginning(header))
-    const isJoined = begins || sameChain(from.chain, previous)
+    const begins = chain === undefined || (header !== undefined && isNewBeginning(header))
+    const isJoined = begins || sameChain(chain, previous)
     const gap = isJoined ? undefined : 'does not continue the segment before it'
     yield { type: 'segment', name, size, header, problem: problem ?? gap }
     const reader = await SegmentReader.open(file, mark)
-    return yield* frameFindings(
-      reader,
-      { name, version: header?.version ?? formatVersion },
-      previous,
-    )
+    const version = header?.version ?? formatVersion
+    return yield* frameFindings(reader, { name, version }, previous)
   } finally {
     await file.close()
   }
@@ -139,7 +128,7 @@ async function* frameFindings(
   start: ChainPoint | undefined,
 ): SegmentFindings {
   const { name } = segment
-  let offset = SegmentReader.firstFrameOffset
+  let offset = segmentHeaderBytes
   let chain = start
   for (;;) {
     const frame = await reader.frameAt(offset)
@@ -163,7 +152,7 @@ async function* frameFindings(
 
 function frameFinding(
   { name, version }: { readonly name: string; readonly version: number },
-  frame: { offset: number; end: number; head: FrameHead; bytes: Uint8Array },
+  frame: Frame,
   chain: ChainPoint | undefined,
 ): WalFinding {
   const { offset, end, head } = frame
@@ -174,7 +163,7 @@ function frameFinding(
   try {
     return { ...finding, ...decodeBody(head, frame.bytes, version), problem: broken }
   } catch (error) {
-    return { ...finding, parts: [], trail: undefined, problem: textOf(error) }
+    return { ...finding, parts: [], trail: undefined, problem: messageOf(error) }
   }
 }
 
@@ -184,7 +173,7 @@ interface ReadHeader {
   readonly problem: string | undefined
 }
 
-/** A header that does not hold still tells the mark, or the first frame does. */
+/** If the header is damaged, the mark is guessed from it or from the first frame. */
 async function readHeader(file: OpenFile): Promise<ReadHeader> {
   const bytes = Buffer.alloc(segmentHeaderBytes + 4)
   const count = await file.read(bytes, 0)
@@ -196,9 +185,9 @@ async function readHeader(file: OpenFile): Promise<ReadHeader> {
     for (const mark of guesses) {
       const reader = await SegmentReader.open(file, mark)
       const found = mark === 0 ? undefined : await reader.findFrame(0)
-      if (found !== undefined) return { header: undefined, mark, problem: textOf(error) }
+      if (found !== undefined) return { header: undefined, mark, problem: messageOf(error) }
     }
-    return { header: undefined, mark: 0, problem: textOf(error) }
+    return { header: undefined, mark: 0, problem: messageOf(error) }
   }
 }
 
@@ -213,7 +202,7 @@ function* lines(finding: WalFinding): Generator<string, void, undefined> {
     case 'segment': {
       const { header } = finding
       const about = header === undefined ? 'header unreadable' : describeHeader(header)
-      const aside = finding.name.endsWith(damagedSuffix) ? 'put aside, never read again; ' : ''
+      const aside = finding.name.endsWith(damagedSuffix) ? 'quarantined, never read again; ' : ''
       yield `${finding.name}  ${aside}${about}, ${finding.size} bytes${bad(finding.problem)}`
       return
     }
@@ -221,22 +210,22 @@ function* lines(finding: WalFinding): Generator<string, void, undefined> {
       const { head, offset, end } = finding
       const crc = `crc ${hex(head.crc)} ok`
       const about = `frame ${head.number} ${head.type}, ${end - offset} bytes`
-      yield `  ${at(offset)} ${about}, ${crc}${bad(finding.problem)}`
+      yield `  ${hex(offset)} ${about}, ${crc}${bad(finding.problem)}`
       for (const part of finding.parts) yield `             ${describePart(part)}`
       return
     }
     case 'unreadable':
-      yield `  ${at(finding.offset)} BAD up to ${at(finding.until)}: ${finding.reason}`
+      yield `  ${hex(finding.offset)} BAD up to ${hex(finding.until)}: ${finding.reason}`
       return
     case 'rest': {
       const bytes = finding.until - finding.offset
       const zero = `${bytes} bytes of zeros laid out ahead`
       const torn = `torn tail or BAD, ${bytes} bytes: ${finding.reason}`
-      yield `  ${at(finding.offset)} end; ${finding.isZero ? zero : torn}`
+      yield `  ${hex(finding.offset)} end; ${finding.isZero ? zero : torn}`
       return
     }
-    case 'rollCall': {
-      const { number, crc, frames } = finding.rollCall
+    case 'endMarker': {
+      const { number, crc, frames } = finding.endMarker
       const groups = [...(frames ?? [])].map(([group, frame]) => `group ${group} in ${frame}`)
       const last = groups.length === 0 ? 'no groups' : groups.join(', ')
       yield `${finding.name}  durable up to frame ${number}, crc ${hex(crc)}, ${last}`
@@ -303,14 +292,6 @@ function bad(problem: string | undefined): string {
   return problem === undefined ? '' : `  BAD: ${problem}`
 }
 
-function at(offset: number): string {
-  return offset.toString(16).padStart(8, '0')
-}
-
 function hex(value: number): string {
   return value.toString(16).padStart(8, '0')
-}
-
-function textOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

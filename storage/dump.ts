@@ -1,3 +1,3 @@
-// Printers of what lies on disk, for `schedctl inspect` and for people with a damaged directory.
+// Printers of on-disk data, for `schedctl inspect`.
 
 export { dumpWal } from './dump-wal.ts'

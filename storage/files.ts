@@ -1,8 +1,8 @@
-// The door to the disk for the write-ahead log, and the real disk behind it.
-// Owns: FilePort, and nodeFiles.  Does not: know any format, retry anything, or hide an error.
+// File access: the port through which the write-ahead log reaches the disk, its implementation on
+// node:fs, and the classification of file errors. Nothing here retries or hides an error.
 //
-// What the port promises, and what the simulated disk takes away on a crash (simulated-files.ts):
-//   write    all of the bytes, or a rejection and nothing is known; nothing is durable yet
+// The port's guarantees; testing/simulated-files.ts loses everything else in a crash:
+//   write    writes all bytes, or rejects with an unknown result; nothing is durable yet
 //   datasync everything written to this file before is durable, and so is the size it needs
 //   writeDurably   the same as write and datasync, of these bytes alone
 //   sync     as datasync, plus all metadata; for new files
@@ -10,6 +10,7 @@
 
 import * as fs from 'node:fs'
 import { dirname, resolve } from 'node:path'
+import { promisify } from 'node:util'
 
 export interface OpenFile {
   size(): Promise<number>
@@ -45,22 +46,27 @@ export interface FilePort {
   syncDirectory(directory: string): Promise<void>
 }
 
-/** Errors of a read that speak of the disk: the bytes are not there. */
-const lostCodes: ReadonlySet<unknown> = new Set([
-  'EIO',
-  'ENOENT',
-  'ENXIO',
-  'ENODATA',
-  'EBADMSG',
-  'EUCLEAN',
-])
+/** The system's error code, such as ENOENT; '' if there is none. */
+export function codeOf(error: unknown): string {
+  return error instanceof Error && 'code' in error ? String(error.code) : ''
+}
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error)
+}
+
+export function isDiskFull(error: unknown): boolean {
+  return ['ENOSPC', 'EDQUOT'].includes(codeOf(error))
+}
+
+const lostCodes = new Set(['EIO', 'ENOENT', 'ENXIO', 'ENODATA', 'EBADMSG', 'EUCLEAN'])
 
 /**
- * Whether a read failed because what was written is not there. All other errors speak of this
- * process, of its rights and its limits: they prove nothing, and nobody may be condemned for them.
+ * Whether a read failed because the data is gone. Other errors come from this process's permissions
+ * or limits, and must never cause a group to be quarantined.
  */
 export function isLost(error: unknown): boolean {
-  return lostCodes.has((error as { code?: unknown } | null | undefined)?.code)
+  return lostCodes.has(codeOf(error))
 }
 
 /** For the `catch` of a read: `value` if it is lost. */
@@ -71,25 +77,22 @@ export function whenLost<T>(value: T): (error: unknown) => T {
   }
 }
 
-type Done = (error: NodeJS.ErrnoException | null) => void
-
-// Measured against fs.promises.FileHandle: 235 µs instead of 282 µs for a write and a datasync of 1
-// kB. The synchronous calls are faster still (178 µs) but a throttled disk would stop the
-// heartbeats.
-function settle(act: (done: Done) => void): Promise<void> {
-  return new Promise((resolve, reject) => {
-    act((error) => (error === null ? resolve() : reject(error)))
-  })
+/** Writes and fsyncs a small file, blocking. Syncing its directory is up to the caller. */
+export function writeSynced(file: string, text: string, mode = 0o666): void {
+  fs.writeFileSync(file, text, { mode, flush: true })
 }
+
+// The callback API, measured against FileHandle: 235 µs instead of 282 µs for a write and datasync
+// of 1 kB. Synchronous calls take 178 µs, but a throttled disk would then stop the heartbeats.
+const open = promisify(fs.open)
+const read = promisify(fs.read)
+const fstat = promisify(fs.fstat)
+const fdatasync = promisify(fs.fdatasync)
+const fsync = promisify(fs.fsync)
+const close = promisify(fs.close)
 
 const openFlags = { create: 'w+', update: 'r+', read: 'r' } as const
 const { O_WRONLY, O_DSYNC } = fs.constants
-
-function openNumber(path: string, flags: string | number): Promise<number> {
-  return new Promise((resolve, reject) => {
-    fs.open(path, flags, 0o600, (error, fd) => (error ? reject(error) : resolve(fd)))
-  })
-}
 
 export const nodeFiles: FilePort = {
   async makeDirectory(path) {
@@ -102,18 +105,18 @@ export const nodeFiles: FilePort = {
   },
   list: (directory) => fs.promises.readdir(directory),
   async open(path, mode) {
-    const file = openedFile(await openNumber(path, openFlags[mode]))
+    const file = openedFile(await open(path, openFlags[mode], 0o600))
     // Elsewhere the flag is unknown, or promises less than a sync.
     if (mode === 'read' || process.platform !== 'linux') return file
     try {
-      return writingDurably(file, await openNumber(path, O_WRONLY | O_DSYNC))
+      return writingDurably(file, await open(path, O_WRONLY | O_DSYNC))
     } catch (error) {
       await file.close()
       throw error
     }
   },
-  rename: (from, to) => settle((done) => fs.rename(from, to, done)),
-  remove: (path) => settle((done) => fs.unlink(path, done)),
+  rename: (from, to) => fs.promises.rename(from, to),
+  remove: (path) => fs.promises.unlink(path),
   async syncDirectory(directory) {
     const handle = await fs.promises.open(directory, 'r')
     try {
@@ -126,29 +129,25 @@ export const nodeFiles: FilePort = {
 
 function openedFile(fd: number): OpenFile {
   return inTwoSteps({
-    size: () =>
-      new Promise((resolve, reject) => {
-        fs.fstat(fd, (error, stats) => (error ? reject(error) : resolve(stats.size)))
-      }),
+    size: async () => (await fstat(fd)).size,
     read: (target, position) => readFully(fd, target, position),
     write: (buffers, position) => writeFully(fd, buffers, position),
-    datasync: () => settle((done) => fs.fdatasync(fd, done)),
-    sync: () => settle((done) => fs.fsync(fd, done)),
-    close: () => settle((done) => fs.close(fd, done)),
+    datasync: () => fdatasync(fd),
+    sync: () => fsync(fd),
+    close: () => close(fd),
   })
 }
 
 /**
- * What is written through `fd` is on the disk when the call returns: one way to a thread and back
- * instead of two. It is felt when there is little to do: with 100 tasks/s the latest in a hundred
- * was 16 ms late instead of 22.
+ * `fd` has O_DSYNC, so a durable write takes one trip to the thread pool instead of two. Measured
+ * at 100 tasks/s: a p99 dispatch delay of 16 ms instead of 22.
  */
 function writingDurably(file: OpenFile, fd: number): OpenFile {
   return {
     ...file,
     writeDurably: (buffers, position) => writeFully(fd, buffers, position),
     async close() {
-      await settle((done) => fs.close(fd, done))
+      await close(fd)
       await file.close()
     },
   }
@@ -157,13 +156,9 @@ function writingDurably(file: OpenFile, fd: number): OpenFile {
 async function readFully(fd: number, target: Uint8Array, position: number): Promise<number> {
   let filled = 0
   while (filled < target.length) {
-    const count = await new Promise<number>((resolve, reject) => {
-      fs.read(fd, target, filled, target.length - filled, position + filled, (error, count) =>
-        error ? reject(error) : resolve(count),
-      )
-    })
-    if (count === 0) break
-    filled += count
+    const { bytesRead } = await read(fd, target, filled, target.length - filled, position + filled)
+    if (bytesRead === 0) break
+    filled += bytesRead
   }
   return filled
 }

@@ -1,4 +1,4 @@
-// What other folders may import of the disk: the log, the state, the data directory.
+// The exports of storage: the write-ahead log, the state store and the data directory.
 
 export {
   type DataDirectory,

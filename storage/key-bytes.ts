@@ -1,6 +1,4 @@
-// The bytes of keys: group, kind, and fields that sort as their values do.
-// Owns: how numbers and texts become bytes, and ranges of them.  Does not: know which rows there
-// are (keys.ts).
+// Order-preserving encoding of key fields, and key ranges. keys.ts has the layout.
 
 import { assert } from '#base/assert'
 import type { GroupId } from '#base/brand'
@@ -24,7 +22,7 @@ export interface TextPage {
   readonly prefix?: string
   /** Start at this whole key, included. */
   readonly from?: string
-  /** Start behind this whole key. */
+  /** Start after this whole key. */
   readonly after?: string
 }
 

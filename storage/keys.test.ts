@@ -24,7 +24,7 @@ const anyKey: fc.Arbitrary<keys.StateKey> = fc
       endedMs: u48,
       number: u53,
     }),
-    fc.record({ type: fc.constant('claim' as const), group, key: text }),
+    fc.record({ type: fc.constant('reservation' as const), group, key: text }),
     fc.record({ type: fc.constant('lease' as const), group, number: u53 }),
     fc.record({ type: fc.constant('meta' as const), group }),
     fc.record({ type: fc.constant('schedule' as const), group, key: text }),
@@ -50,7 +50,7 @@ function build(key: keys.StateKey): Uint8Array {
       return keys.dueKey(key.group, key.dueMs, key.number)
     case 'dead':
       return keys.deadKey(key.group, key)
-    case 'claim':
+    case 'reservation':
       return keys.reservationKey(key.group, key.key)
     case 'lease':
       return keys.leaseKey(key.group, key.number)
@@ -86,7 +86,7 @@ function tupleOf(key: keys.StateKey): readonly Field[] {
       return [key.group, 'd', key.dueMs, key.number]
     case 'dead':
       return [key.group, 'e', key.queueHash, 2 ** 48 - 1 - key.endedMs, key.number]
-    case 'claim':
+    case 'reservation':
       return [key.group, 'c', key.key]
     case 'lease':
       return [key.group, 'l', key.number]
@@ -175,7 +175,7 @@ test('a range holds its keys and no others', () => {
       const owned = !isNode && key.group === of
       const owner = key.type === 'node' || key.type === 'counts' ? undefined : key.group
       assert.equal(keys.ownerOf(bytes), owner)
-      assert.equal(inside(bytes, keys.allFactsRange()), key.type === 'node')
+      assert.equal(inside(bytes, keys.nodeMetadataRange()), key.type === 'node')
       assert.equal(inside(bytes, keys.groupRange(of)), owned)
       const row = keys.rowOfKey(bytes)
       assert.equal(keys.ownerOf(keys.stagedKey(of, row)), of)

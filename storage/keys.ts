@@ -1,13 +1,11 @@
-// Every key of the state store: builders, parsers, ranges. Owns: the key layout, which is a format
-// (never change a kind, add the next).  Does not: values (the engine's records), except the two
-// index values whose only content is a key.
-//   STORAGE-2. Keys sort as their tuples: numbers are big-endian, text is UTF-8 and always the last
-//       field.
+// The key layout of the state store, the due index included: builders, ranges and parsers.
+// It is a stored format: never change a kind, add a new one.
+//   STORAGE-2. Keys sort as their tuples: numbers are big-endian, text is UTF-8 and comes last.
 //   STORAGE-4. A key is read back to exactly the tuple it was built from; anything else is refused.
 //
-//   group u16 | kind u8 | fields                | what it holds
-//   g         | 'a'     | index u64, place u32  | audit: who did what, and when
-//   g         | 'c'     | key utf-8             | claim: dedupe key or request, who holds it
+//   group u16 | kind u8 | fields                | content
+//   g         | 'a'     | index u64, place u32  | audit log record
+//   g         | 'c'     | key utf-8             | dedupe key reservation or idempotency record
 //   g         | 'd'     | dueMs u48, number u64 | due index: kind, priority, task key
 //   g         | 'e'     | queue hash u64, time  | dead letters, newest first: task key;
 //             |         | left u48, number u64  | time left = 2^48 - 1 - ms of the end
@@ -16,11 +14,11 @@
 //   g         | 's'     | key utf-8             | schedule record
 //   g         | 't'     | key utf-8             | task record; key = namespace "/" id
 //   g         | 'v'     | index u64, atMs u48, count u32 | events up to this index
-//   g         | 'x'     | facet u64, number u64 | index of tasks by what they have: task key
+//   g         | 'x'     | term u64, number u64  | secondary index: task key
 //   g|0x8000  | any     |                       | a staged snapshot of group g (range-install.ts)
 //   0xffff    | 'b'     |                       | batches of each group (state-counts.ts)
 //   0xffff    | 'i'     | group u16             | install marker of a group
-//   0xffff    | 'n'     | name utf-8            | facts of the node itself
+//   0xffff    | 'n'     | name utf-8            | node metadata
 
 import { assert } from '#base/assert'
 import type { GroupId } from '#base/brand'
@@ -54,7 +52,7 @@ export { groupMax, keyBytesMax, type KeyRange, type TextPage } from './key-bytes
 
 const kinds = {
   audit: 0x61,
-  claim: 0x63,
+  reservation: 0x63,
   due: 0x64,
   dead: 0x65,
   lease: 0x6c,
@@ -64,57 +62,30 @@ const kinds = {
   events: 0x76,
   facet: 0x78,
 } as const
-const nodeKinds = { counts: 0x62, install: 0x69, fact: 0x6e } as const
+const nodeKinds = { counts: 0x62, install: 0x69, metadata: 0x6e } as const
 
-export type StateKey =
-  | {
-      readonly type: 'due'
-      readonly group: GroupId
-      readonly dueMs: number
-      readonly number: number
-    }
-  | {
-      readonly type: 'dead'
-      readonly group: GroupId
-      readonly queueHash: number
-      readonly endedMs: number
-      readonly number: number
-    }
-  | {
-      readonly type: 'audit'
-      readonly group: GroupId
-      readonly index: number
-      readonly place: number
-    }
-  | { readonly type: 'claim'; readonly group: GroupId; readonly key: string }
-  | { readonly type: 'lease'; readonly group: GroupId; readonly number: number }
-  | {
-      readonly type: 'events'
-      readonly group: GroupId
-      readonly index: number
-      readonly atMs: number
-      readonly count: number
-    }
-  | { readonly type: 'meta'; readonly group: GroupId }
-  | { readonly type: 'schedule'; readonly group: GroupId; readonly key: string }
-  | { readonly type: 'task'; readonly group: GroupId; readonly key: string }
-  | {
-      readonly type: 'facet'
-      readonly group: GroupId
-      readonly facet: number
-      readonly number: number
-    }
-  | { readonly type: 'staged'; readonly group: GroupId; readonly row: Uint8Array }
-  | { readonly type: 'counts' }
-  | { readonly type: 'install'; readonly group: GroupId }
-  | { readonly type: 'node'; readonly name: string }
+type GroupKeyFields =
+  | { type: 'audit'; index: number; place: number }
+  | { type: 'reservation' | 'schedule' | 'task'; key: string }
+  | { type: 'dead'; queueHash: number; endedMs: number; number: number }
+  | { type: 'due'; dueMs: number; number: number }
+  | { type: 'events'; index: number; atMs: number; count: number }
+  | { type: 'facet'; facet: number; number: number }
+  | { type: 'install' }
+  | { type: 'lease'; number: number }
+  | { type: 'meta' }
+  | { type: 'staged'; row: Uint8Array }
 
-/** What the due index says about one timer. */
+export type StateKey = Readonly<
+  (GroupKeyFields & { group: GroupId }) | { type: 'counts' } | { type: 'node'; name: string }
+>
+
+/** The value of one timer's row in the due index. */
 export interface DueValue {
   readonly kind: number
   readonly priority: number
   readonly key: string
-  /** What few timers say more; opaque here. */
+  /** Optional fields that few timers have; opaque here. */
   readonly extra?: Uint8Array | undefined
 }
 
@@ -133,17 +104,17 @@ export function scheduleKey(group: GroupId, key: string): Uint8Array {
 }
 
 export function reservationKey(group: GroupId, key: string): Uint8Array {
-  return textKey(checkedGroup(group), kinds.claim, key)
+  return textKey(checkedGroup(group), kinds.reservation, key)
 }
 
-export interface DeadPlace {
-  /** Of namespace and queue; the value says whether it is the one that is meant. */
+export interface DeadLetterPosition {
+  /** Hash of namespace and queue. It can collide, so readers check the task. */
   readonly queueHash: number
   readonly endedMs: number
   readonly number: number
 }
 
-export function deadKey(group: GroupId, place: DeadPlace): Uint8Array {
+export function deadKey(group: GroupId, place: DeadLetterPosition): Uint8Array {
   const key = allocateKey(group, kinds.dead, 22)
   writeNumber(key, headBytes, place.queueHash)
   const leftMs = dueMsMax - place.endedMs
@@ -167,7 +138,7 @@ export function leaseKey(group: GroupId, number: number): Uint8Array {
   return key
 }
 
-/** Events of the entries up to `index`, from behind the row before; when, and how many. */
+/** A row holds the events of the entries after the previous row's, up to `index`. */
 export function eventsKey(
   group: GroupId,
   row: { readonly index: number; readonly atMs: number; readonly count: number },
@@ -179,7 +150,7 @@ export function eventsKey(
   return key
 }
 
-/** One of the things that the entry at `index` says somebody did. */
+/** `place` numbers the audit records of the entry at `index`. */
 export function auditKey(
   group: GroupId,
   { index, place }: { readonly index: number; readonly place: number },
@@ -201,7 +172,7 @@ export function eventsRange(group: GroupId, fromIndex: number = 0): KeyRange {
   return { from, until: allocateKey(group, kinds.events + 1, 0) }
 }
 
-/** A task of this number has this facet; the value is its key, as in the lease index. */
+/** Task `number` has this index term. The value is the task's key, as in the lease index. */
 export function indexEntryKey(group: GroupId, facet: number, number: number): Uint8Array {
   const key = allocateKey(group, kinds.facet, 16)
   writeNumber(key, headBytes, facet)
@@ -209,10 +180,7 @@ export function indexEntryKey(group: GroupId, facet: number, number: number): Ui
   return key
 }
 
-/**
- * The key under which a staged row waits; `row` is a live key without its group (see {@link
- * rowOfKey}).
- */
+/** The key of a staged row; `row` is a live key without its group ({@link rowOfKey}). */
 export function stagedKey(group: GroupId, row: Uint8Array): Uint8Array {
   return withGroup(checkedGroup(group) | stagingBit, row)
 }
@@ -221,7 +189,7 @@ export function liveKey(group: GroupId, row: Uint8Array): Uint8Array {
   return withGroup(checkedGroup(group), row)
 }
 
-/** A key without its group: what a snapshot carries, since it is staged before it is live. */
+/** A key without its group, as a snapshot carries it. */
 export function rowOfKey(key: Uint8Array): Uint8Array {
   return key.subarray(2)
 }
@@ -237,7 +205,7 @@ export function countsKey(): Uint8Array {
 }
 
 /**
- * What a key belongs to: its group, whether live, staged or a marker; undefined: the node itself.
+ * The group of a live row, staged row or install marker; undefined for the node's own rows.
  * The key may be cut short: it may come from a damaged file.
  */
 export function ownerOf(key: Uint8Array): GroupId | undefined {
@@ -258,23 +226,23 @@ export function isStagedPrefix(prefix: number): boolean {
 
 export const nodePrefix: number = nodeLevel
 
-export function allFactsRange(): KeyRange {
-  const from = rawKey(nodeLevel, nodeKinds.fact, 0)
-  return { from, until: rawKey(nodeLevel, nodeKinds.fact + 1, 0) }
+export function nodeMetadataRange(): KeyRange {
+  const from = rawKey(nodeLevel, nodeKinds.metadata, 0)
+  return { from, until: rawKey(nodeLevel, nodeKinds.metadata + 1, 0) }
 }
 
-/** A fact of the node itself, outside every group. */
+/** A node metadata entry, outside every group. */
 export function nodeMetadataKey(name: string): Uint8Array {
-  return textKey(nodeLevel, nodeKinds.fact, name)
+  return textKey(nodeLevel, nodeKinds.metadata, name)
 }
 
-/** Names the fact that says as which member the node takes part in a group. */
+/** Name of the entry that holds this node's member id in a group. */
 export const memberFact = (group: GroupId): string => `member/${group}`
 /** Older versions wrote only that the node takes part. */
 export const startedFact = (group: GroupId): string => `started/${group}`
 
-/** The group of such a fact: when the rows of a state are lost, these facts say whose they were. */
-export function groupOfFact(name: string): GroupId | undefined {
+/** The group that such an entry names. These entries identify the groups of a lost state. */
+export function groupOfEntry(name: string): GroupId | undefined {
   const group = /^(?:member|started)\/(\d+)$/.exec(name)?.[1]
   return group === undefined ? undefined : (Number(group) as GroupId)
 }
@@ -299,7 +267,7 @@ export function allInstallsRange(): KeyRange {
   return { from, until: rawKey(nodeLevel, nodeKinds.install + 1, 0) }
 }
 
-/** Timers due before `untilMs`, from behind the row of one of them on. */
+/** Timers due before `untilMs`, starting after the given one. */
 export function dueRangeAfter(
   group: GroupId,
   after: { readonly dueMs: number; readonly number: number },
@@ -317,7 +285,7 @@ export function leaseRange(group: GroupId): KeyRange {
   return rangeOfKind(group, kinds.lease)
 }
 
-/** Tasks with a facet, in ascending order of number, from `fromNumber` on. */
+/** Tasks with an index term, by ascending number, from `fromNumber` on. */
 export function indexTermRange(group: GroupId, facet: number, fromNumber: number = 0): KeyRange {
   const until = allocateKey(group, kinds.facet, 8)
   writeNumber(until, headBytes, facet + 1)
@@ -329,11 +297,11 @@ export function indexEntriesRange(group: GroupId): KeyRange {
   return rangeOfKind(group, kinds.facet)
 }
 
-/** Dead letters of a queue, the newest first, from a place on. */
+/** Dead letters of a queue, newest first, from a position on. */
 export function deadRange(
   group: GroupId,
   queueHash: number,
-  { endedMs, number }: Omit<DeadPlace, 'queueHash'> = { endedMs: dueMsMax, number: 0 },
+  { endedMs, number }: Omit<DeadLetterPosition, 'queueHash'> = { endedMs: dueMsMax, number: 0 },
 ): KeyRange {
   const from = deadKey(group, { queueHash, endedMs, number })
   const last = deadKey(group, { queueHash, endedMs: 0, number: Number.MAX_SAFE_INTEGER })
@@ -367,7 +335,7 @@ export function parseKey(bytes: Uint8Array): StateKey | undefined {
 }
 
 function parseNodeKey(key: Buffer, kind: number): StateKey | undefined {
-  if (kind === nodeKinds.fact) {
+  if (kind === nodeKinds.metadata) {
     const name = readText(key)
     return name === undefined ? undefined : { type: 'node', name }
   }
@@ -393,8 +361,8 @@ function parseGroupKey(key: Buffer, group: GroupId, kind: number): StateKey | un
   return type === undefined || text === undefined ? undefined : { type, group, key: text }
 }
 
-const textKinds: ReadonlyMap<number, 'claim' | 'schedule' | 'task'> = new Map([
-  [kinds.claim, 'claim'],
+const textKinds: ReadonlyMap<number, 'reservation' | 'schedule' | 'task'> = new Map([
+  [kinds.reservation, 'reservation'],
   [kinds.schedule, 'schedule'],
   [kinds.task, 'task'],
 ])
@@ -440,18 +408,18 @@ function parseIndexEntryKey(key: Buffer, group: GroupId): StateKey | undefined {
 
 // ------------------------------------------------------------------------------------ index values
 
-/** In the byte of the kind: a length (u16) and so many bytes more stand before the key. */
-const saysMore = 0x80
+/** Flag in the kind byte: a length (u16) and that many extra bytes precede the key. */
+const hasExtra = 0x80
 
 export function encodeDueValue({ kind, priority, key, extra }: DueValue): Uint8Array {
-  assert(isByte(kind) && kind < saysMore, 'the kind of a timer is less than a byte')
+  assert(isByte(kind) && kind < hasExtra, 'the kind of a timer is less than a byte')
   assert(isByte(priority), 'a priority is a byte')
   const keyAt = extra === undefined ? 2 : 4 + extra.length
   const bytes = Buffer.allocUnsafe(keyAt + textBytes(key)) // every byte is written below
-  bytes[0] = extra === undefined ? kind : kind | saysMore
+  bytes[0] = extra === undefined ? kind : kind | hasExtra
   bytes[1] = priority
   if (extra !== undefined) {
-    assert(extra.length <= 0xffff, 'what a timer says more is short')
+    assert(extra.length <= 0xffff, 'the length of the extra bytes fits 16 bits')
     bytes.writeUInt16BE(extra.length, 2)
     bytes.set(extra, 4)
   }
@@ -464,12 +432,12 @@ export function decodeDueValue(bytes: Uint8Array): DueValue {
   const buffer = asBuffer(bytes)
   const kind = buffer.readUInt8(0)
   const priority = buffer.readUInt8(1)
-  if (kind < saysMore) return { kind, priority, key: buffer.toString('utf8', 2) }
-  assert(bytes.length >= 4, 'a due value that says more says how much')
+  if (kind < hasExtra) return { kind, priority, key: buffer.toString('utf8', 2) }
+  assert(bytes.length >= 4, 'a due value with extra bytes has their length')
   const keyAt = 4 + buffer.readUInt16BE(2)
   assert(bytes.length >= keyAt, 'a due value is whole')
   const extra = bytes.subarray(4, keyAt)
-  return { kind: kind - saysMore, priority, key: buffer.toString('utf8', keyAt), extra }
+  return { kind: kind - hasExtra, priority, key: buffer.toString('utf8', keyAt), extra }
 }
 
 export function encodeLeaseValue(key: string): Uint8Array {

@@ -24,8 +24,8 @@ import { emptyHardState, emptySnapshot } from './wal-ledger.ts'
 
 describe('the log and crashes', () => {
   // An acknowledged task, vote or membership change is gone after a power loss; or the node refuses
-  // to start after an ordinary one; or a half-written round comes back (STORAGE-1).
-  it('STORAGE-1: a power loss at every byte of every write leaves the acknowledged rounds', async () => {
+  // to start after an ordinary one; or a half-written round comes back (WAL-1).
+  it('WAL-1: a power loss at every byte of every write leaves all acknowledged data', async () => {
     const run = await record({ seed: 7, rounds: 18, neverReleased: [1] })
     let images = 0
     for (let steps = 1; steps <= run.disk.steps.length; steps += 1) {
@@ -38,7 +38,7 @@ describe('the log and crashes', () => {
   })
 
   // The same, for disks that write sectors in any order.
-  it('STORAGE-1: a power loss that keeps any sectors leaves the acknowledged rounds', async () => {
+  it('WAL-1: a power loss that keeps any sectors leaves the acknowledged rounds', async () => {
     for (let seed = 0; seed < 12; seed += 1) {
       const run = await record({
         seed,
@@ -53,7 +53,7 @@ describe('the log and crashes', () => {
   })
 
   // What a restarted node has read and acted on (a vote, an acknowledged append) is gone with the
-  // next power loss: it was in the page cache only, or its fsync had failed (R20).
+  // next power loss: it was in the page cache only, or its fsync had failed (PITFALL-20).
   it('makes what it recovered durable before it returns', async () => {
     let seen = 0
     for (let seed = 0; seed < 40; seed += 1) {

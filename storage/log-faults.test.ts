@@ -1,8 +1,8 @@
 // The write-ahead log on a disk that refuses: at each write, sync, rename and removal, in every
-// life of a log: while it is written, opened after a crash, or put aside with its damage.
+// life of a log: while it is written, opened after a crash, or quarantined with its damage.
 // The promise is the same everywhere: whatever refuses, and whatever a power loss then leaves, the
 // next start gives back what was acknowledged, or that and the round that failed, whole; and no
-// group is condemned for it. What rots at rest is in log-rot.test.ts.
+// group is lost for it. What rots at rest is in log-rot.test.ts.
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
@@ -23,10 +23,10 @@ import {
 } from './testing/simulated-files.ts'
 import { describeGroups, Workload, type WorkloadOptions } from './testing/store-workload.ts'
 import { WalWriteError } from './wal-errors.ts'
-import { decodeSegmentHeader } from './wal-format.ts'
+import { decodeSegmentHeader, segmentHeaderBytes } from './wal-format.ts'
 import { groupsOf } from './wal-parts.ts'
 import { SegmentReader } from './wal-reader.ts'
-import { laidOutBehind } from './wal-scan.ts'
+import { preallocatedSize } from './wal-scan.ts'
 
 describe('the log after a torn tail', () => {
   // The rest of a torn round lies behind the new end for ever, or the file stays shorter than the
@@ -47,14 +47,14 @@ describe('the log after a torn tail', () => {
       const file = await disk.files.open(path, 'read')
       const header = decodeSegmentHeader(bytes)
       const reader = await SegmentReader.open(file, header.mark)
-      let end = SegmentReader.firstFrameOffset
+      let end = segmentHeaderBytes
       for (;;) {
         const frame = await reader.frameAt(end)
         if (!('head' in frame)) break
         end = frame.end
       }
       assert.equal(await reader.endOfContent(end), end, `seed ${seed}`)
-      assert.ok(bytes.length >= laidOutBehind(end, header.growthBytes), `seed ${seed}`)
+      assert.ok(bytes.length >= preallocatedSize(end, header.growthBytes), `seed ${seed}`)
     }
   })
 })
@@ -124,7 +124,7 @@ async function openAndClose(disk: SimulatedDisk): Promise<unknown> {
   }
 }
 
-/** What a start finds, and that it condemns nobody. */
+/** What a start finds, and that it loses nobody. */
 async function soundStart(disk: SimulatedDisk): Promise<string> {
   const store = await open(disk)
   assert.deepEqual(store.damagedGroups(), [])
@@ -145,8 +145,9 @@ const shapes: readonly WorkloadOptions[] = [
 ]
 
 describe('the log and a disk that refuses', () => {
-  // After a failed write or fsync the log goes on: what is on disk then has a hole, or a lie (R20).
-  // Or a full disk is reported as a broken one; or what was acknowledged before is lost with it.
+  // After a failed write or fsync the log goes on: what is on disk then has a hole, or a lie
+  // (PITFALL-20). Or a full disk is reported as a broken one; or what was acknowledged before is
+  // lost with it.
   for (const [at, shape] of shapes.entries()) {
     it(`stops for good, wherever it strikes, and loses nothing: shape ${at}`, async () => {
       const struck = new Map<string, number>()
@@ -211,7 +212,7 @@ describe('the log and a disk that refuses while it is opened', () => {
         const error = await openAndClose(disk)
         if (refuser.struckAt === undefined) break
         struck += 1
-        // What refuses a roll call harms nobody: it only vouches.
+        // What refuses a end marker harms nobody: it only vouches.
         assert.ok(error === undefined || error instanceof WalWriteError, String(error))
         ;(crashes[position % crashes.length] as Crash)(disk, seed)
         assert.equal(await soundStart(disk), expected, `seed ${seed}, operation ${position}`)
@@ -222,7 +223,7 @@ describe('the log and a disk that refuses while it is opened', () => {
 })
 
 describe('the log and a process that may not read it', () => {
-  // A node that is started by the wrong user, or with too few descriptors, condemns its own log.
+  // A node that is started by the wrong user, or with too few descriptors, loses its own log.
   it('changes nothing and says why', async () => {
     const run = await record({ seed: 3, rounds: 40, rest: true, neverReleased: [0, 1, 2] })
     const image = run.disk.image()
@@ -248,14 +249,14 @@ describe('the log and a process that may not read it', () => {
   })
 })
 
-describe('the log and a disk that refuses while damage is put aside (STORAGE-20)', () => {
+describe('the log and a disk that refuses while damage is quarantined (STORAGE-20)', () => {
   // A disk that is worn fails at the worst time; or it fills up with the copy of what is sound.
   it('whatever refuses and is lost, the next start comes to the same groups', async () => {
     let struck = 0
     for (let seed = 0; seed < 6; seed += 1) {
       const image = await damagedImage(seed)
       const expected = await verdictOf(new SimulatedDisk(image))
-      assert.ok(expected.damaged.length > 0, 'somebody is condemned')
+      assert.ok(expected.damaged.length > 0, 'somebody is lost')
       assert.ok(expected.found.length > 0, 'somebody is not')
       for (let position = 0; ; position += 1) {
         const disk = new SimulatedDisk(image)

@@ -69,7 +69,7 @@ function flipped(image: DiskImage, path: string, at: number): DiskImage {
   return new Map([...image, [path, bytes]])
 }
 
-describe('rot (R21)', () => {
+describe('rot (PITFALL-21)', () => {
   // Some damage deletes acknowledged rounds in silence, or ends a node with a stack trace. The
   // whole of it: `npm run fuzz:log`.
   it('is never silent, in every kind of log and of damage', async () => {
@@ -79,7 +79,7 @@ describe('rot (R21)', () => {
       count(tally, kind, outcome)
       outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + 1)
     })
-    // Were damage never noticed, or every group always condemned, this would prove nothing.
+    // Were damage never noticed, or every group always lost, this would prove nothing.
     for (const outcome of ['whole', 'some groups damaged', 'all groups damaged'] as const) {
       assert.ok((outcomes.get(outcome) ?? 0) > 140, `${outcome}: ${outcomes.get(outcome)}`)
     }
@@ -101,7 +101,7 @@ describe('rot (R21)', () => {
 
 describe('damage and groups (STORAGE-18)', () => {
   // One rotten sector costs a node every replica that it has.
-  it('condemns the groups of a lost frame and no others', async () => {
+  it('loses the groups of a lost frame and no others', async () => {
     const groupCount = 8
     const wal = { segmentBytesMax: 1 << 20 }
     const run = await record({ seed: 21, rounds: 40, groupCount, rest: true, wal })
@@ -176,7 +176,7 @@ describe('damage and groups (STORAGE-18)', () => {
     assert.match(last.groups.get(group) ?? '', /1@1 command/)
   })
 
-  // What was put aside is read again, or nobody can look at it.
+  // What was quarantined is read again, or nobody can look at it.
   it('keeps the damaged files under other names', async () => {
     const run = await record({ seed: 3, rounds: 40, rest: true, neverReleased: [0, 1, 2] })
     const image = run.disk.image()
@@ -235,7 +235,7 @@ describe('the end of a log that nobody vouches for', () => {
 })
 
 describe('putting a log aside (STORAGE-20)', () => {
-  // A power loss while a damaged log is put aside leaves one that is worse, or another verdict.
+  // A power loss while a damaged log is quarantined leaves one that is worse, or another verdict.
   it('survives a power loss at every step', async () => {
     let steps = 0
     for (let seed = 0; seed < 6; seed += 1) {
@@ -257,7 +257,7 @@ describe('putting a log aside (STORAGE-20)', () => {
     assert.ok(steps > 60, `${steps} steps`)
   })
 
-  // The disk gets worse while its damage is put aside: the node turns in circles.
+  // The disk gets worse while its damage is quarantined: the node turns in circles.
   it('gives up on a disk that damages what is written to it', async () => {
     const run = await record({ seed: 3, rounds: 40, rest: true, neverReleased: [0, 1, 2] })
     const image = run.disk.image()
@@ -291,9 +291,7 @@ async function rewritten(image: DiskImage, { path, change, only }: Rewrite): Pro
       continue
     }
     const encoder = new FrameEncoder(1000)
-    encoder.begin()
-    for (const part of finding.parts) encoder.part(change(part))
-    encoder.trail(finding.trail ?? new Map())
+    encoder.encode(finding.parts.map(change), finding.trail ?? new Map())
     const { buffers, crc } = encoder.finish({ mark, number, type, previousCrc })
     bytes.set(Buffer.concat(buffers), finding.offset)
     previousCrc = crc
@@ -305,7 +303,7 @@ describe('the log and its files', () => {
   const whole = () => record({ seed: 3, rounds: 40, neverReleased: [0, 1, 2], rest: true })
   const allGroups = [0, 1, 2]
 
-  async function condemned(image: DiskImage, what: RegExp): Promise<readonly number[]> {
+  async function lost(image: DiskImage, what: RegExp): Promise<readonly number[]> {
     const { damaged } = await foundIn(new SimulatedDisk(image))
     assert.ok(damaged.size > 0, 'nothing was noticed')
     for (const reason of damaged.values()) assert.match(reason, what)
@@ -319,23 +317,23 @@ describe('the log and its files', () => {
     const image = (await whole()).disk.image()
     const paths = segmentsIn(image)
     assert.ok(paths.length >= 4)
-    for (const path of paths.slice(1, -1)) await condemned(without(image, path), /missing|gone/)
+    for (const path of paths.slice(1, -1)) await lost(without(image, path), /missing|gone/)
   })
 
   // The oldest segment still held live entries; the ones after it are whole and agree with each
   // other.
   it('says that the oldest segment was lost while it was needed', async () => {
     const image = (await whole()).disk.image()
-    await condemned(without(image, segmentsIn(image)[0] as string), /gone with a lost segment/)
+    await lost(without(image, segmentsIn(image)[0] as string), /gone with a lost segment/)
   })
 
   // The newest segments, or all of them, are gone: a node starts with an older or an empty log.
   it('says that the newest segments are gone', async () => {
     const image = (await whole()).disk.image()
     const paths = segmentsIn(image)
-    await condemned(without(image, paths.at(-1) as string), /was written, the log ends/)
+    await lost(without(image, paths.at(-1) as string), /was written, the log ends/)
     const none = paths.reduce(without, image)
-    assert.deepEqual(await condemned(none, /was written, the log ends/), allGroups)
+    assert.deepEqual(await lost(none, /was written, the log ends/), allGroups)
   })
 
   // A segment restored from a backup or from another node is taken for this log's own.
@@ -346,13 +344,13 @@ describe('the log and its files', () => {
     for (const path of segmentsIn(image).slice(1)) {
       const bytes = other.get(path)
       if (bytes === undefined) continue
-      assert.deepEqual(await condemned(new Map([...image, [path, bytes]]), /./), allGroups)
+      assert.deepEqual(await lost(new Map([...image, [path, bytes]]), /./), allGroups)
     }
   })
 
   // A bug in writing checkpoints stays hidden until the older segments are gone, and then it is the
   // truth: a forgotten vote, an older term.
-  it('condemns the group whose checkpoint contradicts the segments before', async () => {
+  it('loses the group whose checkpoint contradicts the segments before', async () => {
     const image = (await whole()).disk.image()
     const path = segmentsIn(image).at(-1) as string
     const changed = await rewritten(image, {
@@ -362,9 +360,9 @@ describe('the log and its files', () => {
           ? { ...part, hardState: { ...part.hardState, vote: 0 } }
           : part,
     })
-    // The roll call remembers the last frame as well, so it is left out of this case.
-    const rollCall = join(directory, endMarkerName)
-    assert.deepEqual(await condemned(without(changed, rollCall), /the checkpoint says/), [1])
+    // The end marker remembers the last frame as well, so it is left out of this case.
+    const endMarker = join(directory, endMarkerName)
+    assert.deepEqual(await lost(without(changed, endMarker), /the checkpoint says/), [1])
   })
 
   // Files that do not belong together: each is whole by itself.
@@ -376,7 +374,7 @@ describe('the log and its files', () => {
     for (const wrong of [{ crc: header.previous.crc ^ 1 }, { nextNumber: 5 }]) {
       bytes.set(encodeSegmentHeader({ ...header, previous: { ...header.previous, ...wrong } }))
       const changed = new Map([...image, [path, bytes.slice()]])
-      assert.deepEqual(await condemned(changed, /does not continue/), allGroups)
+      assert.deepEqual(await lost(changed, /does not continue/), allGroups)
     }
   })
 
@@ -397,7 +395,7 @@ describe('the log and its files', () => {
     assert.ok(inMiddle.length > 5)
     for (const { path, offset } of inMiddle.slice(0, 5)) {
       const changed = await rewritten(image, { path, change: inverted, only: offset })
-      assert.deepEqual(await condemned(changed, /does not continue the chain/), allGroups)
+      assert.deepEqual(await lost(changed, /does not continue the chain/), allGroups)
     }
   })
 
@@ -424,8 +422,8 @@ describe('the log and its files', () => {
     assert.equal(disk.image().has(leftover), false)
   })
 
-  // A log is condemned because a file that only vouches for it is gone.
-  it('a lost or damaged roll call harms nobody', async () => {
+  // A log is lost because a file that only vouches for it is gone.
+  it('a lost or damaged end marker harms nobody', async () => {
     const run = await whole()
     const path = join(directory, endMarkerName)
     const image = run.disk.image()

@@ -1,72 +1,56 @@
-// The second home of the node's facts: a small file beside the state.
-// Owns: its bytes and its writing.  Does not: know what a fact means; the engine's are rows of the
-// state like any other, under keys of their own (keys.ts), and the state is their first home.
-//   STORAGE-21. A fact that was written is in both homes before the write returns: the state may be
-//       lost
-//        or salvaged, and what the node knows of itself and of its peers is still there.
-//   The file is whole or the one before: temporary file, fsync, rename, fsync of the directory.
+// The backup copy of the node metadata: a small file beside the state store, which has the
+// original.
+//   STORAGE-21. A metadata write reaches both copies before it returns, so the node's knowledge of
+//       itself and its peers survives a lost or salvaged state.
+// The file is replaced atomically: temporary file, fsync, rename, directory fsync.
 
-import { open, readFile, rename } from 'node:fs/promises'
+import { readFile, rename, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { whenLost } from './files.ts'
+import { nodeFiles, whenLost } from './files.ts'
 
 /** Names and values; the generation grows with each change. */
-export interface FactSheet {
+export interface MetadataCopy {
   readonly generation: number
-  readonly facts: ReadonlyMap<string, Uint8Array>
+  readonly metadata: ReadonlyMap<string, Uint8Array>
 }
 
 /** Undefined: there is none, or it is damaged. */
-export async function readFactSheet(file: string): Promise<FactSheet | undefined> {
+export async function readMetadataCopy(file: string): Promise<MetadataCopy | undefined> {
   const text = await readFile(file, 'utf8').catch(whenLost(undefined))
   if (text === undefined) return undefined
   try {
-    const { crc, ...sheet } = JSON.parse(text) as StoredSheet
-    if (crc !== crc32(JSON.stringify(sheet))) return undefined
-    const facts = new Map<string, Uint8Array>()
-    for (const [name, value] of Object.entries(sheet.facts)) {
-      facts.set(name, Buffer.from(value, 'base64'))
+    const { crc, ...backup } = JSON.parse(text) as StoredCopy
+    if (crc !== crc32(JSON.stringify(backup))) return undefined
+    const metadata = new Map<string, Uint8Array>()
+    const stored = backup.facts // released name
+    for (const [name, value] of Object.entries(stored)) {
+      metadata.set(name, Buffer.from(value, 'base64'))
     }
-    return { generation: sheet.generation, facts }
+    return { generation: backup.generation, metadata }
   } catch {
-    // No JSON, or none of ours: the state is asked, and this file is written anew.
+    // Unparsable: the caller falls back on the state store and rewrites this file.
     return undefined
   }
 }
 
-interface StoredSheet {
+interface StoredCopy {
   readonly format: 1
   readonly generation: number
-  readonly facts: Readonly<Record<string, string>>
+  readonly facts: Readonly<Record<string, string>> // released name
   readonly crc: number
 }
 
 /** Durable when it resolves. */
-export async function writeFactSheet(file: string, sheet: FactSheet): Promise<void> {
-  const names = [...sheet.facts.keys()].sort()
-  const facts = Object.fromEntries(
-    names.map((name) => [name, Buffer.from(sheet.facts.get(name) ?? []).toString('base64')]),
+export async function writeMetadataCopy(file: string, backup: MetadataCopy): Promise<void> {
+  const names = [...backup.metadata.keys()].sort()
+  const metadata = Object.fromEntries(
+    names.map((name) => [name, Buffer.from(backup.metadata.get(name) ?? []).toString('base64')]),
   )
-  const stored = { format: 1, generation: sheet.generation, facts }
+  const stored = { format: 1, generation: backup.generation, facts: metadata } // released name
   const text = JSON.stringify({ ...stored, crc: crc32(JSON.stringify(stored)) })
   const temporary = `${file}.new`
-  const handle = await open(temporary, 'w', 0o600)
-  try {
-    await handle.writeFile(`${text}\n`)
-    await handle.sync()
-  } finally {
-    await handle.close()
-  }
+  await writeFile(temporary, `${text}\n`, { mode: 0o600, flush: true })
   await rename(temporary, file)
-  await syncFolder(dirname(file))
-}
-
-export async function syncFolder(path: string): Promise<void> {
-  const handle = await open(path, 'r')
-  try {
-    await handle.sync()
-  } finally {
-    await handle.close()
-  }
+  await nodeFiles.syncDirectory(dirname(file))
 }

@@ -16,7 +16,7 @@ import { StateDamageError } from './state-errors.ts'
 import { openStateStore, type StateBatch, type StateStore } from './state-store.ts'
 import { group1, readAll, rowsOf, temporaryDirectory, writeRows } from './testing/state-fixture.ts'
 
-const small = { rowsPerBatch: 7, bytesPerBatch: 4_096, chunksPerNote: 4 }
+const small = { rowsPerBatch: 7, bytesPerBatch: 4_096, chunksPerProgress: 4 }
 const group2 = groupId(2)
 
 class Crash extends Error {

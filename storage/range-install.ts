@@ -1,26 +1,23 @@
-// Puts a streamed snapshot beside a group's live rows and swaps it in. Owns: staged rows and the
-// install marker of each group.  Does not: decide which snapshot is wanted (Raft) or what its rows
-// mean.
-//   STORAGE-14. The live rows of a group are untouched until a marker says "installing"; from then
-//       on only
-//        the staged rows count, and whoever opens the store finishes the copy.
-//   STORAGE-15. Every step can be repeated: a crash between any two writes leaves a state from
-//       which
-//        recoverInstalls() reaches either the old rows or all of the new ones, never a mixture.
-//   STORAGE-25. What is staged of a stream that broke off is the beginning of that stream, and
-//       stays on
-//        disk up to a chunk that is noted with its rows. Only the same stream goes on behind it;
-//        any other begins with nothing.
+// Crash-safe snapshot install: stages a streamed snapshot beside a group's rows, then swaps it in.
+//   STORAGE-14. A group's live rows are untouched until its marker says "installing". From then on
+//       only the staged rows count, and the next opening finishes the copy.
+//   STORAGE-15. Every step is idempotent: after a crash between any two writes, recoverInstalls()
+//       reaches either the old rows or all of the new ones, never a mixture.
+//   STORAGE-25. An interrupted stream leaves a prefix of itself, durable up to a chunk that is
+//       recorded with its rows. Only the same stream resumes there; any other starts from zero.
 //
-//   marker = state u8 (1 staged, 2 installing, 3 partial), index u64, term u64, rows u64,
-//            checksum u32, meta (of a partial one: range-progress.ts)
-//   no marker      staged rows are the remains of a finished install, and go
-//   partial        so many rows of so many chunks are there, perhaps more: they come again
+//   marker   = state u8 (1 staged, 2 installing, 3 partial), index u64, term u64, rows u64,
+//              checksum u32, then the snapshot's meta or, if partial, the progress
+//   progress = name length u8, name, chunks u32, crc of the last chunk u32, meta length u16, meta,
+//              the start of the row that the next chunk continues
+//   no marker      staged rows are leftovers of a finished install, and are deleted
+//   partial        at least this many rows and chunks are staged; later ones are sent again
 //   staged         complete and verified; waits for installStaged or discardStaged
 //   installing     live rows are being replaced
 
 import { assert, defined } from '#base/assert'
 import type { GroupId } from '#base/brand'
+import { asBuffer, type KeyRange } from './key-bytes.ts'
 import {
   allInstallsRange,
   allStagedRange,
@@ -33,10 +30,9 @@ import {
   stagedKey,
   stagedRange,
 } from './keys.ts'
-import { decodeProgress, encodeProgress, type StreamProgress } from './range-progress.ts'
 import { RangeReader, RangeStreamError, type ReaderPoint, RowSum } from './range-stream.ts'
 import { StateDamageError } from './state-errors.ts'
-import { damagedFact } from './state-salvage.ts'
+import { damagedEntry } from './state-salvage.ts'
 import type { Row, StateStore } from './state-store.ts'
 
 export interface InstallOptions {
@@ -44,24 +40,25 @@ export interface InstallOptions {
   readonly rowsPerBatch: number
   readonly bytesPerBatch: number
   /**
-   * Chunks between two notes of how far a stream has come: what a broken connection costs at most.
-   * A synced batch each, which on a busy node waits longer for its turn than it takes.
+   * Chunks between two progress records: the most that a broken connection loses. Each record is a
+   * synced batch, which on a busy node waits longer than it takes to write.
    */
-  readonly chunksPerNote: number
+  readonly chunksPerProgress: number
 }
 
 const defaults: InstallOptions = {
   rowsPerBatch: 16_000,
   bytesPerBatch: 4 * 1024 * 1024,
-  chunksPerNote: 16,
+  chunksPerProgress: 16,
 }
 
-/** A row that spans so much of a chunk's end is not noted: the note before it stands. */
+/** No progress is recorded at a chunk that ends with a longer incomplete row. */
 const restBytesMax: number = 256 * 1024
+const streamNameBytesMax = 200
 
 /** A stream of a snapshot, or the rest of one. */
 export interface StagedStream {
-  /** Names sender and cut: never given twice. */
+  /** Unique per sender and cut. */
   readonly name: string
   /** The position of the first of `chunks`. */
   readonly first: number
@@ -69,7 +66,6 @@ export interface StagedStream {
   readonly chunks: AsyncIterable<Uint8Array>
 }
 
-/** What came of a stream. */
 export interface Staging {
   /** Complete, verified and on disk. */
   readonly isWhole: boolean
@@ -88,8 +84,8 @@ export interface StagedRange {
 }
 
 /**
- * Writes a stream beside the live rows. What broke off stays as far as it is good; a stream that is
- * damaged or of another group leaves nothing. Failures of the disk are thrown.
+ * Writes a stream beside the live rows. An interrupted stream keeps its valid prefix; a damaged or
+ * misaddressed one leaves nothing. Throws on disk failure.
  */
 export async function stageRange(
   store: StateStore,
@@ -105,7 +101,7 @@ export async function stageRange(
   const reader = new RangeReader(known?.point)
   const writer = new RowWriter(store, options)
   try {
-    await takeChunks({ group, stream, reader, writer, chunksPerNote: options.chunksPerNote })
+    await takeChunks(group, stream, reader, writer)
   } catch (error) {
     if (!(error instanceof RangeStreamError) || store.failure !== undefined) throw error
     await writer.flush()
@@ -120,15 +116,13 @@ export async function stageRange(
   return { isWhole: true, chunks: reader.point?.chunks ?? 0 }
 }
 
-/** Until the stream ends or breaks off; what came is on disk then, and noted. */
-async function takeChunks(parts: {
-  readonly group: GroupId
-  readonly stream: StagedStream
-  readonly reader: RangeReader
-  readonly writer: RowWriter
-  readonly chunksPerNote: number
-}): Promise<void> {
-  const { group, stream, reader, writer, chunksPerNote } = parts
+/** Reads until the stream ends or breaks off. The rows and the progress are then on disk. */
+async function takeChunks(
+  group: GroupId,
+  stream: StagedStream,
+  reader: RangeReader,
+  writer: RowWriter,
+): Promise<void> {
   let point: ReaderPoint | undefined
   let unnoted = 0
   const note = async (): Promise<void> => {
@@ -143,27 +137,33 @@ async function takeChunks(parts: {
     }
     if (reader.header?.group !== group) throw new RangeStreamError('a stream of another group')
     const reached = reader.point
-    // Never behind the last chunk: that one is to come again, and ends the stream.
+    // Never record the last chunk: a resumed stream needs it in order to end.
     const isGood = reader.end === undefined && (reached?.rest.length ?? 0) <= restBytesMax
     if (isGood) point = reached
     unnoted += 1
-    if (unnoted >= chunksPerNote) await note()
+    if (unnoted >= writer.options.chunksPerProgress) await note()
   }
   await note()
 }
 
-/** What came before the break counts. */
+/** Treats a broken connection as the end of the input. */
 async function* untilBroken(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   try {
     yield* chunks
   } catch {
-    // The sender asks how far it came, and goes on there.
+    // The sender queries the progress and resumes from there.
   }
 }
 
 function partialMarker(group: GroupId, name: string, point: ReaderPoint): Uint8Array {
   const { header, chunks, crc, rest, rows, checksum } = point
-  const meta = encodeProgress({ name, chunks, crc, meta: header.meta, rest })
+  const text = Buffer.from(name)
+  assert(text.length <= streamNameBytesMax, 'the name of a stream is short', () => name)
+  const numbers = Buffer.alloc(10)
+  numbers.writeUInt32BE(chunks, 0)
+  numbers.writeUInt32BE(crc, 4)
+  numbers.writeUInt16BE(header.meta.length, 8)
+  const meta = Buffer.concat([Buffer.of(text.length), text, numbers, header.meta, rest])
   const { index, term } = header
   return encodeMarker({ group, state: 'partial', index, term, rows, checksum, meta })
 }
@@ -181,13 +181,18 @@ function readPartial(
   const marker = readMarker(store, group)
   if (marker?.state !== 'partial') return undefined
   const { index, term, rows, checksum } = marker
-  const progress: StreamProgress = decodeProgress(marker.meta)
-  const { name, chunks, crc, rest, meta } = progress
-  const header = { group, index, term, meta }
+  const progress = asBuffer(marker.meta)
+  const at = 1 + progress.readUInt8(0)
+  const name = progress.toString('utf8', 1, at)
+  const chunks = progress.readUInt32BE(at)
+  const crc = progress.readUInt32BE(at + 4)
+  const metaUntil = at + 10 + progress.readUInt16BE(at + 8)
+  const header = { group, index, term, meta: progress.subarray(at + 10, metaUntil) }
+  const rest = progress.subarray(metaUntil)
   return { name, point: { header, chunks, crc, rest, rows, checksum } }
 }
 
-/** What waits to be installed, or is being installed. */
+/** The complete snapshot that waits to be installed, or is being installed. */
 export function readStaged(store: StateStore, group: GroupId): StagedRange | undefined {
   const marker = readMarker(store, group)
   return marker?.state === 'partial' ? undefined : marker
@@ -198,9 +203,7 @@ function readMarker(store: StateStore, group: GroupId): StagedRange | undefined 
   return bytes === undefined ? undefined : decodeMarker(group, bytes)
 }
 
-/**
- * Replaces the live rows by the staged ones. The caller must not read or write the group meanwhile.
- */
+/** Replaces the live rows by the staged ones. The caller must not touch the group meanwhile. */
 export async function installStaged(
   store: StateStore,
   group: GroupId,
@@ -212,7 +215,7 @@ export async function installStaged(
   await store.clear(groupRange(group))
   const sum = await copyStaged(store, group, options)
   if (sum.rows !== staged.rows || sum.checksum !== staged.checksum) {
-    // The marker stays: whoever opens the store finds the same, and then the group is damaged.
+    // The marker stays, so the next opening fails the same check and marks the group damaged.
     throw new StateDamageError(`the staged snapshot of group ${group} changed on disk`)
   }
   await deleteMarker(store, group)
@@ -229,9 +232,8 @@ export async function discardStaged(store: StateStore, group: GroupId): Promise<
 }
 
 /**
- * After opening, before anything reads a group: finishes what was being installed and removes
- * remains. Returns what was installed now, and what is still staged: for those the caller decides
- * by the log. What is partly staged stays: its sender may go on with it.
+ * Call after opening, before any read: finishes interrupted installs and removes leftovers. The
+ * caller decides by the log about snapshots still staged. Partial ones stay, to be resumed.
  */
 export async function recoverInstalls(
   store: StateStore,
@@ -253,7 +255,7 @@ export async function recoverInstalls(
   return { installed, staged }
 }
 
-/** False: what was staged is damaged and the live rows are half replaced: nothing is left. */
+/** False: the staged rows are damaged and the live ones half replaced, so the group is lost. */
 async function finishInstall(
   store: StateStore,
   group: GroupId,
@@ -265,7 +267,7 @@ async function finishInstall(
   } catch (error) {
     if (!(error instanceof StateDamageError) || store.failure !== undefined) throw error
     const batch = store.batch()
-    batch.put(nodeMetadataKey(damagedFact(group)), Buffer.from(error.what))
+    batch.put(nodeMetadataKey(damagedEntry(group)), Buffer.from(error.what))
     batch.del(installKey(group))
     await store.write(batch)
     await store.clear(stagedRange(group))
@@ -297,7 +299,7 @@ async function copyStaged(
 /** Puts rows in bounded, synced batches. */
 class RowWriter {
   private readonly store: StateStore
-  private readonly options: InstallOptions
+  readonly options: InstallOptions
   private batch: ReturnType<StateStore['batch']> | undefined
 
   constructor(store: StateStore, options: InstallOptions) {
@@ -312,7 +314,7 @@ class RowWriter {
     if (size >= this.options.rowsPerBatch || bytes >= this.options.bytesPerBatch) await this.flush()
   }
 
-  /** Goes along with the rows before it. */
+  /** Adds a marker to the batch of the rows before it. */
   mark(key: Uint8Array, marker: Uint8Array): void {
     this.batch ??= this.store.batch()
     this.batch.put(key, marker)
@@ -325,7 +327,7 @@ class RowWriter {
   }
 }
 
-/** Staged rows without a marker, of whichever groups. */
+/** Deletes the staged rows of all groups except `keep`. */
 async function clearRemains(store: StateStore, keep: ReadonlySet<number>): Promise<void> {
   let { from } = allStagedRange()
   const { until } = allStagedRange()
@@ -340,10 +342,7 @@ async function clearRemains(store: StateStore, keep: ReadonlySet<number>): Promi
   }
 }
 
-async function firstKey(
-  store: StateStore,
-  range: { from: Uint8Array; until: Uint8Array },
-): Promise<Uint8Array | undefined> {
+async function firstKey(store: StateStore, range: KeyRange): Promise<Uint8Array | undefined> {
   for await (const page of store.scan({ ...range, limitRows: 1 })) return page[0]?.key
   return undefined
 }
@@ -389,7 +388,7 @@ function encodeMarker(marker: StagedRange): Uint8Array {
 }
 
 function decodeMarker(group: GroupId, bytes: Uint8Array): StagedRange {
-  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+  const buffer = asBuffer(bytes)
   const state = buffer.readUInt8(0)
   const name = (['staged', 'installing', 'partial'] as const)[state - 1]
   assert(name !== undefined, 'a marker is staged, installing or partial', () => state)

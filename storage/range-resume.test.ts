@@ -16,7 +16,7 @@ import { encodeRange } from './range-stream.ts'
 import { openStateStore, type StateBatch, type StateStore } from './state-store.ts'
 import { group1, readAll, rowsOf, temporaryDirectory, writeRows } from './testing/state-fixture.ts'
 
-const options = { rowsPerBatch: 200, bytesPerBatch: 512 * 1024, chunksPerNote: 4 }
+const options = { rowsPerBatch: 200, bytesPerBatch: 512 * 1024, chunksPerProgress: 4 }
 
 interface Source {
   readonly chunks: readonly Uint8Array[]
@@ -119,7 +119,7 @@ test('a crash between two writes costs the chunks since the last note (STORAGE-2
     const { staged } = await recoverInstalls(again, options)
     if (staged.length === 0) {
       const first = stagedChunks(again, group1, 'one')
-      assert.ok(given - first <= options.chunksPerNote, `${given} came, ${first} are left`)
+      assert.ok(given - first <= options.chunksPerProgress, `${given} came, ${first} are left`)
       if (first > 0) resumed += 1
       const rest = { name: 'one', first, chunks: broken(source, first, source.chunks.length) }
       assert.equal((await stageRange(again, group1, rest, options)).isWhole, true)
@@ -131,7 +131,7 @@ test('a crash between two writes costs the chunks since the last note (STORAGE-2
   assert.ok(resumed > 3, `${resumed} crashes left something`)
 })
 
-test('chunks of two streams never mix: another name begins with nothing (H9)', async (t) => {
+test('chunks of two streams never mix: another name begins with nothing (HOST-9)', async (t) => {
   const [one, other] = [await sourceOf(t, 0), await sourceOf(t, 7)]
   const store = await openStateStore(temporaryDirectory(t))
   const part = { name: 'one', first: 0, chunks: broken(one, 0, 5) }

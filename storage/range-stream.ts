@@ -1,11 +1,8 @@
-// A group's rows as a stream of checked chunks: the body of a Raft snapshot. Owns: the format,
-// writer and reader.  Does not: know where the stream goes (transport) or lands (range-install.ts).
-//   STORAGE-12. A chunk's checksum continues that of the chunk before: a chunk that is missing,
-//       doubled,
-//        out of order or from another stream is refused, not only an altered one.
-//   STORAGE-13. The checksum of all rows depends on the rows alone, not on how they were cut into
-//       chunks:
-//        two replicas with equal rows give equal checksums.
+// The snapshot stream format: a group's rows as checksummed chunks, with its writer and reader.
+//   STORAGE-12. Each chunk's checksum continues the previous one's, so a missing, duplicated,
+//       reordered or foreign chunk is refused like an altered one.
+//   STORAGE-13. The checksum of all rows is independent of the chunking: replicas with equal rows
+//       have equal checksums.
 //
 //   chunk  = type u8, position u32, body, crc u32 (over all before, continuing the last chunk's)
 //   header = magic u32, version u8, group u16, index u64, term u64, meta bytes (to the end)
@@ -16,6 +13,7 @@
 import { crc32 } from 'node:zlib'
 import { assert } from '#base/assert'
 import type { GroupId } from '#base/brand'
+import { asBuffer } from './key-bytes.ts'
 import { groupRange, keyBytesMax, rowOfKey } from './keys.ts'
 import { type ReadView, type Row, stateLimits } from './state-store.ts'
 
@@ -36,7 +34,7 @@ export interface RangeHeader {
   /** The snapshot stands for every entry up to this one. */
   readonly index: number
   readonly term: number
-  /** The sender's own, for example the membership. */
+  /** Opaque here; for example the membership. */
   readonly meta: Uint8Array
 }
 
@@ -45,7 +43,7 @@ export interface RangeEnd {
   readonly checksum: number
 }
 
-/** All that a reader has to remember of what it has read. */
+/** The state that a reader needs to resume. */
 export interface ReaderPoint extends RangeEnd {
   readonly header: RangeHeader
   readonly chunks: number
@@ -54,7 +52,7 @@ export interface ReaderPoint extends RangeEnd {
   readonly rest: Uint8Array
 }
 
-/** The stream is not what was sent. The receiver asks for it again. */
+/** The stream is corrupt and has to be sent again. */
 export class RangeStreamError extends Error {
   override readonly name = 'RangeStreamError'
   readonly code = 'SNAPSHOT_STREAM_DAMAGED'
@@ -62,10 +60,7 @@ export class RangeStreamError extends Error {
 
 // ------------------------------------------------------------------------------------------ writer
 
-/**
- * Streams the group's rows as the view sees them. The caller closes the view when the stream has
- * ended.
- */
+/** Streams the group's rows in `view`. The caller closes the view afterwards. */
 export async function* encodeRange(
   view: ReadView,
   header: RangeHeader,
@@ -124,7 +119,7 @@ class RowBuffer {
   }
 }
 
-/** Counts rows and sums them up (STORAGE-13). */
+/** Row count and running checksum (STORAGE-13). */
 export class RowSum {
   rows = 0
   checksum = 0
@@ -160,10 +155,7 @@ function encodeEnd(sum: RowSum): Uint8Array {
 
 // ------------------------------------------------------------------------------------------ reader
 
-/**
- * Takes chunks in order and gives the rows they complete; throws RangeStreamError at the first
- * flaw.
- */
+/** Turns chunks into rows; throws RangeStreamError at the first defect. */
 export class RangeReader {
   header: RangeHeader | undefined
   /** Set when the stream is complete and every check held. */
@@ -173,7 +165,7 @@ export class RangeReader {
   private rest: Buffer = Buffer.alloc(0)
   private readonly sum = new RowSum()
 
-  /** With the point that an earlier reader of the same stream had come to: goes on from there. */
+  /** `from` resumes where an earlier reader of the same stream stopped. */
   constructor(from?: ReaderPoint) {
     if (from === undefined) return
     this.header = from.header
@@ -184,7 +176,7 @@ export class RangeReader {
     this.sum.checksum = from.checksum
   }
 
-  /** Where it is, between two chunks. */
+  /** The resume point after the last accepted chunk. */
   get point(): ReaderPoint | undefined {
     const { header, position: chunks, crc, rest } = this
     if (header === undefined) return undefined
@@ -207,7 +199,7 @@ export class RangeReader {
     check(this.end === undefined, 'nothing follows the last chunk')
     check(bytes.length >= headBytes + crcBytes, 'a chunk is too short')
     check(bytes.length <= chunkBytesMax, 'a chunk is too long')
-    const chunk = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+    const chunk = asBuffer(bytes)
     check(chunk.readUInt32BE(1) === this.position, `chunk ${this.position} is missing`)
     this.crc = crc32(chunk.subarray(0, -crcBytes), this.crc)
     check(chunk.readUInt32BE(chunk.length - crcBytes) === this.crc, 'a chunk fails its checksum')

@@ -1,7 +1,6 @@
-// One atomic batch, and how a value stands on disk. Owns: the value's frame and its check, the
-// limits of keys, values and batches.  Does not: write (state-store.ts).
-//   STORAGE-7. No value leaves unless its checksum (over version, key and payload) holds. LevelDB
-//       itself returns flipped bits without a word (docs/storage-layout-state.md).
+// Atomic write batches of the state store, the checksummed value format, and the size limits.
+//   STORAGE-7. No value is returned unless its checksum (over version, key and payload) matches.
+//       LevelDB itself returns flipped bits silently (docs/storage-layout-state.md).
 //
 //   value = version u8 (1), crc u32 (crc32 of key and payload, started with the version), payload
 
@@ -11,6 +10,8 @@ import { assert } from '#base/assert'
 import { countsKey, keyBytesMax, nodePrefix, ownerOf, parseKey, prefixOf } from './keys.ts'
 import { StateDamageError } from './state-errors.ts'
 
+export type Database = Level<Uint8Array, Uint8Array>
+
 export const stateLimits = {
   valueBytesMax: 16 * 1024 * 1024,
   /** One batch is one record of LevelDB's log and sits in memory twice while it is written. */
@@ -18,7 +19,7 @@ export const stateLimits = {
   /** Batches that wait for their turn (STORAGE-6). */
   writesQueuedMax: 256,
   pageRowsMax: 1_000,
-  /** Of a range that is copied or sent as a whole; `pageBytesMax` holds for it as well. */
+  /** Rows per page when a whole range is copied or sent; `pageBytesMax` still applies. */
   wholePageRowsMax: 8_000,
   pageBytesMax: 1024 * 1024,
   clearRowsPerBatch: 16_000,
@@ -73,17 +74,17 @@ export class LevelBatch implements StateBatch {
   // A chained batch copies at put(): measured 0.8 µs a row on the event loop, an array of
   // operations 1.2 µs, and the array needs one allocation per value where this one reuses its
   // scratch space.
-  readonly chained: ReturnType<Level<Uint8Array, Uint8Array>['batch']>
+  readonly chained: ReturnType<Database['batch']>
   size = 0
   bytes = 0
   private readonly scratch: Scratch
-  /** The groups of its keys; the node itself as well. */
+  /** The groups of its keys; `nodePrefix` stands for the node's own rows. */
   readonly touched = new Set<number>()
-  /** The facts of the node that it changes; undefined: removes. */
-  readonly facts = new Map<string, Uint8Array | undefined>()
+  /** Its changes to the node metadata; undefined deletes an entry. */
+  readonly metadata = new Map<string, Uint8Array | undefined>()
   private lastPrefix = -1
 
-  constructor(db: Level<Uint8Array, Uint8Array>, scratch: Scratch) {
+  constructor(db: Database, scratch: Scratch) {
     this.chained = db.batch()
     this.scratch = scratch
   }
@@ -102,7 +103,7 @@ export class LevelBatch implements StateBatch {
     this.note(key, undefined)
   }
 
-  /** Adds what every batch carries, once it is known what it touches (STORAGE-22). */
+  /** Adds the batch counts; call last, when `touched` is final (STORAGE-22). */
   seal(counts: Uint8Array): void {
     const key = countsKey()
     this.chained.put(key, storedValue(key, counts))
@@ -113,9 +114,8 @@ export class LevelBatch implements StateBatch {
     if (prefix === this.lastPrefix && prefix !== nodePrefix) return
     this.lastPrefix = prefix
     this.touched.add(ownerOf(key) ?? nodePrefix)
-    const fact = prefix === nodePrefix ? parseKey(key) : undefined
-    if (fact?.type === 'node')
-      this.facts.set(fact.name, value === undefined ? value : value.slice())
+    const parsed = prefix === nodePrefix ? parseKey(key) : undefined
+    if (parsed?.type === 'node') this.metadata.set(parsed.name, value?.slice())
   }
 
   private grow(keyBytes: number, bytes: number): void {

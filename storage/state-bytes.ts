@@ -1,4 +1,4 @@
-// Reads LevelDB's little-endian fields from a byte string; what runs over the end is damage.
+// Reads LevelDB's little-endian fields and varints. A field that runs past the end is damage.
 
 import { StateDamageError } from './state-errors.ts'
 

@@ -1,21 +1,17 @@
-// Checks the files of a LevelDB directory, which LevelDB itself does not: before it may open them,
-// and later while it runs. Owns: which files count, and what must hold between them.
-// Does not: change anything.  Throws StateDamageError.
-//   STORAGE-11. Before an open: CURRENT names a MANIFEST, it lists every live table at its size,
-//       the write
-//        logs continue each other without a missing sequence number, and only the last may be torn.
+// Integrity check of a LevelDB directory, before it is opened and during a scrub. LevelDB does not
+// check its own files. Read-only; throws StateDamageError.
+//   STORAGE-11. Before an open: CURRENT names a MANIFEST that lists every live table at its size,
+//       the write logs have no gap in their sequence numbers, and only the last one may be torn.
 
-import { type FileHandle, open, readdir, readFile } from 'node:fs/promises'
+import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate as yieldToLoop } from 'node:timers/promises'
-import { assert } from '#base/assert'
+import { codeOf, nodeFiles } from './files.ts'
 import { ByteReader } from './state-bytes.ts'
 import { StateDamageError } from './state-errors.ts'
 import { type LogFile, readLogFile } from './state-log-file.ts'
-import { checkData, checkStructure, type TablePart, userKey } from './state-table-file.ts'
+import { checkBlock, checkStructure, type TableFile, userKey } from './state-table-file.ts'
 
-/** Index and filter of a full table of 8 KiB blocks take about this much; more is read if not. */
-const tailBytes = 512 * 1024
 /** Blocks between two turns of the event loop while the node runs: about 1 ms. */
 const blocksPerTurn = 128
 
@@ -25,14 +21,9 @@ const dataFile = /\.(?:log|ldb|sst)$/
 export interface CheckReport {
   readonly tables: number
   readonly bytes: number
-  /**
-   * The last batch was being written when the process died; LevelDB drops it. It was never
-   * promised.
-   */
-  readonly torn: boolean
 }
 
-export interface TableFacts {
+export interface TableInfo {
   readonly level: number
   /** In bytes. */
   readonly size: number
@@ -46,13 +37,10 @@ export interface Manifest {
   logNumber: number
   lastSequence: number
   /** By file number. */
-  readonly tables: Map<number, TableFacts>
+  readonly tables: Map<number, TableInfo>
 }
 
-/**
- * Everything before an open; `data: false` leaves the data blocks of tables to {@link
- * checkTablesOnline}.
- */
+/** The check before an open. `data: false` skips the data blocks of tables. */
 export async function checkStateFiles(
   directory: string,
   options: { readonly data: boolean },
@@ -61,13 +49,12 @@ export async function checkStateFiles(
   const current = await readIfPresent(join(directory, 'CURRENT'))
   if (current === undefined) {
     const orphan = names.find((name) => dataFile.test(name))
-    if (orphan === undefined) return { tables: 0, bytes: 0, torn: false }
+    if (orphan === undefined) return { tables: 0, bytes: 0 }
     throw new StateDamageError(`CURRENT is missing although ${orphan} exists`, { file: 'CURRENT' })
   }
   const manifest = await readManifest(directory, current)
-  const torn = await checkLogs(directory, names, manifest)
-  const report = await checkTables(directory, manifest, options)
-  return { ...report, torn }
+  await checkLogs(directory, names, manifest)
+  return await checkTables(directory, manifest, options)
 }
 
 /**
@@ -85,15 +72,12 @@ export async function isHalfMade(directory: string): Promise<boolean> {
   return (await readIfPresent(join(directory, first)))?.length === 0
 }
 
-/**
- * Every block of every live table, while the store is open and compactions come and go. `pace` is
- * told of the bytes of each table and may take its time.
- */
+/** Checks every live table while compactions run. `pace` gets each table's size and may wait. */
 export async function checkTablesOnline(
   directory: string,
-  pace: (bytes: number) => Promise<void> = async () => {},
+  pace: (bytes: number) => Promise<void>,
 ): Promise<CheckReport> {
-  const manifest = await readManifest(directory, await readFile(join(directory, 'CURRENT')))
+  const manifest = await currentManifest(directory)
   let bytes = 0
   for (const [number, { size }] of manifest.tables) {
     try {
@@ -101,23 +85,23 @@ export async function checkTablesOnline(
       bytes += size
       await pace(size)
     } catch (error) {
-      const now = await readManifest(directory, await readFile(join(directory, 'CURRENT')))
-      // A compaction may have replaced the table and removed it under our hands.
+      const now = await currentManifest(directory)
+      // A compaction may have deleted the table meanwhile.
       if (now.tables.has(number)) throw error
     }
   }
-  return { tables: manifest.tables.size, bytes, torn: false }
+  return { tables: manifest.tables.size, bytes }
 }
 
-/** The write logs that a start would read, while they are written. What is cut off is no damage. */
+/** Checks the write logs while they are written. A torn tail is not damage. */
 export async function checkLogsOnline(directory: string): Promise<void> {
-  const manifest = await readManifest(directory, await readFile(join(directory, 'CURRENT')))
+  const manifest = await currentManifest(directory)
   await checkLogs(directory, await namesIn(directory), manifest)
 }
 
 /**
- * After an open: LevelDB drops what it cannot read from its log and says so only in its trace file.
- * {@link checkStateFiles} refuses all we know of before; this is the second net.
+ * Call after an open: LevelDB drops unreadable log records and reports that only in its LOG file.
+ * This is a backstop for damage that {@link checkStateFiles} does not recognise.
  */
 export async function findDropped(directory: string): Promise<string | undefined> {
   const trace = await readFile(join(directory, 'LOG'), 'utf8')
@@ -125,6 +109,10 @@ export async function findDropped(directory: string): Promise<string | undefined
 }
 
 // ---------------------------------------------------------------------------------------- manifest
+
+async function currentManifest(directory: string): Promise<Manifest> {
+  return readManifest(directory, await readFile(join(directory, 'CURRENT')))
+}
 
 async function readManifest(directory: string, current: Buffer): Promise<Manifest> {
   const name = /^(MANIFEST-\d+)\n$/.exec(current.toString('latin1'))?.[1]
@@ -199,15 +187,15 @@ function addTable(reader: ByteReader, tables: Manifest['tables']): void {
 /** Number of its first change, u64, and how many it has, u32. */
 const batchHeadLength = 12
 
-/** Returns whether the last batch is torn. */
-async function checkLogs(
-  directory: string,
-  names: readonly string[],
-  manifest: Manifest,
-): Promise<boolean> {
-  const logs = names
+/** The write logs whose batches are not in tables yet, oldest first. */
+export function liveLogs(names: readonly string[], manifest: Manifest): string[] {
+  return names
     .filter((name) => /^\d+\.log$/.test(name) && Number.parseInt(name, 10) >= manifest.logNumber)
     .sort((a, b) => Number.parseInt(a, 10) - Number.parseInt(b, 10))
+}
+
+async function checkLogs(directory: string, names: string[], manifest: Manifest): Promise<void> {
+  const logs = liveLogs(names, manifest)
   const needed = manifest.logNumber
   if (needed > 0 && Number.parseInt(logs[0] ?? '', 10) !== needed) {
     throw new StateDamageError(`write log ${needed} is missing`)
@@ -223,7 +211,6 @@ async function checkLogs(
     next = checkSequence(log, next, { file, lastSequence: manifest.lastSequence })
     torn ||= log.torn
   }
-  return torn
 }
 
 /** Batches are numbered without gaps. Returns the number the next batch has to have. */
@@ -251,17 +238,16 @@ async function checkTables(
   options: { readonly data: boolean },
 ): Promise<CheckReport> {
   const tables = [...manifest.tables].map(([number, { size }]) => ({ number, size }))
-  if (options.data) {
-    const buffers = [new SpareBuffer(), new SpareBuffer()] as const
-    let coming = readAhead(directory, tables[0], buffers[0])
-    for (const place of tables.keys()) {
-      const part = await coming
-      coming = readAhead(directory, tables[place + 1], buffers[place % 2 === 0 ? 1 : 0])
-      if (part !== undefined) await checkWhole(part)
-    }
-  } else for (const table of tables) await checkStructureOf(directory, table)
-  const bytes = tables.reduce((sum, { size }) => sum + size, 0)
-  return { tables: tables.length, bytes, torn: false }
+  const buffers = [new SpareBuffer(), new SpareBuffer()] as const
+  let coming = readAhead(directory, tables[0], buffers[0])
+  for (const i of tables.keys()) {
+    const table = await coming
+    if (table === undefined) break
+    coming = readAhead(directory, tables[i + 1], buffers[i % 2 === 0 ? 1 : 0])
+    if (options.data) await checkWhole(table)
+    else checkStructure(table)
+  }
+  return { tables: tables.length, bytes: tables.reduce((sum, { size }) => sum + size, 0) }
 }
 
 interface ListedTable {
@@ -269,12 +255,12 @@ interface ListedTable {
   readonly size: number
 }
 
-/** While a table is checked the next one is read; who awaits it is told what is wrong with it. */
+/** Reads the next table while one is checked. An error surfaces when the result is awaited. */
 function readAhead(
   directory: string,
   table: ListedTable | undefined,
   buffer: SpareBuffer,
-): Promise<TablePart | undefined> {
+): Promise<TableFile | undefined> {
   if (table === undefined) return Promise.resolve(undefined)
   const part = readWhole(directory, table, buffer)
   part.catch(() => {})
@@ -285,119 +271,57 @@ export function tableName(number: number): string {
   return `${String(number).padStart(6, '0')}.ldb`
 }
 
-function readWhole(
+async function readWhole(
   directory: string,
   table: ListedTable,
   buffer = new SpareBuffer(),
-): Promise<TablePart> {
-  return withTable(directory, table, (read) => read(0), buffer)
-}
-
-async function checkWhole(part: TablePart): Promise<void> {
-  const structure = checkStructure(part)
-  assert('dataBlocks' in structure, 'a whole table has all of its structure')
-  await checkDataInTurns(part, structure.dataBlocks)
-}
-
-/** Reads no more than it needs. */
-async function checkStructureOf(directory: string, table: ListedTable): Promise<void> {
-  await withTable(directory, table, async (read) => {
-    let base = Math.max(0, table.size - tailBytes)
-    for (;;) {
-      const structure = checkStructure(await read(base))
-      if ('dataBlocks' in structure) return
-      base = structure.neededFrom
-    }
-  })
-}
-
-/** `read` gives the table from a byte on. */
-async function withTable<T>(
-  directory: string,
-  table: ListedTable,
-  act: (read: (base: number) => Promise<TablePart>) => Promise<T>,
-  buffer = new SpareBuffer(),
-): Promise<T> {
+): Promise<TableFile> {
   const file = tableName(table.number)
-  const handle = await openTable(join(directory, file))
+  const handle = await nodeFiles.open(join(directory, file), 'read').catch(ignoreMissing)
   if (handle === undefined) throw new StateDamageError('it is missing', { file })
   try {
-    const { size } = await handle.stat()
+    const size = await handle.size()
     if (size !== table.size) {
       throw new StateDamageError(`it has ${size} bytes instead of ${table.size}`, { file })
     }
-    return await act(async (base) => {
-      const bytes = buffer.take(size - base)
-      await readFrom(handle, base, bytes)
-      return { bytes, base, file }
-    })
+    const bytes = buffer.take(size)
+    const count = await handle.read(bytes, 0)
+    if (count < size) throw new StateDamageError('a table shrank while it was read')
+    return { bytes, file }
   } finally {
     await handle.close()
   }
 }
 
-async function checkDataInTurns(
-  part: TablePart,
-  dataBlocks: Parameters<typeof checkData>[1],
-): Promise<void> {
-  let blocks = 0
-  for (const _ of checkData(part, dataBlocks)) {
-    blocks += 1
-    if (blocks % blocksPerTurn === 0) await yieldToLoop()
+async function checkWhole(table: TableFile): Promise<void> {
+  let checked = 0
+  for (const block of checkStructure(table)) {
+    checkBlock(table, block)
+    checked += 1
+    if (checked % blocksPerTurn === 0) await yieldToLoop()
   }
 }
 
-/** Fills `bytes` with what begins at byte `from`. */
-async function readFrom(handle: FileHandle, from: number, bytes: Buffer): Promise<void> {
-  let filled = 0
-  while (filled < bytes.length) {
-    const { bytesRead } = await handle.read(bytes, filled, bytes.length - filled, from + filled)
-    if (bytesRead === 0) throw new StateDamageError('a table shrank while it was read')
-    filled += bytesRead
-  }
-}
-
-/** Memory that is used again for the next table: pages that are new cost as much as the reading. */
+/** Reused for the next table, because faulting in fresh pages costs as much as the read. */
 class SpareBuffer {
   private bytes = Buffer.alloc(0)
 
-  /** What was taken before is overwritten. */
+  /** Invalidates the previous result. */
   take(length: number): Buffer {
-    // All of it is read, or nothing of it used.
+    // Not zeroed: the caller fills all of it or uses none of it.
     if (this.bytes.length < length) this.bytes = Buffer.allocUnsafeSlow(length)
     return this.bytes.subarray(0, length)
   }
 }
 
-async function openTable(file: string): Promise<FileHandle | undefined> {
-  try {
-    return await open(file, 'r')
-  } catch (error) {
-    if (isMissing(error)) return undefined
-    throw error
-  }
+async function namesIn(directory: string): Promise<string[]> {
+  return (await readdir(directory).catch(ignoreMissing)) ?? []
 }
 
-// ------------------------------------------------------------------------------------------ leaves
-
-async function namesIn(directory: string): Promise<readonly string[]> {
-  try {
-    return await readdir(directory)
-  } catch (error) {
-    if (isMissing(error)) return []
-    throw error
-  }
+function readIfPresent(file: string): Promise<Buffer | undefined> {
+  return readFile(file).catch(ignoreMissing)
 }
 
-async function readIfPresent(file: string): Promise<Buffer | undefined> {
-  try {
-    return await readFile(file)
-  } catch (error) {
-    if (isMissing(error)) return undefined
-    throw error
-  }
-}
-
-function isMissing(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && error.code === 'ENOENT'
+function ignoreMissing(error: unknown): undefined {
+  if (codeOf(error) !== 'ENOENT') throw error
 }

@@ -1,12 +1,11 @@
-// How many batches each group has had: a row that every batch carries.
-// Owns: its bytes, and the counting.  Does not: know what is in a batch.
-//   STORAGE-22. Each batch says of every group how many batches it has had. When a part of the
-//       write log
-//        is lost, the next batch so tells which groups lost something, and which did not.
+// Batch counts per group: a row that every batch of the state store carries.
+//   STORAGE-22. Each batch records how many batches every group has had. After a gap in the write
+//       log, the next batch thus shows which groups lost data.
 
 import { assert } from '#base/assert'
+import { asBuffer } from './key-bytes.ts'
 
-/** Batches by the first field of their keys without the mark of staging: the group, or the node. */
+/** Keyed by group (staged rows included), or by `nodePrefix`. */
 export type BatchCounts = ReadonlyMap<number, number>
 
 const rowBytes = 8
@@ -23,7 +22,7 @@ export function encodeCounts(counts: BatchCounts): Uint8Array {
 
 export function decodeCounts(bytes: Uint8Array): Map<number, number> {
   assert(bytes.length % rowBytes === 0, 'the counts are whole rows')
-  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+  const buffer = asBuffer(bytes)
   const counts = new Map<number, number>()
   for (let at = 0; at < buffer.length; at += rowBytes) {
     counts.set(buffer.readUInt16BE(at), buffer.readUIntBE(at + 2, 6))

@@ -63,7 +63,7 @@ function rowsOfBatch(store: StateStore, n: number): number {
 
 test('killed while writing: what was acknowledged is there, batches are whole (STORAGE-1)', async (t) => {
   // If this breaks, an acknowledged task is lost, or the applied index and the state disagree
-  // (R24).
+  // (PITFALL-24).
   const directory = join(temporaryDirectory(t), 'state')
   const prng = createPrng(11)
   let next = 0

@@ -19,7 +19,7 @@ import { crc32c, unmaskCrc } from './state-crc32c.ts'
 import { StateDamageError } from './state-errors.ts'
 import { type LogFile, readLogFile } from './state-log-file.ts'
 import { openStateStore } from './state-store.ts'
-import { checkData, checkStructure } from './state-table-file.ts'
+import { checkBlock, checkStructure } from './state-table-file.ts'
 import {
   copyOf,
   everything,
@@ -172,34 +172,10 @@ test('every bit of a table: refused, but for the padding of its footer (STORAGE-
   }
 })
 
-test('the end of a table is enough to check its structure', async (t) => {
-  // If this breaks, opening in a hurry reads every byte, or trusts an index that it did not check.
-  const { directory } = await sampleInTables(t, false)
-  for (const file of filesOf(directory, /\.ldb$/)) {
-    const bytes = readFileSync(file)
-    const whole = checkStructure({ bytes, base: 0, file })
-    let base = bytes.length - 48
-    let steps = 0
-    for (; ; steps += 1) {
-      const structure = checkStructure({ bytes: bytes.subarray(base), base, file })
-      if ('dataBlocks' in structure) {
-        assert.deepEqual(structure, whole)
-        break
-      }
-      assert.ok(structure.neededFrom < base)
-      base = structure.neededFrom
-    }
-    assert.ok(steps > 0)
-    assert.ok(base > 0)
-  }
-})
-
 function isTableRefused(bytes: Buffer): boolean {
   try {
-    const part = { bytes, base: 0, file: 'x.ldb' }
-    const structure = checkStructure(part)
-    assert.ok('dataBlocks' in structure)
-    for (const _ of checkData(part, structure.dataBlocks));
+    const table = { bytes, file: 'x.ldb' }
+    for (const block of checkStructure(table)) checkBlock(table, block)
     return false
   } catch (error) {
     assert.ok(error instanceof StateDamageError, String(error))
@@ -210,7 +186,8 @@ function isTableRefused(bytes: Buffer): boolean {
 for (const compression of [true, false]) {
   const named = compression ? 'packed' : 'plain'
   test(`random bits of all files, ${named} blocks: named, or every row is equal`, async (t) => {
-    // If this breaks, a replica serves altered or missing rows and calls them the truth (R22).
+    // If this breaks, a replica serves altered or missing rows and calls them the truth
+    // (PITFALL-22).
     const sample = await sampleInTables(t, compression)
     const files = filesOf(sample.directory, /\.ldb$|\.log$|^MANIFEST|^CURRENT$/).map((f) =>
       basename(f),
@@ -347,7 +324,7 @@ test('what LevelDB drops from its log is found in its trace', async (t) => {
 })
 
 test('tables that are read while others are checked are no damage', async (t) => {
-  // If this breaks, a healthy node with much data condemns it.
+  // If this breaks, a healthy node with much data loses it.
   const directory = join(temporaryDirectory(t), 'state')
   const store = await openStateStore(directory, { compression: false, writeBufferBytes: 4 << 20 })
   for (let from = 0; from < 8_000; from += 500) {
@@ -403,15 +380,15 @@ test('a database whose making was cut off is begun anew, if it never held anythi
     return folder
   }
   const openIn = (folder: string) =>
-    openStateStore(join(folder, 'state'), { metadataCopyFile: join(folder, 'facts.json') })
+    openStateStore(join(folder, 'state'), { metadataCopyFile: join(folder, 'metadata.json') })
   const folder = halfMade()
   const store = await openIn(folder)
   assert.deepEqual([store.damagedGroups, await readAll(store)], [[], []])
   await writeRows(store, [row(1)])
   await store.close()
-  assert.deepEqual(readdirSync(folder).sort(), ['facts.json', 'state'])
+  assert.deepEqual(readdirSync(folder).sort(), ['metadata.json', 'state'])
   const isFinal = (error: unknown) => error instanceof StateDamageError && error.isFinal
-  for (const trace of ['state/000003.log', 'state/000005.ldb', 'facts.json', 'state.suspect']) {
+  for (const trace of ['state/000003.log', 'state/000005.ldb', 'metadata.json', 'state.suspect']) {
     const injured = halfMade()
     writeFileSync(join(injured, trace), '')
     await assert.rejects(openIn(injured), isFinal, trace)

@@ -1,6 +1,5 @@
-// The three ways in which the state on disk can fail a node. Owns: their codes and their words.
-// Does not: decide what happens next. For all three the node stops; none is retried in place, and
-// nothing is ever repaired in place: LevelDB's repair may drop rows silently.
+// The errors of the state store: damage, disk failure and a held lock. Each stops the node.
+// Nothing is retried or repaired in place, because LevelDB's repair may drop rows silently.
 
 import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,12 +12,12 @@ export class StateDamageError extends Error {
   readonly key: string | undefined
   /** The damaged file, when known. */
   readonly file: string | undefined
-  /** No start can sort it out: nothing says any more what was in it. */
+  /** A restart cannot recover: no record is left of which groups the state held. */
   readonly isFinal: boolean
   /** The finding alone, without the advice. */
   readonly what: string
 
-  constructor(what: string, where: DamagePlace = {}, options?: ErrorOptions) {
+  constructor(what: string, where: DamageLocation = {}, options?: ErrorOptions) {
     const file = where.file === undefined ? '' : ` in ${where.file}`
     const key = where.key === undefined ? undefined : Buffer.from(where.key).toString('hex')
     const advice = where.isFinal === true ? replaceAdvice : restartAdvice
@@ -35,21 +34,19 @@ export class StateDamageError extends Error {
 }
 
 const restartAdvice =
-  'This node must not serve it. Start it again: what is damaged is put aside, and the shards ' +
+  'This node must not serve it. Start it again: the damage is quarantined, and the shards ' +
   'that it harms are rebuilt from the other nodes.'
 const replaceAdvice =
   'No start can sort that out. Move the whole data directory away and start the node with an ' +
   'empty one: the other nodes fill it (docs/operations.md, "A node that lost its data").'
 
-export interface DamagePlace {
+export interface DamageLocation {
   readonly key?: Uint8Array | undefined
   readonly file?: string | undefined
   readonly isFinal?: boolean
 }
 
-/**
- * The disk refused an operation. What was being written is unknown until the node has restarted.
- */
+/** The disk refused an operation. The outcome of a running write is unknown until a restart. */
 export class DiskFailure extends Error {
   override readonly name = 'DiskFailure'
   readonly code: 'DISK_FULL' | 'DISK_FAILED'
@@ -84,8 +81,8 @@ export class StateLockedError extends Error {
 
 export type StateFailure = StateDamageError | DiskFailure | StateLockedError
 
-/** Names what LevelDB or the file system reported; undefined: not a failure of the disk. */
-export function toStateFailure(error: unknown, at: FailurePlace): StateFailure | undefined {
+/** Classifies an error of LevelDB or the file system; undefined: not a failure of the disk. */
+export function toStateFailure(error: unknown, at: FailureLocation): StateFailure | undefined {
   if (isStateFailure(error)) return error
   const parts = describe(error)
   if (parts.includes('LEVEL_LOCKED')) return new StateLockedError(at.directory, { cause: error })
@@ -102,9 +99,9 @@ export function toStateFailure(error: unknown, at: FailurePlace): StateFailure |
   return undefined
 }
 
-export interface FailurePlace {
+export interface FailureLocation {
   readonly directory: string
-  readonly key?: Uint8Array
+  readonly key?: Uint8Array | undefined
 }
 
 function isStateFailure(error: unknown): error is StateFailure {
@@ -125,7 +122,7 @@ function describe(error: unknown): string {
   return parts.join(': ')
 }
 
-/** Who holds a POSIX lock on a file, as Linux tells it. */
+/** The pid that holds a POSIX lock on the file, on Linux. */
 function holderOf(file: string): number | undefined {
   try {
     const inode = statSync(file).ino

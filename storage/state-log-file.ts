@@ -1,12 +1,8 @@
-// Reads LevelDB's record files (the write log and the MANIFEST) and refuses what LevelDB would
-// forgive. Owns: the record format and the line between a torn tail and damage.  Does not: open
-// files.
-//   STORAGE-9. A tail counts as torn only if it is what a crash leaves: the file ends inside a
-//       record, or in nothing but zeros behind the last one. Everything else that does not check
-//       out is damage.
-// LevelDB reads a length field that points past the end of the file as a torn tail and drops all
-// that follows in silence; its checksum does not cover that field. Here the checksum finds the true
-// length.
+// A strict reader of LevelDB's record files: the write log and the MANIFEST.
+//   STORAGE-9. A tail counts as torn only if a crash can explain it: the file ends inside a record,
+//       or has only zeros after the last one. Every other failed check is damage.
+// LevelDB takes a length that points past the end of the file for a torn tail and silently drops
+// the rest; its checksum does not cover that field. Here the checksum finds the true length.
 
 import { crc32c, unmaskCrc } from './state-crc32c.ts'
 import { StateDamageError } from './state-errors.ts'
@@ -28,8 +24,8 @@ interface Fragment {
 }
 
 /**
- * Checks all of it. Of a record that is spread over blocks the first `keptBytes` are there at
- * least: to copy the whole log takes as long as to check it.
+ * Checks the whole file. A record that spans blocks is cut to at least its first `keptBytes`,
+ * because copying the whole log takes as long as checking it.
  */
 export function readLogFile(bytes: Buffer, file: string, keptBytes = Infinity): LogFile {
   const records: Buffer[] = []
@@ -59,13 +55,13 @@ function joined(parts: readonly Buffer[], keptBytes: number): Buffer {
   return count === 1 ? (parts[0] as Buffer) : Buffer.concat(parts.slice(0, count))
 }
 
-/** A place in a log where nothing can be read; records may be missing there. */
+/** An unreadable stretch of a log; records may be missing there. */
 export interface LogGap {
   readonly at: number
   readonly what: string
 }
 
-/** All that can be read of a log. What ends in the middle of its last record ends in no gap. */
+/** All readable records of a log, and the gaps between them. A torn tail is not a gap. */
 export function salvageLogFile(bytes: Buffer, file: string): readonly (Buffer | LogGap)[] {
   const pieces: (Buffer | LogGap)[] = []
   let parts: Buffer[] | undefined
@@ -102,7 +98,7 @@ function tryFragment(bytes: Buffer, at: number, file: string): Fragment | LogGap
   }
 }
 
-/** Behind a bad fragment: where its length says the next one is, or else in the next block. */
+/** The next fragment after a bad one: by its length if that is plausible, else the next block. */
 function nextReadable(bytes: Buffer, at: number, file: string): number {
   const blockEnd = at + blockBytes - (at % blockBytes)
   if (at + headBytes > bytes.length) return blockEnd
@@ -143,9 +139,7 @@ function readFragment(bytes: Buffer, at: number, file: string): Fragment | undef
   return { type, body: bytes.subarray(from, from + length), next: from + length }
 }
 
-/**
- * Whether some length within the file satisfies the checksum: then the record was written whole.
- */
+/** Whether some length within the file matches the checksum, so the record was written whole. */
 function hasRecordAt(bytes: Buffer, at: number, crc: number): boolean {
   const until = Math.min(bytes.length, at + blockBytes - (at % blockBytes))
   let sum = crc32c(bytes, at + 6, at + 7)

@@ -1,17 +1,15 @@
-// Opens the LevelDB database of a state, sound, whatever has become of its files.
-// Owns: what happens before LevelDB may touch them, and when it refuses them.  Does not: judge
-// files (state-check.ts), or say whom a damage condemns (state-salvage.ts).
-//   STORAGE-26. Damage of any file ends in an open state, with the groups that it harms named, as
-//       long as
-//        the node's facts are left in one of their homes. What LevelDB refuses or drops, though the
-//        files looked sound, condemns all groups: it may have changed them while it did so.
+// Opens the state's LevelDB database: checks its files first, and salvages a damaged state.
+//   STORAGE-26. Whichever file is damaged, the state opens and names the lost groups, as long as
+//       one copy of the node metadata survives. If LevelDB refuses or drops data that passed the
+//       check, all groups are lost, because it may have changed the files.
 
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Level } from 'level'
 import { isLost } from './files.ts'
-import { readFactSheet } from './node-metadata.ts'
+import { readMetadataCopy } from './node-metadata.ts'
+import type { Database } from './state-batch.ts'
 import { checkStateFiles, findDropped, isHalfMade } from './state-check.ts'
 import { StateDamageError, toStateFailure } from './state-errors.ts'
 import {
@@ -23,18 +21,43 @@ import {
   resumeQuarantine,
 } from './state-quarantine.ts'
 import { examineState, saveState } from './state-salvage.ts'
-import type { StateStoreOptions } from './state-store.ts'
-import { writeBufferOf } from './write-buffer.ts'
 
-export type Database = Level<Uint8Array, Uint8Array>
+export interface StateStoreOptions {
+  /** The backup copy of the node metadata (node-metadata.ts). */
+  readonly metadataCopyFile?: string
+  /** Measured with 273-byte records: 140 bytes a row on disk instead of 302. */
+  readonly compression?: boolean
+  /** The node's id, which staggers the size of the write buffer among replicas. */
+  readonly node?: number
+  readonly writeBufferBytes?: number
+  readonly maxFileBytes?: number
+  /** `structure` skips data blocks, so that tests can open a damaged store. */
+  readonly verify?: 'full' | 'structure'
+}
 
-/** Begins a suspicion that outlives a crash: LevelDB had the files open, and did not like them. */
+/**
+ * Size of LevelDB's memtable. Each new table is merged with up to 100 MB of others, so few large
+ * ones cost less. After a crash this much is replayed from LevelDB's log.
+ */
+const writeBufferBytes: number = 128 << 20
+/**
+ * Each node's buffer is smaller by up to this share. Replicas write the same data and would
+ * otherwise all compact at once, leaving no majority free for clients.
+ */
+const writeBufferSpread = 0.4
+/** Multiples of the golden ratio spread evenly modulo 1, for any number of nodes. */
+const goldenRatio = 0.618_034
+
+/** Prefix of a recorded suspicion: LevelDB itself opened the files and refused them. */
 const refusal = 'LevelDB refuses it: '
 
-export async function openSound(directory: string, options: StateStoreOptions): Promise<Database> {
+export async function openDatabase(
+  directory: string,
+  options: StateStoreOptions,
+): Promise<Database> {
   await assertUnlocked(directory)
   await resumeQuarantine(directory)
-  await makeSound(directory, options)
+  await salvageIfDamaged(directory, options)
   try {
     return await openChecked(directory, options)
   } catch (error) {
@@ -42,7 +65,7 @@ export async function openSound(directory: string, options: StateStoreOptions): 
     if (!(failure instanceof StateDamageError)) throw error
     noteSuspicion(directory, `${refusal}${failure.what}`)
   }
-  await makeSound(directory, options)
+  await salvageIfDamaged(directory, options)
   return await openChecked(directory, options)
 }
 
@@ -59,22 +82,23 @@ async function openChecked(directory: string, options: StateStoreOptions): Promi
   }
 }
 
-/** Looks at the files; what is damaged is put aside with the groups that it condemns. */
-async function makeSound(directory: string, options: StateStoreOptions): Promise<void> {
+/** Checks the files. A damaged state is quarantined and replaced by its intact groups. */
+async function salvageIfDamaged(directory: string, options: StateStoreOptions): Promise<void> {
   const suspicion = await readSuspicion(directory)
-  // Who has read a value that was not what was written wants all of them looked at.
+  // After a corrupt value was read, every block is checked.
   const data = options.verify !== 'structure' || suspicion !== undefined
   const problem = await problemOf(checkStateFiles(directory, { data }))
   if (problem === undefined && suspicion === undefined) return
   const { metadataCopyFile } = options
   const hasPast =
     suspicion !== undefined || metadataCopyFile === undefined || existsSync(metadataCopyFile)
-  // Without CURRENT LevelDB begins anew, as after a crash a moment earlier.
+  // Without CURRENT LevelDB creates a new database, as after a slightly earlier crash.
   if (!hasPast && (await isHalfMade(directory))) return rm(join(directory, 'CURRENT'))
-  const sheet = metadataCopyFile === undefined ? undefined : await readFactSheet(metadataCopyFile)
-  const condemned = suspicion?.startsWith(refusal) === true ? suspicion : undefined
-  const findings = await examineState(directory, sheet, condemned)
-  if (problem === undefined && findings.isSound) return forgetSuspicion(directory)
+  const backup =
+    metadataCopyFile === undefined ? undefined : await readMetadataCopy(metadataCopyFile)
+  const totalLoss = suspicion?.startsWith(refusal) === true ? suspicion : undefined
+  const findings = await examineState(directory, backup, totalLoss)
+  if (problem === undefined && findings.isIntact) return forgetSuspicion(directory)
   const fresh = databaseIn(await beginSalvage(directory), options)
   try {
     await fresh.open()
@@ -99,21 +123,21 @@ async function problemOf(check: Promise<unknown>): Promise<StateDamageError | un
 }
 
 function databaseIn(directory: string, options: StateStoreOptions): Database {
+  const share = 1 - writeBufferSpread * (((options.node ?? 0) * goldenRatio) % 1)
   return new Level<Uint8Array, Uint8Array>(directory, {
     keyEncoding: 'view',
     valueEncoding: 'view',
     compression: options.compression ?? true,
-    writeBufferSize: options.writeBufferBytes ?? writeBufferOf(options.node ?? 0),
-    cacheSize: options.cacheBytes ?? 32 * 1024 * 1024,
+    writeBufferSize: options.writeBufferBytes ?? Math.round(writeBufferBytes * share),
+    cacheSize: 32 * 1024 * 1024,
     blockSize: 8 * 1024,
     maxFileSize: options.maxFileBytes ?? 16 * 1024 * 1024,
   })
 }
 
 /**
- * LevelDB takes its lock before it looks at anything. Opening in a way that must be refused
- * therefore tells whether the lock is free, so that a running node is not mistaken for a damaged
- * one.
+ * LevelDB takes its lock first, so an open that is bound to fail still shows whether the lock is
+ * free. This keeps a running node's files from being mistaken for damaged ones.
  */
 async function assertUnlocked(directory: string): Promise<void> {
   const probe = new Level(directory, { createIfMissing: false, errorIfExists: true })

@@ -1,5 +1,5 @@
 // A damaged state and its groups: what is sound is saved, what is not is named, and the node's own
-// facts are never lost with it.
+// metadata are never lost with it.
 
 import assert from 'node:assert/strict'
 import {
@@ -32,7 +32,7 @@ import {
   startedFact,
   taskKey,
 } from './keys.ts'
-import { readFactSheet, writeFactSheet } from './node-metadata.ts'
+import { readMetadataCopy, writeMetadataCopy } from './node-metadata.ts'
 import { crc32c } from './state-crc32c.ts'
 import { StateDamageError } from './state-errors.ts'
 import { openStateStore, type StateStore } from './state-store.ts'
@@ -42,7 +42,7 @@ const groups = [0, 1, 2, 3, 7].map(groupId)
 const small = { writeBufferBytes: 64 * 1024, maxFileBytes: 1024 * 1024 }
 
 interface Sample {
-  /** Of `state`, `facts.json` and what is put aside. */
+  /** Of `state`, the metadata copy and the quarantined files. */
   readonly folder: string
   /** By group, its rows after each batch; the last is what was acknowledged. */
   readonly histories: ReadonlyMap<GroupId, readonly string[]>
@@ -51,18 +51,21 @@ interface Sample {
 }
 
 /** As nodes name it: those of today one way, older ones the other. */
-const ownFact = (group: GroupId): string => (group < 3 ? memberFact(group) : startedFact(group))
+const ownEntry = (group: GroupId): string => (group < 3 ? memberFact(group) : startedFact(group))
 
 const stateIn = (folder: string): string => join(folder, 'state')
-const factsIn = (folder: string): string => join(folder, 'facts.json')
+const metadataCopyIn = (folder: string): string => join(folder, 'metadata.json')
 
 function openIn(folder: string): Promise<StateStore> {
-  return openStateStore(stateIn(folder), { ...small, metadataCopyFile: factsIn(folder) })
+  return openStateStore(stateIn(folder), { ...small, metadataCopyFile: metadataCopyIn(folder) })
 }
 
 /** Everything in one log, then in one table, readable as it is. */
 function openPlain(folder: string): Promise<StateStore> {
-  return openStateStore(stateIn(folder), { compression: false, metadataCopyFile: factsIn(folder) })
+  return openStateStore(stateIn(folder), {
+    compression: false,
+    metadataCopyFile: metadataCopyIn(folder),
+  })
 }
 
 async function rowsIn(store: StateStore, group: GroupId): Promise<string> {
@@ -97,7 +100,7 @@ async function sampleOf(t: TestContext, seed: number): Promise<Sample> {
     const store = await openIn(folder)
     if (session === 0) {
       await writeFact(store, 'incarnation', '4711')
-      for (const group of groups) await writeFact(store, ownFact(group), '1')
+      for (const group of groups) await writeFact(store, ownEntry(group), '1')
     }
     for (let n = 0; n < 25; n += 1) {
       const group = prng.pick(groups)
@@ -154,7 +157,7 @@ async function judge(sample: Sample, folder: string): Promise<Map<string, number
       outcome = 'older'
     }
     outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + 1)
-    const started = store.get(nodeMetadataKey(ownFact(group)))
+    const started = store.get(nodeMetadataKey(ownEntry(group)))
     assert.equal(Buffer.from(started ?? []).toString(), '1', 'a fact is lost')
   }
   assert.equal(Buffer.from(store.get(nodeMetadataKey('incarnation')) ?? []).toString(), '4711')
@@ -214,7 +217,7 @@ test('a flipped bit or a cut in any file of a state: it opens (STORAGE-26)', asy
   }
 })
 
-test('what LevelDB refuses though it looks sound condemns all groups (STORAGE-26)', async (t) => {
+test('what LevelDB refuses though it looks sound loses all groups (STORAGE-26)', async (t) => {
   // If this breaks, a node ends at each start, with files of which our own check knows nothing bad.
   const sample = await sampleOf(t, 4)
   const [manifest] = filesOf(stateIn(sample.folder), /^MANIFEST/)
@@ -228,12 +231,12 @@ test('what LevelDB refuses though it looks sound condemns all groups (STORAGE-26
   assert.deepEqual([...(await judge(sample, sample.folder))], [['named', groups.length]])
 })
 
-test('a damaged block condemns the groups of its keys and no others (STORAGE-23)', async (t) => {
+test('a damaged block loses the groups of its keys and no others (STORAGE-23)', async (t) => {
   // If this breaks, one bad sector costs a node all of its replicas, or a group's loss goes unseen.
   const folder = temporaryDirectory(t)
   let store = await openPlain(folder)
   for (const group of groups) {
-    await writeFact(store, ownFact(group), '1')
+    await writeFact(store, ownEntry(group), '1')
     const batch = store.batch()
     for (let i = 0; i < 400; i += 1) {
       batch.put(taskKey(group, `a/${1000 + i}`), Buffer.alloc(100, `find ${group} `))
@@ -267,8 +270,8 @@ test('a damaged block condemns the groups of its keys and no others (STORAGE-23)
   }
 })
 
-test('a lost batch condemns its group and no others (STORAGE-22)', async (t) => {
-  // If this breaks, damage of the write log, which holds the last writes of all groups, condemns
+test('a lost batch loses its group and no others (STORAGE-22)', async (t) => {
+  // If this breaks, damage of the write log, which holds the last writes of all groups, loses
   // all of them, or none.
   const sample = await sampleOf(t, 9)
   const [log] = filesOf(stateIn(sample.folder), /\.log$/)
@@ -290,42 +293,46 @@ test('a lost batch condemns its group and no others (STORAGE-22)', async (t) => 
   assert.ok(alone > 6)
 })
 
-test("the node's facts outlive the state, and the state their second home (STORAGE-21)", async (t) => {
+test("the node's metadata outlive the state, and the state their second home (STORAGE-21)", async (t) => {
   // If this breaks, a node forgets which peers it knows, or that it ever had a log.
   const sample = await sampleOf(t, 5)
   const isWhole = async (folder: string): Promise<void> => {
     const store = await openIn(folder)
     assert.equal(Buffer.from(store.get(nodeMetadataKey('incarnation')) ?? []).toString(), '4711')
-    for (const group of groups) assert.ok(store.get(nodeMetadataKey(ownFact(group))) !== undefined)
+    for (const group of groups) assert.ok(store.get(nodeMetadataKey(ownEntry(group))) !== undefined)
     await store.close()
   }
   const withoutState = copyOf(sample.folder, `${sample.folder}-a`)
   rmSync(stateIn(withoutState), { recursive: true })
   await isWhole(withoutState)
   const withoutFile = copyOf(sample.folder, `${sample.folder}-b`)
-  rmSync(factsIn(withoutFile))
+  rmSync(metadataCopyIn(withoutFile))
   await isWhole(withoutFile)
   rmSync(stateIn(withoutFile), { recursive: true })
   await isWhole(withoutFile)
   const young = temporaryDirectory(t)
   const store = await openIn(young)
   await writeFact(store, 'incarnation', '4711')
-  for (const group of groups) await writeFact(store, ownFact(group), '1')
+  for (const group of groups) await writeFact(store, ownEntry(group), '1')
   await store.close()
   rmSync(stateIn(young), { recursive: true })
   await isWhole(young)
-  const text = readFileSync(factsIn(young), 'utf8')
+  const text = readFileSync(metadataCopyIn(young), 'utf8')
   const [was, is] = ['4711', '4712'].map((value) => Buffer.from(value).toString('base64'))
-  writeFileSync(factsIn(young), text.replace(was ?? '', is ?? ''))
-  assert.equal(await readFactSheet(factsIn(young)), undefined, 'it is not what was written')
+  writeFileSync(metadataCopyIn(young), text.replace(was ?? '', is ?? ''))
+  assert.equal(
+    await readMetadataCopy(metadataCopyIn(young)),
+    undefined,
+    'it is not what was written',
+  )
   const damagedFile = copyOf(sample.folder, `${sample.folder}-c`)
   for (const at of [3, 40, 90]) {
-    flipBit(factsIn(damagedFile), at * 8)
+    flipBit(metadataCopyIn(damagedFile), at * 8)
     await isWhole(damagedFile)
   }
   // Both at once: nobody knows whose directory this is.
   const both = copyOf(sample.folder, `${sample.folder}-d`)
-  rmSync(factsIn(both))
+  rmSync(metadataCopyIn(both))
   const [manifest] = filesOf(stateIn(both), /^MANIFEST/)
   flipBit(manifest ?? '', 300)
   await assert.rejects(openIn(both), StateDamageError)
@@ -339,12 +346,12 @@ test('who has read a damaged value looks at everything at its next start (STORAG
     openStateStore(stateIn(folder), {
       compression: false,
       verify: 'structure',
-      metadataCopyFile: factsIn(folder),
+      metadataCopyFile: metadataCopyIn(folder),
     })
   let store = await open()
   const two = [groupId(1), groupId(2)]
   for (const group of two) {
-    await writeFact(store, ownFact(group), '1')
+    await writeFact(store, ownEntry(group), '1')
     const batch = store.batch()
     for (let i = 0; i < 400; i += 1) {
       batch.put(taskKey(group, `a/${1000 + i}`), Buffer.alloc(100, `find ${group} `))
@@ -372,7 +379,7 @@ test('who has read a damaged value looks at everything at its next start (STORAG
   await store.close()
 })
 
-test('a lost MANIFEST costs the groups, never the facts', async (t) => {
+test('a lost MANIFEST costs the groups, never the metadata', async (t) => {
   // If this breaks, a state of which nothing is known passes for an empty one.
   const sample = await sampleOf(t, 6)
   rmSync(filesOf(stateIn(sample.folder), /^MANIFEST/)[0] ?? '')
@@ -380,12 +387,12 @@ test('a lost MANIFEST costs the groups, never the facts', async (t) => {
   assert.deepEqual([...outcomes], [['named', groups.length]])
 })
 
-test('a staged snapshot is saved with its group, or dropped, or condemns it', async (t) => {
+test('a staged snapshot is saved with its group, or dropped, or loses it', async (t) => {
   // If this breaks, half a snapshot becomes a group's state.
   const folder = temporaryDirectory(t)
   const [waiting, moving, clean] = [groupId(1), groupId(2), groupId(3)]
   let store = await openPlain(folder)
-  for (const group of [waiting, moving, clean]) await writeFact(store, ownFact(group), '1')
+  for (const group of [waiting, moving, clean]) await writeFact(store, ownEntry(group), '1')
   const batch = store.batch()
   for (const [group, state] of [
     [waiting, 1],
@@ -434,16 +441,16 @@ test('a state that could not be saved is saved by the next try of the same proce
   // If this breaks, a node that waits for room on its disk meets its own lock, and ends.
   const folder = temporaryDirectory(t)
   const store = await openIn(folder)
-  await writeFact(store, ownFact(groups[1] as GroupId), '1')
+  await writeFact(store, ownEntry(groups[1] as GroupId), '1')
   await store.close()
-  const sheet = await readFactSheet(factsIn(folder))
-  assert.ok(sheet !== undefined)
+  const backup = await readMetadataCopy(metadataCopyIn(folder))
+  assert.ok(backup !== undefined)
   truncateSync(filesOf(stateIn(folder), /^MANIFEST/)[0] ?? '')
   // No key has room for it: the writing of the fresh state fails when all else is done.
-  const facts = new Map([...sheet.facts, ['x'.repeat(100_000), Buffer.of(1)]])
-  await writeFactSheet(factsIn(folder), { ...sheet, facts })
+  const metadata = new Map([...backup.metadata, ['x'.repeat(100_000), Buffer.of(1)]])
+  await writeMetadataCopy(metadataCopyIn(folder), { ...backup, metadata })
   for (let tries = 0; tries < 2; tries += 1) await assert.rejects(openIn(folder), /keyBytesMax/)
-  await writeFactSheet(factsIn(folder), sheet)
+  await writeMetadataCopy(metadataCopyIn(folder), backup)
   const saved = await openIn(folder)
   assert.equal(saved.damagedGroups.length, 1)
   await saved.close()

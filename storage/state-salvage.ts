@@ -1,21 +1,16 @@
-// Saves the sound groups of a damaged state into a fresh one.
-// Owns: whom a damage condemns, and the fresh state.  Does not: read the files (state-survey.ts),
-// or give the fresh state its place (state-quarantine.ts).
-//   STORAGE-23. A group is saved only if none of its rows can have been where nothing can be read:
-//       not
-//        between the keys of a damaged block, and not in a batch that is missing, by the counts
-//        that each batch carries. Every value of it matches its checksum. Of all others no row is
-//        kept, and they are named until they are erased.
-//   What ends before its last batches is an older state, but a whole one (STORAGE-1): the log
-//   proves whether it reaches back to it.
+// Salvage: decides which groups of a damaged state are lost, and copies the others to a new state.
+//   STORAGE-23. A group is saved only if none of its rows can lie in the key range of a damaged
+//       block or in a missing batch (STORAGE-22), and all its values match their checksums. Any
+//       other group loses all rows and is reported as damaged until it is erased.
+// A state that lacks its last batches is older but consistent (STORAGE-1); the Raft log then shows
+// whether it can catch up.
 
-import type { Level } from 'level'
 import type { GroupId } from '#base/brand'
 import { sortedNumberKeys } from '#base/order'
 import type { DamagedGroup } from '#raft/host/ports'
 import {
   countsKey,
-  groupOfFact,
+  groupOfEntry,
   isStagedPrefix,
   nodeMetadataKey,
   nodePrefix,
@@ -23,62 +18,60 @@ import {
   parseKey,
   prefixOf,
 } from './keys.ts'
-import type { FactSheet } from './node-metadata.ts'
-import { openValue, storedValue } from './state-batch.ts'
+import type { MetadataCopy } from './node-metadata.ts'
+import { type Database, openValue, storedValue } from './state-batch.ts'
 import { type BatchCounts, countsAfter, decodeCounts, encodeCounts } from './state-counts.ts'
 import { StateDamageError } from './state-errors.ts'
 import { type SurveyListener, surveyState } from './state-survey.ts'
 import type { TableGap, TableRow } from './state-table-file.ts'
 
-type Database = Level<Uint8Array, Uint8Array>
-
-/** Says that a group's rows are gone; its value is the reason. */
-export const damagedFact = (group: GroupId): string => `damaged/${group}`
-/** Grows with each change of a fact. */
-export const generationFact = 'generation'
+/** Name of the metadata entry that marks a group as lost; its value is the reason. */
+export const damagedEntry = (group: GroupId): string => `damaged/${group}`
+/** Name of the counter that grows with each change of the node metadata. */
+export const generationEntry = 'generation'
 
 /** Rows of one batch of the fresh state. */
 const rowsPerBatch = 4_000
 /** The first byte of an install marker that says that the live rows are being replaced. */
 const installing = 2
 
-/** What was found out about a damaged state before anything is written. */
+/** The result of examining a state, before anything is written. */
 export interface Findings {
   /** Nothing is wrong with any file or value. */
-  readonly isSound: boolean
+  readonly isIntact: boolean
   readonly damaged: readonly DamagedGroup[]
-  readonly facts: ReadonlyMap<string, Uint8Array>
-  /** Staged snapshots that are no longer whole, of groups that are. */
+  readonly metadata: ReadonlyMap<string, Uint8Array>
+  /** Intact groups whose staged snapshot is damaged. */
   readonly unstaged: ReadonlySet<GroupId>
 }
 
 /**
- * `sheet` is the second home of the facts; undefined: there is none, or it is damaged. `condemned`:
- * why all groups are lost, however sound the files look.
+ * `backup` is the backup copy of the node metadata, if readable. `totalLoss` is a reason to give up
+ * all groups, however intact the files look.
  */
 export async function examineState(
   directory: string,
-  sheet: FactSheet | undefined,
-  condemned?: string,
+  backup: MetadataCopy | undefined,
+  totalLoss?: string,
 ): Promise<Findings> {
-  const survey = new Survey(sheet)
-  if (condemned !== undefined) survey.condemnAll(condemned)
+  const survey = new Survey(backup)
+  if (totalLoss !== undefined) survey.loseAll(totalLoss)
   try {
     await surveyState(directory, survey)
   } catch (error) {
     if (!(error instanceof StateDamageError)) throw error
-    survey.condemnAll(error.what)
+    survey.loseAll(error.what)
   }
   return survey.finish()
 }
 
 class Survey implements SurveyListener {
-  private readonly sheet: FactSheet | undefined
+  private readonly backup: MetadataCopy | undefined
   private readonly seen = new Set<GroupId>()
   private readonly staged = new Set<GroupId>()
   private readonly markers = new Map<GroupId, Uint8Array>()
-  private readonly facts = new Map<string, Uint8Array>()
-  private readonly condemned = new Map<GroupId, string>()
+  private readonly metadata = new Map<string, Uint8Array>()
+  private readonly lost = new Map<GroupId, string>()
   private readonly brokenStages = new Map<GroupId, string>()
   private readonly gaps: TableGap[] = []
   private counts: BatchCounts | undefined
@@ -86,10 +79,10 @@ class Survey implements SurveyListener {
   private missed: string | undefined
   private nodeProblem: string | undefined
   private allProblem: string | undefined
-  private isSound = true
+  private isIntact = true
 
-  constructor(sheet: FactSheet | undefined) {
-    this.sheet = sheet
+  constructor(backup: MetadataCopy | undefined) {
+    this.backup = backup
   }
 
   row(row: TableRow): void {
@@ -103,86 +96,86 @@ class Survey implements SurveyListener {
   }
 
   gap(gap: TableGap): void {
-    this.isSound = false
+    this.isIntact = false
     this.gaps.push(gap)
   }
 
   missing(what: string): void {
-    this.isSound = false
+    this.isIntact = false
     this.missed ??= what
   }
 
   batch(rows: readonly TableRow[]): void {
     const before = this.counts
     const touched = new Set<number>()
-    let said: BatchCounts | undefined
+    let recorded: BatchCounts | undefined
     const own = Buffer.from(countsKey())
     for (const row of rows) {
-      if (own.equals(row.key)) said = this.countsIn(row)
+      if (own.equals(row.key)) recorded = this.countsIn(row)
       else touched.add(ownerOf(row.key) ?? nodePrefix)
       this.row(row)
     }
-    this.compareCounts(said, before === undefined ? undefined : countsAfter(before, touched))
-    this.counts = said
+    this.compareCounts(recorded, before === undefined ? undefined : countsAfter(before, touched))
+    this.counts = recorded
     this.missed = undefined
   }
 
-  condemnAll(what: string): void {
-    this.isSound = false
+  loseAll(what: string): void {
+    this.isIntact = false
     this.allProblem ??= what
   }
 
   finish(): Findings {
-    const facts = this.soundFacts()
+    const metadata = this.intactMetadata()
     const known = new Set(this.seen)
-    for (const name of facts.keys()) {
-      const group = groupOfFact(name)
+    for (const name of metadata.keys()) {
+      const group = groupOfEntry(name)
       if (group !== undefined) known.add(group)
     }
-    for (const gap of this.gaps) this.condemnBetween(gap, known)
+    for (const gap of this.gaps) this.loseBetween(gap, known)
     if (this.allProblem !== undefined) {
-      for (const group of known) this.condemn(group, this.allProblem)
+      for (const group of known) this.lose(group, this.allProblem)
     }
     const unstaged = new Set<GroupId>()
     for (const group of this.staged) {
       const problem = this.nodeProblem ?? this.brokenStages.get(group)
       if (problem === undefined) continue
-      // A marker that may be lost may have said that the live rows are being replaced.
+      // A lost marker may have recorded that the live rows were being replaced.
       const isLive = this.nodeProblem === undefined && this.markers.get(group)?.[0] !== installing
       if (isLive) unstaged.add(group)
-      else this.condemn(group, problem)
+      else this.lose(group, problem)
     }
-    for (const { group, reason } of damagedIn(facts)) this.condemned.set(group, reason)
-    if (this.allProblem !== undefined && this.condemned.size === 0) {
+    for (const { group, reason } of damagedIn(metadata)) this.lost.set(group, reason)
+    if (this.allProblem !== undefined && this.lost.size === 0) {
       const what = `${this.allProblem}, and nothing tells whose rows are lost`
       throw new StateDamageError(what, { isFinal: true })
     }
-    const damaged = (sortedNumberKeys(this.condemned) as GroupId[]).map((group) => ({
+    const damaged = (sortedNumberKeys(this.lost) as GroupId[]).map((group) => ({
       group,
-      reason: this.condemned.get(group) ?? '',
+      reason: this.lost.get(group) ?? '',
     }))
-    return { isSound: this.isSound, damaged, facts, unstaged }
+    return { isIntact: this.isIntact, damaged, metadata, unstaged }
   }
 
-  /** Those of the state, unless some of them may be lost. */
-  private soundFacts(): ReadonlyMap<string, Uint8Array> {
+  /** The state's node metadata, or the backup copy if any of it may be lost. */
+  private intactMetadata(): ReadonlyMap<string, Uint8Array> {
     if (this.gaps.some(({ until }) => prefixOf(until) === nodePrefix)) {
-      this.nodeProblem ??= 'what the node knows of itself was in a damaged block'
+      this.nodeProblem ??= 'the node metadata was in a damaged block'
     }
     const problem = this.nodeProblem ?? this.allProblem
-    if (problem === undefined) return this.facts
-    if (this.sheet !== undefined) return this.sheet.facts
-    const what = `${problem}, and the second home of the node's facts is lost too`
+    if (problem === undefined) return this.metadata
+    if (this.backup !== undefined) return this.backup.metadata
+    const what = `${problem}, and the backup copy of the node metadata is lost too`
     throw new StateDamageError(what, { isFinal: true })
   }
 
-  private condemnBetween({ from, until, what }: TableGap, known: ReadonlySet<GroupId>): void {
+  private loseBetween({ from, until, what }: TableGap, known: ReadonlySet<GroupId>): void {
     const [first, last] = [prefixOf(from), prefixOf(until)]
-    // A border of two bytes was made up by LevelDB; a longer one begins as a key does.
+    // A two-byte boundary is a separator that LevelDB made up; a longer one has a real prefix.
     const borders = [from, until].filter((key) => key.length > 2).map(prefixOf)
     const isLive = (prefix: number): boolean => prefix < nodePrefix && !isStagedPrefix(prefix)
     for (const group of [...known, ...(borders.filter(isLive) as GroupId[])]) {
-      if (group >= first && group <= last) this.condemn(group, what)
+      if (group >= first && group <= last) this.lose(group, what)
     }
     for (const group of this.staged) {
       const prefix = prefixOf(Buffer.of(0x80 | (group >> 8), group & 0xff))
@@ -190,18 +183,21 @@ class Survey implements SurveyListener {
     }
   }
 
-  private compareCounts(said: BatchCounts | undefined, expected: BatchCounts | undefined): void {
+  private compareCounts(
+    recorded: BatchCounts | undefined,
+    expected: BatchCounts | undefined,
+  ): void {
     const { missed } = this
-    if (said === undefined || expected === undefined) {
-      if (missed !== undefined) this.condemnAll(missed)
+    if (recorded === undefined || expected === undefined) {
+      if (missed !== undefined) this.loseAll(missed)
       return
     }
-    for (const group of new Set([...said.keys(), ...expected.keys()])) {
-      if (said.get(group) === expected.get(group)) continue
-      this.isSound = false
+    for (const group of new Set([...recorded.keys(), ...expected.keys()])) {
+      if (recorded.get(group) === expected.get(group)) continue
+      this.isIntact = false
       const what = missed ?? 'batches are missing, by the count'
       if (group === nodePrefix) this.nodeProblem ??= what
-      else this.condemn(group as GroupId, what)
+      else this.lose(group as GroupId, what)
     }
   }
 
@@ -213,8 +209,8 @@ class Survey implements SurveyListener {
       else this.markers.set(parsed.group, payload)
     }
     if (parsed?.type !== 'node') return
-    if (payload === undefined) this.facts.delete(parsed.name)
-    else this.facts.set(parsed.name, payload)
+    if (payload === undefined) this.metadata.delete(parsed.name)
+    else this.metadata.set(parsed.name, payload)
   }
 
   private countsIn({ key, value }: TableRow): BatchCounts | undefined {
@@ -227,21 +223,21 @@ class Survey implements SurveyListener {
       return openValue(key, value)
     } catch (error) {
       if (!(error instanceof StateDamageError)) throw error
-      this.isSound = false
+      this.isIntact = false
       if (owner === undefined) this.nodeProblem ??= error.what
-      else this.condemn(owner, error.what)
+      else this.lose(owner, error.what)
       return undefined
     }
   }
 
-  private condemn(group: GroupId, reason: string): void {
-    if (!this.condemned.has(group)) this.condemned.set(group, reason)
+  private lose(group: GroupId, reason: string): void {
+    if (!this.lost.has(group)) this.lost.set(group, reason)
   }
 }
 
 // ------------------------------------------------------------------------------------- fresh state
 
-/** Writes all rows of the groups that are not condemned into an empty database. */
+/** Copies the rows of all intact groups into an empty database. */
 export async function saveState(
   directory: string,
   findings: Findings,
@@ -251,7 +247,7 @@ export async function saveState(
   try {
     await surveyState(directory, saver)
   } catch (error) {
-    // Not even the list of the files can be read: nothing is saved but the facts.
+    // The MANIFEST is unreadable, so only the node metadata is saved.
     if (!(error instanceof StateDamageError)) throw error
   }
   await saver.finish()
@@ -260,14 +256,14 @@ export async function saveState(
 class Saver implements SurveyListener {
   private readonly findings: Findings
   private readonly fresh: Database
-  private readonly condemned: ReadonlySet<number>
-  /** Of one file; its size bounds them. */
+  private readonly lost: ReadonlySet<number>
+  /** The rows of one file, whose size bounds them. */
   private rows: TableRow[] = []
 
   constructor(findings: Findings, fresh: Database) {
     this.findings = findings
     this.fresh = fresh
-    this.condemned = new Set(findings.damaged.map(({ group }) => group))
+    this.lost = new Set(findings.damaged.map(({ group }) => group))
   }
 
   row(row: TableRow): void {
@@ -295,34 +291,34 @@ class Saver implements SurveyListener {
     }
   }
 
-  /** What the node knows, and whom it has lost. */
+  /** Writes the node metadata and the list of lost groups. */
   async finish(): Promise<void> {
     await this.settle()
-    const { facts, damaged } = this.findings
+    const { metadata, damaged } = this.findings
     const batch = this.fresh.batch()
     const put = (key: Uint8Array, payload: Uint8Array): void => {
       batch.put(key, storedValue(key, payload))
     }
-    for (const [name, value] of facts) put(nodeMetadataKey(name), value)
+    for (const [name, value] of metadata) put(nodeMetadataKey(name), value)
     for (const { group, reason } of damaged) {
-      put(nodeMetadataKey(damagedFact(group)), Buffer.from(reason))
+      put(nodeMetadataKey(damagedEntry(group)), Buffer.from(reason))
     }
-    put(nodeMetadataKey(generationFact), encodeGeneration(generationOf(facts) + 1))
+    put(nodeMetadataKey(generationEntry), encodeGeneration(generationOf(metadata) + 1))
     put(countsKey(), encodeCounts(new Map()))
     await batch.write({ sync: true })
   }
 
   private isSaved(key: Buffer): boolean {
     const owner = ownerOf(key)
-    if (owner === undefined || this.condemned.has(owner)) return false
+    if (owner === undefined || this.lost.has(owner)) return false
     return !this.findings.unstaged.has(owner) || prefixOf(key) === owner
   }
 }
 
-/** The groups that were condemned and not erased since. */
-export function damagedIn(facts: ReadonlyMap<string, Uint8Array>): readonly DamagedGroup[] {
+/** The groups that were lost and have not been erased since. */
+export function damagedIn(metadata: ReadonlyMap<string, Uint8Array>): readonly DamagedGroup[] {
   const damaged: DamagedGroup[] = []
-  for (const [name, value] of facts) {
+  for (const [name, value] of metadata) {
     const group = /^damaged\/(\d+)$/.exec(name)?.[1]
     if (group === undefined) continue
     damaged.push({ group: Number(group) as GroupId, reason: Buffer.from(value).toString() })
@@ -330,8 +326,8 @@ export function damagedIn(facts: ReadonlyMap<string, Uint8Array>): readonly Dama
   return damaged.sort((a, b) => a.group - b.group)
 }
 
-export function generationOf(facts: ReadonlyMap<string, Uint8Array>): number {
-  const value = facts.get(generationFact)
+export function generationOf(metadata: ReadonlyMap<string, Uint8Array>): number {
+  const value = metadata.get(generationEntry)
   return value === undefined ? 0 : Number(Buffer.from(value).toString())
 }
 

@@ -6,8 +6,8 @@ import { readFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { test } from 'node:test'
-import { Level } from 'level'
 import * as fc from 'fast-check'
+import { Level } from 'level'
 import { groupId, type GroupId } from '#base/brand'
 import { compareBytes, sortedTextKeys } from '#base/order'
 import { dueKey, groupRange, installKey, metaKey, rowOfKey, stagedKey, taskKey } from './keys.ts'
@@ -181,7 +181,7 @@ function breakNextLog(directory: string): void {
 }
 
 test('a write whose fsync fails is refused, and so is every call after it (STORAGE-5, STORAGE-8)', async (t) => {
-  // If this breaks, the node promises what a power loss takes back (R20).
+  // If this breaks, the node promises what a power loss takes back (PITFALL-20).
   const attempts: Readonly<Record<string, (store: StateStore) => Promise<void>>> = {
     write: async (store) => {
       for (let n = 0; n < 40; n += 1)
@@ -331,7 +331,7 @@ test('a group is as large as its rows, and others do not count', async (t) => {
 test('a store that could not start gives its files back', async (t) => {
   // If this breaks, the next try in the same process meets its own lock, and the node ends.
   const directory = temporaryDirectory(t)
-  const metadataCopyFile = join(directory, 'missing', 'facts.json')
+  const metadataCopyFile = join(directory, 'missing', 'metadata.json')
   const path = join(directory, 'state')
   await assert.rejects(openStateStore(path, { metadataCopyFile }), /ENOENT/)
   await (await openStateStore(path)).close()

@@ -1,14 +1,9 @@
-// The state of all groups of a node, on LevelDB. Owns: the order and the durability of writes,
-// reads, views.  Does not: know what a value means (the engine's records) or how it is checked
-// (state-batch.ts, STORAGE-7).
+// The state store: the rows of all groups of a node on LevelDB, with ordered, durable writes.
 //   STORAGE-1. A crash at any byte leaves a prefix of the written batches, each whole or absent.
-//   STORAGE-5. Every batch is synced before write() resolves. LevelDB starts a new log file now and
-//       then; an unsynced batch in the old file could be lost while a younger one in the new file
-//       survives.
-//   STORAGE-6. Writes reach LevelDB one at a time, in the order of the calls: two in its thread
-//       pool may swap.
-//   STORAGE-8. The first failure is the last: from then on every call throws it, and the node
-//       stops.
+//   STORAGE-5. Every batch is synced before write() resolves. When LevelDB rotates its log, an
+//       unsynced batch in the old file could be lost while a later one survives.
+//   STORAGE-6. Writes reach LevelDB one at a time, in call order; its thread pool could swap two.
+//   STORAGE-8. The first failure is final: every later call throws it, and the node stops.
 
 import { resolve } from 'node:path'
 import type { Iterator, IteratorOptions } from 'level'
@@ -17,16 +12,24 @@ import type { GroupId } from '#base/brand'
 import { pause, systemClock } from '#base/clock'
 import type { DamagedGroup } from '#raft/host/ports'
 import {
-  allFactsRange,
   countsKey,
   groupRange,
   installKey,
+  type KeyRange,
   nodeMetadataKey,
+  nodeMetadataRange,
   parseKey,
   stagedRange,
 } from './keys.ts'
-import { readFactSheet, writeFactSheet } from './node-metadata.ts'
-import { LevelBatch, openValue, Scratch, type StateBatch, stateLimits } from './state-batch.ts'
+import { readMetadataCopy, writeMetadataCopy } from './node-metadata.ts'
+import {
+  type Database,
+  LevelBatch,
+  openValue,
+  Scratch,
+  type StateBatch,
+  stateLimits,
+} from './state-batch.ts'
 import { type CheckReport, checkTablesOnline } from './state-check.ts'
 import { countsAfter, decodeCounts, encodeCounts } from './state-counts.ts'
 import {
@@ -35,13 +38,13 @@ import {
   StateLockedError,
   toStateFailure,
 } from './state-errors.ts'
-import { type Database, openSound } from './state-opening.ts'
+import { openDatabase, type StateStoreOptions } from './state-opening.ts'
 import { noteSuspicion } from './state-quarantine.ts'
 import {
-  damagedFact,
+  damagedEntry,
   damagedIn,
   encodeGeneration,
-  generationFact,
+  generationEntry,
   generationOf,
 } from './state-salvage.ts'
 
@@ -52,12 +55,10 @@ export interface Row {
   readonly value: Uint8Array
 }
 
-export interface ScanRange {
-  readonly from: Uint8Array
-  readonly until: Uint8Array
+export interface ScanRange extends KeyRange {
   readonly limitRows?: number
   readonly reverse?: boolean
-  /** All of it is wanted: pages as large as they may be, since each one is a turn of its own. */
+  /** The caller reads the whole range: use large pages, as each costs an event-loop turn. */
   readonly isWhole?: boolean
 }
 
@@ -68,29 +69,23 @@ export interface ReadView {
 }
 
 export interface StateStore {
-  /**
-   * The payload; undefined: absent. Throws StateDamageError when it is not what was written
-   * (STORAGE-7).
-   */
+  /** The payload, if present. Throws StateDamageError on a checksum mismatch (STORAGE-7). */
   get(key: Uint8Array): Uint8Array | undefined
   /** An empty batch. Hand each one to {@link write}: an abandoned one stays in memory. */
   batch(): StateBatch
   /** Atomic, and on disk when it resolves (STORAGE-5). The batch is used up. */
   write(batch: StateBatch): Promise<void>
-  /** Rows in `[from, until)` in key order, in pages, all of one moment. */
+  /** Pages of the rows in `[from, until)`, in key order, from one consistent snapshot. */
   scan(range: ScanRange, view?: ReadView): AsyncIterable<readonly Row[]>
   /** The state of this moment, until closed. */
   view(): ReadView
-  /** What the range takes in files, about: the last few MiB written are not in them yet. */
-  sizeOf(range: { from: Uint8Array; until: Uint8Array }): Promise<number>
+  /** Approximate size on disk, without the writes that are not in tables yet. */
+  sizeOf(range: KeyRange): Promise<number>
   /** Removes a range in synced batches. A crash leaves some of it: call again. */
-  clear(range: { from: Uint8Array; until: Uint8Array }): Promise<void>
-  /**
-   * Groups whose rows were damaged and are gone, at this opening or at an earlier one, until
-   * {@link eraseGroup}. Nothing of them is here any more.
-   */
+  clear(range: KeyRange): Promise<void>
+  /** Groups that lost their rows at this or an earlier opening, until {@link eraseGroup}. */
   readonly damagedGroups: readonly DamagedGroup[]
-  /** Forgets a group durably: its rows, what is staged for it, and that it was damaged. */
+  /** Durably erases a group's rows, staged snapshot and damage record. */
   eraseGroup(group: GroupId): Promise<void>
   /** Reads every live table file and checks every block; fails the store if one is damaged. */
   scrub(options?: ScrubOptions): Promise<CheckReport>
@@ -100,29 +95,13 @@ export interface StateStore {
 }
 
 export interface ScrubOptions {
-  /** The scrub takes its time, so that others have the disk. */
+  /** Throttles the scrub, to leave the disk to other work. */
   readonly bytesPerSecondMax?: number
 }
 
-export interface StateStoreOptions {
-  /** The second home of the node's facts (node-metadata.ts). */
-  readonly metadataCopyFile?: string
-  /** Measured with 273-byte records: 140 bytes a row on disk instead of 302. */
-  readonly compression?: boolean
-  /** Whose it is. Absent: nobody else has the same state. */
-  readonly node?: number
-  readonly writeBufferBytes?: number
-  readonly cacheBytes?: number
-  readonly maxFileBytes?: number
-  /**
-   * What is read before LevelDB may touch it: everything, or all but the data blocks (see scrub).
-   */
-  readonly verify?: 'full' | 'structure'
-}
-
 /**
- * Opens or creates the state in `directory`. LevelDB never sees damage: sound groups are saved into
- * a fresh state and the damaged one is put aside. Throws STATE_DAMAGED when even that can not be.
+ * Opens or creates the state. A damaged one is quarantined before LevelDB sees it, and its intact
+ * groups are salvaged. Throws STATE_DAMAGED if that is impossible.
  */
 export async function openStateStore(
   directory: string,
@@ -140,14 +119,13 @@ export async function openStateStore(
 }
 
 /**
- * Directories that this process has open. LevelDB would refuse a second opening as well, but in
- * doing so it closes a handle of the LOCK file, and with that the process loses its lock against
- * others.
+ * Directories open in this process. LevelDB would refuse a second opening too, but would close a
+ * handle of the LOCK file in doing so, which releases the process's POSIX lock.
  */
 const openHere = new Set<string>()
 
 async function open(directory: string, options: StateStoreOptions): Promise<StateStore> {
-  const db = await openSound(directory, options)
+  const db = await openDatabase(directory, options)
   const store = new LevelStateStore(db, directory, options.metadataCopyFile)
   try {
     await store.start()
@@ -160,14 +138,12 @@ async function open(directory: string, options: StateStoreOptions): Promise<Stat
 
 // ------------------------------------------------------------------------------------------- store
 
-type ScanOptions = IteratorOptions<Uint8Array, Uint8Array>
-
 class LevelStateStore implements StateStore {
   failure: StateFailure | undefined
   private readonly db: Database
   private readonly directory: string
   private readonly metadataCopyFile: string | undefined
-  private facts = new Map<string, Uint8Array>()
+  private metadata = new Map<string, Uint8Array>()
   private counts = new Map<number, number>()
   private readonly scratch = new Scratch()
   /** Ends when every write called so far has ended (STORAGE-6). */
@@ -183,36 +159,36 @@ class LevelStateStore implements StateStore {
     this.metadataCopyFile = metadataCopyFile
   }
 
-  /** Reads what every batch goes on from, and sees that both homes know the same facts. */
+  /** Loads the batch counts and the node metadata, and reconciles the latter's two copies. */
   async start(): Promise<void> {
     const counts = this.getAt(countsKey())
     if (counts !== undefined) this.counts = decodeCounts(counts)
-    for await (const page of this.scan(allFactsRange())) {
+    for await (const page of this.scan(nodeMetadataRange())) {
       for (const { key, value } of page) {
         const parsed = parseKey(key)
-        assert(parsed?.type === 'node', 'the range of facts holds nothing else')
-        this.facts.set(parsed.name, value.slice())
+        assert(parsed?.type === 'node', 'the range of metadata holds nothing else')
+        this.metadata.set(parsed.name, value.slice())
       }
     }
-    if (this.metadataCopyFile !== undefined) await this.settleFacts(this.metadataCopyFile)
+    if (this.metadataCopyFile !== undefined) await this.reconcileMetadata(this.metadataCopyFile)
   }
 
   get damagedGroups(): readonly DamagedGroup[] {
-    return damagedIn(this.facts)
+    return damagedIn(this.metadata)
   }
 
-  private async settleFacts(file: string): Promise<void> {
-    const sheet = await readFactSheet(file)
-    const generation = generationOf(this.facts)
-    if (sheet === undefined || sheet.generation < generation) {
-      // A directory from before there was a second home, or a crash between the two writes.
-      await writeFactSheet(file, { generation, facts: this.facts })
-    } else if (sheet.generation > generation) {
-      // The state is older than it was: the log decides what that means for each group.
+  private async reconcileMetadata(file: string): Promise<void> {
+    const backup = await readMetadataCopy(file)
+    const generation = generationOf(this.metadata)
+    if (backup === undefined || backup.generation < generation) {
+      // The copy is missing or damaged, or a crash came between the two writes.
+      await writeMetadataCopy(file, { generation, metadata: this.metadata })
+    } else if (backup.generation > generation) {
+      // The state has gone back in time. The Raft log decides the consequence for each group.
       const batch = new LevelBatch(this.db, this.scratch)
-      for (const [name, value] of sheet.facts) batch.put(nodeMetadataKey(name), value)
+      for (const [name, value] of backup.metadata) batch.put(nodeMetadataKey(name), value)
       await this.writeBatch(batch)
-      this.facts = new Map(sheet.facts)
+      this.metadata = new Map(backup.metadata)
     }
   }
 
@@ -221,7 +197,7 @@ class LevelStateStore implements StateStore {
   }
 
   batch(): StateBatch {
-    this.assertSound()
+    this.throwIfFailed()
     return new LevelBatch(this.db, this.scratch)
   }
 
@@ -240,7 +216,7 @@ class LevelStateStore implements StateStore {
   }
 
   view(): ReadView {
-    this.assertSound()
+    this.throwIfFailed()
     assert(this.viewsOpen < stateLimits.viewsOpenMax, 'views stay within viewsOpenMax')
     this.viewsOpen += 1
     const snapshot = this.db.snapshot()
@@ -257,13 +233,13 @@ class LevelStateStore implements StateStore {
     }
   }
 
-  async sizeOf(range: { from: Uint8Array; until: Uint8Array }): Promise<number> {
-    this.assertSound()
+  async sizeOf(range: KeyRange): Promise<number> {
+    this.throwIfFailed()
     return await (this.db as Database & NodeOnly).approximateSize(range.from, range.until)
   }
 
-  async clear(range: { from: Uint8Array; until: Uint8Array }): Promise<void> {
-    this.assertSound()
+  async clear(range: KeyRange): Promise<void> {
+    this.throwIfFailed()
     // Not LevelDB's own clear: its deletions are unsynced (STORAGE-5).
     const keys = this.db.keys({ gte: range.from, lt: range.until, highWaterMarkBytes: 1 << 20 })
     try {
@@ -282,25 +258,25 @@ class LevelStateStore implements StateStore {
   }
 
   async eraseGroup(group: GroupId): Promise<void> {
-    // The marker goes first: without it, what is staged is nothing but remains (STORAGE-15).
+    // The marker goes first: without it, staged rows are mere leftovers (STORAGE-15).
     const batch = this.batch()
     batch.del(installKey(group))
     await this.write(batch)
-    const damaged = damagedFact(group)
+    const damaged = damagedEntry(group)
     await this.clear(stagedRange(group))
     await this.clear(groupRange(group))
-    if (!this.facts.has(damaged)) return
+    if (!this.metadata.has(damaged)) return
     const last = this.batch()
     last.del(nodeMetadataKey(damaged))
     await this.write(last)
   }
 
   async scrub({ bytesPerSecondMax }: ScrubOptions = {}): Promise<CheckReport> {
-    this.assertSound()
+    this.throwIfFailed()
     const rate = bytesPerSecondMax ?? Number.POSITIVE_INFINITY
     try {
       return await checkTablesOnline(this.directory, async (bytes) => {
-        this.assertSound()
+        this.throwIfFailed()
         if (this.isClosed) throw new Error('the store was closed while it was scrubbed')
         await pause(systemClock, (bytes / rate) * 1000)
       })
@@ -317,7 +293,7 @@ class LevelStateStore implements StateStore {
   }
 
   private getAt(key: Uint8Array, snapshot?: Snapshot): Uint8Array | undefined {
-    this.assertSound()
+    this.throwIfFailed()
     try {
       const stored =
         snapshot === undefined ? this.db.getSync(key) : this.db.getSync(key, { snapshot })
@@ -329,7 +305,7 @@ class LevelStateStore implements StateStore {
 
   private async writeNow(batch: LevelBatch): Promise<void> {
     try {
-      this.assertSound()
+      this.throwIfFailed()
       assert(!this.writing, 'one write is in flight at a time (STORAGE-6)')
       this.writing = true
       await this.writeBatch(batch)
@@ -342,35 +318,35 @@ class LevelStateStore implements StateStore {
   }
 
   private async writeBatch(batch: LevelBatch): Promise<void> {
-    const facts = this.factsAfter(batch)
+    const metadata = this.metadataAfter(batch)
     const counts = countsAfter(this.counts, batch.touched)
     batch.seal(encodeCounts(counts))
     await batch.chained.write({ sync: true })
     this.counts = counts
-    if (facts === undefined) return
-    this.facts = facts
+    if (metadata === undefined) return
+    this.metadata = metadata
     if (this.metadataCopyFile === undefined) return
-    await writeFactSheet(this.metadataCopyFile, { generation: generationOf(facts), facts })
+    await writeMetadataCopy(this.metadataCopyFile, { generation: generationOf(metadata), metadata })
   }
 
-  /** Undefined: the batch changes none. Otherwise it gets their next generation. */
-  private factsAfter(batch: LevelBatch): Map<string, Uint8Array> | undefined {
-    if (batch.facts.size === 0) return undefined
-    if (!batch.facts.has(generationFact)) {
-      const generation = encodeGeneration(generationOf(this.facts) + 1)
-      batch.put(nodeMetadataKey(generationFact), generation)
+  /** The node metadata after `batch`, if it changes any; also adds the next generation to it. */
+  private metadataAfter(batch: LevelBatch): Map<string, Uint8Array> | undefined {
+    if (batch.metadata.size === 0) return undefined
+    if (!batch.metadata.has(generationEntry)) {
+      const generation = encodeGeneration(generationOf(this.metadata) + 1)
+      batch.put(nodeMetadataKey(generationEntry), generation)
     }
-    const facts = new Map(this.facts)
-    for (const [name, value] of batch.facts) {
-      if (value === undefined) facts.delete(name)
-      else facts.set(name, value)
+    const metadata = new Map(this.metadata)
+    for (const [name, value] of batch.metadata) {
+      if (value === undefined) metadata.delete(name)
+      else metadata.set(name, value)
     }
-    return facts
+    return metadata
   }
 
   private async *pages(range: ScanRange, snapshot: Snapshot | undefined): AsyncGenerator<Row[]> {
-    this.assertSound()
-    const options: ScanOptions = {
+    this.throwIfFailed()
+    const options: IteratorOptions<Uint8Array, Uint8Array> = {
       gte: range.from,
       lt: range.until,
       reverse: range.reverse ?? false,
@@ -397,7 +373,7 @@ class LevelStateStore implements StateStore {
     rows: number,
   ): Promise<Row[]> {
     try {
-      this.assertSound()
+      this.throwIfFailed()
       const page = await iterator.nextv(rows)
       return page.map(([key, stored]) => ({ key, value: openValue(key, stored) }))
     } catch (error) {
@@ -405,14 +381,13 @@ class LevelStateStore implements StateStore {
     }
   }
 
-  private assertSound(): void {
+  private throwIfFailed(): void {
     if (this.failure !== undefined) throw this.failure
   }
 
   /** Remembers a failure of the disk (STORAGE-8); anything else is our bug and passes through. */
   private fail(error: unknown, key?: Uint8Array): unknown {
-    const place = key === undefined ? {} : { key }
-    const failure = toStateFailure(error, { directory: this.directory, ...place })
+    const failure = toStateFailure(error, { directory: this.directory, key })
     if (this.failure === undefined && failure instanceof StateDamageError) {
       noteSuspicion(this.directory, failure.what)
     }

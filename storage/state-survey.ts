@@ -1,17 +1,20 @@
-// Reads whatever can still be read of a damaged state, from the oldest row to the newest.
-// Owns: the order of versions, and the places where nothing can be read.  Does not: decide whom
-// that condemns (state-salvage.ts).
+// Reads every readable row of a damaged state, oldest version first, and reports the gaps.
 //
-// For one key, a row in a lower level is newer than one in a higher level; in level 0 the younger
-// file has it, in the levels above the file before; the write logs are newer than all tables. So
-// whoever takes the rows in this order and lets the last one win has the state.
+// A lower level is newer than a higher one. Within level 0 the later file is newer, within other
+// levels the preceding file. The write logs are newest. So the last version of a key wins.
 
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate as yieldToLoop } from 'node:timers/promises'
 import { whenLost } from './files.ts'
 import { ByteReader } from './state-bytes.ts'
-import { type Manifest, readManifestFile, type TableFacts, tableName } from './state-check.ts'
+import {
+  liveLogs,
+  type Manifest,
+  readManifestFile,
+  type TableInfo,
+  tableName,
+} from './state-check.ts'
 import { StateDamageError } from './state-errors.ts'
 import { salvageLogFile } from './state-log-file.ts'
 import { salvageTable, type TableGap, type TableRow } from './state-table-file.ts'
@@ -24,24 +27,24 @@ export interface SurveyListener {
   batch(rows: readonly TableRow[]): void
   /** Batches may be missing between the one before and the next one. */
   missing(what: string): void
-  /** Behind each file: the rows so far may be written away. */
+  /** Called after each file, so that the listener can flush its rows. */
   settle?(): Promise<void>
 }
 
 /** Throws StateDamageError when not even the list of the files can be read. */
 export async function surveyState(directory: string, listener: SurveyListener): Promise<void> {
   const names = await readdir(directory)
-  const manifest = await soundManifest(directory, names)
-  for (const [number, table] of inAge(manifest)) {
-    await surveyTable(directory, number, { table, listener })
+  const manifest = await findManifest(directory, names)
+  for (const [number, table] of oldestFirst(manifest)) {
+    await surveyTable(directory, number, table, listener)
     await listener.settle?.()
     await yieldToLoop()
   }
-  await surveyLogs(directory, names, { manifest, listener })
+  await surveyLogs(directory, names, manifest, listener)
 }
 
-/** What CURRENT names, or the only one there is. */
-async function soundManifest(directory: string, names: readonly string[]): Promise<Manifest> {
+/** The MANIFEST that CURRENT names, or else the only one. */
+async function findManifest(directory: string, names: readonly string[]): Promise<Manifest> {
   const manifests = names.filter((name) => /^MANIFEST-\d+$/.test(name))
   const current = await readFile(join(directory, 'CURRENT'), 'latin1').catch(whenLost(''))
   const named = manifests.find((name) => current === `${name}\n`)
@@ -52,7 +55,7 @@ async function soundManifest(directory: string, names: readonly string[]): Promi
   return await readManifestFile(directory, name)
 }
 
-function inAge({ tables }: Manifest): readonly (readonly [number, TableFacts])[] {
+function oldestFirst({ tables }: Manifest): readonly (readonly [number, TableInfo])[] {
   return [...tables].sort(([numberA, a], [numberB, b]) => {
     if (a.level !== b.level) return b.level - a.level
     if (a.level === 0) return numberA - numberB
@@ -63,7 +66,8 @@ function inAge({ tables }: Manifest): readonly (readonly [number, TableFacts])[]
 async function surveyTable(
   directory: string,
   number: number,
-  { table, listener }: { table: TableFacts; listener: SurveyListener },
+  table: TableInfo,
+  listener: SurveyListener,
 ): Promise<void> {
   const file = tableName(number)
   const { smallest, largest, size } = table
@@ -73,7 +77,7 @@ async function surveyTable(
     listener.gap({ from: smallest, until: largest, what: `${file} ${what}` })
     return
   }
-  for (const found of salvageTable({ bytes, base: 0, file }, table)) {
+  for (const found of salvageTable({ bytes, file }, table)) {
     if ('key' in found) listener.row(found)
     else listener.gap(found)
   }
@@ -82,24 +86,21 @@ async function surveyTable(
 async function surveyLogs(
   directory: string,
   names: readonly string[],
-  { manifest, listener }: { manifest: Manifest; listener: SurveyListener },
+  manifest: Manifest,
+  listener: SurveyListener,
 ): Promise<void> {
-  const logs = names
-    .filter((name) => /^\d+\.log$/.test(name))
-    .map((name) => ({ name, number: Number.parseInt(name, 10) }))
-    .filter(({ number }) => number >= manifest.logNumber)
-    .sort((a, b) => a.number - b.number)
-  if (logs[0]?.number !== manifest.logNumber) {
+  const logs = liveLogs(names, manifest)
+  if (Number.parseInt(logs[0] ?? '', 10) !== manifest.logNumber) {
     listener.missing(`write log ${manifest.logNumber} is missing`)
   }
   let next = manifest.lastSequence + 1
   let isFirst = true
-  for (const { name } of logs) {
+  for (const name of logs) {
     const bytes = await readFile(join(directory, name)).catch(whenLost(undefined))
     if (bytes === undefined) listener.missing(`${name} can not be read`)
     for (const piece of bytes === undefined ? [] : salvageLogFile(bytes, name)) {
       const batch = 'what' in piece ? undefined : readBatch(piece, name)
-      // A batch from before what the MANIFEST knows is the first of its log.
+      // Only the first batch may have a sequence number below the expected one.
       if (batch === undefined) listener.missing('what' in piece ? piece.what : `${name}: no batch`)
       else if (batch.sequence < next && !isFirst) listener.missing(`${name}: a batch of the past`)
       else {

@@ -1,9 +1,7 @@
-// Checks one of LevelDB's table files. Owns: the table format, as far as checking needs it.
-// Does not: read rows.  LevelDB reads tables without looking at their checksums: a flipped bit in a
-// filter or an index makes rows vanish, one in a row's trailer turns it into a deletion or revives
-// an older value, and none of that touches a value's own checksum.
-//   STORAGE-10. Blocks lie side by side from the first byte to the footer, and each matches its
-//       CRC.
+// Checks and salvages LevelDB's table files. LevelDB ignores their checksums: a flipped bit in a
+// filter or index hides rows, and one in a row's trailer deletes it or revives an older value. A
+// value's own checksum detects none of that.
+//   STORAGE-10. Blocks are contiguous from the first byte to the footer; each matches its CRC.
 
 import { ByteReader } from './state-bytes.ts'
 import { crc32c, unmaskCrc } from './state-crc32c.ts'
@@ -19,65 +17,48 @@ interface Block {
   readonly size: number
 }
 
-/** A table from byte `base` to its end; the whole of it when `base` is 0. */
-export interface TablePart {
+export interface TableFile {
   readonly bytes: Buffer
-  readonly base: number
   readonly file: string
 }
 
-/**
- * Checks footer, index and filter, which lie at the end. Returns where the data blocks are, or from
- * which byte on the part would have had to begin.
- */
-export function checkStructure(
-  part: TablePart,
-): { readonly dataBlocks: readonly Block[] } | { readonly neededFrom: number } {
-  const { bytes, base, file } = part
+/** Checks footer, index and filter. Returns the data blocks, which it has not checked. */
+export function checkStructure(table: TableFile): readonly Block[] {
+  const { bytes, file } = table
+  const footer = footerOf(table)
   const footerAt = bytes.length - footerBytes
-  if (footerAt < 0) throw new StateDamageError('a table is too short', { file })
   const magic = [bytes.readUInt32LE(footerAt + 40), bytes.readUInt32LE(footerAt + 44)]
   if (magic[0] !== magicLow || magic[1] !== magicHigh) {
     throw new StateDamageError('a table does not end in its magic number', { file })
   }
-  const footer = new ByteReader(bytes.subarray(footerAt, footerAt + 40), file)
   const metaIndex = readHandle(footer)
   const index = readHandle(footer)
-  const last = Math.min(metaIndex.offset, index.offset)
-  if (last < base) return { neededFrom: last }
-  checkBlock(part, index)
-  checkBlock(part, metaIndex)
-  const filters = blockHandles(part, metaIndex)
-  for (const filter of filters) {
-    if (filter.offset < base) return { neededFrom: filter.offset }
-    checkBlock(part, filter)
-  }
-  const dataBlocks = blockHandles(part, index)
-  assertTiled([...dataBlocks, ...filters, metaIndex, index], base + footerAt, file)
-  return { dataBlocks }
+  checkBlock(table, index)
+  checkBlock(table, metaIndex)
+  const filters = blockHandles(table, metaIndex)
+  for (const filter of filters) checkBlock(table, filter)
+  const dataBlocks = blockHandles(table, index)
+  assertTiled([...dataBlocks, ...filters, metaIndex, index], footerAt, file)
+  return dataBlocks
 }
 
-/** Checks the data blocks of a whole table; between two of them the caller may let others run. */
-export function* checkData(part: TablePart, dataBlocks: readonly Block[]): Generator<void> {
-  for (const block of dataBlocks) {
-    checkBlock(part, block)
-    yield
-  }
+function footerOf({ bytes, file }: TableFile): ByteReader {
+  const footerAt = bytes.length - footerBytes
+  if (footerAt < 0) throw new StateDamageError('a table is too short', { file })
+  return new ByteReader(bytes.subarray(footerAt, footerAt + 40), file)
 }
 
 function readHandle(reader: ByteReader): Block {
   return { offset: reader.varint(), size: reader.varint() }
 }
 
-function checkBlock(part: TablePart, block: Block): void {
-  const { bytes, base, file } = part
-  const from = block.offset - base
-  const end = from + block.size + trailerBytes
-  if (from < 0 || end > bytes.length - footerBytes) {
+export function checkBlock({ bytes, file }: TableFile, block: Block): void {
+  const end = block.offset + block.size + trailerBytes
+  if (end > bytes.length - footerBytes) {
     throw new StateDamageError('a block lies outside its table', { file })
   }
   const crc = unmaskCrc(bytes.readUInt32LE(end - 4))
-  if (crc32c(bytes, from, end - 4) !== crc) {
+  if (crc32c(bytes, block.offset, end - 4) !== crc) {
     throw new StateDamageError(`the block at byte ${block.offset} does not match its CRC`, { file })
   }
 }
@@ -92,24 +73,23 @@ function assertTiled(blocks: readonly Block[], until: number, file: string): voi
 }
 
 /** The handles in an index block; it was checked before. Their keys are passed over. */
-function blockHandles(part: TablePart, block: Block): Block[] {
-  const reader = rowsOf(part, block)
+function blockHandles(table: TableFile, block: Block): Block[] {
+  const reader = rowsOf(table, block)
   const handles: Block[] = []
   while (!reader.atEnd) {
     reader.varint()
     const keyBytes = reader.varint()
     const valueBytes = reader.varint()
     reader.bytes(keyBytes)
-    handles.push(readHandle(new ByteReader(reader.bytes(valueBytes), part.file)))
+    handles.push(readHandle(new ByteReader(reader.bytes(valueBytes), table.file)))
   }
   return handles
 }
 
-/** A block's rows, without the places at which a search may begin. */
-function rowsOf({ bytes, base, file }: TablePart, block: Block): ByteReader {
-  const from = block.offset - base
-  const stored = bytes.subarray(from, from + block.size)
-  const isPacked = bytes.readUInt8(from + block.size) === 1
+/** A block's rows, without its restart points. */
+function rowsOf({ bytes, file }: TableFile, { offset, size }: Block): ByteReader {
+  const stored = bytes.subarray(offset, offset + size)
+  const isPacked = bytes.readUInt8(offset + size) === 1
   const content = isPacked ? unpackSnappy(stored, file) : stored
   const restarts = content.readUInt32LE(content.length - 4)
   return new ByteReader(content.subarray(0, content.length - 4 - 4 * restarts), file)
@@ -117,10 +97,10 @@ function rowsOf({ bytes, base, file }: TablePart, block: Block): ByteReader {
 
 /** Keys and values of a block that was checked before. */
 function* blockRows(
-  part: TablePart,
+  table: TableFile,
   block: Block,
 ): Generator<{ readonly key: Buffer; readonly value: Buffer }> {
-  const reader = rowsOf(part, block)
+  const reader = rowsOf(table, block)
   let key = Buffer.alloc(0)
   while (!reader.atEnd) {
     const sharedBytes = reader.varint() // with the key before
@@ -147,42 +127,37 @@ export interface TableGap {
   readonly what: string
 }
 
-/** Behind each key of a table: sequence number and type. */
+/** Sequence number and type, after each key of a table. */
 const keyTrailerBytes = 8
 
 export function userKey(internal: Buffer): Buffer {
   return internal.subarray(0, Math.max(0, internal.length - keyTrailerBytes))
 }
 
-/**
- * What can be read of a whole table, and between which keys nothing can. `span` is what the
- * MANIFEST says of its keys. Filters are not needed.
- */
+/** A table's readable rows and unreadable key ranges. `span` comes from the MANIFEST. */
 export function* salvageTable(
-  part: TablePart,
+  table: TableFile,
   span: { readonly smallest: Buffer; readonly largest: Buffer },
 ): Generator<TableRow | TableGap> {
-  const { bytes, file } = part
+  const { file } = table
   let from = span.smallest
   let index: Block
   try {
-    const footerAt = bytes.length - footerBytes
-    if (footerAt < 0) throw new StateDamageError('a table is too short', { file })
-    const footer = new ByteReader(bytes.subarray(footerAt, footerAt + 40), file)
+    const footer = footerOf(table)
     readHandle(footer)
     index = readHandle(footer)
-    checkBlock(part, index)
+    checkBlock(table, index)
   } catch (error) {
     yield { from, until: span.largest, what: whatOf(error) }
     return
   }
   let before: Buffer | undefined
-  for (const { key, value } of blockRows(part, index)) {
+  for (const { key, value } of blockRows(table, index)) {
     const until = userKey(key)
     try {
       const block = readHandle(new ByteReader(value, file))
-      checkBlock(part, block)
-      for (const row of blockRows(part, block)) {
+      checkBlock(table, block)
+      for (const row of blockRows(table, block)) {
         const own = userKey(row.key)
         // Versions of one row follow each other, the newest first.
         if (before === undefined || !before.equals(own)) yield rowOf(own, row)

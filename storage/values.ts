@@ -1,19 +1,17 @@
-// Encodings of Raft's durable nouns: hard state, snapshot meta, and the table of a run of entries.
-// Owns: their bytes.  Does not: checksum or version them; the frame and the segment header around
-// them do (wal-format.ts). All numbers are big-endian.
+// WAL encodings of hard state, snapshot meta and entries. Numbers are big-endian. The enclosing
+// frame and segment carry the checksum and the version (wal-format.ts).
 //   hard state     term u64, vote u32 (0: none), commit u64
 //   snapshot meta  index u64, term u64, autoLeave u8, then four times: count u32, node ids u32 …
 //                  (voters, votersOutgoing, learners, learnersNext)
-//   entries        count u32, first index u64, then per entry: term u64, payload length u32, kind
-//                  u8, 3 zero bytes; then all payloads, end to end, so that reading copies them at
-//                  once
+//   entries        count u32, first index u64; per entry: term u64, payload length u32, kind u8,
+//                  3 zero bytes; then all payloads end to end, so that reading takes one copy
 
 import { assert, defined } from '#base/assert'
 import { logIndex, nodeId, type NodeId, term } from '#base/brand'
 import type { Entry, EntryKind, HardState, Membership, SnapshotMeta } from '#raft/core'
 import { type ByteReader, type ByteWriter, DecodeError } from './wal-bytes.ts'
 
-/** More members than any sane group; a larger count in a record is not a record of ours. */
+/** A larger member count in a record means corruption. */
 export const membersMax = 1024
 /** Bytes of one row of the entry table. */
 export const entryRowBytes = 16
@@ -70,14 +68,14 @@ function readNodeIds(reader: ByteReader): readonly NodeId[] {
   return Array.from({ length: count }, () => nodeId(reader.u32()))
 }
 
-/** Writes count, first index and table. The payloads follow; whether by copy is the caller's. */
+/** Writes count, first index and table. The caller appends the payloads. */
 export function writeEntryTable(writer: ByteWriter, entries: readonly Entry[]): void {
   writer.u32(entries.length)
   writer.u64(defined(entries[0], 'a run of entries is never empty').index)
   for (const entry of entries) {
     const kind = entryKinds.indexOf(entry.kind)
     assert(kind >= 0, 'an entry kind without a code')
-    const at = writer.claim(entryRowBytes)
+    const at = writer.reserve(entryRowBytes)
     writer.putU64(at, entry.term)
     writer.putU32(at + 8, entry.payload.length)
     writer.putU32(at + 12, kind * 0x100_0000)

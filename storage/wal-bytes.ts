@@ -1,7 +1,5 @@
-// Bounded reading and growing writing of big-endian bytes.
-// Owns: ByteWriter, ByteReader.  Does not: know what the numbers mean.
-//   Every byte between 0 and `length` of a writer was put there since the last `reset`, so that
-//   reusing the buffer never leaks old bytes into a record.
+// A bounds-checked reader and a growing writer of big-endian bytes. Every byte below a writer's
+// `length` was written since the last `reset`, so reuse never leaks old bytes into a record.
 
 export class DecodeError extends Error {
   override readonly name = 'DecodeError'
@@ -26,7 +24,7 @@ export class ByteWriter {
   }
 
   /** Makes room for `count` bytes and returns where they start. */
-  claim(count: number): number {
+  reserve(count: number): number {
     const start = this.length
     this.length = start + count
     if (this.length > this.bytes.length) this.#resize(Math.max(this.length, this.bytes.length * 2))
@@ -34,23 +32,23 @@ export class ByteWriter {
   }
 
   u8(value: number): void {
-    this.#view.setUint8(this.claim(1), value)
+    this.#view.setUint8(this.reserve(1), value)
   }
   u32(value: number): void {
-    const at = this.claim(4)
+    const at = this.reserve(4)
     this.#view.setUint32(at, value)
   }
   /** A safe integer in eight bytes. */
   u64(value: number): void {
-    const at = this.claim(8)
+    const at = this.reserve(8)
     this.putU64(at, value)
   }
   raw(bytes: Uint8Array): void {
-    const at = this.claim(bytes.length)
+    const at = this.reserve(bytes.length)
     this.bytes.set(bytes, at)
   }
   zeros(count: number): void {
-    const at = this.claim(count)
+    const at = this.reserve(count)
     this.bytes.fill(0, at, at + count)
   }
 

@@ -1,44 +1,43 @@
-// When the roll call is written: soon after the log has come to rest, and now and then while it
-// does not; always behind the rounds and never in their way.
-// Owns: the timer and the write in the background.  Does not: know what is durable; it asks.
+// Writes the durable-end marker in the background: soon after the log goes idle, and periodically
+// while it is busy. It trails the rounds and never delays one.
 
 import { assert } from '#base/assert'
 import type { Clock, Timer } from '#base/clock'
 import type { EndMarker, EndMarkerFile } from './wal-end-marker.ts'
 
-export interface RollCallerOptions {
+export interface EndMarkerWriterOptions {
   readonly file: EndMarkerFile
   readonly clock: Clock
   readonly delayMs: number
-  /** What is durable; undefined while a frame is being written. */
+  /** The log's durable end; undefined while a frame is being written. */
   readonly now: () => EndMarker | undefined
 }
 
 export class EndMarkerWriter {
-  readonly #options: RollCallerOptions
+  readonly #options: EndMarkerWriterOptions
   #timer: Timer | undefined
-  /** The delay has passed, and what is durable could not be asked since. */
+  /** The delay has passed, but no marker write could start yet. */
   #isDue = false
   #writing: Promise<void> | undefined
   #failure: { readonly cause: unknown } | undefined
   #isClosed = false
 
-  constructor(options: RollCallerOptions) {
+  constructor(options: EndMarkerWriterOptions) {
     this.#options = options
   }
 
-  /** A write that failed in the background: the disk is not well (R20). */
+  /** A failed background write, which must stop the log (PITFALL-20). */
   get failure(): { readonly cause: unknown } | undefined {
     return this.#failure
   }
 
-  /** Something became durable that the roll call does not know. */
+  /** The log has advanced beyond the marker. */
   frameIsDurable(): void {
     if (this.#isDue) this.#start()
     else this.#timer ??= this.#options.clock.after(this.#options.delayMs, this.#due)
   }
 
-  /** The last roll call; afterwards nothing is written any more. */
+  /** Writes the final marker and closes the file. */
   async close(last: EndMarker | undefined): Promise<void> {
     assert(!this.#isClosed, 'closed once')
     this.#isClosed = true
@@ -59,10 +58,10 @@ export class EndMarkerWriter {
 
   #start(): void {
     if (this.#writing !== undefined || this.#failure !== undefined || this.#isClosed) return
-    const rollCall = this.#options.now()
-    if (rollCall === undefined) return
+    const endMarker = this.#options.now()
+    if (endMarker === undefined) return
     this.#isDue = false
-    this.#writing = this.#options.file.write(rollCall).then(
+    this.#writing = this.#options.file.write(endMarker).then(
       () => {
         this.#writing = undefined
       },

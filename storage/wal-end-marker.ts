@@ -1,12 +1,8 @@
-// The roll call: a small file beside the segments that says up to which frame the log was durable,
-// and in which frame each group was last spoken of.
-// Owns: its bytes and its two slots.  Does not: decide when it is written (wal.ts) or what it
-// proves (wal-trust.ts).
+// The durable-end marker: a two-slot file with the WAL's last durable frame, and each group's.
 //
-// The end of a log looks alike whether a crash tore a round that nobody was promised, or the disk
-// lost rounds that were acknowledged. This file tells them apart: it is written behind the rounds,
-// soon after the last one, so it never names a frame that was not durable. It is a second witness:
-// a log without it is as good as one with it, only its end is vouched for by nobody.
+// The end of a log looks the same whether a crash tore an unacknowledged round or the disk lost
+// acknowledged ones. The marker tells them apart: it is written after the rounds, so it names only
+// durable frames. A log without it is still valid, but its end cannot be verified.
 //   slot = "SCHEDROL", version u32 (1), frame u64, its CRC u32, count u32, rows, CRC-32 of all that
 //   row  = group u32, frame u64
 
@@ -17,16 +13,18 @@ import { type FilePort, isLost, type OpenFile } from './files.ts'
 import { ByteReader, ByteWriter, DecodeError } from './wal-bytes.ts'
 import type { Trail } from './wal-format.ts'
 
-export const endMarkerName = 'roll-call'
+export const endMarkerName = 'roll-call' // released name
 
 const magic = Buffer.from('SCHEDROL', 'latin1')
 const version = 1
 const headBytes = 28
 const rowBytes = 12
 /** Where the second slot begins. */
-export const rollCallSlotBytes = 8 * 1024
-/** With more groups the roll call only says how far the log goes. */
-export const rollCallGroupsMax: number = Math.floor((rollCallSlotBytes - headBytes - 4) / rowBytes)
+export const endMarkerSlotBytes = 8 * 1024
+/** With more groups the marker records only the end of the log. */
+export const endMarkerGroupsMax: number = Math.floor(
+  (endMarkerSlotBytes - headBytes - 4) / rowBytes,
+)
 
 export interface EndMarker {
   /** The last durable frame. */
@@ -36,15 +34,15 @@ export interface EndMarker {
   readonly frames: Trail | undefined
 }
 
-/** What the file says; undefined: there is none, or it can not be read. */
+/** The newer valid slot; undefined if the file is missing or unreadable. */
 export async function readEndMarker(
   files: FilePort,
   directory: string,
 ): Promise<{ readonly latest: EndMarker; readonly slot: 0 | 1 } | undefined> {
   const bytes = await readWhole(files, join(directory, endMarkerName))
   if (bytes === undefined) return undefined
-  const first = decode(bytes.subarray(0, rollCallSlotBytes))
-  const second = decode(bytes.subarray(rollCallSlotBytes))
+  const first = decode(bytes.subarray(0, endMarkerSlotBytes))
+  const second = decode(bytes.subarray(endMarkerSlotBytes))
   if (first === undefined && second === undefined) return undefined
   if (second === undefined || (first !== undefined && first.number >= second.number)) {
     return { latest: first as EndMarker, slot: 0 }
@@ -61,7 +59,7 @@ export class EndMarkerFile {
     this.#nextSlot = nextSlot
   }
 
-  /** Goes on with a file that can be read; otherwise makes one that says what `now` says. */
+  /** Opens a readable marker file, or else creates one with the content of `now()`. */
   static async open(
     files: FilePort,
     directory: string,
@@ -84,11 +82,11 @@ export class EndMarkerFile {
     return fresh
   }
 
-  /** Durable when it resolves. The slot with the roll call before stays as it is. */
-  async write(rollCall: EndMarker): Promise<void> {
+  /** Durable when it resolves. The slot with the previous marker is untouched. */
+  async write(endMarker: EndMarker): Promise<void> {
     const slot = this.#nextSlot
     this.#nextSlot = slot === 0 ? 1 : 0
-    await this.#file.writeDurably([encode(rollCall)], slot * rollCallSlotBytes)
+    await this.#file.writeDurably([encode(endMarker)], slot * endMarkerSlotBytes)
   }
 
   async close(): Promise<void> {
@@ -97,7 +95,7 @@ export class EndMarkerFile {
 }
 
 function encode({ number, crc, frames }: EndMarker): Uint8Array {
-  const rows: Trail = frames !== undefined && frames.size <= rollCallGroupsMax ? frames : new Map()
+  const rows: Trail = frames !== undefined && frames.size <= endMarkerGroupsMax ? frames : new Map()
   const writer = new ByteWriter(headBytes + rows.size * rowBytes + 4)
   writer.raw(magic)
   writer.u32(version)
@@ -112,7 +110,7 @@ function encode({ number, crc, frames }: EndMarker): Uint8Array {
   return writer.bytes.subarray(0, writer.length)
 }
 
-/** Stands for the count where the groups are not told. */
+/** Replaces the count when the groups are omitted. */
 const noRows = 0xffff_ffff
 
 function decode(slot: Uint8Array): EndMarker | undefined {
@@ -122,7 +120,7 @@ function decode(slot: Uint8Array): EndMarker | undefined {
     const number = reader.u64()
     const crc = reader.u32()
     const count = reader.u32()
-    if (count !== noRows && count > rollCallGroupsMax) return undefined
+    if (count !== noRows && count > endMarkerGroupsMax) return undefined
     const frames = new Map<GroupId, number>()
     const rowCount = count === noRows ? 0 : count
     for (let i = 0; i < rowCount; i += 1) {
@@ -141,11 +139,11 @@ async function readWhole(files: FilePort, path: string): Promise<Uint8Array | un
   let file: OpenFile | undefined
   try {
     file = await files.open(path, 'read')
-    const bytes = new Uint8Array(Math.min(await file.size(), 2 * rollCallSlotBytes))
+    const bytes = new Uint8Array(Math.min(await file.size(), 2 * endMarkerSlotBytes))
     return bytes.subarray(0, await file.read(bytes, 0))
   } catch (error) {
     if (!isLost(error)) throw error
-    // Missing, or a disk that can not read it: the log is judged without this witness.
+    // Missing or unreadable: the log is verified without the marker.
     return undefined
   } finally {
     await file?.close()

@@ -1,7 +1,7 @@
-// What can go wrong with the write-ahead log, as an operator meets it.
-// Owns: the four errors and their wording.  Does not: decide when (wal.ts, wal-recovery.ts).
+// The errors of the write-ahead log, worded for operators.
 
 import type { GroupId } from '#base/brand'
+import { isDiskFull, messageOf } from './files.ts'
 
 const rebuild =
   'This node can no longer vouch for what it has acknowledged, so it must not vote. Move the' +
@@ -31,34 +31,34 @@ export class WalDamageError extends Error {
   }
 }
 
-/** The log was written by a newer release. */
+/** The log has a format version that this release does not read. */
 export class WalFormatError extends Error {
   override readonly name = 'WalFormatError'
   readonly code = 'WAL_FORMAT_TOO_NEW'
 
   constructor(file: string, found: number, known: number) {
     super(
-      `${file} has format version ${found}, this release reads up to ${known}:` +
-        ' run the release that wrote it, or a newer one',
+      `${file} has format version ${found}, this release reads version ${known}:` +
+        ` run the release that wrote it${found > known ? ', or a newer one' : ''}`,
     )
   }
 }
 
-/** The log is there; this process can not read it, by its rights or limits. Nothing was changed. */
+/** This process's permissions or limits keep it from reading the log. Nothing was changed. */
 export class WalReadError extends Error {
   override readonly name = 'WalReadError'
   readonly code = 'WAL_NOT_READ'
 
   constructor(directory: string, cause: unknown) {
     super(
-      `the write-ahead log in ${directory} could not be read: ${reasonOf(cause)}. Nothing was` +
+      `the write-ahead log in ${directory} could not be read: ${messageOf(cause)}. Nothing was` +
         ' changed: mend what it says, then start the node',
       { cause },
     )
   }
 }
 
-/** A write or fsync failed. Sticky: what is on disk is unknown now, so nothing is retried (R20). */
+/** A write or fsync failed. The disk's content is unknown, so nothing is retried (PITFALL-20). */
 export class WalWriteError extends Error {
   override readonly name = 'WalWriteError'
   readonly code: 'DISK_FULL' | 'WAL_WRITE_FAILED'
@@ -68,18 +68,10 @@ export class WalWriteError extends Error {
     super(
       full
         ? `no space left for the write-ahead log in ${directory}: free some, then start the node`
-        : `the write-ahead log in ${directory} could not be written: ${reasonOf(cause)}. The` +
+        : `the write-ahead log in ${directory} could not be written: ${messageOf(cause)}. The` +
             ' node stops. Check the disk; when the node starts it reads what the disk really holds',
       { cause },
     )
     this.code = full ? 'DISK_FULL' : 'WAL_WRITE_FAILED'
   }
-}
-
-const reasonOf = (cause: unknown): string =>
-  cause instanceof Error ? cause.message : String(cause)
-
-function isDiskFull(cause: unknown): boolean {
-  const code = (cause as { code?: unknown } | null | undefined)?.code
-  return code === 'ENOSPC' || code === 'EDQUOT'
 }

@@ -21,7 +21,6 @@ import {
   segmentSequence,
 } from './wal-format.ts'
 import { readPart, type WalPart } from './wal-parts.ts'
-import { recover } from './wal-recovery.ts'
 import { openWal } from './wal.ts'
 
 const layoutDocument = new URL('../docs/storage-layout-wal.md', import.meta.url)
@@ -94,38 +93,13 @@ describe('the format of the log', () => {
     assert.ok(text.includes(printed.map((line) => `    ${line}`).join('\n')), printed.join('\n'))
   })
 
-  // A node that is upgraded in place does not start, or loses what the older release wrote.
-  it('reads version 1, and goes on in a segment of its own version', async () => {
-    const disk = new SimulatedDisk(
-      new Map([[`/log/${segmentName(1)}`, new Uint8Array(versionOne)]]),
-    )
-    const openIt = () =>
-      openWal({ directory: '/log', files: disk.files, growthBytes: 0, clock: new HandClock() })
-    const hardState = { term: term(2), vote: nodeId(1), commit: logIndex(1) }
-    for (let life = 0; life < 3; life += 1) {
-      const store = await openIt()
-      assert.deepEqual(store.damagedGroups(), [])
-      const [recovered] = store.recovered()
-      assert.equal(Buffer.from(recovered?.entries[0]?.payload ?? []).toString(), 'hello')
-      assert.equal(recovered?.hardState.commit, life === 0 ? 0 : 1)
-      if (life < 2) await store.write([{ group: groupId(3), entries: [], hardState }])
-      await store.close()
-    }
-    const second = disk.image().get(`/log/${segmentName(2)}`)
-    assert.equal(decodeSegmentHeader(second ?? new Uint8Array(0)).version, 2)
-  })
-
-  // Damage to what the older release wrote passes, since its frames have no trail.
-  it('trusts no group of a damaged version 1', async () => {
-    for (let at = 0; at < versionOne.length; at += 1) {
-      const bytes = new Uint8Array(versionOne)
-      bytes[at] = (bytes[at] as number) ^ 1
-      const disk = new SimulatedDisk(new Map([[`/log/${segmentName(1)}`, bytes]]))
-      const { groups, finding } = await recover(disk.files, '/log')
-      // The last round of such a log can not be told from one that a crash tore.
-      if (at < 0x60) assert.ok(finding !== undefined, `byte ${at}`)
-      assert.deepEqual(groups, [], `byte ${at}`)
-    }
+  // A log in a retired format is taken for damage and quarantined.
+  it('refuses version 1 by name, and changes nothing', async () => {
+    const image = () => new Map([[`/log/${segmentName(1)}`, new Uint8Array(versionOne)]])
+    const disk = new SimulatedDisk(image())
+    const opening = openWal({ directory: '/log', files: disk.files, clock: new HandClock() })
+    await assert.rejects(opening, /has format version 1, this release reads version 2/)
+    assert.deepEqual(disk.image(), image())
   })
 
   // Some record comes back other than it went in.
@@ -134,9 +108,7 @@ describe('the format of the log', () => {
       fc.property(fc.array(anyPart(), { maxLength: 8 }), fc.nat(600), (parts, inlineBytesMax) => {
         const trail = new Map(parts.map(({ group }, i) => [group, 2 ** 41 + i]))
         const encoder = new FrameEncoder(inlineBytesMax)
-        encoder.begin()
-        for (const part of parts) encoder.part(part)
-        encoder.trail(trail)
+        encoder.encode(parts, trail)
         const size = encoder.bytes
         const place = { mark: 7, previousCrc: 8, number: 2 ** 40 + 9, type: 'round' as const }
         const frame = Buffer.concat(encoder.finish(place).buffers)

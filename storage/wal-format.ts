@@ -1,16 +1,14 @@
-// The bytes of the write-ahead log. docs/storage-layout-wal.md shows them; a test compares.
-// Owns: segment header, frame, and their checks.  Does not: touch files (wal-reader.ts).
+// The format of the write-ahead log. A test compares it with docs/storage-layout-wal.md.
 //
-//   segment  = header, checkpoint frame, frames …, zeros (space laid out ahead)
-//   frame    = one round: head (32 bytes), parts …, trail   Valid as a whole or not at all
-//   (STORAGE-3). part     = what the round did to one group (wal-parts.ts)
-//   trail    = for each group of the frame, the number of the frame before that spoke of it
+//   segment  = header, checkpoint frame, frames …, zeros (preallocated)
+//   frame    = one round: head (32 bytes), parts …, trail; valid as a whole or not at all (WAL-2)
+//   part     = one change to one group (wal-parts.ts)
+//   trail    = for each group in the frame, the number of that group's previous frame
 //
-// A frame is valid by itself (mark, length, CRC) and in its place (number, previous CRC). The mark
-// is a random number of its segment: finding a later frame behind a bad one is a search for four
-// bytes, and neither an old block of the disk nor a payload can pass for a frame. The trail chains
-// the frames of each group, so that a lost frame condemns the groups that were in it and no others
-// (wal-trust.ts). Version 1 had no trail.
+// A frame is checked on its own (mark, length, CRC) and in sequence (number, previous CRC). The
+// mark is random per segment: finding the next frame after a bad one is a search for four bytes,
+// and neither a stale disk block nor a payload can pass for a frame. The trail chains each group's
+// frames, so a lost frame damages only the groups that were in it (wal-trust.ts).
 
 import { crc32 } from 'node:zlib'
 import { assert } from '#base/assert'
@@ -18,9 +16,7 @@ import { groupId, type GroupId } from '#base/brand'
 import { ByteReader, ByteWriter, DecodeError } from './wal-bytes.ts'
 import { readPart, type WalPart, writePart } from './wal-parts.ts'
 
-/** 2: frames end in a trail; parts of the kinds erased and damaged. */
 export const formatVersion = 2
-const trailSince = 2
 export const segmentHeaderBytes = 64
 export const frameHeadBytes = 32
 /** Largest body of a frame. A round is bounded far below; a larger length in a head is damage. */
@@ -28,10 +24,9 @@ export const frameBodyBytesMax = 0x2000_0000
 
 const magic = Buffer.from('SCHEDWAL', 'latin1')
 
-// ----------------------------------------------------------------------------------------- segment
-// header
+// ---------------------------------------------------------------------------------- segment header
 
-/** Where a segment ends, and what a following one must name as its past. */
+/** The end of a segment, which the next segment's header must repeat. */
 export interface ChainPoint {
   /** Byte after the last frame. */
   readonly end: number
@@ -84,10 +79,7 @@ export function decodeSegmentHeader(bytes: Uint8Array): SegmentHeader {
   return { version, mark, sequence, previous: { end, crc, nextNumber }, growthBytes }
 }
 
-/**
- * The log begins with this segment although others came before it: they were damaged, and what was
- * sound of them is in here.
- */
+/** Whether this segment restarts the log, with the intact data of its damaged predecessors. */
 export function isNewBeginning(header: SegmentHeader): boolean {
   return header.sequence > 1 && header.previous.end === 0
 }
@@ -103,7 +95,7 @@ export function segmentSequence(name: string): number | undefined {
 
 // ------------------------------------------------------------------------------------------ frames
 
-/** `closed` ends the log of a process that stopped in order; it may carry parts like a round. */
+/** `closed` marks a clean shutdown; it may carry parts like a round. */
 export type FrameType = 'checkpoint' | 'round' | 'closed'
 
 const frameTypes: readonly FrameType[] = ['checkpoint', 'round', 'closed']
@@ -140,21 +132,21 @@ export function frameCrc(frame: Uint8Array): number {
   return crc32(frame.subarray(8))
 }
 
-/** By group, the number of the frame before this one that spoke of it; 0: none did. */
+/** For each group, the number of its previous frame, or 0. */
 export type Trail = ReadonlyMap<GroupId, number>
 
 export interface FrameBody {
   readonly parts: readonly WalPart[]
-  /** Undefined in a frame of version 1. */
-  readonly trail: Trail | undefined
+  readonly trail: Trail
 }
 
 /** `version` is that of the segment. */
 export function decodeBody(head: FrameHead, frame: Uint8Array, version: number): FrameBody {
+  if (version !== formatVersion) throw new DecodeError(`a frame of format version ${version}`)
   const reader = new ByteReader(frame.subarray(frameHeadBytes))
   if (head.partCount > reader.rest) throw new DecodeError(`${head.partCount} parts do not fit`)
   const parts = Array.from({ length: head.partCount }, () => readPart(reader))
-  const trail = version < trailSince ? undefined : readTrail(reader)
+  const trail = readTrail(reader)
   reader.end()
   return { parts, trail }
 }
@@ -171,13 +163,12 @@ function readTrail(reader: ByteReader): Trail {
   return trail
 }
 
-/** Kept between rounds; a round that needed more gives it back. */
+/** Encoder memory retained between rounds; a larger buffer is released. */
 const scratchKeepBytesMax = 1024 * 1024
 
 /**
- * Builds one frame: small payloads are copied into one buffer, large ones are written from where
- * they are. Usage: `begin()`, `part()` …, `trail()`, `finish()`; the buffers are valid until the
- * next `begin()`.
+ * Builds one frame: `encode()`, then `finish()`. Small payloads are copied into one buffer, large
+ * ones are referenced. The buffers are valid until the next `encode()`.
  */
 export class FrameEncoder {
   readonly #writer = new ByteWriter(64 * 1024)
@@ -186,39 +177,19 @@ export class FrameEncoder {
   readonly #outside: { at: number; bytes: Uint8Array }[] = []
   #outsideBytes = 0
   #partCount = 0
-  #hasTrail = false
 
   constructor(inlineBytesMax: number) {
     this.#inlineBytesMax = inlineBytesMax
   }
 
-  begin(): void {
+  /** Encodes the body. The head depends on the segment, which the body's size decides. */
+  encode(parts: readonly WalPart[], trail: Trail): void {
     this.#writer.reset(scratchKeepBytesMax)
-    this.#writer.claim(frameHeadBytes)
+    this.#writer.reserve(frameHeadBytes)
     this.#outside.length = 0
     this.#outsideBytes = 0
-    this.#partCount = 0
-    this.#hasTrail = false
-  }
-
-  get partCount(): number {
-    return this.#partCount
-  }
-  /** Size of the whole frame so far. */
-  get bytes(): number {
-    return this.#writer.length + this.#outsideBytes
-  }
-
-  part(part: WalPart): void {
-    assert(!this.#hasTrail, 'the trail comes last')
-    this.#partCount += 1
-    writePart(this.#writer, part, (bytes) => this.#payload(bytes))
-  }
-
-  /** Behind the last part, in every frame. */
-  trail(trail: Trail): void {
-    assert(!this.#hasTrail, 'a frame has one trail')
-    this.#hasTrail = true
+    this.#partCount = parts.length
+    for (const part of parts) writePart(this.#writer, part, (bytes) => this.#payload(bytes))
     this.#writer.u32(trail.size)
     for (const [group, previous] of trail) {
       this.#writer.u32(group)
@@ -226,12 +197,17 @@ export class FrameEncoder {
     }
   }
 
+  /** Size of the whole frame. */
+  get bytes(): number {
+    return this.#writer.length + this.#outsideBytes
+  }
+
   finish(place: { mark: number; previousCrc: number; number: number; type: FrameType }): {
     buffers: readonly Uint8Array[]
     crc: number
   } {
     const writer = this.#writer
-    assert(this.#hasTrail, 'a frame ends in its trail')
+    assert(writer.length > 0, 'a frame is encoded before it is finished')
     const bodyBytes = this.bytes - frameHeadBytes
     assert(bodyBytes <= frameBodyBytesMax, 'a round is bounded', () => ({ bodyBytes }))
     writer.putU32(0, place.mark)

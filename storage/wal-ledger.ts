@@ -1,12 +1,7 @@
-// What the log holds of each group, without the payloads: its rules, and where entries lie.
-// Owns: hard state, snapshot, the last frame that spoke of it, whether it is damaged, and per group
-// the runs of live entries with their segment and term.
-// Does not: keep entries (wal-replay.ts does, for recovery), or touch files.
-//   R3   Commit never passes the last entry.
-//   R18  A committed entry is never truncated.
-//   R19  A group's log has no gap: its runs cover snapshot.index + 1 … last index exactly.
-//   The same rules judge a write before it happens (a breach is our bug) and a record read back
-//   (a breach is damage), so they are answers here, not assertions.
+// The WAL's in-memory index: each group's hard state, snapshot, and the segments of its entries.
+// It also enforces the log's rules: commit never passes the last entry (RAFT-3), no committed entry
+// is truncated (PITFALL-18), and there is no gap (PITFALL-19). A breach is a bug before a write but
+// damage in recovery, so the checks return a problem instead of asserting.
 
 import { assert, unreachable } from '#base/assert'
 import { type GroupId, logIndex, type LogIndex, term } from '#base/brand'
@@ -26,10 +21,7 @@ export interface Run {
   readonly until: number
   /** 0 while the run is missing. */
   readonly term: number
-  /**
-   * Bytes with their table rows; an estimate after the run was cut. Only the policy of copying
-   * reads it.
-   */
+  /** Size with table rows; an estimate once the run was cut. Used only to decide on copying. */
   readonly bytes: number
 }
 
@@ -39,12 +31,9 @@ export interface GroupLedger {
   snapshot: SnapshotMeta
   /** Ascending and without gaps. */
   runs: readonly Run[]
-  /**
-   * Number of the last round that spoke of the group. Undefined when only a checkpoint of version 1
-   * has vouched for it.
-   */
-  lastFrame: number | undefined
-  /** Why nothing of the group is here; until it is erased. */
+  /** Number of the last round that included the group, or 0. */
+  lastFrame: number
+  /** Why the group's data was lost; set until the group is erased. */
   damage: string | undefined
 }
 
@@ -74,7 +63,7 @@ export function termAt(ledger: GroupLedger, index: number): number | undefined {
 }
 
 export function runAt(ledger: GroupLedger, index: number): Run | undefined {
-  // From the end: what is asked for is nearly always among the newest runs.
+  // Lookups are nearly always for the newest runs.
   return ledger.runs.findLast((run) => run.from <= index && index < run.until)
 }
 
@@ -102,9 +91,9 @@ export class WalLedger {
     this.#groups.delete(group)
   }
 
-  /** What a frame that speaks of these groups has to say of their past. */
+  /** The trail for a new frame with these groups. */
   trailOf(groups: readonly GroupId[]): Trail {
-    return new Map(groups.map((group) => [group, this.#lastFrameOf(group)]))
+    return new Map(groups.map((group) => [group, this.find(group)?.lastFrame ?? 0]))
   }
 
   /** The trail of a checkpoint: all groups. */
@@ -112,12 +101,7 @@ export class WalLedger {
     return this.trailOf(this.groups().map(({ group }) => group))
   }
 
-  /** The groups that only a checkpoint of version 1 vouched for have their past in this frame. */
-  settleFrames(number: number): void {
-    for (const ledger of this.#groups.values()) ledger.lastFrame ??= number
-  }
-
-  /** A round spoke of these groups. */
+  /** Records that frame `number` includes these groups. */
   noteFrame(groups: readonly GroupId[], number: number): void {
     for (const group of groups) {
       const ledger = this.#groups.get(group)
@@ -125,21 +109,14 @@ export class WalLedger {
     }
   }
 
-  #lastFrameOf(group: GroupId): number {
-    const ledger = this.#groups.get(group)
-    if (ledger === undefined) return 0
-    assert(ledger.lastFrame !== undefined, 'the past of every group is known before a frame')
-    return ledger.lastFrame
-  }
-
-  /** What is wrong with `part` at this point of the log; undefined if it may happen. */
+  /** The rule that `part` would break at this point of the log, if any. */
   problemOf(part: WalPart): string | undefined {
-    // A question gives birth to no group.
+    // Not `of()`: a check must not create the group.
     const problem = problemOfPart(this.find(part.group) ?? freshLedger(part.group), part)
     return problem === undefined ? undefined : `group ${part.group}: ${problem}`
   }
 
-  /** Carries out a part that has no problem. `segment` is where it lies. */
+  /** Applies a part that has no problem. `segment` is the one that stores it. */
   apply(part: WalPart, segment: number): void {
     const ledger = this.of(part.group)
     switch (part.type) {
@@ -258,12 +235,13 @@ function problemOfEntries(ledger: GroupLedger, entries: readonly Entry[]): strin
   const first = entries[0]
   if (first === undefined) return 'a run of no entries'
   const last = lastIndexOf(ledger)
-  if (first.index > last + 1) return `a gap: entry ${first.index} after ${last} (R19)`
+  if (first.index > last + 1) return `a gap: entry ${first.index} after ${last} (PITFALL-19)`
   if (first.index <= ledger.snapshot.index) {
-    return `entry ${first.index} is covered by snapshot ${ledger.snapshot.index} (R19)`
+    return `entry ${first.index} is covered by snapshot ${ledger.snapshot.index} (PITFALL-19)`
   }
   if (first.index <= ledger.hardState.commit) {
-    return `entry ${first.index} would replace one committed up to ${ledger.hardState.commit} (R18)`
+    const { commit } = ledger.hardState
+    return `entry ${first.index} would replace one committed up to ${commit} (PITFALL-18)`
   }
   const before = termAt(ledger, first.index - 1)
   if (before !== undefined && first.term < before) {
@@ -277,7 +255,7 @@ function problemOfRun(entries: readonly Entry[]): string | undefined {
   for (const entry of entries) {
     if (previous !== undefined) {
       if (entry.index !== previous.index + 1) {
-        return `entry ${entry.index} follows ${previous.index} (R19)`
+        return `entry ${entry.index} follows ${previous.index} (PITFALL-19)`
       }
       if (entry.term < previous.term) {
         return `term falls from ${previous.term} to ${entry.term} at entry ${entry.index}`
@@ -302,11 +280,11 @@ function problemOfCopies(ledger: GroupLedger, entries: readonly Entry[]): string
 function problemOfHardState(ledger: GroupLedger, next: HardState): string | undefined {
   const known = ledger.hardState
   const last = lastIndexOf(ledger)
-  if (next.commit > last) return `commit ${next.commit} is beyond the last entry ${last} (R3)`
-  if (next.term < known.term) return `term falls from ${known.term} to ${next.term} (R1)`
+  if (next.commit > last) return `commit ${next.commit} is beyond the last entry ${last} (RAFT-3)`
+  if (next.term < known.term) return `term falls from ${known.term} to ${next.term} (RAFT-1)`
   if (next.commit < known.commit) return `commit falls from ${known.commit} to ${next.commit}`
   if (next.term === known.term && known.vote !== 0 && next.vote !== known.vote) {
-    return `a second vote in term ${next.term}: ${known.vote}, then ${next.vote} (R2)`
+    return `a second vote in term ${next.term}: ${known.vote}, then ${next.vote} (RAFT-2)`
   }
   return undefined
 }
@@ -317,7 +295,7 @@ function problemOfSnapshot(ledger: GroupLedger, next: SnapshotMeta): string | un
   }
   if (next.index < ledger.hardState.commit) {
     const { commit } = ledger.hardState
-    return `snapshot ${next.index} would drop what is committed up to ${commit} (R18)`
+    return `snapshot ${next.index} would drop what is committed up to ${commit} (PITFALL-18)`
   }
   return undefined
 }

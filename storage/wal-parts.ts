@@ -1,7 +1,5 @@
-// What a frame of the log says about one group: the kinds of parts and their bytes.
-// Owns: WalPart.  Does not: know frames or segments (wal-format.ts), or what a part does to a group
-// (wal-ledger.ts).
-//   part = kind u8, 3 zero bytes, group u32, then what the kind says
+// The parts of a WAL frame, each one change to one group: their kinds and their encoding.
+//   part = kind u8, 3 zero bytes, group u32, then the fields of the kind
 
 import { assert, unreachable } from '#base/assert'
 import { groupId, type GroupId, logIndex, type LogIndex } from '#base/brand'
@@ -29,7 +27,7 @@ export type WalPart =
   | { readonly type: 'snapshot'; readonly group: GroupId; readonly snapshot: SnapshotMeta }
   /** Entries up to and including this snapshot are dropped. */
   | { readonly type: 'release'; readonly group: GroupId; readonly snapshot: SnapshotMeta }
-  /** What the segments before held of the group, but for the entries after the snapshot. */
+  /** The group's state at the start of a segment, without the entries themselves. */
   | {
       readonly type: 'checkpoint'
       readonly group: GroupId
@@ -39,7 +37,7 @@ export type WalPart =
     }
   /** The group is forgotten, as if it had never been here. */
   | { readonly type: 'erased'; readonly group: GroupId }
-  /** What the log held of the group was damaged and put aside; it waits to be erased. */
+  /** The group's data was damaged and quarantined; the group waits to be erased. */
   | { readonly type: 'damaged'; readonly group: GroupId; readonly reason: string }
 
 const partKinds = [
@@ -53,7 +51,7 @@ const partKinds = [
   'damaged',
 ] as const
 
-/** Payloads of entries go to `payload`, behind what was written so far. */
+/** Entry payloads are passed to `payload`, which appends them to the frame. */
 export function writePart(
   writer: ByteWriter,
   part: WalPart,
@@ -115,7 +113,7 @@ export function readPart(reader: ByteReader): WalPart {
   }
 }
 
-/** Every group that the parts speak of, once, in the order of its first part. */
+/** The distinct groups of the parts, in order of first appearance. */
 export function groupsOf(parts: readonly WalPart[]): readonly GroupId[] {
   return [...new Set(parts.map((part) => part.group))]
 }

@@ -14,11 +14,9 @@ const mark = 0x51ab_0001
  */
 async function fileWithFrame(offset: number, noiseBytes: number): Promise<SimulatedDisk> {
   const encoder = new FrameEncoder(1000)
-  encoder.begin()
   const payload = new Uint8Array(40).fill(9)
   const entry = { index: logIndex(1), term: term(1), kind: 'command' as const, payload }
-  encoder.part({ type: 'entries', group: groupId(1), entries: [entry] })
-  encoder.trail(new Map())
+  encoder.encode([{ type: 'entries', group: groupId(1), entries: [entry] }], new Map())
   const { buffers } = encoder.finish({ mark, previousCrc: 0, number: 1, type: 'round' })
   const bytes = Buffer.alloc(noiseBytes, Uint8Array.of(0x51, 0xab, 0x00))
   Buffer.concat(buffers).copy(bytes, offset)

@@ -1,27 +1,16 @@
-// Reads one segment, frame by frame, through a window that does not hold the whole file.
-// Owns: which bytes are a valid frame, and where validity ends.  Does not: judge what that means
-// (torn tail or damage: wal-recovery.ts), or know what groups are.
+// Reads and validates the frames of one WAL segment through a sliding window.
 
 import { isLost, type OpenFile } from './files.ts'
 import { DecodeError } from './wal-bytes.ts'
-import {
-  decodeFrameHead,
-  frameCrc,
-  type FrameHead,
-  frameHeadBytes,
-  segmentHeaderBytes,
-} from './wal-format.ts'
+import { decodeFrameHead, frameCrc, type FrameHead, frameHeadBytes } from './wal-format.ts'
 
 const windowBytesDefault = 1024 * 1024
-/** What a disk fails to read, it fails to read in pieces of this size. */
+/** The unit in which a disk fails to read. */
 export const pageBytes = 4096
 
 export interface ReadOptions {
   readonly windowBytes?: number
-  /**
-   * Given, a page that can not be read counts as zeros and is told here; otherwise the disk's error
-   * is thrown.
-   */
+  /** If set, an unreadable page is reported here and read as zeros, instead of throwing. */
   readonly onUnreadable?: (offset: number, error: unknown) => void
 }
 
@@ -117,8 +106,6 @@ export class SegmentReader {
   ): Promise<SegmentReader> {
     return new SegmentReader(new FileWindow(file, await file.size(), options), mark)
   }
-
-  static readonly firstFrameOffset: number = segmentHeaderBytes
 
   /** The frame at `offset`, if it is valid by itself. */
   async frameAt(offset: number): Promise<Frame | Stop> {

@@ -1,6 +1,4 @@
-// Gives the space of old segments back.
-// Owns: the sealed segments, their removal, and moving live entries out of the way.
-// Does not: decide what is live (the ledger), or write (the copies ride on the next round).
+// WAL garbage collection: deletes sealed segments, and copies live entries out of the oldest.
 //
 // Segments go oldest first, when no group has a live entry in them. One group that is never
 // released would hold all of them, so once there are more than `sealedSegmentsMax` and at least
@@ -12,13 +10,13 @@ import { join } from 'node:path'
 import type { Entry } from '#raft/core'
 import type { FilePort, OpenFile } from './files.ts'
 import { WalDamageError } from './wal-errors.ts'
-import { decodeBody, segmentName } from './wal-format.ts'
+import { decodeBody, segmentHeaderBytes, segmentName } from './wal-format.ts'
 import { runAt, type WalLedger } from './wal-ledger.ts'
 import type { WalPart } from './wal-parts.ts'
 import { SegmentReader } from './wal-reader.ts'
 import type { RecoveredSegment } from './wal-scan.ts'
 
-/** What one round may read from an old segment, and what it may carry of it. */
+/** Bytes that one round may read from an old segment, and bytes that it may copy. */
 const scanBytesPerRound = 1024 * 1024
 const copyBytesPerRound = 256 * 1024
 
@@ -30,34 +28,30 @@ interface Cursor {
   offset: number
 }
 
+interface ReclaimOptions {
+  readonly files: FilePort
+  readonly directory: string
+  readonly sealedSegmentsMax: number
+}
+
 export class WalReclaimer {
-  readonly #files: FilePort
-  readonly #directory: string
+  readonly #options: ReclaimOptions
   readonly #ledger: WalLedger
-  readonly #sealedSegmentsMax: number
   /** Ascending, without gaps; the segment being written is not among them. */
   readonly #sealed: RecoveredSegment[]
   #cursor: Cursor | undefined
-  /** The question whether to copy is asked when a segment was sealed or copied, not every round. */
+  /** Copying is reconsidered only after a segment was sealed or copied, not every round. */
   #mayCopy = true
   #removal: Promise<void> = Promise.resolve()
   #failure: { readonly cause: unknown } | undefined
 
-  constructor(options: {
-    files: FilePort
-    directory: string
-    ledger: WalLedger
-    sealed: readonly RecoveredSegment[]
-    sealedSegmentsMax: number
-  }) {
-    this.#files = options.files
-    this.#directory = options.directory
-    this.#ledger = options.ledger
-    this.#sealed = [...options.sealed]
-    this.#sealedSegmentsMax = options.sealedSegmentsMax
+  constructor(options: ReclaimOptions, ledger: WalLedger, sealed: readonly RecoveredSegment[]) {
+    this.#options = options
+    this.#ledger = ledger
+    this.#sealed = [...sealed]
   }
 
-  /** A removal that failed; the log is whole but the disk is not well. */
+  /** A failed deletion: the log is intact, but the disk is failing. */
   get failure(): { readonly cause: unknown } | undefined {
     return this.#failure
   }
@@ -78,7 +72,7 @@ export class WalReclaimer {
     return this.#collect(this.#cursor)
   }
 
-  /** After each durable frame: removes what nobody needs, in the background. */
+  /** Call after each durable frame: deletes unneeded segments in the background. */
   async settle(): Promise<void> {
     const needed = this.#ledger.oldestSegment() ?? Number.MAX_SAFE_INTEGER
     while (this.#sealed.length > 0 && (this.#sealed[0] as RecoveredSegment).sequence < needed) {
@@ -97,25 +91,25 @@ export class WalReclaimer {
   async #remove(sequence: number): Promise<void> {
     if (this.#failure !== undefined) return
     try {
-      await this.#files.remove(join(this.#directory, segmentName(sequence)))
-      await this.#files.syncDirectory(this.#directory)
+      await this.#options.files.remove(join(this.#options.directory, segmentName(sequence)))
+      await this.#options.files.syncDirectory(this.#options.directory)
     } catch (cause) {
       this.#failure = { cause }
     }
   }
 
   #isCopyingWorthwhile(): boolean {
-    if (this.#sealed.length <= this.#sealedSegmentsMax) return false
+    if (this.#sealed.length <= this.#options.sealedSegmentsMax) return false
     const total = this.#sealed.reduce((sum, segment) => sum + segment.end, 0)
     return this.#ledger.liveBytes() * 2 <= total
   }
 
   async #openOldest(): Promise<Cursor> {
     const segment = this.#sealed[0] as RecoveredSegment
-    const path = join(this.#directory, segmentName(segment.sequence))
-    const file = await this.#files.open(path, 'read')
+    const path = join(this.#options.directory, segmentName(segment.sequence))
+    const file = await this.#options.files.open(path, 'read')
     const reader = await SegmentReader.open(file, segment.mark)
-    return { segment, path, file, reader, offset: SegmentReader.firstFrameOffset }
+    return { segment, path, file, reader, offset: segmentHeaderBytes }
   }
 
   async #collect(cursor: Cursor): Promise<readonly WalPart[]> {
@@ -159,12 +153,12 @@ export class WalReclaimer {
     return live
   }
 
-  /** The entries of `part` whose newest place is this segment, as contiguous parts. */
+  /** The entries of `part` whose newest copy is in this segment, as contiguous parts. */
   #liveOf(part: { group: WalPart['group']; entries: readonly Entry[] }, segment: number) {
     const { group } = part
     const ledger = this.#ledger.find(group)
     if (ledger === undefined) return []
-    // Index and term name an entry (R6): an older version of the same index has another term.
+    // Index and term name an entry (RAFT-6): an older version of the same index has another term.
     const live = part.entries.filter(({ index, term }) => {
       const run = runAt(ledger, index)
       return run !== undefined && run.segment === segment && run.term === term

@@ -1,35 +1,36 @@
-// Reads a whole log back: which groups are sound and what they hold, which are damaged, and where
-// the next frame goes.
-// Owns: the order of the questions.  Does not: answer them (wal-scan.ts, wal-trust.ts), or write.
+// WAL recovery: reads the whole log back, and finds the intact groups, the damaged ones and the
+// end.
 //
-// What can not be told apart: damage to the rounds since the last roll call, when nothing valid is
-// behind them, looks like a torn tail. The state store's applied index is one more witness against
-// it; the node compares both when it starts.
+// One case is ambiguous: damage to the rounds after the durable-end marker, with no valid frame
+// following, looks like a torn tail. So at startup the node also checks the state's applied index.
 
-import type { DamagedGroup, RecoveredGroup } from '#raft/host/ports'
 import type { FilePort } from './files.ts'
 import { type EndMarker, readEndMarker } from './wal-end-marker.ts'
 import { segmentSequence } from './wal-format.ts'
-import type { WalLedger } from './wal-ledger.ts'
 import { scanLog, type ScanResult } from './wal-scan.ts'
-import { LogReading } from './wal-trust.ts'
+import { LogVerifier, type Verdict } from './wal-trust.ts'
 
-export interface Recovery extends ScanResult {
-  readonly groups: readonly RecoveredGroup[]
-  readonly damaged: readonly DamagedGroup[]
-  readonly ledger: WalLedger
-  /** Why the log can not go on in these files; undefined: they are whole. */
-  readonly finding: string | undefined
-  readonly rollCall: EndMarker | undefined
+export interface Recovery extends ScanResult, Verdict {
+  readonly endMarker: EndMarker | undefined
 }
 
 export async function recover(files: FilePort, directory: string): Promise<Recovery> {
-  const sequences = (await files.list(directory))
-    .map(segmentSequence)
+  const sequences = await sequencesIn(files, directory, '')
+  const endMarker = (await readEndMarker(files, directory))?.latest
+  const reading = new LogVerifier(endMarker)
+  const scan = await scanLog({ files, directory }, sequences, reading)
+  return { ...scan, ...reading.finish(scan), endMarker }
+}
+
+/** The sorted numbers of the segments whose file names have this suffix. */
+export async function sequencesIn(
+  files: FilePort,
+  directory: string,
+  suffix: string,
+): Promise<readonly number[]> {
+  const names = (await files.list(directory)).filter((name) => name.endsWith(suffix))
+  return names
+    .map((name) => segmentSequence(name.slice(0, name.length - suffix.length)))
     .filter((sequence) => sequence !== undefined)
     .sort((a, b) => a - b)
-  const rollCall = (await readEndMarker(files, directory))?.latest
-  const reading = new LogReading(rollCall)
-  const scan = await scanLog({ files, directory }, sequences, reading)
-  return { ...scan, ...reading.finish(scan), rollCall }
 }

@@ -1,5 +1,5 @@
-// The entries of all groups while a log is read back.
-// Owns: the payloads.  Does not: check anything; the ledger judged each part before it comes here.
+// WAL replay: rebuilds each group's entries during recovery, from parts that the ledger has
+// checked.
 
 import { assert, unreachable } from '#base/assert'
 import type { GroupId } from '#base/brand'
@@ -59,7 +59,7 @@ export class WalReplay {
   entriesOf(group: GroupId): readonly Entry[] {
     return this.#of(group).entries.map((entry, i) => {
       assert(entry !== undefined, 'the ledger saw every entry')
-      assert(entry.index === this.#of(group).start + i, 'the ledger found no gap (R19)')
+      assert(entry.index === this.#of(group).start + i, 'the ledger found no gap (PITFALL-19)')
       return entry
     })
   }

@@ -1,19 +1,16 @@
-// Walks over the files of a log and says what is there: frames in their order, and what is lost
-// between them.
-// Owns: where a frame may be, and which frames of the past are remains.  Does not: know groups
-// (wal-trust.ts) or write anything.
+// Scans the WAL's segments in order, and tells a torn tail from lost frames. Read-only.
 //
 // A crash can only tear what was not yet fsynced, and that is at most one frame: the last of the
-// last segment, because rounds are written one at a time (H2), each as one frame, and a new segment
-// gets its name only when it is on disk with its checkpoint. Hence (R21):
+// last segment, because rounds are written one at a time (HOST-2), each as one frame, and a new
+// segment gets its name only when it is on disk with its checkpoint. Hence (PITFALL-21):
 //   torn  no valid frame from some offset of the last segment on: that round was never acknowledged
 //   lost  everything else: a bad frame in an older segment, a valid frame behind a bad one, a gap
 //         in the segments, a header that is not valid, a file shorter than it was
-//   contradiction  what is whole but does not continue what is before it: the files are not of one
-//         log, and which of them is ours nobody can know
+//   contradiction  valid data that does not continue the chain: the files come from different
+//         logs, and there is no way to tell which one is this node's
 
 import { join } from 'node:path'
-import { type FilePort, isLost, type OpenFile } from './files.ts'
+import { type FilePort, isLost, messageOf, type OpenFile } from './files.ts'
 import { DecodeError } from './wal-bytes.ts'
 import { WalFormatError } from './wal-errors.ts'
 import {
@@ -27,11 +24,15 @@ import {
 } from './wal-format.ts'
 import { type Frame, pageBytes, SegmentReader } from './wal-reader.ts'
 
-/** Frames that are gone: [from, until). `until` is infinite where nothing tells how many. */
-export interface Loss {
+/** A defect and its location. */
+export interface Defect {
   readonly file: string
   readonly offset: number
   readonly what: string
+}
+
+/** The lost frames [from, until). `until` is infinite if their number is unknown. */
+export interface Loss extends Defect {
   readonly from: number
   readonly until: number
 }
@@ -43,11 +44,11 @@ export interface FoundFrame {
   readonly version: number
 }
 
-/** Told in the order of the log. */
+/** Called in log order. */
 export interface ScanListener {
   frame(found: FoundFrame): void
   lost(loss: Loss): void
-  contradiction(at: { file: string; offset: number; what: string }): void
+  contradiction(at: Defect): void
 }
 
 export interface RecoveredSegment {
@@ -56,7 +57,6 @@ export interface RecoveredSegment {
   readonly mark: number
   /** End of the last frame. */
   readonly end: number
-  readonly size: number
 }
 
 export interface RecoveredTail {
@@ -90,14 +90,11 @@ interface Segment {
   readonly unreadable: { offset: number; what: string }
 }
 
-type SoundSegment = Segment & { readonly header: SegmentHeader; readonly reader: SegmentReader }
+type IntactSegment = Segment & { readonly header: SegmentHeader; readonly reader: SegmentReader }
 
-/** Where a search for the next frame began to find nothing. */
-interface Bad {
-  readonly file: string
-  readonly offset: number
-  readonly what: string
-  /** Something that no crash leaves behind. */
+/** The point at which the expected frame was not found. */
+interface Bad extends Defect {
+  /** A crash cannot explain it. */
   readonly isForeign?: boolean
 }
 
@@ -135,7 +132,7 @@ async function openSegment(
     const bytes = Buffer.alloc(segmentHeaderBytes)
     const count = await handle.read(bytes, 0)
     const header = decodeSegmentHeader(bytes.subarray(0, count))
-    if (header.version > formatVersion) {
+    if (header.version !== formatVersion) {
       throw new WalFormatError(file, header.version, formatVersion)
     }
     if (header.sequence !== sequence) {
@@ -143,7 +140,7 @@ async function openSegment(
     }
     const onUnreadable = (offset: number, error: unknown): void => {
       unreadable.offset = offset
-      unreadable.what = `it can not be read: ${textOf(error)}`
+      unreadable.what = `it can not be read: ${messageOf(error)}`
     }
     const reader = await SegmentReader.open(handle, header.mark, { onUnreadable })
     return { sequence, file, handle, header, reader, problem: '', unreadable }
@@ -153,12 +150,12 @@ async function openSegment(
       throw error
     }
     const what =
-      error instanceof DecodeError ? error.message : `it can not be read: ${textOf(error)}`
+      error instanceof DecodeError ? error.message : `it can not be read: ${messageOf(error)}`
     return { ...bad, handle, problem: what }
   }
 }
 
-function isSound(segment: Segment): segment is SoundSegment {
+function isIntact(segment: Segment): segment is IntactSegment {
   return segment.header !== undefined && segment.reader !== undefined
 }
 
@@ -166,9 +163,9 @@ class Scan {
   readonly #segments: readonly Segment[]
   readonly #listener: ScanListener
   readonly #recovered: RecoveredSegment[] = []
-  /** Behind the last frame that was found; undefined before the first. */
+  /** The end of the last frame found; undefined before the first. */
   #point: ChainPoint | undefined
-  /** Frames that seem to be missing from `#point` on, until the next one found tells. */
+  /** Frames seem to be missing from `#point` on; the next frame found shows how many. */
   #bad: Bad | undefined
 
   constructor(segments: readonly Segment[], listener: ScanListener) {
@@ -180,13 +177,14 @@ class Scan {
     let tail: RecoveredTail | undefined
     for (const [i, segment] of this.#segments.entries()) {
       const next = this.#segments[i + 1]
-      if (!isSound(segment)) {
+      if (!isIntact(segment)) {
         this.#bad = { file: segment.file, offset: 0, what: segment.problem }
       } else {
         this.#enter(segment)
-        const last = await this.#readFrames(segment, firstNumberOf(next))
+        const last = await this.#readFrames(segment, next?.header?.previous.nextNumber)
         if (next === undefined) tail = await this.#judgeTail(segment, last)
-        this.#note(segment)
+        const { sequence, version, mark } = segment.header
+        this.#recovered.push({ sequence, version, mark, end: (this.#point as ChainPoint).end })
       }
     }
     const isOpenEnded = this.#bad !== undefined
@@ -195,7 +193,7 @@ class Scan {
     return { segments: this.#recovered, tail: isOpenEnded ? undefined : tail, nextNumber }
   }
 
-  /** What was missing is known to end before frame `until`. */
+  /** Reports the pending loss, now known to end before frame `until`. */
   #loseUntil(until: number): void {
     const bad = this.#bad
     if (bad === undefined) return
@@ -204,8 +202,8 @@ class Scan {
     this.#listener.lost({ file, offset, what, from: this.#point?.nextNumber ?? 1, until })
   }
 
-  /** The header continues what was read so far, or tells what is missing before it. */
-  #enter({ header, file, sequence }: SoundSegment): void {
+  /** Checks that the header continues the chain, and reports frames missing before it. */
+  #enter({ header, file, sequence }: IntactSegment): void {
     const { crc, nextNumber } = header.previous
     const point = this.#point
     const isMissing = this.#bad === undefined || this.#isMissingBefore(sequence)
@@ -221,7 +219,7 @@ class Scan {
         this.#listener.contradiction({ file, offset: 0, what })
       }
     }
-    this.#point = { end: SegmentReader.firstFrameOffset, crc, nextNumber }
+    this.#point = { end: segmentHeaderBytes, crc, nextNumber }
   }
 
   #isMissingBefore(sequence: number): boolean {
@@ -229,9 +227,9 @@ class Scan {
   }
 
   /** Reads on until frame `until` comes next, or nothing more is found. Returns the last frame. */
-  async #readFrames(segment: SoundSegment, until: number | undefined): Promise<Frame | undefined> {
+  async #readFrames(segment: IntactSegment, until: number | undefined): Promise<Frame | undefined> {
     let last: Frame | undefined
-    let offset = SegmentReader.firstFrameOffset
+    let offset = segmentHeaderBytes
     for (;;) {
       if (until !== undefined && (this.#point as ChainPoint).nextNumber >= until) break
       const frame = await this.#nextFrame(segment, offset)
@@ -243,8 +241,8 @@ class Scan {
     return last
   }
 
-  /** The frame at `offset`, or the next one behind it that is not a remain of the past. */
-  async #nextFrame({ reader, file }: SoundSegment, offset: number): Promise<Frame | undefined> {
+  /** The frame at `offset`, or the next one after it that is not a stale copy. */
+  async #nextFrame({ reader, file }: IntactSegment, offset: number): Promise<Frame | undefined> {
     const { nextNumber } = this.#point as ChainPoint
     let found = await reader.frameAt(offset)
     if (!('head' in found)) this.#bad ??= { file, offset, what: found.reason }
@@ -258,7 +256,7 @@ class Scan {
     }
   }
 
-  #take(segment: SoundSegment, frame: Frame): void {
+  #take(segment: IntactSegment, frame: Frame): void {
     const { file, header, sequence } = segment
     const { head, offset } = frame
     const point = this.#point as ChainPoint
@@ -278,15 +276,9 @@ class Scan {
     this.#listener.frame({ frame, file, sequence, version: header.version })
   }
 
-  #note({ reader, header, sequence }: SoundSegment): void {
-    const { end } = this.#point as ChainPoint
-    const { version, mark } = header
-    this.#recovered.push({ sequence, version, mark, end, size: reader.size })
-  }
-
-  /** Nothing valid is behind the last frame of the last segment: torn, or cut? */
+  /** No valid frame follows the last one: decides between a torn write and a truncated file. */
   async #judgeTail(
-    segment: SoundSegment,
+    segment: IntactSegment,
     last: Frame | undefined,
   ): Promise<RecoveredTail | undefined> {
     const { reader, header, file, unreadable } = segment
@@ -297,10 +289,10 @@ class Scan {
       return undefined
     }
     const tornUntil = await reader.endOfContent(point.end)
-    // A frame is begun only when the one before is on disk with the zeros laid out behind it. So
-    // the file can be no shorter than that, unless something cut it.
+    // A frame is started only when the previous one is durable with its preallocated zeros. A
+    // shorter file has therefore been truncated.
     const settled = tornUntil > point.end ? point.end : last.offset
-    const sizeMin = laidOutBehind(settled, header.growthBytes)
+    const sizeMin = preallocatedSize(settled, header.growthBytes)
     const isUnreadable = unreadable.offset >= 0 && unreadable.offset + pageBytes > point.end
     if (isUnreadable) this.#bad = { file, offset: unreadable.offset, what: unreadable.what }
     else if (reader.size < sizeMin) {
@@ -312,21 +304,12 @@ class Scan {
   }
 }
 
-/** The frame with which a segment begins, by its header. */
-function firstNumberOf(segment: Segment | undefined): number | undefined {
-  return segment?.header?.previous.nextNumber
-}
-
 /**
  * The size a segment has, at least, once a frame ending at `end` is durable. Half a step is always
  * free, so that a frame up to that size lies wholly within the size made durable before it: a file
  * that ends within or right behind such a frame was cut.
  */
-export function laidOutBehind(end: number, growthBytes: number): number {
+export function preallocatedSize(end: number, growthBytes: number): number {
   if (growthBytes === 0) return end
   return Math.ceil((end + growthBytes / 2) / growthBytes) * growthBytes
-}
-
-function textOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

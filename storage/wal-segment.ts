@@ -1,12 +1,9 @@
-// The one segment that is written to.
-// Owns: its file, the end of its frames, and the space laid out ahead.  Does not: decide what to
-// write or when to begin the next segment (wal.ts).
-//   A segment gets its name only when header, checkpoint and the first zeros are on disk: a named
-//   segment with a bad header is damage, never the trace of a crash.
+// The writer of the WAL's active segment. A segment gets its name only when header, checkpoint and
+// first zeros are durable, so a named segment with a bad header is damage, never a crash.
 //
-// Space is laid out ahead as zeros, so that most rounds change no file size and no journal of the
-// file system is written. Measured: 155 µs instead of 200 µs for a round of 5 kB, 175
-// instead of 260 for one of 20 kB. Steps of 64 kB to 4 MB measured alike.
+// Space is preallocated as zeros, so most rounds change no file size and skip the file system's
+// journal. Measured: 155 µs instead of 200 µs for a round of 5 kB, 175 instead of 260 for one of 20
+// kB. Steps from 64 kB to 4 MB performed alike.
 
 import { join } from 'node:path'
 import type { FilePort, OpenFile } from './files.ts'
@@ -18,14 +15,14 @@ import {
   type SegmentHeader,
   segmentName,
 } from './wal-format.ts'
-import { laidOutBehind, type RecoveredSegment, type RecoveredTail } from './wal-scan.ts'
+import { preallocatedSize, type RecoveredSegment, type RecoveredTail } from './wal-scan.ts'
 
-/** Ends the name of a segment that is still being made. */
+/** Suffix of a segment that is still being created. */
 export const unfinishedSuffix = '.new'
 
 const zeros = Buffer.alloc(256 * 1024)
 
-interface Place {
+interface Location {
   readonly files: FilePort
   readonly directory: string
 }
@@ -35,26 +32,23 @@ export class SegmentWriter {
   readonly header: SegmentHeader
   #point: ChainPoint
   /** The file has this size; from `point.end` on it is zeros. */
-  #laidOutUntil: number
+  #preallocatedUntil: number
 
   private constructor(file: OpenFile, header: SegmentHeader, point: ChainPoint, size: number) {
     this.#file = file
     this.header = header
     this.#point = point
-    this.#laidOutUntil = size
+    this.#preallocatedUntil = size
   }
 
-  /**
-   * Makes a new segment that opens with what `fill` appends, first of all a checkpoint; durable
-   * when it resolves.
-   */
+  /** Creates a segment durably. `fill` appends its first frames, starting with a checkpoint. */
   static async create(
-    place: Place,
+    location: Location,
     header: SegmentHeader,
     fill: (writer: SegmentWriter) => Promise<void>,
   ): Promise<SegmentWriter> {
-    const path = join(place.directory, segmentName(header.sequence))
-    const file = await place.files.open(path + unfinishedSuffix, 'create')
+    const path = join(location.directory, segmentName(header.sequence))
+    const file = await location.files.open(path + unfinishedSuffix, 'create')
     const headerBytes = encodeSegmentHeader(header)
     const start = { ...header.previous, end: headerBytes.length }
     const writer = new SegmentWriter(file, header, start, headerBytes.length)
@@ -62,8 +56,8 @@ export class SegmentWriter {
       await file.write([headerBytes], 0)
       await fill(writer)
       await file.sync()
-      await place.files.rename(path + unfinishedSuffix, path)
-      await place.files.syncDirectory(place.directory)
+      await location.files.rename(path + unfinishedSuffix, path)
+      await location.files.syncDirectory(location.directory)
     } catch (error) {
       await file.close()
       throw error
@@ -72,19 +66,18 @@ export class SegmentWriter {
   }
 
   /**
-   * Goes on after a restart. What was read back may be in the page cache only: written but never
-   * synced, or synced without success by the process before. The last frame is the only one for
-   * which that can be (H2), so it is written once more, a torn rest is zeroed, and both are synced:
-   * what the caller is told to be on disk must be there (R20).
+   * Reopens the segment after a restart. Its last frame, and only that (HOST-2), may exist in the
+   * page cache alone: never synced, or synced without success. So that frame is rewritten, a torn
+   * remainder zeroed, and both are synced before anything is reported as durable (PITFALL-20).
    */
-  static async resume(place: Place, tail: RecoveredTail): Promise<SegmentWriter> {
+  static async resume(location: Location, tail: RecoveredTail): Promise<SegmentWriter> {
     const { header, lastFrame, point } = tail
-    await place.files.syncDirectory(place.directory)
-    const file = await place.files.open(
-      join(place.directory, segmentName(header.sequence)),
+    await location.files.syncDirectory(location.directory)
+    const file = await location.files.open(
+      join(location.directory, segmentName(header.sequence)),
       'update',
     )
-    const until = Math.max(tail.tornUntil, laidOutBehind(point.end, header.growthBytes))
+    const until = Math.max(tail.tornUntil, preallocatedSize(point.end, header.growthBytes))
     await file.write([lastFrame.bytes, ...zeroPieces(until - point.end)], lastFrame.offset)
     await file.datasync()
     return new SegmentWriter(file, header, point, Math.max(until, tail.size))
@@ -104,11 +97,11 @@ export class SegmentWriter {
     return this.#append(encoder, type, (buffers, offset) => file.writeDurably(buffers, offset))
   }
 
-  /** No more frames. What the reclaimer has to know of the segment. */
+  /** Closes the segment and describes it for the reclaimer. */
   async seal(): Promise<RecoveredSegment> {
     await this.#file.close()
     const { sequence, version, mark } = this.header
-    return { sequence, version, mark, end: this.#point.end, size: this.#laidOutUntil }
+    return { sequence, version, mark, end: this.#point.end }
   }
 
   /** For a segment that is still being made. */
@@ -121,11 +114,11 @@ export class SegmentWriter {
     const { end: offset, crc: previousCrc, nextNumber: number } = this.#point
     const end = offset + encoder.bytes
     const frame = encoder.finish({ mark: this.header.mark, previousCrc, number, type })
-    const until = laidOutBehind(end, this.header.growthBytes)
-    if (until <= this.#laidOutUntil) await write(frame.buffers, offset)
+    const until = preallocatedSize(end, this.header.growthBytes)
+    if (until <= this.#preallocatedUntil) await write(frame.buffers, offset)
     else {
       await write([...frame.buffers, ...zeroPieces(until - end)], offset)
-      this.#laidOutUntil = until
+      this.#preallocatedUntil = until
     }
     this.#point = { end, crc: frame.crc, nextNumber: number + 1 }
   }

@@ -1,15 +1,9 @@
-// Reads a log group by group and decides of which groups it may be believed.
-// Owns: the verdict on each group, and the ledger and entries of the sound ones.  Does not: read
-// files (wal-scan.ts), or write (wal-quarantine.ts).
-//   STORAGE-18. A group is sound only if it is proven that none of its frames is lost: each frame
-//       names
-//        the one before that spoke of the group, a checkpoint and the roll call name the last one.
-//        What nobody vouches for is damaged.
-//   STORAGE-19. A checkpoint behind a loss is a beginning, as it is when older segments were
-//       removed: the
-//        group is sound again if everything the checkpoint promises is found behind it.
-// A breach of the log's rules inside sound frames is damage of that group; files that contradict
-// each other make every group damaged.
+// WAL verification: decides during recovery which groups are intact and which are damaged.
+//   STORAGE-18. A group is intact only if provably none of its frames is lost: each frame names the
+//       group's previous one, and a checkpoint or the durable-end marker names the last.
+//   STORAGE-19. A checkpoint after a loss is a fresh start, as it is after old segments were
+//       deleted: the group is intact again if all entries that it lists are found after it.
+// A breach of the log's rules in valid frames damages that group; contradictory files damage all.
 
 import { assert } from '#base/assert'
 import type { GroupId } from '#base/brand'
@@ -21,7 +15,7 @@ import { decodeBody, type FrameBody, segmentName, type Trail } from './wal-forma
 import { checkpointOf, type GroupLedger, missingSegment, WalLedger } from './wal-ledger.ts'
 import { groupsOf, type WalPart } from './wal-parts.ts'
 import { WalReplay } from './wal-replay.ts'
-import type { FoundFrame, Loss, ScanListener, ScanResult } from './wal-scan.ts'
+import type { Defect, FoundFrame, Loss, ScanListener, ScanResult } from './wal-scan.ts'
 
 interface Suspicion {
   readonly reason: string
@@ -32,14 +26,14 @@ interface Suspicion {
 export interface Verdict {
   readonly groups: readonly RecoveredGroup[]
   readonly damaged: readonly DamagedGroup[]
-  /** Knows both. */
+  /** Covers intact and damaged groups. */
   readonly ledger: WalLedger
-  /** What was found in the files; the log can not go on in them. Undefined: they are whole. */
+  /** The first defect, if any. The log cannot continue in files that have one. */
   readonly finding: string | undefined
 }
 
-export class LogReading implements ScanListener {
-  readonly #rollCall: EndMarker | undefined
+export class LogVerifier implements ScanListener {
+  readonly #endMarker: EndMarker | undefined
   readonly #ledger = new WalLedger()
   readonly #replay = new WalReplay()
   readonly #losses: Loss[] = []
@@ -52,8 +46,8 @@ export class LogReading implements ScanListener {
   #contradiction: string | undefined
   #finding: string | undefined
 
-  constructor(rollCall: EndMarker | undefined) {
-    this.#rollCall = rollCall
+  constructor(endMarker: EndMarker | undefined) {
+    this.#endMarker = endMarker
   }
 
   lost(loss: Loss): void {
@@ -61,7 +55,7 @@ export class LogReading implements ScanListener {
     this.#finding ??= describe(loss)
   }
 
-  contradiction(at: { file: string; offset: number; what: string }): void {
+  contradiction(at: Defect): void {
     this.#contradiction ??= `${at.file}:${at.offset}: ${at.what}`
     this.#finding ??= this.#contradiction
   }
@@ -69,8 +63,8 @@ export class LogReading implements ScanListener {
   frame(found: FoundFrame): void {
     const { frame, file, version } = found
     const { head, offset } = frame
-    if (head.number === this.#rollCall?.number && head.crc !== this.#rollCall.crc) {
-      this.contradiction({ file, offset, what: `the roll call knows another frame ${head.number}` })
+    if (head.number === this.#endMarker?.number && head.crc !== this.#endMarker.crc) {
+      this.contradiction({ file, offset, what: `the end marker has another frame ${head.number}` })
     }
     let body: FrameBody
     try {
@@ -89,8 +83,8 @@ export class LogReading implements ScanListener {
   finish({ nextNumber, segments }: ScanResult): Verdict {
     this.#missAtEnd(nextNumber, segments.at(-1)?.sequence)
     for (const ledger of this.#ledger.groups()) this.#judge(ledger)
-    for (const group of this.#rollCall?.frames?.keys() ?? []) this.#judgeUnseen(group)
-    const damaged = this.#condemn()
+    for (const group of this.#endMarker?.frames?.keys() ?? []) this.#judgeUnseen(group)
+    const damaged = this.#markDamaged()
     const ledgers = this.#ledger.groups().filter(({ damage }) => damage === undefined)
     const groups = ledgers.map(({ group, hardState, snapshot }) => ({
       group,
@@ -108,9 +102,9 @@ export class LogReading implements ScanListener {
     const groups = groupsOf(parts)
     for (const group of groups) {
       const first = parts.find((part) => part.group === group)
-      // Whatever is lost of a group, it ends where the group is erased.
+      // Erasing a group makes its earlier losses irrelevant.
       if (first?.type === 'erased') this.#forget(group)
-      else this.#compare(group, trail?.get(group), `${file}:${frame.offset}`)
+      else this.#compare(group, trail.get(group), `${file}:${frame.offset}`)
       if (!this.#suspects.has(group)) this.#vouchedUntil.set(group, number)
     }
     for (const part of parts) {
@@ -122,16 +116,12 @@ export class LogReading implements ScanListener {
     this.#ledger.noteFrame(groups, number)
   }
 
-  /** A round says in which frame the group was before. */
-  #compare(group: GroupId, said: number | undefined, where: string): void {
-    const ledger = this.#ledger.find(group)
-    const known = ledger === undefined ? 0 : ledger.lastFrame
+  /** Compares a round's trail with the last frame of the group that was read. */
+  #compare(group: GroupId, recorded: number | undefined, where: string): void {
+    if (recorded === (this.#ledger.find(group)?.lastFrame ?? 0)) return
     const loss = this.#lossSince(group)
-    if (said !== undefined && said === known) return
-    const isUnknown = said === undefined || known === undefined
-    if (isUnknown && loss === undefined) return
     if (loss !== undefined) this.#suspect(group, describe(loss), false)
-    else this.#suspect(group, `${where}: frame ${said} of the group was never seen`, true)
+    else this.#suspect(group, `${where}: frame ${recorded} of the group was never seen`, true)
   }
 
   // ----------------------------------------------------------------------------------- checkpoints
@@ -141,7 +131,7 @@ export class LogReading implements ScanListener {
     const where = `${file}:${frame.offset}`
     for (const part of parts) {
       if (!this.#isBegun) this.#adopt(part, trail, sequence)
-      else this.#compareCheckpoint(part, trail, { where, sequence })
+      else this.#compareCheckpoint(part, trail, where, sequence)
       if (!this.#suspects.has(part.group)) this.#vouchedUntil.set(part.group, number)
     }
     const named = new Set(groupsOf(parts))
@@ -150,25 +140,14 @@ export class LogReading implements ScanListener {
     this.#baseline = number
   }
 
-  #compareCheckpoint(
-    part: WalPart,
-    trail: Trail | undefined,
-    { where, sequence }: { where: string; sequence: number },
-  ): void {
+  #compareCheckpoint(part: WalPart, trail: Trail, where: string, sequence: number): void {
     const { group } = part
     const suspicion = this.#suspects.get(group)
     if (suspicion?.isFinal === true) return
     const ledger = this.#ledger.find(group)
     const loss = this.#lossSince(group)
-    const said = trail?.get(group)
-    if (suspicion === undefined && ledger !== undefined && isSame(checkpointOf(ledger), part)) {
-      const isNamed = said !== undefined && said === ledger.lastFrame
-      const isUnknown = said === undefined || ledger.lastFrame === undefined
-      if (isNamed || (isUnknown && loss === undefined)) {
-        ledger.lastFrame ??= said
-        return
-      }
-    }
+    const isUnbroken = ledger !== undefined && trail.get(group) === ledger.lastFrame
+    if (suspicion === undefined && isUnbroken && isSame(checkpointOf(ledger), part)) return
     if (loss !== undefined || suspicion !== undefined) {
       this.#forget(group)
       this.#adopt(part, trail, sequence)
@@ -180,17 +159,17 @@ export class LogReading implements ScanListener {
     this.#suspect(group, what, true)
   }
 
-  #adopt(part: WalPart, trail: Trail | undefined, sequence: number): void {
+  #adopt(part: WalPart, trail: Trail, sequence: number): void {
     const problem = this.#ledger.problemOf(part)
     if (problem !== undefined || (part.type !== 'checkpoint' && part.type !== 'damaged')) {
       this.#suspect(part.group, problem ?? `${part.type} in a checkpoint`, true)
       return
     }
     this.#apply(part, sequence)
-    this.#ledger.of(part.group).lastFrame = trail?.get(part.group)
+    this.#ledger.of(part.group).lastFrame = trail.get(part.group) ?? 0
   }
 
-  /** A group that is known, but not to the checkpoint: erased meanwhile. */
+  /** A known group that the checkpoint omits. A lost frame may have erased it. */
   #unnamed(group: GroupId, where: string): void {
     if (this.#suspects.get(group)?.isFinal === true) return
     if (this.#suspects.has(group) || this.#lossSince(group) !== undefined) this.#forget(group)
@@ -199,9 +178,9 @@ export class LogReading implements ScanListener {
 
   // ------------------------------------------------------------------------------------------- end
 
-  /** Frames that the roll call knows and the log does not: no crash takes what was durable. */
+  /** Reports frames that the marker names but the log lacks: a crash loses nothing durable. */
   #missAtEnd(nextNumber: number, sequence: number | undefined): void {
-    const { number } = this.#rollCall ?? { number: 0 }
+    const { number } = this.#endMarker ?? { number: 0 }
     if (number < nextNumber) return
     const isKnown = this.#losses.some(({ until }) => until > number)
     if (isKnown) return
@@ -223,40 +202,39 @@ export class LogReading implements ScanListener {
       const what = `entries ${hole.from} to ${hole.until - 1} are gone with a lost segment`
       this.#suspect(group, what, true)
     } else if (this.#isDenied(lastFrame, group)) {
-      this.#suspect(group, `the roll call knows frame ${this.#called(group)} of the group`, true)
+      this.#suspect(group, `the end marker names frame ${this.#marked(group)} of the group`, true)
     }
   }
 
-  /** The roll call was made behind the lost frames and knows none of them for this group. */
+  /** The marker was written after the lost frames, and shows that none included this group. */
   #isVouched({ group, lastFrame }: GroupLedger, until: number): boolean {
-    const { number } = this.#rollCall ?? { number: -1 }
-    return until - 1 <= number && lastFrame !== undefined && this.#called(group) === lastFrame
+    const { number } = this.#endMarker ?? { number: -1 }
+    return until - 1 <= number && this.#marked(group) === lastFrame
   }
 
-  #isDenied(lastFrame: number | undefined, group: GroupId): boolean {
-    const called = this.#called(group)
-    if (called === undefined || lastFrame === undefined || this.#rollCall === undefined)
-      return false
-    return lastFrame <= this.#rollCall.number && called !== lastFrame
+  #isDenied(lastFrame: number, group: GroupId): boolean {
+    const marked = this.#marked(group)
+    if (marked === undefined || this.#endMarker === undefined) return false
+    return lastFrame <= this.#endMarker.number && marked !== lastFrame
   }
 
-  #called(group: GroupId): number | undefined {
-    return this.#rollCall?.frames?.get(group)
+  #marked(group: GroupId): number | undefined {
+    return this.#endMarker?.frames?.get(group)
   }
 
-  /** A group that only the roll call knows was born in a frame that is lost. */
+  /** A group that appears only in the marker was created in a lost frame. */
   #judgeUnseen(group: GroupId): void {
     if (this.#ledger.find(group) !== undefined || this.#suspects.has(group)) return
-    const frame = this.#called(group) as number
+    const frame = this.#marked(group) as number
     const loss = this.#losses.find(({ from, until }) => from <= frame && frame < until)
     const erasedLater = (this.#vouchedUntil.get(group) ?? -1) > frame
     if (loss !== undefined && !erasedLater) this.#suspect(group, describe(loss), false)
   }
 
-  #condemn(): readonly DamagedGroup[] {
+  #markDamaged(): readonly DamagedGroup[] {
     if (this.#contradiction !== undefined) {
       const known = [...this.#ledger.groups().map(({ group }) => group), ...this.#suspects.keys()]
-      for (const group of [...known, ...(this.#rollCall?.frames?.keys() ?? [])]) {
+      for (const group of [...known, ...(this.#endMarker?.frames?.keys() ?? [])]) {
         if (this.#ledger.find(group)?.damage !== undefined) continue
         this.#suspects.set(group, { reason: this.#contradiction, isFinal: true })
       }
@@ -281,7 +259,7 @@ export class LogReading implements ScanListener {
     return this.#vouchedUntil.get(group) ?? this.#baseline
   }
 
-  /** Frames that were lost after the last word of or about the group. */
+  /** The first loss after the last frame that accounted for the group. */
   #lossSince(group: GroupId): Loss | undefined {
     const known = this.#until(group)
     return this.#losses.find(({ from, until }) => until > from && from > known)

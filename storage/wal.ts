@@ -1,13 +1,8 @@
-// The write-ahead log of a node: one for all its groups, behind the port LogStore.
-// Owns: the order of writing, rotation, and the first failure.  Does not: know bytes
-// (wal-format.ts), the rules of a log (wal-ledger.ts), how damage is told from a torn tail
-// (wal-scan.ts), which groups it condemns (wal-trust.ts).
-//   STORAGE-1  A crash at any byte leaves every acknowledged round readable, and the round in
-//   flight whole
-//       or not at all.
-//   STORAGE-3  One round, one frame, one write that is durable when it returns.
-//   H2  One write in flight.
-//   R20 The first failure is the last write: nothing is retried, all later writes are refused.
+// The write-ahead log (WAL) of a node, shared by all its groups: opening, writing and rotation.
+//   WAL-1. A crash at any byte leaves every acknowledged round readable, and the round in flight
+//       whole or absent.
+//   WAL-2. One round is one frame and one write, which is durable when it returns.
+// One write is in flight (HOST-2). After the first failure all writes are refused (PITFALL-20).
 
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
@@ -20,28 +15,26 @@ import { type FilePort, nodeFiles } from './files.ts'
 import { EndMarkerWriter } from './wal-end-marker-writer.ts'
 import { type EndMarker, EndMarkerFile } from './wal-end-marker.ts'
 import { WalDamageError, WalFormatError, WalReadError, WalWriteError } from './wal-errors.ts'
-import { formatVersion, FrameEncoder, segmentSequence } from './wal-format.ts'
+import { formatVersion, FrameEncoder, segmentName } from './wal-format.ts'
 import { lastIndexOf, type WalLedger } from './wal-ledger.ts'
 import { groupsOf, type WalPart } from './wal-parts.ts'
-import { beginAnew, moveToQuarantine } from './wal-quarantine.ts'
+import { moveToQuarantine, restartLog } from './wal-quarantine.ts'
 import { WalReclaimer } from './wal-reclaim.ts'
-import { recover, type Recovery } from './wal-recovery.ts'
+import { recover, type Recovery, sequencesIn } from './wal-recovery.ts'
 import { SegmentWriter, unfinishedSuffix } from './wal-segment.ts'
 
 export interface WalOptions {
   readonly directory: string
   /** A segment that would grow beyond this is followed by the next one. */
   readonly segmentBytesMax?: number
-  /** Space is laid out ahead in steps of this many bytes; 0 turns it off. */
+  /** Preallocation step; 0 turns preallocation off. */
   readonly growthBytes?: number
   /** Old segments kept before live entries are moved out of the oldest. */
   readonly sealedSegmentsMax?: number
-  /**
-   * Payloads up to this size are copied into the frame, larger ones written from where they are.
-   */
+  /** Payloads up to this size are copied into the frame; larger ones are written uncopied. */
   readonly inlineBytesMax?: number
-  /** This long after a round, the roll call says that it was durable. */
-  readonly rollCallDelayMs?: number
+  /** Delay between a round and the update of the durable-end marker. */
+  readonly endMarkerDelayMs?: number
   readonly files?: FilePort
   readonly clock?: Clock
   /** A random number in [1, 2^32) for each new segment; the simulator gives its own. */
@@ -53,7 +46,7 @@ export const walDefaults = {
   growthBytes: 256 * 1024,
   sealedSegmentsMax: 4,
   inlineBytesMax: 32 * 1024,
-  rollCallDelayMs: 200,
+  endMarkerDelayMs: 200,
   files: nodeFiles,
   clock: systemClock,
   newMark: (): number => Math.max(1, randomBytes(4).readUInt32BE()),
@@ -61,13 +54,10 @@ export const walDefaults = {
 
 type Settings = Required<WalOptions>
 
-/** Damage that is still there after the log was begun anew comes from a disk that is dying. */
+/** Quarantines in one opening. Damage that persists beyond them means a dying disk. */
 const beginningsMax = 3
 
-/**
- * Opens the log, makes what it read durable, and leaves nothing of a torn round behind. What is
- * damaged is put aside, with the groups that it condemns.
- */
+/** Opens the log: quarantines damage, erases a torn round and syncs the recovered data. */
 export async function openWal(options: WalOptions): Promise<LogStore> {
   const settings: Settings = { ...walDefaults, ...options }
   assert(settings.segmentBytesMax >= 1024, 'a segment holds at least a checkpoint')
@@ -77,15 +67,15 @@ export async function openWal(options: WalOptions): Promise<LogStore> {
     await files.makeDirectory(directory)
     await removeUnfinished(files, directory)
   })
-  const recovery = await recoverSound(settings)
+  const recovery = await recoverIntact(settings)
   return guardWrites(directory, async () => {
     await moveToQuarantine(files, directory, recovery.abandoned)
     return Wal.start(settings, recovery)
   })
 }
 
-/** The log as it is, or as it is after its damage was put aside. */
-async function recoverSound(settings: Settings): Promise<Recovery> {
+/** Recovers the log, first quarantining any damage. */
+async function recoverIntact(settings: Settings): Promise<Recovery> {
   const { files, directory } = settings
   for (let beginnings = 0; ; beginnings += 1) {
     const recovery = await guardReads(directory, () => recover(files, directory))
@@ -95,16 +85,14 @@ async function recoverSound(settings: Settings): Promise<Recovery> {
       const groups = damaged.map(({ group }) => group)
       throw new WalDamageError({ file: directory, offset: 0, groups, what: finding })
     }
-    await guardWrites(directory, () => beginAnew(settings, recovery))
+    await guardWrites(directory, () => restartLog(settings, recovery))
   }
 }
 
-/** A segment that a crash kept from getting its name holds nothing that was promised. */
+/** A segment that never got its final name holds nothing that was acknowledged. */
 async function removeUnfinished(files: FilePort, directory: string): Promise<void> {
-  for (const name of await files.list(directory)) {
-    if (!name.endsWith(unfinishedSuffix)) continue
-    const isSegment = segmentSequence(name.slice(0, -unfinishedSuffix.length)) !== undefined
-    if (isSegment) await files.remove(join(directory, name))
+  for (const sequence of await sequencesIn(files, directory, unfinishedSuffix)) {
+    await files.remove(join(directory, segmentName(sequence) + unfinishedSuffix))
   }
 }
 
@@ -128,7 +116,7 @@ function asFailure(directory: string, error: unknown): Error {
   return isOurs(error) ? error : new WalWriteError(directory, error)
 }
 
-/** It says what it means already. */
+/** These errors need no wrapping. */
 function isOurs(error: unknown): error is Error {
   return (
     error instanceof AssertionFailure ||
@@ -143,7 +131,7 @@ class Wal implements LogStore {
   readonly #ledger: WalLedger
   readonly #reclaimer: WalReclaimer
   readonly #encoder: FrameEncoder
-  readonly #rollCaller: EndMarkerWriter
+  readonly #endMarkerWriter: EndMarkerWriter
   #segment: SegmentWriter
   #recovered: readonly RecoveredGroup[] | undefined
   readonly #damaged: readonly DamagedGroup[]
@@ -157,25 +145,21 @@ class Wal implements LogStore {
   private constructor(
     settings: Settings,
     recovery: Recovery,
-    open: { readonly segment: SegmentWriter; readonly rollCallFile: EndMarkerFile },
+    open: { readonly segment: SegmentWriter; readonly endMarkerFile: EndMarkerFile },
   ) {
     this.#settings = settings
-    this.#rollCaller = new EndMarkerWriter({
-      file: open.rollCallFile,
+    this.#endMarkerWriter = new EndMarkerWriter({
+      file: open.endMarkerFile,
       clock: settings.clock,
-      delayMs: settings.rollCallDelayMs,
-      now: () => (this.#isWriting || this.#failure !== undefined ? undefined : this.#rollCall()),
+      delayMs: settings.endMarkerDelayMs,
+      now: () => (this.#isWriting || this.#failure !== undefined ? undefined : this.#endMarker()),
     })
     this.#damaged = recovery.damaged
     this.#ledger = recovery.ledger
     this.#recovered = recovery.groups
     this.#segment = open.segment
     this.#encoder = new FrameEncoder(settings.inlineBytesMax)
-    this.#reclaimer = new WalReclaimer({
-      ...settings,
-      ledger: recovery.ledger,
-      sealed: recovery.segments.slice(0, -1),
-    })
+    this.#reclaimer = new WalReclaimer(settings, recovery.ledger, recovery.segments.slice(0, -1))
   }
 
   static async start(settings: Settings, recovery: Recovery): Promise<Wal> {
@@ -184,13 +168,11 @@ class Wal implements LogStore {
       tail === undefined
         ? await createSegment(settings, undefined, recovery.ledger)
         : await SegmentWriter.resume(settings, tail)
-    // A segment of an older version is closed with the first write.
-    recovery.ledger.settleFrames(segment.point.nextNumber)
-    const now = (): EndMarker => rollCallOf(segment, recovery.ledger)
-    const rollCallFile = await EndMarkerFile.open(settings.files, settings.directory, now)
-    const wal = new Wal(settings, recovery, { segment, rollCallFile })
-    // A crash may have left rounds that the roll call does not know.
-    wal.#rollCaller.frameIsDurable()
+    const now = (): EndMarker => endMarkerOf(segment, recovery.ledger)
+    const endMarkerFile = await EndMarkerFile.open(settings.files, settings.directory, now)
+    const wal = new Wal(settings, recovery, { segment, endMarkerFile })
+    // After a crash the log may be ahead of the marker.
+    wal.#endMarkerWriter.frameIsDurable()
     return wal
   }
 
@@ -207,7 +189,7 @@ class Wal implements LogStore {
 
   write(round: readonly GroupWrite[]): Promise<void> {
     assert(!this.#isClosed, 'write after close')
-    assert(!this.#isWriting, 'one write in flight (H2)')
+    assert(!this.#isWriting, 'one write in flight (HOST-2)')
     if (this.#failure !== undefined) return Promise.reject(this.#failure)
     this.#recovered = undefined
     for (const { group, erase } of round) if (erase === true) this.#releases.delete(group)
@@ -232,7 +214,7 @@ class Wal implements LogStore {
     try {
       if (this.#failure === undefined) await this.#writeOnce(() => [], 'closed')
     } finally {
-      await this.#rollCaller.close(this.#failure === undefined ? this.#rollCall() : undefined)
+      await this.#endMarkerWriter.close(this.#failure === undefined ? this.#endMarker() : undefined)
       await this.#reclaimer.close()
       await this.#segment.seal()
     }
@@ -241,7 +223,7 @@ class Wal implements LogStore {
   async #writeOnce(parts: () => readonly WalPart[], type: 'round' | 'closed'): Promise<void> {
     this.#isWriting = true
     try {
-      const behind = this.#reclaimer.failure ?? this.#rollCaller.failure
+      const behind = this.#reclaimer.failure ?? this.#endMarkerWriter.failure
       if (behind !== undefined) throw behind.cause
       const copies = type === 'closed' ? [] : await this.#reclaimer.copies()
       const all = [...copies, ...this.#takeReleases(), ...parts()]
@@ -252,16 +234,14 @@ class Wal implements LogStore {
     } finally {
       this.#isWriting = false
     }
-    this.#rollCaller.frameIsDurable()
+    this.#endMarkerWriter.frameIsDurable()
   }
 
   async #writeFrame(parts: readonly WalPart[], type: 'round' | 'closed'): Promise<void> {
     const groups = groupsOf(parts)
-    this.#encoder.begin()
-    for (const part of parts) this.#encoder.part(part)
-    this.#encoder.trail(this.#ledger.trailOf(groups))
+    this.#encoder.encode(parts, this.#ledger.trailOf(groups))
     const isFull = this.#mustRotate()
-    // The checkpoint is what was before this round: the round itself follows in the new segment.
+    // The checkpoint holds the state before this round, which follows it in the new segment.
     if (isFull) await this.#rotate()
     const { point, header } = this.#segment
     for (const part of parts) {
@@ -275,8 +255,7 @@ class Wal implements LogStore {
   }
 
   #mustRotate(): boolean {
-    const { point, header, hasRounds } = this.#segment
-    if (header.version < formatVersion) return true
+    const { point, hasRounds } = this.#segment
     const fits = point.end + this.#encoder.bytes <= this.#settings.segmentBytesMax
     // A round larger than a segment gets one of its own, but never leaves an empty one behind.
     return !fits && hasRounds
@@ -288,8 +267,8 @@ class Wal implements LogStore {
     this.#segment = next
   }
 
-  #rollCall(): EndMarker {
-    return rollCallOf(this.#segment, this.#ledger)
+  #endMarker(): EndMarker {
+    return endMarkerOf(this.#segment, this.#ledger)
   }
 
   /** Releases that the log can carry out now; one beyond the last entry waits for it. */
@@ -316,7 +295,7 @@ function partsOfRound(round: readonly GroupWrite[]): readonly WalPart[] {
   return parts
 }
 
-function rollCallOf({ point }: SegmentWriter, ledger: WalLedger): EndMarker {
+function endMarkerOf({ point }: SegmentWriter, ledger: WalLedger): EndMarker {
   return { number: point.nextNumber - 1, crc: point.crc, frames: ledger.fullTrail() }
 }
 
@@ -334,9 +313,7 @@ function createSegment(
   }
   return SegmentWriter.create(settings, header, async (segment) => {
     const encoder = new FrameEncoder(settings.inlineBytesMax)
-    encoder.begin()
-    for (const part of ledger.checkpoint()) encoder.part(part)
-    encoder.trail(ledger.fullTrail())
+    encoder.encode(ledger.checkpoint(), ledger.fullTrail())
     await segment.appendUnsynced(encoder, 'checkpoint')
   })
 }

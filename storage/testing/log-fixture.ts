@@ -15,7 +15,7 @@ import { describeGroups, Workload } from './store-workload.ts'
 export const directory = '/log'
 export const growthBytes = 512
 
-/** Time passes only by hand: no roll call is written unless a test asks for it. */
+/** Time passes only by hand: no end marker is written unless a test asks for it. */
 export class HandClock implements Clock {
   #waiting: (() => void)[] = []
 
@@ -80,7 +80,7 @@ export interface RunOptions {
   readonly groupCount?: number
   readonly neverReleased?: readonly number[]
   readonly close?: boolean
-  /** The log rests for a while at the end, so that the roll call knows all of it. */
+  /** The log rests for a while at the end, so that the end marker knows all of it. */
   readonly rest?: boolean
   readonly wal?: Partial<WalOptions>
 }
@@ -110,7 +110,7 @@ export async function record(options: RunOptions): Promise<Run> {
   }
   if (options.rest === true) {
     clock.pass()
-    // The write of the roll call takes a few turns.
+    // The write of the end marker takes a few turns.
     for (let i = 0; i < 10; i += 1) await nextTurn(clock)
   }
   if (options.close === true) await store.close()

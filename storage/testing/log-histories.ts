@@ -112,7 +112,7 @@ export interface LogHistory {
   readonly earlier: readonly DiskImage[]
   /** By group, what was acknowledged: the last of these is the truth. */
   readonly states: readonly ReadonlyMap<GroupId, string>[]
-  /** The state that the roll call knows: it and later ones may be the end of a log. */
+  /** The state that the end marker knows: it and later ones may be the end of a log. */
   readonly calledAt: number
   /** How to open a disk that holds it. */
   readonly options: Pick<WalOptions, 'directory'> & Partial<WalOptions>
@@ -164,7 +164,7 @@ export async function recordHistory(shape: LogShape, seed: number): Promise<LogH
   return { shape, image: disk.image(), earlier, states, calledAt, options }
 }
 
-/** Lets the roll call be written; that takes a few turns. */
+/** Lets the end marker be written; that takes a few turns. */
 async function rest(clock: HandClock): Promise<void> {
   clock.pass()
   for (let i = 0; i < 8; i += 1) await nextTurn(clock)

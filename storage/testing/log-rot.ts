@@ -4,7 +4,7 @@
 // a group, or names the group as damaged; and it does so again at the next start.
 // Does not: know how damage is found.
 //
-// One exception, which nothing on the disk can mend: the rounds after the last roll call, when
+// One exception, which nothing on the disk can mend: the rounds after the last end marker, when
 // nothing valid is left behind them. Of a log that came to rest there are none.
 
 import { basename } from 'node:path'
@@ -134,7 +134,7 @@ export const rotKinds = {
   lostFile: (_prng, { image }, path) => changed(image, path, undefined),
   swapFiles(prng, history) {
     const { image } = history
-    // Of the segments only: with the roll call it would be two faults at once.
+    // Of the segments only: with the end marker it would be two faults at once.
     const path = prng.pick(segmentsIn(image))
     const other = another(prng, history, path)
     const once = changed(image, path, bytesOf(image, other)).image
@@ -158,12 +158,12 @@ function frameOffsets(bytes: Buffer): readonly number[] {
   return offsets
 }
 
-/** Draws where; the roll call rots like any other file. */
+/** Draws where; the end marker rots like any other file. */
 export function drawRot(prng: Prng, history: RotPlace, kind: RotKind): Rot {
   const segments = segmentsIn(history.image)
-  const isRollCall = prng.range(0, 20) === 0
-  const rollCalls = [...history.image.keys()].filter((path) => basename(path) === endMarkerName)
-  return rotKinds[kind](prng, history, prng.pick(isRollCall ? rollCalls : segments))
+  const isEndMarker = prng.range(0, 20) === 0
+  const endMarkers = [...history.image.keys()].filter((path) => basename(path) === endMarkerName)
+  return rotKinds[kind](prng, history, prng.pick(isEndMarker ? endMarkers : segments))
 }
 
 // ------------------------------------------------------------------------------------------- judge
@@ -195,7 +195,7 @@ export async function judgeRot(history: LogHistory, rot: Rot): Promise<RotOutcom
 function diskOf({ image, unreadable }: Rot): SimulatedDisk {
   const disk = new SimulatedDisk(image)
   if (unreadable === undefined) return disk
-  // Until the process ends; what is put aside is not read again.
+  // Until the process ends; what is quarantined is not read again.
   disk.fault = ({ operation, path, range }) =>
     operation === 'read' &&
     path === unreadable.path &&

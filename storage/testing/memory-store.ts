@@ -82,19 +82,25 @@ export class LogModel {
   }
 
   #install(group: ModelGroup, snapshot: SnapshotMeta): void {
-    assert(snapshot.index >= group.hardState.commit, 'a snapshot drops nothing committed (R18)')
+    assert(
+      snapshot.index >= group.hardState.commit,
+      'a snapshot drops nothing committed (PITFALL-18)',
+    )
     group.entries = []
     group.snapshot = snapshot
   }
 
   #append(group: ModelGroup, entries: readonly Entry[]): void {
     const first = (entries[0] as Entry).index
-    assert(first > group.hardState.commit, 'what is committed is never truncated (R18)')
-    assert(first > group.snapshot.index, 'what a snapshot covers is never written again (R19)')
+    assert(first > group.hardState.commit, 'what is committed is never truncated (PITFALL-18)')
+    assert(
+      first > group.snapshot.index,
+      'what a snapshot covers is never written again (PITFALL-19)',
+    )
     const kept = group.entries.filter((entry) => entry.index < first)
     group.entries = [...kept, ...entries]
     for (const [i, entry] of group.entries.entries()) {
-      assert(entry.index === group.snapshot.index + 1 + i, 'entries have no gap (R19)')
+      assert(entry.index === group.snapshot.index + 1 + i, 'entries have no gap (PITFALL-19)')
     }
   }
 }
@@ -102,10 +108,10 @@ export class LogModel {
 function setHardState(group: ModelGroup, next: HardState): void {
   const { term: knownTerm, vote } = group.hardState
   const last = group.snapshot.index + group.entries.length
-  assert(next.commit <= last, 'commit never passes the last entry (R3)')
-  assert(next.term >= knownTerm, 'the term never falls (R1)')
+  assert(next.commit <= last, 'commit never passes the last entry (RAFT-3)')
+  assert(next.term >= knownTerm, 'the term never falls (RAFT-1)')
   const isSecond = next.term === knownTerm && vote !== 0 && next.vote !== vote
-  assert(!isSecond, 'one vote in a term (R2)')
+  assert(!isSecond, 'one vote in a term (RAFT-2)')
   group.hardState = next
 }
 
@@ -132,7 +138,7 @@ function openModel(model: LogModel): LogStore {
     },
     damagedGroups: () => [],
     write(round) {
-      assert(!inFlight, 'one write in flight (H2)')
+      assert(!inFlight, 'one write in flight (HOST-2)')
       inFlight = true
       const act = async (): Promise<void> => {
         await Promise.resolve()

@@ -24,7 +24,7 @@ export const everything: KeyRange = { from: Buffer.of(0), until: Buffer.of(0xff,
 export function temporaryDirectory(t: TestContext): string {
   const parent = mkdtempSync(join(tmpdir(), 'schedd-state-'))
   t.after(() => rmSync(parent, { recursive: true, force: true }))
-  // What is put aside lies beside the directory, and goes with it.
+  // What is quarantined lies beside the directory, and goes with it.
   const path = join(parent, 'data')
   mkdirSync(path)
   return path

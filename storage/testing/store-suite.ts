@@ -188,7 +188,7 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
       }))
 
     // Two rounds interleave, and one is acknowledged before its bytes are on disk.
-    it('refuses a second write while one is in flight (H2)', () =>
+    it('refuses a second write while one is in flight (HOST-2)', () =>
       withDisk(async (disk) => {
         const store = await disk.open()
         const write = store.write([{ group, entries: [entry(1, 1)] }])
@@ -200,40 +200,43 @@ export function storeSuite(name: string, createDisk: () => Promise<SuiteDisk>): 
       }))
 
     // A bug above the log destroys committed entries on disk instead of stopping the process.
-    it('refuses a gap (R19)', () =>
-      refuses([[{ group, entries: [entry(1, 1)] }], [{ group, entries: [entry(3, 1)] }]], /R19/))
-    it('refuses a gap within a run (R19)', () =>
-      refuses([[{ group, entries: [entry(1, 1), entry(3, 1)] }]], /R19/))
-    it('refuses to truncate what is committed (R18)', () =>
+    it('refuses a gap (PITFALL-19)', () =>
+      refuses(
+        [[{ group, entries: [entry(1, 1)] }], [{ group, entries: [entry(3, 1)] }]],
+        /PITFALL-19/,
+      ))
+    it('refuses a gap within a run (PITFALL-19)', () =>
+      refuses([[{ group, entries: [entry(1, 1), entry(3, 1)] }]], /PITFALL-19/))
+    it('refuses to truncate what is committed (PITFALL-18)', () =>
       refuses(
         [
           [{ group, entries: [entry(1, 1), entry(2, 1)], hardState: hard(1, 0, 2) }],
           [{ group, entries: [entry(2, 2)] }],
         ],
-        /R18/,
+        /PITFALL-18/,
       ))
-    it('refuses a commit beyond the last entry (R3)', () =>
-      refuses([[{ group, entries: [entry(1, 1)], hardState: hard(1, 0, 2) }]], /R3/))
-    it('refuses a second vote in a term, and an earlier term (R1, R2)', async () => {
+    it('refuses a commit beyond the last entry (RAFT-3)', () =>
+      refuses([[{ group, entries: [entry(1, 1)], hardState: hard(1, 0, 2) }]], /RAFT-3/))
+    it('refuses a second vote in a term, and an earlier term (RAFT-1, RAFT-2)', async () => {
       await refuses(
         [
           [{ group, entries: [], hardState: hard(2, 1, 0) }],
           [{ group, entries: [], hardState: hard(2, 3, 0) }],
         ],
-        /R2/,
+        /RAFT-2/,
       )
       await refuses(
         [
           [{ group, entries: [], hardState: hard(2, 1, 0) }],
           [{ group, entries: [], hardState: hard(1, 1, 0) }],
         ],
-        /R1/,
+        /RAFT-1/,
       )
     })
-    it('refuses to write below a snapshot (R19)', () =>
+    it('refuses to write below a snapshot (PITFALL-19)', () =>
       refuses(
         [[{ group, snapshot: snap(5, 1), entries: [] }], [{ group, entries: [entry(5, 1)] }]],
-        /R19/,
+        /PITFALL-19/,
       ))
 
     // Payload sizes around the limits of buffers and of what is copied are mangled.
