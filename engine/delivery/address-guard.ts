@@ -1,18 +1,17 @@
-// Which addresses a webhook may be sent to: a user's URL must not reach what only this machine can.
-// Owns: the refused networks and the operator's exceptions.  Does not: connect (connector.ts),
-// resolve names (resolver.ts).
+// SSRF protection: a user's URL must not reach addresses that only this machine can reach.
+// Holds the refused networks and ports, and the operator's exceptions.
 //   EGRESS-3. Addresses are compared as numbers; how they were written does not matter.
 
 import { BlockList, isIP } from 'node:net'
 import { isNetwork, networkAdvice } from '#engine/kernel/addresses'
 
-// IANA's special-purpose registries, and multicast. What is not for the public is refused.
+// IANA's special-purpose registries, and multicast.
 const refusedV4 = [
   '0.0.0.0/8', // this host
   '10.0.0.0/8', // private
   '100.64.0.0/10', // carrier-grade translation; some clouds have their metadata here
   '127.0.0.0/8', // loopback
-  '168.63.129.16/32', // what Azure's machines alone can reach, though it is a public address
+  '168.63.129.16/32', // Azure's internal endpoint, although the address is public
   '169.254.0.0/16', // link-local; metadata of most clouds
   '172.16.0.0/12', // private
   '192.0.0.0/24', // protocol assignments
@@ -29,7 +28,7 @@ const refusedV4 = [
   '240.0.0.0/4', // reserved, and broadcast
 ]
 
-// Only 2000::/3 is assigned to the public: all else is refused, and of that what is special.
+// Only 2000::/3 is public. Everything outside it is refused, and its special-purpose ranges.
 const refusedV6 = [
   '::/3', // unspecified, loopback, compatible, mapped, translated (64:ff9b::/96), discard
   '4000::/2', // not assigned
@@ -42,8 +41,8 @@ const refusedV6 = [
 ]
 
 /**
- * Where a request is taken for commands or mail: whoever sends one there means no webhook. Fetch
- * refuses these too (its "bad ports"); allowed networks are free of it.
+ * Ports of protocols that could mistake an HTTP request for commands or mail, after the "bad ports"
+ * of Fetch. Allowed networks are exempt.
  */
 const refusedPorts: readonly number[] = [
   21, // FTP
@@ -62,7 +61,7 @@ const refusedPorts: readonly number[] = [
 
 export const refusedNetworks: readonly string[] = [...refusedV4, ...refusedV6]
 
-/** Every address of the host is refused, by the configuration of this node as it is. */
+/** This node's current configuration refuses every address of the host. */
 export class AddressRefused extends Error {
   override readonly name = 'AddressRefused'
   readonly code = 'ERR_ADDRESS_REFUSED'
@@ -80,7 +79,7 @@ export class AddressRefused extends Error {
 }
 
 export interface AddressGuard {
-  /** True if webhooks must not go there. What is not an address is refused. */
+  /** True for a forbidden destination, and for any text that is not an IP address. */
   refuses(address: string, port?: number): boolean
 }
 
@@ -119,9 +118,7 @@ class Networks {
   }
 }
 
-/**
- * The IPv4 address in an IPv4-mapped one (::ffff:127.0.0.1, ::ffff:7f00:1), or the address itself.
- */
+/** Unwraps an IPv4-mapped address (::ffff:127.0.0.1, ::ffff:7f00:1); returns others as is. */
 function unmapped(address: string): string {
   if (isIP(address) !== 6) return address
   // The URL parser writes addresses in one way only (EGRESS-3).

@@ -1,5 +1,4 @@
-// The executor of a node: hands each attempt to the one that can run it.
-// Owns: the choice, and that neither kind of target takes the room of the other.
+// A node's executor: routes each attempt to the webhook executor or the broker executor.
 
 import type {
   Attempt,
@@ -26,7 +25,7 @@ export class AttemptRouter implements Executor {
     return this.webhooks.inFlight + this.messages.inFlight
   }
 
-  /** Which kind comes next is not known when it is asked for: there is room for either. */
+  /** The kind of the next attempt is unknown, so there must be room for either. */
   get room(): number {
     return Math.min(this.webhooks.room, this.messages.room)
   }

@@ -1,10 +1,10 @@
-// The port between the dispatcher and whoever runs attempts.
+// The executor port: the attempts that the scheduler starts, and the reports that it gets back.
 
 import type { AttemptResult, ResultDetails } from '#machine'
 import type { LeaseDeadline } from './lease-deadline.ts'
 
-/** Everything an executor needs to run one attempt: what is the same wherever it goes. */
-export interface ExecutorReport {
+/** The fields of an attempt that are independent of its target. */
+export interface AttemptBase {
   readonly namespace: string
   readonly taskId: string
   /** 1 for the first try. */
@@ -13,51 +13,49 @@ export interface ExecutorReport {
   readonly maxAttempts: number
   /** Fencing token of the lease: grows with every grant of this task. */
   readonly token: number
-  /** When the task was due: what the client asked for, kept however late it runs. */
+  /** The requested due time, however late the attempt runs. */
   readonly scheduledMs: number
   /** The schedule that made the task, or ''. */
   readonly scheduleId: string
   readonly timeoutMs: number
-  /** Whether its lease can still be trusted (LEADER-3); absent: always. Asked by `mayBeSent`. */
+  /** The deadline that `mayBeSent` checks (LEADER-3); absent: none. */
   readonly trust?: LeaseDeadline
 }
 
-export interface WebhookAttempt extends ExecutorReport {
+export interface WebhookAttempt extends AttemptBase {
   readonly webhook: WebhookRequest
   readonly message?: undefined
 }
 
-export interface MessageAttempt extends ExecutorReport {
+export interface MessageAttempt extends AttemptBase {
   readonly webhook?: undefined
   readonly message: BrokerMessage
 }
 
-/** It carries a webhook or a message. */
 export type Attempt = WebhookAttempt | MessageAttempt
 
-/** What is delivered, whatever carries it. */
+/** The payload of a webhook or a broker message. */
 export interface Content {
   readonly headers: Readonly<Record<string, string>>
   readonly body: Uint8Array
   readonly contentType: string
-  /** Headers of a trace, as their names say; absent: none. */
+  /** W3C trace context. */
   readonly trace?: { readonly traceparent: string; readonly tracestate: string }
 }
 
 export interface WebhookRequest extends Content {
   readonly url: string
   readonly method: string
-  /** Kept of the answer. */
+  /** Bytes of the response body to retain. */
   readonly responseBytesMax: number
   /** Name of the secret that signs it; '' or absent: `default`, if there is one. */
   readonly signingSecret?: string
-  /** It is not signed, whatever secrets there are. */
+  /** Suppresses the signature even if a secret exists. */
   readonly unsigned?: boolean
-  /** Name of the credential that proves the sender; '' or absent: none. */
+  /** Name of the credential that authenticates the request; '' or absent: none. */
   readonly credential?: string
 }
 
-/** A message for a broker. */
 export interface BrokerMessage extends Content {
   /** Name of a connection of the task's namespace. */
   readonly connection: string
@@ -74,52 +72,51 @@ export type MessageDestination =
       readonly transient: boolean
     }
   | { readonly type: 'NATS'; readonly subject: string }
-  /** `maxLength`: about so many entries stay; 0: all. */
+  /** `maxLength`: the stream is trimmed to about this many entries; 0: never. */
   | { readonly type: 'REDIS'; readonly key: string; readonly maxLength: number }
   | { readonly type: 'KAFKA'; readonly topic: string; readonly key: string }
   | { readonly type: 'SQS'; readonly queueUrl: string; readonly messageGroupId: string }
 
 export interface AttemptReport {
   /**
-   * NOT_SENT: nothing left this node, for reasons of its own; the attempt does not count. ACCEPTED:
-   * the receiver goes on by itself, and reports within `backoffMs`.
+   * NOT_SENT: a local cause prevented sending, and the attempt does not count. ACCEPTED: the
+   * receiver continues asynchronously and reports within `backoffMs`.
    */
   readonly outcome: AttemptResult['outcome']
   /** HTTP status, or 0. */
   readonly status: number
   /** Why it failed, in words an operator can act on; '' on success. */
   readonly error: string
-  /** First bytes of the answer. */
+  /** First bytes of the response body. */
   readonly response: Uint8Array
   readonly startedAtMs: number
   readonly endedAtMs: number
-  /** The receiver asked for this wait; 0: it did not. */
+  /** The delay that the receiver requested, or 0. */
   readonly retryAfterMs: number
-  /** Absent: a success without an answer to speak of. */
+  /** Absent for a success with an empty response. */
   readonly details?: ResultDetails
-  /** A rule of the task names the wait; ACCEPTED: how long the receiver may take. */
+  /** The delay set by a retry rule; for ACCEPTED, the time the receiver has to report. */
   readonly backoffMs?: number
   /** SNOOZED: the retry policy counts attempts from 1 again. */
   readonly resetsAttempts?: boolean
-  /** SNOOZED: the retry policy counts its age from when the task was put off to. */
+  /** SNOOZED: the retry policy measures the task's age from the end of the snooze. */
   readonly agesAnew?: boolean
-  /** With its failure the receiver puts the task off for so long; absent: it does not. */
+  /** The snooze that the receiver requested in a failure response. */
   readonly snoozeMs?: number
 }
 
-/** An attempt that was started. */
 export interface RunningAttempt {
-  /** Ends it now: its lease is gone, and its report means nothing any more. */
+  /** Aborts the attempt: its lease is gone, so its report is irrelevant. */
   cut(why: string): void
 }
 
 /** `Carried`: an executor may run one kind of attempts only. */
-export interface Executor<Carried extends ExecutorReport = Attempt> {
+export interface Executor<Carried extends AttemptBase = Attempt> {
   readonly inFlight: number
   /** Attempts that may be started now. */
   readonly room: number
   /** Runs the attempt; `done` is called exactly once, later. Never throws. */
   start(attempt: Carried, done: (report: AttemptReport) => void): RunningAttempt
-  /** Waits up to `graceMs` for what is under way, then cuts it off (reported as TIMED_OUT). */
+  /** Waits up to `graceMs` for running attempts, then aborts them (reported as TIMED_OUT). */
   stop(graceMs: number): Promise<void>
 }

@@ -1,5 +1,5 @@
 // If a test in here breaks: a receiver that hangs takes the executor from all others, or one that
-// is well again stays shut out.
+// is well again stays blocked.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -9,7 +9,7 @@ import { CircuitBreakers, hostLimits, type HostPass, type HostSign } from './cir
 const concurrency = 512
 const perHostMax = 64
 
-function gates(): CircuitBreakers {
+function breakers(): CircuitBreakers {
   return new CircuitBreakers({ concurrency, perHostMax })
 }
 
@@ -40,7 +40,7 @@ function end(
 }
 
 test('however many hosts hang, another one finds room (LIMIT-7)', () => {
-  const all = gates()
+  const all = breakers()
   for (let host = 0; host < 20; host += 1) fill(all, `hangs-${host}`, 0)
   assert.ok(all.roomAt('another', 0) >= 1)
   assert.equal(all.roomAt('hangs-0', 0), 0)
@@ -50,7 +50,7 @@ test('however many hosts hang, another one finds room (LIMIT-7)', () => {
 
 test('one that answers fast soon has all there is; one that is slow never (LIMIT-6)', () => {
   const inFlightAfter = (latencyMs: number): number => {
-    const all = gates()
+    const all = breakers()
     const underWay: { pass: HostPass; endMs: number }[] = []
     for (let nowMs = 0; nowMs < 5_000; nowMs += 5) {
       while (underWay[0] !== undefined && underWay[0].endMs <= nowMs) {
@@ -77,7 +77,7 @@ function defined<T>(value: T | undefined): T {
 }
 
 test('a host that is gone is tried one by one, less and less; its first answer opens (LIMIT-8)', () => {
-  const all = gates()
+  const all = breakers()
   end(all, 'SILENT', [0, 0], hostLimits.failureThreshold)
   const since = { reason: 'SILENT', untilMs: hostLimits.pauseMs, sinceMs: 0 }
   assert.deepEqual(all.waitAt('h', 0), since)
@@ -99,20 +99,20 @@ test('a host that is gone is tried one by one, less and less; its first answer o
   assert.deepEqual(all.shutHosts(), [])
 })
 
-test('three attempts that hung shut the gate, and a try costs at most half of a slot (LIMIT-8)', () => {
-  const all = gates()
+test('three attempts that hung open the breaker, and a probe costs at most half of a slot (LIMIT-8)', () => {
+  const all = breakers()
   const hung = fill(all, 'h', 0)
   assert.equal(hung.length, perHostMax)
   for (const pass of hung) all.leave(pass, 'SILENT', 30_000)
   const { untilMs } = defined(all.waitAt('h', 30_000))
   assert.equal(untilMs, 60_100, 'as long as the last one took, and the pause')
-  // What was under way when it shut is no new reason.
+  // What was under way when it opened is no new reason.
   all.leave(defined(all.enter('h', untilMs)), 'SILENT', untilMs + 10_000)
   assert.equal(defined(all.waitAt('h', untilMs + 10_000)).untilMs, untilMs + 20_200)
 })
 
-test('a task that always fails does not shut out the others of its host', () => {
-  const all = gates()
+test('a task that always fails does not block the others of its host', () => {
+  const all = breakers()
   for (let i = 0; i < 1_000; i += 1) {
     end(all, 'SILENT', [i, i])
     if (i % 10 === 9) end(all, 'ANSWERED', [i, i])
@@ -121,7 +121,7 @@ test('a task that always fails does not shut out the others of its host', () => 
 })
 
 test('a host that asks for less gets half; with each round of answers one more (LIMIT-9)', () => {
-  const all = gates()
+  const all = breakers()
   end(all, 'ANSWERED', [0, 0], 100)
   const first = fill(all, 'h', 1, 40)
   for (const [i, pass] of first.entries()) {
@@ -135,18 +135,18 @@ test('a host that asks for less gets half; with each round of answers one more (
   assert.equal(all.roomAt('h', 4), after + 1)
 })
 
-test('what a host asks for is heeded, within bounds, if it asks again and again (LIMIT-8)', () => {
-  const all = gates()
+test('what a host asks for is honoured, within bounds, if it asks again and again (LIMIT-8)', () => {
+  const all = breakers()
   const under = fill(all, 'h', 0, 5)
   const [a, b, c, d, e] = under
   all.leave(defined(a), 'THROTTLED', 10, 7_000)
   assert.deepEqual(all.shutHosts(), [], 'one answer concerns its own task')
   all.leave(defined(b), 'THROTTLED', 10, 7_000)
   all.leave(defined(c), 'THROTTLED', 10, 7_000)
-  const shut = { reason: 'THROTTLED', untilMs: 7_010, sinceMs: 10 }
-  assert.deepEqual(all.waitAt('h', 10), shut)
+  const open = { reason: 'THROTTLED', untilMs: 7_010, sinceMs: 10 }
+  assert.deepEqual(all.waitAt('h', 10), open)
   all.leave(defined(d), 'ANSWERED', 20)
-  assert.deepEqual(all.waitAt('h', 20), shut, 'that one had begun before')
+  assert.deepEqual(all.waitAt('h', 20), open, 'that one had begun before')
   const pass = defined(all.enter('h', 7_010))
   all.leave(pass, 'THROTTLED', 7_020, 86_400_000)
   all.leave(defined(e), 'SILENT', 7_020)
@@ -155,14 +155,14 @@ test('what a host asks for is heeded, within bounds, if it asks again and again 
 })
 
 test('an attempt that was not begun says nothing', () => {
-  const all = gates()
+  const all = breakers()
   for (let i = 0; i < 100; i += 1) end(all, 'NONE', [0, 60_000])
   assert.deepEqual(all.shutHosts(), [])
   assert.ok(all.roomAt('h', 60_000) >= perHostMax)
 })
 
 test('hosts are forgotten, those in trouble last', () => {
-  const all = gates()
+  const all = breakers()
   end(all, 'SILENT', [0, 0], hostLimits.failureThreshold)
   for (let host = 0; host < 2 * hostLimits.hostsMax; host += 1) {
     all.leave(defined(all.enter(`host-${host}`, 0)), 'NONE', 0)
@@ -184,7 +184,7 @@ test('whatever happened: what is under way has its bounds, and every host is tri
   })
   fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
-      const all = gates()
+      const all = breakers()
       const underWay = new Map<string, HostPass[]>()
       let nowMs = 0
       let count = 0

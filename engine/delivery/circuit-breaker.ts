@@ -1,112 +1,110 @@
-// How many attempts the receivers behind one host may have under way at this node, so that one that
-// is dead, hangs, is slow or asks for less costs the others nothing.
-// Owns: what is under way and what came of it lately, per host.  Does not: hold tasks back
-// (scheduler/leader-scheduler.ts), judge answers (delivery/retry-rules.ts), read a clock.
-//   LIMIT-6. A host that answers may have as much under way as its connections carry and as it
-//       answered
-//     within the last second: one that is fast soon has all there is, one that is slow never has.
-//   LIMIT-7. A host that has not answered lately has at most a quarter of what is free: however
-//       many
-//     hang, another one finds room.
-//   LIMIT-8. After enough failures in a row the gate is shut. Then one attempt at a time tries the
-//       host,
-//     with growing pauses, until one is answered.
-//   LIMIT-9. Of a host that asked for less half as much is under way, and one more with each round
-//       of
-//     answers.
+// Circuit breakers and adaptive concurrency limits per target host, so that a dead, hanging, slow
+// or throttling host takes no capacity from the others. Time is an argument.
+//
+//   closed ──consecutive failures──▶ open ──pause ends──▶ half-open ──probe answered──▶ closed
+//                                     ▲───────probe fails──────┘
+//
+//   LIMIT-6. A responsive host may have as many attempts in flight as it has connections, plus its
+//       responses in the last second. A fast host can soon use all capacity; a slow one never can.
+//   LIMIT-7. A host without recent responses gets at most a quarter of the free capacity, so some
+//       remains however many hosts hang.
+//   LIMIT-8. Enough consecutive failures open the breaker. After each pause, longer every time, it
+//       is half-open and admits one probe. A response closes it.
+//   LIMIT-9. Throttling halves a host's concurrency; each round of responses adds one (AIMD).
 
 import { assert } from '#base/assert'
 
-/** What the end of an attempt says about its host. */
+/** The health signal that an attempt's outcome gives about its host. */
 export type HostSign =
-  /** It answers, whatever it says. */
+  /** The host responded, with any status that is not throttling. */
   | 'ANSWERED'
-  /** It asked for less. */
   | 'THROTTLED'
-  /** No connection, or no answer. */
+  /** No connection, or no response. */
   | 'SILENT'
-  /** Nothing: it was not asked. */
+  /** No request reached the network. */
   | 'NONE'
 
 export interface HostWait {
   readonly reason: 'SILENT' | 'THROTTLED' | 'BUSY'
-  /** By the clock of the calls; 0: as soon as another attempt there ends. */
+  /** On the caller's clock; 0: until another attempt to the host ends. */
   readonly untilMs: number
-  /** When its gate was shut; absent: it is not. */
+  /** When the breaker opened; absent while it is closed. */
   readonly sinceMs?: number
 }
 
-/** An attempt that was let through; it comes back once. */
+/** The permit of an admitted attempt; pass it to `leave` exactly once. */
 export interface HostPass {
   readonly host: string
   readonly atMs: number
-  /** Tries a host whose gate is shut. */
-  readonly isTry: boolean
-  /** It takes no room of this node's executor: another one runs it. */
+  /** The attempt probes a half-open breaker. */
+  readonly isProbe: boolean
+  /** Another node runs the attempt, so it uses none of this node's capacity. */
   isElsewhere: boolean
 }
 
 export interface CircuitBreakerOptions {
-  /** Attempts under way at the same time, over all hosts. */
+  /** Attempts in flight, over all hosts. */
   readonly concurrency: number
   /** Connections to one host. */
   readonly perHostMax: number
 }
 
 export const hostLimits = {
-  /** Strikes in a row that shut a gate. A quick failure is one, a slow one or a refusal up to 7. */
+  /** Consecutive failures that open a breaker. A slow or throttled one counts up to 7 times. */
   failureThreshold: 20,
-  strikesOfOneMax: 7,
-  /** A failure that took so long is one strike more. */
-  strikeMs: 1_000,
-  /** The first pause of a shut gate; each one is twice the one before. */
+  failureWeightMax: 7,
+  /** A failure counts once more for each such interval that it took. */
+  slowFailureMs: 1_000,
+  /** The first pause of an open breaker; it doubles with each failed probe. */
   pauseMs: 100,
-  /** The longest pause, besides the time that the last try took. */
+  /** The longest pause, not counting the duration of the last probe. */
   pauseMsMax: 5_000,
-  /** A try that took longer counts as this. */
+  /** Cap on the duration of a failed attempt that is added to the pause. */
   tookMsMax: 30_000,
-  /** Heeded of what a host asks for; after this it is tried again. */
+  /** The longest Retry-After that an open breaker honours. */
   retryAfterMsMax: 5 * 60_000,
-  /** So long a host that was asked for the first time is expected to answer at any moment. */
+  /** For this long after its first request, a host is expected to respond at any moment. */
   freshMs: 250,
-  /** Hosts that are remembered; those with nothing to remember go first. */
+  /** Tracked hosts; idle ones with a closed breaker are evicted first. */
   hostsMax: 10_000,
 } as const
 
-/** Of all attempts, those that may try shut hosts at the same time. */
-const triesShare = 0.125
-/** What a host without answers may have of what is free. */
+/** The share of all capacity that probes may use. */
+const probesShare = 0.125
+/** The share of the free capacity that a host without recent responses may use. */
 const unknownShare = 0.25
 const windowMs = 500
 
 interface Host {
   inFlight: number
-  /** Since when something has been under way without a pause. */
-  askedAtMs: number
-  /** Answers in the half second that began then, and in the one before. */
+  /** When `inFlight` last rose from zero. */
+  busySinceMs: number
+  /** Start of the current window; then the responses in it and in the previous one. */
   windowFromMs: number
   answered: number
   answeredBefore: number
-  /** Attempts at the same time, since it asked for less; Infinity: it did not. */
+  /** The concurrency limit after throttling; Infinity if there is none. */
   share: number
   sharedAtMs: number
-  strikes: number
-  shut: Shut | undefined
+  failures: number
+  /** Undefined while the breaker is closed. */
+  open: OpenState | undefined
 }
 
-interface Shut {
+interface OpenState {
   readonly reason: 'SILENT' | 'THROTTLED'
   readonly sinceMs: number
+  /** From this time on the breaker is half-open. */
   untilMs: number
   pauses: number
-  isTried: boolean
+  isProbing: boolean
 }
 
 export class CircuitBreakers {
   private readonly o: CircuitBreakerOptions
   private readonly hosts = new Map<string, Host>()
   private inFlight = 0
-  private tries = 0
+  private probes = 0
 
   constructor(options: CircuitBreakerOptions) {
     this.o = options
@@ -116,20 +114,20 @@ export class CircuitBreakers {
     return this.hosts.size
   }
 
-  /** Undefined: there is no room now. */
+  /** Admits an attempt; undefined if the host has no capacity now. */
   enter(name: string, nowMs: number): HostPass | undefined {
     const known = this.hosts.get(name)
     if (this.roomOf(known, nowMs) < 1) return undefined
     const host = known ?? this.added(name, nowMs)
-    if (host.inFlight === 0) host.askedAtMs = nowMs
+    if (host.inFlight === 0) host.busySinceMs = nowMs
     host.inFlight += 1
     this.inFlight += 1
-    const { shut } = host
-    if (shut !== undefined) {
-      shut.isTried = true
-      this.tries += 1
+    const { open } = host
+    if (open !== undefined) {
+      open.isProbing = true
+      this.probes += 1
     }
-    return { host: name, atMs: nowMs, isTry: shut !== undefined, isElsewhere: false }
+    return { host: name, atMs: nowMs, isProbe: open !== undefined, isElsewhere: false }
   }
 
   /** Another node runs the attempt. */
@@ -139,85 +137,91 @@ export class CircuitBreakers {
     this.inFlight -= 1
   }
 
-  /** Attempts that may be let through now. */
+  /** The number of attempts that could be admitted now. */
   roomAt(name: string, nowMs: number): number {
     return this.roomOf(this.hosts.get(name), nowMs)
   }
 
-  /** It was asked just now and nothing speaks against it: there will be room in a moment. */
+  /** The host just got its first requests and none has failed, so capacity is likely soon. */
   isFresh(name: string, nowMs: number): boolean {
     const host = this.hosts.get(name)
-    if (host === undefined || host.shut !== undefined || host.strikes > 0) return false
-    return nowMs - host.askedAtMs < hostLimits.freshMs && answeredLately(host, nowMs) === 0
+    if (host === undefined || host.open !== undefined || host.failures > 0) return false
+    return nowMs - host.busySinceMs < hostLimits.freshMs && answeredLately(host, nowMs) === 0
   }
 
-  /** Answers of the last second, at most. */
+  /** Responses within the last second. */
   answersOf(name: string, nowMs: number): number {
     const host = this.hosts.get(name)
     return host === undefined ? 0 : answeredLately(host, nowMs)
   }
 
-  /** Why there is no room; undefined: there is. */
+  /** Why attempts have to wait; undefined if the host has capacity. */
   waitAt(name: string, nowMs: number): HostWait | undefined {
     const host = this.hosts.get(name)
     if (this.roomOf(host, nowMs) >= 1) return undefined
-    const shut = host?.shut
-    if (shut === undefined) {
+    const open = host?.open
+    if (open === undefined) {
       const reason = (host?.share ?? 0) === Infinity ? 'BUSY' : 'THROTTLED'
       return { reason, untilMs: 0 }
     }
-    const { reason, untilMs, sinceMs } = shut
+    const { reason, untilMs, sinceMs } = open
     return { reason, untilMs: Math.max(untilMs, nowMs), sinceMs }
   }
 
-  /** Why its gate is shut; undefined: it is not. */
-  shutAt(name: string): Shut['reason'] | undefined {
-    return this.hosts.get(name)?.shut?.reason
+  /** Why the breaker is open or half-open; undefined if it is closed. */
+  shutAt(name: string): OpenState['reason'] | undefined {
+    return this.hosts.get(name)?.open?.reason
   }
 
-  /** 0: its gate is open. */
+  /** When the breaker becomes half-open; 0 if it is closed. */
   shutUntilMs(name: string): number {
-    return this.hosts.get(name)?.shut?.untilMs ?? 0
+    return this.hosts.get(name)?.open?.untilMs ?? 0
   }
 
-  /** Hosts whose gates are shut, with why and until when they are not tried. */
+  /** The hosts whose breakers are open or half-open. */
   shutHosts(): { readonly host: string; readonly wait: HostWait }[] {
     const found: { host: string; wait: HostWait }[] = []
-    for (const [host, { shut }] of this.hosts) {
-      if (shut === undefined) continue
-      const { reason, untilMs, sinceMs } = shut
+    for (const [host, { open }] of this.hosts) {
+      if (open === undefined) continue
+      const { reason, untilMs, sinceMs } = open
       found.push({ host, wait: { reason, untilMs, sinceMs } })
     }
     return found
   }
 
-  /** The attempt is over, or was not begun (NONE). `retryAfterMs`: what the host asked for. */
+  /** The attempt ended or never started (NONE). `retryAfterMs` is the host's requested delay. */
   leave(pass: HostPass, sign: HostSign, nowMs: number, retryAfterMs = 0): void {
     const host = this.hosts.get(pass.host)
-    assert(host !== undefined && host.inFlight > 0, 'who leaves a host has entered', () => pass)
+    assert(
+      host !== undefined && host.inFlight > 0,
+      'an attempt enters before it leaves',
+      () => pass,
+    )
     host.inFlight -= 1
     if (!pass.isElsewhere) this.inFlight -= 1
-    if (pass.isTry) {
-      this.tries -= 1
-      if (host.shut !== undefined) host.shut.isTried = false
+    if (pass.isProbe) {
+      this.probes -= 1
+      if (host.open !== undefined) host.open.isProbing = false
     }
     if (sign === 'NONE') return
     if (sign === 'ANSWERED') {
       answered(host, pass, nowMs)
       return
     }
-    const tookMs = Math.min(nowMs - pass.atMs, hostLimits.tookMsMax)
     if (sign === 'THROTTLED') halve(host, pass, nowMs)
+    // Attempts that were in flight when the breaker opened add no information.
+    if (host.open !== undefined && !pass.isProbe) return
+    const tookMs = Math.min(nowMs - pass.atMs, hostLimits.tookMsMax)
     const pauseMs = sign === 'SILENT' ? tookMs : Math.min(retryAfterMs, hostLimits.retryAfterMsMax)
-    struck(host, { sign, pauseMs, tookMs, isTry: pass.isTry, nowMs })
+    failed(host, sign, pauseMs, nowMs)
   }
 
   private roomOf(host: Host | undefined, nowMs: number): number {
     const { concurrency, perHostMax } = this.o
-    const shut = host?.shut
-    if (shut !== undefined) {
-      if (shut.isTried || nowMs < shut.untilMs) return 0
-      return this.tries < Math.max(1, concurrency * triesShare) ? 1 : 0
+    const open = host?.open
+    if (open !== undefined) {
+      if (open.isProbing || nowMs < open.untilMs) return 0
+      return this.probes < Math.max(1, concurrency * probesShare) ? 1 : 0
     }
     const free = Math.max(0, concurrency - this.inFlight)
     const unknownMax = Math.min(perHostMax, Math.max(1, Math.floor(free * unknownShare)))
@@ -231,86 +235,76 @@ export class CircuitBreakers {
     if (this.hosts.size >= hostLimits.hostsMax) this.forget(nowMs)
     const host: Host = {
       inFlight: 0,
-      askedAtMs: nowMs,
+      busySinceMs: nowMs,
       windowFromMs: nowMs,
       answered: 0,
       answeredBefore: 0,
       share: Infinity,
       sharedAtMs: -Infinity,
-      strikes: 0,
-      shut: undefined,
+      failures: 0,
+      open: undefined,
     }
     this.hosts.set(name, host)
     return host
   }
 
-  /** Those that nothing is known of; then, if all are in trouble, those that nobody asks for. */
+  /** Evicts idle hosts with a closed breaker; if that is not enough, all with none in flight. */
   private forget(nowMs: number): void {
     const drop = (isIt: (host: Host) => boolean): void => {
       for (const [name, host] of this.hosts) {
         if (host.inFlight === 0 && isIt(host)) this.hosts.delete(name)
       }
     }
-    drop((host) => host.shut === undefined && answeredLately(host, nowMs) === 0)
+    drop((host) => host.open === undefined && answeredLately(host, nowMs) === 0)
     if (this.hosts.size >= hostLimits.hostsMax) drop(() => true)
   }
 }
 
 function answered(host: Host, pass: HostPass, nowMs: number): void {
-  turn(host, nowMs)
+  advanceWindow(host, nowMs)
   host.answered += 1
-  // It asked for a pause after this attempt had begun: that it took this one means nothing.
-  if (host.shut?.reason === 'THROTTLED' && !pass.isTry) return
-  host.strikes = 0
-  host.shut = undefined
+  // This attempt started before the host requested a pause, so it does not close the breaker.
+  if (host.open?.reason === 'THROTTLED' && !pass.isProbe) return
+  host.failures = 0
+  host.open = undefined
   if (host.share === Infinity) return
   host.share += 1 / host.share
   if (host.share > 2 * answeredLately(host, nowMs) + wideShare) host.share = Infinity
 }
 
-/** A share that holds nobody back any more is forgotten. */
+/** A limit that exceeds twice the recent responses by this much is dropped. */
 const wideShare = 32
 
-/** Once for all that were under way when it first asked (LIMIT-9). */
+/** Halves once for all attempts that were in flight at the first throttling (LIMIT-9). */
 function halve(host: Host, pass: HostPass, nowMs: number): void {
   if (pass.atMs <= host.sharedAtMs) return
   host.share = Math.max(1, Math.floor(Math.min(host.share, host.inFlight + 1) / 2))
   host.sharedAtMs = nowMs
 }
 
-interface Strike {
-  readonly sign: 'SILENT' | 'THROTTLED'
-  /** What it asked for, or as long as it kept us waiting. */
-  readonly pauseMs: number
-  readonly tookMs: number
-  readonly isTry: boolean
-  readonly nowMs: number
-}
-
-function struck(host: Host, { sign, pauseMs, tookMs, isTry, nowMs }: Strike): void {
-  const { shut } = host
-  // Of attempts that were under way when the gate shut nothing new is learned.
-  if (shut !== undefined && !isTry) return
-  const { failureThreshold, strikesOfOneMax, strikeMs } = hostLimits
-  const slow = 1 + Math.floor(tookMs / strikeMs)
-  host.strikes += sign === 'THROTTLED' ? strikesOfOneMax : Math.min(slow, strikesOfOneMax)
-  if (shut === undefined && host.strikes < failureThreshold) return
-  const pauses = (shut?.pauses ?? 0) + 1
+/** `pauseMs` is the duration of a SILENT attempt, or the delay that a THROTTLED one requested. */
+function failed(host: Host, sign: OpenState['reason'], pauseMs: number, nowMs: number): void {
+  const { open } = host
+  const { failureThreshold, failureWeightMax, slowFailureMs } = hostLimits
+  const slow = 1 + Math.floor(pauseMs / slowFailureMs)
+  host.failures += sign === 'THROTTLED' ? failureWeightMax : Math.min(slow, failureWeightMax)
+  if (open === undefined && host.failures < failureThreshold) return
+  const pauses = (open?.pauses ?? 0) + 1
   const growingMs = Math.min(
     hostLimits.pauseMs * 2 ** Math.min(pauses - 1, 16),
     hostLimits.pauseMsMax,
   )
   const untilMs = nowMs + (sign === 'SILENT' ? growingMs + pauseMs : Math.max(growingMs, pauseMs))
-  const sinceMs = shut?.sinceMs ?? nowMs
-  host.shut = { reason: sign, sinceMs, untilMs, pauses, isTried: false }
+  const sinceMs = open?.sinceMs ?? nowMs
+  host.open = { reason: sign, sinceMs, untilMs, pauses, isProbing: false }
 }
 
 function answeredLately(host: Host, nowMs: number): number {
-  turn(host, nowMs)
+  advanceWindow(host, nowMs)
   return host.answered + host.answeredBefore
 }
 
-function turn(host: Host, nowMs: number): void {
+function advanceWindow(host: Host, nowMs: number): void {
   const passed = Math.floor((nowMs - host.windowFromMs) / windowMs)
   if (passed <= 0) return
   host.answeredBefore = passed === 1 ? host.answered : 0

@@ -1,10 +1,10 @@
-// Why no answer came, in words that an operator can act on.
-// Owns: the sentences.  Does not: decide what the attempt's failure leads to (engine/machine).
-// Each begins with "never sent" or "outcome unknown": whether the receiver may have done it
-// already.
+// Classifies network errors and words them for operators. Each message starts with "never sent" or
+// "outcome unknown", to show whether the receiver may have processed the request.
 
 import type { FailureKind } from '#machine'
-import type { Outcome } from './webhook/response-rules.ts'
+import type { AttemptReport } from './attempt.ts'
+
+type Outcome = AttemptReport['outcome']
 
 export interface Failure {
   readonly outcome: Outcome
@@ -12,7 +12,7 @@ export interface Failure {
   readonly error: string
 }
 
-/** `wasSent`: at least a part of the request left. The answer has not begun. */
+/** For errors before the response began. `wasSent`: at least part of the request was sent. */
 export function failureOf(
   error: Error,
   context: { readonly place: string; readonly wasSent: boolean },
@@ -29,7 +29,7 @@ export function failureOf(
   return { outcome, kind: outcome === 'TIMED_OUT' ? 'TIMEOUT' : 'CONNECT', error: why }
 }
 
-/** Why nothing could be asked of a place, for what is no attempt. */
+/** Describes a failure to connect, for requests that are not task attempts. */
 export function unreachable(error: Error, place: string): string {
   const cause = firstCause(error)
   return whyUnsent(place, codeOf(cause), cause)
@@ -43,8 +43,8 @@ function kindUnsent(code: string): FailureKind {
 }
 
 /**
- * A refused address is one for now: an operator may allow its network, node by node, and a name may
- * lead elsewhere tomorrow. Only a request that can not be made stays so.
+ * A refused address is retryable: an operator may allow its network, node by node, and DNS may
+ * change. Only an invalid request fails permanently.
  */
 function outcomeUnsent(code: string): Outcome {
   return code === 'UND_ERR_INVALID_ARG' ? 'FAILED_PERMANENT' : 'FAILED_RETRYABLE'
@@ -73,7 +73,7 @@ function whyUnanswered(place: string, code: string, cause: Error): string {
   return `${place} ended the connection (${described(code, cause)})`
 }
 
-/** Codes of Node, and those of OpenSSL for certificates that it does not take. */
+/** Node's TLS codes, and OpenSSL's codes for rejected certificates. */
 function isTls(code: string): boolean {
   return /CERT|^ERR_(TLS|SSL)|^EPROTO$|^UNABLE_TO_|^INVALID_(CA|PURPOSE)$|^HOSTNAME_/.test(code)
 }
@@ -83,7 +83,7 @@ function described(code: string, cause: Error): string {
   return cause.message.includes(code) ? cause.message : `${code}: ${cause.message}`
 }
 
-/** Of several addresses that were tried in turn, the first one's failure. */
+/** If several addresses were tried, the error of the first. */
 function firstCause(error: Error): Error {
   const first: unknown = error instanceof AggregateError ? error.errors[0] : undefined
   return first instanceof Error ? first : error

@@ -1,4 +1,4 @@
-// If this broke: a host would be shut for answers that it gives, or stay open though it is dead.
+// If this broke: the breaker of a responsive host would open, or that of a dead one stay closed.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

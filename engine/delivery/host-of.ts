@@ -1,31 +1,29 @@
-// Which host an attempt burdens, and what its end says of that host.
-// Owns: names of hosts for the gates (delivery/circuit-breaker.ts).  Does not: count.
+// Maps a task to its circuit breaker, and an attempt's outcome to a health signal for it.
 
 import { addressOf } from '#engine/shard/query/spec-part'
-import type { AttemptRecord, FailureKind } from '#machine'
+import { type AttemptRecord, type FailureKind, namespaceOf } from '#machine'
 import type { HostSign } from './circuit-breaker.ts'
 
 const knownMax = 4_096
 const origins = new Map<string, string>()
 
-/** What of a task says where it goes. */
+/** The fields of a task that determine its host. */
 export interface Addressed {
   readonly key: string
   readonly definition: { readonly spec: Uint8Array }
 }
 
 /**
- * The namespace, and the scheme, host and port of its target, or its broker; '' if there is none,
- * or none that can be read: its attempt says what is wrong with it. Namespaces have gates of their
- * own: what one of them is refused says nothing of the others.
+ * The breaker's name: the namespace plus the target's origin or broker connection. '' if there is
+ * no valid one, which the attempt reports. A host may throttle one namespace and not others.
  */
 export function hostOfTask({ key, definition }: Addressed): string {
   const { connection, url } = addressOf(definition.spec)
   const host = connection === '' ? originOf(url) : `connection ${connection}`
-  return host === '' ? '' : `${key.slice(0, key.indexOf('/'))}/${host}`
+  return host === '' ? '' : `${namespaceOf(key)}/${host}`
 }
 
-/** Everything up to the path: few of them, whatever the paths are. */
+/** The cache key omits the path, so that there are few distinct keys. */
 const beforePath = /^[a-z][a-z0-9+.-]*:\/\/[^/?#]*/i
 
 function originOf(url: string): string {
@@ -38,7 +36,7 @@ function originOf(url: string): string {
   return origin
 }
 
-/** Of an attempt as it is on record, judged by its task's rules; absent: nobody knows any more. */
+/** Takes the attempt as recorded, after the retry rules; undefined if the record is gone. */
 export function signOf(attempt: AttemptRecord | undefined): HostSign {
   switch (attempt?.outcome) {
     case 'SUCCEEDED':

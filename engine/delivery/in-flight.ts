@@ -1,24 +1,23 @@
-// The attempts that one executor has under way, of whatever kind.
-// Owns: the limit, the deadlines of all of them, telling their reports, stopping.  Does not: send
-// anything, say what came of it (each attempt does).
-//   DELIVERY-1. Exactly one report for each attempt, never within `start`.
-//   DELIVERY-6. Never more than `max` attempts under way.
+// An executor's in-flight attempts: concurrency limit, deadlines, report callbacks and shutdown.
+//   DELIVERY-1. Each attempt gets exactly one report, never from within `start`, whichever comes
+//       first: response, failure, deadline or shutdown.
+//   DELIVERY-6. At most `max` attempts are in flight.
 
 import type { Clock } from '#base/clock'
 
-/** An attempt on its way to its report. */
+/** An attempt that has not been reported yet. */
 export interface Underway {
-  /** In the list of those under way; not its own. */
+  /** Index in the in-flight list, which maintains it. */
   position: number
   /** By the monotonic clock. */
   readonly deadlineMs: number
   /** The deadline passed. */
   expire(): void
-  /** For reasons of this node it is not sent: the attempt does not count. */
+  /** A local cause prevents sending; the attempt does not count. */
   release(why: string): void
-  /** The node stops, and waits no longer. */
+  /** The shutdown grace period has ended. */
   stop(): void
-  /** Calls the one that waits for the report. */
+  /** Passes the report to the caller's callback. */
   tell(): void
 }
 
@@ -36,7 +35,7 @@ export class AttemptsUnderWay<One extends Underway> {
   private isStopped = false
   private drained: (() => void) | undefined
 
-  /** `limit`: the name of what sets `max`, for those who meet it. */
+  /** `limit` names the setting behind `max`, for the error message. */
   constructor(options: { readonly max: number; readonly limit: string; readonly clock: Clock }) {
     this.max = options.max
     this.limit = options.limit
@@ -51,7 +50,7 @@ export class AttemptsUnderWay<One extends Underway> {
     return this.isStopped ? 0 : this.max - this.running.length
   }
 
-  /** False: it is not to be sent, and has its report. */
+  /** False: the attempt was released and must not be sent. */
   enter(one: One): boolean {
     const isFull = this.room <= 0
     one.position = this.running.push(one) - 1
@@ -64,14 +63,14 @@ export class AttemptsUnderWay<One extends Underway> {
     return false
   }
 
-  /** Once, by each that has its report. */
+  /** Each attempt calls this once, when its report is ready. */
   reported(one: One): void {
     const last = this.running.pop()
     if (last !== undefined && last !== one) {
       this.running[one.position] = last
       last.position = one.position
     }
-    // Not here: this may be within the call of a client that catches what is thrown (DELIVERY-1).
+    // Deferred: this may run inside a client library that swallows exceptions (DELIVERY-1).
     if (this.finished.push(one) === 1) queueMicrotask(this.tell)
   }
 
@@ -86,7 +85,7 @@ export class AttemptsUnderWay<One extends Underway> {
   private readonly sweep = (): void => {
     this.timer = undefined
     const nowMs = this.clock.monotonicMs()
-    // Backwards: a report moves the last one to the place of the one that left.
+    // Backwards, because a report moves the last attempt into the vacated slot.
     for (let i = this.running.length - 1; i >= 0; i--) {
       const one = this.running[i]
       if (one !== undefined && one.deadlineMs <= nowMs) one.expire()
@@ -94,7 +93,7 @@ export class AttemptsUnderWay<One extends Underway> {
     if (this.running.length > 0) this.timer = setTimeout(this.sweep, sweepMs)
   }
 
-  /** Waits up to `graceMs`, then cuts off what is left. Afterwards each has been told. */
+  /** Waits up to `graceMs`, then aborts the rest. All callbacks have run when it resolves. */
   async stop(graceMs: number): Promise<void> {
     this.isStopped = true
     if (this.running.length > 0) {
@@ -105,7 +104,7 @@ export class AttemptsUnderWay<One extends Underway> {
       clearTimeout(timer)
     }
     while (this.running.length > 0) this.running.at(-1)?.stop()
-    // Told before this returns: microtasks run in order.
+    // Microtasks run in order, so the queued callbacks run first.
     await Promise.resolve()
     clearTimeout(this.timer)
     this.timer = undefined

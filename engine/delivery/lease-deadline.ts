@@ -1,17 +1,14 @@
-// Until when what runs under a session may still be sent, readable from every thread.
-// Owns: that time.  Does not: renew (scheduler/executor-session.ts).
-//   LEADER-3. Nothing is sent under a lease that the shard may have given away: trust that has
-//       ended once comes back for what is started afterwards only.
-
-import type { ExecutorReport } from './attempt.ts'
+// The send deadline of a session's leases, in memory that all threads share. Nothing is sent under
+// a lease that the shard may have reassigned (LEADER-3): once the deadline has passed, a renewal
+// covers only the attempts started after it.
 
 /** Written by the session's own thread; times are by its monotonic clock. */
 export class SessionDeadline {
-  /** Microseconds until which it lasts, and how often it began anew. */
+  /** The deadline in microseconds, and the number of renewals that came after an expiry. */
   readonly shared: SharedArrayBuffer
   readonly #cells: BigInt64Array
 
-  /** `shared`: of the same trust, in another thread. */
+  /** Pass `shared` to read another thread's deadline. */
   constructor(shared: SharedArrayBuffer = new SharedArrayBuffer(16)) {
     this.shared = shared
     this.#cells = new BigInt64Array(shared)
@@ -23,13 +20,13 @@ export class SessionDeadline {
 
   /** Never to an earlier time. */
   extend(nowMs: number, untilMs: number): void {
-    // In this order, and read in the other: no reader takes the new time for the old leases.
+    // Readers load in the opposite order, so none applies the new deadline to expired leases.
     if (!this.isHeld(nowMs)) Atomics.add(this.#cells, 1, 1n)
     const until = BigInt(Math.floor(untilMs * 1_000))
     if (until > Atomics.load(this.#cells, 0)) Atomics.store(this.#cells, 0, until)
   }
 
-  /** What is started now can be sent as long as this holds. */
+  /** The deadline for an attempt that starts now. */
   lease(): LeaseDeadline {
     return { session: this, run: this.#run() }
   }
@@ -48,10 +45,10 @@ export interface LeaseDeadline {
   readonly run: number
 }
 
-/**
- * To be asked right before the first byte leaves: it may have waited for a connection, or the
- * process stood still.
- */
-export function mayBeSent({ trust }: Pick<ExecutorReport, 'trust'>, monotonicMs: number): boolean {
+/** Check just before the first byte is sent: connecting or a stall may have taken long. */
+export function mayBeSent(
+  { trust }: { readonly trust?: LeaseDeadline },
+  monotonicMs: number,
+): boolean {
   return trust === undefined || trust.session.holds(trust.run, monotonicMs)
 }

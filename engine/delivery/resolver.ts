@@ -1,8 +1,5 @@
-// Names to addresses, one question at a time for each name.
-// Owns: questions under way, answers for a few seconds.  Does not: judge addresses
-// (address-guard.ts). The system's resolver has only a few threads for all of this process: without
-// this, a herd to one name is one question per connection, and a name server that is slow holds up
-// every other name.
+// A DNS cache with one lookup in flight per name. The system resolver has only a few threads:
+// without this a burst makes one lookup per connection, and a slow name server blocks all names.
 
 import { lookup as systemLookup, type LookupAddress } from 'node:dns'
 import type { Clock } from '#base/clock'
@@ -19,7 +16,7 @@ interface Answer {
   readonly addresses: readonly LookupAddress[]
 }
 
-/** A name that moves is followed after this. */
+/** How long a resolved name is cached. */
 const answerAgeMsMax = 5_000
 const answersMax = 1_024
 
@@ -52,7 +49,7 @@ export function createResolver(options: {
   return (hostname, resolved) => {
     const known = answers.get(hostname)
     if (known !== undefined && clock.monotonicMs() - known.atMs < answerAgeMsMax) {
-      // Never within the call: who asks may not be ready for it.
+      // Always asynchronous: the caller may not be ready for the result yet.
       process.nextTick(resolved, null, known.addresses)
       return
     }

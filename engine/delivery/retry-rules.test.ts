@@ -107,14 +107,14 @@ test('what nobody knows stays so unless it is ended; what never began is not jud
   assert.equal(judge(by('SUCCEED'), report('NOT_SENT', 0, 'NONE')).outcome, 'NOT_SENT')
 })
 
-test('a wait that the receiver asks for is heeded up to a bound, or not at all', () => {
+test('a wait that the receiver asks for is honoured up to a bound, or not at all', () => {
   const asks = { ...answered(503), retryAfterMs: 90_000 }
   assert.equal(judge(plain, asks).retryAfterMs, 60_000)
   assert.equal(judge({ ...plain, retryAfterMaxMs: 600_000 }, asks).retryAfterMs, 90_000)
   assert.equal(judge({ ...plain, heedsRetryAfter: false }, asks).retryAfterMs, 0)
 })
 
-test('a worker that says when to come again is heeded as it is', () => {
+test('a worker that says when to come again is honoured as it is', () => {
   const asks = { ...report('FAILED_RETRYABLE', 0, 'WORKER'), retryAfterMs: 6 * 3_600_000 }
   for (const rules of [plain, { ...plain, heedsRetryAfter: false }]) {
     assert.equal(judge(rules, asks).retryAfterMs, asks.retryAfterMs)

@@ -1,7 +1,6 @@
-// What follows from an attempt: the task's own rules, in order, then the default ones.
-// Owns: the judgement.  Does not: count attempts or compute waits (engine/machine).
-//   DELIVERY-7. Of an attempt whose outcome nobody knows a rule may only make an end: what is
-//       repeated stays known as unknown, so that an AT_MOST_ONCE task is not repeated.
+// Retry rules: classifies an attempt's result by the task's own rules, then by the defaults.
+//   DELIVERY-7. A rule may end a task whose attempt has an unknown outcome, but a retry leaves the
+//       outcome unknown, so that an AT_MOST_ONCE task is not repeated.
 
 import type { FailureKind } from '#machine'
 import type { AttemptReport } from './attempt.ts'
@@ -14,41 +13,41 @@ export interface RetryRule {
   readonly kinds: readonly FailureKind[]
   readonly errorTypes: readonly string[]
   readonly action: RetryAction
-  /** Instead of the computed wait; undefined: the computed one. */
+  /** Overrides the computed backoff. */
   readonly backoffMs: number | undefined
 }
 
 export interface AttemptRules {
   readonly rules: readonly RetryRule[]
   readonly heedsRetryAfter: boolean
-  /** The longest wait that an answer may ask for. */
+  /** The longest delay that a response may request. */
   readonly retryAfterMaxMs: number
-  /** The longest that an answer may put the task off for. */
+  /** The longest snooze that a response may request. */
   readonly snoozeMaxMs: number
 }
 
-/** Answers that ask for less of everything, unless a rule says otherwise. */
+/** Statuses that throttle the whole host, unless a rule overrides them. */
 const throttling: readonly number[] = [429, 502, 503, 504]
 const gone = 410
 
 /** The report as it is recorded. */
 export function judge({ rules, ...waits }: AttemptRules, report: AttemptReport): AttemptReport {
-  // It never began, or goes on: there is nothing to judge.
+  // The attempt never started, or is still running.
   if (report.outcome === 'NOT_SENT' || report.outcome === 'ACCEPTED') return report
   const rule = rules.find((each) => matches(each, report))
-  const asked = askedMs(report, waits)
-  const heard = asked === report.retryAfterMs ? report : { ...report, retryAfterMs: asked }
+  const requested = requestedMs(report, waits)
+  const capped = requested === report.retryAfterMs ? report : { ...report, retryAfterMs: requested }
   if (rule === undefined) {
     const { snoozeMs = 0 } = waits.heedsRetryAfter ? report : {}
-    if (snoozeMs > 0) return putOff(report, Math.min(snoozeMs, waits.snoozeMaxMs))
-    return byDefault(heard)
+    if (snoozeMs > 0) return snoozed(report, Math.min(snoozeMs, waits.snoozeMaxMs))
+    return byDefault(capped)
   }
-  const judged = withAction(heard, rule.action)
+  const judged = withAction(capped, rule.action)
   return rule.backoffMs === undefined ? judged : { ...judged, backoffMs: rule.backoffMs }
 }
 
-/** A worker is the task's own: what bounds the wishes of receivers does not bound it. */
-function askedMs(
+/** A worker belongs to the task's owner, so the cap on receivers' delays does not apply. */
+function requestedMs(
   { retryAfterMs, details }: AttemptReport,
   { heedsRetryAfter, retryAfterMaxMs }: Omit<AttemptRules, 'rules'>,
 ): number {
@@ -64,8 +63,8 @@ function matches(rule: RetryRule, { status, details }: AttemptReport): boolean {
   return rule.kinds.includes(details.kind) || rule.errorTypes.includes(details.errorType)
 }
 
-/** The receiver wants it later: no failure, and no attempt that counts. */
-function putOff(report: AttemptReport, backoffMs: number): AttemptReport {
+/** A snooze is not a failure and does not count as an attempt. */
+function snoozed(report: AttemptReport, backoffMs: number): AttemptReport {
   return { ...report, outcome: 'SNOOZED', backoffMs, agesAnew: true }
 }
 
@@ -100,7 +99,7 @@ function withAction(report: AttemptReport, action: RetryAction): AttemptReport {
   }
 }
 
-/** A success by its status that a rule makes a failure has no words yet. */
+/** A successful status that a rule turns into a failure has no error message yet. */
 function errorOf({ error, status }: AttemptReport): string {
   return error === ''
     ? `the receiver answered ${status}, which a retry rule takes for a failure`

@@ -1,6 +1,7 @@
 // What must hold between replicas, whatever happened: the safety properties of the Raft paper
 // (figure 3), and those by which its authors prove them.
-// Owns: one check each.  Does not: look at what a replica does by itself (raft/core/invariants.ts).
+// Owns: one check each.  Does not: look at what a replica does by itself
+// (raft/core/invariants.ts).
 
 import { assert } from '#base/assert'
 import { entryText, termOfText } from './entry-text.ts'

@@ -24,7 +24,7 @@ export const deliveryMutants: readonly Mutant[] = [
     id: 'sent-after-trust',
     rule: 'LEADER-3',
     file: 'engine/delivery/webhook/delivery.ts',
-    find: 'if (!mayBeSent(this.attempt, this.owner.monotonicMs())) {',
+    find: 'if (!mayBeSent(this.attempt, this.owner.clock.monotonicMs())) {',
     replace: 'if (this.attempt.token < 0) {',
     harm: 'a request that waited for a connection is sent under a lease that is over',
   },

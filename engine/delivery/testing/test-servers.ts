@@ -11,9 +11,9 @@ import {
 import type { TestContext } from 'node:test'
 import { systemClock } from '#base/clock'
 import type {
+  AttemptBase,
   AttemptReport,
   Executor,
-  ExecutorReport,
   WebhookAttempt,
   WebhookRequest,
 } from '../attempt.ts'
@@ -111,7 +111,7 @@ export function testExecutor(
 
 export function attemptOn(
   url: string,
-  more: Partial<ExecutorReport> & { readonly webhook?: Partial<WebhookRequest> } = {},
+  more: Partial<AttemptBase> & { readonly webhook?: Partial<WebhookRequest> } = {},
 ): WebhookAttempt {
   return {
     namespace: 'default',

@@ -195,7 +195,7 @@ test('no answer leads anywhere else', async (t) => {
 
 // If it broke, proxies named by the environment would make the connections, and nobody would guard
 // them.
-test('proxies of the environment are not heeded', async (t) => {
+test('proxies of the environment are not honoured', async (t) => {
   const proxy = await listen(
     t,
     createServer((_, response) => response.end('by proxy')),

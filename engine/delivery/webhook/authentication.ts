@@ -1,6 +1,4 @@
-// What a webhook request proves its sender with: keys that sign it, and a credential.
-// Owns: which ones a task means, and whether they may go to its host.  Does not: open them
-// (secrets/), fetch tokens (oauth-tokens.ts).
+// Webhook authentication: selects a request's signing keys and credential.
 //   EGRESS-5. A credential is sent to hosts that it allows, and to no other.
 
 import type {
@@ -12,7 +10,7 @@ import type { SigningKey } from '#engine/catalog/secrets/signing-key'
 import type { WebhookAttempt } from '../attempt.ts'
 import type { Destination } from './destination.ts'
 
-/** Signs what names no secret, if there is one of this name. */
+/** The signing secret of tasks that name none, if it exists. */
 export const defaultSecret = 'default'
 
 export interface Proof {
@@ -23,7 +21,7 @@ export interface Proof {
 const noKeys: readonly SigningKey[] = []
 const noProof: Proof = { keys: noKeys, credential: undefined }
 
-/** As a string, why the request can not be made; an operator can mend it, so it is tried again. */
+/** A string is the reason for a refusal. An operator can fix the cause, so it is retryable. */
 export function proofOf(
   secrets: SecretSource | undefined,
   attempt: WebhookAttempt,
@@ -75,7 +73,7 @@ export function isWithin(host: string, allowed: string): boolean {
   return name.startsWith('*.') ? host.endsWith(name.slice(1)) : host === name
 }
 
-/** The header that a credential is; undefined: it is none, or it takes a token first. */
+/** The credential as a header; undefined for OAuth and for kinds that are not headers. */
 export function credentialHeader(
   material: CredentialMaterial,
 ): readonly [name: string, value: string] | undefined {
@@ -86,7 +84,7 @@ export function credentialHeader(
   return ['authorization', `Basic ${pair.toString('base64')}`]
 }
 
-/** Instead of a header of that name, if the user gave one. */
+/** Replaces any headers of that name that the user gave. */
 export function setHeader(headers: string[], [name, value]: readonly [string, string]): void {
   const wanted = name.toLowerCase()
   for (let i = 0; i < headers.length; i += 2) {

@@ -1,16 +1,10 @@
-// The connections to all receivers: one attempt at a time on each.
-// Owns: connections, the line of attempts before each origin.  Does not: open sockets
-// (connector.ts), judge answers (delivery.ts).
-//   DELIVERY-3. An origin has at most `perOriginMax` connections, those being opened and those cut
-//       off
-//     included.
-//   DELIVERY-4. At most `idleMax` connections are idle, over all origins; the one idle for longest
-//       is
-//     closed.
+// The HTTP connection pool: one attempt at a time per connection, and a wait queue per origin.
+//   DELIVERY-3. An origin has at most `perOriginMax` connections, opening and aborted ones
+//       included.
+//   DELIVERY-4. At most `idleMax` connections are idle in total; the longest idle is closed first.
 //   DELIVERY-5. A connection that failed in any way carries no further attempt.
-// Not undici's Pool, though it costs the same (measured: 17 to 19 µs of CPU an attempt, both): an
-// attempt can not leave its line at its deadline, and idle connections have no bound over all
-// origins.
+// undici's Pool costs the same (measured: 17 to 19 µs of CPU per attempt), but cannot dequeue an
+// attempt at its deadline or bound the idle connections over all origins.
 
 import { Client } from 'undici'
 import { assert } from '#base/assert'
@@ -19,10 +13,10 @@ import type { Connector } from './connector.ts'
 import type { Carrier, Delivery } from './delivery.ts'
 import type { Destination } from './destination.ts'
 
-/** An idle connection is closed after this, or when the receiver said, if that is sooner. */
+/** Idle timeout of a connection, unless the receiver announces its own. */
 const keepAliveMs = 4_000
 const keepAliveMsMax = 60_000
-/** Beyond it nobody knows the status: work that is done would be done again. */
+/** Generous, because an overflow hides the status and finished work would be repeated. */
 const responseHeaderBytesMax = 64 * 1_024
 
 interface Options {
@@ -52,7 +46,7 @@ export class Connections {
     return this.origins.size
   }
 
-  /** Sends at once if a connection is free or may be opened; else the attempt stands in line. */
+  /** Sends at once if a connection is free or may be opened; otherwise queues the attempt. */
   submit(delivery: Delivery): void {
     const name = poolOf(delivery.destination)
     let origin = this.origins.get(name)
@@ -69,12 +63,12 @@ export class Connections {
     } else origin.enqueue(delivery)
   }
 
-  /** Takes an attempt out of its line, if it is in one. */
+  /** Removes an attempt from its wait queue, if it is queued. */
   withdraw(delivery: Delivery): void {
     this.origins.get(poolOf(delivery.destination))?.remove(delivery)
   }
 
-  /** Closes all of them; what is under way on them fails. */
+  /** Closes all connections; their attempts fail. */
   stop(): void {
     this.o.connector.stop()
     for (const origin of this.origins.values()) {
@@ -109,8 +103,7 @@ export class Connections {
   settled(connection: Connection, clean: boolean): void {
     const { origin } = connection
     if (!clean || connection.isClosed) {
-      // Not within the failed client's own call; and a line of failures must not become a deep
-      // stack.
+      // Deferred, to leave the failed client's call and keep repeated failures off the stack.
       queueMicrotask(() => {
         this.close(connection)
         this.refill(origin)
@@ -154,14 +147,12 @@ export class Connections {
     if (place !== -1) origin.idle.splice(place, 1)
     origin.connections.delete(connection)
     this.openCount -= 1
-    if (origin.connectionCount === 0 && origin.isLineEmpty) this.origins.delete(origin.name)
-    client.destroy(null, nothing)
+    if (origin.connectionCount === 0 && origin.isQueueEmpty) this.origins.delete(origin.name)
+    client.destroy(null, () => {})
   }
 }
 
-function nothing(): void {}
-
-/** Whoever shows a certificate has connections of its own. */
+/** Each client certificate has a separate pool. */
 function poolOf({ origin, certificate }: Destination): string {
   return certificate === undefined ? origin : `${origin} ${certificate.id}`
 }
@@ -194,12 +185,12 @@ class Connection implements Carrier {
   }
 }
 
-/** A receiver's scheme, host and port: its connections, and who waits for one. */
+/** The connections and the wait queue of one scheme, host and port. */
 class Origin {
   readonly name: string
   readonly destination: Destination
   readonly connections = new Set<Connection>()
-  /** The one used last is used next, so that what a quiet time does not need closes by itself. */
+  /** A stack, so that connections not needed in a quiet period time out. */
   readonly idle: Connection[] = []
   private first: Delivery | undefined
   private last: Delivery | undefined
@@ -213,7 +204,7 @@ class Origin {
     return this.connections.size
   }
 
-  get isLineEmpty(): boolean {
+  get isQueueEmpty(): boolean {
     return this.first === undefined
   }
 
@@ -230,7 +221,7 @@ class Origin {
     return first
   }
 
-  /** Does nothing if it is not in line. */
+  /** Does nothing if the attempt is not queued. */
   remove(delivery: Delivery): void {
     const { previous, next } = delivery
     if (previous === undefined && this.first !== delivery) return

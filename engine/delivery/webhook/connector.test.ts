@@ -52,7 +52,7 @@ test('each connection goes to a checked address of its own answer', async (t) =>
 
 // If it broke, a way around the lookup would reach private addresses: the last line of defence
 // (EGRESS-2).
-test('a connection whose far end is refused is closed without a byte', async (t) => {
+test('a connection whose remote address is refused is closed without a byte', async (t) => {
   const server = await listen(t, createServer())
   let asked = 0
   const guard: AddressGuard = { refuses: () => asked++ > 0 }
@@ -62,7 +62,7 @@ test('a connection whose far end is refused is closed without a byte', async (t)
   await server.quiet()
 })
 
-// If it broke, a herd to one name would be as many questions, and the resolver's few threads be
+// If it broke, a burst to one name would be as many lookups, and the resolver's few threads be
 // full.
 test('one question at a time for a name, and its answer is kept for seconds only', async () => {
   let nowMs = 0

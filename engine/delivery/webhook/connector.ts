@@ -1,10 +1,7 @@
-// Opens the connections of webhooks, and none to an address that is refused.
-// Owns: connections being opened.  Does not: keep those that are open (connections.ts), know what
-// is refused (address-guard.ts).
-//   EGRESS-1. A name is connected to only at an address of its answer that was checked; asking
-//       again later can not change it (rebinding).
-//   EGRESS-2. The far end is checked once more when the connection is made, before a byte is sent
-//       on it.
+// Opens TCP and TLS connections for webhooks, never to an address that the guard refuses.
+//   EGRESS-1. A connection goes only to a resolved address that was checked. No second lookup can
+//       change it (DNS rebinding).
+//   EGRESS-2. The remote address is checked again after connecting, before a byte is sent.
 
 import { connect as connectSocket, isIP, type LookupFunction, type Socket } from 'node:net'
 import { buildConnector } from 'undici'
@@ -12,12 +9,12 @@ import { type AddressGuard, AddressRefused } from '../address-guard.ts'
 import type { Resolve } from '../resolver.ts'
 import type { ClientCertificate } from './destination.ts'
 
-/** Until the connection is there, names and TLS included, however long the attempt may take. */
+/** Timeout for connecting, DNS and TLS included, whatever the attempt's own timeout. */
 export const connectTimeoutMs = 10_000
 
 export interface Connector {
   readonly connect: buildConnector.connector
-  /** The same for connections on which the sender shows a certificate. */
+  /** A connector for mutual TLS. */
   connectAs(certificate: ClientCertificate): buildConnector.connector
   /** Gives up every connection that is being opened. */
   stop(): void
@@ -31,8 +28,8 @@ export class ConnectTimedOut extends Error {
 export function createConnector(options: {
   readonly guard: AddressGuard
   readonly resolve: Resolve
-  /** Certificates of authorities, instead of the system's. */
-  readonly certificateAuthority?: string
+  /** CA certificates that replace the system's. */
+  readonly certificateAuthority?: string | undefined
 }): Connector {
   const { guard } = options
   const secured = (certificate?: ClientCertificate): buildConnector.connector => {
@@ -45,7 +42,7 @@ export function createConnector(options: {
       ...(certificate === undefined ? {} : { cert: certificate.cert, key: certificate.key }),
     })
   }
-  /** Until they are handed over, TLS included. */
+  /** Sockets not yet handed to the HTTP client, including those in the TLS handshake. */
   const opening = new Set<Socket>()
 
   const connectBy =
@@ -65,7 +62,7 @@ export function createConnector(options: {
         callback(...result)
       }
       const socket = open({ host, port, lookup }, (error) => {
-        const refusal = error ?? farEndRefusal(socket, { host, port }, guard)
+        const refusal = error ?? remoteRefusal(socket, { host, port }, guard)
         if (refusal !== undefined) {
           socket.destroy()
           handOver(refusal, null)
@@ -74,12 +71,12 @@ export function createConnector(options: {
       })
       opening.add(socket)
     }
-  const certified = new WeakMap<ClientCertificate, buildConnector.connector>()
+  const byCertificate = new WeakMap<ClientCertificate, buildConnector.connector>()
   return {
     connect: connectBy(secured()),
     connectAs(certificate) {
-      const known = certified.get(certificate) ?? connectBy(secured(certificate))
-      certified.set(certificate, known)
+      const known = byCertificate.get(certificate) ?? connectBy(secured(certificate))
+      byCertificate.set(certificate, known)
       return known
     },
     stop() {
@@ -115,13 +112,13 @@ function open(
   return socket
 }
 
-function farEndRefusal(
+function remoteRefusal(
   socket: Socket,
   { host, port }: { readonly host: string; readonly port: number },
   guard: AddressGuard,
 ): Error | undefined {
   const far = socket.remoteAddress
-  // Gone again already: it can not be checked, so it is not used (EGRESS-2).
+  // Already closed: it cannot be checked, so it is not used (EGRESS-2).
   if (far === undefined) return new Error('the connection was closed as soon as it was there')
   return guard.refuses(far, port) ? new AddressRefused(host, [far], port) : undefined
 }

@@ -1,16 +1,15 @@
-// One attempt on its way: from waiting for a connection to its report.
-// Owns: its stage, its deadline, what was kept of the answer.  Does not: choose connections
-// (connections.ts), know the other attempts (webhook.ts).
-//   DELIVERY-1. Exactly one report, whatever comes first: answer, failure, deadline or stop.
+// One webhook attempt, from waiting for a connection to its single report (DELIVERY-1).
 //   DELIVERY-2. Nothing is sent after the report.
-//   DELIVERY-8. A status that has come decides, whatever becomes of the body: what the receiver has
-//       done is not asked of it again for the sake of words.
+//   DELIVERY-8. A received status decides the outcome even if the body fails, so that finished work
+//       is not repeated for the sake of a response body.
 
 import type { Dispatcher } from 'undici'
 import { assert, AssertionFailure, defined } from '#base/assert'
+import type { Clock } from '#base/clock'
 import type { FailureKind, ResultDetails } from '#machine'
 import type { AttemptReport, WebhookAttempt } from '../attempt.ts'
 import { failureOf } from '../failures.ts'
+import type { Underway } from '../in-flight.ts'
 import { mayBeSent } from '../lease-deadline.ts'
 import { setHeader } from './authentication.ts'
 import type { Destination } from './destination.ts'
@@ -25,19 +24,18 @@ import {
   snoozeMs,
 } from './response-rules.ts'
 
-/** Read of an answer; the connection is cut when there is more. */
+/** Bytes read of a response body; the connection is closed if there are more. */
 export const responseBytesMax = 1024 * 1024
 
 export interface DeliveryOwner {
-  wallMs(): number
-  monotonicMs(): number
-  /** Once: the attempt has its report. */
+  readonly clock: Clock
+  /** Called once, when the report is ready. */
   reported(delivery: Delivery): void
 }
 
 /** The connection that a delivery got. */
 export interface Carrier {
-  /** Once, maybe long after the report: `clean` if the connection can carry the next attempt. */
+  /** Called once, maybe long after the report. `clean`: the connection can be reused. */
   settled(clean: boolean): void
 }
 
@@ -46,7 +44,7 @@ type Stage = 'WAITING' | 'CONNECTING' | 'SENT' | 'ANSWERING' | 'REPORTED'
 const noBytes = new Uint8Array(0)
 const noHeaders: AnswerHeaders = {}
 
-/** Passed to `abort`: the request is over for us already, so nobody reads it. */
+/** Passed to `abort` after the report, so its message is never shown. */
 const cutOff = new Error('cut off')
 
 /**
@@ -54,27 +52,26 @@ const cutOff = new Error('cut off')
  * stay below the end of its lease (`leaseGraceMs` beyond the timeout): a lease that ends while the
  * request is under way would have it repeated.
  */
-export const lineWaitMsMax = 5_000
+export const connectionWaitMsMax = 5_000
 
-export class Delivery implements Dispatcher.DispatchHandler {
+export class Delivery implements Dispatcher.DispatchHandler, Underway {
   readonly attempt: WebhookAttempt
   readonly destination: Destination
-  /** What the client is asked for. */
   readonly request: Dispatcher.DispatchOptions
-  /** In the list of those in flight; its owner's. */
+  /** Maintained by in-flight.ts. */
   position = -1
-  /** In the line for a connection to its origin; the line's. */
+  /** Links of the origin's wait queue, maintained by connections.ts. */
   previous: Delivery | undefined
   next: Delivery | undefined
-  /** By the monotonic clock: of the wait for a connection, then of the request. */
+  /** Monotonic deadline: first for getting a connection, then for the request. */
   deadlineMs: number
   private readonly done: (report: AttemptReport) => void
   private report: AttemptReport | undefined
   private readonly owner: DeliveryOwner
   private stage: Stage = 'WAITING'
   private readonly waitMs: number
-  /** Where a token is awaited from, before it waits for a connection; '' : from nowhere. */
-  tokenPlace = ''
+  /** The OAuth server whose token the attempt is waiting for, or ''. */
+  tokenHost = ''
   token = ''
   private readonly headersSent: string[]
   private carrier: Carrier | undefined
@@ -93,15 +90,14 @@ export class Delivery implements Dispatcher.DispatchHandler {
     readonly headers: string[]
     readonly done: (report: AttemptReport) => void
     readonly owner: DeliveryOwner
-    readonly monotonicMs: number
   }) {
     this.attempt = options.attempt
     this.destination = options.destination
     this.done = options.done
     this.owner = options.owner
-    this.startedAtMs = options.owner.wallMs()
-    this.waitMs = Math.min(options.attempt.timeoutMs, lineWaitMsMax)
-    this.deadlineMs = options.monotonicMs + this.waitMs
+    this.startedAtMs = options.owner.clock.wallMs()
+    this.waitMs = Math.min(options.attempt.timeoutMs, connectionWaitMsMax)
+    this.deadlineMs = options.owner.clock.monotonicMs() + this.waitMs
     this.headersSent = options.headers
     const { method, body } = options.attempt.webhook
     this.request = {
@@ -112,24 +108,23 @@ export class Delivery implements Dispatcher.DispatchHandler {
     }
   }
 
-  /** Calls the one that waits for the report. */
   tell(): void {
-    this.done(defined(this.report, 'only what has its report is told'))
+    this.done(defined(this.report, 'the report exists before it is passed on'))
   }
 
-  /** It has a connection, or one is being made for it. The attempt's time begins. */
+  /** A connection is assigned or being opened. The attempt's timeout starts now. */
   connecting(carrier: Carrier, monotonicMs: number): void {
     assert(this.stage === 'WAITING', 'a delivery gets one connection')
     this.stage = 'CONNECTING'
     this.carrier = carrier
-    this.startedAtMs = this.owner.wallMs()
+    this.startedAtMs = this.owner.clock.wallMs()
     this.deadlineMs = monotonicMs + this.attempt.timeoutMs
   }
 
-  /** Its token has come: it waits for a connection from now on. */
+  /** The OAuth token has arrived; next the attempt waits for a connection. */
   authorize(token: string): void {
     this.token = token
-    this.tokenPlace = ''
+    this.tokenHost = ''
     setHeader(this.headersSent, ['authorization', `Bearer ${token}`])
   }
 
@@ -137,12 +132,11 @@ export class Delivery implements Dispatcher.DispatchHandler {
     return this.stage === 'REPORTED'
   }
 
-  /** The deadline passed. */
   expire(): void {
     const { place } = this.destination
     const { timeoutMs } = this.attempt
-    if (this.stage === 'WAITING' && this.tokenPlace !== '') {
-      const why = `never sent: no token from ${this.tokenPlace} within ${this.waitMs} ms`
+    if (this.stage === 'WAITING' && this.tokenHost !== '') {
+      const why = `never sent: no token from ${this.tokenHost} within ${this.waitMs} ms`
       this.fail('FAILED_RETRYABLE', why, 'CONFIGURATION')
     } else if (this.stage === 'WAITING') {
       const why = `all connections to ${place} were busy for ${this.waitMs} ms`
@@ -156,12 +150,10 @@ export class Delivery implements Dispatcher.DispatchHandler {
     } else if (this.stage === 'ANSWERING') this.cutAnswer()
   }
 
-  /** For reasons of this node: the attempt does not count. */
   release(why: string): void {
     this.fail('NOT_SENT', `never sent: ${why}`)
   }
 
-  /** The node stops, and waits no longer. */
   stop(): void {
     if (this.stage === 'ANSWERING') {
       this.cutAnswer()
@@ -177,7 +169,7 @@ export class Delivery implements Dispatcher.DispatchHandler {
     this.fail('BROKEN_OFF', `cut off: ${why}`, 'CONNECT')
   }
 
-  /** Reports a failure that is no answer, and cuts off what is under way. */
+  /** Reports a failure without a response, and aborts the request. */
   fail(outcome: AttemptReport['outcome'], error: string, kind: FailureKind = 'NONE'): void {
     if (this.stage === 'REPORTED') return
     this.finish(outcome, { error, kind, waitMs: 0 })
@@ -191,7 +183,7 @@ export class Delivery implements Dispatcher.DispatchHandler {
       controller.abort(cutOff)
       return
     }
-    if (!mayBeSent(this.attempt, this.owner.monotonicMs())) {
+    if (!mayBeSent(this.attempt, this.owner.clock.monotonicMs())) {
       const error = 'never sent: its session was not renewed in time'
       this.finish('NOT_SENT', { error, kind: 'NONE', waitMs: 0 })
       controller.abort(cutOff)
@@ -206,7 +198,7 @@ export class Delivery implements Dispatcher.DispatchHandler {
     status: number,
     headers: AnswerHeaders,
   ): void {
-    // Before the answer there may be hints (103).
+    // Skip informational responses such as 103 Early Hints.
     if (status < 200 || this.stage === 'REPORTED') return
     this.stage = 'ANSWERING'
     this.status = status
@@ -218,9 +210,7 @@ export class Delivery implements Dispatcher.DispatchHandler {
     const room = this.attempt.webhook.responseBytesMax - this.response.length
     if (room > 0) this.keep(chunk, room)
     this.receivedBytes += chunk.length
-    if (this.receivedBytes <= responseBytesMax) return
-    // Nobody needs the rest.
-    this.cutAnswer()
+    if (this.receivedBytes > responseBytesMax) this.cutAnswer()
   }
 
   onResponseEnd(): void {
@@ -229,8 +219,7 @@ export class Delivery implements Dispatcher.DispatchHandler {
   }
 
   onResponseError(_controller: Dispatcher.DispatchController | null, error: Error): void {
-    // Whatever is thrown in these calls ends here. A bug of ours must not pass for a failure of
-    // theirs.
+    // undici routes exceptions of these callbacks here. Our bug must not pass for the receiver's.
     if (error instanceof AssertionFailure) queueMicrotask(() => raise(error))
     if (this.stage === 'ANSWERING') this.cutAnswer()
     else if (this.stage !== 'REPORTED') {
@@ -272,8 +261,8 @@ export class Delivery implements Dispatcher.DispatchHandler {
     else if (outcome === 'SUCCEEDED') {
       this.finish(outcome, { error: '', kind: 'NONE', waitMs: 0 })
     } else {
-      // Whatever this answer means by default: a rule of the task may have it tried again.
-      const nowMs = this.owner.wallMs()
+      // Read even for a permanent failure, because a retry rule may override that.
+      const nowMs = this.owner.clock.wallMs()
       const waitMs = retryAfterMs(headers, nowMs)
       const putOffMs = snoozeMs(headers, nowMs)
       const error = answerError(status, outcome, headers)
@@ -282,8 +271,8 @@ export class Delivery implements Dispatcher.DispatchHandler {
   }
 
   /**
-   * The receiver goes on, and reports by the token of the request. Without one it can not, and
-   * nobody hears how it ends: another attempt would have it begin the same work anew.
+   * The receiver continues and will report with the request's token. If it got none, the outcome
+   * stays unknown, and a retry would start the same work again.
    */
   private finishAccepted(withinMs: number): void {
     if (this.headersSent.includes(reportTokenHeader)) {
@@ -308,7 +297,7 @@ export class Delivery implements Dispatcher.DispatchHandler {
   ): void {
     assert(this.stage !== 'REPORTED', 'an attempt is reported once (DELIVERY-1)')
     this.stage = 'REPORTED'
-    const endedAtMs = this.owner.wallMs()
+    const endedAtMs = this.owner.clock.wallMs()
     const report: AttemptReport = {
       outcome,
       status: this.status,

@@ -1,13 +1,11 @@
-// A webhook's URL, taken apart once.
-// Owns: what a URL may be, and a bounded memory of those seen.  Does not: judge names
-// (connector.ts does, when their addresses are known).
+// Parses, validates and caches webhook URLs. connector.ts checks their addresses.
 
 export interface ClientCertificate {
-  /** No other one has it. */
+  /** Unique within the executor. */
   readonly id: number
   readonly cert: string
   readonly key: string
-  /** Whom to trust instead of the system's; '' : the system's. */
+  /** CA certificates that replace the system's, or ''. */
   readonly ca: string
 }
 
@@ -16,18 +14,18 @@ export interface Destination {
   readonly origin: string
   /** In lower case. */
   readonly host: string
-  /** `host:port`, as errors say it. */
+  /** `host:port`, for error messages. */
   readonly place: string
   readonly path: string
-  /** What the sender proves itself with when it connects; connections are apart by it. */
+  /** The client certificate for mutual TLS; it selects a separate connection pool. */
   readonly certificate?: ClientCertificate
-  /** Why nothing can ever be sent there, or ''. */
+  /** Why the URL is invalid, or ''. */
   readonly refusal: string
 }
 
 const knownMax = 4_096
 
-/** A webhook's URL is mostly one of a few: parsing it anew costs more than remembering it. */
+/** Most webhooks share a few URLs, so caching is cheaper than parsing each time. */
 export function createDestinations(): (url: string) => Destination {
   const known = new Map<string, Destination>()
   return (url) => {

@@ -1,6 +1,5 @@
-// Tokens of OAuth 2 servers, by the client credentials grant (RFC 6749, 4.4).
-// Owns: fetching one at a time for each credential, keeping it as long as it holds.
-// Does not: judge addresses (connector.ts does, as for every webhook), send webhooks.
+// An OAuth 2 token cache for the client credentials grant (RFC 6749, 4.4), with one request in
+// flight per credential. Token requests pass the same address guard as webhooks.
 
 import { type buildConnector, Client } from 'undici'
 import type { Clock } from '#base/clock'
@@ -11,68 +10,68 @@ export type OauthClient = Extract<CredentialMaterial, { type: 'oauth' }>
 /** A token, or why there is none. */
 export type TokenAnswer = { readonly token: string } | { readonly error: string }
 
-type Told = (answer: TokenAnswer) => void
+type Callback = (answer: TokenAnswer) => void
 
-interface Kept {
+interface Cached {
   readonly answer: TokenAnswer
   readonly untilMs: number
 }
 
 const fetchMsMax = 10_000
-/** What a server that names no end means: it is asked again after this. */
+/** Assumed lifetime of a token without `expires_in`. */
 const unnamedLifeMs = 300_000
-/** A token is renewed so long before its end: it has to arrive while it holds. */
+/** A token is renewed this long before it expires, so that it is still valid on arrival. */
 const renewedBeforeMs = 30_000
-/** After a failure the server is left alone for so long, however many webhooks wait. */
+/** A failure is cached for this long, however many webhooks wait. */
 const failureMs = 1_000
 const answerBytesMax = 64 << 10
 
 export class OauthTokens {
   private readonly clock: Clock
   private readonly connect: buildConnector.connector
-  private readonly kept = new WeakMap<OauthClient, Kept>()
-  private readonly asking = new Map<OauthClient, Told[]>()
+  private readonly cached = new WeakMap<OauthClient, Cached>()
+  private readonly pending = new Map<OauthClient, Callback[]>()
 
   constructor(options: { readonly clock: Clock; readonly connect: buildConnector.connector }) {
     this.clock = options.clock
     this.connect = options.connect
   }
 
-  /** Answers at once if it is known, later otherwise. */
-  ask(client: OauthClient, told: Told): void {
-    const kept = this.kept.get(client)
-    if (kept !== undefined && this.clock.monotonicMs() < kept.untilMs) {
-      told(kept.answer)
+  /** Calls back synchronously if the result is cached. */
+  ask(client: OauthClient, callback: Callback): void {
+    const cached = this.cached.get(client)
+    if (cached !== undefined && this.clock.monotonicMs() < cached.untilMs) {
+      callback(cached.answer)
       return
     }
-    const waiting = this.asking.get(client)
+    const waiting = this.pending.get(client)
     if (waiting !== undefined) {
-      waiting.push(told)
+      waiting.push(callback)
       return
     }
-    this.asking.set(client, [told])
+    this.pending.set(client, [callback])
     this.fetch(client).then(
-      (kept) => this.answer(client, kept),
+      (cached) => this.answer(client, cached),
       (error: unknown) => this.answer(client, failure(client, messageOf(error))),
     )
   }
 
-  /** A receiver refused it, whatever its server says. */
+  /** Evicts a token that a receiver refused, even if it has not expired. */
   forget(client: OauthClient, token: string): void {
-    const answer = this.kept.get(client)?.answer
+    const answer = this.cached.get(client)?.answer
     if (answer !== undefined && 'token' in answer && answer.token === token) {
-      this.kept.delete(client)
+      this.cached.delete(client)
     }
   }
 
-  private answer(client: OauthClient, { answer, untilMs }: Kept): void {
-    this.kept.set(client, { answer, untilMs: this.clock.monotonicMs() + untilMs })
-    const waiting = this.asking.get(client) ?? []
-    this.asking.delete(client)
-    for (const told of waiting) told(answer)
+  private answer(client: OauthClient, { answer, untilMs }: Cached): void {
+    this.cached.set(client, { answer, untilMs: this.clock.monotonicMs() + untilMs })
+    const waiting = this.pending.get(client) ?? []
+    this.pending.delete(client)
+    for (const callback of waiting) callback(answer)
   }
 
-  private async fetch(client: OauthClient): Promise<Kept> {
+  private async fetch(client: OauthClient): Promise<Cached> {
     const url = new URL(client.tokenUrl)
     const http = new Client(url.origin, { connect: this.connect, allowH2: false })
     try {
@@ -94,7 +93,7 @@ export class OauthTokens {
         if (length > answerBytesMax) return failure(client, 'its answer is too long')
         chunks.push(chunk)
       }
-      return keptOf(client, statusCode, Buffer.concat(chunks).toString())
+      return parseResponse(client, statusCode, Buffer.concat(chunks).toString())
     } finally {
       http.destroy(null, () => {})
     }
@@ -122,7 +121,7 @@ interface ServerAnswer {
 }
 
 /** `untilMs` is from now. */
-function keptOf(client: OauthClient, status: number, text: string): Kept {
+function parseResponse(client: OauthClient, status: number, text: string): Cached {
   let answer: ServerAnswer
   try {
     answer = (JSON.parse(text) ?? {}) as ServerAnswer
@@ -138,11 +137,11 @@ function keptOf(client: OauthClient, status: number, text: string): Kept {
   if (typeof type !== 'string' || type.toLowerCase() !== 'bearer')
     return failure(client, 'its token is no bearer token')
   const lifeMs = Number(answer.expires_in) * 1_000 || unnamedLifeMs
-  // One that lives shortly is used for half of its life.
+  // A short-lived token is used for half of its lifetime.
   return { answer: { token }, untilMs: Math.max(lifeMs - renewedBeforeMs, lifeMs / 2) }
 }
 
-function failure({ tokenUrl }: OauthClient, why: string): Kept {
+function failure({ tokenUrl }: OauthClient, why: string): Cached {
   const error = `no token from ${URL.parse(tokenUrl)?.host ?? 'its server'}: ${why}`
   return { answer: { error }, untilMs: failureMs }
 }

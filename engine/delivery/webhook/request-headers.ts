@@ -1,7 +1,5 @@
-// The headers of a webhook request.
-// Owns: their names and which of them are ours.  Does not: sign (catalog/secrets/signing-key.ts).
-//   A user's header never replaces one of ours, names a connection's property, or starts another
-//   line.
+// The headers of a webhook request. A user's header can never replace one of schedd's, set a
+// hop-by-hop header, or inject a line break.
 
 import type { SigningKey } from '#engine/catalog/secrets/signing-key'
 import { version } from '#engine/kernel/version'
@@ -9,7 +7,7 @@ import type { WebhookAttempt } from '../attempt.ts'
 
 const userAgent = `schedd/${version}`
 
-// Of one connection, not of the request (RFC 9110, 7.6.1); or set by the client for every request.
+// Hop-by-hop headers (RFC 9110, 7.6.1), and those that the HTTP client sets.
 const connectionHeaders: ReadonlySet<string> = new Set(
   (
     'connection content-length expect host http2-settings keep-alive proxy-authenticate ' +
@@ -35,15 +33,12 @@ const validName = /^[A-Za-z0-9!#$%&'*+.^_`|~-]+$/
 // Visible Latin-1, blanks and tabs: no line ends, no other controls.
 const validValue = /^[\t\x20-\x7e\x80-\xff]*$/
 
-/** By its value the receiver can report later what became of the attempt. */
+/** Carries the token with which the receiver can report the outcome later. */
 export const reportTokenHeader = 'task-report-token'
 
 const noKeys: readonly SigningKey[] = []
 
-/**
- * Name, value, name, value …; or, as a string, why a header can not be sent. Each of `keys` gives
- * one signature.
- */
+/** Alternating names and values, with one signature per key; or an error message. */
 export function requestHeaders(
   attempt: WebhookAttempt,
   wallMs: number,
@@ -88,8 +83,8 @@ export function requestHeaders(
 }
 
 /**
- * The task's id without full stops: they stand between the parts that are signed, and one within a
- * part could make another message of it. No id has a `%` of its own.
+ * Escapes full stops, which separate the signed fields: one inside a field would make the signature
+ * ambiguous. Task ids never contain `%`.
  */
 function messageIdOf(taskId: string): string {
   return taskId.includes('.') ? taskId.replaceAll('.', '%2E') : taskId
@@ -110,7 +105,7 @@ function addUserHeaders(
   return headers
 }
 
-// A herd shares its second and its due time: one text for all of it.
+// Attempts in a burst share their second and their due time, so the last text is cached.
 let lastSecond = -1
 let lastSecondText = ''
 

@@ -1,6 +1,4 @@
-// What is sent for an attempt, and where to: headers, signatures, credentials.
-// Owns: putting them together; certificates by which connections are told apart.  Does not: send
-// (delivery.ts), say what the headers are (request-headers.ts).
+// Prepares a webhook request: destination, headers, signatures and credential.
 
 import type { Clock } from '#base/clock'
 import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
@@ -17,17 +15,21 @@ export interface PreparedRequest {
   readonly headers: string[]
   /** Why it can not be sent, and whether it may be tried again. */
   readonly refusal?: { readonly outcome: AttemptReport['outcome']; readonly error: string }
-  /** It needs a token of this one before it is sent. */
+  /** The OAuth client whose token the request needs. */
   readonly oauth?: OauthClient
 }
 
 export type Prepare = (attempt: WebhookAttempt) => PreparedRequest
 
-export function createPreparer(parts: {
+export interface PreparerOptions {
   readonly clock: Clock
-  readonly secrets: SecretSource | undefined
-  readonly reportTokens: Pick<ReportTokens, 'of'> | undefined
-}): Prepare {
+  /** Absent: requests have no signature and no credential. */
+  readonly secrets?: SecretSource
+  /** Absent: no receiver can report later. */
+  readonly reportTokens?: Pick<ReportTokens, 'of'>
+}
+
+export function createPreparer(parts: PreparerOptions): Prepare {
   const destinationOf = createDestinations()
   const certificateOf = createCertificates()
   return (attempt) => {
@@ -64,7 +66,7 @@ function refused(
   return { destination, headers: [], refusal: { outcome, error } }
 }
 
-/** One for each credential as long as it is not changed: connections are kept by it. */
+/** One certificate object per version of a credential, because it keys the connection pool. */
 function createCertificates(): (
   material: Extract<CredentialMaterial, { type: 'tls' }>,
 ) => ClientCertificate {

@@ -1,5 +1,4 @@
-// What an answer means for the attempt, by its status and a few headers.
-// Owns: the rules.  Does not: count attempts or choose the wait (engine/machine), read the answer.
+// Interprets a webhook response by its status and headers: outcome, Retry-After, snooze, callback.
 
 import { apiLimits } from '#proto/limits'
 import type { AttemptReport } from '../attempt.ts'
@@ -8,10 +7,10 @@ export type AnswerHeaders = Readonly<Record<string, string | readonly string[] |
 
 export type Outcome = AttemptReport['outcome']
 
-/** However long a receiver asks for. */
+/** Cap on the delay that a receiver can request. */
 export const retryAfterMsMax = 7 * 24 * 60 * 60 * 1_000
 
-/** Of an answer, as it is kept. */
+/** Characters retained of a response's content type. */
 const contentTypeCharsMax = 255
 
 export function outcomeOf(status: number, headers: AnswerHeaders): Outcome {
@@ -26,10 +25,9 @@ function isMarked(headers: AnswerHeaders): boolean {
 }
 
 /**
- * These speak of the request itself, which is the same at every attempt: its form, size or type.
- * All other answers may come of something that passes, and a task must outlive that: a key that ran
- * out or a clock that is off (401, 403), a deploy or a page of maintenance in the receiver's place
- * (404, 405), a lock (409, 423). Redirects are not followed, but may be gone next time.
+ * These statuses reject the request's form, size or type, which no retry changes. All others may be
+ * transient: an expired key or a wrong clock (401, 403), a deploy or a maintenance page (404, 405),
+ * a lock (409, 423). Redirects are not followed, but may be gone next time.
  */
 const refusedForGood: ReadonlySet<number> = new Set([
   ...[400, 406, 410, 411, 412, 413, 414, 415, 416, 417, 422, 426, 428, 431, 451],
@@ -56,10 +54,7 @@ export function retryAfterMs(headers: AnswerHeaders, nowMs: number): number {
   return waitMs > 0 ? Math.min(Math.ceil(waitMs), retryAfterMsMax) : 0
 }
 
-/**
- * For how long a failed answer puts the task off (`task-snooze-until`), in milliseconds; 0: it does
- * not, or asks not to be tried again as well.
- */
+/** The snooze that `task-snooze-until` requests; 0 if none, or if marked non-retryable. */
 export function snoozeMs(headers: AnswerHeaders, nowMs: number): number {
   const until = firstOf(headers['task-snooze-until'])
   if (until === undefined || isMarked(headers)) return 0
@@ -86,13 +81,10 @@ function parseInstant(text: string): number {
 /** The longest that a receiver may take to report. */
 export const reportMsMax = 7 * 24 * 60 * 60 * 1_000
 
-/** What cannot be read as a number of seconds means this: the receiver has the work already. */
+/** Used when the header is malformed, since the receiver has already accepted the work. */
 const reportMsDefault = 60 * 60 * 1_000
 
-/**
- * An answer 202 with `task-report-within: <seconds>` says that the receiver goes on by itself:
- * within how many milliseconds it will report. 0: the answer says no such thing.
- */
+/** The time that a 202 with `task-report-within: <seconds>` requests to report; otherwise 0. */
 export function reportWithinMs(status: number, headers: AnswerHeaders): number {
   const within = firstOf(headers['task-report-within'])
   if (status !== 202 || within === undefined) return 0

@@ -1,17 +1,18 @@
-// What a node's main thread and its thread of webhooks tell each other, packed.
-// Owns: both forms.  Does not: send them (webhook-thread.ts, webhook-thread-main.ts).
-// Packed, because a structured clone of objects costs several times as much. Both ends are of one
-// version: places in these arrays mean nothing beyond the process.
+// Messages between the main thread and the webhook thread, in msgpack: a structured clone of
+// objects costs several times as much. Both ends are one build, so the layouts are not formats.
 
 import { Packr } from 'msgpackr'
-import type { CredentialMaterial } from '#engine/catalog/secrets/secret-source'
+import type { OpenCredential } from '#engine/catalog/secrets/secret-source'
 import type { AttemptReport, WebhookAttempt } from '../attempt.ts'
 
-/** What the thread is started with. */
-export interface ThreadOptions {
+export interface WebhookLimits {
   readonly concurrency: number
   readonly connectionsPerOrigin: number
+  /** Networks that webhooks may reach although they are private, as CIDR. */
   readonly allowNetworks: readonly string[]
+}
+
+export interface ThreadOptions extends WebhookLimits {
   /** Makes the tokens by which receivers report later; absent: none can. */
   readonly reportKey: Uint8Array | undefined
   /** The kernel's monotonic clock, in milliseconds, when the main thread's stood at zero. */
@@ -21,13 +22,13 @@ export interface ThreadOptions {
 export interface ToThread {
   /** Packed {@link Order}s. */
   readonly orders: Uint8Array
-  /** Memory of the trust that orders from now on refer to by these numbers. */
-  readonly trusts: readonly (readonly [number, SharedArrayBuffer])[]
-  /** What attempts are signed and proved with, from now on. */
-  readonly secrets: readonly SecretFact[]
-  /** By the clock that the node keeps, when the monotonic one stood at zero. */
+  /** New session deadlines, with the numbers by which orders refer to them. */
+  readonly deadlines: readonly (readonly [number, SharedArrayBuffer])[]
+  /** Changed signing keys and credentials. */
+  readonly secrets: readonly SecretUpdate[]
+  /** The node's quorum-bounded wall time when the monotonic clock stood at zero. */
   readonly wallZeroMs: number
-  /** Set once: what is under way has so long to end. */
+  /** Set once, at shutdown: the grace period for running attempts. */
   readonly stopWithinMs?: number
 }
 
@@ -38,24 +39,19 @@ export interface FromThread {
   readonly isStopped: boolean
 }
 
-/** Undefined: there is none of that name any more. */
-export type SecretFact =
-  | { readonly type: 'keys'; readonly name: string; readonly told: Told<readonly string[]> }
-  | { readonly type: 'credential'; readonly name: string; readonly told: Told<OpenedCredential> }
+export type SecretUpdate =
+  | { readonly type: 'keys'; readonly name: string; readonly lookup: Lookup<readonly string[]> }
+  | { readonly type: 'credential'; readonly name: string; readonly lookup: Lookup<OpenCredential> }
 
-export type Told<Value> = { readonly value: Value } | { readonly error: string } | undefined
+/** Undefined: no secret has that name. */
+export type Lookup<Value> = { readonly value: Value } | { readonly error: string } | undefined
 
-export interface OpenedCredential {
-  readonly allowedHosts: readonly string[]
-  readonly material: CredentialMaterial
-}
-
-/** Ends what was started under this number, and why. */
+/** Aborts the attempt with this number. */
 export type CutFields = [run: number, why: string]
 
 export type StartFields = [
   run: number,
-  /** 0: it is always trusted. */
+  /** Number of the session deadline; 0: none. */
   trust: number,
   trustRun: number,
   namespace: string,
@@ -88,14 +84,14 @@ export type ReportFields = [
   status: number,
   startedAtMs: number,
   endedAtMs: number,
-  /** Absent: it is a success without an answer to speak of. */
+  /** Absent for a success with an empty response. */
   more?: Omit<AttemptReport, 'outcome' | 'status' | 'startedAtMs' | 'endedAtMs'>,
 ]
 
 const packr = new Packr({ useRecords: false, encodeUndefinedAsNil: true })
 const nothing = new Uint8Array(0)
 
-/** In memory of their own, which can be handed over to another thread. */
+/** Copies into a buffer of its own, which can be transferred to another thread. */
 export function pack(items: readonly Order[] | readonly ReportFields[]): Uint8Array<ArrayBuffer> {
   return new Uint8Array(packr.pack(items))
 }
@@ -135,7 +131,7 @@ export function startFieldsOf(
   ]
 }
 
-/** Without its trust. */
+/** The caller adds the lease deadline. */
 export function attemptOfFields(f: StartFields): WebhookAttempt {
   const [traceparent, tracestate = ''] = f[20]
   const headers: Record<string, string> = Object.create(null)
@@ -175,6 +171,6 @@ export function reportOfFields(f: ReportFields): AttemptReport {
   const [, outcome, status, startedAtMs, endedAtMs, more] = f
   const head = { outcome, status, startedAtMs, endedAtMs }
   if (more === undefined) return { ...head, error: '', response: nothing, retryAfterMs: 0 }
-  // A copy: it is kept for longer than what else came with it.
+  // Copied, because the response outlives the rest of the message buffer.
   return { ...head, ...more, response: new Uint8Array(more.response) }
 }

@@ -1,6 +1,4 @@
-// Secrets for the thread of webhooks: it gets those that its attempts name, before they do.
-// Owns: what it was told.  Does not: open them (secrets/), or choose what an attempt proves
-// (authentication.ts).
+// Mirrors secrets to the webhook thread: each is sent ahead of the first attempt that needs it.
 
 import type {
   OpenCredential,
@@ -10,49 +8,50 @@ import type {
 import { parseSigningKey } from '#engine/catalog/secrets/signing-key'
 import type { WebhookAttempt } from '../attempt.ts'
 import { defaultSecret } from './authentication.ts'
-import type { SecretFact, Told } from './thread-messages.ts'
+import type { Lookup, SecretUpdate } from './thread-messages.ts'
 
-/** On the main thread: knows what the other one knows. */
-export class SecretNews {
+/** Runs on the main thread and tracks which secrets the webhook thread has. */
+export class SecretSender {
   private readonly source: SecretSource
-  /** What was told last, by its identity; what there never was is not here. */
-  private readonly told = new Map<string, unknown>()
+  /** The value last sent for each existing secret, compared by identity. */
+  private readonly sent = new Map<string, unknown>()
 
   constructor(source: SecretSource) {
     this.source = source
   }
 
-  /** What has changed since it was told, of what this attempt names. */
-  of({ namespace, webhook }: WebhookAttempt): SecretFact[] {
-    const news: SecretFact[] = []
+  /** The secrets of this attempt that changed since they were last sent. */
+  of({ namespace, webhook }: WebhookAttempt): SecretUpdate[] {
+    const updates: SecretUpdate[] = []
     if (webhook.unsigned !== true) {
       const id = webhook.signingSecret || defaultSecret
       const name = `${namespace}/${id}`
       const found = lookUp(() => this.source.signingKeys(namespace, id))
       if (this.isNew(`keys ${name}`, found)) {
-        const told = mapped(found, (keys) => keys.map((key) => key.text))
-        news.push({ type: 'keys', name, told })
+        const lookup = mapped(found, (keys) => keys.map((key) => key.text))
+        updates.push({ type: 'keys', name, lookup })
       }
     }
     const { credential: id = '' } = webhook
     if (id !== '') {
       const name = `${namespace}/${id}`
-      const told = lookUp(() => this.source.credential(namespace, id))
-      if (this.isNew(`credential ${name}`, told)) news.push({ type: 'credential', name, told })
+      const lookup = lookUp(() => this.source.credential(namespace, id))
+      if (this.isNew(`credential ${name}`, lookup))
+        updates.push({ type: 'credential', name, lookup })
     }
-    return news
+    return updates
   }
 
-  private isNew(name: string, found: Told<unknown>): boolean {
+  private isNew(name: string, found: Lookup<unknown>): boolean {
     const identity = found === undefined || 'value' in found ? found?.value : found.error
-    if (this.told.get(name) === identity) return false
-    if (identity === undefined) this.told.delete(name)
-    else this.told.set(name, identity)
+    if (this.sent.get(name) === identity) return false
+    if (identity === undefined) this.sent.delete(name)
+    else this.sent.set(name, identity)
     return true
   }
 }
 
-function lookUp<Value>(read: () => Value | undefined): Told<Value> {
+function lookUp<Value>(read: () => Value | undefined): Lookup<Value> {
   try {
     const value = read()
     return value === undefined ? undefined : { value }
@@ -61,24 +60,22 @@ function lookUp<Value>(read: () => Value | undefined): Told<Value> {
   }
 }
 
-function mapped<From, To>(found: Told<From>, map: (value: From) => To): Told<To> {
+function mapped<From, To>(found: Lookup<From>, map: (value: From) => To): Lookup<To> {
   return found === undefined || 'error' in found ? found : { value: map(found.value) }
 }
 
-/** In the thread of webhooks. */
-export class ToldSecrets implements SecretSource {
-  private readonly keys = new Map<string, Told<readonly SigningKey[]>>()
-  private readonly credentials = new Map<string, Told<OpenCredential>>()
+/** The webhook thread's copy of the secrets. */
+export class ReceivedSecrets implements SecretSource {
+  private readonly keys = new Map<string, Lookup<readonly SigningKey[]>>()
+  private readonly credentials = new Map<string, Lookup<OpenCredential>>()
 
-  learn(fact: SecretFact): void {
-    const { name } = fact
-    if (fact.type === 'credential') remember(this.credentials, name, fact.told)
-    else
-      remember(
-        this.keys,
-        name,
-        mapped(fact.told, (texts) => texts.map(parseSigningKey)),
-      )
+  learn(update: SecretUpdate): void {
+    const { name } = update
+    if (update.type === 'credential') remember(this.credentials, name, update.lookup)
+    else {
+      const keys = mapped(update.lookup, (texts) => texts.map(parseSigningKey))
+      remember(this.keys, name, keys)
+    }
   }
 
   signingKeys(namespace: string, id: string): readonly SigningKey[] | undefined {
@@ -90,13 +87,17 @@ export class ToldSecrets implements SecretSource {
   }
 }
 
-function remember<Value>(known: Map<string, Told<Value>>, name: string, told: Told<Value>): void {
-  if (told === undefined) known.delete(name)
-  else known.set(name, told)
+function remember<Value>(
+  known: Map<string, Lookup<Value>>,
+  name: string,
+  lookup: Lookup<Value>,
+): void {
+  if (lookup === undefined) known.delete(name)
+  else known.set(name, lookup)
 }
 
-function valueOf<Value>(told: Told<Value>): Value | undefined {
-  if (told === undefined) return undefined
-  if ('error' in told) throw new Error(told.error)
-  return told.value
+function valueOf<Value>(lookup: Lookup<Value>): Value | undefined {
+  if (lookup === undefined) return undefined
+  if ('error' in lookup) throw new Error(lookup.error)
+  return lookup.value
 }

@@ -1,5 +1,4 @@
-// The thread that sends a node's webhooks.
-// Owns: receiving orders, and telling what came of them.  Does not: know tasks, shards or leases.
+// Entry point of the webhook thread: runs the main thread's orders and posts the reports back.
 
 import { parentPort, workerData } from 'node:worker_threads'
 import { assert, defined } from '#base/assert'
@@ -20,30 +19,27 @@ import {
   type ToThread,
   unpack,
 } from './thread-messages.ts'
-import { ToldSecrets } from './thread-secrets.ts'
+import { ReceivedSecrets } from './thread-secrets.ts'
 import { createWebhookExecutor } from './webhook.ts'
 
 const port = defined(parentPort ?? undefined, 'this file is the first of a thread')
 const { monotonicZeroMs, reportKey, ...settings } = workerData as ThreadOptions
 
-const secrets = new ToldSecrets()
-const trusts = new Map<number, SessionDeadline>()
+const secrets = new ReceivedSecrets()
+const deadlines = new Map<number, SessionDeadline>()
 const running = new SlotMap<number, RunningAttempt>()
-// The main thread's time: trust is counted by it.
+// Lease deadlines are on the main thread's monotonic clock.
 const clock = clockSince(monotonicZeroMs)
-/** By the clock that the node keeps; told with every order. */
+/** Offset of the node's quorum-bounded clock; updated with every message. */
 let wallZeroMs = 0
-/** Who is so near to it shows the time to the millisecond, as all processes of the machine do. */
+/** Within this distance the machine's own clock is used, which its other processes also see. */
 const nearMs = 100
 
-/**
- * Signatures and moments are by the clock that the node keeps near to the majority's: receivers
- * refuse what is signed by one that has jumped.
- */
+/** Follows the quorum-bounded clock: receivers refuse signatures from a clock that jumped. */
 function wallMs(): number {
   const ownMs = clock.wallMs()
-  const keptMs = clock.monotonicMs() + wallZeroMs
-  return Math.abs(ownMs - keptMs) < nearMs ? ownMs : Math.floor(keptMs)
+  const boundedMs = clock.monotonicMs() + wallZeroMs
+  return Math.abs(ownMs - boundedMs) < nearMs ? ownMs : Math.floor(boundedMs)
 }
 
 const executor = createWebhookExecutor({
@@ -58,10 +54,10 @@ const executor = createWebhookExecutor({
 let reports: ReportFields[] = []
 
 port.on('message', (message: ToThread) => {
-  const { orders, trusts: newTrusts, secrets: facts, stopWithinMs } = message
+  const { orders, deadlines: newDeadlines, secrets: updates, stopWithinMs } = message
   wallZeroMs = message.wallZeroMs
-  for (const [number, shared] of newTrusts) trusts.set(number, new SessionDeadline(shared))
-  for (const fact of facts) secrets.learn(fact)
+  for (const [number, shared] of newDeadlines) deadlines.set(number, new SessionDeadline(shared))
+  for (const update of updates) secrets.learn(update)
   for (const order of unpack<Order>(orders)) {
     if (order.length === 2) running.get(order[0])?.cut(order[1])
     else start(order)
@@ -73,18 +69,18 @@ function start(fields: StartFields): void {
   const [run] = fields
   running.set(
     run,
-    executor.start(trusted(attemptOfFields(fields), fields), (report) => {
+    executor.start(withDeadline(attemptOfFields(fields), fields), (report) => {
       running.delete(run)
-      // What ends in one turn of the loop is told together.
+      // Reports of one event-loop turn share a message.
       if (reports.push(reportFieldsOf(run, report)) === 1) setImmediate(flush)
     }),
   )
 }
 
-function trusted(attempt: WebhookAttempt, [, number, run]: StartFields): WebhookAttempt {
+function withDeadline(attempt: WebhookAttempt, [, number, run]: StartFields): WebhookAttempt {
   if (number === 0) return attempt
-  const session = trusts.get(number)
-  assert(session !== undefined, 'a trust is known before it is referred to')
+  const session = deadlines.get(number)
+  assert(session !== undefined, 'a session deadline is sent before its first use')
   return { ...attempt, trust: { session, run } }
 }
 

@@ -1,9 +1,5 @@
-// The executor of webhooks as its node sees it: another thread sends them.
-// Owns: the way there and back.  Does not: send (webhook.ts, in that thread).
-// A node's event loop answers clients and keeps the time of its shards. Signatures, handshakes and
-// answers of thousands of receivers would stand in its way: they are two fifths of what a webhook
-// costs its node.
-//   DELIVERY-1. Exactly one report for each attempt, never within `start`.
+// The main thread's proxy for the webhook executor, which runs in a worker thread. Signatures,
+// handshakes and responses are two fifths of a webhook's cost, and would delay clients and timers.
 
 import { extname } from 'node:path'
 import { Worker } from 'node:worker_threads'
@@ -20,19 +16,16 @@ import {
   pack,
   type ReportFields,
   reportOfFields,
-  type SecretFact,
+  type SecretUpdate,
   startFieldsOf,
   type ThreadOptions,
   type ToThread,
   unpack,
+  type WebhookLimits,
 } from './thread-messages.ts'
-import { SecretNews } from './thread-secrets.ts'
+import { SecretSender } from './thread-secrets.ts'
 
-export interface WebhookThreadOptions {
-  readonly concurrency: number
-  readonly connectionsPerOrigin: number
-  /** Networks that webhooks may reach although they are private, as CIDR. */
-  readonly allowNetworks: readonly string[]
+export interface WebhookThreadOptions extends WebhookLimits {
   readonly clock: Clock
   readonly secrets: SecretSource
   readonly reportTokens: Pick<ReportTokens, 'currentKey'>
@@ -43,15 +36,15 @@ type Done = (report: AttemptReport) => void
 export class WebhookThread implements Executor<WebhookAttempt> {
   private readonly concurrency: number
   private readonly clock: Clock
-  private readonly news: SecretNews
+  private readonly updates: SecretSender
   private readonly worker: Worker
   private readonly running = new SlotMap<number, Done>()
   private lastRun = 0
   private orders: Order[] = []
-  private secrets: SecretFact[] = []
-  private trusts: [number, SharedArrayBuffer][] = []
-  /** As the thread knows them; a node has one for each shard. */
-  private readonly trustNumbers = new Map<SessionDeadline, number>()
+  private secrets: SecretUpdate[] = []
+  private deadlines: [number, SharedArrayBuffer][] = []
+  /** The thread's number for each session deadline; a node has one per shard. */
+  private readonly deadlineNumbers = new Map<SessionDeadline, number>()
   private state: 'RUNS' | 'STOPS' | 'ENDED' = 'RUNS'
   private readonly ended = Promise.withResolvers<void>()
 
@@ -59,8 +52,8 @@ export class WebhookThread implements Executor<WebhookAttempt> {
     const { concurrency, connectionsPerOrigin, allowNetworks, clock } = options
     this.concurrency = concurrency
     this.clock = clock
-    this.news = new SecretNews(options.secrets)
-    // In this order: the thread's clock is ahead by what lies between, and trust ends early.
+    this.updates = new SecretSender(options.secrets)
+    // In this order the thread's clock runs slightly ahead, so deadlines pass early, never late.
     const nowMs = kernelMs()
     const workerData: ThreadOptions = {
       concurrency,
@@ -72,12 +65,12 @@ export class WebhookThread implements Executor<WebhookAttempt> {
     // The same file in its source form and in its built one.
     const file = new URL(`./webhook-thread-main${extname(import.meta.url)}`, import.meta.url)
     this.worker = new Worker(file, { workerData, name: 'webhooks' })
-    this.worker.on('message', this.hear)
+    this.worker.on('message', this.receive)
     this.worker.on('error', raise)
     this.worker.on('exit', () => {
-      assert(this.state !== 'RUNS', 'the thread of webhooks ends when it is told to')
+      assert(this.state !== 'RUNS', 'the webhook thread exits only after stop()')
     })
-    // Whoever closes its node closes this; whoever does not is not kept from ending.
+    // A node that is never closed must not keep the process alive.
     this.worker.unref()
   }
 
@@ -96,7 +89,7 @@ export class WebhookThread implements Executor<WebhookAttempt> {
       return { cut: () => {} }
     }
     this.running.set(run, done)
-    for (const fact of this.news.of(attempt)) this.secrets.push(fact)
+    for (const update of this.updates.of(attempt)) this.secrets.push(update)
     this.order(startFieldsOf(attempt, { run, trust: this.numberOf(attempt.trust?.session) }))
     return {
       cut: (why) => {
@@ -108,16 +101,16 @@ export class WebhookThread implements Executor<WebhookAttempt> {
   /** 0: there is none. */
   private numberOf(trust: SessionDeadline | undefined): number {
     if (trust === undefined) return 0
-    const known = this.trustNumbers.get(trust)
+    const known = this.deadlineNumbers.get(trust)
     if (known !== undefined) return known
-    const number = this.trustNumbers.size + 1
-    this.trustNumbers.set(trust, number)
-    this.trusts.push([number, trust.shared])
+    const number = this.deadlineNumbers.size + 1
+    this.deadlineNumbers.set(trust, number)
+    this.deadlines.push([number, trust.shared])
     return number
   }
 
   private order(order: Order): void {
-    // What is started together goes together: one entry grants up to hundreds.
+    // Attempts started together share a message: one entry grants up to hundreds.
     if (this.orders.push(order) === 1) queueMicrotask(this.flush)
   }
 
@@ -125,16 +118,16 @@ export class WebhookThread implements Executor<WebhookAttempt> {
 
   private post(more: Pick<ToThread, 'stopWithinMs'>): void {
     const orders = pack(this.orders)
-    const { trusts, secrets } = this
+    const { deadlines, secrets } = this
     this.orders = []
-    this.trusts = []
+    this.deadlines = []
     this.secrets = []
     const wallZeroMs = this.clock.wallMs() - this.clock.monotonicMs()
-    const message: ToThread = { orders, trusts, secrets, wallZeroMs, ...more }
+    const message: ToThread = { orders, deadlines, secrets, wallZeroMs, ...more }
     this.worker.postMessage(message, [orders.buffer])
   }
 
-  private readonly hear = ({ reports, isStopped }: FromThread): void => {
+  private readonly receive = ({ reports, isStopped }: FromThread): void => {
     for (const fields of unpack<ReportFields>(reports)) {
       const [run] = fields
       const done = this.running.get(run)
@@ -167,7 +160,7 @@ export class WebhookThread implements Executor<WebhookAttempt> {
   }
 }
 
-/** A bug in that thread is one of the node: it must not go on without its webhooks. */
+/** A crash of the thread stops the node, which must not run on without webhooks. */
 function raise(error: Error): never {
   throw error
 }

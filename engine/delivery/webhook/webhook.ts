@@ -1,40 +1,35 @@
-// The executor of webhooks: sends attempts by HTTP and reports what came of each.
-// Owns: the way of a request from its preparation to its connection.  Does not: choose what to send
-// or when (engine/shard), retry (engine/machine), keep connections (connections.ts), or the limit
-// and the deadlines of all (in-flight.ts).
+// The webhook executor: sends attempts by HTTP and reports their outcomes.
 
 import type { Clock } from '#base/clock'
-import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
-import type { SecretSource } from '#engine/catalog/secrets/secret-source'
 import { createAddressGuard } from '../address-guard.ts'
 import type { AttemptReport, Executor, RunningAttempt, WebhookAttempt } from '../attempt.ts'
 import { AttemptsUnderWay } from '../in-flight.ts'
 import { createResolver, type Resolve, resolveBySystem } from '../resolver.ts'
 import { Connections } from './connections.ts'
 import { createConnector } from './connector.ts'
-import { Delivery, type DeliveryOwner } from './delivery.ts'
+import { connectionWaitMsMax, Delivery, type DeliveryOwner } from './delivery.ts'
 import { type OauthClient, OauthTokens } from './oauth-tokens.ts'
-import { createPreparer, type Prepare, type PreparedRequest } from './request.ts'
-import { sendWithToken } from './token-attempt.ts'
+import {
+  createPreparer,
+  type Prepare,
+  type PreparedRequest,
+  type PreparerOptions,
+} from './request.ts'
+import type { WebhookLimits } from './thread-messages.ts'
 
-export interface WebhookExecutorOptions {
-  readonly concurrency: number
-  readonly connectionsPerOrigin: number
-  /** Networks that webhooks may reach although they are private, as CIDR. */
-  readonly allowNetworks: readonly string[]
-  readonly clock: Clock
-  /** Connections kept open while they have nothing to do, over all origins. */
+type Done = (report: AttemptReport) => void
+
+export interface WebhookExecutorOptions extends WebhookLimits, PreparerOptions {
+  /** Idle connections over all origins. */
   readonly idleConnectionsMax?: number
   readonly resolve?: Resolve
-  /** Absent: nothing is signed, and no credential is looked for. */
-  readonly secrets?: SecretSource
-  /** Absent: no receiver can report later. */
-  readonly reportTokens?: Pick<ReportTokens, 'of'>
-  /** Certificates of authorities, in PEM, instead of the system's. */
+  /** CA certificates in PEM that replace the system's. */
   readonly certificateAuthority?: string
 }
 
 const idleConnectionsDefault = 1_024
+/** With less time left, a second request after a 401 is not worth sending. */
+const secondMsMin = 100
 
 /** Throws if one of `allowNetworks` is not valid. */
 export function createWebhookExecutor(options: WebhookExecutorOptions): WebhookExecutor {
@@ -42,7 +37,7 @@ export function createWebhookExecutor(options: WebhookExecutorOptions): WebhookE
 }
 
 export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner {
-  private readonly clock: Clock
+  readonly clock: Clock
   private readonly connections: Connections
   private readonly prepare: Prepare
   private readonly tokens: OauthTokens
@@ -53,16 +48,9 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
     const guard = createAddressGuard(options.allowNetworks)
     this.clock = clock
     this.underWay = new AttemptsUnderWay({ max: concurrency, limit: 'webhook.concurrency', clock })
-    this.prepare = createPreparer({
-      clock,
-      secrets: options.secrets,
-      reportTokens: options.reportTokens,
-    })
-    const connector = createConnector({
-      guard,
-      resolve: createResolver({ clock, resolve: options.resolve ?? resolveBySystem }),
-      ...(certificateAuthority === undefined ? {} : { certificateAuthority }),
-    })
+    this.prepare = createPreparer(options)
+    const resolve = createResolver({ clock, resolve: options.resolve ?? resolveBySystem })
+    const connector = createConnector({ guard, resolve, certificateAuthority })
     this.tokens = new OauthTokens({ clock, connect: connector.connect })
     this.connections = new Connections({
       clock,
@@ -88,30 +76,35 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
     return this.connections.originCount
   }
 
-  start(attempt: WebhookAttempt, done: (report: AttemptReport) => void): RunningAttempt {
+  start(attempt: WebhookAttempt, done: Done): RunningAttempt {
     const request = this.prepare(attempt)
     const { oauth } = request
     if (oauth === undefined) return this.send(request, attempt, done)
-    return sendWithToken(attempt, done, {
-      monotonicMs: () => this.clock.monotonicMs(),
-      send: (one, tell) => this.send(this.prepare(one), one, tell),
-      refused: (token) => this.tokens.forget(oauth, token),
+    return this.sendWithToken(attempt, oauth, done)
+  }
+
+  /**
+   * Retries once with a new token after a 401, since a token can be revoked early. Both requests
+   * share the time of one, because the lease lasts no longer.
+   */
+  private sendWithToken(attempt: WebhookAttempt, oauth: OauthClient, done: Done): RunningAttempt {
+    const endMs = this.clock.monotonicMs() + attempt.timeoutMs + connectionWaitMsMax
+    let running = this.send(this.prepare(attempt), attempt, (report) => {
+      if (report.status === 401) this.tokens.forget(oauth, running.token)
+      // Half, because it may wait as long for a connection as for the response.
+      const timeoutMs = Math.floor((endMs - this.clock.monotonicMs()) / 2)
+      if (report.status !== 401 || timeoutMs < secondMsMin) done(report)
+      else running = this.send(this.prepare(attempt), { ...attempt, timeoutMs }, done)
     })
+    return { cut: (why) => running.cut(why) }
   }
 
   private send(
     { destination, headers, refusal, oauth }: PreparedRequest,
     attempt: WebhookAttempt,
-    done: (report: AttemptReport) => void,
+    done: Done,
   ): Delivery {
-    const delivery = new Delivery({
-      attempt,
-      destination,
-      headers,
-      done,
-      owner: this,
-      monotonicMs: this.clock.monotonicMs(),
-    })
+    const delivery = new Delivery({ attempt, destination, headers, done, owner: this })
     if (!this.underWay.enter(delivery)) return delivery
     if (refusal !== undefined) {
       delivery.fail(refusal.outcome, `never sent: ${refusal.error}`, 'CONFIGURATION')
@@ -121,7 +114,7 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
   }
 
   private awaitToken(delivery: Delivery, client: OauthClient): void {
-    delivery.tokenPlace = URL.parse(client.tokenUrl)?.host ?? client.tokenUrl
+    delivery.tokenHost = URL.parse(client.tokenUrl)?.host ?? client.tokenUrl
     this.tokens.ask(client, (answer) => {
       if (delivery.isReported) return
       if ('error' in answer) {
@@ -133,15 +126,6 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
     })
   }
 
-  wallMs(): number {
-    return this.clock.wallMs()
-  }
-
-  monotonicMs(): number {
-    return this.clock.monotonicMs()
-  }
-
-  /** Called by a delivery that has its report. */
   reported(delivery: Delivery): void {
     this.connections.withdraw(delivery)
     this.underWay.reported(delivery)
