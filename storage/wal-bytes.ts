@@ -32,7 +32,9 @@ export class ByteWriter {
   }
 
   u8(value: number): void {
-    this.#view.setUint8(this.reserve(1), value)
+    // Reserve first: growing replaces the view.
+    const at = this.reserve(1)
+    this.#view.setUint8(at, value)
   }
   u32(value: number): void {
     const at = this.reserve(4)

@@ -212,3 +212,11 @@ function anyPart(): fc.Arbitrary<WalPart> {
     )
     .map((value) => structuredClone(value))
 }
+
+// A round whose snapshot meta straddles the end of the encoder's buffer stops the node.
+it('writes a single byte that makes the buffer grow', () => {
+  const writer = new ByteWriter(4)
+  writer.u32(1)
+  writer.u8(7)
+  assert.deepEqual([...writer.bytes.subarray(0, writer.length)], [0, 0, 0, 1, 7])
+})
