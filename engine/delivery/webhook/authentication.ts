@@ -87,7 +87,7 @@ export function credentialHeader(
 /** Replaces any headers of that name that the user gave. */
 export function setHeader(headers: string[], [name, value]: readonly [string, string]): void {
   const wanted = name.toLowerCase()
-  for (let i = 0; i < headers.length; i += 2) {
+  for (let i = headers.length - 2; i >= 0; i -= 2) {
     if (headers[i]?.toLowerCase() === wanted) headers.splice(i, 2)
   }
   headers.push(name, value)

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import { version } from '#engine/kernel/version'
 import { attemptOn } from '../testing/test-servers.ts'
+import { setHeader } from './authentication.ts'
 import { isReservedHeader, requestHeaders } from './request-headers.ts'
 
 function asObject(headers: string[] | string): Record<string, string> {
@@ -96,4 +97,11 @@ test('headers that can not be sent are refused by name', () => {
   }
   const attempt = attemptOn('http://x/', { webhook: { contentType: 'a\r\nb: c' } })
   assert.equal(requestHeaders(attempt, 0), 'the content type can not be in a header')
+})
+
+// If it broke, a receiver would get a task's own header beside the credential's.
+test('a credential replaces every spelling of its header', () => {
+  const headers = ['Authorization', 'a', 'authorization', 'b', 'accept', 'c']
+  setHeader(headers, ['authorization', 'Bearer t'])
+  assert.deepEqual(headers, ['accept', 'c', 'authorization', 'Bearer t'])
 })
