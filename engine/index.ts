@@ -7,9 +7,10 @@ import { Routes } from '#engine/api/rest/routes'
 import { type PublicServer, serviceNames, startPublicServer } from '#engine/api/server'
 import { PeerTransport } from '#engine/cluster/transport/peer-transport'
 import type { NodeConfig } from '#engine/kernel/config'
-import { type AdminServer, startAdminServer } from '#engine/node/admin-server'
-import { type NodeEnvironment, realEnvironment } from '#engine/node/environment'
+import { startAdminServer } from '#engine/node/admin-server'
+import { realEnvironment } from '#engine/node/environment'
 import { tuneHeap } from '#engine/node/heap'
+import type { HttpPort } from '#engine/node/http-port'
 import { createNodeLog, logEvent, type NodeLog } from '#engine/node/log'
 import type { SchedNode } from '#engine/node/node'
 import { openNode } from '#engine/node/open-node'
@@ -42,7 +43,7 @@ const fatalGraceMs = 200
 
 interface Ports {
   readonly calls: PublicServer
-  readonly admin: AdminServer
+  readonly admin: HttpPort
 }
 
 async function openPorts(
@@ -70,29 +71,16 @@ async function openPorts(
   }
 }
 
-function doorsWith({ peers: security }: NodeSecurity): NodeEnvironment {
-  return {
-    ...realEnvironment,
-    connectPeers: (options) => new PeerTransport({ ...options, security }),
-  }
-}
-
 /** Opens a node and its ports; rejects when it must not run, with everything closed again. */
 export async function startNode(config: NodeConfig): Promise<RunningNode> {
   tuneHeap()
-  // Tasks, and secrets in their headers, are nobody else's on this machine: state, log and backups.
+  // State, log and backups hold secrets in task headers: keep other users out.
   process.umask(0o077)
   const log = createNodeLog(config)
   const { logger } = log
-  let finish: (code: number) => void = () => {}
-  const ended = new Promise<number>((resolve) => {
-    finish = resolve
-  })
-  let endsWith: number | undefined
-  // It may have to end while its ports are still being opened.
-  let end = (code: number): void => {
-    endsWith = code
-  }
+  const { promise: ended, resolve: finish } = Promise.withResolvers<number>()
+  // The first request wins. It may come while the ports are still being opened.
+  const { promise: stopRequested, resolve: end } = Promise.withResolvers<number>()
   const security = securityOf(config, {
     clock: systemClock,
     warn: (message, fields) => logger.warn({ event: 'warning', ...fields }, message),
@@ -102,7 +90,10 @@ export async function startNode(config: NodeConfig): Promise<RunningNode> {
   try {
     node = await openNode({
       config,
-      doors: doorsWith(security),
+      doors: {
+        ...realEnvironment,
+        connectPeers: (options) => new PeerTransport({ ...options, security: security.peers }),
+      },
       onEvent: (event) => {
         logEvent(logger, event)
         if (event.type === 'ready') ports?.calls.setServing(true)
@@ -113,7 +104,7 @@ export async function startNode(config: NodeConfig): Promise<RunningNode> {
     })
     ports = await openPorts(node, log, security)
   } catch (error) {
-    // First of all: it is done even if the node fails to stop.
+    // First, so that it happens even if the node fails to stop.
     security.close()
     await node?.stop()
     throw error
@@ -122,29 +113,18 @@ export async function startNode(config: NodeConfig): Promise<RunningNode> {
   if (node.isReady) calls.setServing(true)
   const { client, peer, admin } = node.ownAddress()
   logger.info({ event: 'listening', client, peer, admin }, 'listening')
-  const stop = async (): Promise<void> => {
+  const stop = async (code: number): Promise<void> => {
     calls.setServing(false)
     await calls.close()
     await node.stop()
     await adminServer.close()
     security.close()
     logger.info({ event: 'stopped' }, 'stopped')
+    finish(code)
   }
-  end = (code) => {
-    if (endsWith !== undefined) return
-    endsWith = code
-    stop().then(
-      () => finish(code),
-      (error: unknown) => {
-        logger.error({ event: 'stopFailed', error: String(error) }, 'the stop failed')
-        finish(1)
-      },
-    )
-  }
-  if (endsWith !== undefined) {
-    const code = endsWith
-    endsWith = undefined
-    end(code)
-  }
+  stopRequested.then(stop).catch((error: unknown) => {
+    logger.error({ event: 'stopFailed', error: String(error) }, 'the stop failed')
+    finish(1)
+  })
   return { node, ended, stop: () => end(0) }
 }

@@ -1,13 +1,12 @@
-// What the leader of each group says of its members: the one word that counts when something is
-// built on how a group is.
-// Owns: the question, and when a group is as the directory wants it.  Does not: change anything.
+// Leader-reported group status: the authoritative view of each group, for decisions that depend on
+// it.
 
 import { type GroupId, memberId, type NodeId } from '#base/brand'
 import { type Topology, wantedIn } from './metadata/topology.ts'
 import type { NodeCalls } from './node-calls.ts'
 import type { GroupReport } from './node-status.ts'
 
-/** By group; one without a leader that answers is not there. */
+/** By group; absent if no leader answered. */
 export type ReportedGroupStatus = ReadonlyMap<number, GroupReport>
 
 export async function reportedGroupStatus(
@@ -19,20 +18,20 @@ export async function reportedGroupStatus(
       'tryCall' in cluster ? cluster.tryCall(node, 'status', {}) : cluster.facts(node as NodeId),
     ),
   )
-  const word = new Map<number, GroupReport>()
-  for (const facts of answers.flatMap((answer) => answer?.groups ?? [])) {
-    // An old leader that was not told yet is of an earlier term.
-    const isNewer = facts.term > (word.get(facts.group)?.term ?? -1)
-    if (facts.leads && isNewer) word.set(facts.group, facts)
+  const status = new Map<number, GroupReport>()
+  for (const report of answers.flatMap((answer) => answer?.groups ?? [])) {
+    // A deposed leader that does not know it yet has a lower term.
+    const isNewer = report.term > (status.get(report.group)?.term ?? -1)
+    if (report.leads && isNewer) status.set(report.group, report)
   }
-  return word
+  return status
 }
 
-/** Those vote who are wanted, and nobody else. */
-export function isAsWanted(state: Topology, group: number, word: ReportedGroupStatus): boolean {
-  const facts = word.get(group)
-  if (facts === undefined || facts.isChanging) return false
-  const voting = facts.members.filter(({ votes }) => votes)
+/** Exactly the wanted members vote. */
+export function isAsWanted(state: Topology, group: number, status: ReportedGroupStatus): boolean {
+  const report = status.get(group)
+  if (report === undefined || report.isChanging) return false
+  const voting = report.members.filter(({ votes }) => votes)
   const members = voting.map(({ node, number }) => memberId(node as NodeId, number))
   const { voters } = wantedIn(state, group as GroupId)
   return members.length === voters.length && voters.every((voter) => members.includes(voter))
@@ -46,14 +45,15 @@ export function hasMajority({ members }: GroupReport, without: number = 0): bool
 }
 
 /**
- * A voter that has not heard of the end of a change elects by the former members, too: if its
- * leader died now, the group could be without one until one of those is back. `told`: by node, what
- * each says of the group; `best`: whose word counts.
+ * A voter that has not seen a joint change end still needs the former members to elect a leader, so
+ * a failover could stall. `best` is the authoritative one of the nodes' `reports`.
  */
 export function isStillChanging(
   best: GroupReport | undefined,
-  told: readonly { readonly id: number; readonly facts: GroupReport }[],
+  reports: readonly { readonly id: number; readonly facts: GroupReport }[],
 ): boolean {
   const voting = best?.members.filter(({ votes }) => votes).map(({ node }) => node) ?? []
-  return told.some(({ id, facts }) => facts.isChanging && (facts === best || voting.includes(id)))
+  return reports.some(
+    ({ id, facts }) => facts.isChanging && (facts === best || voting.includes(id)),
+  )
 }

@@ -1,13 +1,11 @@
-// What a node knows for certain: of itself, and of the groups that it has a replica of.
-// Owns: the shapes that travel between nodes, and looking.  Does not: put the cluster's picture
-// together (cluster-view.ts).
+// A node's status report on itself and its replicas. The property names are a wire format.
 
 import { readdir, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type NodeId, nodeOf, numberOf } from '#base/brand'
 import type { LocalShard } from '#engine/scheduler/local-shard'
 import type { IndexedDigest } from '#engine/shard/digest-ring'
-import { countedStates } from '#machine'
+import { liveStates, taskStates } from '#machine'
 import type { GroupHandle } from '#raft/host'
 
 export interface DiskReport {
@@ -20,13 +18,12 @@ export interface NodeReport extends DiskReport {
   readonly startedMs: number
   readonly memoryBytes: number
   readonly tzdataVersion: string
-  /** Absent: its build is older. */
   readonly attempts?: ExecutorReport
-  /** The id of its root key; '' : it lets everybody in. Absent: its build is older. */
+  /** '' if authentication is off. Older builds omit it. */
   readonly rootKeyId?: string | undefined
-  /** What 99 of 100 synced writes of its log took at most, lately. Absent: there were none. */
+  /** Of recent synced log writes; absent if there were none. */
   readonly writeP99Ms?: number | undefined
-  /** When it last heard each of the others, by its clock. Absent: its build is older. */
+  /** When the node last heard from each peer, by its own clock. */
   readonly heard?: readonly (readonly [node: number, atMs: number])[]
   /** For people. */
   readonly warnings: readonly string[]
@@ -44,21 +41,20 @@ export interface ExecutorReport {
 export interface GroupReport {
   readonly group: number
   readonly leads: boolean
-  /** The node that it takes for the leader; 0: none. */
+  /** 0: unknown. */
   readonly leader: number
   readonly term: number
   readonly last: number
-  /** Of the last entry. Absent: its build is older. */
   readonly lastTerm?: number
   readonly commit: number
   readonly applied: number
-  /** Of its state on disk, about. Absent: its build is older. */
+  /** Approximate. Older builds omit it. */
   readonly stateBytes?: number
   /** Its membership is being changed. */
   readonly isChanging: boolean
   readonly members: readonly MemberFacts[]
   /** Of a shard. */
-  readonly tasks?: ShardFacts
+  readonly tasks?: ShardReport
 }
 
 export interface MemberFacts {
@@ -71,20 +67,23 @@ export interface MemberFacts {
   readonly takesSnapshot: boolean
 }
 
-export interface ShardFacts {
+export interface ShardReport {
   readonly clockMs: number
-  /** What its clock has to reach next. Absent: nothing, and the clock rests; or an older build. */
+  /** The next time that the shard's clock must reach; absent while it rests. */
   readonly dueMs?: number | undefined
   readonly live: number
   readonly ready: number
   readonly leases: number
   readonly digest?: IndexedDigest | undefined
-  /** Since when it counts what is done. Absent: its build is older. */
+  /** The start of its activity counts. */
   readonly countsSinceMs?: number
 }
 
-export function groupFacts(self: NodeId, handle: GroupHandle, shard?: LocalShard): GroupReport {
-  const { status, peers, votes, members } = pictureOf(handle)
+export function groupReport(self: NodeId, handle: GroupHandle, shard?: LocalShard): GroupReport {
+  const status = handle.status()
+  const { voters, votersOutgoing, learners, learnersNext } = status.membership
+  const votes = new Set([...voters, ...votersOutgoing])
+  const members = [...new Set([...votes, ...learners, ...learnersNext])].sort((a, b) => a - b)
   return {
     group: handle.id,
     leads: status.role === 'leader',
@@ -96,7 +95,7 @@ export function groupFacts(self: NodeId, handle: GroupHandle, shard?: LocalShard
     applied: status.applied,
     isChanging: status.membership.votersOutgoing.length > 0,
     members: members.map((member) => {
-      const peer = peers.get(member)
+      const peer = status.peers.find(({ node }) => node === member)
       const isSelf = nodeOf(member) === self
       return {
         node: nodeOf(member),
@@ -107,28 +106,15 @@ export function groupFacts(self: NodeId, handle: GroupHandle, shard?: LocalShard
         takesSnapshot: peer?.state === 'snapshot',
       }
     }),
-    ...(shard === undefined ? {} : { tasks: shardFacts(shard) }),
+    ...(shard === undefined ? {} : { tasks: shardReport(shard) }),
   }
 }
 
-function pictureOf(handle: GroupHandle) {
-  const status = handle.status()
-  const { membership } = status
-  const votes = new Set<NodeId>([...membership.voters, ...membership.votersOutgoing])
-  const members = [...votes, ...membership.learners, ...membership.learnersNext]
-  const peers = new Map(status.peers.map((peer) => [peer.node, peer]))
-  return { status, peers, votes, members: [...new Set(members)].sort((a, b) => a - b) }
-}
-
-const liveStates = new Set<string>(['PENDING', 'CLAIMED', 'RUNNING', 'RETRYING'])
-
-function shardFacts({ replica }: LocalShard): ShardFacts {
+function shardReport({ replica }: LocalShard): ShardReport {
   const { machine } = replica
   let live = 0
   for (const { counts } of machine.counts()) {
-    for (const [i, state] of countedStates.entries()) {
-      if (liveStates.has(state)) live += counts[i] ?? 0
-    }
+    for (const state of liveStates) live += counts[taskStates[state].record] ?? 0
   }
   return {
     clockMs: machine.clockMs,
@@ -142,25 +128,19 @@ function shardFacts({ replica }: LocalShard): ShardFacts {
 }
 
 /** How long something has been due that the clock has not reached. */
-export function clockLagMs({ clockMs, dueMs }: ShardFacts, wallMs: number): number {
+export function clockLagMs({ clockMs, dueMs }: ShardReport, wallMs: number): number {
   return dueMs === undefined ? 0 : Math.max(0, wallMs - Math.max(clockMs, dueMs))
 }
 
 /** Of the file system, and of all files below `path`. */
-export async function diskFacts(path: string): Promise<DiskReport> {
+export async function diskReport(path: string): Promise<DiskReport> {
   const { bsize, bavail } = await statfs(path)
   const entries = await readdir(path, { recursive: true, withFileTypes: true })
   const files = entries.filter((entry) => entry.isFile())
-  const sizes = await Promise.all(files.map((file) => sizeOf(join(file.parentPath, file.name))))
-  const diskUsedBytes = sizes.reduce((sum, size) => sum + size, 0)
+  // Compactions and reclaimed segments may remove a file meanwhile.
+  const stats = files.map((file) =>
+    stat(join(file.parentPath, file.name)).catch(() => ({ size: 0 })),
+  )
+  const diskUsedBytes = (await Promise.all(stats)).reduce((sum, { size }) => sum + size, 0)
   return { diskFreeBytes: bavail * bsize, diskUsedBytes }
-}
-
-/** A file may be gone by now: compactions and reclaimed segments remove them. */
-async function sizeOf(path: string): Promise<number> {
-  try {
-    return (await stat(path)).size
-  } catch {
-    return 0
-  }
 }

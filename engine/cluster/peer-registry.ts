@@ -1,5 +1,4 @@
-// What this node has heard of its peers: when, from which process, how it is with them.
-// Owns: the last answer of each.  Does not: ask (transport), or judge clocks (clock-quorum.ts).
+// The last ping answer of each peer: liveness, process and version.
 
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -14,7 +13,7 @@ export interface PeerState {
   readonly version: string
   /** It gives its leaderships away. */
   readonly isDraining: boolean
-  /** Which commands of the directory it knows. */
+  /** Its feature level. */
   readonly commandLevel: number
 }
 
@@ -34,7 +33,7 @@ export class PeerRegistry {
     return this.states.get(peer)
   }
 
-  /** A ping was answered. Says whether another process answered than before. */
+  /** Records a ping answer. Returns whether the peer's process has changed. */
   heard(peer: NodeId, pong: WirePong, receivedMs: number): 'same' | 'first' | 'restarted' {
     const before = this.states.get(peer)
     const { sessionId, version, draining: isDraining, commandLevel } = pong
@@ -57,10 +56,7 @@ export class PeerRegistry {
     return peer !== undefined && this.clock.monotonicMs() - peer.lastSeenMs < peerAliveMs
   }
 
-  /**
-   * The process of a node, as an executor. An old answer is good enough: a process that is gone
-   * never comes back under the same id.
-   */
+  /** The node's executor session. An old answer suffices: session ids are never reused. */
   sessionOf(node: NodeId): number | undefined {
     return node === this.self ? this.sessionId : this.states.get(node)?.sessionId
   }

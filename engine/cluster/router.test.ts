@@ -201,11 +201,11 @@ test('TOPOLOGY-17: a leader of an older build is not sent what it does not know'
   const named = { type: 'CreateTask', key: 'default/a', requestHash: 1 } as const
   const create = { ...named, definition: anyDefinition }
   const known = commandToFields({ ...create, claim })
-  const news = commandToFields({ ...create, claim: { ...claim, maxWaitMs: 3 } })
+  const newer = commandToFields({ ...create, claim: { ...claim, maxWaitMs: 3 } })
   for (const hasNews of [false, true]) {
     const { asked, clock, router } = routerTo(() => answer, new Map(), { hasNews: () => hasNews })
-    await router.call(shard, 'write', { ...write, commands: [news] }, clock.monotonicMs() + 1_000)
-    assert.deepEqual(asked[0]?.request.request, { ...write, commands: [hasNews ? news : known] })
+    await router.call(shard, 'write', { ...write, commands: [newer] }, clock.monotonicMs() + 1_000)
+    assert.deepEqual(asked[0]?.request.request, { ...write, commands: [hasNews ? newer : known] })
   }
 })
 
@@ -233,7 +233,7 @@ test('a disk that fails under a question is no answer to it', async (t) => {
 })
 
 test('an order is under way while somebody may grant it, and not between two tries', async () => {
-  // If this breaks, a shard without a leader keeps a node from saying that it heeds a pause.
+  // If this breaks, a shard without a leader keeps a node from saying that it obeys a pause.
   const sizes: number[] = []
   const { router, asked, clock } = routerTo((_, count) => {
     sizes.push(router.orders.size)

@@ -3,7 +3,7 @@
 
 import { type GroupId, type NodeId, nodeOf } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
-import { SchedulerError } from '#engine/kernel/errors'
+import { notLeaderError, SchedulerError } from '#engine/kernel/errors'
 import type {
   AnswerOf,
   LocalShard,
@@ -221,9 +221,7 @@ export class Router {
     const local = this.o.shards.get(group)
     const target = this.targetOf(group, local, options.attempt)
     if (target === this.o.self && local !== undefined) return answerLocally(local, call, timeoutMs)
-    if (target === undefined) {
-      throw new SchedulerError('NO_LEADER', `shard ${group} has no leader at the moment`)
-    }
+    if (target === undefined) throw notLeaderError(group, 0)
     return this.o.remote(target, group, call, timeoutMs)
   }
 

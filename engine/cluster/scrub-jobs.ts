@@ -1,10 +1,8 @@
-// Readings of this node's files that operators asked for.
-// Owns: one at a time, what came of each.  Does not: know how to read (storage/disk-check.ts), or
-// ask every node (api/cluster/scrub-step.ts).
+// On-demand scrubs of this node's files (storage/disk-check.ts), one at a time, and their results.
 
 import type { DiskDamage } from '#storage'
 
-/** Readings whose end is remembered. */
+/** Scrub results that are retained. */
 const rememberedMax = 16
 
 export interface ScrubState {
@@ -16,11 +14,11 @@ export interface ScrubState {
 
 export class ScrubJobs {
   private readonly read: () => Promise<readonly DiskDamage[]>
-  /** Told damage that harms what is served. */
+  /** Called when damage to live data has been reported. */
   private readonly onServedDamage: () => void
   private readonly jobs = new Map<string, ScrubState>()
   private last: Promise<unknown> = Promise.resolve()
-  /** Not begun yet: all who ask meanwhile share it. */
+  /** The queued scrub, shared by all requests that arrive before it starts. */
   private next: Promise<readonly DiskDamage[]> | undefined
 
   constructor(read: () => Promise<readonly DiskDamage[]>, onServedDamage: () => void) {
@@ -28,7 +26,7 @@ export class ScrubJobs {
     this.onServedDamage = onServedDamage
   }
 
-  /** Begins to read, or says what came of it. What failed is told once, then forgotten. */
+  /** Starts a scrub, or returns its state. A failure is reported once. */
   order(job: string): ScrubState {
     const known = this.jobs.get(job)
     if (known === undefined) {

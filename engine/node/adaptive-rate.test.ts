@@ -1,4 +1,4 @@
-// If this breaks: a herd keeps clients waiting; or a node that nobody asks for anything, or that
+// If this breaks: a burst keeps clients waiting; or a node that nobody asks for anything, or that
 // has time left, does not use what it has.
 
 import assert from 'node:assert/strict'
@@ -6,11 +6,11 @@ import { test } from 'node:test'
 import type { Clock } from '#base/clock'
 import {
   AdaptiveRate,
+  burstMin,
   delayAloneMsMax,
+  delayDoublingMs,
   delayMsMax,
   heldStepMsMax,
-  herdMin,
-  patienceMs,
   rateMin,
   usualMs,
 } from './adaptive-rate.ts'
@@ -99,7 +99,7 @@ test('a quick node finds its pace within two seconds', () => {
   assert.ok(run(1_000, true).perSecond > 10_000)
 })
 
-test('in a burst of something else few are started, and soon after as many again', () => {
+test('in a stall of something else few are started, and soon after as many again', () => {
   const { run, stall } = makeNode(0.05)
   run(20_000, true)
   const usual = run(1_000, true).perSecond
@@ -123,17 +123,17 @@ test('who is held back for very long may keep clients waiting for longer', () =>
   const { run } = makeNode(0.5)
   run(5_000, true)
   const before = run(20_000, true)
-  run(3 * patienceMs, true)
+  run(3 * delayDoublingMs, true)
   const later = run(20_000, true)
   assert.ok(later.perSecond > 1.3 * before.perSecond, `${later.perSecond}, ${before.perSecond}`)
 })
 
-test('what is no herd is started at once', () => {
-  const { run } = makeNode(0.5, { waiting: herdMin - 1 })
+test('what is no burst is started at once', () => {
+  const { run } = makeNode(0.5, { waiting: burstMin - 1 })
   assert.ok(run(5_000, true).perSecond > 1_900)
 })
 
-test('a herd does not take from what a node usually does', () => {
+test('a burst does not take from what a node usually does', () => {
   const { run, node } = makeNode(1.4, { waiting: 3 })
   const usual = run(3 * usualMs, true).perSecond
   node.waiting = 100_000
@@ -141,9 +141,9 @@ test('a herd does not take from what a node usually does', () => {
   assert.ok(run(5_000, true).perSecond > 0.95 * usual)
 })
 
-test('each herd is held back, whatever went before it', () => {
+test('each burst is held back, whatever went before it', () => {
   const { run, node } = makeNode(0.05)
-  for (let herds = 0; herds < 3; herds += 1) {
+  for (let bursts = 0; bursts < 3; bursts += 1) {
     node.waiting = 100_000
     run(5_000, false)
     run(2_000, true)

@@ -1,60 +1,57 @@
-// How many attempts a second this node starts while clients wait for it.
-// Owns: that rate.  Does not: start attempts, know what they are.
-// Whoever asks a node for something waits in front of several event loops, and a herd would keep
-// them all busy. So while there are both, a timer measures how late events come. When that is too
-// late fewer tasks are started, in few large steps, which cost less each; without callers a herd
-// drains as fast as the node can. It is the waiting that is measured, not the use of this loop: the
-// processors may be busy with something else, as with LevelDB's compactions.
-// Measured in a herd, three nodes on two processors: docs/performance.md, "Clients come first".
+// Adaptive rate limit on attempt starts, which keeps client latency low during a burst of tasks.
+// A call passes through several event loops, and a burst would keep them all busy. While there are
+// both callers and a burst, a timer samples event loop delay; when it is too high, fewer tasks
+// start, in fewer and cheaper batches. Without callers a burst drains at full speed. Delay is
+// measured rather than loop utilization because other work, such as compactions, may hold the CPUs.
+// Measurements: docs/performance.md, "Clients come first".
 
 import type { Clock } from '#base/clock'
 import type { SlowStart } from './slow-start.ts'
 
-/** So many tasks that are due make a herd. Fewer are started at once, whoever waits. */
-export const herdMin = 2_000
-/** A herd is over when so many are left. */
+/** This many due tasks are a burst. Fewer start at once, regardless of callers. */
+export const burstMin = 2_000
+/** A burst ends when this many are left. */
 const remnant = 500
-/** Whoever asked within this time counts as waiting. */
+/** A call within this time counts as a waiting client. */
 export const callersMs = 1_000
-/** So long may events wait for their turn on average while clients ask. */
+/** Target mean event loop delay while clients are calling. */
 export const delayMsMax = 2.5
-/** The same where a node is alone: a call passes three event loops there instead of seven. */
+/** The same for a single node, where a call passes three event loops instead of seven. */
 export const delayAloneMsMax = 4
-/** A herd that has been held back for so long may keep clients waiting for twice as long … */
-export const patienceMs = 600_000
-/** … and in the end for so many times as long. */
-const patienceMax = 8
-/** However busy the node: what is due must not wait for clients that never end. */
+/** The target delay doubles each time a burst has been throttled this long … */
+export const delayDoublingMs = 600_000
+/** … up to this factor. */
+const delayFactorMax = 8
+/** The lowest rate, so that constant client load cannot starve due tasks. */
 export const rateMin = 500
-/** Nor does a node start much fewer than it did before there was a herd. */
+/** The rate also stays above this multiple of the usual rate before the burst. */
 const usualFactor = 1.5
-/** What is usual is looked at for so long. */
+/** Window over which the usual rate is measured. */
 export const usualMs = 10_000
-/** Events come late by what happened in the last so many milliseconds. */
+/** Time constant of the moving average of the delay. */
 const memoryMs = 100
 /**
- * A burst: events wait for so many times as long as they may, since something else takes the
- * processors, as V8 does that collects its heap. Nothing is started until it is over, and then as
- * many as before.
+ * A delay of this multiple of the target is a stall: something else, such as garbage collection,
+ * holds the CPUs. Starts pause until it ends, then resume at the previous rate.
  */
-const burstFactor = 4
-/** In a burst nothing is started for so long at most: then `rateMin` are, as always. */
-const burstMsMax = 400
-/** Bursts may hold a herd back for this share of all time. */
-const burstShareMax = 0.04
-/** The timer that measures how late events come. */
+const stallFactor = 4
+/** A stall pauses starts for at most this long; then `rateMin` applies. */
+const stallMsMax = 400
+/** The share of all time for which stalls may pause starts. */
+const stallShareMax = 0.04
+/** Sampling interval of the event loop delay. */
 const sampleMs = 5
 /** The rate's logarithm changes by at most so much a second. */
 const shrinkPerSecond = 4
-const shrinkInBurstPerSecond = 1
+const shrinkInStallPerSecond = 1
 const growPerSecond = 1.5
-/** Until events come late for the first time. */
+/** Growth until the delay first exceeds the target. */
 const searchPerSecond = 4
-/** What was not started for so long is not caught up with. */
+/** Unused rate accumulates for at most this long. */
 const savedMs = 200
-/** While tasks are held back, the steps in which some are started lie so far apart at most. */
+/** Longest interval between batches while throttled. */
 export const heldStepMsMax = 100
-/** A step that starts so many is large enough: more would wait for slots of the executor. */
+/** Target batch size: more would wait for executor slots. */
 const startsPerStep = 200
 
 /** While starts are limited. */
@@ -62,60 +59,54 @@ interface Pace {
   readonly fromMs: number
   /** Starts a second. */
   rate: number
-  /** What may be started at once, and when that was reckoned. */
+  /** Token bucket: available starts, and the time of the last refill. */
   saved: number
   savedAtMs: number
-  /** More could have been started than was allowed. */
+  /** When the limit last held a start back. */
   heldMs: number
-  /** Nothing was too much yet: the rate is still looked for. */
+  /** The delay has not exceeded the target yet. */
   isSearching: boolean
   sampledMs: number
-  /** How long events wait, on average, and how long they may at first. */
+  /** The mean delay and its initial target. */
   delayMs: number
   readonly delayMsMax: number
-  /** Nothing may be started in bursts for so much longer. */
-  burstMsLeft: number
+  /** Remaining budget for pausing starts during stalls. */
+  stallMsLeft: number
+}
+
+interface AdaptiveRateOptions {
+  /** How many tasks are due and could be started here. */
+  readonly waiting: () => number
+  readonly isAlone: () => boolean
+  readonly slowStart?: SlowStart
 }
 
 export class AdaptiveRate {
   private readonly clock: Clock
-  /** How many tasks are due and could be started here. */
-  private readonly waiting: () => number
-  private readonly isAlone: () => boolean
-  private readonly slowStart: SlowStart | undefined
-  private isHerd = false
+  private readonly o: AdaptiveRateOptions
+  private isBurst = false
   private pace: Pace | undefined
   private calledMs = Number.NEGATIVE_INFINITY
   private isHeld = false
-  /** Starts a second while there is no herd. */
+  /** Starts a second while there is no burst. */
   private usual = 0
   private counted = { fromMs: 0, starts: 0 }
 
-  constructor(
-    clock: Clock,
-    options: {
-      readonly waiting: () => number
-      readonly isAlone: () => boolean
-      /** Absent: the cluster is never paused. */
-      readonly slowStart?: SlowStart
-    },
-  ) {
+  constructor(clock: Clock, options: AdaptiveRateOptions) {
     this.clock = clock
-    this.waiting = options.waiting
-    this.isAlone = options.isAlone
-    this.slowStart = options.slowStart
+    this.o = options
   }
 
   /** How many may be started now; Infinity: as many as the executor takes. */
   room(nowMs: number): number {
-    return Math.min(this.roomBesideClients(nowMs), this.slowStart?.room(nowMs) ?? Infinity)
+    return Math.min(this.roomBesideClients(nowMs), this.o.slowStart?.room(nowMs) ?? Infinity)
   }
 
   private roomBesideClients(nowMs: number): number {
     const pace = this.look(nowMs)
     if (pace === undefined) return Number.POSITIVE_INFINITY
-    const inBurst = pace.burstMsLeft > 0 ? 0 : this.rateFloor
-    const rate = isBurst(pace) ? inBurst : pace.rate
+    const inStall = pace.stallMsLeft > 0 ? 0 : this.rateFloor
+    const rate = isStall(pace) ? inStall : pace.rate
     const earned = ((nowMs - pace.savedAtMs) * rate) / 1_000
     pace.saved = Math.min(pace.saved + earned, (rate * savedMs) / 1_000)
     pace.savedAtMs = nowMs
@@ -129,36 +120,33 @@ export class AdaptiveRate {
   }
 
   started(): void {
-    this.slowStart?.started()
+    this.o.slowStart?.started()
     if (this.pace !== undefined) this.pace.saved -= 1
-    else if (!this.isHerd) this.counted.starts += 1
+    else if (!this.isBurst) this.counted.starts += 1
   }
 
-  /**
-   * Called after each step of the duties. Returns after how many ms the next one is to come; 0:
-   * nothing that could be started is held back.
-   */
+  /** Called after each scheduler run. Returns the ms until the next batch; 0 if not throttled. */
   stepped(nowMs: number, hasCallers: boolean): number {
     const { isHeld, pace } = this
     this.isHeld = false
     if (hasCallers) this.calledMs = nowMs
-    const rate = Math.min(pace?.rate ?? Infinity, this.slowStart?.rate ?? Infinity)
+    const rate = Math.min(pace?.rate ?? Infinity, this.o.slowStart?.rate ?? Infinity)
     if (!isHeld || rate === Infinity) return 0
     return Math.min(heldStepMsMax, (startsPerStep * 1_000) / rate)
   }
 
-  /** Is there a herd, and does somebody wait beside it? */
+  /** Starts or ends throttling, which needs both a burst and callers. */
   private look(nowMs: number): Pace | undefined {
-    const isHerd = this.waiting() >= (this.isHerd ? remnant : herdMin)
-    if (isHerd || this.isHerd) this.counted = { fromMs: nowMs, starts: 0 }
+    const isBurst = this.o.waiting() >= (this.isBurst ? remnant : burstMin)
+    if (isBurst || this.isBurst) this.counted = { fromMs: nowMs, starts: 0 }
     else this.learnUsual(nowMs)
-    this.isHerd = isHerd
-    if (!isHerd || nowMs - this.calledMs > callersMs) this.pace = undefined
+    this.isBurst = isBurst
+    if (!isBurst || nowMs - this.calledMs > callersMs) this.pace = undefined
     else if (this.pace === undefined) {
       this.pace = {
         ...{ fromMs: nowMs, rate: this.rateFloor, saved: 0, savedAtMs: nowMs, heldMs: nowMs },
-        ...{ isSearching: true, sampledMs: nowMs, delayMs: 0, burstMsLeft: burstMsMax },
-        delayMsMax: this.isAlone() ? delayAloneMsMax : delayMsMax,
+        ...{ isSearching: true, sampledMs: nowMs, delayMs: 0, stallMsLeft: stallMsMax },
+        delayMsMax: this.o.isAlone() ? delayAloneMsMax : delayMsMax,
       }
       this.sampleLater(this.pace)
     }
@@ -179,14 +167,14 @@ export class AdaptiveRate {
   private sampleLater(pace: Pace): void {
     this.clock.after(sampleMs, () => {
       const nowMs = this.clock.monotonicMs()
-      // Another one has its own timer.
+      // A newer `Pace` has its own timer.
       if (this.look(nowMs) !== pace) return
       const passedMs = nowMs - pace.sampledMs
       const lateMs = Math.max(0, passedMs - sampleMs)
       pace.sampledMs = nowMs
       pace.delayMs += (lateMs - pace.delayMs) * (1 - Math.exp(-passedMs / memoryMs))
-      const gainedMs = isBurst(pace) ? -passedMs : passedMs * burstShareMax
-      pace.burstMsLeft = Math.min(Math.max(0, pace.burstMsLeft + gainedMs), burstMsMax)
+      const gainedMs = isStall(pace) ? -passedMs : passedMs * stallShareMax
+      pace.stallMsLeft = Math.min(Math.max(0, pace.stallMsLeft + gainedMs), stallMsMax)
       this.adapt(pace, passedMs)
       this.sampleLater(pace)
     })
@@ -198,16 +186,16 @@ export class AdaptiveRate {
     // Where receivers or slots are the limit, the rate says nothing.
     else if (pace.sampledMs - pace.heldMs > 2 * heldStepMsMax) return
     const grow = pace.isSearching ? searchPerSecond : growPerSecond
-    const shrink = isBurst(pace) ? shrinkInBurstPerSecond : shrinkPerSecond
+    const shrink = isStall(pace) ? shrinkInStallPerSecond : shrinkPerSecond
     const change = spare * (spare < 0 ? shrink : grow)
     pace.rate = Math.max(this.rateFloor, pace.rate * Math.exp((change * passedMs) / 1_000))
   }
 }
 
 function allowedMs({ fromMs, sampledMs, delayMsMax }: Pace): number {
-  return delayMsMax * Math.min(2 ** ((sampledMs - fromMs) / patienceMs), patienceMax)
+  return delayMsMax * Math.min(2 ** ((sampledMs - fromMs) / delayDoublingMs), delayFactorMax)
 }
 
-function isBurst(pace: Pace): boolean {
-  return pace.delayMs > burstFactor * allowedMs(pace)
+function isStall(pace: Pace): boolean {
+  return pace.delayMs > stallFactor * allowedMs(pace)
 }

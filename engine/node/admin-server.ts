@@ -1,10 +1,8 @@
-// The HTTP port: liveness, readiness, metrics, the API as REST, and the dashboard that uses it.
-// Owns: which path is whose.  Does not: know the API (api/rest/gateway.ts), the page (dashboard.ts)
-// or connections (http-port.ts).
+// The admin HTTP server: routes to liveness, readiness, metrics, the REST API and the dashboard.
 
 import { X509Certificate } from 'node:crypto'
 import { Resolver } from 'node:dns/promises'
-import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
+import type { IncomingMessage, RequestListener } from 'node:http'
 import { hostname } from 'node:os'
 import { TLSSocket } from 'node:tls'
 import { status } from '@grpc/grpc-js'
@@ -20,17 +18,13 @@ import type { NodeLog } from './log.ts'
 import { collectMetrics } from './metrics.ts'
 import type { SchedNode } from './node.ts'
 
-/** Until the network says what it calls this node: a browser waits for it. */
+/** Timeout of the reverse DNS lookup of this node; a browser waits for it. */
 const reverseTimeoutMs = 1_000
-
-export type AdminServer = HttpPort
 
 export interface AdminOptions {
   readonly log: NodeLog
   readonly api: RestGateway
-  /**
-   * Counts them. Undefined: nobody is refused, so that only pages of this node may ask (ACCESS-6).
-   */
+  /** Undefined: authentication is off, so only this node's own pages may call (ACCESS-6). */
   readonly refusals: Refusals | undefined
   readonly security: PortSecurity | undefined
 }
@@ -39,74 +33,60 @@ export interface AdminOptions {
 export async function startAdminServer(
   node: SchedNode,
   { log, api, security, refusals }: AdminOptions,
-): Promise<AdminServer> {
+): Promise<HttpPort> {
   const dashboard = new Dashboard()
   const pages = refusals === undefined ? ownNamesOf(node, security) : undefined
+  const route = async (request: IncomingMessage): Promise<Reply> => {
+    const { url = '/', method, headers, socket } = request
+    const isApi = url.startsWith('/v1/')
+    // Empty for an invalid path, such as `//`.
+    const path = URL.parse(url, 'http://admin')?.pathname ?? ''
+    // The page itself holds no data. Over TLS the browser has checked the host name.
+    if (pages !== undefined && (isApi || path === '/metrics') && !(socket instanceof TLSSocket)) {
+      const message = await pages.refusalOf({ headers, localAddress: socket.localAddress ?? '' })
+      // In the API's error format, so that the dashboard shows the reason.
+      const code = status.PERMISSION_DENIED
+      if (message !== undefined) return json(errorAnswer({ code, message, details: [] }))
+    }
+    if (isApi) return json(await api.handle(request))
+    if (method !== 'GET' && method !== 'HEAD')
+      return text(405, 'only GET and HEAD are answered here\n')
+    if (path === '/livez') return text(200, 'ok\n')
+    if (path === '/readyz') return node.isReady ? text(200, 'ok\n') : text(503, 'not ready\n')
+    if (path === '/metrics') {
+      return await collectMetrics(node, log, refusals).then(
+        (body) => text(200, body, 'text/plain; version=0.0.4'),
+        (error: unknown) => text(500, `${String(error)}\n`),
+      )
+    }
+    const file = await dashboard.read(path)
+    if (file === undefined) return text(404, knownPaths, 'text/plain; charset=utf-8')
+    return { ...file, status: headers['if-none-match'] === file.headers['etag'] ? 304 : 200 }
+  }
+  // Node omits the body for HEAD and for 304.
   const answer: RequestListener = (request, response) => {
-    const send = (status: number, type: string, body: string, more = {}): void => {
-      response.writeHead(status, { 'content-type': type, 'cache-control': 'no-store', ...more })
-      response.end(request.method === 'HEAD' ? undefined : body)
-    }
-    if (request.url?.startsWith('/v1/') === true) {
-      void api.handle(request).then(({ status, headers, body }) => {
-        send(status, 'application/json', `${body}\n`, headers)
-      })
-      return
-    }
-    if (request.method !== 'GET' && request.method !== 'HEAD') {
-      send(405, 'text/plain', 'only GET and HEAD are answered here\n')
-      return
-    }
-    // Undefined for what is no path, such as `//`.
-    const path = URL.parse(request.url ?? '/', 'http://admin')?.pathname ?? ''
-    switch (path) {
-      case '/livez':
-        send(200, 'text/plain', 'ok\n')
-        return
-      case '/readyz':
-        send(node.isReady ? 200 : 503, 'text/plain', node.isReady ? 'ok\n' : 'not ready\n')
-        return
-      case '/metrics':
-        collectMetrics(node, log, refusals).then(
-          (text) => send(200, 'text/plain; version=0.0.4', text),
-          (error: unknown) => send(500, 'text/plain', `${String(error)}\n`),
-        )
-        return
-      default:
-        sendFile(dashboard, path, { request, response }).catch(() => response.destroy())
-    }
+    route(request)
+      .then((reply) => response.writeHead(reply.status, reply.headers).end(reply.body))
+      .catch(() => response.destroy())
   }
-  const admit: RequestListener = (request, response) => {
-    // Over TLS the browser has seen that the name belongs to the certificate.
-    if (pages === undefined || isForAll(request) || request.socket instanceof TLSSocket) {
-      answer(request, response)
-      return
-    }
-    const { headers, socket } = request
-    pages.refusalOf({ headers, localAddress: socket.localAddress ?? '' }).then(
-      (refusal) => {
-        if (refusal === undefined) answer(request, response)
-        else sendRefusal(refusal, response)
-      },
-      () => response.destroy(),
-    )
-  }
-  const address = hostAndPort(node.ownAddress().admin)
-  return await openHttpPort({ address, security, answer: admit })
+  return await openHttpPort({ address: hostAndPort(node.ownAddress().admin), security, answer })
 }
 
-/** The page itself holds nothing, and shows why it is told nothing. */
-function isForAll({ url = '/' }: IncomingMessage): boolean {
-  return !url.startsWith('/v1/') && URL.parse(url, 'http://admin')?.pathname !== '/metrics'
+const knownPaths = 'there are / (the dashboard), /livez, /readyz, /metrics and /v1/…\n'
+
+interface Reply<Body = string | Buffer> {
+  readonly status: number
+  readonly headers?: Readonly<Record<string, string>>
+  readonly body: Body
 }
 
-/** As the API refuses, so that the dashboard shows why. */
-function sendRefusal(message: string, response: ServerResponse): void {
-  const { status: code, body } = errorAnswer({
-    ...{ code: status.PERMISSION_DENIED, message, details: [] },
-  })
-  response.writeHead(code, { 'content-type': 'application/json', 'cache-control': 'no-store' })
-  response.end(`${body}\n`)
+function text(code: number, body: string, type = 'text/plain'): Reply {
+  return { status: code, headers: { 'content-type': type, 'cache-control': 'no-store' }, body }
+}
+
+function json(answer: Reply<string>): Reply {
+  const reply = text(answer.status, `${answer.body}\n`, 'application/json')
+  return { ...reply, headers: { ...reply.headers, ...answer.headers } }
 }
 
 function ownNamesOf({ config, clock }: SchedNode, security: PortSecurity | undefined): OwnNames {
@@ -122,20 +102,4 @@ function ownNamesOf({ config, clock }: SchedNode, security: PortSecurity | undef
     reverse: (address) => dns.reverse(address),
     monotonicMs: () => clock.monotonicMs(),
   })
-}
-
-async function sendFile(
-  dashboard: Dashboard,
-  path: string,
-  { request, response }: { readonly request: IncomingMessage; readonly response: ServerResponse },
-): Promise<void> {
-  const file = await dashboard.read(path)
-  if (file === undefined) {
-    const text = 'there are / (the dashboard), /livez, /readyz, /metrics and /v1/…\n'
-    response.writeHead(404, { 'content-type': 'text/plain; charset=utf-8' }).end(text)
-    return
-  }
-  const isKnown = request.headers['if-none-match'] === file.headers['etag']
-  response.writeHead(isKnown ? 304 : 200, file.headers)
-  response.end(isKnown || request.method === 'HEAD' ? undefined : file.body)
 }

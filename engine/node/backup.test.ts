@@ -85,10 +85,10 @@ test('a part is read as it was written', async (t) => {
   const { location, parts } = await backUp(t, await sourceOf(t))
   let rows = 0
   const path = join(folderOf(location, backupId), partName(2))
-  const facts = await readPart(path, async (some) => void (rows += some.length))
-  assert.deepEqual(facts, parts[2])
+  const summary = await readPart(path, async (some) => void (rows += some.length))
+  assert.deepEqual(summary, parts[2])
   assert.equal(rows, 3_001)
-  assert.equal(facts.index, 72)
+  assert.equal(summary.index, 72)
 })
 
 test('any flipped bit, and any missing or further byte, is found', async (t) => {
@@ -170,7 +170,7 @@ test('nodes restore the same, above all that was given out (BACKUP-6, BACKUP-7)'
   for (const node of [1, 2, 3, 4]) {
     const path = await restore(t, location, node)
     const store = await openStateStore(join(path, 'state'), {
-      metadataCopyFile: join(path, 'facts'),
+      metadataCopyFile: join(path, 'summary'),
     })
     const log = await openWal({ directory: join(path, 'wal') })
     for (const { group, snapshot, hardState, entries } of log.recovered()) {

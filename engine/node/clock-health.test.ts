@@ -9,7 +9,7 @@ import { ClockQuorum } from '#engine/scheduler/clock-quorum'
 import { ClockHealth, clockOffsetMsMax, clockRestMs } from './clock-health.ts'
 
 /** Node 1, whose wall clock can be set, among peers whose clocks show what they are told to. */
-class Desk {
+class Fixture {
   monotonicMs = 1_000_000
   private wallAheadMs = 0
   private readonly clock: Clock = {
@@ -44,40 +44,40 @@ class Desk {
 describe('a wrong clock is noticed by its own node (CLOCK-4)', () => {
   for (const jumpMs of [clockOffsetMsMax * 2, -clockOffsetMsMax * 2, 3_600_000]) {
     test(`a jump of ${jumpMs} ms, at once, until it is right again for a while`, () => {
-      const desk = new Desk(3)
-      desk.hear([0, 3])
-      assert.equal(desk.health.isWrong(), false)
-      desk.jump(jumpMs)
-      assert.equal(desk.health.isWrong(), true)
-      assert.ok(Math.abs(desk.health.aheadMs - jumpMs) < 5, `${desk.health.aheadMs} ms`)
-      desk.jump(-jumpMs)
-      assert.equal(desk.health.isWrong(), true, 'it may jump again')
-      desk.monotonicMs += clockRestMs
-      desk.hear([0, 3])
-      assert.equal(desk.health.isWrong(), false)
+      const fixture = new Fixture(3)
+      fixture.hear([0, 3])
+      assert.equal(fixture.health.isWrong(), false)
+      fixture.jump(jumpMs)
+      assert.equal(fixture.health.isWrong(), true)
+      assert.ok(Math.abs(fixture.health.aheadMs - jumpMs) < 5, `${fixture.health.aheadMs} ms`)
+      fixture.jump(-jumpMs)
+      assert.equal(fixture.health.isWrong(), true, 'it may jump again')
+      fixture.monotonicMs += clockRestMs
+      fixture.hear([0, 3])
+      assert.equal(fixture.health.isWrong(), false)
     })
   }
 
   test('one peer that is wrong says nothing about ours; two that differ neither', () => {
-    const desk = new Desk(3)
-    desk.hear([60_000, 0])
-    assert.equal(desk.health.isWrong(), false)
-    const between = new Desk(3)
+    const fixture = new Fixture(3)
+    fixture.hear([60_000, 0])
+    assert.equal(fixture.health.isWrong(), false)
+    const between = new Fixture(3)
     between.hear([60_000, -60_000])
     assert.equal(between.health.isWrong(), false)
   })
 
   test('a majority of all nodes has to say so, not of those that answer', () => {
-    const desk = new Desk(5)
-    desk.hear([60_000, 60_000])
-    assert.equal(desk.health.isWrong(), false)
-    desk.hear([60_000, 60_000, 60_000])
-    assert.equal(desk.health.isWrong(), true)
+    const fixture = new Fixture(5)
+    fixture.hear([60_000, 60_000])
+    assert.equal(fixture.health.isWrong(), false)
+    fixture.hear([60_000, 60_000, 60_000])
+    assert.equal(fixture.health.isWrong(), true)
   })
 
   test('an answer that took long says less', () => {
-    const desk = new Desk(3)
-    desk.hear([clockOffsetMsMax * 2, clockOffsetMsMax * 2], clockOffsetMsMax * 3)
-    assert.equal(desk.health.isWrong(), false)
+    const fixture = new Fixture(3)
+    fixture.hear([clockOffsetMsMax * 2, clockOffsetMsMax * 2], clockOffsetMsMax * 3)
+    assert.equal(fixture.health.isWrong(), false)
   })
 })

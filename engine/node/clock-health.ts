@@ -1,8 +1,6 @@
-// Whether this node's wall clock is far from what a majority of the nodes shows. Nothing fires
-// early by it (clock-quorum.ts), but a leader whose clock is behind asks for too early times, and
-// everything that it leads is late; and somebody has to be told.
-// Owns: the judgement, and when it changes.  Does not: act on it (leaderships.ts), move a clock.
-//   Only a minority can be found wrong: where clocks are scattered, who is in the middle goes on.
+// Detects clock skew against a majority of nodes. Skew fires nothing early (clock-quorum.ts), but a
+// leader with a slow clock delays all its shards, so leaderships.ts moves them away and warns. Only
+// a minority can be judged wrong: among scattered clocks, the median is accepted.
 
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -10,7 +8,7 @@ import type { ClockQuorum } from '#engine/scheduler/clock-quorum'
 
 /** A clock further than this from a majority of clocks is wrong; synchronised ones are nearer. */
 export const clockOffsetMsMax = 200
-/** A clock that was wrong counts as right again when it has been right for so long. */
+/** A wrong clock is trusted again after being right for this long. */
 export const clockRestMs = 5_000
 
 export class ClockHealth {

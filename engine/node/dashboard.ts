@@ -1,7 +1,5 @@
-// The dashboard's files, as browsers take them: what lies in web/, and the two packages it uses.
-// Owns: which paths there are, and the headers that bind the page.  Does not: know what it shows.
-//   HTTP-2. The page runs no code but its own, talks to nobody but the node that it came from, and
-//       is in nobody's frame.
+// Serves the dashboard's static files: web/ and the two packages that it uses.
+//   HTTP-2. The page runs only its own code, connects only to its own node, and cannot be framed.
 
 import { createHash } from 'node:crypto'
 import { readdirSync } from 'node:fs'
@@ -35,7 +33,7 @@ const types: Readonly<Record<string, string>> = {
 }
 
 export class Dashboard {
-  /** By path. Only what was there at the start is given out. */
+  /** By URL path. Only files present at the start are served. */
   private readonly files = new Map<string, string>()
 
   constructor() {
@@ -45,7 +43,7 @@ export class Dashboard {
       if (!entry.isFile() || types[type] === undefined || entry.name.includes('.test.')) continue
       const path = `/ui${file.slice(folder.length)}`
       this.files.set(path, file)
-      // The page names the script as it is called once it is built.
+      // The page refers to scripts by their built names.
       if (type === '.ts') this.files.set(path.replace(/\.ts$/, '.js'), file)
     }
     for (const [name, specifier] of Object.entries(packages)) {
@@ -63,7 +61,7 @@ export class Dashboard {
     const body = type === '.ts' ? Buffer.from(withoutTypes(source.toString())) : source
     const headers = {
       'content-type': types[type] ?? '',
-      // The files of a node change with its version: they are asked for each time.
+      // Files change with the node's version, so browsers must revalidate.
       'cache-control': 'no-cache',
       etag: `"${createHash('sha256').update(body).digest('base64url').slice(0, 22)}"`,
       'x-content-type-options': 'nosniff',
@@ -74,7 +72,7 @@ export class Dashboard {
   }
 }
 
-/** Allows the one script that stands in the page itself: the map of its imports. */
+/** Allows one inline script: the import map. */
 function policyOf(html: string): string {
   const map = /<script type="importmap">([^]*?)<\/script>/.exec(html)?.[1] ?? ''
   const hash = createHash('sha256').update(map).digest('base64')
@@ -91,10 +89,10 @@ function policyOf(html: string): string {
   return rules.join('; ')
 }
 
-/** Only where the sources are run as they are; what is built has no types. */
+/** Needed only when running from the sources. */
 function withoutTypes(source: string): string {
   const emitWarning = process.emitWarning.bind(process)
-  // It warns that it may change; an operator can do nothing about that.
+  // Suppress the experimental-feature warning, which an operator cannot act on.
   process.emitWarning = () => {}
   try {
     return stripTypeScriptTypes(source)

@@ -1,24 +1,22 @@
-// Whether this node writes its log fast enough to lead with it. A leader whose disk is slow still
-// sends its heartbeats in time, so nobody takes over, and everything waits for it (R26).
-// Owns: the measure, on the monotonic clock, and when it changes its mind.  Does not: act on it
-// (leaderships.ts), or know why a write took long: an event loop that is late counts as well, and
-// had better not lead either.
+// Detects a slow disk. Its leader still sends heartbeats on time, so no failover happens and all
+// writes wait for it (R26); leaderships.ts acts on the result. A lagging event loop counts too,
+// since such a node should not lead either.
 
 import type { Clock } from '#base/clock'
 import type { LogStore } from '#raft/host/ports'
 import { WriteTimes } from './write-times.ts'
 
-/** What is looked at; one long write may fill it. */
+/** The sliding window; one long write may fill it. */
 export const windowMs = 3_000
 const bucketMs = 250
 const bucketCount = windowMs / bucketMs
 /** Slow writes take this much of the window before a disk counts as slow. */
 export const slowMsMin = 1_000
-/** A disk counts as slow until it has not been for so long, at first. */
+/** Initial cool-down: a disk counts as slow until it has been fast for this long. */
 export const restMsMin = 10_000
-/** A disk that is slow again soon after its rest rests twice as long, up to this. */
+/** The cool-down doubles after a quick relapse, up to this. */
 export const restMsMax = 320_000
-/** A write that is under way for so long hangs: nobody knows when it will be over. */
+/** A write pending for this long counts as hanging. */
 export const hangMsMin = 5_000
 
 interface Bucket {
@@ -66,7 +64,6 @@ export class DiskHealth {
     }
   }
 
-  /** Says whether the disk is slow, as of now. */
   isSlow(): boolean {
     const nowMs = this.clock.monotonicMs()
     const { slowMs, allMs } = this.sums(nowMs)
@@ -79,7 +76,6 @@ export class DiskHealth {
     return this.slow
   }
 
-  /** Says whether a write hangs, as of now. */
   isHanging(): boolean {
     const sinceMs = this.writingSinceMs
     return sinceMs !== undefined && this.clock.monotonicMs() - sinceMs >= hangMsMin
@@ -100,7 +96,7 @@ export class DiskHealth {
     if (tookMs > this.slowWriteMs) bucket.slowMs += tookMs
   }
 
-  /** Time that went to writes of the window, the one under way included. */
+  /** Time spent in writes during the window, including the pending one. */
   private sums(nowMs: number): { readonly slowMs: number; readonly allMs: number } {
     const first = Math.floor(nowMs / bucketMs) - bucketCount + 1
     const recent = this.buckets.filter(({ number }) => number >= first)

@@ -1,6 +1,5 @@
-// Everything of the world that a node touches: time, chance, disk, peers, receivers.
-// Owns: the list of doors, and the real ones.  Does not: know what goes through them. A simulation
-// gives a node other doors and runs the same code.
+// A node's environment: clock, randomness, disk, network and executor. A simulation substitutes its
+// own and runs the same code.
 
 import { randomInt } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -8,7 +7,7 @@ import { type Clock, systemClock } from '#base/clock'
 import type { RandomInt } from '#base/prng'
 import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { SecretSource } from '#engine/catalog/secrets/secret-source'
-import { diskFacts, type DiskReport } from '#engine/cluster/node-status'
+import { diskReport, type DiskReport } from '#engine/cluster/node-status'
 import {
   type PeerNetwork,
   PeerTransport,
@@ -36,17 +35,16 @@ export interface NodeSecrets extends SecretSource {
 
 export interface NodeEnvironment {
   readonly clock: Clock
-  /** Unforeseeable: ids are made of it that nobody may guess. */
+  /** Cryptographically strong: unguessable ids are made from it. */
   readonly random: RandomInt
   openDirectory(request: DataDirectoryRequest): DataDirectory
   openState(directory: DataDirectory): Promise<StateStore>
   openLog(directory: DataDirectory): Promise<LogStore>
-  /** How much room there is, and how much the files take. */
   measure(directory: DataDirectory): Promise<DiskReport>
   connectPeers(options: PeerTransportOptions): PeerNetwork
   /** The text of a file of secrets.keyFile or secrets.oldKeyFiles. */
   readKeyFile(path: string): string
-  /** The directory is not there yet: `secrets` may be asked once attempts are run. */
+  /** Called before the metadata group starts: use `secrets` only once attempts run. */
   createExecutor(
     config: NodeConfig,
     clock: Clock,
@@ -62,7 +60,7 @@ export const realEnvironment: NodeEnvironment = {
   openState: ({ state, facts, nodeId }) =>
     openStateStore(state, { metadataCopyFile: facts, node: nodeId }),
   openLog: (directory) => openWal({ directory: directory.wal }),
-  measure: (directory) => diskFacts(directory.path),
+  measure: (directory) => diskReport(directory.path),
   connectPeers: (options) => new PeerTransport(options),
   readKeyFile: (path) => readFileSync(path, 'utf8'),
   createExecutor: (config, clock, secrets, source) =>

@@ -1,45 +1,34 @@
-// How a node stops to serve: nothing that it runs or knows may be lost or repeated by its leaving.
-// Owns: the order.  Does not: close anything (node.ts).
+// Graceful shutdown: a stopping node must neither lose nor repeat an attempt or its result.
 
-import type { NodeId } from '#base/brand'
-import { type Clock, pause } from '#base/clock'
-import type { Executor } from '#engine/delivery/attempt'
+import { pause } from '#base/clock'
 import { handOverAll } from './leaderships.ts'
-import type { ShardSet } from './shard-set.ts'
+import type { NodeParts } from './shard-set.ts'
 
-/** Attempts under way may end by themselves for so long. */
+/** Running attempts get this long to finish. */
 const handOverMs = 1_500
-/** After the last attempt ended, its result may take so long to be recorded elsewhere. */
+/** After the last attempt ends, its result gets this long to be recorded. */
 const reportMs = 3_000
-const lookMs = 20
+const pollMs = 20
 
 /**
- * Hands the leaderships over, lets attempts end, and has every result recorded: by our own duties
- * while we lead, by whoever leads afterwards.
+ * Transfers leaderships, lets attempts finish, and waits until a leader has recorded each result.
+ * `isHealthy` turns false after a fatal error, when the node's state must no longer be acted on.
  */
-export async function shutDownGracefully(node: {
-  readonly self: NodeId
-  readonly clock: Clock
-  readonly executor: Executor
-  readonly shards: ShardSet
-  /** There is nobody who could lead instead. */
-  readonly isAlone: boolean
-  /** False: it failed, and what it holds must not be acted on any more. */
-  readonly goesOn: () => boolean
-}): Promise<void> {
+export async function shutDownGracefully(node: NodeParts, isHealthy: () => boolean): Promise<void> {
+  const isAlone = node.nodeIds().length === 1
   const { self, clock, executor, shards } = node
-  handOverAll(self, shards.replicas())
+  handOverAll(self, shards.handles())
   let executing = true
   let untilMs = Number.POSITIVE_INFINITY
   const stopped = executor.stop(handOverMs).then(() => {
     executing = false
     untilMs = clock.monotonicMs() + reportMs
   })
-  const leads = (): boolean => !node.isAlone && shards.handles().some(({ isLeader }) => isLeader)
-  const isBusy = (): boolean => executing || shards.hasWork || leads()
-  while (isBusy() && node.goesOn() && clock.monotonicMs() < untilMs) {
+  const leads = (): boolean => !isAlone && shards.handles().some(({ isLeader }) => isLeader)
+  const isBusy = (): boolean => executing || shards.executing.hasWork || leads()
+  while (isBusy() && isHealthy() && clock.monotonicMs() < untilMs) {
     shards.maintain()
-    await pause(clock, lookMs)
+    await pause(clock, pollMs)
   }
   await stopped
 }

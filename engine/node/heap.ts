@@ -1,28 +1,20 @@
-// How this process's memory is collected.
-// Owns: the settings that a node needs.  Does not: bound memory; limits do (docs/limits.md).
-// External memory: V8 begins a full collection each time buffers outside its heap have grown by
-// some 32 MiB. A node that replicates 100 MB/s passes many times that through sockets and the log,
-// all of it short-lived: it collected 15 times a second, two thirds of its CPU. Accounted together
-// with the heap, the same buffers trigger one collection in seconds (bench:raft, 1 KiB commands:
-// 28 µs of CPU each without, 13 µs with it).
-// Young objects: V8 wakes helper threads for each collection of at most 16 MiB, which is over
-// before they have done much. Without them the main thread is no slower, and the life of a task
-// costs the whole process 8 % less (bench: life).
-// Old objects: where most objects of a line of code outlived a collection once, V8 puts all later
-// ones among the old at once. What a record needs while it is written is gone a moment later, and
-// a fifth of what was there was such garbage, in pages that had to be touched for the first time
-// (bench: workers, 350 µs a task with it, 314 without).
-// Pages that became empty: when little is allocated, V8 collects the heap to give memory back, and
-// returns each unused page at once, which stops every thread of the process a moment each time.
-// Replicas are in step, so three nodes did that together: for more than a second nothing answered,
-// and shards changed their leader (bench: herd of a million). It still collects, and keeps pages.
+// V8 garbage collector settings for a node. They do not bound memory; limits do (docs/limits.md).
 
 import { setFlagsFromString } from 'node:v8'
 
-/** To be called before anything else of a node. */
+/** Call before starting a node. */
 export function tuneHeap(): void {
+  // V8 starts a full collection per 32 MiB of new buffers: at 100 MB/s of replication, 15 a second
+  // and two thirds of the CPU. Counted with the heap, they cause one every few seconds (bench:raft,
+  // 1 KiB commands: 13 µs of CPU each instead of 28).
   setFlagsFromString('--external-memory-accounted-in-global-limit')
+  // A scavenge (at most 16 MiB) ends before helper threads can contribute. Without them the main
+  // thread is no slower and a task costs the process 8 % less (bench: life).
   setFlagsFromString('--no-parallel-scavenge')
+  // Pretenuring put the short-lived objects of record writes into fresh old-space pages, a fifth of
+  // that space (bench: workers, 314 µs a task instead of 350).
   setFlagsFromString('--no-allocation-site-pretenuring')
+  // When idle, V8 unmaps free pages one by one, pausing all threads each time. Replicas did so in
+  // step, stalled for over a second and lost leaderships (bench: burst of a million).
   setFlagsFromString('--no-memory-reducer-favors-memory')
 }

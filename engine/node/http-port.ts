@@ -1,8 +1,6 @@
-// An HTTP server behind a port that may have TLS (cluster/tls/secure-port.ts).
-// Owns: its connections: how many, how long one may take to ask, and their end.  Does not: answer.
-//   PORT-1. Who does not finish a request loses the connection, and so does everybody when the port
-//       is
-//        closed: an open page never holds up the end of a node.
+// An HTTP server with optional TLS (cluster/tls/secure-port.ts), and its connection limits.
+//   PORT-1. A connection is closed if its request stalls or the port closes: an open page never
+//       delays a node's shutdown.
 
 import { createServer, type RequestListener } from 'node:http'
 import type { Socket } from 'node:net'
@@ -10,17 +8,17 @@ import { createPort, type PortSecurity } from '#engine/cluster/tls/secure-port'
 
 /** Connections at a time. */
 const connectionsMax = 1_000
-/** To the last header; it begins with the connection, or with the first byte of a later request. */
+/** Time to send the headers, from the connection or from the first byte of a later request. */
 const headersMsMax = 10_000
 /** The same to the end of the body. */
 const requestMsMax = 60_000
 /** Answers that are being written when the port is closed have this long. */
-const lastWordsMs = 500
-/** Connections are looked at this often. */
+const closeGraceMs = 500
+/** Timeouts are checked this often. */
 const checkEveryMs = 1_000
 
 export interface HttpPort {
-  /** Ends all connections, in a moment also those on which an answer has no end. */
+  /** Closes all connections; those with an unfinished response after a grace period. */
   close(): Promise<void>
 }
 
@@ -42,28 +40,28 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
     options.answer,
   )
   const sockets = new Set<Socket>()
-  const door = createPort(options.security, (socket) => void server.emit('connection', socket))
-  door.maxConnections = connectionsMax
-  // Also those that say nothing yet, or are in the middle of a handshake: the server knows of none.
-  door.on('connection', (socket) => {
+  const listener = createPort(options.security, (socket) => void server.emit('connection', socket))
+  listener.maxConnections = connectionsMax
+  // Includes silent connections and pending handshakes, which the HTTP server does not know.
+  listener.on('connection', (socket) => {
     sockets.add(socket)
     socket.once('close', () => sockets.delete(socket))
   })
   await new Promise<void>((resolve, reject) => {
-    door.once('error', reject)
-    door.listen(options.address, resolve)
+    listener.once('error', reject)
+    listener.listen(options.address, resolve)
   })
-  // It never listens by itself, and looks at its connections only from this word on.
+  // The server never listens itself, but enforces timeouts only after this event.
   server.emit('listening')
   return {
     close: () =>
       new Promise((resolve) => {
-        door.close(() => resolve())
-        // Who waits for nothing goes at once.
+        listener.close(() => resolve())
+        // Closes idle connections at once.
         server.close()
         setTimeout(() => {
           for (const socket of sockets) socket.destroy()
-        }, lastWordsMs)
+        }, closeGraceMs)
       }),
   }
 }

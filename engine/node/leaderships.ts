@@ -1,11 +1,9 @@
-// Which of its leaderships a node gives away: those that belong elsewhere, when that node is well;
-// and all of them while its own disk is slow and others' are not (R26), its clock is wrong
-// (CLOCK-4), or an operator drains it.
-//   NODE-6. Who sends a snapshot goes on leading until it has come: the next leader would begin
-//       anew, and a replica that takes longer than a leader lasts would never be whole. Only a disk
-//       that hangs, a wrong clock and an operator do not wait for that.
-// Owns: the decisions, and how often they are made.  Does not: force anything; a transfer that
-// fails is tried again later. Nobody is deposed: where all disks are slow, everybody stays.
+// Leader balancing: transfers leaderships to healthy preferred leaders, and all of them while this
+// node's disk is slow (R26), its clock is wrong (CLOCK-4) or it is drained. Nothing is forced: a
+// failed transfer is retried, and if all disks are slow every leader stays.
+//   NODE-6. A leader that is sending a snapshot stays until it has arrived: the next leader would
+//       start over, so a slow replica might never finish. Only a hanging disk, a wrong clock or a
+//       drain overrides this.
 
 import { type NodeId, nodeOf } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -54,7 +52,7 @@ export class Leaderships {
     this.disk = new DiskHealth(options.clock, options.slowWriteMs)
   }
 
-  /** It gives its leaderships away, and had better not be given any. */
+  /** The node is shedding its leaderships and should not receive any. */
   get isGivingWay(): boolean {
     return this.isDiskSlow || this.isClockWrong || this.o.isDrained()
   }
@@ -103,7 +101,7 @@ export class Leaderships {
     this.o.warn(message, { isClockWrong: isWrong, aheadMs })
   }
 
-  /** Why it had better lead nothing, for people. */
+  /** Human-readable reasons for shedding leaderships. */
   warnings(): string[] {
     const warnings: string[] = []
     if (this.isDiskSlow) warnings.push('its disk is slow: it gives its leaderships away')
@@ -119,13 +117,12 @@ const apart = (aheadMs: number): string =>
   `${Math.abs(aheadMs)} ms ${aheadMs > 0 ? 'ahead of' : 'behind'}`
 
 /**
- * Nobody else can lead what has one voter: there is no election to wait for. But a shard waits
- * until this node knows what was decided for it, such as a queue that was paused: until it leads
- * the directory alone as well, and has applied all of it. Where others decide too, the election
- * timeout is the time in which they tell.
+ * A single voter need not wait for an election timeout. But its shard must first know decisions
+ * such as a paused queue, so this applies only once the node is also the sole metadata leader and
+ * has applied its whole log. With other voters, the election timeout leaves time to catch up.
  */
 export function leadAlone(replicas: readonly Replica[]): void {
-  // One that campaigns already waits for its disk: another campaign would begin that anew.
+  // A candidate is waiting for its disk; another campaign would restart that wait.
   const waiting = replicas.filter(({ handle }) => {
     return handle.leader === 0 && handle.isOnlyVoter && handle.status().role === 'follower'
   })
@@ -136,59 +133,47 @@ export function leadAlone(replicas: readonly Replica[]): void {
   if (applied === lastIndex) for (const { handle } of waiting) handle.campaign()
 }
 
-/** Hands what this node leads to the preferred leaders; returns how many were handed over. */
+/** Transfers leaderships to their preferred leaders; returns how many. */
 export function balanceLeaders(
   self: NodeId,
   replicas: readonly Replica[],
   isFit: (peer: NodeId) => boolean,
 ): number {
-  let handed = 0
-  for (const { handle, nodes } of replicas) {
-    const preferred = nodes[0]
-    if (preferred === undefined || preferred === self || !isFit(preferred)) continue
-    if (handOver(handle, (node) => node === preferred)) handed += 1
-  }
-  return handed
+  const mayLead = (node: NodeId): boolean => node !== self && isFit(node)
+  const handed = replicas.filter(({ handle, nodes }) =>
+    handOver(handle, (node) => node === nodes[0] && mayLead(node)),
+  )
+  return handed.length
 }
 
-/** Hands everything that this node leads to nodes that are fit; returns how many there were. */
+/** Transfers all leaderships to fit nodes; returns how many. */
 export function giveWay(
   self: NodeId,
   replicas: readonly Replica[],
   isFit: (peer: NodeId) => boolean,
 ): number {
-  let handed = 0
-  for (const { handle } of replicas) {
-    if (handOver(handle, (node) => node !== self && isFit(node))) handed += 1
-  }
-  return handed
+  const mayLead = (node: NodeId): boolean => node !== self && isFit(node)
+  return replicas.filter(({ handle }) => handOver(handle, mayLead)).length
 }
 
-/** To whoever of them has the most, if that is nearly everything. */
-function handOver(handle: GroupHandle, mayLead: (node: NodeId) => boolean): boolean {
+/** Transfers to the most up-to-date eligible voter, if it lags by at most `lagMax` entries. */
+function handOver(
+  handle: GroupHandle,
+  mayLead: (node: NodeId) => boolean,
+  lagMax = lagEntriesMax,
+): boolean {
   if (!handle.isLeader) return false
   const { peers, lastIndex } = handle.status()
-  const heirs = peers.filter(
+  const candidates = peers.filter(
     ({ node, recentActive, learner }) => recentActive && !learner && mayLead(nodeOf(node)),
   )
-  heirs.sort((a, b) => b.match - a.match || a.node - b.node)
-  const [heir] = heirs
-  if (heir === undefined || lastIndex - heir.match > lagEntriesMax) return false
-  handle.transferLeadership(heir.node)
+  const [target] = candidates.sort((a, b) => b.match - a.match || a.node - b.node)
+  if (target === undefined || lastIndex - target.match > lagMax) return false
+  handle.transferLeadership(target.node)
   return true
 }
 
-/** Before a stop: gives every leadership to the follower that is the furthest. */
-export function handOverAll(self: NodeId, replicas: readonly Replica[]): number {
-  let handed = 0
-  for (const { handle } of replicas) {
-    if (!handle.isLeader) continue
-    const peers = handle.status().peers.filter((p) => p.recentActive && !p.learner)
-    peers.sort((a, b) => b.match - a.match || a.node - b.node)
-    const target = peers[0]
-    if (target === undefined || nodeOf(target.node) === self) continue
-    handle.transferLeadership(target.node)
-    handed += 1
-  }
-  return handed
+/** Before a stop: transfers every leadership, however far the best follower lags. */
+export function handOverAll(self: NodeId, handles: readonly GroupHandle[]): void {
+  for (const handle of handles) handOver(handle, (node) => node !== self, Infinity)
 }

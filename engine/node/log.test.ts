@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { Writable } from 'node:stream'
 import { test } from 'node:test'
 import { parseConfig } from '#engine/kernel/config'
-import { createNodeLog, logBufferBytesMax, type NodeLog, StreamSink } from './log.ts'
+import { createNodeLog, logBufferBytesMax, type NodeLog, streamSink } from './log.ts'
 
 const address = (port: number): string => `127.0.0.1:${port}`
 const config = parseConfig(
@@ -43,7 +43,7 @@ class HeldPipe extends Writable {
 
 function start(): { readonly pipe: HeldPipe; readonly log: NodeLog } {
   const pipe = new HeldPipe()
-  return { pipe, log: createNodeLog(config, new StreamSink(pipe)) }
+  return { pipe, log: createNodeLog(config, streamSink(pipe)) }
 }
 
 const text = 'x'.repeat(100_000)

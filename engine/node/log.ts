@@ -1,8 +1,5 @@
-// A node's log: one JSON object per line on stdout, bounded, never blocking the node (R27).
-// Owns: where the lines go, and what becomes of those that nobody takes.  Does not: decide what is
-// logged.
-// Events of the node are log lines with an `event` name: tests and tools wait for those, not for
-// texts.
+// A node's structured log: JSON lines on stdout, bounded and never blocking the node (R27).
+// Node events carry an `event` name; tests and tools match that, not the text.
 
 import { fstatSync } from 'node:fs'
 import type { Writable } from 'node:stream'
@@ -15,7 +12,7 @@ export const logBufferBytesMax: number = 4 << 20
 
 export interface NodeLog {
   readonly logger: Logger
-  /** Lines that nobody took, since the start. */
+  /** Since the start. */
   readonly droppedLines: number
 }
 
@@ -40,78 +37,68 @@ export function createNodeLog(config: NodeConfig, sink: LogSink = stdoutSink()):
   }
 }
 
-/** Takes lines without ever waiting for whoever reads them. */
-export abstract class LogSink {
+/** Accepts lines without ever waiting for the reader. */
+class LogSink {
   droppedLines = 0
-  /** Called before the next line when lines are taken again; a line of its own says so. */
+  /** Called when a line is accepted after some were dropped. */
   onTakenAgain: (droppedLines: number) => void = () => {}
-  private untoldLines = 0
+  private unreportedLines = 0
+  private readonly tryWrite: (line: string) => boolean
 
-  /** False: not taken. */
-  protected abstract take(line: string): boolean
+  constructor(tryWrite: (line: string) => boolean) {
+    this.tryWrite = tryWrite
+  }
 
   write(line: string): void {
-    if (!this.take(line)) {
+    if (!this.tryWrite(line)) {
       this.droppedLines += 1
-      this.untoldLines += 1
+      this.unreportedLines += 1
       return
     }
-    const lines = this.untoldLines
-    this.untoldLines = 0
+    const lines = this.unreportedLines
+    this.unreportedLines = 0
     if (lines > 0) this.onTakenAgain(lines)
   }
 }
 
 /**
- * A pipe or a socket: written when it has room, from the event loop. Not by a thread of the pool: a
- * thread that waits for a reader keeps the process from ever ending, after a failed disk too.
+ * A pipe or socket is written from the event loop: a pool thread blocked on the reader would keep
+ * the process from exiting, even after a disk failure.
  */
-export class StreamSink extends LogSink {
-  private readonly stream: Writable
-
-  constructor(stream: Writable) {
-    super()
-    this.stream = stream
-    // A reader that went away must not end the node: only these lines are lost.
-    stream.on('error', () => {
-      this.droppedLines += 1
-    })
-  }
-
-  protected override take(line: string): boolean {
-    if (this.stream.writableLength + line.length > logBufferBytesMax) return false
-    this.stream.write(line)
+export function streamSink(stream: Writable): LogSink {
+  const sink = new LogSink((line) => {
+    if (stream.writableLength + line.length > logBufferBytesMax) return false
+    stream.write(line)
     return true
-  }
+  })
+  // A reader that went away must not end the node: only these lines are lost.
+  stream.on('error', () => {
+    sink.droppedLines += 1
+  })
+  return sink
 }
 
-/** A file or a terminal: what waits is bounded too, and written by a thread of the pool. */
-class FileSink extends LogSink {
-  private readonly file = pino.destination({ dest: 1, sync: false, maxLength: logBufferBytesMax })
-  private isTaken = true
-
-  constructor() {
-    super()
-    this.file.on('error', () => {})
-    this.file.on('drop', () => {
-      this.isTaken = false
-    })
-  }
-
-  protected override take(line: string): boolean {
-    this.isTaken = true
-    this.file.write(line)
-    return this.isTaken
-  }
+/** A file or terminal is written by a pool thread, with the same bound. */
+function fileSink(): LogSink {
+  const file = pino.destination({ dest: 1, sync: false, maxLength: logBufferBytesMax })
+  let isTaken = true
+  file.on('error', () => {})
+  file.on('drop', () => {
+    isTaken = false
+  })
+  return new LogSink((line) => {
+    isTaken = true
+    file.write(line)
+    return isTaken
+  })
 }
 
-/** One for the process, however often it starts a node: each would listen to the stream anew. */
+/** Shared across restarts within the process; each new sink would add stream listeners. */
 let stdoutOfProcess: LogSink | undefined
 
 function stdoutSink(): LogSink {
   const stdout = fstatSync(1)
-  const isStream = stdout.isFIFO() || stdout.isSocket()
-  stdoutOfProcess ??= isStream ? new StreamSink(process.stdout) : new FileSink()
+  stdoutOfProcess ??= stdout.isFIFO() || stdout.isSocket() ? streamSink(process.stdout) : fileSink()
   return stdoutOfProcess
 }
 

@@ -1,53 +1,69 @@
-// What the leader of the directory needs for what it does for the whole cluster beside deciding:
-// operations, keeping what has ended within its bounds, telling of nodes that are missed.
-// Owns: putting their parts together.  Does not: run them (cluster/metadata/metadata-group.ts).
+// Starts this node's metadata replica and injects the metadata leader's background jobs.
 
 import type { NodeId } from '#base/brand'
+import { CalendarChanges } from '#engine/api/calendars/calendar-changes'
+import { CalendarFollower } from '#engine/api/calendars/calendar-follower'
+import { IcalDownloads } from '#engine/api/calendars/ical-download'
 import { operationSteps } from '#engine/api/operation-steps'
+import { OperationRunner } from '#engine/api/operations/operation-runner'
+import { statsReader } from '#engine/api/queues/queue-stats-reader'
+import { QueueWatch } from '#engine/api/queues/queue-watch'
+import { Trimmer } from '#engine/api/queues/trimmer'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { reportedGroupStatus } from '#engine/cluster/group-status'
 import { commandLevel } from '#engine/cluster/metadata/feature-levels'
-import type { MetadataGroupOptions } from '#engine/cluster/metadata/metadata-group'
-import type { SchedNode } from './node.ts'
+import { type LeaderJob, MetadataGroup } from '#engine/cluster/metadata/metadata-group'
+import { metadataGroupId, type Topology } from '#engine/cluster/metadata/topology'
+import { callPeer } from '#engine/cluster/transport/peer-call'
+import type { LoggedEvent } from '#engine/shard/event-log'
+import type { RunningMember } from './replica-manager.ts'
+import type { NodeParts } from './shard-set.ts'
 
-type DirectoryWork = Pick<
-  MetadataGroupOptions,
-  | 'cluster'
-  | 'allowNetworks'
-  | 'clock'
-  | 'steps'
-  | 'self'
-  | 'router'
-  | 'isAlive'
-  | 'clockOffsetMs'
-  | 'reportedGroupStatus'
-  | 'levelOf'
-  | 'warn'
->
-
-export function directoryWork(node: SchedNode): DirectoryWork {
-  const { router, cluster, doors, quorumBoundedClock } = node
-  const { random } = doors
-  const shardCount = (): number => node.topology.shards
-  return {
-    steps: (door) =>
-      operationSteps({
-        ...{ router, random, shardCount, door, view: new ResourceView(door), cluster },
-        clock: quorumBoundedClock,
-        topology: () => node.topology,
-        isAlive: (other) => node.isAlive(other),
-        propose: (command, timeoutMs) => door.propose(command, timeoutMs),
-      }),
+export function startMetadataGroup(
+  node: NodeParts,
+  { id, bootstrap }: RunningMember,
+  onChange: (state: Topology) => void,
+): Promise<MetadataGroup> {
+  const { self, store, host, clock, warn, onFatal, peers } = node
+  return MetadataGroup.start({
+    ...{ self, store, host, clock, warn, onFatal, bootstrap, onChange },
     cluster: node.config.cluster,
-    allowNetworks: node.config.webhook.allowNetworks,
-    clock: node.clock,
-    warn: (message, fields) => node.warn(message, fields),
-    self: node.self,
-    router,
-    isAlive: (other) => other === node.self || node.isAlive(other as NodeId),
-    reportedGroupStatus: (nodes) => reportedGroupStatus(cluster, nodes),
-    levelOf: (other) =>
-      other === node.self ? commandLevel : node.peers.get(other as NodeId)?.commandLevel,
+    raftConfig: { ...node.raftConfig, self: id },
+    restore: (durable) => node.restoreGroup(metadataGroupId, durable, bootstrap),
+    askLeader: (to, body, timeoutMs) =>
+      callPeer(node.transport, { kind: 'directory', from: self, to, body, timeoutMs }),
+    jobs: (group) => leaderJobs(node, group),
+    onResources: () => node.shards.resourcesChanged(),
+    isAlive: (other) => peers.isAlive(other as NodeId),
+    reportedGroupStatus: (nodes) => reportedGroupStatus(node.cluster, nodes),
+    levelOf: (other) => (other === self ? commandLevel : peers.get(other as NodeId)?.commandLevel),
     clockOffsetMs: (other) => node.clocks.peers().find((peer) => peer.node === other)?.offsetMs,
+  })
+}
+
+function leaderJobs(node: NodeParts, group: MetadataGroup): LeaderJob[] {
+  const { router, cluster, clock, warn } = node
+  const { client, leads } = group
+  const context = {
+    ...{ door: client, leads, router, cluster, clock, warn },
+    view: new ResourceView(client),
+    random: node.doors.random,
+    allowNetworks: node.config.webhook.allowNetworks,
+    shardCount: () => group.state.shards,
+    tell: (event: LoggedEvent) => group.notes.event(event),
   }
+  const steps = operationSteps({
+    ...context,
+    clock: node.quorumBoundedClock,
+    topology: () => group.state,
+    isAlive: (other) => node.peers.isAlive(other),
+    propose: (command, timeoutMs) => client.propose(command, timeoutMs),
+  })
+  return [
+    new OperationRunner({ ...context, steps }),
+    new Trimmer(context),
+    new QueueWatch({ ...context, stats: statsReader(context) }),
+    new CalendarFollower({ ...context, downloads: new IcalDownloads(context) }),
+    new CalendarChanges(context),
+  ]
 }

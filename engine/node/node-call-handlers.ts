@@ -9,17 +9,17 @@ import {
   type NodeCallHandlers,
   transferTimeoutMs,
 } from '#engine/cluster/node-calls'
-import { type DiskReport, groupFacts, type NodeReport } from '#engine/cluster/node-status'
+import { type DiskReport, groupReport, type NodeReport } from '#engine/cluster/node-status'
 import { notServed } from '#engine/cluster/peer-calls'
-import { noteOrder } from '#engine/cluster/recovery/recovery-order'
+import { storeOrder } from '#engine/cluster/recovery/recovery-order'
 import { ScrubJobs } from '#engine/cluster/scrub-jobs'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { DigestRing, IndexedDigest } from '#engine/shard/digest-ring'
 import type { GroupHandle } from '#raft/host'
 import { findDamage, keys } from '#storage'
-import type { SchedNode as NodeParts } from './node.ts'
-import { heedPause } from './pause-barrier.ts'
+import { pauseBarrier } from './pause-barrier.ts'
 import { scrubBytesPerSecondMax } from './scrub.ts'
+import type { NodeParts } from './shard-set.ts'
 
 const transferPollMs = 20
 /** Lets the answer leave before the restart. */
@@ -62,17 +62,17 @@ export function nodeCallHandlers(node: NodeParts): NodeCallHandlers {
     scrub: ({ job }) => scrubs.order(job),
     compact: ({ group }) => compact(node, group),
     workers: () => ({ workers: node.cluster.workersHere() }),
-    recover: ({ order }) => noteOrder(node.store, order),
+    recover: ({ order }) => storeOrder(node.store, order),
     restart: () => void clock.after(restartAfterMs, () => node.tell({ type: 'restart' })),
-    pauseBarrier: ({ timeoutMs }) => heedPause(node, timeoutMs),
+    pauseBarrier: ({ timeoutMs }) => pauseBarrier(node, timeoutMs),
     revoke: ({ group, leases }) => shards.executing.revoke(group, leases),
   }
 }
 
 function nodeReport(node: NodeParts, { disk, stateBytes }: DiskUsage): NodeReport {
   const { self, shards, leaderships } = node
-  const groups = [groupFacts(self, node.part.handle)]
-  for (const shard of shards.locals.values()) groups.push(groupFacts(self, shard.handle, shard))
+  const groups = [groupReport(self, node.part.handle)]
+  for (const shard of shards.locals.values()) groups.push(groupReport(self, shard.handle, shard))
   const warnings = leaderships.warnings()
   const drain = drainOf(node.topology, self)
   if (drain) warnings.push(`it is drained${drain.reason === '' ? '' : `: ${drain.reason}`}`)
@@ -83,7 +83,7 @@ function nodeReport(node: NodeParts, { disk, stateBytes }: DiskUsage): NodeRepor
     tzdataVersion: process.versions['tz'] ?? '',
     rootKeyId: node.cluster.rootKeyId,
     warnings,
-    attempts: shards.executing.facts(),
+    attempts: shards.executing.status(),
     writeP99Ms: leaderships.disk.times.p99Ms(),
     heard: node.peers.lastHeard(),
     groups: groups.map((one) => ({ ...one, stateBytes: stateBytes.get(one.group) ?? 0 })),
@@ -102,7 +102,7 @@ async function measureDisk({ doors, files, shards, store }: NodeParts): Promise<
 
 function sourceOf(node: NodeParts, group: number): BackupSource {
   if (group === metadataGroupId) {
-    return { handle: node.part.handle, cutSnapshot: () => node.part.directory.cutSnapshot() }
+    return { handle: node.part.handle, cutSnapshot: () => node.part.machine.cutSnapshot() }
   }
   const shard = node.shards.locals.get(group as GroupId)
   if (shard === undefined) throw notServed(`shard ${group}`)

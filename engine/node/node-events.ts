@@ -1,4 +1,4 @@
-// What a node tells its surroundings: logs, metrics, tests.
+// The events that a node emits to its log and to tests.
 
 export type NodeEvent =
   | { readonly type: 'recovered'; readonly groups: number; readonly entries: number }
@@ -10,7 +10,7 @@ export type NodeEvent =
       readonly term: number
     }
   | { readonly type: 'ready' }
-  /** This node leads the group and changed who is a member of it; in words. */
+  /** This node, as leader, changed the group's membership; `step` describes how. */
   | { readonly type: 'members'; readonly group: number; readonly step: string }
   | { readonly type: 'peerRestarted'; readonly node: number }
   | {
@@ -18,8 +18,8 @@ export type NodeEvent =
       readonly message: string
       readonly fields: Readonly<Record<string, unknown>>
     }
-  /** It has something to do that only a start can: whoever runs it starts it again. */
+  /** The node has work that only a start can do; its owner must restart it. */
   | { readonly type: 'restart' }
-  /** The cluster goes on without it: whoever runs it has it stop. */
+  /** The node was removed from the cluster; its owner must stop it. */
   | { readonly type: 'removed'; readonly message: string }
   | { readonly type: 'fatal'; readonly error: unknown }

@@ -1,8 +1,6 @@
-// This node as an executor: of the shards that it leads, and of those that others lead.
-// Owns: its slots, its session with each shard, and that what runs here is known to whoever leads.
-// Does not: choose tasks (scheduler/leader-scheduler.ts, work-stealer.ts) or send (executor/).
-//   STEAL-1. A result is told until a leader has recorded it, or says that it does not count any
-//       more: the leader that granted the lease may be gone.
+// This node's executor: its slots, its session with each shard, and reports to remote leaders.
+//   STEAL-1. A result is reported until a leader records or rejects it: the leader that granted the
+//       lease may be gone.
 
 import type { GroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -14,9 +12,9 @@ import type { Slots } from '#engine/scheduler/leader-options'
 import type { RevokedLease } from '#machine'
 import type { AdaptiveRate } from './adaptive-rate.ts'
 
-/** A result that could not be told to the shard's leader is told again after so long. */
+/** Timeout of a report to the shard's leader; it is then retried. */
 const reportTimeoutMs = 3_000
-/** Results for a leader elsewhere wait so long for others that share the way. */
+/** Results for a remote leader are batched for this long. */
 const gatherMs = 5
 
 export interface NodeExecutorOptions {
@@ -31,7 +29,7 @@ export interface NodeExecutorOptions {
   readonly router: () => Router
   /** Uniform in [0, 65536): the jitter of retries. */
   readonly random: () => number
-  /** The duties of this node tell the results of the shard. */
+  /** If so, the local leader scheduler reports the shard's results. */
   readonly isLedHere: (group: GroupId) => boolean
   /** An attempt ended: a slot is free. */
   readonly onResult: (group: GroupId) => void
@@ -73,7 +71,7 @@ export class NodeExecutor {
     }
   }
 
-  /** Slots that are neither taken nor promised. */
+  /** Slots that are neither in use nor reserved. */
   get room(): number {
     const { executor, rate, clock } = this.o
     return Math.min(executor.room, rate.room(clock.monotonicMs())) - this.reserved
@@ -88,7 +86,7 @@ export class NodeExecutor {
     return [...this.sessions.values()].some(({ hasWork }) => hasWork)
   }
 
-  facts(): ExecutorReport {
+  status(): ExecutorReport {
     let forOthers = 0
     for (const { group, runningCount } of this.sessions.values()) {
       if (!this.o.isLedHere(group)) forOthers += runningCount
@@ -96,7 +94,7 @@ export class NodeExecutor {
     return { running: this.o.executor.inFlight, forOthers, slots: this.concurrency }
   }
 
-  /** These leases are gone, or asked for: what runs under them is cut off. */
+  /** Aborts the attempts under these leases, or requests their end. */
   revoke(group: GroupId, leases: readonly RevokedLease[]): void {
     const session = this.sessions.get(group)
     for (const { task, sessionId, token, isAsked } of leases) {
@@ -109,14 +107,12 @@ export class NodeExecutor {
   sessionWith(group: GroupId): ExecutorSession {
     const known = this.sessions.get(group)
     if (known !== undefined) return known
-    const { sessionId, nodeId, ttlMs, clock, random, targets } = this.o
     const executor = this.counted
     const onResult = (): void => {
       this.o.onResult(group)
       if (!this.o.isLedHere(group)) this.reportSoon(group)
     }
-    const facts = { group, sessionId, nodeId, ttlMs, ...(targets === undefined ? {} : { targets }) }
-    const session = new ExecutorSession({ ...facts, clock, executor, random, onResult })
+    const session = new ExecutorSession({ ...this.o, group, executor, onResult })
     this.sessions.set(group, session)
     return session
   }
@@ -130,12 +126,12 @@ export class NodeExecutor {
     })
   }
 
-  /** Called every fraction of a second: renews sessions, and tells again what nobody has heard. */
+  /** Called periodically: renews sessions and retries unacknowledged reports. */
   maintain(): void {
     for (const group of this.sessions.keys()) if (!this.o.isLedHere(group)) this.report(group)
   }
 
-  /** To the node that leads the shard: results, and that this executor is alive. */
+  /** Sends results and a session renewal to the shard's leader. */
   private report(group: GroupId): void {
     const session = this.sessionWith(group)
     if (!session.hasWork || this.reporting.has(group)) return
@@ -146,14 +142,14 @@ export class NodeExecutor {
     const write = { commands, bytes, returnTasks: [], returnSchedules: [] }
     const deadlineMs = this.o.clock.monotonicMs() + reportTimeoutMs
     const router = this.o.router()
-    router.write(group, write, deadlineMs).then(
+    router.call(group, 'write', write, deadlineMs).then(
       ({ outcomes }) => {
         this.reporting.delete(group)
         session.reported(report, outcomes)
         if (session.hasResults) this.reportSoon(group)
       },
       () => {
-        // The next round of maintenance tells it again.
+        // The next `maintain` retries.
         this.reporting.delete(group)
         session.reported(report, undefined)
       },

@@ -1,10 +1,9 @@
-// Opens a node's files in order, and the node on them; closes all of it when one of them fails.
-// Owns: that order.  Does not: compose the node (node.ts).
+// Opens a node's files in order and starts the node; closes everything if a step fails.
 
 import type { NodeId } from '#base/brand'
 import { assertRestored, ownIncarnation } from '#engine/cluster/membership/node-identity'
 import { assertNotGone } from '#engine/cluster/membership/removal-tombstone'
-import { carryOut } from '#engine/cluster/recovery/force-recovery'
+import { forceRecovery } from '#engine/cluster/recovery/force-recovery'
 import { storedOrder } from '#engine/cluster/recovery/recovery-order'
 import type { NodeConfig } from '#engine/kernel/config'
 import type { LogStore } from '#raft/host/ports'
@@ -15,15 +14,12 @@ import { SchedNode } from './node.ts'
 
 export interface NodeOptions {
   readonly config: NodeConfig
-  /** The world; the real one unless a simulation gives its own. */
+  /** Default: the real environment. */
   readonly doors?: NodeEnvironment
   readonly onEvent: (event: NodeEvent) => void
 }
 
-/**
- * Opens everything and starts to take part. Rejects when the node must not run (bad data, taken
- * port).
- */
+/** Rejects if the node must not run (bad data, port in use). */
 export async function openNode(options: NodeOptions): Promise<SchedNode> {
   const { config, doors = realEnvironment } = options
   const directory = doors.openDirectory({
@@ -38,15 +34,14 @@ export async function openNode(options: NodeOptions): Promise<SchedNode> {
     store = await doors.openState(directory)
     assertRestored(store)
     assertNotGone(store, config.node.id as NodeId)
-    // The log takes note of a snapshot only after it was installed: what is merely staged is not
-    // wanted.
+    // The log records a snapshot only after its installation, so a staged one is not needed.
     const { staged } = await recoverInstalls(store)
     for (const { group } of staged) await discardStaged(store, group)
     log = await doors.openLog(directory)
     const order = storedOrder(store)
     if (order !== undefined) {
       const self = config.node.id as NodeId
-      await carryOut({ self, clock: doors.clock, store, log }, order)
+      await forceRecovery({ self, clock: doors.clock, store, log }, order)
       await log.close()
       log = await doors.openLog(directory)
     }

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { nextTurn } from '#engine/testing/solo-group'
 import { createWork, startSoloMatcher } from '#engine/testing/solo-matcher'
-import { type HeedingNode, heedPause } from './pause-barrier.ts'
+import { type BarrierNode, pauseBarrier } from './pause-barrier.ts'
 
 /** Many turns: whatever could come has come. */
 async function turns(): Promise<void> {
@@ -13,34 +13,34 @@ async function turns(): Promise<void> {
 
 test('PAUSE-1, PAUSE-2, PAUSE-3: it is on disk, what was planned and ordered before is over', async (t) => {
   const shard = await startSoloMatcher(t)
-  const { clock, duties, log } = shard
+  const { clock, duties: scheduler, log } = shard
   t.after(() => clock.pass(60_000))
   const order = {}
   const orders = new Set<object>()
   const done: string[] = []
-  const node: HeedingNode = {
+  const node: BarrierNode = {
     clock,
     part: {
-      door: { refresh: async () => void done.push('known') },
-      directory: { flush: async () => void done.push('on disk') },
+      client: { refresh: async () => void done.push('known') },
+      machine: { flush: async () => void done.push('on disk') },
     } as never,
-    shards: { shards: new Map([[1, { duties }]]) },
+    shards: { shards: new Map([[1, { scheduler }]]) },
     router: { orders },
   }
-  const heed = (): Promise<unknown> => heedPause(node, 60_000).then(() => done.push('heeded'))
+  const pass = (): Promise<unknown> => pauseBarrier(node, 60_000).then(() => done.push('passed'))
   await createWork(shard, 'a')
   log.hold()
-  duties.pump()
-  assert.ok(!duties.isSettled, 'its clock moves')
-  const planned = heed()
+  scheduler.pump()
+  assert.ok(!scheduler.isSettled, 'its clock moves')
+  const planned = pass()
   await turns()
   assert.deepEqual(done, ['known', 'on disk'])
   log.letThrough()
   await planned
-  assert.ok(duties.isSettled)
+  assert.ok(scheduler.isSettled)
 
   orders.add(order)
-  const ordered = heed()
+  const ordered = pass()
   await turns()
   assert.equal(done.length, 5)
   orders.delete(order)
@@ -49,7 +49,7 @@ test('PAUSE-1, PAUSE-2, PAUSE-3: it is on disk, what was planned and ordered bef
   await ordered
 
   orders.add(order)
-  const late = heedPause(node, 20)
+  const late = pauseBarrier(node, 20)
   clock.pass(20)
   await assert.rejects(late, /not over in time/)
 })

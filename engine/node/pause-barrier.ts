@@ -1,13 +1,9 @@
-// When a node heeds what the directory says of a pause: from then on nothing begins there.
-// Owns: what has to be over for that.  Does not: pause (api/cluster/pause-service.ts), hold tasks
-// back (catalog/holds.ts).
-//   PAUSE-1. It knows the pause, and so does its disk: a process that follows this one begins with
-//       it.
-//   PAUSE-2. What it had planned before as a leader is granted or dropped, and its attempts have
-//       begun.
-//   PAUSE-3. What it had ordered of leaders, for itself or for workers, has come, and has begun.
-// An order may be answered with what was planned before the pause: who asks all nodes twice knows
-// that no answer of that kind is on its way any more.
+// The pause barrier: once a node has passed it, no attempt starts there during a cluster pause.
+//   PAUSE-1. The pause is applied and on disk, so the node's next process starts paused.
+//   PAUSE-2. Grants that it planned earlier as a leader are dropped, or committed and started.
+//   PAUSE-3. Leases that it requested earlier, for itself or workers, have arrived and started.
+// A lease request may be answered with grants planned before the pause; running the barrier twice
+// on all nodes (api/cluster/pause-service.ts) ensures that no such answer is in flight.
 
 import { type Clock, pause } from '#base/clock'
 import type { MetadataGroup } from '#engine/cluster/metadata/metadata-group'
@@ -15,28 +11,28 @@ import type { Router } from '#engine/cluster/router'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
 
-/** Between two looks at what is on its way: an entry takes some milliseconds. */
-const lookMs = 2
+/** Polling interval; an entry takes a few milliseconds. */
+const pollMs = 2
 
-export interface HeedingNode {
+export interface BarrierNode {
   readonly clock: Clock
-  readonly part: Pick<MetadataGroup, 'door' | 'directory'>
+  readonly part: Pick<MetadataGroup, 'client' | 'machine'>
   readonly shards: {
-    readonly shards: ReadonlyMap<unknown, { readonly duties: Pick<LeaderScheduler, 'underWay'> }>
+    readonly shards: ReadonlyMap<unknown, { readonly scheduler: Pick<LeaderScheduler, 'underWay'> }>
   }
   readonly router: Pick<Router, 'orders'>
 }
 
-/** Resolves when the node heeds every pause that was acknowledged before the call. */
-export async function heedPause(node: HeedingNode, timeoutMs: number): Promise<void> {
+/** Resolves when the node obeys every pause acknowledged before the call. */
+export async function pauseBarrier(node: BarrierNode, timeoutMs: number): Promise<void> {
   const { clock, part, shards, router } = node
   const untilMs = clock.monotonicMs() + timeoutMs
-  await part.door.refresh(timeoutMs)
-  await part.directory.flush()
-  // Only what is on its way now: a busy leader always has something.
-  const planned = [...shards.shards.values()].flatMap(({ duties }) => {
-    const { underWay } = duties
-    return underWay === undefined ? [] : [until(() => duties.underWay !== underWay)]
+  await part.client.refresh(timeoutMs)
+  await part.machine.flush()
+  // Wait only for work in flight now: a busy leader is never idle.
+  const planned = [...shards.shards.values()].flatMap(({ scheduler }) => {
+    const { underWay } = scheduler
+    return underWay === undefined ? [] : [until(() => scheduler.underWay !== underWay)]
   })
   const ordered = [...router.orders].map((order) => until(() => !router.orders.has(order)))
   await Promise.all([...planned, ...ordered])
@@ -46,7 +42,7 @@ export async function heedPause(node: HeedingNode, timeoutMs: number): Promise<v
       if (clock.monotonicMs() >= untilMs) {
         throw new SchedulerError('OUTCOME_UNKNOWN', 'what was planned before is not over in time')
       }
-      await pause(clock, lookMs)
+      await pause(clock, pollMs)
     }
   }
 }

@@ -1,9 +1,8 @@
-// What each port of a node asks of who connects, as the configuration says.
-// Owns: one certificate for all of them.  Does not: open ports.
+// Derives each port's TLS settings from the configuration; all share one certificate.
 
 import type { Clock } from '#base/clock'
 import { NodeCertificate } from '#engine/cluster/tls/node-certificate'
-import { certifiedPeers, type PeerSecurity } from '#engine/cluster/tls/peer-security'
+import { mutualTlsPeers, type PeerSecurity } from '#engine/cluster/tls/peer-security'
 import type { PortSecurity } from '#engine/cluster/tls/secure-port'
 import type { NodeConfig } from '#engine/kernel/config'
 
@@ -18,7 +17,7 @@ export interface NodeSecurity {
 /** Throws a ConfigError for files that can not be used. */
 export function securityOf(
   config: NodeConfig,
-  doors: {
+  environment: {
     readonly clock: Clock
     readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
   },
@@ -27,15 +26,19 @@ export function securityOf(
   if (tls === undefined) {
     return { peers: undefined, clients: undefined, admin: undefined, close: () => {} }
   }
-  const certificate = new NodeCertificate(tls, { cluster: cluster.name, node: node.id }, doors)
+  const certificate = new NodeCertificate(
+    tls,
+    { cluster: cluster.name, node: node.id },
+    environment,
+  )
   const takesPlain = tls.clients === 'accepted'
-  const mustProve = tls.clients === 'certified'
-  const common = { certificate, takesPlain, mustProve }
+  const requiresCertificate = tls.clients === 'certified' // released name
+  const common = { certificate, takesPlain, requiresCertificate }
   return {
-    peers: certifiedPeers(certificate, {
+    peers: mutualTlsPeers(certificate, {
       mode: tls.peers,
       refused: (from) =>
-        doors.warn('a certificate that names no node came to the peer port', { from }),
+        environment.warn('a certificate that names no node came to the peer port', { from }),
     }),
     clients: { ...common, protocols: ['h2'] },
     admin: { ...common, protocols: ['http/1.1'] },

@@ -34,7 +34,7 @@ const logOf = (group: GroupId): RecoveredGroup => ({
   entries: [],
 })
 
-/** The keeper of node 3, over a real state store; what it starts and ends is written down. */
+/** The replicas of node 3, over a real state store; what it starts and ends is written down. */
 async function open(t: TestContext) {
   const store = await temporaryStore(t)
   const records = new MemberRecords(store)
@@ -46,7 +46,7 @@ async function open(t: TestContext) {
   const isConfirmed = new Promise<void>((resolve) => {
     confirm = resolve
   })
-  const keeper = new ReplicaManager({
+  const replicas = new ReplicaManager({
     ...{ self, clock: new StandingClock(), store, records, recovered },
     write: async () => {},
     canRebuild: () => true,
@@ -65,22 +65,22 @@ async function open(t: TestContext) {
   let current = stateOf([])
   const follow = (state: Topology): Promise<void> => {
     current = state
-    return keeper.follow(
+    return replicas.follow(
       () => current,
       () => 1,
     )
   }
-  return { keeper, records, recovered, started, ended, said, confirm, follow }
+  return { replicas, records, recovered, started, ended, said, confirm, follow }
 }
 
 test('TOPOLOGY-9: a replica that came back is not thrown away by an old directory', async (t) => {
-  const { keeper, records, recovered, started, ended, said, confirm, follow } = await open(t)
+  const { replicas, records, recovered, started, ended, said, confirm, follow } = await open(t)
   await records.begin(shard, 2, noMembership)
   recovered.set(shard, logOf(shard))
 
   // The node starts again. Its directory is still where the shard had been moved away.
   await follow(stateOf([[1, 2]]))
-  keeper.maintain()
+  replicas.maintain()
   assert.deepEqual([ended, records.find(shard)?.state], [[], 'live'])
 
   const members = [{ group: shard, node: self, number: 2 }]
@@ -95,7 +95,7 @@ test('TOPOLOGY-9: a replica that came back is not thrown away by an old director
   await follow(stateOf([[1, 2]], { members }))
   confirm()
   await until(() => {
-    keeper.maintain()
+    replicas.maintain()
     return said.length > 0
   })
   assert.deepEqual([ended, records.find(shard)?.state], [[shard], 'lost'])

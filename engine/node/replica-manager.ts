@@ -1,10 +1,9 @@
-// Brings the replicas of this node to life, each as the member that the directory says: goes on
-// with what it has, begins what is new, and has the directory renew what is lost.
-// Owns: as whom each group runs here, and what waits for a number.  Does not: run it
-// (shard-set.ts), or say what is lost (restore-group.ts, storage/).
+// Replica lifecycle: starts each replica as the member that the topology names, discards those that
+// moved away, and requests new member numbers for lost ones.
 
 import { type GroupId, memberId, type NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
+import type { CheckIn } from '#engine/cluster/membership/admission-handler'
 import {
   type MemberPlan,
   type MemberRecords,
@@ -20,10 +19,11 @@ import {
   unrebuildable,
   type WriteLog,
 } from '#engine/cluster/membership/restore-group'
-import { isLeaving } from '#engine/cluster/metadata/moves'
+import { SingleFlight } from '#engine/cluster/metadata/single-flight'
 import {
   type AdmissionOutcome,
   foundersOf,
+  isLeaving,
   metadataGroupId,
   numberIn,
   type Topology,
@@ -32,13 +32,12 @@ import type { Membership } from '#raft/core'
 import type { DamagedGroup, RecoveredGroup } from '#raft/host/ports'
 import type { StateStore } from '#storage'
 
-/** The directory is asked this often until it has answered. */
+/** A check-in is retried this often until it is answered. */
 const checkInEveryMs = 1_000
 
-/** As whom a group runs here. */
 export interface RunningMember {
   readonly id: NodeId
-  /** The members that the group began with, as far as this one has to know. */
+  /** The group's initial members; empty for a member that joined later. */
   readonly bootstrap: Membership
 }
 
@@ -47,51 +46,50 @@ export interface ReplicaManagerOptions {
   readonly clock: Clock
   readonly store: StateStore
   readonly records: MemberRecords
-  /** What the log held at the start; a group that begins afresh has its place there as well. */
+  /** The log's contents at the start; groups that begin later are added. */
   readonly recovered: Map<GroupId, RecoveredGroup>
   readonly write: WriteLog
-  /** Others have what this node holds of the group: if it is lost it can be rebuilt. */
+  /** Another node has a replica of the group. */
   readonly canRebuild: (group: GroupId) => boolean
-  /** Tells the directory who this node is and what it has lost; undefined: nobody could tell. */
-  readonly checkIn: (
-    lost: readonly { readonly group: number; readonly number: number }[],
-  ) => Promise<AdmissionOutcome | undefined>
+  /** Resolves to undefined if no peer could answer. */
+  readonly checkIn: (lost: CheckIn['lost']) => Promise<AdmissionOutcome | undefined>
   readonly startShard: (
     group: GroupId,
     nodes: readonly NodeId[],
     member: RunningMember,
   ) => Promise<void>
-  /** False: it has something to report first. */
+  /** False: the shard still has results to report. */
   readonly endShard: (group: GroupId) => Promise<boolean>
-  /** Resolves when the directory here has everything that was ever acknowledged. */
+  /** Resolves when the local metadata replica has every acknowledged entry. */
   readonly refresh: () => Promise<void>
   readonly isStopping: () => boolean
   readonly pause: (ms: number) => Promise<void>
   readonly onFatal: (error: unknown) => void
-  /** A replica is lost, or is rebuilt; in words. */
+  /** Logs the loss or rebuild of a replica. */
   readonly say: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
 export class ReplicaManager {
   private readonly o: ReplicaManagerOptions
   private readonly running = new Map<GroupId, number>()
-  /** Groups that wait until the directory has raised the number that they were lost under. */
+  /** Lost member numbers that the metadata group has yet to raise. */
   private readonly lost = new Map<GroupId, number>()
   private isKnown = false
   private askedMs = Number.NEGATIVE_INFINITY
-  private asking = false
+  private readonly checkingIn = new SingleFlight()
   private starting: Promise<void> | undefined
-  private isNewsWaiting = false
-  /** Looks at the directory once more: a replica that is to go has something to do first. */
+  private isDirty = false
+  /** Set while a replica cannot be discarded yet: reconciles again. */
   private again: (() => Promise<void>) | undefined
+  /** The local topology is known to be at least as new as everything on this disk. */
   private isConfirmed = false
-  private confirming = false
+  private readonly confirming = new SingleFlight()
 
   constructor(options: ReplicaManagerOptions) {
     this.o = options
   }
 
-  /** NODE-3: what the disk has lost is noted before anything else happens to it. */
+  /** Records damaged replicas as lost before anything else touches them (NODE-3). */
   async noteDamage(damaged: readonly DamagedGroup[]): Promise<void> {
     const { records, canRebuild } = this.o
     const onlyHere = damaged.filter(({ group }) => !canRebuild(group))
@@ -109,17 +107,12 @@ export class ReplicaManager {
     await records.lose([{ group, number, reason }])
     recovered.delete(group)
     this.lost.set(group, number)
-    const what = group === metadataGroupId ? 'the directory' : `shard ${group}`
+    const what = group === metadataGroupId ? 'the metadata group' : `shard ${group}`
     say(`the replica of ${what} is lost here and is rebuilt from its peers: ${reason}`, { group })
   }
 
-  // ------------------------------------------------------------------------------------ directory
-
-  /**
-   * The directory first: without it nothing is known. Asks for another number, for as long as it
-   * takes, when this node has lost it.
-   */
-  async startDirectory(
+  /** Runs before any shard starts. If the replica is lost, waits for a new member number. */
+  async startMetadata(
     bootstrap: Membership,
     start: (member: RunningMember) => Promise<void>,
   ): Promise<void> {
@@ -147,49 +140,41 @@ export class ReplicaManager {
 
   // --------------------------------------------------------------------------------------- shards
 
-  /** Starts what is placed here and can be started; also when the directory has changed. */
+  /** Reconciles the local replicas with the topology, at the start and after each change. */
   follow(state: () => Topology, appliedIndex: () => number): Promise<void> {
-    this.isNewsWaiting = true
+    this.isDirty = true
     this.again = undefined
     this.starting ??= this.startAll(state, appliedIndex).then(() => {
       this.starting = undefined
-      // What came after the last look.
-      return this.isNewsWaiting ? this.follow(state, appliedIndex) : undefined
+      // The topology may have changed since the last pass.
+      return this.isDirty ? this.follow(state, appliedIndex) : undefined
     })
     return this.starting
   }
 
   private async startAll(state: () => Topology, appliedIndex: () => number): Promise<void> {
-    while (this.isNewsWaiting) {
-      this.isNewsWaiting = false
+    while (this.isDirty) {
+      this.isDirty = false
       await this.assertCurrent(state())
-      const isDirectoryNew = appliedIndex() >= readmittedAt(this.o.store)
+      const isMetadataCurrent = appliedIndex() >= readmittedAt(this.o.store)
       for (const [position, nodes] of state().placement.entries()) {
         if (this.o.isStopping()) return
         const group = (position + 1) as GroupId
         if (!this.isHere(state(), group) || this.running.has(group)) continue
-        // Who is to leave goes on with what it has; it is not begun for that.
+        // A leaving replica resumes if it exists, but is never created.
         const isWanted = nodes.includes(this.o.self)
         if (!isWanted && this.o.records.find(group)?.state !== 'live') continue
-        await this.startShard(group, nodes as NodeId[], {
-          wanted: numberIn(state(), group, this.o.self),
-          founders: foundersOf(state(), group) as NodeId[],
-          isDirectoryNew,
-        })
+        await this.startShard(state(), group, isMetadataCurrent)
       }
       const areGone = await this.dismiss(state())
       if (!areGone) this.again = () => this.follow(state, appliedIndex)
     }
   }
 
-  /**
-   * Throws away what was moved to other nodes and has left its group (TOPOLOGY-9); false: not all
-   * yet.
-   */
+  /** Discards replicas that have left their groups (TOPOLOGY-9). False if some remain. */
   private async dismiss(state: Topology): Promise<boolean> {
     const { recovered, endShard, isStopping } = this.o
-    // Until its leader was asked the directory here may be older than this disk, and replay how a
-    // replica left that has come again since.
+    // An unconfirmed topology may be replaying the departure of a replica that has since returned.
     const isSure = this.isConfirmed
     let areGone = true
     for (const group of new Set([...this.running.keys(), ...recovered.keys()])) {
@@ -210,7 +195,7 @@ export class ReplicaManager {
   private async discard(group: GroupId): Promise<void> {
     const { records, recovered, write, store, say } = this.o
     const number = this.running.get(group) ?? records.find(group)?.number ?? 0
-    // NODE-3. Should the group come here again, then under another number.
+    // If the group returns, it must be under another number (NODE-3).
     await records.lose([{ group, number, reason: 'it was moved to another node' }])
     this.running.delete(group)
     await beginGroup({ group, afresh: true, write, store })
@@ -218,35 +203,17 @@ export class ReplicaManager {
     say(`shard ${group} has left this node`, { group })
   }
 
-  /** Asks until the directory here is as new as anything on this disk. */
-  private confirm(): void {
-    if (this.isConfirmed || this.confirming) return
-    this.confirming = true
-    this.o
-      .refresh()
-      .then(
-        () => {
-          this.isConfirmed = true
-        },
-        () => {
-          // Nobody leads the directory: it is asked again.
-        },
-      )
-      .finally(() => {
-        this.confirming = false
-      })
+  private async confirm(): Promise<void> {
+    await this.o.refresh()
+    this.isConfirmed = true
   }
 
   private async startShard(
+    state: Topology,
     group: GroupId,
-    nodes: readonly NodeId[],
-    known: {
-      readonly wanted: number
-      readonly founders: readonly NodeId[]
-      readonly isDirectoryNew: boolean
-    },
+    isMetadataCurrent: boolean,
   ): Promise<void> {
-    const plan = this.plan(group, known.wanted, known.isDirectoryNew)
+    const plan = this.plan(group, numberIn(state, group, this.o.self), isMetadataCurrent)
     if (plan.type === 'wait') return
     if (plan.type === 'lost') {
       const reason = `this node has it as an older member than number ${plan.number}`
@@ -254,11 +221,13 @@ export class ReplicaManager {
       this.lost.set(group, plan.number)
       return
     }
-    const bootstrap = plan.number === 0 ? membershipOf(known.founders) : noMembership
+    const nodes = state.placement[group - 1] as NodeId[]
+    const founders = foundersOf(state, group) as NodeId[]
+    const bootstrap = plan.number === 0 ? membershipOf(founders) : noMembership
     await this.tryStart(group, plan, bootstrap, (member) => this.o.startShard(group, nodes, member))
   }
 
-  /** False: it turned out that the replica is lost; that is noted. */
+  /** False if the replica turned out to be lost, which is then recorded. */
   private async tryStart(
     group: GroupId,
     plan: MemberPlan & { readonly type: 'goOn' | 'begin' },
@@ -270,7 +239,7 @@ export class ReplicaManager {
     const first = plan.type === 'goOn' ? (records.find(group)?.bootstrap ?? bootstrap) : bootstrap
     if (plan.type === 'begin') {
       const { afresh } = plan
-      // Before there were records a group could be there without one.
+      // A crash may have left the group in the log without a record.
       if (afresh || !recovered.has(group)) {
         recovered.set(group, await beginGroup({ group, afresh, write, store }))
       }
@@ -289,15 +258,15 @@ export class ReplicaManager {
     return true
   }
 
-  private plan(group: GroupId, wanted: number, isDirectoryNew: boolean): MemberPlan {
+  private plan(group: GroupId, wanted: number, isMetadataCurrent: boolean): MemberPlan {
     const { records, store } = this.o
     const wasReadmitted = readmittedAt(store) > 0
-    return planMember({ record: records.find(group), wanted, isDirectoryNew, wasReadmitted })
+    return planMember({ record: records.find(group), wanted, isMetadataCurrent, wasReadmitted })
   }
 
   /**
-   * The directory wants another member than the one that runs here: this data directory is a copy
-   * of one that went on, or was replaced. It must not go on, and not as that member either.
+   * If the topology names a newer member than the running one, this data directory is a stale copy
+   * or was replaced. It must stop, and must not resume as the newer member either.
    */
   private async assertCurrent(state: Topology): Promise<void> {
     for (const [group, number] of this.running) {
@@ -316,30 +285,23 @@ export class ReplicaManager {
   /** Called every fraction of a second. */
   maintain(): void {
     const { clock, onFatal } = this.o
-    if (this.again !== undefined) this.confirm()
+    if (this.again !== undefined && !this.isConfirmed) this.confirming.run(() => this.confirm())
     this.again?.().catch(onFatal)
-    if (this.asking || (this.isKnown && this.lost.size === 0)) return
+    if (this.checkingIn.isRunning || (this.isKnown && this.lost.size === 0)) return
     const nowMs = clock.monotonicMs()
     if (nowMs - this.askedMs < checkInEveryMs) return
     this.askedMs = nowMs
-    this.asking = true
     const lost = [...this.lost].map(([group, number]) => ({ group, number }))
-    this.ask(lost)
-      .catch(onFatal)
-      .finally(() => {
-        this.asking = false
-      })
+    this.checkingIn.run(() => this.ask(lost).catch(onFatal))
   }
 
-  private async ask(
-    lost: readonly { readonly group: number; readonly number: number }[],
-  ): Promise<AdmissionOutcome | undefined> {
+  private async ask(lost: CheckIn['lost']): Promise<AdmissionOutcome | undefined> {
     const answer = await this.o.checkIn(lost)
     if (answer?.admission === 'replaced') throw replacedError(this.o.self)
     if (answer?.admission !== 'welcome') return answer
     this.isKnown = true
     for (const group of this.lost.keys()) {
-      // Of what is not wanted here nobody raises the number.
+      // The number is never raised for a group that is no longer placed here.
       if (!answer.numbers.some((each) => each.group === group)) this.lost.delete(group)
     }
     return answer

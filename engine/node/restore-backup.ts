@@ -1,17 +1,10 @@
-// The data directory of one node of a new cluster, filled from a backup before the node is started
-// for the first time.
-// Owns: what is new about the new cluster.  Does not: start anything.
-//   BACKUP-5. The new cluster has another name: nodes of the old one refuse it, and are refused.
-//   BACKUP-6. Indexes and terms begin 2^32 above those of the backup: what the old cluster
-//       acknowledged
-//        after the backup was made had lower ones, so no fencing token is ever given twice, and a
-//        message of the old cluster is of an old term (R30).
-//   BACKUP-7. Each node restores its own replicas, and all of them the same: rows, index, term,
-//       digest
-//        and members follow from the backup and the configuration alone.
-//   BACKUP-8. A restoration that did not come to its end leaves a data directory that no node
-//       starts
-//        with.
+// Restores a backup into the data directory of one node of a new cluster, before its first start.
+//   BACKUP-5. The new cluster has another name, so its nodes and the old ones refuse each other.
+//   BACKUP-6. Indexes and terms start 2^32 above the backup's, beyond anything the old cluster
+//       acknowledged later: no fencing token is reused, and old messages have stale terms (R30).
+//   BACKUP-7. Each node restores its own replicas, all identically: rows, index, term, digest and
+//       members follow from the backup and the configuration alone.
+//   BACKUP-8. No node starts from a data directory whose restore did not finish.
 
 import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
 import { type Clock, systemClock } from '#base/clock'
@@ -24,10 +17,10 @@ import {
 import { createOverdueEnder, withOverdueEnded } from '#engine/cluster/backup/overdue-tasks'
 import type { PartSummary } from '#engine/cluster/backup/part-file'
 import { MemberRecords, membershipOf } from '#engine/cluster/membership/member-record'
-import { beginsRestoration, endsRestoration } from '#engine/cluster/membership/node-identity'
-import { restoredDirectory } from '#engine/cluster/metadata/metadata-machine'
-import { placeShards } from '#engine/cluster/metadata/placement'
-import { metadataGroupId, metadataMembers, type Topology } from '#engine/cluster/metadata/topology'
+import { writeValues } from '#engine/cluster/membership/node-identity'
+import { restoredMetadata } from '#engine/cluster/metadata/metadata-machine'
+import { initialTopology, placeShards } from '#engine/cluster/metadata/placement'
+import { metadataGroupId, metadataMembers } from '#engine/cluster/metadata/topology'
 import type { NodeConfig } from '#engine/kernel/config'
 import { decodeMeta, encodeMeta } from '#engine/shard/codec/record-codec'
 import type { Membership, SnapshotMeta } from '#raft/core'
@@ -41,7 +34,7 @@ import {
   type StateStore,
 } from '#storage'
 
-/** BACKUP-6. A cluster that is restored over and over has room for two million times. */
+/** Leaves room for two million successive restores (BACKUP-6). */
 export const indexRaise: number = 2 ** 32
 const rowsPerBatch = 4_000
 
@@ -59,19 +52,19 @@ export interface RestoreRequest {
    * nodes (BACKUP-7). Absent: they run.
    */
   readonly expireUntilMs?: number | undefined
-  /** Tells how far it is. */
+  /** Receives progress messages. */
   readonly say?: (message: string) => void
   readonly clock?: Clock
 }
 
 export interface Restored {
   readonly clusterName: string
-  /** The directory and the shards of this node. */
+  /** The metadata group and this node's shards. */
   readonly groups: readonly number[]
   readonly rows: number
 }
 
-/** Throws {@link RestoreError}, BackupDamageError or what the data directory has to say. */
+/** Throws {@link RestoreError}, BackupDamageError or an error of the data directory. */
 export async function restoreBackup(request: RestoreRequest): Promise<Restored> {
   const { config, location, backupId, expireUntilMs } = request
   const { say = () => {}, clock = systemClock } = request
@@ -94,7 +87,7 @@ export async function restoreBackup(request: RestoreRequest): Promise<Restored> 
       )
     }
     store = await openStateStore(directory.state, { metadataCopyFile: directory.facts })
-    await beginsRestoration(store, backupId)
+    await writeValues(store, { restoring: backupId })
     log = await openWal({ directory: directory.wal })
     const groups = groupsOf(config)
     let rows = 0
@@ -102,10 +95,10 @@ export async function restoreBackup(request: RestoreRequest): Promise<Restored> 
       const part = manifest.parts[group.id]
       if (part === undefined) throw new RestoreError(`the backup has no part of group ${group.id}`)
       say(`group ${group.id}: ${part.rows} rows, ${part.bytes} bytes`)
-      await restoreGroup({ location, manifest, part, group, store, log, config, expireUntilMs })
+      await restoreGroup(request, { manifest, part, group, store, log })
       rows += part.rows
     }
-    await endsRestoration(store)
+    await writeValues(store, { restoring: undefined })
     return { clusterName: cluster.name, groups: groups.map(({ id }) => id), rows }
   } finally {
     await log?.close()
@@ -165,17 +158,18 @@ function groupsOf({ cluster, node }: NodeConfig): RestoredGroup[] {
   return groups
 }
 
-async function restoreGroup(parts: {
-  readonly location: string
+interface GroupRestore {
   readonly manifest: Manifest
   readonly part: PartSummary
   readonly group: RestoredGroup
   readonly store: StateStore
   readonly log: LogStore
-  readonly config: NodeConfig
-  readonly expireUntilMs: number | undefined
-}): Promise<void> {
-  const { location, manifest, part, group, store, log, config, expireUntilMs } = parts
+}
+
+async function restoreGroup(
+  { location, config, expireUntilMs }: RestoreRequest,
+  { manifest, part, group, store, log }: GroupRestore,
+): Promise<void> {
   const { id, membership } = group
   const isEnding = expireUntilMs !== undefined && id !== metadataGroupId
   const restored = isEnding ? createOverdueEnder(id, expireUntilMs) : (row: Row) => row
@@ -195,11 +189,13 @@ async function restoreGroup(parts: {
   const key = keys.metaKey(id)
   const stored = store.get(key)
   if (stored === undefined) throw new RestoreError(`the part of group ${id} has no head`)
+  // The old cluster's admissions, drains and losses do not carry over.
+  const state = initialTopology(config.cluster, manifest.completedMs)
   const last = store.batch()
   last.put(
     key,
     id === metadataGroupId
-      ? restoredDirectory(stored, { meta, state: newState(config, manifest) })
+      ? restoredMetadata(stored, { meta, state })
       : restoredShard(stored, meta, expireUntilMs),
   )
   await store.write(last)
@@ -216,17 +212,4 @@ function restoredShard(
   const { shard: old } = decodeMeta(stored)
   const shard = expireUntilMs === undefined ? old : withOverdueEnded(old, expireUntilMs)
   return encodeMeta({ shard: { ...shard, appliedIndex: index, appliedTerm: term }, membership })
-}
-
-/** Who was admitted, drained or lost in the old cluster is nobody in the new one. */
-function newState({ cluster }: NodeConfig, { completedMs }: Manifest): Topology {
-  const { name, shards, replicationFactor, nodes } = cluster
-  return {
-    clusterName: name,
-    shards,
-    replicationFactor,
-    nodes,
-    placement: placeShards(nodes, shards, replicationFactor),
-    createdMs: completedMs,
-  }
 }

@@ -1,19 +1,17 @@
-// Reads the whole state now and then, so that rot is found while the peers are well, and not when
-// the node is needed.
-// Owns: when, and how gently.  Does not: know how (storage/), or what to do about damage: the node
-// stops, and its next start puts aside what is damaged, group by group.
+// Background scrub: reads the whole state periodically, to find bit rot while peers can repair it.
+// On damage the node stops; its next start quarantines the damaged groups.
 
 import type { Clock } from '#base/clock'
 import type { StateStore } from '#storage'
 
-/** The first scrub of a process; a node that is restarted often is read at its starts. */
+/** Delay of a process's first scrub; every start verifies the files anyway. */
 const scrubFirstMs: number = 10 * 60 * 1000
 /** From the end of one scrub to the next: rot is found within a day. */
 const scrubIntervalMs: number = 12 * 60 * 60 * 1000
-/** Others have the disk meanwhile: a gigabyte takes about two minutes. */
+/** Leaves disk bandwidth for other work: a gigabyte takes about two minutes. */
 export const scrubBytesPerSecondMax: number = 8 << 20
-/** Until a node reads what it said is damaged, and stops: who asked has it on record by then. */
-const scrubToldMs: number = 5_000
+/** Delay between reporting damage and stopping for it, so that the caller can record it. */
+const scrubAfterReportMs: number = 5_000
 
 export interface ScrubberOptions {
   readonly store: StateStore
@@ -45,14 +43,14 @@ export class Scrubber {
       })
       .finally(() => {
         this.running = false
-        // Unless it was hastened meanwhile: this one may have passed that place before.
+        // Keep a time set by `hasten`: this scrub may already have passed the damage.
         this.dueMs = Math.min(this.dueMs, clock.monotonicMs() + scrubIntervalMs)
       })
   }
 
-  /** Damage was found and told: the next scrub finds it as well, and does what has to be done. */
+  /** An on-demand scrub has reported damage: scrub soon, which stops the node. */
   hasten(): void {
-    this.dueMs = Math.min(this.dueMs, this.o.clock.monotonicMs() + scrubToldMs)
+    this.dueMs = Math.min(this.dueMs, this.o.clock.monotonicMs() + scrubAfterReportMs)
   }
 
   stop(): void {

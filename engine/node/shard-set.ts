@@ -1,22 +1,14 @@
-// The shards that live on this node: started, led, maintained, stopped together.
-// Owns: their parts and the executor's slots.  Does not: decide placement (directory/) or serve
-// clients.
+// The shards on this node: wires each replica to its leader scheduler and the shared executor.
 
 import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
-import type { Clock } from '#base/clock'
-import type { RandomInt } from '#base/prng'
 import { DisabledTargets } from '#engine/catalog/disabled-targets'
-import type { Holds } from '#engine/catalog/holds'
-import type { ResourceReader, ResourceStore } from '#engine/catalog/resource-store'
+import { Holds } from '#engine/catalog/holds'
+import type { ResourceReader } from '#engine/catalog/resource-store'
 import { type QueueMessage, ResourceView } from '#engine/catalog/resource-view'
 import { RetentionCounts } from '#engine/catalog/retention-counts'
-import { restoreGroup } from '#engine/cluster/membership/restore-group'
 import type { Topology } from '#engine/cluster/metadata/topology'
-import type { Router } from '#engine/cluster/router'
-import type { Executor } from '#engine/delivery/attempt'
 import { CircuitBreakers } from '#engine/delivery/circuit-breaker'
 import { durationMs } from '#engine/kernel/wire-time'
-import type { ClockQuorum } from '#engine/scheduler/clock-quorum'
 import type { ExecutorSession } from '#engine/scheduler/executor-session'
 import { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
 import { GrantLimits } from '#engine/scheduler/limits/grant-limits'
@@ -29,7 +21,7 @@ import {
 } from '#engine/scheduler/limits/resource-queues'
 import { limitWaitList } from '#engine/scheduler/limits/wait-list-names'
 import { LocalShard } from '#engine/scheduler/local-shard'
-import type { ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
+import { ScheduleCache, sourcesOf } from '#engine/scheduler/schedules/schedule-times'
 import type { WaitReasons } from '#engine/scheduler/stats/task-hold'
 import { isWorkerSession } from '#engine/scheduler/work-calls'
 import { WorkStealingSource } from '#engine/scheduler/work-stealing'
@@ -39,78 +31,44 @@ import { Proposer } from '#engine/shard/proposer'
 import { asMembership, ShardReplica } from '#engine/shard/replica'
 import type { RevokedLease, TaskRecord } from '#machine'
 import { apiLimits, shardOf } from '#proto'
-import { createRaftNode, type Membership, type RaftConfig, type RestoredState } from '#raft/core'
-import type { GroupHandle, Host } from '#raft/host'
-import type { RecoveredGroup } from '#raft/host/ports'
-import type { StateStore } from '#storage'
+import { createRaftNode, type Membership, type RestoredState } from '#raft/core'
+import type { GroupHandle } from '#raft/host'
 import { AdaptiveRate } from './adaptive-rate.ts'
-import type { Replica } from './leaderships.ts'
+import type { NodeContext } from './node-context.ts'
 import { NodeExecutor } from './node-executor.ts'
-import { raftConfigOfShard } from './raft-options.ts'
 import type { RunningMember } from './replica-manager.ts'
 import { SlowStart } from './slow-start.ts'
-import type { WakeupScheduler } from './wakeup-scheduler.ts'
 import { WorkStealer } from './work-stealer.ts'
 
-/** Leases that nothing runs under are looked for this often. */
+/** Interval of the sweep for leases with no running attempt. */
 const sweepIntervalMs = 2_000
 
-export interface ShardSetOptions {
-  readonly self: NodeId
-  readonly sessionId: number
-  readonly sessionTtlMs: number
-  readonly host: Host
-  readonly store: StateStore
-  readonly recovered: ReadonlyMap<GroupId, RecoveredGroup>
-  readonly clock: Clock
-  readonly random: RandomInt
-  readonly clocks: ClockQuorum
-  readonly quorumBoundedClock: Clock
-  readonly holds: Holds
-  readonly resources: () => ResourceReader
-  readonly shardCount: () => number
-  /** There is no other node. */
-  readonly isAlone: () => boolean
-  readonly router: () => Router
-  readonly pulse: WakeupScheduler
-  readonly executor: Executor
-  /** An operator wants this node to take no more. */
-  readonly isDrained: () => boolean
-  readonly webhook: { readonly concurrency: number; readonly connectionsPerOrigin: number }
-  /** There once the node has its directory. */
-  readonly door: () => ResourceStore
-  /** Tells another node that leases of its executor are gone. */
-  readonly revoke: (node: NodeId, group: GroupId, leases: readonly RevokedLease[]) => void
-  readonly raftConfig: RaftConfig
-  /** Every node knows what is new in the commands of shards (TOPOLOGY-17). */
-  readonly hasNews: () => boolean
-  readonly currentSession: (node: NodeId) => number | undefined
-  readonly schedules: ScheduleCache
-  readonly onFatal: (error: unknown) => void
-  readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
-  readonly onLeader: (group: GroupId, leading: boolean, term: number) => void
+export interface NodeParts extends NodeContext {
+  readonly shards: ShardSet
 }
 
 export interface RunningShard {
   readonly local: LocalShard
-  readonly duties: LeaderScheduler
+  readonly scheduler: LeaderScheduler
   readonly session: ExecutorSession
   readonly surplus: WorkStealingSource
-  /** The nodes of its first placement; the first is the preferred leader. */
-  readonly nodes: readonly NodeId[]
 }
 
 export class ShardSet {
   readonly locals = new Map<GroupId, LocalShard>()
   readonly shards = new Map<GroupId, RunningShard>()
-  private readonly o: ShardSetOptions
+  private readonly o: NodeContext
+  private readonly holds: Holds
+  private readonly schedules: ScheduleCache
   private readonly limits: LimitView
   private readonly queues: ResourceView
-  /** How much of the executor each host may have. */
-  readonly gates: CircuitBreakers
-  /** How much each concurrency key may have, as far as answers lowered it. */
-  private readonly keyGates = new CircuitBreakers({ concurrency: Infinity, perHostMax: Infinity })
-  /** How many attempts it starts while clients wait. */
+  /** Per destination host. */
+  readonly hostBreakers: CircuitBreakers
+  /** Per concurrency key; only throttling responses lower their limits. */
+  private readonly keyBreakers = new CircuitBreakers({
+    concurrency: Infinity,
+    perHostMax: Infinity,
+  })
   private readonly rate: AdaptiveRate
   readonly executing: NodeExecutor
   readonly taker: WorkStealer
@@ -120,45 +78,72 @@ export class ShardSet {
   private slotsCame = false
   private calls = 0
 
-  constructor(options: ShardSetOptions) {
+  constructor(options: NodeContext) {
     this.o = options
-    const { concurrency, connectionsPerOrigin: perHostMax } = options.webhook
-    this.gates = new CircuitBreakers({ concurrency, perHostMax })
-    const { clock, isAlone, holds, quorumBoundedClock } = options
+    const { concurrency, connectionsPerOrigin: perHostMax } = options.config.webhook
+    this.hostBreakers = new CircuitBreakers({ concurrency, perHostMax })
+    const { clock, quorumBoundedClock } = options
+    // Lazy: the metadata group starts later.
+    const table = (): ResourceReader => options.resources.table
+    const holds = new Holds({ table, isCurrent: () => options.part.isCurrent }, quorumBoundedClock)
+    this.holds = holds
+    const view = (): ResourceView => new ResourceView(options.resources)
+    this.schedules = new ScheduleCache(sourcesOf(view, options.doors.random))
+    const isAlone = (): boolean => options.nodeIds().length === 1
     const slowStart = new SlowStart(quorumBoundedClock, () => holds.clusterResumedMs)
     this.rate = new AdaptiveRate(clock, { waiting: () => this.dueCount(), isAlone, slowStart })
-    options.pulse.watch(() => {
+    options.wakeups.watch(() => {
       let calls = 0
       for (const local of this.locals.values()) calls += local.callCount
       const hasCallers = calls > this.calls
       this.calls = calls
       const nextMs = this.rate.stepped(options.clock.monotonicMs(), hasCallers)
-      if (nextMs > 0) this.slotCame()
+      if (nextMs > 0) this.onSlotFree()
       return nextMs
     })
-    this.executing = this.createExecutor()
-    this.taker = this.createTaker()
-    this.limits = new LimitView({ table: options.resources })
-    const { resources } = options
+    const session = {
+      sessionId: options.sessionId,
+      nodeId: options.self,
+      ttlMs: options.config.timing.sessionTtlMs,
+      clock,
+      router: () => options.router,
+    }
+    this.executing = new NodeExecutor({
+      ...session,
+      executor: options.executor,
+      rate: this.rate,
+      targets: new DisabledTargets({ door: () => options.resources, clock, warn: options.warn }),
+      random: this.jitter,
+      isLedHere: (group) => this.shards.get(group)?.scheduler.active === true,
+      onResult: (group) => this.onResult(group),
+    })
+    this.taker = new WorkStealer({
+      ...session,
+      executor: this.executing,
+      isLedHere: (group) => this.locals.get(group)?.handle.isLeader === true,
+      isSettled: (group) => this.shards.get(group)?.scheduler.isSettled !== false,
+      isBusy: () => options.stopping || options.isDrained() || this.waitingCount() > 0,
+      newest: (group, task) => this.newest(group, task),
+      onFatal: options.onFatal,
+    })
+    this.limits = new LimitView({ table })
     this.queues = new ResourceView({
       get table() {
-        return resources()
+        return table()
       },
     })
   }
 
-  /** All that are placed here are started and have a leader. */
+  /** Every shard placed here has started and has a leader. */
   areLed({ shards, placement }: Topology): boolean {
     const here = placement.filter((nodes) => nodes.includes(this.o.self)).length
     if (shards === 0 || this.shards.size < here) return false
     return [...this.shards.values()].every(({ local }) => local.handle.leader !== 0)
   }
 
-  replicas(): readonly Replica[] {
-    return [...this.shards.values()].map(({ local, nodes }) => ({ handle: local.handle, nodes }))
-  }
+  private readonly jitter = (): number => this.o.doors.random(0, 65_536)
 
-  /** Throws DataLossError when the replica is not what it was. */
+  /** Throws DataLossError if the replica has lost data. */
   async start(
     group: GroupId,
     nodes: readonly NodeId[],
@@ -168,32 +153,34 @@ export class ShardSet {
     const { clock, store, onFatal } = o
     const replica = await ShardReplica.open({ group, store, clock, bootstrap, onFatal, flushTurns })
     const restored = await this.restore(replica, bootstrap)
-    const core = createRaftNode(raftConfigOfShard(o, id), restored)
-    // No turn passes between here and the end: no leadership is announced before the duties exist.
-    const parts: { duties?: LeaderScheduler } = {}
+    // Followers may learn of commits a heartbeat late: leaders answer calls and send revocations.
+    const seed = o.doors.random(0, 2 ** 31)
+    const core = createRaftNode({ ...o.raftConfig, self: id, seed, tellsCommits: false }, restored)
+    // No await from here on, so no leadership is announced before the scheduler exists.
+    const parts: { scheduler?: LeaderScheduler } = {}
+    const pump = (): void => parts.scheduler && o.wakeups.soon(parts.scheduler)
     const handle = o.host.addGroup({
       id: group,
       core,
       machine: replica,
-      onLeadership: (change) => {
+      onLeadership: ({ role, term }) => {
+        const leading = role === 'leader'
         this.locals.get(group)?.leadershipChanged()
-        if (change.role === 'leader') parts.duties?.lead(change.term)
-        else parts.duties?.follow()
-        o.onLeader(group, change.role === 'leader', change.term)
-        if (parts.duties !== undefined) o.pulse.soon(parts.duties)
+        if (leading) parts.scheduler?.lead(term)
+        else parts.scheduler?.follow()
+        o.tell({ type: 'leader', group, leading, term })
+        if (leading) o.part.recordLeader(group, term)
+        pump()
       },
     })
     const proposer = new Proposer(handle, o.quorumBoundedClock, o.hasNews)
     const session = this.executing.sessionWith(group)
-    const pump = (): void => {
-      if (parts.duties !== undefined) o.pulse.soon(parts.duties)
-    }
-    const grants = this.limitsOf(group, replica, () => parts.duties)
-    const hosts = this.turnsAt(this.gates)
-    const keys = this.turnsAt(this.keyGates, concurrencyKeys)
-    const desks = this.desksOf(handle, replica, { pump, limits: grants, keys })
-    const duties = new LeaderScheduler({
-      ...desks,
+    const grants = this.limitsOf(group, replica, pump)
+    const hosts = this.queuesFor(this.hostBreakers)
+    const keys = this.queuesFor(this.keyBreakers, concurrencyKeys)
+    const sources = this.workSourcesOf(handle, replica, { pump, limits: grants, keys })
+    const scheduler = new LeaderScheduler({
+      ...sources,
       handle,
       replica,
       proposer,
@@ -201,94 +188,79 @@ export class ShardSet {
       clock,
       clocks: o.clocks,
       slots: this.executing.slots,
-      currentSession: o.currentSession,
-      holds: o.holds,
+      currentSession: (node) => o.peers.sessionOf(node),
+      holds: this.holds,
       ...{ limits: grants, hosts, keys },
       agingMsOf: (namespace, queue) => agingMs(this.queues.queue(namespace, queue)?.message),
-      schedules: o.schedules,
+      schedules: this.schedules,
       warn: o.warn,
-      wakeAt: (wallMs) => o.pulse.wakeAt(wallMs),
+      wakeAt: (wallMs) => o.wakeups.wakeAt(wallMs),
     })
-    parts.duties = duties
-    replica.bind(handle, () => o.pulse.soon(duties))
-    replica.listen({
-      revoked: (leases) => {
-        desks.work.revoked(leases.map(({ sessionId }) => sessionId))
-        this.executing.revoke(group, leases)
-        if (handle.isLeader) this.revokeElsewhere(group, leases)
-      },
-    })
-    o.pulse.add(duties)
-    const more = { limits: this.limits, bounds: new RetentionCounts(this.queues), ...desks }
+    parts.scheduler = scheduler
+    replica.bind(handle, () => o.wakeups.soon(scheduler))
+    replica.listen({ revoked: (leases) => this.onRevoked(handle, sources.work, leases) })
+    o.wakeups.add(scheduler)
     const local = new LocalShard({
-      ...{ handle, replica, proposer, store, clock, ...more },
+      ...{ handle, replica, proposer, store, clock, ...sources },
+      limits: this.limits,
+      bounds: new RetentionCounts(this.queues),
       reasons: this.reasonsOf(replica, grants, { hosts, keys }),
     })
     this.locals.set(group, local)
-    this.shards.set(group, { local, duties, session, nodes, surplus: desks.surplus })
+    this.shards.set(group, { local, scheduler, session, surplus: sources.surplus })
     const isFirst = restored.hardState.term === 0 && bootstrap.voters.length > 0
     if (isFirst && nodes[0] === o.self) handle.campaign()
   }
 
-  /**
-   * Ends a replica that is no member any more. False: attempts run here whose results its group has
-   * not recorded yet; ask again.
-   */
+  /** Stops a replica that has left its group. False while it has unrecorded attempts. */
   async end(group: GroupId): Promise<boolean> {
     const shard = this.shards.get(group)
     if (shard === undefined) return true
     if (shard.session.hasWork) return false
     this.shards.delete(group)
     this.locals.delete(group)
-    shard.duties.follow()
-    this.o.pulse.remove(shard.duties)
+    shard.scheduler.follow()
+    this.o.wakeups.remove(shard.scheduler)
     await this.o.host.removeGroup(group)
     await shard.local.replica.stop()
     return true
   }
 
-  private limitsOf(
-    group: GroupId,
-    replica: ShardReplica,
-    duties: () => LeaderScheduler | undefined,
-  ): GrantLimits {
+  private limitsOf(group: GroupId, replica: ShardReplica, pump: () => void): GrantLimits {
     const { o } = this
     const { clock } = o
     return new GrantLimits({
       view: this.limits,
       clock,
-      homeOf: (place) => shardOf('', place, o.shardCount()) as GroupId,
+      homeOf: (place) => shardOf('', place, o.topology.shards) as GroupId,
       used: (place) => replica.machine.leasesAt(place),
       waiting: (place) => replica.machine.heldCount(limitWaitList(place)),
       placeLeases: (placeOf) => replica.machine.placeLeases(placeOf),
       ask: async (home, asks) => {
         const deadlineMs = clock.monotonicMs() + allowanceLimits.timeoutMs
         const request = { shard: group, asks }
-        return (await o.router().call(home, 'allowances', request, deadlineMs)).allowances
+        return (await o.router.call(home, 'allowances', request, deadlineMs)).allowances
       },
-      onNews: () => {
-        const waiting = duties()
-        if (waiting !== undefined) o.pulse.soon(waiting)
-      },
+      onNews: pump,
     })
   }
 
-  /** Where workers, and other nodes' executors, get what is due. */
-  private desksOf(
+  /** The sources of due tasks for workers and for other nodes' executors. */
+  private workSourcesOf(
     handle: GroupHandle,
     replica: ShardReplica,
     of: Pick<WorkerMatcherOptions, 'pump' | 'limits' | 'keys'>,
   ): { readonly work: WorkerMatcher; readonly surplus: WorkStealingSource } {
-    const { clock, holds, random, pulse } = this.o
+    const { clock, wakeups } = this.o
     const machine = (): ShardReplica['machine'] => replica.machine
     const work = new WorkerMatcher({
       handle,
       machine,
       clock,
-      holds,
-      random: () => random(0, 65_536),
+      holds: this.holds,
+      random: this.jitter,
       ...of,
-      wakeAt: (wallMs) => pulse.wakeAt(wallMs),
+      wakeAt: (wallMs) => wakeups.wakeAt(wallMs),
     })
     const isFull = (): boolean => this.executing.room <= 0
     const surplus = new WorkStealingSource({ handle, machine, clock, isFull, pump: of.pump })
@@ -300,64 +272,22 @@ export class ShardSet {
   }
 
   private async restore(replica: ShardReplica, bootstrap: Membership): Promise<RestoredState> {
-    const { o } = this
     const { shard, membership } = replica.durable
-    const restored = restoreGroup({
-      group: replica.group,
-      recovered: o.recovered.get(replica.group),
-      durable: {
-        index: shard.appliedIndex as LogIndex,
-        term: shard.appliedTerm as Term,
-        membership: asMembership(membership),
-      },
-      bootstrap,
-      write: (writes) => o.host.write(writes),
-      store: o.store,
-    })
+    const durable = {
+      index: shard.appliedIndex as LogIndex,
+      term: shard.appliedTerm as Term,
+      membership: asMembership(membership),
+    }
     try {
-      return await restored
+      return await this.o.restoreGroup(replica.group, durable, bootstrap)
     } catch (error) {
       await replica.stop()
       throw error
     }
   }
 
-  private createExecutor(): NodeExecutor {
-    const { o } = this
-    return new NodeExecutor({
-      sessionId: o.sessionId,
-      nodeId: o.self,
-      ttlMs: o.sessionTtlMs,
-      clock: o.clock,
-      executor: o.executor,
-      rate: this.rate,
-      router: o.router,
-      targets: new DisabledTargets({ door: o.door, clock: o.clock, warn: o.warn }),
-      random: () => o.random(0, 65_536),
-      isLedHere: (group) => this.shards.get(group)?.duties.active === true,
-      onResult: (group) => this.resultCame(group),
-    })
-  }
-
-  private createTaker(): WorkStealer {
-    const { o } = this
-    return new WorkStealer({
-      sessionId: o.sessionId,
-      nodeId: o.self,
-      ttlMs: o.sessionTtlMs,
-      clock: o.clock,
-      router: o.router,
-      executor: this.executing,
-      isLedHere: (group) => this.locals.get(group)?.handle.isLeader === true,
-      isSettled: (group) => this.shards.get(group)?.duties.isSettled !== false,
-      isBusy: () => o.isDrained() || this.waitingCount() > 0,
-      newest: (group, task) => this.newest(group, task),
-      onFatal: o.onFatal,
-    })
-  }
-
   /** Shards that are led here and have more due than this node can run. */
-  surplus(): GroupId[] {
+  backlogged(): GroupId[] {
     return [...this.shards].filter(([, { surplus }]) => surplus.hasSurplus).map(([group]) => group)
   }
 
@@ -370,7 +300,7 @@ export class ShardSet {
     return count
   }
 
-  /** Those, and what was not collected yet: a herd is known for one by its first step. */
+  /** Includes due tasks not yet collected, so that a burst is detected at its first step. */
   private dueCount(): number {
     let count = this.waitingCount()
     for (const { local } of this.shards.values()) {
@@ -388,8 +318,16 @@ export class ShardSet {
     return task?.lease?.token === token ? task : undefined
   }
 
-  /** Who has a replica would see for itself, but later: followers need not hurry. */
-  private revokeElsewhere(group: GroupId, leases: readonly RevokedLease[]): void {
+  private onRevoked(
+    handle: GroupHandle,
+    work: WorkerMatcher,
+    leases: readonly RevokedLease[],
+  ): void {
+    const group = handle.id
+    work.revoked(leases.map(({ sessionId }) => sessionId))
+    this.executing.revoke(group, leases)
+    if (!handle.isLeader) return
+    // Remote executors are notified directly; their own replicas, if any, may learn of it late.
     const sessions = this.locals.get(group)?.replica.machine.sessions
     const byNode = new Map<NodeId, RevokedLease[]>()
     for (const lease of leases) {
@@ -397,24 +335,25 @@ export class ShardSet {
       if (node === 0 || node === this.o.self || isWorkerSession(lease.sessionId)) continue
       byNode.set(node, [...(byNode.get(node) ?? []), lease])
     }
-    for (const [node, theirs] of byNode) this.o.revoke(node, group, theirs)
+    for (const [node, theirs] of byNode)
+      void this.o.cluster.tryCall(node, 'revoke', { group, leases: theirs })
   }
 
-  /** A slot came free: whoever has tasks waiting may use it, first of all its own shard. */
-  private resultCame(group: GroupId): void {
+  /** A slot is free: wakes the result's shard first, then all with ready tasks. */
+  private onResult(group: GroupId): void {
     const own = this.shards.get(group)
-    if (own !== undefined) this.o.pulse.soon(own.duties)
-    this.slotCame()
+    if (own !== undefined) this.o.wakeups.soon(own.scheduler)
+    this.onSlotFree()
   }
 
-  private slotCame(): void {
+  private onSlotFree(): void {
     // Once for all that come in this turn.
     if (this.slotsCame) return
     this.slotsCame = true
     this.o.clock.soon(() => {
       this.slotsCame = false
-      for (const { duties, local } of this.shards.values()) {
-        if (local.replica.machine.readyCount > 0) this.o.pulse.soon(duties)
+      for (const { scheduler, local } of this.shards.values()) {
+        if (local.replica.machine.readyCount > 0) this.o.wakeups.soon(scheduler)
       }
     })
   }
@@ -428,7 +367,7 @@ export class ShardSet {
       isThrottledKey: (place) => keys.reasonAt(place) !== undefined,
       throttledUntilMs: (key) => {
         const nowMs = this.o.clock.monotonicMs()
-        const untilMs = this.keyGates.shutUntilMs(key)
+        const untilMs = this.keyBreakers.shutUntilMs(key)
         return untilMs <= nowMs ? 0 : this.o.clock.wallMs() + Math.ceil(untilMs - nowMs)
       },
       limitKindAt: (place) => limits.blockedAt(place),
@@ -437,29 +376,29 @@ export class ShardSet {
     }
   }
 
-  private turnsAt(gates: CircuitBreakers, of?: LimitedResource): ResourceQueues {
+  private queuesFor(gates: CircuitBreakers, of?: LimitedResource): ResourceQueues {
     const monotonicMs = (): number => this.o.clock.monotonicMs()
-    const options = { gates, monotonicMs, onRoom: () => this.roomCame() }
+    const options = { gates, monotonicMs, onRoom: () => this.onRoom() }
     return new ResourceQueues(of === undefined ? options : { ...options, of })
   }
 
   /** A host or a key has room for more: tasks of any shard may wait for it. */
-  private roomCame(): void {
-    for (const { duties } of this.shards.values()) {
-      if (duties.waitsForTurns) this.o.pulse.soon(duties)
+  private onRoom(): void {
+    for (const { scheduler } of this.shards.values()) {
+      if (scheduler.waitsForTurns) this.o.wakeups.soon(scheduler)
     }
   }
 
-  /** Something was paused or goes on. */
+  /** For example, a queue was paused or resumed. */
   resourcesChanged(): void {
-    for (const { duties } of this.shards.values()) this.o.pulse.soon(duties)
+    for (const { scheduler } of this.shards.values()) this.o.wakeups.soon(scheduler)
   }
 
   /** A peer's process was replaced. */
   sessionsChanged(): void {
-    for (const { duties } of this.shards.values()) {
-      duties.sessionsChanged()
-      this.o.pulse.soon(duties)
+    for (const { scheduler } of this.shards.values()) {
+      scheduler.sessionsChanged()
+      this.o.wakeups.soon(scheduler)
     }
   }
 
@@ -468,8 +407,7 @@ export class ShardSet {
     const nowMs = this.o.clock.monotonicMs()
     const sweep = nowMs - this.sweptAtMs >= sweepIntervalMs
     if (sweep) this.sweptAtMs = nowMs
-    // One flush a time, round robin: sixteen in one turn would stop the event loop for half a
-    // second.
+    // One flush at a time, round robin: sixteen would block the event loop for half a second.
     let mayFlush = true
     const all = [...this.shards]
     for (let i = 0; i < all.length; i += 1) {
@@ -480,17 +418,12 @@ export class ShardSet {
         this.flushFrom = at + 1
       }
     }
-    for (const [group, { duties, session, local }] of this.shards) {
-      if (sweep) duties.sweep()
-      if (duties.active) this.o.pulse.soon(duties)
+    for (const [group, { scheduler, session, local }] of this.shards) {
+      if (sweep) scheduler.sweep()
+      if (scheduler.active) this.o.wakeups.soon(scheduler)
       else if (sweep && session.hasIdleLease(local.replica.machine)) this.taker.doubt(group)
     }
     this.executing.maintain()
-  }
-
-  /** Attempts run here, or their results are not recorded yet. */
-  get hasWork(): boolean {
-    return this.executing.hasWork
   }
 
   async stop(): Promise<void> {

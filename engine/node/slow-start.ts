@@ -1,15 +1,13 @@
-// How many attempts a second this node starts after the cluster was paused.
-// Owns: that rate, which grows until it is none.  Does not: start attempts, know what waits.
-// What has come together in hours is due in one moment: receivers would meet all of it at once, and
-// clients would wait behind it.
+// Slow start after a cluster pause: hours of backlog fall due at once, and would otherwise flood
+// receivers and delay clients.
 
 import type { Clock } from '#base/clock'
 
-/** So long after a pause of the cluster each node starts fewer attempts than it could. */
+/** Duration of the slow start. */
 export const slowStartMs = 10_000
-/** Attempts that a node starts in the first second of it; in each one after it twice as many. */
+/** Attempts per node in its first second; the rate doubles every second. */
 export const slowStartPerSecond = 200
-/** What was not started for so long is not caught up with. */
+/** Unused rate accumulates for at most this long. */
 const savedMs = 100
 
 export class SlowStart {
@@ -18,7 +16,7 @@ export class SlowStart {
   private readonly resumedMs: () => number
   private saved = 0
   private savedAtMs = 0
-  /** What starts counts: `saved` says how many may. */
+  /** While true, each start takes a token from `saved`. */
   private isSlow = false
 
   constructor(clock: Clock, resumedMs: () => number) {
@@ -31,7 +29,7 @@ export class SlowStart {
     const resumedMs = this.resumedMs()
     if (resumedMs === 0) return Number.POSITIVE_INFINITY
     const sinceMs = this.clock.wallMs() - resumedMs
-    // Whoever resumed it by a clock that is far ahead does not slow anything down until then.
+    // A resume time from a clock far ahead must not throttle the node until then.
     if (Math.abs(sinceMs) >= slowStartMs) return Number.POSITIVE_INFINITY
     return slowStartPerSecond * 2 ** Math.floor(Math.max(0, sinceMs) / 1_000)
   }

@@ -1,6 +1,4 @@
-// What it means that a node did not start.
-// Owns: the exit codes, by which a supervisor knows whether another start is of use.
-// Does not: say what is wrong (the errors do), or start anything.
+// Exit codes of a failed start, from which a supervisor knows whether to retry.
 
 import { RemovedError } from '#engine/cluster/membership/removal-tombstone'
 import { ConfigError } from '#engine/kernel/config'
@@ -8,7 +6,7 @@ import { DiskFailure } from '#storage'
 
 /** The node was removed from the cluster: starting it again is of no use. */
 export const removedExit = 77
-/** Its configuration, or what is in its data directory, is of no use until somebody mends it. */
+/** The configuration or the data directory is unusable until an operator repairs it. */
 export const unusableExit = 78
 
 export function exitCodeOf(error: unknown): number {
@@ -17,7 +15,7 @@ export function exitCodeOf(error: unknown): number {
   return isFinal || error instanceof ConfigError ? unusableExit : 1
 }
 
-/** Nothing but room is missing, and nothing was begun yet. */
+/** Only disk space is missing, and nothing has been started yet. */
 export function isFullDisk(error: unknown): boolean {
   return error instanceof DiskFailure && error.code === 'DISK_FULL'
 }

@@ -7,16 +7,16 @@ import { nextTurn } from '#engine/testing/solo-group'
 import { WakeupScheduler } from './wakeup-scheduler.ts'
 
 test('each of those that are pumped together is first now and then', async () => {
-  const pulse = new WakeupScheduler(systemClock, (error) => assert.fail(String(error)))
+  const wakeups = new WakeupScheduler(systemClock, (error) => assert.fail(String(error)))
   const first = new Set<string>()
   let order: string[] = []
   const shards = ['a', 'b', 'c'].map((name) => ({ pump: () => void order.push(name) }))
   for (let runs = 0; runs < 6; runs += 1) {
     order = []
-    for (const shard of shards) pulse.soon(shard)
+    for (const shard of shards) wakeups.soon(shard)
     while (order.length < shards.length) await nextTurn()
     first.add(order[0] as string)
   }
-  pulse.stop()
+  wakeups.stop()
   assert.deepEqual([...first].sort(), ['a', 'b', 'c'])
 })

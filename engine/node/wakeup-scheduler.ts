@@ -1,19 +1,18 @@
-// Wakes the leader duties: at once when something changed, at a time when something falls due.
-// Owns: the one timer of all shards.  Node's timers fire up to a millisecond early and overflow at
-// 2^31 ms: whoever is woken checks the clock again, and no sleep is longer than `sleepMaxMs`.
+// Wakes the leader schedulers of all shards from one timer, on a change or at a due time.
+// Node's timers fire up to 1 ms early and overflow at 2^31 ms, so a woken scheduler rechecks the
+// clock and no sleep exceeds `sleepMaxMs`.
 
 import type { Clock, Timer } from '#base/clock'
 
 export const sleepMaxMs = 1_000
 /**
- * Runs lie at least this far apart. What falls due in between, on whichever shard, is planned in
- * one turn, so that one round carries it all: one write, one frame per peer. Measured without it,
- * at 1,000 tasks a second: two log writes and 1,900 µs of CPU for each.
+ * Minimum interval between runs, so that tasks of all shards share one round: one write, one frame
+ * per peer. Without it, at 1,000 tasks a second, each cost two log writes and 1,900 µs of CPU.
  */
 export const stepMs = 5
 /**
- * A run that took long has much to do. The next one comes after so many times what it took, within
- * bounds: more gathers for one entry, and the event loop is free for what clients ask meanwhile.
+ * The next run follows after this multiple of the last one's duration, within bounds: under load
+ * entries grow, and the event loop stays free for clients.
  */
 const restPerRun = 4
 export const stepMsMax = 50
@@ -50,7 +49,7 @@ export class WakeupScheduler {
     this.due.delete(pumped)
   }
 
-  /** Asked after each run how far away the next one has to lie at least, in ms. */
+  /** `onRun` is called after each run and returns the minimum ms until the next. */
   watch(onRun: () => number): void {
     this.onRun = onRun
   }
@@ -93,7 +92,7 @@ export class WakeupScheduler {
     const beganMs = this.clock.monotonicMs()
     const due = [...this.due]
     this.due.clear()
-    // Another one is first each time: where there are few slots the first one takes them all.
+    // Rotate the order: when slots are scarce, the first shard takes them all.
     this.runs += 1
     const first = this.runs % Math.max(due.length, 1)
     try {

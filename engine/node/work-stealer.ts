@@ -1,42 +1,34 @@
-// What this node's executor does with free slots: it runs what other leaders have no room for.
-// Owns: where there is a surplus, as far as it was heard; the orders under way.  Does not: grant
-// (scheduler/work-stealing.ts), run or report (node-executor.ts).
-//   STEAL-2. An order is never asked again when its answer was lost: what was granted would run
-//       twice as much as there is room for. The next one asks what stands, and gives back what
-//       nothing runs under.
-//   STEAL-3. Trust in the leases of an answer counts from when the order left (LEADER-3).
-//   STEAL-4. Own shards come first: nothing is ordered while a task of theirs waits for a slot, and
-//       some slots stay free for them.
+// Work stealing: fills free executor slots from other leaders (scheduler/work-stealing.ts).
+//   STEAL-2. A request is never retried after a lost answer, which could grant twice the free
+//       slots. The next request lists the session's leases, and idle ones are released.
+//   STEAL-3. The leases in an answer are trusted from the time the request was sent (LEADER-3).
+//   STEAL-4. Local shards come first: nothing is stolen while their tasks wait for a slot, and some
+//       slots stay reserved for them.
 
 import type { GroupId } from '#base/brand'
-import { type Clock, pause } from '#base/clock'
-import type { Router } from '#engine/cluster/router'
+import { pause } from '#base/clock'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { StealAnswer } from '#engine/scheduler/steal-calls'
 import type { TaskRecord } from '#machine'
-import type { NodeExecutor } from './node-executor.ts'
+import type { NodeExecutor, NodeExecutorOptions } from './node-executor.ts'
 
-export const takerLimits = {
-  /** Tasks in one order. */
+export const stealLimits = {
+  /** Tasks per steal request. */
   orderMax: 128,
-  /** Of all slots one in so many is never filled with the work of other leaders. */
+  /** One in this many slots is never used for stolen work. */
   ownPart: 8,
   /** A shard is asked this often at most. */
   orderEveryMs: 20,
-  /** A surplus that was heard of is there for so long, unless it is heard of again. */
+  /** An advertised backlog is assumed to last this long. */
   heardForMs: 1_500,
   orderTimeoutMs: 3_000,
 } as const
 
-export interface WorkStealerOptions {
-  readonly nodeId: number
-  readonly sessionId: number
-  readonly ttlMs: number
-  readonly clock: Clock
-  readonly router: () => Router
+export interface WorkStealerOptions
+  extends Pick<NodeExecutorOptions, 'nodeId' | 'sessionId' | 'ttlMs' | 'clock' | 'router'> {
   readonly executor: NodeExecutor
   readonly isLedHere: (group: GroupId) => boolean
-  /** What this node proposed for the shard when it led is applied, or never will be. */
+  /** This node's proposals as the shard's former leader are applied, or never will be. */
   readonly isSettled: (group: GroupId) => boolean
   /** Due tasks of shards that are led here wait for slots; or this node is to take no more. */
   readonly isBusy: () => boolean
@@ -47,7 +39,7 @@ export interface WorkStealerOptions {
 
 export class WorkStealer {
   private readonly o: WorkStealerOptions
-  /** Until when there is a surplus, as far as is known. */
+  /** When each advertised backlog expires. */
   private readonly heard = new Map<GroupId, number>()
   private readonly doubts = new Set<GroupId>()
   private readonly asking = new Set<GroupId>()
@@ -60,16 +52,16 @@ export class WorkStealer {
     this.o = options
   }
 
-  /** A peer says in which of its shards more is due than it has room for. */
+  /** A peer advertises the shards in which it has a backlog. */
   hear(groups: readonly number[]): void {
-    const untilMs = this.o.clock.monotonicMs() + takerLimits.heardForMs
+    const untilMs = this.o.clock.monotonicMs() + stealLimits.heardForMs
     for (const group of groups as readonly GroupId[]) {
       this.heard.set(group, untilMs)
       this.ask(group)
     }
   }
 
-  /** Leases of this node seem to stand that nothing runs under: unless they are on their way. */
+  /** The session seems to hold idle leases; ignored if their grant may still be in flight. */
   doubt(group: GroupId): void {
     if (this.ordering.has(group)) return
     this.doubts.add(group)
@@ -88,7 +80,7 @@ export class WorkStealer {
       .finally(() => this.asking.delete(group))
   }
 
-  /** One order after the other, while there is something to have or to clear up. */
+  /** Sends one request at a time while there is a backlog or a doubt to resolve. */
   private async askOn(group: GroupId): Promise<void> {
     while (!this.isStopped && !this.o.isLedHere(group)) {
       const isThere = (this.heard.get(group) ?? 0) > this.o.clock.monotonicMs()
@@ -97,17 +89,17 @@ export class WorkStealer {
       if (!isThere && !isInDoubt) return
       const count = isThere ? this.room : 0
       if (count > 0 || isInDoubt) await this.order(group, count, isInDoubt)
-      await pause(this.o.clock, takerLimits.orderEveryMs)
+      await pause(this.o.clock, stealLimits.orderEveryMs)
     }
     this.doubts.delete(group)
   }
 
-  /** For one of the shards that have a surplus. */
+  /** The share of free slots for one shard with a backlog. */
   private get room(): number {
     const { executor, isBusy } = this.o
     if (isBusy()) return 0
-    const spare = executor.room - Math.floor(executor.concurrency / takerLimits.ownPart)
-    return Math.min(Math.ceil(spare / Math.max(1, this.heard.size)), takerLimits.orderMax)
+    const spare = executor.room - Math.floor(executor.concurrency / stealLimits.ownPart)
+    return Math.min(Math.ceil(spare / Math.max(1, this.heard.size)), stealLimits.orderMax)
   }
 
   private async order(group: GroupId, wanted: number, isInDoubt: boolean): Promise<void> {
@@ -117,7 +109,7 @@ export class WorkStealer {
     const { settledCount } = session
     const count = slots.reserve(wanted)
     const askedAtMs = clock.monotonicMs()
-    const deadlineMs = askedAtMs + takerLimits.orderTimeoutMs
+    const deadlineMs = askedAtMs + stealLimits.orderTimeoutMs
     const order = { nodeId, sessionId, ttlMs, count, isInDoubt }
     this.ordering.add(group)
     try {
@@ -127,7 +119,7 @@ export class WorkStealer {
         this.begin(group, answer)
         if (isInDoubt) this.doubts.delete(group)
       } else {
-        // This node led meanwhile: what it found without a run it gave back (STEAL-2).
+        // This node led in the meantime and may have released these leases as idle (STEAL-2).
         for (const { number, lease } of answer.tasks) session.giveBack(number, lease?.token ?? 0)
       }
       if (!answer.hasMore) this.heard.delete(group)
@@ -135,7 +127,7 @@ export class WorkStealer {
       if (!(error instanceof SchedulerError)) throw error
       this.heard.delete(group)
       if (error.tryAgain === 'sameRequestId') this.doubts.add(group)
-      // An older build knows no such order: what stands ends with its lease.
+      // After a final refusal, idle leases are left to expire.
       else if (error.tryAgain === 'no') this.doubts.delete(group)
     } finally {
       this.ordering.delete(group)

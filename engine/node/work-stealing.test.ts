@@ -116,12 +116,12 @@ async function start(t: TestContext): Promise<Fixture> {
   const shard = await startSoloShard(t)
   const { clock, handle, replica, proposer, store } = shard
   const own = new HeldExecutor(0)
-  const pump = (): void => void setImmediate(() => duties.pump())
+  const pump = (): void => void setImmediate(() => scheduler.pump())
   const surplus = new WorkStealingSource({
     ...{ handle, machine: () => replica.machine, clock, pump },
     isFull: () => own.room <= 0,
   })
-  const duties: LeaderScheduler = new LeaderScheduler({
+  const scheduler: LeaderScheduler = new LeaderScheduler({
     ...{ handle, replica, proposer, clock, surplus, holds: unheld, limits: unlimited },
     session: new ExecutorSession({
       ...{ group: soloGroup, sessionId: leaderSession, nodeId: soloNode, ttlMs, clock },
@@ -136,7 +136,7 @@ async function start(t: TestContext): Promise<Fixture> {
     wakeAt: () => {},
   })
   replica.bind(handle, pump)
-  duties.lead(replica.appliedTerm)
+  scheduler.lead(replica.appliedTerm)
   const local = new LocalShard({ handle, replica, proposer, store, clock, surplus })
   const router = new Router({
     ...{ self: other, clock, shards: new Map(), replicasOf: () => [soloNode] },
@@ -154,14 +154,14 @@ async function start(t: TestContext): Promise<Fixture> {
     },
   })
   const elsewhere = new HeldExecutor(8)
-  const facts = { nodeId: other, sessionId: otherSession, ttlMs, clock, router: () => router }
+  const identity = { nodeId: other, sessionId: otherSession, ttlMs, clock, router: () => router }
   const isLedHere = (): boolean => false
   const executor = new NodeExecutor({
-    ...{ ...facts, executor: elsewhere, isLedHere, random: () => 0, onResult: () => {} },
+    ...{ ...identity, executor: elsewhere, isLedHere, random: () => 0, onResult: () => {} },
     rate: new AdaptiveRate(clock, { waiting: () => 0, isAlone: () => false }),
   })
   const taker = new WorkStealer({
-    ...{ ...facts, executor, isLedHere, isSettled: () => true, isBusy: () => fixture.isBusy },
+    ...{ ...identity, executor, isLedHere, isSettled: () => true, isBusy: () => fixture.isBusy },
     newest: (_group: GroupId, task: TaskRecord) => task,
     onFatal: (error) => shard.fatal.push(error),
   })
@@ -243,7 +243,7 @@ test('LEADER-10: what failed elsewhere waits from when it was told, however long
   }
 })
 
-test('what waits for the duties is refused when it is late, or nobody leads', async (t) => {
+test('what waits for the scheduler is refused when it is late, or nobody leads', async (t) => {
   const { handle, clock } = await startSoloShard(t)
   const reports = new WaitReports({ handle, clock, pump: () => {} })
   const told = (deadlineMs: number): Promise<string | undefined> =>
@@ -327,7 +327,7 @@ test('what this node found without a run while it led is not begun any more (STE
   await createTasks(fixture, ['a'])
   let leads = true
   fixture.onAnswer = () => {
-    // As its own duties do, with the lease that they find.
+    // As its own scheduler do, with the lease that they find.
     const { number, lease } = task('a')
     if (leads) session.giveBack(number, lease?.token ?? 0)
     leads = false
@@ -360,13 +360,13 @@ test('own tasks come first, and some slots stay free for them (STEAL-4)', async 
 
 test('several nodes get parts as their room is', async (t) => {
   const fixture = await start(t)
-  const { desk, order } = deskOf(fixture)
+  const { source, order } = deskOf(fixture)
   const { machine } = fixture.replica
   await createTasks(fixture, ['a', 'b', 'c', 'd'])
   const orders = [order(2, 9), order(3, 3)]
   const nowMs = fixture.clock.wallMs()
   machine.collectDue(10, nowMs)
-  const plan = desk.plan(nowMs, (count) => machine.takeReady(count, nowMs))
+  const plan = source.plan(nowMs, (count) => machine.takeReady(count, nowMs))
   assert.ok(plan !== undefined)
   const commands = [
     commandToFields({ type: 'AdvanceClock', clockMs: nowMs, sparesSessions: false }),
@@ -381,12 +381,12 @@ test('several nodes get parts as their room is', async (t) => {
 
 test('what its own node has room for stays, however much one entry leaves over (LEADER-8)', async (t) => {
   const fixture = await start(t)
-  const { desk, order } = deskOf(fixture, { isFull: false })
+  const { source, order } = deskOf(fixture, { isFull: false })
   await createTasks(fixture, ['a'])
   const asked = order(2, 9)
   const nowMs = fixture.clock.wallMs()
   fixture.replica.machine.collectDue(10, nowMs)
-  desk
+  source
     .plan(nowMs, (count) => fixture.replica.machine.takeReady(count, nowMs))
     ?.settle(undefined, [])
   assert.equal(await asked, 0)
@@ -394,36 +394,38 @@ test('what its own node has room for stays, however much one entry leaves over (
 })
 
 test('an order that nobody waits for is not granted anything (STEAL-2)', async (t) => {
-  const { desk, order } = deskOf(await start(t))
+  const { source, order } = deskOf(await start(t))
   const replaced = order(2, 100)
   const [second, third] = [order(2, 9), order(3, 3)]
   assert.equal(await replaced, 'PROPOSAL_DROPPED')
-  desk.follow()
+  source.follow()
   assert.deepEqual(await Promise.all([second, third]), ['NO_LEADER', 'NO_LEADER'])
   assert.equal(
-    desk.plan(0, () => []),
+    source.plan(0, () => []),
     undefined,
   )
 })
 
-/** A desk whose duties a test does. An order becomes the number of its tasks, or its refusal. */
+/**
+ * A source whose scheduler a test does. An order becomes the number of its tasks, or its refusal.
+ */
 function deskOf(
   { handle, replica, clock }: SoloShard,
   { isFull } = { isFull: true },
 ): {
-  readonly desk: WorkStealingSource
+  readonly source: WorkStealingSource
   readonly order: (nodeId: number, count: number) => Promise<number | string>
 } {
-  const desk = new WorkStealingSource({
+  const source = new WorkStealingSource({
     ...{ handle, machine: () => replica.machine, clock, isFull: () => isFull, pump: () => {} },
   })
   const order = async (nodeId: number, count: number): Promise<number | string> => {
     const session = { sessionId: nodeId + 4, nodeId, ttlMs, isInDoubt: false }
     try {
-      return (await desk.order({ ...session, count }, 60_000)).tasks.length
+      return (await source.order({ ...session, count }, 60_000)).tasks.length
     } catch (error) {
       return error instanceof SchedulerError ? error.code : String(error)
     }
   }
-  return { desk, order }
+  return { source, order }
 }

@@ -1,5 +1,4 @@
-// How long the synced writes of the log took lately, for people.
-// Owns: the times of about a minute.  Does not: judge them (disk-health.ts).
+// A histogram of the last minute's synced log writes, for status reports.
 
 import { createHistogram, type RecordableHistogram } from 'node:perf_hooks'
 import type { Clock } from '#base/clock'
@@ -7,7 +6,7 @@ import type { Clock } from '#base/clock'
 const stretchMs = 10_000
 /** Six whole ones make the minute; another one is being filled. */
 const stretchCount = 7
-/** In microseconds, up to an hour, to a hundredth of themselves. */
+/** Microseconds, up to an hour, with 1 % precision. */
 const range = { lowest: 1, highest: 3_600_000_000, figures: 2 }
 
 interface Stretch {
@@ -36,7 +35,7 @@ export class WriteTimes {
     stretch.times.record(Math.min(Math.max(1, Math.round(tookMs * 1_000)), range.highest))
   }
 
-  /** What 99 of 100 writes took at most. Undefined: there were none. */
+  /** Undefined if there were no writes. */
   p99Ms(): number | undefined {
     const first = this.number - stretchCount + 1
     const all = createHistogram(range)

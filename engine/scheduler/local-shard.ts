@@ -5,7 +5,7 @@ import { defined } from '#base/assert'
 import { type GroupId, nodeOf } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { RetentionCounts } from '#engine/catalog/retention-counts'
-import { SchedulerError } from '#engine/kernel/errors'
+import { notLeaderError, overloaded, type SchedulerError } from '#engine/kernel/errors'
 import { type CommandFields, isWaitBegun } from '#engine/shard/codec/command-codec'
 import type { Proposer } from '#engine/shard/proposer'
 import {
@@ -420,16 +420,6 @@ export class LocalShard implements ShardHandlers {
 }
 
 function readRefused(handle: GroupHandle, reason: string, leader: number): SchedulerError {
-  if (reason === 'tooManyReads') {
-    return new SchedulerError('OVERLOADED', `shard ${handle.id} has too many reads waiting`, {
-      metadata: { limit: 'pendingReadsMax' },
-      retryAfterMs: 50,
-    })
-  }
-  if (leader === 0) {
-    return new SchedulerError('NO_LEADER', `shard ${handle.id} has no leader at the moment`)
-  }
-  return new SchedulerError('NOT_LEADER', `shard ${handle.id} is led by node ${leader}`, {
-    metadata: { leader: String(leader) },
-  })
+  if (reason !== 'tooManyReads') return notLeaderError(handle.id, leader)
+  return overloaded('pendingReadsMax', `shard ${handle.id} has too many reads waiting`, 50)
 }

@@ -1,16 +1,19 @@
-// A backup on disk: a folder with a note of what was begun, a part for each group, and a manifest.
-// Owns: the two files beside the parts, reading a backup as a whole.  Does not: write parts.
-//   BACKUP-2. The manifest is written last, when every part has its name: a backup without one is
-//       not
-//        whole, and nothing is restored from it.
-//   BACKUP-3. Both files carry a checksum of themselves; the manifest says of each part how long it
-//       is
-//        and what its rows sum up to.
+// A backup on disk: a folder with a start marker, one part per group, and a manifest.
+//   BACKUP-2. The manifest is written after all parts; a backup without one is incomplete and is
+//       never restored.
+//   BACKUP-3. Marker and manifest are checksummed; the manifest has each part's size and checksum.
 
-import { mkdir, open, readdir, readFile, rename, stat } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { BackupDamageError, partName, type PartSummary, readPart, syncFolder } from './part-file.ts'
+import {
+  BackupDamageError,
+  flaw,
+  partName,
+  type PartSummary,
+  readPart,
+  syncFolder,
+} from './part-file.ts'
 
 const format = 1
 const begunName = 'begun.json'
@@ -27,23 +30,19 @@ export interface Begun {
 
 export interface Manifest extends Begun {
   readonly completedMs: number
-  /** Of group 0, the directory, and of every shard; ascending. */
+  /** Of the metadata group and every shard, ascending. */
   readonly parts: readonly PartSummary[]
 }
 
 export const folderOf = (location: string, backupId: string): string => join(location, backupId)
 
-/**
- * Done again after a crash it changes nothing. The location has to be there: where a shared file
- * system is not mounted, nobody would find what is written.
- */
+/** Idempotent. The location must exist: a backup below an unmounted mount point would be lost. */
 export async function beginBackup(location: string, begun: Begun): Promise<void> {
   const folder = folderOf(location, begun.backupId)
-  const isThere = await stat(location).then(
-    (found) => found.isDirectory(),
-    () => false,
-  )
-  if (!isThere) throw new Error(`${location} is no directory here; make or mount it first`)
+  const found = await stat(location).catch(() => undefined)
+  if (!found?.isDirectory()) {
+    throw new Error(`${location} is no directory here; make or mount it first`)
+  }
   await mkdir(folder).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'EEXIST') throw error
   })
@@ -61,15 +60,12 @@ export async function completeBackup(location: string, manifest: Manifest): Prom
   await writeChecked(folderOf(location, manifest.backupId), manifestName, manifest)
 }
 
-/** Undefined: it is not whole. */
-export async function readManifest(
-  location: string,
-  backupId: string,
-): Promise<Manifest | undefined> {
-  return (await readChecked(folderOf(location, backupId), manifestName)) as Manifest | undefined
+/** Undefined: the backup is incomplete. */
+export async function readManifest(location: string, id: string): Promise<Manifest | undefined> {
+  return (await readChecked(folderOf(location, id), manifestName)) as Manifest | undefined
 }
 
-/** Every byte of it was read and was right. */
+/** Records a successful verification. */
 export async function noteVerified(
   location: string,
   backupId: string,
@@ -86,7 +82,7 @@ export async function readVerified(
   return ((await read) as { readonly verifiedMs: number } | undefined)?.verifiedMs
 }
 
-/** The ids of all backups at a location, the newest first, whole or not. */
+/** The ids of all backups at a location, complete or not, newest first. */
 export async function listBackups(location: string): Promise<string[]> {
   const entries = await readdir(location, { withFileTypes: true })
   const ids: string[] = []
@@ -100,15 +96,12 @@ export async function listBackups(location: string): Promise<string[]> {
   return ids.sort().reverse()
 }
 
-/** As the server makes them: a name that leads nowhere else. */
+/** Only generated ids match, which rules out path traversal. */
 export function isBackupId(text: string): boolean {
   return /^\d{8}T\d{6}Z-[0-9a-f]{8}$/.test(text)
 }
 
-/**
- * Reads every byte of one part of a whole backup. Throws {@link BackupDamageError} when it is not
- * what the manifest says.
- */
+/** Reads a whole part. Throws {@link BackupDamageError} if it differs from the manifest. */
 export async function verifyPart(
   location: string,
   { backupId }: Manifest,
@@ -119,9 +112,7 @@ export async function verifyPart(
   const found = await readPart(path, take)
   for (const field of ['group', 'index', 'term', 'rows', 'checksum', 'bytes'] as const) {
     if (found[field] === part[field]) continue
-    throw new BackupDamageError(
-      `${path} is damaged: its ${field} is ${found[field]}, the manifest says ${part[field]}`,
-    )
+    throw flaw(path, `its ${field} is ${found[field]}, the manifest says ${part[field]}`)
   }
 }
 
@@ -131,13 +122,7 @@ async function writeChecked(folder: string, name: string, value: object): Promis
   const body = { format, ...value }
   const text = JSON.stringify({ ...body, crc: crc32(JSON.stringify(body)) })
   const temporary = join(folder, `${name}.tmp`)
-  const file = await open(temporary, 'w')
-  try {
-    await file.writeFile(`${text}\n`)
-    await file.sync()
-  } finally {
-    await file.close()
-  }
+  await writeFile(temporary, `${text}\n`, { flush: true })
   await rename(temporary, join(folder, name))
   await syncFolder(folder)
 }
@@ -158,9 +143,7 @@ async function readChecked(folder: string, name: string): Promise<object | undef
     throw new BackupDamageError(`${path} is damaged: it is no JSON`, { cause: error })
   }
   const { crc, ...body } = parsed
-  if (crc !== crc32(JSON.stringify(body))) {
-    throw new BackupDamageError(`${path} is damaged: it fails its checksum`)
-  }
+  if (crc !== crc32(JSON.stringify(body))) throw flaw(path, 'it fails its checksum')
   if (body['format'] !== format) {
     throw new BackupDamageError(
       `${path} has format ${String(body['format'])}, this build reads ${format}`,

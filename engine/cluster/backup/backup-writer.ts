@@ -1,12 +1,10 @@
-// Parts of backups that this node writes, of the replicas that it has.
-// Owns: the jobs under way.  Does not: choose who writes which part (backup-steps.ts).
-//   BACKUP-4. A part holds everything that was acknowledged before it was asked for: the replica
-//       waits
-//        for a read index before it cuts, so any replica may write it, not the leader alone.
+// Writes backup parts from this node's replicas, as assigned by api/backup/backup-steps.ts.
+//   BACKUP-4. A part holds everything acknowledged before it was requested: the replica waits for a
+//       read index before the snapshot, so a follower may write it too.
 
 import { join } from 'node:path'
 import type { Clock } from '#base/clock'
-import { SchedulerError } from '#engine/kernel/errors'
+import { overloaded } from '#engine/kernel/errors'
 import type { GroupHandle } from '#raft/host'
 import type { SnapshotCut } from '#raft/host/ports'
 import { folderOf, readBegun } from './backup-folder.ts'
@@ -14,7 +12,7 @@ import { partName, type PartSummary, writePart } from './part-file.ts'
 
 /** Parts that one node writes at a time. */
 export const backupJobsMax = 4
-/** What came of a job is remembered for so long. */
+/** A job's result is retained this long. */
 const rememberedMs = 10 * 60_000
 const readIndexTimeoutMs = 5_000
 
@@ -56,44 +54,35 @@ export class BackupWriter {
     this.clock = clock
   }
 
-  /** Begins to write a part, or says how far it is. What failed is told once, then forgotten. */
+  /** Starts writing a part, or returns its progress. A failure is reported once. */
   order(order: PartOrder, source: BackupSource): PartState {
-    const path = join(folderOf(order.location, order.backupId), partName(order.group))
+    const path = pathOf(order)
     this.forgetOld()
     let job = this.jobs.get(path)
     if (job === undefined) {
       const underWay = [...this.jobs.values()].filter(({ endedMs }) => endedMs === 0)
       if (underWay.length >= backupJobsMax) {
-        throw new SchedulerError('OVERLOADED', `node ${this.self} writes other backups`, {
-          metadata: { limit: 'backupJobsMax' },
-          retryAfterMs: 1_000,
-        })
+        throw overloaded('backupJobsMax', `node ${this.self} writes other backups`, 1_000)
       }
       job = { bytes: 0, endedMs: 0 }
       this.jobs.set(path, job)
-      void this.run(job, { order, path, source })
+      void this.run(job, order, source)
     }
     if (job.problem !== undefined) this.jobs.delete(path)
     const { bytes, part, problem } = job
     return { bytes, part, problem }
   }
 
-  private async run(
-    job: Job,
-    { order, path, source }: { order: PartOrder; path: string; source: BackupSource },
-  ): Promise<void> {
+  private async run(job: Job, order: PartOrder, source: BackupSource): Promise<void> {
     try {
-      job.part = await this.write(job, { order, path, source })
+      job.part = await this.write(job, order, source)
     } catch (error) {
       job.problem = `node ${this.self}: ${error instanceof Error ? error.message : String(error)}`
     }
     job.endedMs = this.clock.monotonicMs()
   }
 
-  private async write(
-    job: Job,
-    { order, path, source }: { order: PartOrder; path: string; source: BackupSource },
-  ): Promise<PartSummary> {
+  private async write(job: Job, order: PartOrder, source: BackupSource): Promise<PartSummary> {
     const { location, backupId, bytesPerSecond, group } = order
     if ((await readBegun(location, backupId)) === undefined) {
       throw new Error(
@@ -101,11 +90,11 @@ export class BackupWriter {
           'that every node can write',
       )
     }
-    await this.isCurrent(source.handle)
+    await this.awaitReadIndex(source.handle)
     const cut = await source.cutSnapshot()
     if (cut === undefined) throw new Error(`the replica of group ${group} is being replaced`)
     try {
-      return await writePart(path, {
+      return await writePart(pathOf(order), {
         chunks: cut.chunks(0),
         writer: `node-${this.self}`,
         clock: this.clock,
@@ -120,7 +109,7 @@ export class BackupWriter {
   }
 
   /** BACKUP-4. */
-  private isCurrent(handle: GroupHandle): Promise<void> {
+  private awaitReadIndex(handle: GroupHandle): Promise<void> {
     return new Promise((resolve, reject) => {
       handle.read(this.clock.monotonicMs() + readIndexTimeoutMs, (outcome) => {
         if (outcome.type === 'ready') resolve()
@@ -135,4 +124,8 @@ export class BackupWriter {
       if (endedMs !== 0 && nowMs - endedMs > rememberedMs) this.jobs.delete(path)
     }
   }
+}
+
+function pathOf({ location, backupId, group }: PartOrder): string {
+  return join(folderOf(location, backupId), partName(group))
 }

@@ -1,15 +1,12 @@
-// One group's state as a file of a backup: written while the cluster runs, read back byte by byte.
-// Owns: the frame around the chunks, and that a file is there whole or not at all.  Does not: know
-// what is in the rows; the chunks check themselves and each other (storage/range-stream.ts,
-// STORAGE-12).
-//   BACKUP-1. A part has its name only when it is complete and fsynced.
+// A backup part: one group's snapshot as a file. The chunks carry their own checksums
+// (storage/range-stream.ts, STORAGE-12).
+//   BACKUP-1. A part gets its final name only when it is complete and fsynced.
 //
 //   file  = magic "SCHEDBAK", version u8, then chunks
 //   chunk = length u32, bytes of a snapshot stream
 
 import { type FileHandle, open, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import type { GroupId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
 import { chunkBytesMax, RangeReader, RangeStreamError, type Row } from '#storage'
 
@@ -18,7 +15,6 @@ const version = 1
 const headBytes = magic.length + 1
 const lengthBytes = 4
 
-/** What a part says of itself. */
 export interface PartSummary {
   readonly group: number
   readonly index: number
@@ -33,12 +29,12 @@ export class BackupDamageError extends Error {
   readonly code = 'BACKUP_DAMAGED'
 }
 
-/** Writes a part beside its name, then gives it its name. */
+/** Writes to a temporary file, then renames it. */
 export async function writePart(
   path: string,
   parts: {
     readonly chunks: AsyncIterable<Uint8Array>
-    /** Tells this writer's file from that of another node which was asked before. */
+    /** Distinguishes the temporary file from that of a node assigned earlier. */
     readonly writer: string
     readonly clock: Clock
     /** 0: no limit. */
@@ -52,13 +48,13 @@ export async function writePart(
   const reader = new RangeReader()
   let bytes = headBytes
   try {
-    await writeAll(file, Buffer.concat([magic, Buffer.from([version])]))
+    await file.writeFile(Buffer.concat([magic, Buffer.from([version])]))
     const startedMs = clock.monotonicMs()
     for await (const chunk of chunks) {
       reader.accept(chunk)
       const length = Buffer.alloc(lengthBytes)
       length.writeUInt32BE(chunk.length)
-      await writeAll(file, Buffer.concat([length, chunk]))
+      await file.writeFile(Buffer.concat([length, chunk]))
       bytes += lengthBytes + chunk.length
       wrote(bytes)
       if (bytesPerSecond === 0) continue
@@ -73,10 +69,10 @@ export async function writePart(
   } finally {
     await file.close()
   }
-  const facts = factsOf(reader, bytes, path)
+  const summary = summaryOf(reader, bytes, path)
   await rename(temporary, path)
   await syncFolder(dirname(path))
-  return facts
+  return summary
 }
 
 /**
@@ -87,31 +83,29 @@ export async function readPart(
   path: string,
   take: (rows: readonly Row[]) => Promise<void> = () => Promise.resolve(),
 ): Promise<PartSummary> {
-  const file = await openToRead(path)
+  await using file = await open(path, 'r').catch((error: unknown) => {
+    throw new BackupDamageError(`${path} can not be read: ${String(error)}`, { cause: error })
+  })
   const reader = new RangeReader()
   let bytes = headBytes
-  try {
-    const head = await readExactly(file, headBytes, path)
-    if (!head.subarray(0, magic.length).equals(magic)) throw flaw(path, 'it is no part of a backup')
-    if (head[magic.length] !== version) {
-      throw flaw(path, `it has version ${head[magic.length]}, this build reads ${version}`)
-    }
-    while (reader.end === undefined) {
-      const length = (await readExactly(file, lengthBytes, path)).readUInt32BE()
-      if (length > chunkBytesMax) throw flaw(path, 'a chunk is too long')
-      const chunk = await readExactly(file, length, path)
-      bytes += lengthBytes + length
-      await take(accepted(reader, chunk, path))
-    }
-    const { bytesRead } = await file.read(Buffer.alloc(1), 0, 1)
-    if (bytesRead !== 0) throw flaw(path, 'something follows its end')
-  } finally {
-    await file.close()
+  const head = await readExactly(file, headBytes, path)
+  if (!head.subarray(0, magic.length).equals(magic)) throw flaw(path, 'it is no part of a backup')
+  if (head[magic.length] !== version) {
+    throw flaw(path, `it has version ${head[magic.length]}, this build reads ${version}`)
   }
-  return factsOf(reader, bytes, path)
+  while (reader.end === undefined) {
+    const length = (await readExactly(file, lengthBytes, path)).readUInt32BE()
+    if (length > chunkBytesMax) throw flaw(path, 'a chunk is too long')
+    const chunk = await readExactly(file, length, path)
+    bytes += lengthBytes + length
+    await take(accepted(reader, chunk, path))
+  }
+  const { bytesRead } = await file.read(Buffer.alloc(1), 0, 1)
+  if (bytesRead !== 0) throw flaw(path, 'something follows its end')
+  return summaryOf(reader, bytes, path)
 }
 
-export function partName(group: GroupId | number): string {
+export function partName(group: number): string {
   return `shard-${String(group).padStart(5, '0')}.part`
 }
 
@@ -124,18 +118,10 @@ function accepted(reader: RangeReader, chunk: Buffer, path: string): readonly Ro
   }
 }
 
-function factsOf({ header, end }: RangeReader, bytes: number, path: string): PartSummary {
+function summaryOf({ header, end }: RangeReader, bytes: number, path: string): PartSummary {
   if (header === undefined || end === undefined) throw flaw(path, 'it breaks off')
   const { group, index, term } = header
   return { group, index, term, rows: end.rows, checksum: end.checksum, bytes }
-}
-
-async function openToRead(path: string): Promise<FileHandle> {
-  try {
-    return await open(path, 'r')
-  } catch (error) {
-    throw new BackupDamageError(`${path} can not be read: ${String(error)}`, { cause: error })
-  }
 }
 
 async function readExactly(file: FileHandle, length: number, path: string): Promise<Buffer> {
@@ -149,21 +135,11 @@ async function readExactly(file: FileHandle, length: number, path: string): Prom
   return bytes
 }
 
-async function writeAll(file: FileHandle, bytes: Uint8Array): Promise<void> {
-  for (let at = 0; at < bytes.length; ) {
-    at += (await file.write(bytes, at, bytes.length - at)).bytesWritten
-  }
-}
-
 export async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, 'r')
-  try {
-    await folder.sync()
-  } finally {
-    await folder.close()
-  }
+  await using folder = await open(path, 'r')
+  await folder.sync()
 }
 
-function flaw(path: string, what: string): BackupDamageError {
+export function flaw(path: string, what: string): BackupDamageError {
   return new BackupDamageError(`${path} is damaged: ${what}`)
 }

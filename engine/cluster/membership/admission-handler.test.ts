@@ -5,20 +5,15 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Packr } from 'msgpackr'
 import type { MetadataCommand, MetadataOutcome } from '../metadata/metadata-machine.ts'
-import {
-  type AdmissionCommand,
-  type AdmissionOutcome,
-  applyTopology,
-  emptyTopology,
-  type Topology,
-} from '../metadata/topology.ts'
+import { type AdmissionCommand, applyTopology } from '../metadata/topology-commands.ts'
+import { type AdmissionOutcome, emptyTopology, type Topology } from '../metadata/topology.ts'
 import { type CheckIn, serveCheckIn } from './admission-handler.ts'
 
 const packr = new Packr({ useRecords: false })
 const address = { client: 'c:1', peer: 'p:1', admin: 'a:1' }
 
 /** A directory of three nodes and one shard. */
-function desk(placement = [[1, 2, 3]]): (request: CheckIn) => Promise<AdmissionOutcome> {
+function handler(placement = [[1, 2, 3]]): (request: CheckIn) => Promise<AdmissionOutcome> {
   let state: Topology = {
     ...emptyTopology,
     clusterName: 'test',
@@ -47,7 +42,7 @@ const numbersIn = ({ numbers }: AdmissionOutcome): readonly number[] =>
   numbers.map(({ number }) => number)
 
 test('who still has its data stays who it is; who comes with nothing is another', async () => {
-  const ask = desk()
+  const ask = handler()
   const asIt = await ask({ node: 3, incarnation: 70, isNew: false, lost: [] })
   assert.deepEqual([asIt.admission, numbersIn(asIt)], ['welcome', [0, 0]])
   const anew = await ask({ node: 3, incarnation: 71, isNew: true, replaces: 70, lost: [] })
@@ -57,7 +52,7 @@ test('who still has its data stays who it is; who comes with nothing is another'
 })
 
 test('who alone had a shard is not replaced by an empty disk', async () => {
-  const ask = desk([[1, 2, 3], [3]])
+  const ask = handler([[1, 2, 3], [3]])
   const asIt = await ask({ node: 3, incarnation: 70, isNew: false, lost: [] })
   assert.equal(asIt.admission, 'welcome')
   const anew = await ask({ node: 3, incarnation: 71, isNew: true, lost: [] })
@@ -69,7 +64,7 @@ test('who alone had a shard is not replaced by an empty disk', async () => {
 })
 
 test('every replica that is lost is renewed, under its own number', async () => {
-  const ask = desk()
+  const ask = handler()
   const lost = [
     { group: 0, number: 0 },
     { group: 1, number: 0 },

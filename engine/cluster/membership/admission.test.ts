@@ -11,7 +11,7 @@ import { DiskFailure, type StateStore } from '#storage'
 import type { AdmissionOutcome } from '../metadata/topology.ts'
 import { awaitAdmission, PeerIncarnations } from './admission.ts'
 import { MemberRecords } from './member-record.ts'
-import { ownIncarnation, readmittedAt, wasAdmitted } from './node-identity.ts'
+import { ownIncarnation, readmittedAt, readValue } from './node-identity.ts'
 import { DataLossError } from './restore-group.ts'
 
 const node = (id: number): NodeId => id as NodeId
@@ -137,10 +137,10 @@ test('it waits until the directory takes it in, and is nobody that it was', asyn
       return answers[asked++]
     },
   })
-  assert.equal(wasAdmitted(store), false)
+  assert.equal(readValue(store, 'admitted'), undefined)
   await admitted()
   assert.deepEqual(replaced, [0, 0, 0, 99], 'of whom it takes the place, when it was told')
-  assert.match(said[0] ?? '', /node 3 refuses node 1: other data; asks the directory/)
+  assert.match(said[0] ?? '', /node 3 refuses node 1: other data; requesting readmission/)
   assert.equal(readmittedAt(store), 40)
   for (const { group, number } of numbers) {
     const record = records.find(group as GroupId)

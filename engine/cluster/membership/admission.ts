@@ -1,60 +1,45 @@
-// Who may take part under a node's id: the data directory that its peers know it by, until the
-// directory of the cluster has taken in another one.
-// Owns: what this node knows of its peers' data directories, and how it is admitted itself.  Does
-// not: send pings (transport/), or decide whom the directory takes in
-// (cluster/metadata/topology.ts).
-//   NODE-2. A node that lost its data does not take part as who it was: it could vote twice in a
-//       term, and its empty log could make a majority that knows nothing of what was acknowledged.
-//       It begins as other members, which the directory names, and which never voted.
-// An incarnation is drawn when a data directory is created. Before a node takes part for the first
-// time, every other node of its configuration has remembered its incarnation, durably. So whoever
-// still has its data knows every node that ever acknowledged anything, and refuses an empty one
-// that comes in its place. The refused node asks the directory, through any peer.
+// Node admission: which data directory (incarnation) may take part under a node's id.
+//   NODE-2. A node that lost its data never takes part as its former members: it could vote twice
+//       in a term, or its empty log could complete a majority that lacks acknowledged entries. The
+//       metadata group assigns it new member numbers, which have never voted.
+// An incarnation is drawn when a data directory is created. Before a node first takes part, every
+// other configured node stores it durably. So any node that still has its data refuses an empty
+// replacement, which must then request readmission from the metadata group through any peer.
 
 import type { GroupId, NodeId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
 import type { StateStore } from '#storage'
 import type { AdmissionOutcome, NodeAdmission } from '../metadata/topology.ts'
 import type { MemberRecords } from './member-record.ts'
+import { readNumber, readValue, writeValues } from './node-identity.ts'
 import {
-  noteAdmission,
-  noteRefusal,
-  readmission,
-  readNumber,
-  wasAdmitted,
-  wasRefused,
-  writeNumber,
-} from './node-identity.ts'
-import {
+  acceptTombstone,
   assertWanted,
   type Introduction,
   replacedError,
-  storeTombstone,
-  tombstoneError,
   tombstoneIn,
 } from './removal-tombstone.ts'
 import { DataLossError } from './restore-group.ts'
 
 /** A new node asks its peers this often until each has answered. */
 const askEveryMs = 250
-/** It says whom it waits for after this much time, and then again as often. */
-const sayEveryMs = 5_000
+/** Interval of the log line that names the peers it waits for. */
+const logEveryMs = 5_000
 
-const peerName = (node: NodeId): string => `peer/${node}`
+const peerName = (node: NodeId) => `peer/${node}` as const
 
-/** What this node knows of its peers' data directories. */
 export class PeerIncarnations {
   private readonly store: StateStore
   private readonly known = new Map<NodeId, Promise<number>>()
   private readonly onFatal: (error: unknown) => void
 
-  /** `onFatal`: a peer could not be remembered: no write to this disk will be done any more. */
+  /** `onFatal` is called if a write fails. */
   constructor(store: StateStore, onFatal: (error: unknown) => void) {
     this.store = store
     this.onFatal = onFatal
   }
 
-  /** Remembers a peer at its first word; afterwards a text says why another one is refused. */
+  /** Stores a peer's first incarnation. Returns the reason for refusing any other. */
   async admit(peer: NodeId, incarnation: number): Promise<string | undefined> {
     let remembered = this.known.get(peer)
     if (remembered === undefined) {
@@ -69,17 +54,17 @@ export class PeerIncarnations {
   private async remember(peer: NodeId, incarnation: number): Promise<number> {
     const before = readNumber(this.store, peerName(peer))
     if (before !== undefined) return before
-    await writeNumber(this.store, peerName(peer), incarnation)
+    await writeValues(this.store, { [peerName(peer)]: incarnation })
     return incarnation
   }
 
-  /** The directory says who they are: from now on these, and none that came before. */
+  /** Adopts the incarnations that the metadata group has admitted. */
   async learn(admissions: readonly NodeAdmission[], self: NodeId): Promise<void> {
     for (const { node, incarnation } of admissions) {
       const peer = node as NodeId
       if (peer === self || readNumber(this.store, peerName(peer)) === incarnation) continue
       this.known.set(peer, Promise.resolve(incarnation))
-      await writeNumber(this.store, peerName(peer), incarnation)
+      await writeValues(this.store, { [peerName(peer)]: incarnation })
     }
   }
 }
@@ -92,11 +77,11 @@ export interface AdmissionOptions {
   readonly peers: readonly NodeId[]
   readonly introduce: (peer: NodeId) => Promise<Introduction>
   /**
-   * Asks the directory to take this node in anew, in place of `replaces`; undefined: nobody could
-   * tell. Not given where nobody else has what this node had.
+   * Requests readmission in place of the incarnation `replaces`; resolves to undefined without an
+   * answer. Absent if no other node has this node's data.
    */
   readonly readmit: ((replaces: number) => Promise<AdmissionOutcome | undefined>) | undefined
-  /** It was added to a cluster that is there: what it meets is not what it begins with. */
+  /** The node was added to an existing cluster, so it is not a founding member. */
   readonly joins?: boolean
   readonly say: (message: string) => void
 }
@@ -107,49 +92,45 @@ const onlyHere =
   '"A node that lost its data")'
 
 /**
- * Before a node with an empty directory takes part: waits until every peer remembers it, or until
- * the directory has taken it in under new numbers. At every later start it only asks whether it is
- * still wanted.
+ * With an empty data directory: waits until every peer has stored the incarnation, or until the
+ * metadata group has readmitted the node. Later starts only check for a removal tombstone.
  */
 export async function awaitAdmission(options: AdmissionOptions): Promise<void> {
   const { clock, store, self, peers, introduce, readmit, say } = options
-  if (wasAdmitted(store)) return await assertWanted(options)
+  if (readValue(store, 'admitted') !== undefined) return await assertWanted(options)
   let missing = [...peers]
   let replaces = 0
-  // Also when the token is gone from its configuration after a crash.
-  if (options.joins === true) await noteRefusal(store)
-  let refusal = wasRefused(store) ? `node ${self} is not of the first nodes` : undefined
+  // Stored, since the token may be gone from the configuration after a crash.
+  if (options.joins === true) await writeValues(store, { refused: 1 })
+  let refusal = readValue(store, 'refused') && `node ${self} is not of the first nodes`
   for (let asked = 0; ; asked += 1) {
-    const saysNow = asked % (sayEveryMs / askEveryMs) === 8
+    const logsNow = asked % (logEveryMs / askEveryMs) === 8
     if (refusal === undefined) {
       const answers = await Promise.all(missing.map(introduce))
-      const farewell = answers.map(tombstoneIn).find((each) => each !== undefined)
-      if (farewell !== undefined) {
-        await storeTombstone(store, farewell)
-        throw tombstoneError(self, farewell)
-      }
+      const tombstone = answers.map(tombstoneIn).find((each) => each !== undefined)
+      if (tombstone !== undefined) throw await acceptTombstone(store, self, tombstone)
       refusal = refusalIn(answers, { asked: missing, self })
       missing = missing.filter((_, i) => answers[i] === undefined)
       if (refusal !== undefined) {
-        // A crash after the directory has said yes must not end as who it was before.
-        if (readmit !== undefined) await noteRefusal(store)
-        say(`${refusal}; asks the directory to take it in anew`)
-      } else if (saysNow && missing.length > 0) say(waitsFor(missing))
+        // After readmission the peers accept this disk; a crash must not revive the old members.
+        if (readmit !== undefined) await writeValues(store, { refused: 1 })
+        say(`${refusal}; requesting readmission from the metadata group`)
+      } else if (logsNow && missing.length > 0) say(waitsFor(missing))
     }
     if (refusal !== undefined) {
       if (readmit === undefined)
         throw new DataLossError(`${refusal}. ${onlyHere}`, { isFinal: true })
       const outcome = await readmit(replaces)
-      if (saysNow && outcome !== undefined) say(whyNotIn(self, outcome.admission))
+      if (logsNow && outcome !== undefined) say(whyNotIn(self, outcome.admission))
       if (await isReadmitted(options, outcome)) return
       replaces = outcome?.current ?? replaces
-      if (saysNow && outcome === undefined) {
-        say('waits for a majority of the directory, which has to take it in anew')
+      if (logsNow && outcome === undefined) {
+        say('waiting for a majority of the metadata group to readmit this node')
       }
     } else if (missing.length === 0) break
     await pause(clock, askEveryMs)
   }
-  await noteAdmission(store)
+  await writeValues(store, { admitted: 1 })
 }
 
 function refusalIn(
@@ -173,7 +154,7 @@ function whyNotIn(self: NodeId, admission: AdmissionOutcome['admission']): strin
       'same values gives a new one for node.joinToken'
     )
   }
-  return `the directory takes node ${self} in (${admission})`
+  return `the metadata group is admitting node ${self} (${admission})`
 }
 
 function waitsFor(missing: readonly NodeId[]): string {
@@ -183,7 +164,7 @@ function waitsFor(missing: readonly NodeId[]): string {
   )
 }
 
-/** Notes durably that it is nobody that it may have been (NODE-3), and that it was taken in. */
+/** On a welcome, durably records the readmission and the loss of all former members (NODE-3). */
 async function isReadmitted(
   { records, self }: AdmissionOptions,
   outcome: AdmissionOutcome | undefined,
@@ -201,6 +182,6 @@ async function isReadmitted(
     number: number - 1,
     reason,
   }))
-  await records.lose(lost, readmission(outcome.index))
+  await records.lose(lost, { admitted: 1, admittedAt: outcome.index })
   return true
 }

@@ -5,7 +5,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { GroupId, NodeId } from '#base/brand'
 import { temporaryStore } from '#engine/testing/solo-shard'
-import { keys } from '#storage'
 import { type MemberRecord, MemberRecords, membershipOf, planMember } from './member-record.ts'
 
 const group = 3 as GroupId
@@ -17,14 +16,14 @@ function record(state: 'live' | 'lost', number: number): MemberRecord {
 
 test('what a node does in a group, by what it knows and what the directory wants', () => {
   const plan = (known: MemberRecord | undefined, wanted: number, more = {}): string => {
-    const given = { isDirectoryNew: true, wasReadmitted: false, ...more }
+    const given = { isMetadataCurrent: true, wasReadmitted: false, ...more }
     const { type, ...rest } = planMember({ record: known, wanted, ...given })
     return `${type} ${JSON.stringify(rest)}`
   }
   const rows: [string, string][] = [
     [plan(undefined, 0), 'begin {"number":0,"afresh":false}'],
     [plan(undefined, 2, { wasReadmitted: true }), 'begin {"number":2,"afresh":true}'],
-    [plan(undefined, 0, { isDirectoryNew: false }), 'wait {}'],
+    [plan(undefined, 0, { isMetadataCurrent: false }), 'wait {}'],
     [plan(record('live', 1), 1), 'goOn {"number":1}'],
     [plan(record('live', 1), 0), 'goOn {"number":1}'],
     // The directory knows a younger one: perhaps a copy of this disk has lived as it.
@@ -36,7 +35,7 @@ test('what a node does in a group, by what it knows and what the directory wants
   for (const [found, expected] of rows) assert.equal(found, expected)
 })
 
-test('records are facts of the node: begun, lost, and begun again', async (t) => {
+test('records are node metadata: begun, lost, and begun again', async (t) => {
   const store = await temporaryStore(t)
   const records = new MemberRecords(store)
   assert.equal(records.find(group), undefined)
@@ -56,12 +55,4 @@ test('records are facts of the node: begun, lost, and begun again', async (t) =>
   })
   await records.begin(group, 1, membershipOf([]))
   assert.deepEqual(records.find(group)?.bootstrap, membershipOf([]))
-})
-
-test('what an older version started is number 0, and has what it promised', async (t) => {
-  const store = await temporaryStore(t)
-  const batch = store.batch()
-  batch.put(keys.nodeMetadataKey(`started/${group}`), Buffer.from('1'))
-  await store.write(batch)
-  assert.deepEqual(new MemberRecords(store).find(group), record('live', 0))
 })

@@ -1,23 +1,22 @@
-// As which member this node takes part in each group, and whether it still has what it promised as
-// that member. Durable, as facts of the node: they outlive the log and the state of a group.
-// Owns: these records, and what follows from one.  Does not: decide that something is lost
-// (restore-group.ts), or choose numbers (cluster/metadata/topology.ts).
-//   NODE-3. That a replica is lost is on disk before anything of it is thrown away; from then on
-//       the node never takes part under that number, nor under a lower one.
-//   NODE-4. A number is taken only from the directory, and only if nobody can have lived under it:
-//       it is above the number that was lost, or the node is new to the group.
+// Member records: this node's member number in each group, and whether that replica is intact. They
+// are node metadata, so they outlive the group's log and state.
+//   NODE-3. A replica's loss is durable before any of it is discarded; from then on the node never
+//       takes part under that number or a lower one.
+//   NODE-4. A number comes only from the metadata group, and only if it cannot have been used: it
+//       is above the lost number, or the node is new to the group.
 
 import type { GroupId, NodeId } from '#base/brand'
 import { installName } from '#engine/shard/shard-snapshot'
 import type { Membership } from '#raft/core'
 import { keys, type StateStore } from '#storage'
+import { type NodeValues, writeValues } from './node-identity.ts'
 
 export interface MemberRecord {
   readonly number: number
   readonly state: 'live' | 'lost'
   /** Why it is lost; '' while it lives. */
   readonly reason: string
-  /** The members that the group began with; undefined in what older versions wrote. */
+  /** The group's initial members; undefined if the replica is lost. */
   readonly bootstrap: Membership | undefined
 }
 
@@ -38,11 +37,7 @@ export class MemberRecords {
 
   find(group: GroupId): MemberRecord | undefined {
     const bytes = this.store.get(keys.nodeMetadataKey(keys.memberFact(group)))
-    if (bytes !== undefined) return fromStored(JSON.parse(Buffer.from(bytes).toString()))
-    if (this.store.get(keys.nodeMetadataKey(keys.startedFact(group))) === undefined)
-      return undefined
-    // In older versions every member had this number.
-    return { number: 0, state: 'live', reason: '', bootstrap: undefined }
+    return bytes && fromStored(JSON.parse(Buffer.from(bytes).toString()))
   }
 
   /** The member begins: its log and its state are empty. */
@@ -55,19 +50,16 @@ export class MemberRecords {
     await this.store.write(batch)
   }
 
-  /** NODE-3. More than one at once, with other facts of the node if need be. */
+  /** Records the losses and `values` atomically (NODE-3). */
   async lose(
     lost: readonly { readonly group: GroupId; readonly number: number; readonly reason: string }[],
-    facts: Readonly<Record<string, string>> = {},
+    values: NodeValues = {},
   ): Promise<void> {
     const batch = this.store.batch()
     for (const { group, number, reason } of lost) {
       put(batch, group, { number, state: 'lost', reason })
     }
-    for (const [name, value] of Object.entries(facts)) {
-      batch.put(keys.nodeMetadataKey(name), Buffer.from(value))
-    }
-    await this.store.write(batch)
+    await writeValues(this.store, values, batch)
   }
 }
 
@@ -96,30 +88,30 @@ export function membershipOf(
   }
 }
 
-/** Of who joins a group that is there: its log tells it the members. */
+/** For a member that joins an existing group: it learns the members from the log. */
 export const noMembership: Membership = membershipOf([])
 
 export type MemberPlan =
-  /** It has what it promised. */
+  /** The replica is intact. */
   | { readonly type: 'goOn'; readonly number: number }
-  /** It begins under a number that nobody lived under; `afresh`: what is left of another goes. */
+  /** Start under an unused number; `afresh`: first erase the remains of an earlier member. */
   | { readonly type: 'begin'; readonly number: number; readonly afresh: boolean }
-  /** It is lost, or to be noted as lost, under this number: the directory has to raise it. */
+  /** Lost under this number, which the metadata group has to raise. */
   | { readonly type: 'lost'; readonly number: number }
   | { readonly type: 'wait' }
 
-/** What this node does in a group in which the directory wants it under `wanted`. */
+/** Decides how to start a group in which the topology gives this node the number `wanted`. */
 export function planMember(given: {
   readonly record: MemberRecord | undefined
   readonly wanted: number
-  /** The directory here is at least as new as this node's admission (NODE-4). */
-  readonly isDirectoryNew: boolean
-  /** The node began with an empty disk while others knew it: what else it finds is not its own. */
+  /** The local metadata replica has applied this node's admission (NODE-4). */
+  readonly isMetadataCurrent: boolean
+  /** The node was readmitted with an empty disk: any leftover data is not this member's. */
   readonly wasReadmitted: boolean
 }): MemberPlan {
-  const { record, wanted, isDirectoryNew, wasReadmitted } = given
+  const { record, wanted, isMetadataCurrent, wasReadmitted } = given
   if (record === undefined) {
-    if (!isDirectoryNew) return { type: 'wait' }
+    if (!isMetadataCurrent) return { type: 'wait' }
     return { type: 'begin', number: wanted, afresh: wasReadmitted }
   }
   const { number, state } = record
@@ -128,7 +120,6 @@ export function planMember(given: {
       ? { type: 'begin', number: wanted, afresh: true }
       : { type: 'lost', number }
   }
-  // It is not told here what became of the member that the directory knows: a copy of this disk may
-  // have lived as that one.
+  // A higher wanted number may have been used by a copy of this disk.
   return wanted > number ? { type: 'lost', number: wanted } : { type: 'goOn', number }
 }

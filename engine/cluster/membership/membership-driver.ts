@@ -1,20 +1,20 @@
-// The leader of a group brings its members to those that the directory wants, step by step.
-// Owns: when a step is tried, and how often.  Does not: choose it (membership-step.ts). A change
-// that is refused, or that moves nothing, is tried again later, each time after twice the wait.
+// Drives Raft membership changes: a group's leader converges on the members in the topology, one
+// step (membership-step.ts) at a time, retrying with exponential backoff. It also reports the
+// departure of replicas to the metadata group (TOPOLOGY-9).
 
 import { type GroupId, type NodeId, nodeOf } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { GroupHandle } from '#raft/host'
-import type { WantedMembers } from '../metadata/topology.ts'
-import { Departures, type DeparturesOptions } from './departures.ts'
+import type { Propose } from '../metadata/metadata-machine.ts'
+import type { LeavingReplica, WantedMembers } from '../metadata/topology.ts'
 import { type GroupView, type MembershipStep, nextStep } from './membership-step.ts'
 
-/** A group is looked at this often. */
-const lookEveryMs = 500
-/** A step that moved nothing is tried again after this at most. */
+/** Each group is checked this often. */
+const checkEveryMs = 500
+/** Longest backoff of a step that had no effect. */
 const tryAgainMsMax = 10_000
+const reportTimeoutMs = 3_000
 
-/** What the driver needs of a replica. */
 export type DrivenGroup = Pick<GroupHandle, 'id' | 'isLeader' | 'proposeMembership'> & {
   status(): GroupView
 }
@@ -23,11 +23,10 @@ export interface MembershipDriverOptions {
   readonly self: NodeId
   readonly clock: Clock
   readonly wanted: (group: GroupId) => WantedMembers
-  /** A step was taken, in words. */
+  /** Receives a description of each step, for the log. */
   readonly onStep: (group: GroupId, step: string) => void
-  /** Replicas that are to go; the directory is told when they are members no more (TOPOLOGY-9). */
-  readonly leaving: DeparturesOptions['leaving']
-  readonly propose: DeparturesOptions['propose']
+  readonly leaving: () => readonly LeavingReplica[]
+  readonly propose: Propose
 }
 
 /** The last step of a group that this node leads. */
@@ -40,18 +39,17 @@ interface LastStep {
 export class MembershipDriver {
   private readonly o: MembershipDriverOptions
   private readonly last = new Map<GroupId, LastStep>()
-  private readonly departures: Departures
+  private readonly reporting = new Set<string>()
   private lookedAtMs = 0
 
   constructor(options: MembershipDriverOptions) {
     this.o = options
-    this.departures = new Departures(options)
   }
 
   /** Called every fraction of a second. */
   maintain(handles: Iterable<DrivenGroup>): void {
     const nowMs = this.o.clock.monotonicMs()
-    if (nowMs - this.lookedAtMs < lookEveryMs) return
+    if (nowMs - this.lookedAtMs < checkEveryMs) return
     this.lookedAtMs = nowMs
     const here = new Set<number>()
     for (const handle of handles) {
@@ -59,30 +57,44 @@ export class MembershipDriver {
       if (handle.isLeader) this.look(handle, nowMs)
       else this.last.delete(handle.id)
     }
-    this.departures.look((group) => here.has(group))
+    for (const replica of this.o.leaving()) {
+      const isOurs = replica.node === this.o.self && replica.hasLeft === true
+      if (isOurs && !here.has(replica.group)) this.report('ReplicaGone', replica)
+    }
+  }
+
+  private report(type: 'ReplicaLeft' | 'ReplicaGone', { group, node }: LeavingReplica): void {
+    const name = `${type} ${group} ${node}`
+    if (this.reporting.has(name)) return
+    this.reporting.add(name)
+    // A failed report is repeated by the next check.
+    const done = (): boolean => this.reporting.delete(name)
+    this.o.propose({ type, group, node }, reportTimeoutMs).then(done, done)
   }
 
   private look(handle: DrivenGroup, nowMs: number): void {
-    const { self, membership, lastIndex, peers } = handle.status()
     const wanted = this.o.wanted(handle.id)
     if (wanted.voters.length === 0) return
-    const step = nextStep({ self, membership, lastIndex, peers }, wanted)
+    const step = nextStep(handle.status(), wanted)
     if (step.type === 'wait') {
-      if (step.reason === 'settled') this.departures.settled(handle.id)
+      // A replica has left only once the wanted membership is committed.
+      if (step.reason !== 'settled') return
+      for (const replica of this.o.leaving()) {
+        if (replica.group === handle.id && !replica.hasLeft) this.report('ReplicaLeft', replica)
+      }
       return
     }
     const last = this.last.get(handle.id)
     if (last !== undefined && nowMs < last.notBeforeMs) return
     const text = describe(step)
     const isAgain = last?.text === text
-    const waitMs = isAgain ? Math.min(2 * last.waitMs, tryAgainMsMax) : lookEveryMs
+    const waitMs = isAgain ? Math.min(2 * last.waitMs, tryAgainMsMax) : checkEveryMs
     this.last.set(handle.id, { text, waitMs, notBeforeMs: nowMs + waitMs })
     const result = handle.proposeMembership(step.change)
     if (result.ok && !isAgain) this.o.onStep(handle.id, text)
   }
 }
 
-/** For people: nodes, not members. */
 function describe(step: MembershipStep & { readonly type: 'change' }): string {
   const words = { addVoter: 'votes', addLearner: 'learns', remove: 'leaves' } as const
   return step.change.changes

@@ -88,7 +88,7 @@ test('what is left of an earlier wish goes first; a newer member stays (TOPOLOGY
     `remove ${fresh}`,
   )
   const ahead = { membership: { voters: [node(1), node(2), fresh] } }
-  assert.equal(say(ahead), 'oldDirectory', 'this node has not heard that 3 was renewed')
+  assert.equal(say(ahead), 'staleTopology', 'this node has not heard that 3 was renewed')
 })
 
 test('learners for good, and voters that become learners', () => {

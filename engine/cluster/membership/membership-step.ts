@@ -1,12 +1,8 @@
-// From the members that a group has to those that the directory wants: the next single step.
-// Owns: the order of the steps.  Does not: take them (membership-driver.ts), or know why someone is
-// wanted (cluster/metadata/topology.ts).
-//   TOPOLOGY-5. A step is taken only if a quorum of live voters is left, before it, in it and after
-//       it.
-//   TOPOLOGY-6. Who is new is a learner first, and votes only after it has caught up.
-//   TOPOLOGY-7. Of a node at most one member votes: the next one comes in as the former goes out,
-//       in one joint change. A member is never exchanged for one of a lower number: then this
-//       node's directory is old.
+// Chooses the next Raft membership change from a group's current members to the wanted ones.
+//   TOPOLOGY-5. A step requires a quorum of live voters before, during and after it.
+//   TOPOLOGY-6. A new member starts as a learner and votes only after it has caught up.
+//   TOPOLOGY-7. At most one member per node votes: one joint change swaps the old for the new. A
+//       member is never swapped for a lower number, which would mean that the topology is stale.
 
 import { type NodeId, nodeOf } from '#base/brand'
 import type { Membership, MembershipChange } from '#raft/core'
@@ -32,17 +28,17 @@ export interface GroupView {
 export type MembershipStep =
   | { readonly type: 'change'; readonly change: MembershipChange }
   /**
-   * `settled`: all is as wanted. `joint`: a change is under way. `oldDirectory`: somebody is newer
+   * `settled`: all is as wanted. `joint`: a change is under way. `staleTopology`: somebody is newer
    * than wanted. `catchingUp`: a learner is behind, or silent. `quorum`: too few voters are alive.
    */
   | { readonly type: 'wait'; readonly reason: WaitReason }
 
-export type WaitReason = 'settled' | 'joint' | 'oldDirectory' | 'catchingUp' | 'quorum'
+export type WaitReason = 'settled' | 'joint' | 'staleTopology' | 'catchingUp' | 'quorum'
 
 export function nextStep(view: GroupView, wanted: WantedMembers): MembershipStep {
   const { membership } = view
   if (membership.votersOutgoing.length > 0) return wait('joint')
-  if (isNewerThan(membership, wanted)) return wait('oldDirectory')
+  if (isNewerThan(membership, wanted)) return wait('staleTopology')
   const all = [...wanted.voters, ...wanted.learners]
   const stranger = membership.learners.find((node) => !all.includes(node))
   if (stranger !== undefined) return change([{ node: stranger, action: 'remove' }])
@@ -107,7 +103,7 @@ function hasLiveQuorum({ self, peers }: GroupView, voters: readonly NodeId[]): b
   return voters.length > 0 && voters.filter(isLive).length * 2 > voters.length
 }
 
-/** A group has gone further than this node's directory knows. */
+/** True if the group is ahead of this node's topology. */
 function isNewerThan(membership: Membership, wanted: WantedMembers): boolean {
   const all = [...wanted.voters, ...wanted.learners]
   return [...membership.voters, ...membership.learners].some((present) =>

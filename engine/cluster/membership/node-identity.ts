@@ -1,85 +1,71 @@
-// Which data directory this is: a number that was drawn when it was created, and when it was
-// admitted.
-// Owns: these facts.  Does not: ask for admission (admission.ts).
+// Node metadata: small durable values that belong to the data directory, not to any group.
 
+import type { RandomInt } from '#base/prng'
 import { keys, type StateStore } from '#storage'
 
-const ownName = 'incarnation'
-const admittedName = 'admitted'
-const admittedAtName = 'admittedAt'
-const refusedName = 'refused'
-const restoringName = 'restoring'
+/** The stored names. */
+type Name =
+  /** Identifies this data directory. */
+  | 'incarnation'
+  | `peer/${number}`
+  | 'admitted'
+  /** The index of the metadata entry that readmitted the node. */
+  | 'admittedAt'
+  /** A peer knew another incarnation: only the metadata group can admit this one. */
+  | 'refused'
+  /** The removal tombstone. */
+  | 'gone'
+  /** The id of a backup whose restore has not finished (BACKUP-8). */
+  | 'restoring'
+  /** A forced recovery to perform, and the groups recovered but not yet reported. */
+  | 'recovery'
+  | 'recovered'
 
-export function readNumber(store: StateStore, name: string): number | undefined {
+export function readValue(store: StateStore, name: Name): string | undefined {
   const bytes = store.get(keys.nodeMetadataKey(name))
-  return bytes === undefined ? undefined : Number(Buffer.from(bytes).toString())
+  return bytes && Buffer.from(bytes).toString()
 }
 
-export async function writeNumber(store: StateStore, name: string, value: number): Promise<void> {
-  const batch = store.batch()
-  batch.put(keys.nodeMetadataKey(name), Buffer.from(String(value)))
+export function readNumber(store: StateStore, name: Name): number | undefined {
+  const text = readValue(store, name)
+  return text === undefined ? undefined : Number(text)
+}
+
+export type NodeValues = { readonly [N in Name]?: string | number | undefined }
+
+/** Writes atomically with the rest of `batch`; undefined deletes a value. */
+export async function writeValues(
+  store: StateStore,
+  values: NodeValues,
+  batch = store.batch(),
+): Promise<void> {
+  for (const [name, value] of Object.entries(values)) {
+    if (value === undefined) batch.del(keys.nodeMetadataKey(name))
+    else batch.put(keys.nodeMetadataKey(name), Buffer.from(String(value)))
+  }
   await store.write(batch)
 }
 
-/** This data directory's number; drawn and kept at the first call. */
-export async function ownIncarnation(
-  store: StateStore,
-  random: (from: number, until: number) => number,
-): Promise<number> {
-  const known = readNumber(store, ownName)
+/** Drawn and stored on the first call. */
+export async function ownIncarnation(store: StateStore, random: RandomInt): Promise<number> {
+  const known = readNumber(store, 'incarnation')
   if (known !== undefined) return known
   const drawn = random(1, 2 ** 48 - 1)
-  await writeNumber(store, ownName, drawn)
+  await writeValues(store, { incarnation: drawn })
   return drawn
 }
 
-export function wasAdmitted(store: StateStore): boolean {
-  return readNumber(store, admittedName) !== undefined
-}
-
-/** A peer knew this node with other data: the directory has to take it in, whatever peers say. */
-export function wasRefused(store: StateStore): boolean {
-  return readNumber(store, refusedName) !== undefined
-}
-
-/** Before the directory is asked: afterwards the peers may know this data, and the node not. */
-export async function noteRefusal(store: StateStore): Promise<void> {
-  await writeNumber(store, refusedName, 1)
-}
-
-export async function noteAdmission(store: StateStore): Promise<void> {
-  await writeNumber(store, admittedName, 1)
-}
-
-/** As facts of one batch: the node was readmitted, by this entry of the directory. */
-export function readmission(index: number): Readonly<Record<string, string>> {
-  return { [admittedName]: '1', [admittedAtName]: String(index) }
-}
-
-/** The entry of the directory that took the node in anew; 0: it was here from the beginning. */
+/** 0 if the node was never readmitted. */
 export function readmittedAt(store: StateStore): number {
-  return readNumber(store, admittedAtName) ?? 0
+  return readNumber(store, 'admittedAt') ?? 0
 }
 
-/** From here on until {@link endsRestoration} no node starts with this data (BACKUP-8). */
-export async function beginsRestoration(store: StateStore, backupId: string): Promise<void> {
-  const batch = store.batch()
-  batch.put(keys.nodeMetadataKey(restoringName), Buffer.from(backupId))
-  await store.write(batch)
-}
-
-export async function endsRestoration(store: StateStore): Promise<void> {
-  const batch = store.batch()
-  batch.del(keys.nodeMetadataKey(restoringName))
-  await store.write(batch)
-}
-
-/** Throws if a restoration into this data directory did not come to its end (BACKUP-8). */
+/** Throws if a restore into this data directory did not finish (BACKUP-8). */
 export function assertRestored(store: StateStore): void {
-  const bytes = store.get(keys.nodeMetadataKey(restoringName))
-  if (bytes === undefined) return
+  const backupId = readValue(store, 'restoring')
+  if (backupId === undefined) return
   throw new Error(
-    `the restoration of backup ${Buffer.from(bytes).toString()} into this data directory did not ` +
+    `the restoration of backup ${backupId} into this data directory did not ` +
       'come to its end: delete the data directory and restore it again',
   )
 }

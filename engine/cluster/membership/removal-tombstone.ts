@@ -1,26 +1,21 @@
-// Who never takes part again: a node that was removed, and a data directory in whose place the
-// cluster has taken another one.
-// Owns: the verdict, and what becomes of a node that hears it.  Does not: remove anybody
-// (cluster/metadata/moves.ts), or carry the word (transport/).
-//   NODE-5. Whoever knows that a node is gone for good says so at its first word, takes no message
-//       or call of it, and is believed: such a thing is never taken back, however old a directory
-//       is.
+// Removal tombstones: a removed node, or a replaced data directory, never takes part again.
+//   NODE-5. A peer that knows of a tombstone reports it on first contact, refuses the node's
+//       messages and calls, and is believed however stale its topology: tombstones are final.
 
 import type { NodeId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
-import { keys, type StateStore } from '#storage'
+import type { StateStore } from '#storage'
 import { admissionOf, type Topology } from '../metadata/topology.ts'
+import type { Introduction, RemovalTombstone } from '../transport/peer-transport.ts'
+import { readValue, writeValues } from './node-identity.ts'
 import { DataLossError } from './restore-group.ts'
 
-export type RemovalTombstone = 'removed' | 'replaced'
+export type { Introduction, RemovalTombstone }
 
-/** At a start the peers have this much time to say that they know better. */
-export const farewellWaitMs = 500
+/** At a start, peers have this long to report a tombstone. */
+export const tombstoneWaitMs = 500
 
-const goneName = 'gone'
-
-/** `state` undefined: nothing is known yet. */
-/** Incarnation 0: nobody has said from which directory it speaks; a recovery retires that, too. */
+/** Incarnation 0 means unknown and is never refused, although a recovery retires 0 too. */
 export function tombstoneFor(
   state: Topology | undefined,
   node: number,
@@ -38,8 +33,8 @@ export class RemovedError extends Error {
   readonly code = 'NODE_REMOVED'
 }
 
-export function tombstoneError(self: NodeId, farewell: RemovalTombstone): Error {
-  if (farewell === 'replaced') return replacedError(self)
+function tombstoneError(self: NodeId, tombstone: RemovalTombstone): Error {
+  if (tombstone === 'replaced') return replacedError(self)
   return new RemovedError(
     `node ${self} was removed from the cluster, and its id is never given again: delete its data ` +
       'directory. For a new node on this machine, "schedctl node add"',
@@ -56,31 +51,23 @@ export function replacedError(self: NodeId): DataLossError {
   )
 }
 
-/** So that it does not come back either when nobody is there to tell it. */
-export async function storeTombstone(store: StateStore, farewell: RemovalTombstone): Promise<void> {
-  const batch = store.batch()
-  batch.put(keys.nodeMetadataKey(goneName), Buffer.from(farewell))
-  await store.write(batch)
+/** Stores it, so that it holds even with no peer reachable. Returns the error to stop with. */
+export async function acceptTombstone(
+  store: StateStore,
+  self: NodeId,
+  tombstone: RemovalTombstone,
+): Promise<Error> {
+  await writeValues(store, { gone: tombstone })
+  return tombstoneError(self, tombstone)
 }
 
-/** Throws if this data directory was told before that it is not wanted any more. */
+/** Throws if a tombstone is stored. */
 export function assertNotGone(store: StateStore, self: NodeId): void {
-  const bytes = store.get(keys.nodeMetadataKey(goneName))
-  if (bytes !== undefined)
-    throw tombstoneError(self, Buffer.from(bytes).toString() as RemovalTombstone)
+  const tombstone = readValue(store, 'gone') as RemovalTombstone | undefined
+  if (tombstone !== undefined) throw tombstoneError(self, tombstone)
 }
 
-/** What a peer says to a node that introduces itself; undefined: there was no answer. */
-export type Introduction =
-  | 'known'
-  /** `farewell`: it is of no use to ask anybody else. */
-  | { readonly refusal: string; readonly farewell?: RemovalTombstone }
-  | undefined
-
-/**
- * Before a node goes on with what it has: asks whoever answers soon whether it is still wanted.
- * Throws if it is not.
- */
+/** Throws if any peer that answers in time reports a tombstone. */
 export async function assertWanted(asked: {
   readonly clock: Clock
   readonly store: StateStore
@@ -91,14 +78,12 @@ export async function assertWanted(asked: {
   const { clock, store, self, peers, introduce } = asked
   const { promise, resolve } = Promise.withResolvers<RemovalTombstone | undefined>()
   const answers = peers.map(async (peer) => {
-    const farewell = tombstoneIn(await introduce(peer))
-    if (farewell !== undefined) resolve(farewell)
+    const tombstone = tombstoneIn(await introduce(peer))
+    if (tombstone !== undefined) resolve(tombstone)
   })
   const all = Promise.all(answers).then(() => undefined)
-  const farewell = await Promise.race([promise, all, pause(clock, farewellWaitMs)])
-  if (farewell === undefined) return
-  await storeTombstone(store, farewell)
-  throw tombstoneError(self, farewell)
+  const tombstone = await Promise.race([promise, all, pause(clock, tombstoneWaitMs)])
+  if (tombstone !== undefined) throw await acceptTombstone(store, self, tombstone)
 }
 
 export function tombstoneIn(answer: Introduction): RemovalTombstone | undefined {

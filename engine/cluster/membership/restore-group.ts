@@ -1,8 +1,6 @@
-// What a replica knows after a start: the log's half and the state's half, checked against each
-// other. Owns: the verdict.  Does not: read either (storage/).
-//   NODE-1. A replica whose log or state lost something that was acknowledged does not start: it
-//       could vote twice or forget what it promised. It is rebuilt from its peers instead, as
-//       another member.
+// Restores a replica at a start by checking its log and its state against each other.
+//   NODE-1. A replica whose log or state lost acknowledged data does not start: it could vote twice
+//       or forget a promise. It is rebuilt from its peers as a new member.
 
 import type { GroupId, LogIndex, Term } from '#base/brand'
 import { lastInstall } from '#engine/shard/shard-snapshot'
@@ -29,7 +27,7 @@ const remedy =
   'node its files back as they were when it stopped (docs/operations.md, ' +
   '"A node with damaged data")'
 
-/** For where no peer could rebuild a replica: what is damaged is not started (NODE-1). */
+/** The error for damaged replicas that no peer can rebuild (NODE-1). */
 export function unrebuildable(losses: readonly DamagedGroup[]): DataLossError {
   const reasons = losses.map(({ group, reason }) => `group ${group}: ${reason}`)
   return new DataLossError(`${reasons.join('; ')}. ${remedy}`, { isFinal: true })
@@ -38,10 +36,7 @@ export function unrebuildable(losses: readonly DamagedGroup[]): DataLossError {
 /** Writes to the log, in turn with the rounds of the host. */
 export type WriteLog = (writes: readonly GroupWrite[]) => Promise<void>
 
-/**
- * A member begins with nothing: its log and its state are empty, whatever was there. May be called
- * again after a crash at any point of it.
- */
+/** Starts a member with an empty log and state. Safe to repeat after a crash at any point. */
 export async function beginGroup(options: {
   readonly group: GroupId
   readonly afresh: boolean
@@ -69,10 +64,7 @@ export interface RestoreOptions {
   readonly store: StateStore
 }
 
-/**
- * Joins both halves. Throws {@link DataLossError} when one of them lacks what the other proves
- * (NODE-1).
- */
+/** Throws {@link DataLossError} if log or state lacks data that the other proves (NODE-1). */
 export async function restoreGroup(options: RestoreOptions): Promise<RestoredState> {
   const { group, recovered, durable, bootstrap, write, store } = options
   if (recovered === undefined) {
@@ -90,14 +82,9 @@ export async function restoreGroup(options: RestoreOptions): Promise<RestoredSta
         `${snapshot.index}: state was lost`,
     )
   }
+  const state = { hardState, applied: durable.index, membership: durable.membership }
   if (durable.index <= last && termIn(snapshot, entries, durable.index) === durable.term) {
-    return {
-      hardState,
-      snapshot,
-      entries,
-      applied: durable.index,
-      membership: durable.membership,
-    }
+    return { ...state, snapshot, entries }
   }
   if (lastInstall(store, group) !== durable.index) {
     throw new DataLossError(
@@ -105,16 +92,10 @@ export async function restoreGroup(options: RestoreOptions): Promise<RestoredSta
         `log, which ends at ${last}, does not: a part of the log was lost`,
     )
   }
-  // A snapshot was installed and the crash came before the log took note of it. What the log has
-  // beyond it, if anything, is a tail that was never committed.
+  // The node crashed between installing a snapshot and logging it. Any later entries in the log
+  // were never committed.
   await write([{ group, snapshot: durable, entries: [] }])
-  return {
-    hardState,
-    snapshot: durable,
-    entries: [],
-    applied: durable.index,
-    membership: durable.membership,
-  }
+  return { ...state, snapshot: durable, entries: [] }
 }
 
 function termIn(

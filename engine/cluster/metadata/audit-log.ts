@@ -1,28 +1,26 @@
-// Who did what, as rows of the directory's state: on every node, never in memory as a whole.
-// Owns: rows, what is kept.  Does not: know what is worth a row (api/audit/audit-trail.ts).
-//   AUDIT-1. A row is written in the batch that writes the applied index: a crash loses none, and a
-//        replica that was away gets them with its log or its snapshot.
-//   AUDIT-2. No row holds the value of a credential: those of older versions are written anew.
+// The audit log: rows in the metadata group's state, on every node, never loaded as a whole.
+//   AUDIT-1. A row is written in the same batch as the applied index: a crash loses none, and a
+//       lagging replica gets them from the log or a snapshot.
+//   AUDIT-2. No row holds a credential's value; rows written by older versions are redacted.
 
 import { Packr } from 'msgpackr'
 import type { GroupId } from '#base/brand'
 import { keys, type StateBatch, type StateStore } from '#storage'
-import { withoutHeaderValue } from './audit-secrets.ts'
 
 export const auditLimits = {
-  /** Rows that are kept at most; the oldest go. */
+  /** Rows retained at most; the oldest are removed. */
   keptMax: 1_000_000,
-  /** Bytes that are kept at most. */
+  /** Bytes retained at most. */
   keptBytesMax: 1 << 30,
   /** Old rows that one flush removes. */
   removedPerFlushMax: 1_000,
-  /** Rows that one flush looks through for values of credentials. */
-  lookedThroughPerFlushMax: 2_000,
-  /** Rows that one page of a list looks at, wanted or not. */
+  /** Rows that one flush scans for credential values. */
+  scannedPerFlushMax: 2_000,
+  /** Rows that one page of a list scans, matching or not. */
   rowsPerPageMax: 10_000,
 } as const
 
-/** Names that are written down with what was done. */
+/** The property names are a stored format. */
 export interface AuditRecord {
   readonly id: string
   readonly atMs: number
@@ -44,15 +42,12 @@ export interface AuditPosition {
 export interface AuditTotals {
   readonly count: number
   readonly bytes: number
-  /**
-   * No row up to this index holds the value of a credential. Absent in what older versions wrote:
-   * they may have written some since.
-   */
+  /** Rows up to this index are redacted. Older versions drop the field, forcing a new scan. */
   readonly hiddenTo?: number
 }
 
-/** Rows without the values that they had. */
-export interface HiddenRows {
+/** Redacted replacements of stored rows. */
+export interface RedactedRows {
   readonly rows: readonly (readonly [key: Uint8Array, value: Uint8Array])[]
   /** Undefined: there are no more. */
   readonly to: number | undefined
@@ -73,8 +68,8 @@ export class AuditLog {
   /** Not on disk yet, ascending. */
   private recent: Row[] = []
   private flushing: Row[] = []
-  /** The rows that were there at the start hold no values of credentials (AUDIT-2). */
-  isHidden = false
+  /** All rows present at the start are redacted (AUDIT-2). */
+  isRedacted = false
 
   constructor(options: {
     readonly store: StateStore
@@ -94,7 +89,7 @@ export class AuditLog {
     }
   }
 
-  /** The oldest rows, if they are too old or too many: to be asked for before a flush is cut. */
+  /** The keys of rows beyond the retention limits. Call it before a flush. */
   async outdated(nowMs: number): Promise<readonly Uint8Array[]> {
     const { keptMax, keptBytesMax, removedPerFlushMax: limitRows } = auditLimits
     const found: Uint8Array[] = []
@@ -112,13 +107,13 @@ export class AuditLog {
     return found
   }
 
-  /** Some of the rows that were there at the start (AUDIT-2): to be asked for as `outdated` is. */
-  async hidden(): Promise<HiddenRows> {
-    if (this.isHidden) return { rows: [], to: undefined }
+  /** Redacts the next batch of old rows (AUDIT-2). Call it before a flush. */
+  async hidden(): Promise<RedactedRows> {
+    if (this.isRedacted) return { rows: [], to: undefined }
     const rows: [Uint8Array, Uint8Array][] = []
     const { until } = keys.auditRange(this.group)
     const from = keys.auditKey(this.group, { index: (this.totals.hiddenTo ?? 0) + 1, place: 0 })
-    const limitRows = auditLimits.lookedThroughPerFlushMax
+    const limitRows = auditLimits.scannedPerFlushMax
     let looked = 0
     let last = 0
     for await (const page of this.store.scan({ from, until, limitRows })) {
@@ -131,14 +126,17 @@ export class AuditLog {
         if (without !== record) rows.push([key, packr.pack(without)])
       }
     }
-    // The rest of the last entry comes with the next ones.
+    // The last entry may have more rows, so the next batch scans it again.
     return { rows, to: looked < limitRows ? undefined : last - 1 }
   }
 
-  /** AUDIT-1. The sums as they are with this batch, at this index. */
+  /** Returns the totals including this batch (AUDIT-1). */
   flushInto(
     batch: StateBatch,
-    { outdated, hidden }: { readonly outdated: readonly Uint8Array[]; readonly hidden: HiddenRows },
+    {
+      outdated,
+      hidden,
+    }: { readonly outdated: readonly Uint8Array[]; readonly hidden: RedactedRows },
     index: number,
   ): AuditTotals {
     let { count, bytes } = this.totals
@@ -160,7 +158,7 @@ export class AuditLog {
     }
     this.flushing = this.recent
     this.recent = []
-    this.isHidden = hidden.to === undefined
+    this.isRedacted = hidden.to === undefined
     this.totals = { count, bytes, hiddenTo: hidden.to ?? index }
     return this.totals
   }
@@ -179,15 +177,14 @@ export class AuditLog {
     const records: AuditRecord[] = []
     let { before } = query
     for await (const row of this.rowsBefore(before)) {
-      if (records.length >= query.limit) return { records, next: before }
-      if (row === undefined) return { records, next: before }
+      if (row === undefined || records.length >= query.limit) return { records, next: before }
       before = { index: row.index, place: row.place }
       if (query.matches(row.record)) records.push(withoutHeaderValue(row.record))
     }
     return { records, next: undefined }
   }
 
-  /** Descending; undefined at the end of what one page may look at. */
+  /** Descending; yields undefined when the page's scan limit is reached. */
   private async *rowsBefore(
     before: AuditPosition | undefined,
   ): AsyncGenerator<Row | undefined, void> {
@@ -197,7 +194,7 @@ export class AuditLog {
     for (const row of inMemory) {
       if (before !== undefined && !isBefore(row, before)) continue
       yield row
-      // What is written meanwhile is met once.
+      // A row that is flushed meanwhile must not be returned twice.
       end = keys.auditKey(this.group, row)
     }
     const limitRows = auditLimits.rowsPerPageMax
@@ -212,6 +209,19 @@ export class AuditLog {
     }
     if (looked === limitRows) yield undefined
   }
+}
+
+/** Replaces a value that any reader of the log may have seen. */
+export const removedValue = '(removed: it could be read here; rotate this credential)'
+
+/** Older versions logged the values of `header` credentials. Returns `record` itself if clean. */
+function withoutHeaderValue(record: AuditRecord): AuditRecord {
+  if (!record.method.endsWith('Credential') || !record.change.includes('"header"')) return record
+  const change = JSON.parse(record.change) as { credential?: { header?: { value?: string } } }
+  const header = change.credential?.header
+  if (!header?.value || header.value === removedValue) return record
+  header.value = removedValue
+  return { ...record, change: JSON.stringify(change) }
 }
 
 const hexOf = (key: Uint8Array): string => Buffer.from(key).toString('hex')

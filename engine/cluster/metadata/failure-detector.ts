@@ -1,72 +1,60 @@
-// Which nodes are not heard, and whose clocks are off, told as events by who leads the directory;
-// and which commands each node knows, for the time when it is not heard.
-// Owns: when a sign changes.  Does not: hear nodes (cluster/peer-registry.ts), act on it.
-//   LIVENESS-1. A sign and its event are one entry: whoever leads next tells neither of them again.
+// Failure detector: the metadata leader records which nodes are down or have skewed clocks, and
+// each node's feature level for the times when it is unreachable.
+//   LIVENESS-1. A status change and its event are one entry, so the next leader repeats neither.
 
+import { isDeepStrictEqual } from 'node:util'
 import type { Clock } from '#base/clock'
 import type { LoggedEvent } from '#engine/shard/event-log'
-import type { NodeLevel } from './feature-levels.ts'
-import { metadataEvent, type NodeSigns } from './journal.ts'
+import { metadataEvent, type NodeHealth, type NodeLevel } from './journal.ts'
 import type { MetadataClient } from './metadata-client.ts'
+import { SingleFlight } from './single-flight.ts'
 
-/** Who has just begun to lead has not heard everybody yet. */
+/** A new leader needs this long to hear from every node. */
 const settleMs = 5_000
 const intervalMs = 1_000
 const timeoutMs = 5_000
 
-/** A clock is off from here on, and well again below the second. */
+/** A clock is skewed above this offset, until it is back below `clockWellMs`. */
 export const clockOffMs = 200
 const clockWellMs = 100
 
-export interface NodeWatchOptions {
-  readonly door: Pick<MetadataClient, 'propose'>
+export interface FailureDetectorOptions {
+  readonly client: Pick<MetadataClient, 'propose'>
   readonly clock: Clock
   readonly leads: () => boolean
-  readonly signs: () => NodeSigns
+  readonly signs: () => NodeHealth
   readonly nodes: () => readonly number[]
   readonly isAlive: (node: number) => boolean
-  /** Which commands it knows (TOPOLOGY-13); undefined: it was not heard. */
+  /** The node's feature level (TOPOLOGY-13); undefined if it has not answered. */
   readonly levelOf: (node: number) => number | undefined
-  /** Of its clock to that of this node; undefined: not known. */
+  /** The node's clock minus ours, if known. */
   readonly offsetMs: (node: number) => number | undefined
 }
 
-export class NodeWatch {
-  private readonly o: NodeWatchOptions
+export class FailureDetector {
+  private readonly o: FailureDetectorOptions
   /** Infinity: this node does not lead. */
   private nextMs = Number.POSITIVE_INFINITY
-  private isWriting = false
+  private readonly flight = new SingleFlight()
 
-  constructor(options: NodeWatchOptions) {
+  constructor(options: FailureDetectorOptions) {
     this.o = options
   }
 
   /** Called now and then. */
   maintain(): void {
-    const { leads, clock, door } = this.o
+    const { leads, clock, client } = this.o
     const nowMs = clock.monotonicMs()
     if (!leads()) this.nextMs = Number.POSITIVE_INFINITY
     else if (this.nextMs === Number.POSITIVE_INFINITY) this.nextMs = nowMs + settleMs
-    if (nowMs < this.nextMs || this.isWriting) return
+    if (nowMs < this.nextMs || this.flight.isRunning) return
     this.nextMs = nowMs + intervalMs
     const { events, signs } = this.look(clock.wallMs())
-    if (signs === undefined) return
-    this.isWriting = true
-    door
-      .propose({ type: 'Note', events, audits: [], signs }, timeoutMs)
-      .catch(() => {
-        // The next look finds the same.
-      })
-      .finally(() => {
-        this.isWriting = false
-      })
+    if (isDeepStrictEqual(signs, { levels: [], ...this.o.signs() })) return
+    this.flight.run(() => client.propose({ type: 'Note', events, audits: [], signs }, timeoutMs))
   }
 
-  /** `signs` undefined: they are as they were. */
-  private look(atMs: number): {
-    readonly events: readonly LoggedEvent[]
-    readonly signs: NodeSigns | undefined
-  } {
+  private look(atMs: number): { events: LoggedEvent[]; signs: NodeHealth } {
     const { nodes, isAlive, offsetMs, signs } = this.o
     const { down, skewed } = signs()
     const events: LoggedEvent[] = []
@@ -77,8 +65,8 @@ export class NodeWatch {
       const isDown = !isAlive(node)
       if (isDown) downNow.push(node)
       if (isDown !== wasDown) {
-        const [type, what] = isDown ? (['NODE_DOWN', 'is not heard'] as const) : heardAgain
-        events.push(metadataEvent(type, atMs, { message: `node ${node} ${what}` }))
+        const message = `node ${node} ${isDown ? 'is not heard' : 'is heard again'}`
+        events.push(metadataEvent(isDown ? 'NODE_DOWN' : 'NODE_UP', atMs, { message }))
       }
       const offset = offsetMs(node) ?? 0
       const wasOff = skewed.includes(node)
@@ -89,12 +77,7 @@ export class NodeWatch {
         events.push(metadataEvent('CLOCK_SKEW', atMs, { message }))
       }
     }
-    const levels = this.levels()
-    const isSame =
-      areEqual(down, downNow) &&
-      areEqual(skewed, skewedNow) &&
-      JSON.stringify(levels) === JSON.stringify(signs().levels ?? [])
-    return { events, signs: isSame ? undefined : { down: downNow, skewed: skewedNow, levels } }
+    return { events, signs: { down: downNow, skewed: skewedNow, levels: this.levels() } }
   }
 
   private levels(): readonly NodeLevel[] {
@@ -106,8 +89,3 @@ export class NodeWatch {
     })
   }
 }
-
-const heardAgain = ['NODE_UP', 'is heard again'] as const
-
-export const areEqual = (one: readonly number[], other: readonly number[]): boolean =>
-  one.length === other.length && one.every((value, at) => value === other[at])

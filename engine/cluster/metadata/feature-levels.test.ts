@@ -4,13 +4,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
+  allowNewFields,
   assertKnown,
   commandLevel,
   type KnownLevels,
-  knowShardNews,
   nodesWithout,
 } from './feature-levels.ts'
-import { applyTopology, emptyTopology, type Topology } from './topology.ts'
+import { applyTopology } from './topology-commands.ts'
+import { emptyTopology, type Topology } from './topology.ts'
 
 const address = { zone: 'a', client: 'c:1', peer: 'p:1', admin: 'a:1' }
 const state: Topology = {
@@ -27,35 +28,35 @@ function known(more: Partial<KnownLevels> & { readonly levels?: Record<number, n
 }
 
 test('TOPOLOGY-13: a command waits until every node has said that it knows it', () => {
-  assert.deepEqual(nodesWithout(known({}), 'PlaceShard'), [])
-  const mixed = known({ levels: { 1: commandLevel, 2: 0 } })
-  assert.deepEqual(nodesWithout(mixed, 'PlaceShard'), [2, 3], 'one is old, one was not heard')
+  assert.deepEqual(nodesWithout(known({}), 'ics_url'), [])
+  const mixed = known({ levels: { 1: commandLevel, 2: 6 } })
+  assert.deepEqual(nodesWithout(mixed, 'ics_url'), [2, 3], 'one is old, one was not heard')
   assert.deepEqual(nodesWithout(mixed, 'SetDrain'), [], 'what all versions know')
-  assert.throws(() => assertKnown(mixed, 'AddNode'), /node 2, 3 has not said that it knows AddNode/)
+  assert.throws(() => assertKnown(mixed, 'ics_url'), /node 2, 3 has not said that it knows ics_url/)
 })
 
 test('TOPOLOGY-13: who is away is known by what it said last, who is gone for good does not count', () => {
   const levels = { 1: commandLevel, 2: commandLevel }
   const isAlive = (node: number): boolean => node !== 3
   const signs = { levels: [{ node: 3, level: commandLevel }] }
-  assert.deepEqual(nodesWithout(known({ levels, isAlive }), 'PlaceShard'), [3])
-  assert.deepEqual(nodesWithout(known({ levels, isAlive, signs }), 'PlaceShard'), [])
+  assert.deepEqual(nodesWithout(known({ levels, isAlive }), 'ics_url'), [3])
+  assert.deepEqual(nodesWithout(known({ levels, isAlive, signs }), 'ics_url'), [])
   const drains = [{ node: 3, reason: '', sinceMs: 1, leaves: true }] as const
   const leaving = { ...state, drains }
-  assert.deepEqual(nodesWithout(known({ levels, isAlive, state: leaving }), 'RemoveNode'), [])
-  assert.deepEqual(nodesWithout(known({ levels, state: leaving }), 'RemoveNode'), [3], 'it lives')
+  assert.deepEqual(nodesWithout(known({ levels, isAlive, state: leaving }), 'ics_url'), [])
+  assert.deepEqual(nodesWithout(known({ levels, state: leaving }), 'ics_url'), [3], 'it lives')
   const invitations = [{ node: 3, secretHash: '', untilMs: 1 }]
   const invited = { ...state, invitations }
-  assert.deepEqual(nodesWithout(known({ levels, isAlive, state: invited }), 'PlaceShard'), [])
+  assert.deepEqual(nodesWithout(known({ levels, isAlive, state: invited }), 'ics_url'), [])
 })
 
 test('TOPOLOGY-18: what is newer than what was finalized waits, and so does nothing else', () => {
-  const held = known({ finalized: 5 })
-  assert.throws(() => assertKnown(held, 'clusterVersion'), /"schedctl cluster finalize" lets/)
+  const held = known({ finalized: 6 })
+  assert.throws(() => assertKnown(held, 'ics_url'), /"schedctl cluster finalize" lets/)
   assertKnown(held, 'clusterPause')
-  assertKnown(known({ finalized: commandLevel }), 'clusterVersion')
+  assertKnown(known({ finalized: commandLevel }), 'ics_url')
   assert.deepEqual(
-    [6, commandLevel, undefined].map((finalized) => knowShardNews(known({ finalized }))),
+    [6, commandLevel, undefined].map((finalized) => allowNewFields(known({ finalized }))),
     [false, true, true],
   )
 })

@@ -1,31 +1,34 @@
-// What the directory writes down beside the resources: events of the cluster, who did what, which
-// nodes are missed.
-// Owns: the command, and the events that follow from changes of queues and pauses.  Does not: keep
-// anything (metadata-machine.ts), decide what is worth a note.
+// The journal command (cluster events, audit records, node health), and the events that follow from
+// pausing or resuming a queue or the cluster.
 
 import { decodeClusterPause } from '#engine/catalog/cluster-pause'
 import type { ChangeResources, ResourceRecord } from '#engine/catalog/resource-table'
 import type { DirectoryEventType, LoggedEvent } from '#engine/shard/event-log'
+import { idOf } from '#machine'
 import { apiCodec } from '#proto'
 import type { AuditRecord } from './audit-log.ts'
-import type { NodeLevel } from './feature-levels.ts'
 
-/** Nodes of which the last event says that something is wrong; ascending. */
-export interface NodeSigns {
+export interface NodeLevel {
+  readonly node: number
+  readonly level: number
+}
+
+/** Node health as last recorded; the lists are ascending. */
+export interface NodeHealth {
   readonly down: readonly number[]
   readonly skewed: readonly number[]
-  /** Which commands each knows; absent in what older versions wrote. */
+  /** The last reported feature levels. */
   readonly levels?: readonly NodeLevel[]
 }
 
-export const noSigns: NodeSigns = { down: [], skewed: [] }
+export const allHealthy: NodeHealth = { down: [], skewed: [] }
 
 export interface Note {
   readonly type: 'Note'
   readonly events: readonly LoggedEvent[]
   readonly audits: readonly AuditRecord[]
-  /** As they are with these events. Absent: as before. */
-  readonly signs?: NodeSigns
+  /** Node health after these events. Absent: unchanged. */
+  readonly signs?: NodeHealth
 }
 
 export function metadataEvent(
@@ -34,9 +37,8 @@ export function metadataEvent(
   of: { readonly key?: string; readonly message: string; readonly shard?: number },
 ): LoggedEvent {
   const { key = '', message, shard } = of
-  const queue = key.slice(key.indexOf('/') + 1)
   const about = shard === undefined ? {} : { shard }
-  return { type, atMs, key, queue, state: undefined, attempt: 0, message, ...about }
+  return { type, atMs, key, queue: idOf(key), state: undefined, attempt: 0, message, ...about }
 }
 
 /** `before`: the queues that the set changes, as they were. */

@@ -1,7 +1,6 @@
-// Changing the directory from any node: its leader is found and asked, until the deadline.
-// Owns: the way to the leader of group 0.  Does not: know what a command means
-// (metadata-machine.ts). A command whose answer was lost was maybe done (OUTCOME_UNKNOWN): commands
-// are conditional, so that the caller may look and ask again.
+// Client of the metadata group: proposes from any node, retrying at the leader until the deadline.
+// After OUTCOME_UNKNOWN a command may have been applied; commands are conditional, so the caller
+// can check and retry.
 
 import { Packr } from 'msgpackr'
 import { type NodeId, nodeOf } from '#base/brand'
@@ -16,25 +15,25 @@ import { afterWrite, SchedulerError } from '#engine/kernel/errors'
 import type { GroupHandle, ProposalOutcome } from '#raft/host'
 import type { Known } from './feature-levels.ts'
 import {
-  type Directory,
   encodeMetadataCommand,
   type MetadataCommand,
+  type MetadataMachine,
   type MetadataOutcome,
 } from './metadata-machine.ts'
 import type { Topology } from './topology.ts'
 
-/** Between two tries while the directory has no leader. */
+/** Between two tries while the metadata group has no leader. */
 const retryDelayMs = 50
 
 const packr = new Packr({ useRecords: false })
 
 export interface MetadataClientOptions {
-  readonly directory: Directory
+  readonly machine: MetadataMachine
   readonly handle: GroupHandle
   readonly clock: Clock
   /** Throws if a node does not know such a command (TOPOLOGY-13). */
   readonly assertKnown: (type: Known) => void
-  /** Asks the node that leads the directory; rejects with a SchedulerError. */
+  /** Calls the metadata leader; rejects with a SchedulerError. */
   readonly askLeader: (leader: NodeId, body: Uint8Array, timeoutMs: number) => Promise<Uint8Array>
 }
 
@@ -46,14 +45,14 @@ export class MetadataClient implements ResourceStore {
   }
 
   get table(): ResourceTable {
-    return this.o.directory.resources
+    return this.o.machine.resources
   }
 
   get topology(): Topology {
-    return this.o.directory.state
+    return this.o.machine.state
   }
 
-  /** By which invitations are judged. */
+  /** The time against which invitations expire. */
   wallMs(): number {
     return this.o.clock.wallMs()
   }
@@ -62,7 +61,8 @@ export class MetadataClient implements ResourceStore {
     return new Promise((resolve, reject) => {
       this.o.handle.read(this.o.clock.monotonicMs() + timeoutMs, (outcome) => {
         if (outcome.type === 'ready') resolve()
-        else reject(new SchedulerError('NO_LEADER', 'the directory has no leader at the moment'))
+        else
+          reject(new SchedulerError('NO_LEADER', 'the metadata group has no leader at the moment'))
       })
     })
   }
@@ -93,10 +93,8 @@ export class MetadataClient implements ResourceStore {
       try {
         if (handle.isLeader) return await this.proposeHere(body, leftMs)
         const leader = nodeOf(handle.leader)
-        if (leader !== 0) {
-          return packr.unpack(await askLeader(leader, body, leftMs)) as MetadataOutcome
-        }
-        throw noLeader()
+        if (leader === 0) throw noLeader()
+        return packr.unpack(await askLeader(leader, body, leftMs)) as MetadataOutcome
       } catch (error) {
         const again = error instanceof SchedulerError && error.tryAgain === 'yes'
         if (!again || deadlineMs - clock.monotonicMs() <= retryDelayMs) throw error
@@ -105,7 +103,7 @@ export class MetadataClient implements ResourceStore {
     }
   }
 
-  /** Another node's {@link propose} arrived at this one, which it took for the leader. */
+  /** Handles a proposal forwarded by another node. */
   async serve(body: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     if (!this.o.handle.isLeader) throw noLeader(nodeOf(this.o.handle.leader))
     return packr.pack(await this.proposeHere(body, timeoutMs))
@@ -127,12 +125,15 @@ function errorOf(outcome: Exclude<ProposalOutcome, { type: 'applied' }>): Schedu
     case 'refused':
       return noLeader(nodeOf(outcome.leader))
     case 'dropped':
-      return new SchedulerError('PROPOSAL_DROPPED', 'the directory dropped the change; try again')
+      return new SchedulerError(
+        'PROPOSAL_DROPPED',
+        'the metadata group dropped the change; try again',
+      )
     case 'unknown':
       return new SchedulerError(
         'OUTCOME_UNKNOWN',
-        'the directory did not confirm the change in time; it may still happen: look before you ' +
-          'repeat it, or repeat it with the same request_id',
+        'the metadata group did not confirm the change in time; it may still happen: look ' +
+          'before you repeat it, or repeat it with the same request_id',
       )
   }
 }
@@ -140,5 +141,7 @@ function errorOf(outcome: Exclude<ProposalOutcome, { type: 'applied' }>): Schedu
 function noLeader(leader: number = 0): SchedulerError {
   const metadata = leader === 0 ? {} : { leader: String(leader) }
   const code = leader === 0 ? 'NO_LEADER' : 'NOT_LEADER'
-  return new SchedulerError(code, 'the directory is led by another node, or by none', { metadata })
+  return new SchedulerError(code, 'the metadata group is led by another node, or by none', {
+    metadata,
+  })
 }

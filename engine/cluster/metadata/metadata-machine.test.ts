@@ -1,9 +1,10 @@
 // If this breaks: nobody can tell any more who changed what, or who watches queues and nodes misses
 // what happened to them.
-// The real directory in a real Raft host of one, over LevelDB.
+// The real machine in a real Raft host of one, over LevelDB.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
+import { isDeepStrictEqual } from 'node:util'
 import { Packr } from 'msgpackr'
 import type { LogIndex } from '#base/brand'
 import { AuditService } from '#engine/api/audit/audit-service'
@@ -15,12 +16,11 @@ import { type SoloGroup, soloMembership, startSoloGroup, until } from '#engine/t
 import { temporaryStore } from '#engine/testing/solo-shard'
 import { apiCodec, type MessageOutputs } from '#proto'
 import { keys, type StateStore } from '#storage'
-import type { AuditRecord } from './audit-log.ts'
-import { removedValue } from './audit-secrets.ts'
-import { areEqual, NodeWatch } from './failure-detector.ts'
+import { type AuditRecord, removedValue } from './audit-log.ts'
+import { FailureDetector } from './failure-detector.ts'
 import { JournalWriter } from './journal-writer.ts'
 import { MetadataClient } from './metadata-client.ts'
-import { Directory, encodeMetadataCommand, type MetadataCommand } from './metadata-machine.ts'
+import { encodeMetadataCommand, type MetadataCommand, MetadataMachine } from './metadata-machine.ts'
 import { MetadataReader } from './metadata-reader.ts'
 import { metadataGroupId } from './topology.ts'
 
@@ -29,14 +29,14 @@ const dayMs = 86_400_000
 const packr = new Packr({ useRecords: false })
 
 interface Stand extends SoloGroup {
-  readonly directory: Directory
-  readonly door: MetadataClient
+  readonly machine: MetadataMachine
+  readonly client: MetadataClient
   readonly store: StateStore
 }
 
 async function open(t: TestContext, before?: Stand): Promise<Stand> {
   const store = before?.store ?? (await temporaryStore(t))
-  const directory = await Directory.open({
+  const machine = await MetadataMachine.open({
     store,
     bootstrap: soloMembership,
     auditKeptDays: 90,
@@ -45,22 +45,22 @@ async function open(t: TestContext, before?: Stand): Promise<Stand> {
     onResources: () => {},
     onFatal: (error) => assert.fail(String(error)),
   })
-  const applied = directory.durable.index as LogIndex
+  const applied = machine.durable.index as LogIndex
   const restored = before?.log.contents(applied)
-  const group = startSoloGroup(directory, {
+  const group = startSoloGroup(machine, {
     ...(before === undefined ? {} : { clock: before.clock }),
     ...(restored === undefined ? {} : { restored }),
   })
-  directory.bind(group.handle)
+  machine.bind(group.handle)
   group.handle.campaign()
   const last = restored?.entries.length ?? 0
-  await until(() => group.handle.isLeader && directory.appliedIndex > last)
+  await until(() => group.handle.isLeader && machine.appliedIndex > last)
   t.after(() => group.stop())
   const { handle, clock } = group
   const askLeader = (): never => assert.fail('this node leads')
   const assertKnown = (): void => {}
-  const door = new MetadataClient({ directory, handle, clock, assertKnown, askLeader })
-  return { ...group, directory, door, store }
+  const client = new MetadataClient({ machine, handle, clock, assertKnown, askLeader })
+  return { ...group, machine, client, store }
 }
 
 function put(
@@ -85,8 +85,8 @@ test('what happens to queues and nodes is told, and taken up again behind a rest
   let stand = await open(t)
   const codec = apiCodec('ListEventsRequest')
   const list = async (request: object): Promise<readonly string[]> => {
-    const { clock, directory, door } = stand
-    const reader = new MetadataReader(() => ({ directory, door }), clock)
+    const { clock, machine, client } = stand
+    const reader = new MetadataReader(() => ({ machine, client }), clock)
     const service = new EventService({
       ...{ router: undefined as never, clock, shardCount: () => 0 },
       directory: reader,
@@ -95,28 +95,28 @@ test('what happens to queues and nodes is told, and taken up again behind a rest
     const { events } = answer as MessageOutputs['ListEventsResponse']
     return events.map((e) => `${e.type.slice(11)} ${e.namespace}/${e.queueId} ${e.message}`)
   }
-  const { door } = stand
-  await door.propose(put('mail', 'QUEUE_STATE_RUNNING', 'absent'), 1_000)
-  await door.propose(put('mail', 'QUEUE_STATE_PAUSED', 'any'), 1_000)
-  await door.propose(put('mail', 'QUEUE_STATE_PAUSED', 'any'), 1_000)
-  await door.propose(put('mail', 'QUEUE_STATE_PAUSED', 'absent'), 1_000)
-  await door.propose(put('mail', 'QUEUE_STATE_RUNNING', 'any'), 1_000)
+  const { client } = stand
+  await client.propose(put('mail', 'QUEUE_STATE_RUNNING', 'absent'), 1_000)
+  await client.propose(put('mail', 'QUEUE_STATE_PAUSED', 'any'), 1_000)
+  await client.propose(put('mail', 'QUEUE_STATE_PAUSED', 'any'), 1_000)
+  await client.propose(put('mail', 'QUEUE_STATE_PAUSED', 'absent'), 1_000)
+  await client.propose(put('mail', 'QUEUE_STATE_RUNNING', 'any'), 1_000)
   const told = ['QUEUE_RESUMED default/mail full', 'QUEUE_PAUSED default/mail full']
   assert.deepEqual(await list({}), told)
   const { pause } = apiCodec('Queue').decode(apiCodec('Queue').encode({ pause: { reason: 'x' } }))
   for (const resumedMs of [0, 7]) {
-    const before = clusterPauseOf(stand.directory.resources)
+    const before = clusterPauseOf(stand.machine.resources)
     const changes = [putClusterPause(before, { pause: pause as PauseInfo, resumedMs })]
     const set = { changes, requestHash: 0, atMs: 1_000 }
-    await door.propose({ type: 'ChangeResources', set }, 1_000)
+    await client.propose({ type: 'ChangeResources', set }, 1_000)
   }
   const ofCluster = ['CLUSTER_RESUMED / ', 'CLUSTER_PAUSED / x']
   assert.deepEqual(await list({ namespace: '-' }), [...ofCluster, ...told])
 
   const alive = new Set([1, 2])
-  const { clock, directory } = stand
-  const watch = new NodeWatch({
-    ...{ door, clock, leads: () => true, signs: () => directory.signs },
+  const { clock, machine } = stand
+  const watch = new FailureDetector({
+    ...{ client, clock, leads: () => true, signs: () => machine.signs },
     nodes: () => [1, 2],
     isAlive: (node) => alive.has(node),
     levelOf: () => undefined,
@@ -124,11 +124,11 @@ test('what happens to queues and nodes is told, and taken up again behind a rest
   })
   const look = async (): Promise<void> => {
     clock.pass(10_000)
-    const before = directory.appliedIndex
+    const before = machine.appliedIndex
     watch.maintain()
     const down = [1, 2].filter((node) => !alive.has(node))
-    if (!areEqual(directory.signs.down, down)) {
-      await until(() => directory.appliedIndex > before)
+    if (!isDeepStrictEqual(machine.signs.down, down)) {
+      await until(() => machine.appliedIndex > before)
     }
   }
   watch.maintain()
@@ -143,19 +143,19 @@ test('what happens to queues and nodes is told, and taken up again behind a rest
   assert.deepEqual(await list({ namespace: '-' }), ofAll)
   assert.deepEqual(await list({}), told, 'the cluster is no tenant')
 
-  await stand.directory.flush()
+  await stand.machine.flush()
   await stand.stop()
   stand = await open(t, stand)
   assert.deepEqual(await list({ namespace: '-' }), ofAll)
 })
 
-test('AUDIT-1: who did what is listed by pages, through restarts, as long as it is kept', async (t) => {
+test('AUDIT-1: the audit log is listed by pages, through restarts, as long as it is kept', async (t) => {
   let stand = await open(t)
   const { clock } = stand
   const codec = apiCodec('ListAuditEventsRequest')
   const list = async (request: object): Promise<readonly string[]> => {
-    const { directory, door } = stand
-    const service = new AuditService(new MetadataReader(() => ({ directory, door }), clock))
+    const { machine, client } = stand
+    const service = new AuditService(new MetadataReader(() => ({ machine, client }), clock))
     const found: string[] = []
     let pageToken = ''
     do {
@@ -167,15 +167,15 @@ test('AUDIT-1: who did what is listed by pages, through restarts, as long as it 
     return found
   }
   const warn = (message: string): void => assert.fail(message)
-  const notes = new JournalWriter({ door: stand.door, clock, warn })
+  const notes = new JournalWriter({ client: stand.client, clock, warn })
   const startMs = clock.wallMs()
   for (const id of ['a', 'b', 'c']) notes.audit(audit(id, startMs))
   await notes.stop()
-  await stand.directory.flush()
+  await stand.machine.flush()
   clock.pass(dayMs)
   const other = { namespace: 'other', resource: 'queues/x', method: 'sched.v1.QueueService/Delete' }
   const more = [audit('d', clock.wallMs()), audit('e', clock.wallMs(), other)]
-  await stand.door.propose({ type: 'Note', events: [], audits: more }, 1_000)
+  await stand.client.propose({ type: 'Note', events: [], audits: more }, 1_000)
   for (const pageSize of [1, 2, 100]) {
     assert.deepEqual(await list({ pageSize }), ['e', 'd', 'c', 'b', 'a'], `pages of ${pageSize}`)
   }
@@ -189,7 +189,7 @@ test('AUDIT-1: who did what is listed by pages, through restarts, as long as it 
   stand = await open(t, stand)
   assert.deepEqual(await list({}), ['e', 'd', 'c', 'b', 'a'], 'the last ones from the log')
   clock.pass((auditKeptDaysDefault - 1) * dayMs + 1)
-  await stand.directory.flush()
+  await stand.machine.flush()
   assert.deepEqual(await list({}), ['e', 'd'])
 })
 
@@ -200,15 +200,15 @@ test('AUDIT-2: values of credentials that older versions wrote down are taken ou
   const changeOf = (value: string): string =>
     JSON.stringify({ credential: { credentialId: 'x', header: { name: 'x-key', value } } })
   const old = audit('old', clock.wallMs(), { method, change: changeOf('hush-hush') })
-  await stand.door.propose({ type: 'Note', events: [], audits: [old, audit('b', 1)] }, 1_000)
-  await stand.directory.flush()
+  await stand.client.propose({ type: 'Note', events: [], audits: [old, audit('b', 1)] }, 1_000)
+  await stand.machine.flush()
   const rows = async () => {
     const found: { key: Uint8Array; value: Uint8Array }[] = []
     for await (const page of store.scan(keys.auditRange(metadataGroupId))) found.push(...page)
     return found
   }
   const changes = async (): Promise<string[]> => {
-    const { records } = await stand.directory.audits.list({
+    const { records } = await stand.machine.audits.list({
       ...{ before: undefined, matches: () => true, limit: 10 },
     })
     return records.map(({ change }) => change)
@@ -228,22 +228,22 @@ test('AUDIT-2: values of credentials that older versions wrote down are taken ou
   stand = await open(t, stand)
   const expected = ['{}', changeOf(removedValue)]
   assert.deepEqual(await changes(), expected, 'shown to nobody even before')
-  stand.directory.maintain()
-  await until(() => stand.directory.audits.isHidden)
-  await stand.directory.flush()
+  stand.machine.maintain()
+  await until(() => stand.machine.audits.isRedacted)
+  await stand.machine.flush()
   assert.equal(await isTold(), false)
   assert.deepEqual(await changes(), expected)
 })
 
 test('TOPOLOGY-13: what a node knows is remembered while it is not heard', async (t) => {
-  const { directory, door, clock } = await open(t)
+  const { machine, client, clock } = await open(t)
   let nodes = [1, 2]
   const heard = new Map([
     [1, 1],
     [2, 1],
   ])
-  const watch = new NodeWatch({
-    ...{ door, clock, leads: () => true, signs: () => directory.signs },
+  const watch = new FailureDetector({
+    ...{ client, clock, leads: () => true, signs: () => machine.signs },
     nodes: () => nodes,
     isAlive: () => true,
     levelOf: (node) => heard.get(node),
@@ -254,7 +254,7 @@ test('TOPOLOGY-13: what a node knows is remembered while it is not heard', async
     await until(() => {
       clock.pass(10_000)
       watch.maintain()
-      return JSON.stringify(directory.signs.levels) === JSON.stringify(expected)
+      return JSON.stringify(machine.signs.levels) === JSON.stringify(expected)
     })
   }
   await look([
@@ -272,10 +272,10 @@ test('TOPOLOGY-13: what a node knows is remembered while it is not heard', async
 })
 
 test('an entry is what every version reads: a note without signs leaves them', async (t) => {
-  const { directory, door } = await open(t)
+  const { machine, client } = await open(t)
   const signs = { down: [2], skewed: [] }
-  await door.propose({ type: 'Note', events: [], audits: [], signs }, 1_000)
-  await door.propose({ type: 'Note', events: [], audits: [] }, 1_000)
-  assert.deepEqual(directory.signs, signs)
+  await client.propose({ type: 'Note', events: [], audits: [], signs }, 1_000)
+  await client.propose({ type: 'Note', events: [], audits: [] }, 1_000)
+  assert.deepEqual(machine.signs, signs)
   assert.ok(encodeMetadataCommand({ type: 'Note', events: [], audits: [] }).length > 0)
 })

@@ -1,8 +1,5 @@
-// Group 0: what the whole cluster agrees on. Its nodes, where the shards live, and the resources
-// (namespaces, queues, calendars, operations).
-// Owns: the directory's state machine.  Does not: act on it (node.ts does), or know how nodes and
-// placement change (topology.ts).
-// Small and rarely written: its state is one value, replaced as a whole.
+// The state machine of the metadata group (group 0): topology, resources and journal.
+// It is small and rarely written, so its state is stored as one value.
 
 import { Packr } from 'msgpackr'
 import type { LogIndex, Term } from '#base/brand'
@@ -22,155 +19,122 @@ import type { GroupHandle } from '#raft/host'
 import type { SnapshotAnswer, SnapshotCut, SnapshotStream, StateMachine } from '#raft/host/ports'
 import { keys, stagedChunks, type StateStore } from '#storage'
 import { AuditLog, type AuditTotals } from './audit-log.ts'
-import { type NodeSigns, noSigns, type Note, resourceEvents } from './journal.ts'
-import {
-  type AdmissionOutcome,
-  applyTopology,
-  emptyTopology,
-  metadataGroupId,
-  type Topology,
-  type TopologyCommand,
-} from './topology.ts'
+import { allHealthy, type NodeHealth, type Note, resourceEvents } from './journal.ts'
+import { applyTopology, type TopologyCommand } from './topology-commands.ts'
+import { type AdmissionOutcome, emptyTopology, metadataGroupId, type Topology } from './topology.ts'
 
 export type MetadataCommand =
   | TopologyCommand
-  /** Namespaces, queues and the like change (resources/). */
+  /** Changes namespaces, queues and other resources (catalog/). */
   | { readonly type: 'ChangeResources'; readonly set: ChangeResources }
   | Note
 
 export type MetadataOutcome = 'done' | 'refused' | AdmissionOutcome | ResourceOutcome
+export type Propose = (command: MetadataCommand, timeoutMs: number) => Promise<MetadataOutcome>
 
 const packr = new Packr({ useRecords: false })
 
-interface Stored {
-  readonly index: number
-  readonly term: number
-  readonly membership: Membership
+interface Stored extends SnapshotMeta {
   readonly state: Topology
-  /** Absent in what older versions wrote. */
   readonly resources?: StoredResources
-  /** Absent in what older versions wrote, as the next one is. */
-  readonly signs?: NodeSigns
+  readonly signs?: NodeHealth
   readonly audits?: AuditTotals
 }
 
-/**
- * The stored directory as it begins in a new cluster: its resources, and nothing of who was in the
- * old one. Backups under way were the old one's.
- */
-export function restoredDirectory(
+/** The stored state for a restored cluster: only the resources survive, minus running backups. */
+export function restoredMetadata(
   bytes: Uint8Array,
   { meta, state }: { readonly meta: SnapshotMeta; readonly state: Topology },
 ): Uint8Array {
   const { resources } = packr.unpack(bytes) as Stored
-  const { index, term, membership } = meta
-  const kept = resources === undefined ? {} : { resources: withoutBackups(resources) }
-  return packr.pack({ index, term, membership, state, ...kept } satisfies Stored)
+  const retained = resources && { resources: withoutBackups(resources) }
+  return packr.pack({ ...meta, state, ...retained } satisfies Stored)
 }
 
-/** The stored directory, with another place in another log. */
-export function movedDirectory(bytes: Uint8Array, meta: SnapshotMeta): Uint8Array {
+/** The stored state at another log position. */
+export function movedMetadata(bytes: Uint8Array, meta: SnapshotMeta): Uint8Array {
   return packr.pack({ ...(packr.unpack(bytes) as Stored), ...meta } satisfies Stored)
 }
 
-/** Nodes and placement as they are on this disk; undefined: there is no directory on it. */
+/** Undefined if the metadata group has never flushed to this disk. */
 export function storedTopology(store: Pick<StateStore, 'get'>): Topology | undefined {
+  return load(store)?.state
+}
+
+function load(store: Pick<StateStore, 'get'>): Stored | undefined {
   const bytes = store.get(keys.metaKey(metadataGroupId))
-  return bytes === undefined ? undefined : (packr.unpack(bytes) as Stored).state
+  return bytes && (packr.unpack(bytes) as Stored)
+}
+
+function metaOf({ index, term, membership }: Stored): SnapshotMeta {
+  return { index, term, membership: asMembership(membership) }
 }
 
 export function encodeMetadataCommand(command: MetadataCommand): Uint8Array {
   return packr.pack(command)
 }
 
-export interface DirectoryOptions {
+export interface MetadataMachineOptions {
   readonly store: StateStore
   readonly bootstrap: Membership
   readonly auditKeptDays: number
   readonly wallMs: () => number
   readonly onChange: (state: Topology) => void
-  /** Namespaces, queues and the like are others now. */
+  /** A resource has changed. */
   readonly onResources: () => void
   readonly onFatal: (error: unknown) => void
 }
 
-export class Directory implements StateMachine {
-  private readonly o: DirectoryOptions
+export class MetadataMachine implements StateMachine {
+  private readonly o: MetadataMachineOptions
   private readonly store: StateStore
   private handle: GroupHandle | undefined
   private current: Stored
-  private table: ResourceTable
-  private durableIndex: number
+  private durableIndex = 0
   private flushing: Promise<void> | undefined
+  // Set by `reload`; a snapshot replaces them.
+  resources!: ResourceTable
+  events!: EventLog
+  audits!: AuditLog
 
-  private eventLog!: EventLog
-  private auditLog!: AuditLog
-
-  private constructor(options: DirectoryOptions) {
+  private constructor(options: MetadataMachineOptions) {
     this.o = options
     this.store = options.store
-    this.current = this.load() ?? {
-      index: 0,
-      term: 0,
-      membership: options.bootstrap,
-      state: emptyTopology,
-    }
-    this.table = new ResourceTable(this.current.resources ?? noResources)
-    this.durableIndex = this.current.index
+    const { bootstrap: membership } = options
+    this.current = { index: 0 as LogIndex, term: 0 as Term, membership, state: emptyTopology }
   }
 
-  static async open(options: DirectoryOptions): Promise<Directory> {
-    const directory = new Directory(options)
-    await directory.openLogs()
-    return directory
+  static async open(options: MetadataMachineOptions): Promise<MetadataMachine> {
+    const machine = new MetadataMachine(options)
+    await machine.reload()
+    return machine
   }
 
-  private async openLogs(): Promise<void> {
-    const { store, current, o } = this
-    this.eventLog = await EventLog.open(store, metadataGroupId, current.index)
-    const { audits: totals } = current
-    const keptDays = o.auditKeptDays
-    this.auditLog = new AuditLog({ store, group: metadataGroupId, totals, keptDays })
-  }
-
-  private load(): Stored | undefined {
-    const bytes = this.store.get(keys.metaKey(metadataGroupId))
-    return bytes === undefined ? undefined : (packr.unpack(bytes) as Stored)
+  private async reload(): Promise<void> {
+    const { store, auditKeptDays: keptDays } = this.o
+    this.current = load(store) ?? this.current
+    const { index, resources = noResources, audits: totals } = this.current
+    this.resources = new ResourceTable(resources)
+    this.durableIndex = index
+    this.events = await EventLog.open(store, metadataGroupId, index)
+    this.audits = new AuditLog({ store, group: metadataGroupId, totals, keptDays })
   }
 
   get state(): Topology {
     return this.current.state
   }
 
-  get events(): EventLog {
-    return this.eventLog
-  }
-
-  get audits(): AuditLog {
-    return this.auditLog
-  }
-
-  /** Nodes of which something bad was told last. */
-  get signs(): NodeSigns {
-    return this.current.signs ?? noSigns
-  }
-
-  get resources(): ResourceTable {
-    return this.table
+  get signs(): NodeHealth {
+    return this.current.signs ?? allHealthy
   }
 
   get appliedIndex(): LogIndex {
-    return this.current.index as LogIndex
+    return this.current.index
   }
 
-  /** Where the log has to go on after a start, and with whom. */
+  /** The position and membership from which the log resumes at a start. */
   get durable(): SnapshotMeta {
-    const { index, term, membership } = this.current
-    return {
-      index: index as LogIndex,
-      term: term as Term,
-      membership: asMembership(membership),
-    }
+    return metaOf(this.current)
   }
 
   bind(handle: GroupHandle): void {
@@ -183,7 +147,7 @@ export class Directory implements StateMachine {
 
   apply(entries: readonly Entry[], results: unknown[]): number {
     const before = this.current.state
-    const { generation } = this.table
+    const { generation } = this.resources
     for (const entry of entries) {
       const command =
         entry.kind === 'command' ? (packr.unpack(entry.payload) as MetadataCommand) : undefined
@@ -191,7 +155,7 @@ export class Directory implements StateMachine {
       this.current = { ...this.current, index: entry.index, term: entry.term }
     }
     if (this.current.state !== before) this.o.onChange(this.current.state)
-    if (this.table.generation !== generation) this.o.onResources()
+    if (this.resources.generation !== generation) this.o.onResources()
     return entries.length
   }
 
@@ -199,8 +163,8 @@ export class Directory implements StateMachine {
     if (command === undefined) return 'done'
     if (command.type === 'ChangeResources') return this.changeResources(command.set, index)
     if (command.type === 'Note') {
-      this.eventLog.append(index, command.events)
-      this.auditLog.append(index, command.audits)
+      this.events.append(index, command.events)
+      this.audits.append(index, command.audits)
       const { signs } = command
       if (signs !== undefined) this.current = { ...this.current, signs }
       return 'done'
@@ -212,21 +176,21 @@ export class Directory implements StateMachine {
 
   private changeResources(set: ChangeResources, index: number): ResourceOutcome {
     const queues = set.changes.filter(({ kind }) => kind === 'queue')
-    const before = new Map(queues.map(({ key }) => [key, this.table.get('queue', key)]))
-    const outcome = this.table.apply(set)
+    const before = new Map(queues.map(({ key }) => [key, this.resources.get('queue', key)]))
+    const outcome = this.resources.apply(set)
     if (outcome.ok && !outcome.repeated) {
       const events = resourceEvents(set, before)
-      if (events.length > 0) this.eventLog.append(index, events)
+      if (events.length > 0) this.events.append(index, events)
     }
     return outcome
   }
 
-  /** Called now and then: writes what changed. */
+  /** Called periodically: flushes changes. */
   maintain(): void {
     const { index } = this.current
-    // A disk on which nothing was applied yet stays empty: it tells by that that it is new.
-    const isHidden = index === 0 || this.auditLog.isHidden
-    if ((index === this.durableIndex && isHidden) || this.flushing !== undefined) return
+    // Nothing is written before the first entry: an empty disk is how a new node is recognised.
+    const isRedacted = index === 0 || this.audits.isRedacted
+    if ((index === this.durableIndex && isRedacted) || this.flushing !== undefined) return
     this.flush().catch(this.o.onFatal)
   }
 
@@ -240,22 +204,22 @@ export class Directory implements StateMachine {
   }
 
   private async flushNow(handle: GroupHandle, onDurable: () => void): Promise<void> {
-    const outdated = await this.auditLog.outdated(this.o.wallMs())
-    const hidden = await this.auditLog.hidden()
+    const outdated = await this.audits.outdated(this.o.wallMs())
+    const hidden = await this.audits.hidden()
     const meta = handle.appliedMeta()
     // A snapshot is being swapped in, and must not be written over.
     if (meta === undefined) return
     const batch = this.store.batch()
     const { membership } = meta
-    const audits = this.auditLog.flushInto(batch, { outdated, hidden }, this.current.index)
-    this.eventLog.flushInto(batch, this.current.index)
-    const resources = this.table.stored()
+    const audits = this.audits.flushInto(batch, { outdated, hidden }, this.current.index)
+    this.events.flushInto(batch, this.current.index)
+    const resources = this.resources.stored()
     const stored: Stored = { ...this.current, membership, resources, audits }
     batch.put(keys.metaKey(metadataGroupId), packr.pack(stored))
     await this.store.write(batch)
     this.durableIndex = stored.index
-    this.auditLog.flushed()
-    this.eventLog.flushed()
+    this.audits.flushed()
+    this.events.flushed()
     handle.flushed(meta)
     onDurable()
   }
@@ -264,14 +228,8 @@ export class Directory implements StateMachine {
     const { store } = this
     let cut: SnapshotCut | undefined
     await this.flush(() => {
-      const stored = this.load()
-      if (stored === undefined) return
-      const meta: SnapshotMeta = {
-        index: stored.index as LogIndex,
-        term: stored.term as Term,
-        membership: asMembership(stored.membership),
-      }
-      cut = snapshotOf({ store, group: metadataGroupId, meta })
+      const stored = load(store)
+      cut = stored && snapshotOf({ store, group: metadataGroupId, meta: metaOf(stored) })
     })
     return cut
   }
@@ -287,15 +245,8 @@ export class Directory implements StateMachine {
   async installSnapshot(meta: SnapshotMeta): Promise<void> {
     while (this.flushing !== undefined) await this.flushing
     await installStream(this.store, metadataGroupId, meta)
-    this.current = this.load() ?? this.current
-    this.table = new ResourceTable(this.current.resources ?? noResources)
-    this.durableIndex = this.current.index
-    await this.openLogs()
+    await this.reload()
     this.o.onChange(this.current.state)
     this.o.onResources()
-  }
-
-  async stop(): Promise<void> {
-    await this.flush()
   }
 }

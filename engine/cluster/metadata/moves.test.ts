@@ -5,9 +5,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type GroupId, memberId, type NodeId } from '#base/brand'
 import { invitationOf, isLeaving, type MoveCommand } from './moves.ts'
+import { type AdmissionCommand, applyTopology } from './topology-commands.ts'
 import {
-  type AdmissionCommand,
-  applyTopology,
   emptyTopology,
   foundersOf,
   type Topology,

@@ -1,94 +1,79 @@
-// Nodes that come and go, and replicas that move: the changes of the directory that re-shape a
-// running cluster.
-// Owns: their rules.  Does not: choose where a replica goes (rebalance.ts), or move anything: the
-// leaders of the groups follow what is written here
-// (engine/cluster/membership/membership-driver.ts).
-//   TOPOLOGY-9. A replica that is not wanted any more is kept by its node until the leader of its
-//       group has said that it is no member: until then it may be needed for a majority.
-//   TOPOLOGY-10. Who comes to a group that is there comes under a number that it never had there
-//       (TOPOLOGY-3), and that is not 0: that stands for those that the group began with.
-//   TOPOLOGY-11. The id of a node that was removed is never given to another one.
-//   TOPOLOGY-14. Who begins a group late begins it with the members that the others began with,
-//       whatever has moved since: with fewer it could take itself for a majority.
+// Topology commands that add and remove nodes and move replicas. rebalance.ts chooses the moves;
+// the groups' leaders carry them out (membership/membership-driver.ts).
+//   TOPOLOGY-9. A node retains an unwanted replica until the group's leader reports that the wanted
+//       membership is committed: until then it may be needed for a majority.
+//   TOPOLOGY-10. A node joins an existing group under a number that it never had there
+//       (TOPOLOGY-3), and never under 0, which marks the founders.
+//   TOPOLOGY-11. The id of a removed node is never reused.
+//   TOPOLOGY-14. A founder that starts late bootstraps with the original members, whatever has
+//       moved since: with fewer it could consider itself a majority.
 
-import type { ClusterNode, Founders, MemberNumber, Topology, TopologyChange } from './topology.ts'
+import {
+  type ClusterNode,
+  done,
+  type Founders,
+  hasTraceOf,
+  type Invitation,
+  invitationOf,
+  isInMetadataGroup,
+  isLeaving,
+  isSame,
+  type LeavingReplica,
+  numberIn,
+  refused,
+  type ReplicaId,
+  type Topology,
+  type TopologyChange,
+  withNumber,
+} from './topology.ts'
 
-/** A node that was added and has not come yet. */
-export interface Invitation {
-  readonly node: number
-  /** SHA-256 of what it has to show, hexadecimal. */
-  readonly secretHash: string
-  readonly untilMs: number
-}
-
-/** A replica that is to go. */
-export interface LeavingReplica {
-  readonly group: number
-  readonly node: number
-  /** It is no member any more; its node has not thrown it away yet. */
-  readonly hasLeft?: true
-}
+export { hasTraceOf, invitationOf, isLeaving }
 
 export type MoveCommand =
-  /** Said twice before the node has come: the newer invitation counts. */
+  /** If repeated before the node joins, the newer invitation wins. */
   | { readonly type: 'AddNode'; readonly node: ClusterNode; readonly invitation: Invitation }
-  /** It holds no shard any more, and leaves the directory as well. */
+  /** The node holds no more shards and leaves the metadata group too. */
   | { readonly type: 'DismissNode'; readonly node: number }
-  /** It has left every group: from now on it is unknown. */
+  /** The node has left every group and is forgotten. */
   | { readonly type: 'RemoveNode'; readonly node: number }
   | {
       readonly type: 'PlaceShard'
       readonly group: number
-      /** As its proposer has seen it; another one has moved something meanwhile if it is not so. */
+      /** Compare-and-set: the placement that the proposer saw. */
       readonly before: readonly number[]
       /** The first is the preferred leader. */
       readonly nodes: readonly number[]
     }
-  /** TOPOLOGY-9. Told by the leader of the group. */
+  /** Reported by the group's leader (TOPOLOGY-9). */
   | { readonly type: 'ReplicaLeft'; readonly group: number; readonly node: number }
-  /** Told by its node: nothing of it runs there any more, and another one may come. */
+  /** Reported by the node once the replica is discarded; it may then get a new one. */
   | { readonly type: 'ReplicaGone'; readonly group: number; readonly node: number }
-  /** How many replicas each shard should have: a rebalancing brings it there. */
+  /** Sets the target; a rebalance adds or removes the replicas. */
   | { readonly type: 'SetReplicationFactor'; readonly factor: number }
 
-export function applyMove(state: Topology, command: MoveCommand): TopologyChange {
-  switch (command.type) {
-    case 'AddNode':
-      return addNode(state, command.node, command.invitation)
-    case 'DismissNode':
-      return dismissNode(state, command.node)
-    case 'RemoveNode':
-      return removeNode(state, command.node)
-    case 'PlaceShard':
-      return placeShard(state, command)
-    case 'ReplicaLeft':
-      return replicaLeft(state, command)
-    case 'ReplicaGone': {
-      const isIt = (each: LeavingReplica): boolean => each.hasLeft === true && isSame(each, command)
-      const leaving = (state.leaving ?? []).filter((each) => !isIt(each))
-      return { state: { ...state, leaving }, outcome: 'done' }
-    }
-    case 'SetReplicationFactor':
-      return { state: { ...state, replicationFactor: command.factor }, outcome: 'done' }
-  }
+export function replicaGone(state: Topology, replica: ReplicaId): TopologyChange {
+  const leaving = (state.leaving ?? []).filter((each) => !(each.hasLeft && isSame(each, replica)))
+  return done({ ...state, leaving })
 }
 
-function replicaLeft(state: Topology, place: Place): TopologyChange {
-  // Told twice, or by a leader whose directory is old.
-  if (!isLeaving(state, place)) return { state, outcome: 'done' }
-  const others = (state.leaving ?? []).filter((each) => !isSame(each, place))
-  const { group, node } = place
+export function replicaLeft(state: Topology, replica: ReplicaId): TopologyChange {
+  // A duplicate, or from a leader with a stale topology.
+  if (!isLeaving(state, replica)) return done(state)
+  const others = (state.leaving ?? []).filter((each) => !isSame(each, replica))
+  const { group, node } = replica
   if (group !== 0) {
     const leaving = [...others, { group, node, hasLeft: true } as const]
-    return { state: { ...state, leaving }, outcome: 'done' }
+    return done({ ...state, leaving })
   }
   const dismissed = [...(state.dismissed ?? []), node]
-  return { state: { ...state, leaving: others, dismissed }, outcome: 'done' }
+  return done({ ...state, leaving: others, dismissed })
 }
 
-const refused = (state: Topology): TopologyChange => ({ state, outcome: 'refused' })
-
-function addNode(state: Topology, node: ClusterNode, invitation: Invitation): TopologyChange {
+export function addNode(
+  state: Topology,
+  node: ClusterNode,
+  invitation: Invitation,
+): TopologyChange {
   const isInvited = invitationOf(state, node.id) !== undefined
   const others = state.nodes.filter(({ id }) => id !== node.id || !isInvited)
   const isTaken = others.some((other) => other.id === node.id || sharesAddress(other, node))
@@ -96,7 +81,7 @@ function addNode(state: Topology, node: ClusterNode, invitation: Invitation): To
   const nodes = [...others, node].sort((a, b) => a.id - b.id)
   const waiting = (state.invitations ?? []).filter((each) => each.node !== node.id)
   const invitations = [...waiting, invitation].sort((a, b) => a.node - b.node)
-  return { state: { ...state, nodes, invitations }, outcome: 'done' }
+  return done({ ...state, nodes, invitations })
 }
 
 export function sharesAddress(one: ClusterNode, other: ClusterNode): boolean {
@@ -104,14 +89,14 @@ export function sharesAddress(one: ClusterNode, other: ClusterNode): boolean {
   return [other.client, other.peer, other.admin].some((address) => taken.includes(address))
 }
 
-function dismissNode(state: Topology, node: number): TopologyChange {
-  const place = { group: 0, node }
+export function dismissNode(state: Topology, node: number): TopologyChange {
+  const replica = { group: 0, node }
   if (!state.nodes.some(({ id }) => id === node)) return refused(state)
-  if (isLeaving(state, place)) return { state, outcome: 'done' }
+  if (isLeaving(state, replica)) return done(state)
   const remaining = state.nodes.filter(({ id }) => id !== node)
   const areOthers = remaining.some(({ id }) => !isLeaving(state, { group: 0, node: id }))
   if (holdsShard(state, node) || !areOthers) return refused(state)
-  return { state: { ...state, leaving: [...(state.leaving ?? []), place] }, outcome: 'done' }
+  return done({ ...state, leaving: [...(state.leaving ?? []), replica] })
 }
 
 function holdsShard(state: Topology, node: number): boolean {
@@ -122,8 +107,8 @@ function holdsShard(state: Topology, node: number): boolean {
   )
 }
 
-function removeNode(state: Topology, node: number): TopologyChange {
-  if (!state.nodes.some(({ id }) => id === node)) return { state, outcome: 'done' }
+export function removeNode(state: Topology, node: number): TopologyChange {
+  if (!state.nodes.some(({ id }) => id === node)) return done(state)
   const hasLeft =
     state.dismissed?.includes(node) === true || invitationOf(state, node) !== undefined
   if (!hasLeft || holdsShard(state, node)) return refused(state)
@@ -139,10 +124,10 @@ function removeNode(state: Topology, node: number): TopologyChange {
     members: (state.members ?? []).filter(isOther),
     dismissed: (state.dismissed ?? []).filter((id) => id !== node),
   }
-  return { state: next, outcome: 'done' }
+  return done(next)
 }
 
-function placeShard(
+export function placeShard(
   state: Topology,
   command: MoveCommand & { readonly type: 'PlaceShard' },
 ): TopologyChange {
@@ -150,71 +135,31 @@ function placeShard(
   const current = state.placement[group - 1]
   if (current === undefined || !isEqual(current, before)) return refused(state)
   const isKnown = (node: number): boolean =>
-    state.nodes.some(({ id }) => id === node) &&
-    invitationOf(state, node) === undefined &&
-    !hasLeftMetadataGroup(state, node)
+    state.nodes.some(({ id }) => id === node) && isInMetadataGroup(state, node)
   if (nodes.length === 0 || new Set(nodes).size < nodes.length || !nodes.every(isKnown)) {
     return refused(state)
   }
   const added = nodes.filter((node) => !current.includes(node))
   const left = current.filter((node) => !nodes.includes(node))
-  // Whoever is still leaving has to be gone before it can come again (TOPOLOGY-10).
+  // A leaving replica must be gone before its node gets a new one (TOPOLOGY-10).
   if (added.some((node) => hasTraceOf(state, { group, node }))) return refused(state)
   const placement = state.placement.map((each, at) => (at === group - 1 ? nodes : each))
   const leaving = [...(state.leaving ?? []), ...left.map((node) => ({ group, node }))]
-  const members = numbered(state.members ?? [], { group, added, left })
+  // A leaving node's number is remembered; a joining node gets the next one (TOPOLOGY-10).
+  let members = state.members ?? []
+  for (const node of [...left, ...added]) {
+    const number = numberIn(state, group, node) + (added.includes(node) ? 1 : 0)
+    members = withNumber(members, { group, node, number })
+  }
   const founders = withFounders(state.founders ?? [], { group, nodes: current })
-  return { state: { ...state, placement, leaving, members, founders }, outcome: 'done' }
+  return done({ ...state, placement, leaving, members, founders })
 }
 
-/** TOPOLOGY-14. The first change of a group finds the members that it began with. */
+/** A group's first placement change records its founders (TOPOLOGY-14). */
 function withFounders(known: readonly Founders[], first: Founders): readonly Founders[] {
   if (known.some(({ group }) => group === first.group)) return known
   return [...known, first].sort((a, b) => a.group - b.group)
 }
-
-/** TOPOLOGY-10. Who leaves is remembered with its number, who comes gets the next one. */
-function numbered(
-  members: readonly MemberNumber[],
-  change: { readonly group: number; readonly added: number[]; readonly left: number[] },
-): MemberNumber[] {
-  const { group, added, left } = change
-  const known = (node: number): MemberNumber | undefined =>
-    members.find((each) => isSame(each, { group, node }))
-  const next = members.map((each) =>
-    each.group === group && added.includes(each.node) ? { ...each, number: each.number + 1 } : each,
-  )
-  for (const node of left) if (known(node) === undefined) next.push({ group, node, number: 0 })
-  for (const node of added) if (known(node) === undefined) next.push({ group, node, number: 1 })
-  return next.sort((a, b) => a.group - b.group || a.node - b.node)
-}
-
-export function invitationOf(state: Topology, node: number): Invitation | undefined {
-  return state.invitations?.find((each) => each.node === node)
-}
-
-/** It is no member of the directory any more, or soon will be none. */
-export function hasLeftMetadataGroup(state: Topology, node: number): boolean {
-  return isLeaving(state, { group: 0, node }) || state.dismissed?.includes(node) === true
-}
-
-interface Place {
-  readonly group: number
-  readonly node: number
-}
-
-/** It is to go, and may still be needed for a majority (TOPOLOGY-9). */
-export function isLeaving(state: Topology, place: Place): boolean {
-  return state.leaving?.some((each) => each.hasLeft !== true && isSame(each, place)) === true
-}
-
-/** Its node may still run it, or have it on its disk. */
-export function hasTraceOf(state: Topology, place: Place): boolean {
-  return state.leaving?.some((each) => isSame(each, place)) === true
-}
-
-const isSame = (one: Place, other: Place): boolean =>
-  one.group === other.group && one.node === other.node
 
 const isEqual = (one: readonly number[], other: readonly number[]): boolean =>
   one.length === other.length && one.every((node, at) => node === other[at])

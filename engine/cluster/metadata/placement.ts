@@ -1,19 +1,23 @@
-// Where the replicas of each shard live. Pure: the same nodes give the same placement.
-// Owns: the first placement, and what a good place is.  Does not: move replicas later
-// (rebalance.ts).
-//   TOPOLOGY-1. Replicas of a shard are on different nodes, and in different zones as long as there
-//       are
-//     enough.
-//   TOPOLOGY-2. Shards, and the first places (the preferred leaders), are spread evenly.
+// The initial placement of replicas, and the ranking of candidate nodes. Deterministic.
+//   TOPOLOGY-1. A shard's replicas are on different nodes, and in different zones if possible.
+//   TOPOLOGY-2. Replicas and preferred leaders are spread evenly.
 
 import { assert } from '#base/assert'
 import { compareText } from '#base/order'
+import type { NodeConfig } from '#engine/kernel/config'
+import type { Topology } from './topology.ts'
 
 export interface PlacedNode {
   readonly id: number
   readonly zone: string
   /** Absent: a machine of its own. */
   readonly host?: string | undefined
+}
+
+export function initialTopology(cluster: NodeConfig['cluster'], createdMs: number): Topology {
+  const { name: clusterName, shards, replicationFactor, nodes } = cluster
+  const placement = placeShards(nodes, shards, replicationFactor)
+  return { clusterName, shards, replicationFactor, nodes, placement, createdMs }
 }
 
 /** For each shard (index 0 is shard 1) the ids of its nodes; the first is the preferred leader. */
@@ -28,7 +32,11 @@ export function placeShards(
   const led = new Map<number, number>(nodes.map((node) => [node.id, 0]))
   const placement: number[][] = []
   for (let shard = 0; shard < shards; shard += 1) {
-    const chosen = chooseNodes(nodes, replicas, held)
+    const chosen: PlacedNode[] = []
+    while (chosen.length < replicas) {
+      const candidates = nodes.filter((node) => !chosen.includes(node))
+      chosen.push(bestNode(candidates, chosen, held) as PlacedNode)
+    }
     chosen.sort((a, b) => (led.get(a.id) ?? 0) - (led.get(b.id) ?? 0) || a.id - b.id)
     const leader = chosen[0] as PlacedNode
     led.set(leader.id, (led.get(leader.id) ?? 0) + 1)
@@ -38,24 +46,11 @@ export function placeShards(
   return placement
 }
 
-function chooseNodes(
-  nodes: readonly PlacedNode[],
-  replicas: number,
-  held: ReadonlyMap<number, number>,
-): PlacedNode[] {
-  const chosen: PlacedNode[] = []
-  while (chosen.length < replicas) {
-    const candidates = nodes.filter((node) => !chosen.includes(node))
-    chosen.push(bestPlace(candidates, chosen, held) as PlacedNode)
-  }
-  return chosen
-}
-
 /**
- * Where one more replica goes beside those at `taken`: to a zone, then a machine, that has the
- * fewest of them, there to the node that holds the least. Undefined: there is no candidate.
+ * The best node for a replica besides those on `taken`: the zone, then the machine, with the fewest
+ * of them, then the least loaded node.
  */
-export function bestPlace<Node extends PlacedNode>(
+export function bestNode<Node extends PlacedNode>(
   candidates: readonly Node[],
   taken: readonly PlacedNode[],
   held: ReadonlyMap<number, number>,

@@ -1,19 +1,16 @@
-// Which replica moves next, and where to, so that a cluster that has changed is as well placed as a
-// new one. Pure: the same directory gives the same move.
-// Owns: the order of the moves.  Does not: make them (api/cluster/move-steps.ts).
-//   TOPOLOGY-12. Each move brings a shard to as many replicas as it should have, or spreads it over
-//       more zones or machines, or takes from a node that holds at least two replicas more than the
-//       one that gets it, and spreads no shard less: so moves come to an end.
+// Rebalancing: chooses the next replica move (api/cluster/move-steps.ts makes it). Deterministic.
+//   TOPOLOGY-12. Rebalancing terminates: each move corrects a shard's replica count, spreads it
+//       over more zones or machines, or, without reducing its spread, goes to a node that holds at
+//       least two replicas fewer.
 
-import { hasTraceOf } from './moves.ts'
-import { bestPlace, hostOf, type PlacedNode } from './placement.ts'
-import type { Topology } from './topology.ts'
+import { bestNode, hostOf, type PlacedNode } from './placement.ts'
+import { hasTraceOf, type Topology } from './topology.ts'
 
 export interface ReplicaMove {
   readonly group: number
-  /** 0: none goes. */
+  /** 0: a replica is only added. */
   readonly from: number
-  /** 0: none comes. */
+  /** 0: a replica is only removed. */
   readonly to: number
   /** For people. */
   readonly reason: string
@@ -27,7 +24,7 @@ export type IsBusy = (group: number) => boolean
 
 const nothingIsBusy: IsBusy = () => false
 
-/** Where the replica of `group` on the node `from` goes; undefined: no other node can take it. */
+/** The best node for the replica on `from` (0: for an extra one); undefined if none is fit. */
 export function replacementFor(
   state: Topology,
   { group, from }: { readonly group: number; readonly from: number },
@@ -35,7 +32,7 @@ export function replacementFor(
 ): number | undefined {
   const { placed, others } = placeOf(state, group, isFit)
   const staying = placed.filter(({ id }) => id !== from)
-  return bestPlace(others, staying, heldCounts(state))?.id
+  return bestNode(others, staying, heldCounts(state))?.id
 }
 
 /** Undefined: nothing would be better. */
@@ -56,10 +53,7 @@ export function nextMove(
   return levelling(state, groups, isFit)
 }
 
-/**
- * A replica more, or one less, of a shard that has not as many as the directory wants; undefined:
- * each has, or no node can take one.
- */
+/** Adds or removes one replica of a shard that is off the replication factor, if possible. */
 export function nextCorrection(
   state: Topology,
   isFit: IsFit,
@@ -73,22 +67,13 @@ export function nextCorrection(
     if (nodes.length > wanted) {
       return { group, from: leastNeeded(state, group, isFit), to: 0, reason }
     }
-    const to = nodes.length < wanted ? newPlace(state, group, isFit) : undefined
+    const to = nodes.length < wanted ? replacementFor(state, { group, from: 0 }, isFit) : undefined
     if (to !== undefined) return { group, from: 0, to, reason }
   }
   return undefined
 }
 
-/** Where a further replica of the shard goes. */
-function newPlace(state: Topology, group: number, isFit: IsFit): number | undefined {
-  const { placed, others } = placeOf(state, group, isFit)
-  return bestPlace(others, placed, heldCounts(state))?.id
-}
-
-/**
- * One that serves nobody first; then the one without which the shard is spread the best, and of
- * those the one whose node has the most; the preferred leader last.
- */
+/** Prefers an unfit node, then the best remaining spread, a non-leader, the fullest node. */
 function leastNeeded(state: Topology, group: number, isFit: IsFit): number {
   const { placed } = placeOf(state, group, isFit)
   const held = heldCounts(state)
@@ -105,7 +90,7 @@ function leastNeeded(state: Topology, group: number, isFit: IsFit): number {
   return ranked[0]?.id ?? 0
 }
 
-/** The placement after a move: the new node has the place of the old one in the order. */
+/** The placement after a move; the new node takes the old one's position. */
 export function moved(state: Topology, { group, from, to }: ReplicaMove): readonly number[] {
   const before = state.placement[group - 1] ?? []
   if (from === 0) return [...before, to]
@@ -138,20 +123,14 @@ function spreading(state: Topology, group: number, isFit: IsFit): ReplicaMove | 
   const now = spreadOf(placed)
   for (const { id: from } of placed) {
     const staying = placed.filter(({ id }) => id !== from)
-    const best = bestPlace(others, staying, heldCounts(state))
+    const best = bestNode(others, staying, heldCounts(state))
     if (best === undefined) return undefined
     const then = spreadOf([...staying, best])
-    if (then.zones > now.zones) {
-      return { group, from, to: best.id, reason: `shard ${group} is then in ${then.zones} zones` }
+    const move = (where: string): ReplicaMove => {
+      return { group, from, to: best.id, reason: `shard ${group} is then ${where}` }
     }
-    if (then.zones === now.zones && then.hosts > now.hosts) {
-      return {
-        group,
-        from,
-        to: best.id,
-        reason: `shard ${group} is then on ${then.hosts} machines`,
-      }
-    }
+    if (then.zones > now.zones) return move(`in ${then.zones} zones`)
+    if (then.zones === now.zones && then.hosts > now.hosts) return move(`on ${then.hosts} machines`)
   }
   return undefined
 }

@@ -8,12 +8,13 @@ import type { GroupReport } from '../node-status.ts'
 import type { MetadataCommand } from './metadata-machine.ts'
 import { placeShards } from './placement.ts'
 import { isFitIn, replacementsMax, Replacer } from './replacer.ts'
-import { applyTopology, emptyTopology, numberIn, type Topology } from './topology.ts'
+import { applyTopology } from './topology-commands.ts'
+import { emptyTopology, numberIn, type Topology } from './topology.ts'
 
 const afterMs = 60_000
 const everybody = [1, 2, 3, 4, 5]
 
-/** Each node in a zone of its own; the groups follow the directory when they are told to. */
+/** Each node in a zone of its own; the groups follow the metadata group when they are told to. */
 function cluster(shards: number, ids: readonly number[] = everybody) {
   const nodes = ids.map((id) => {
     return { id, zone: `z${id}`, client: `c${id}`, peer: `p${id}`, admin: `a${id}` }
@@ -25,7 +26,7 @@ function cluster(shards: number, ids: readonly number[] = everybody) {
   }
   const clock = new StandingClock()
   const alive = new Set(ids)
-  /** Cut off from the leader of the directory only. */
+  /** Cut off from the leader of the metadata group only. */
   const heardByOthers = new Set<number>()
   const told: string[] = []
   /** Who votes in each group, with its number. */
@@ -36,7 +37,7 @@ function cluster(shards: number, ids: readonly number[] = everybody) {
     )
   }
   settle()
-  const factsOf = (group: number): GroupReport => ({
+  const reportOf = (group: number): GroupReport => ({
     ...{ group, leads: true, leader: 1, term: 1, last: 1, commit: 1, applied: 1 },
     isChanging: false,
     members: (voters[group - 1] ?? []).map((member) => {
@@ -68,9 +69,9 @@ function cluster(shards: number, ids: readonly number[] = everybody) {
   const replacer = new Replacer({
     ...{ clock, afterMs, leads: () => them.leads, state: () => state, isAlive },
     isFit: (node) => isFitIn(state, isAlive)(node),
-    word: async () => new Map(state.placement.map((_, i) => [i + 1, factsOf(i + 1)])),
+    status: async () => new Map(state.placement.map((_, i) => [i + 1, reportOf(i + 1)])),
     propose: async (command) => them.apply(command),
-    tell: ({ group, from, to }) => told.push(`${group}: ${from} to ${to}`),
+    onReplaced: ({ group, from, to }) => told.push(`${group}: ${from} to ${to}`),
   })
   return them
 }

@@ -1,42 +1,35 @@
-// Gives the replicas of a node that stays away to nodes that are there. Runs on the leader of the
-// directory.
-// Owns: when, and how many at a time.  Does not: choose the place (rebalance.ts), or move anything
-// (cluster/membership/membership-driver.ts); a node that comes back finds in the directory that it
-// is not wanted.
-//   TOPOLOGY-15. A replica is given away only while a majority of all nodes is heard, while the
-//       leader of
-//        its shard hears a majority and does not hear the replica, and while everybody else who is
-//        wanted there votes: so who is cut off gives nothing away, and a shard changes one replica
-//        at a time.
+// Automatic re-replication: the metadata leader reassigns the replicas of a node that stays down.
+//   TOPOLOGY-15. A replica is reassigned only while a majority of all nodes is alive, the shard's
+//       leader reaches a majority but not that replica, and all other wanted members vote. So a
+//       partitioned node reassigns nothing, and a shard changes one replica at a time.
 
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { hasMajority, type ReportedGroupStatus } from '../group-status.ts'
-import type { MetadataCommand, MetadataOutcome } from './metadata-machine.ts'
-import { hasLeftMetadataGroup, invitationOf } from './moves.ts'
+import type { Propose } from './metadata-machine.ts'
 import { type IsFit, moved, replacementFor } from './rebalance.ts'
-import { drainOf, numberIn, type Topology } from './topology.ts'
+import { SingleFlight } from './single-flight.ts'
+import { drainOf, invitationOf, isInMetadataGroup, numberIn, type Topology } from './topology.ts'
 
-const lookEveryMs = 1_000
-/** Whoever has not looked for so long was asleep, and can not know who was away meanwhile. */
+const checkEveryMs = 1_000
+/** After a longer gap between checks this node was stalled, and its observations are void. */
 const lapseMsMax = 5_000
 const proposeTimeoutMs = 5_000
-/** Replicas that are filled at the same time because a node is away. */
+/** Replacement replicas that may be catching up at once. */
 export const replacementsMax = 4
 
 export interface ReplacerOptions {
   readonly clock: Clock
-  /** A node is away for so long before it is replaced; 0: none ever is. */
+  /** Downtime after which a node is replaced; 0: never. */
   readonly afterMs: number
   readonly leads: () => boolean
   readonly state: () => Topology
   readonly isAlive: (node: number) => boolean
-  /** Nodes that may get replicas. */
   readonly isFit: IsFit
-  readonly word: (nodes: readonly number[]) => Promise<ReportedGroupStatus>
-  readonly propose: (command: MetadataCommand, timeoutMs: number) => Promise<MetadataOutcome>
+  readonly status: (nodes: readonly number[]) => Promise<ReportedGroupStatus>
+  readonly propose: Propose
   /** A replica was given to another node. */
-  readonly tell: (move: Replacement) => void
+  readonly onReplaced: (move: Replacement) => void
 }
 
 export interface Replacement {
@@ -47,10 +40,10 @@ export interface Replacement {
 
 export class Replacer {
   private readonly o: ReplacerOptions
-  /** Since when each is away, as this node has seen it without a break. */
+  /** Since when this node has continuously seen each node down. */
   private readonly awaySince = new Map<number, number>()
   private lookedMs = Number.NEGATIVE_INFINITY
-  private isWorking = false
+  private readonly flight = new SingleFlight()
 
   constructor(options: ReplacerOptions) {
     this.o = options
@@ -62,22 +55,14 @@ export class Replacer {
     if (afterMs === 0) return
     const nowMs = clock.monotonicMs()
     if (!leads() || nowMs - this.lookedMs > lapseMsMax) this.awaySince.clear()
-    if (nowMs - this.lookedMs < lookEveryMs) return
+    if (nowMs - this.lookedMs < checkEveryMs) return
     this.lookedMs = nowMs
     if (!leads()) return
     const gone = this.gone(nowMs)
-    if (gone.length === 0 || this.isWorking) return
-    this.isWorking = true
-    this.replace(gone)
-      .catch(() => {
-        // The directory has no leader, or did not answer: the next look finds the same.
-      })
-      .finally(() => {
-        this.isWorking = false
-      })
+    if (gone.length > 0) this.flight.run(() => this.replace(gone))
   }
 
-  /** Who is away for long enough, and neither invited nor in the hands of an operator. */
+  /** Nodes that have been down long enough and are neither invited nor drained. */
   private gone(nowMs: number): readonly number[] {
     const { state, isAlive, afterMs } = this.o
     const { awaySince } = this
@@ -95,36 +80,36 @@ export class Replacer {
   }
 
   private async replace(gone: readonly number[]): Promise<void> {
-    const { isAlive, isFit, word: ask, state, propose, tell } = this.o
+    const { isAlive, isFit, status: fetchStatus, state, propose, onReplaced } = this.o
     const all = state().nodes.map(({ id }) => id)
     const living = all.filter(isAlive)
-    if (2 * living.length <= all.length || !hasPlaceElsewhere(state(), gone, isFit)) return
-    const word = await ask(living)
-    let room = replacementsMax - this.filling(word)
+    if (2 * living.length <= all.length || !canMoveAny(state(), gone, isFit)) return
+    const status = await fetchStatus(living)
+    let room = replacementsMax - this.filling(status)
     for (let group = 1; group <= state().shards; group += 1) {
       if (room <= 0 || !this.o.leads()) return
-      // Each sees where the one before it went: else all would go to the same node.
-      const move = replacementIn(state(), group, { gone, word, isFit })
+      // Each move sees the previous one; otherwise all would pick the same node.
+      const move = replacementIn(state(), group, { gone, status, isFit })
       if (move === undefined) continue
       const before = state().placement[group - 1] ?? []
       const nodes = moved(state(), { ...move, reason: '' })
       const outcome = await propose({ type: 'PlaceShard', group, before, nodes }, proposeTimeoutMs)
       if (outcome !== 'done') continue
       room -= 1
-      tell(move)
+      onReplaced(move)
     }
   }
 
-  /** Shards in which somebody who lives has no vote yet. */
-  private filling(word: ReportedGroupStatus): number {
+  /** Counts the shards in which a live wanted member does not vote yet. */
+  private filling(status: ReportedGroupStatus): number {
     const { state, isAlive } = this.o
     const groups = state().placement.map((_, position) => position + 1)
-    return groups.filter((group) => !areVoting(state(), { group, word, isMeant: isAlive })).length
+    return groups.filter((group) => !areVoting(state(), group, status, isAlive)).length
   }
 }
 
-/** A node that is gone holds something, and another one could: else nobody has to be asked. */
-function hasPlaceElsewhere(state: Topology, gone: readonly number[], isFit: IsFit): boolean {
+/** Whether any replica could move at all; if not, no status calls are needed. */
+function canMoveAny(state: Topology, gone: readonly number[], isFit: IsFit): boolean {
   return state.placement.some((nodes, position) => {
     const from = nodes.find((node) => gone.includes(node))
     const group = position + 1
@@ -138,32 +123,29 @@ export function replacementIn(
   group: number,
   known: {
     readonly gone: readonly number[]
-    readonly word: ReportedGroupStatus
+    readonly status: ReportedGroupStatus
     readonly isFit: IsFit
   },
 ): Replacement | undefined {
-  const { gone, word, isFit } = known
-  const facts = word.get(group)
+  const { gone, status, isFit } = known
+  const report = status.get(group)
   const from = state.placement[group - 1]?.find((node) => gone.includes(node))
-  if (from === undefined || facts === undefined || facts.isChanging) return undefined
-  const isHeard = facts.members.some(({ node, heard }) => node === from && heard)
-  const others = { group, word, isMeant: (node: number) => node !== from }
-  if (isHeard || !hasMajority(facts) || !areVoting(state, others)) return undefined
+  if (from === undefined || report === undefined || report.isChanging) return undefined
+  const isHeard = report.members.some(({ node, heard }) => node === from && heard)
+  const othersVote = areVoting(state, group, status, (node) => node !== from)
+  if (isHeard || !hasMajority(report) || !othersVote) return undefined
   const to = replacementFor(state, { group, from }, isFit)
   return to === undefined ? undefined : { group, from, to }
 }
 
-/** Those who are wanted in the group, as far as they are meant, vote in it. */
+/** Whether all wanted members that pass `isMeant` vote in the group. */
 function areVoting(
   state: Topology,
-  asked: {
-    readonly group: number
-    readonly word: ReportedGroupStatus
-    readonly isMeant: (node: number) => boolean
-  },
+  group: number,
+  status: ReportedGroupStatus,
+  isMeant: (node: number) => boolean,
 ): boolean {
-  const { group, word, isMeant } = asked
-  const voting = (word.get(group)?.members ?? []).filter(({ votes }) => votes)
+  const voting = (status.get(group)?.members ?? []).filter(({ votes }) => votes)
   return (state.placement[group - 1] ?? []).filter(isMeant).every((node) => {
     const number = numberIn(state, group, node)
     return voting.some((member) => member.node === node && member.number === number)
@@ -171,13 +153,7 @@ function areVoting(
 }
 
 /** Whether a node may get replicas. */
-export function isFitIn(
-  state: Topology,
-  isAlive: (node: NodeId) => boolean,
-): (node: number) => boolean {
+export function isFitIn(state: Topology, isAlive: (node: NodeId) => boolean): IsFit {
   return (node) =>
-    isAlive(node as NodeId) &&
-    drainOf(state, node) === undefined &&
-    invitationOf(state, node) === undefined &&
-    !hasLeftMetadataGroup(state, node)
+    isAlive(node as NodeId) && drainOf(state, node) === undefined && isInMetadataGroup(state, node)
 }

@@ -13,8 +13,8 @@ import type { GroupWrite, LogStore } from '#raft/host/ports'
 import { openWal, type StateStore } from '#storage'
 import { MemberRecords, membershipOf } from '../membership/member-record.ts'
 import { restoreGroup } from '../membership/restore-group.ts'
-import { carryOut, recoveryRaise } from './force-recovery.ts'
-import { noteOrder, type RecoveryOrder, storedNews, storedOrder } from './recovery-order.ts'
+import { forceRecovery, recoveryRaise } from './force-recovery.ts'
+import { pendingReports, type RecoveryOrder, storedOrder, storeOrder } from './recovery-order.ts'
 
 const self = 1 as NodeId
 const lost = [{ node: 2, incarnation: 22 }]
@@ -62,13 +62,13 @@ async function start(
     }
   const log = await openWal({ directory })
   const write = { value: mortal<Parameters<StateStore['write']>[0]>((batch) => store.write(batch)) }
-  const doors = {
+  const environment = {
     store: Object.create(store, { write }) as StateStore,
     // Private fields are not found through a prototype.
     log: { ...methodsOf(log), write: mortal<readonly GroupWrite[]>((round) => log.write(round)) },
   }
   try {
-    await carryOut({ self, clock, ...doors }, order)
+    await forceRecovery({ self, clock, ...environment }, order)
   } finally {
     await log.close()
   }
@@ -87,10 +87,10 @@ function methodsOf(log: LogStore): LogStore {
 test('RECOVERY-3: everything in the log counts, and indexes and terms go on far above it', async (t) => {
   const left = await survivor(t)
   const { store, directory, entries, digest } = left
-  await noteOrder(store, orderOf())
+  await storeOrder(store, orderOf())
   await start(left)
   assert.equal(storedOrder(store), undefined)
-  assert.deepEqual(storedNews(store), [
+  assert.deepEqual(pendingReports(store), [
     { type: 'RecoverGroup', group, node: self, number: 1, lost },
   ])
   const membership = membershipOf([memberId(self, 1)])
@@ -122,7 +122,7 @@ test('RECOVERY-4: a crash at any write, and the next start does the rest', async
   for (let writes = 0; ; writes += 1) {
     const left = await survivor(t)
     const { store, digest } = left
-    await noteOrder(store, orderOf())
+    await storeOrder(store, orderOf())
     const isDone = await start(left, writes).then(
       () => true,
       () => false,
@@ -141,7 +141,7 @@ test('what goes on elsewhere is lost here, and what nobody has begins empty', as
   const { store } = left
   const other = 2 as GroupId
   const keep = [{ group: other, number: 3, emptyAfter: 900 }]
-  await noteOrder(store, orderOf({ keep, leave: [group] }))
+  await storeOrder(store, orderOf({ keep, leave: [group] }))
   await start(left)
   const records = new MemberRecords(store)
   assert.partialDeepStrictEqual(records.find(group), { number: 0, state: 'lost' })

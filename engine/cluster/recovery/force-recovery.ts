@@ -1,13 +1,9 @@
-// Makes a replica go on without the majority that it had, while nothing runs: everything that its
-// log holds counts as committed, and it becomes the only member, under another number.
-// Owns: that change of the disk.  Does not: choose who goes on (recovery-plan.ts).
-//   RECOVERY-3. Indexes and terms go on 2^32 above what is there: the old majority may have
-//       acknowledged
-//        more, and given out tokens that nobody left knows of. None of them is given twice, and a
-//        result under one of them is refused.
-//   RECOVERY-4. Each step may be done again after a crash at any point of it; the order stands
-//       until all
-//        is done, and no replica takes part before.
+// Forced recovery after a lost majority, performed offline: the replica's whole log counts as
+// committed, and it becomes the only member, under a new number.
+//   RECOVERY-3. Indexes and terms jump by 2^32: the lost majority may have issued fencing tokens
+//       that no survivor knows. None is issued twice, and results under them are refused.
+//   RECOVERY-4. Every step can be repeated after a crash; the order stays on disk, and no replica
+//       starts, until all are done.
 
 import { type GroupId, type LogIndex, memberId, type NodeId, type Term } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -20,9 +16,9 @@ import type { LogStore, RecoveredGroup, StateMachine } from '#raft/host/ports'
 import { keys, type StateStore } from '#storage'
 import { MemberRecords, membershipOf } from '../membership/member-record.ts'
 import { beginGroup, DataLossError } from '../membership/restore-group.ts'
-import { Directory, movedDirectory } from '../metadata/metadata-machine.ts'
+import { MetadataMachine, movedMetadata } from '../metadata/metadata-machine.ts'
 import { metadataGroupId } from '../metadata/topology.ts'
-import { noteNews, type RecoveryOrder } from './recovery-order.ts'
+import { type RecoveryOrder, storeReports } from './recovery-order.ts'
 
 /** RECOVERY-3. */
 export const recoveryRaise: number = 2 ** 32
@@ -34,8 +30,8 @@ export interface RecoveryFiles {
   readonly log: LogStore
 }
 
-/** Afterwards the log has to be opened anew. */
-export async function carryOut(files: RecoveryFiles, order: RecoveryOrder): Promise<void> {
+/** The caller must reopen the log afterwards. */
+export async function forceRecovery(files: RecoveryFiles, order: RecoveryOrder): Promise<void> {
   const { self, store, log } = files
   const records = new MemberRecords(store)
   const recovered = new Map(log.recovered().map((group) => [group.group, group]))
@@ -53,10 +49,10 @@ export async function carryOut(files: RecoveryFiles, order: RecoveryOrder): Prom
   })
   await records.lose(left)
   const { lost } = order
-  const news = order.keep.map(({ group, number }) => {
+  const reports = order.keep.map(({ group, number }) => {
     return { type: 'RecoverGroup', group, node: self, number, lost } as const
   })
-  await noteNews(store, news)
+  await storeReports(store, reports)
 }
 
 interface NewGroup {
@@ -75,9 +71,9 @@ async function goOn(
       `group ${group} is to go on from this node, whose log has nothing of it`,
     )
   }
-  const machine = await openMachine(files, { group, membership })
+  const { machine, close } = await openMachine(files, { group, membership })
   const last = recovered.snapshot.index + recovered.entries.length
-  // It was raised already, and the crash came before the log took note of it (RECOVERY-4).
+  // A crash may have come between raising the state and raising the log (RECOVERY-4).
   const isRaised = machine.appliedIndex >= last + recoveryRaise
   if (!isRaised) await applyAll(machine, recovered, membership)
   const raise = isRaised ? 0 : recoveryRaise
@@ -87,18 +83,15 @@ async function goOn(
     term: (term + recoveryRaise) as Term,
     membership,
   }
-  await machine.close()
+  await close()
   const key = keys.metaKey(group)
   const stored = store.get(key)
   if (stored === undefined) throw new DataLossError(`group ${group} has no state on this node`)
   const batch = store.batch()
-  batch.put(
-    key,
-    group === metadataGroupId ? movedDirectory(stored, meta) : movedShard(stored, meta),
-  )
+  batch.put(key, group === metadataGroupId ? movedMetadata(stored, meta) : movedShard(stored, meta))
   await store.write(batch)
   const hardState = { term: meta.term, vote: 0, commit: meta.index } as const
-  // As a member that never voted, it has none of the votes that the former one gave.
+  // The new member has never voted, so the former member's vote is erased.
   await log.write([{ group, erase: true, snapshot: meta, entries: [], hardState }])
 }
 
@@ -130,13 +123,12 @@ interface Machine extends Pick<StateMachine, 'apply' | 'attach'> {
   readonly appliedIndex: LogIndex
   bind(handle: GroupHandle, onApplied: () => void): void
   flush(): Promise<void>
-  close(): Promise<void>
 }
 
 async function openMachine(
   files: RecoveryFiles,
   { group, membership }: NewGroup,
-): Promise<Machine> {
+): Promise<{ machine: Machine; close: () => Promise<void> }> {
   const { store, clock } = files
   let failure: unknown
   const onFatal = (error: unknown): void => {
@@ -146,24 +138,20 @@ async function openMachine(
     if (failure !== undefined) throw failure
   }
   if (group === metadataGroupId) {
-    const directory = await Directory.open({
+    const machine = await MetadataMachine.open({
       ...{ store, bootstrap: membership, onFatal, wallMs: () => clock.wallMs() },
-      // What is too old goes when the node runs.
+      // Old audit rows are removed later, by the running node.
       auditKeptDays: 3_660,
       onChange: () => {},
       onResources: () => {},
     })
-    return Object.assign(directory, { close })
+    return { machine, close }
   }
   const replica = await ShardReplica.open({ group, store, clock, bootstrap: membership, onFatal })
-  const stop = async (): Promise<void> => {
-    await replica.stop()
-    await close()
-  }
-  return Object.assign(replica, { close: stop })
+  return { machine: replica, close: () => replica.stop().then(close) }
 }
 
-/** Applies what the log holds, as if all of it were committed, and writes it down. */
+/** Applies the whole log as if it were committed, and flushes. */
 async function applyAll(
   machine: Machine,
   { snapshot, entries }: RecoveredGroup,
@@ -177,7 +165,7 @@ async function applyAll(
     },
     flushed: () => {},
   }
-  // A machine asks nothing else of its group.
+  // A state machine uses no other method of its handle.
   machine.bind(handle as GroupHandle, () => {})
   const last = snapshot.index + entries.length
   while (machine.appliedIndex < last) {

@@ -1,56 +1,70 @@
-// What a node that is left has to do at its next start, and what it has to tell the directory
-// afterwards; both as facts of the node, so that a crash in between loses neither.
-// Owns: these facts.  Does not: act on them (force-recovery.ts, recovery-reporter.ts).
+// The durable progress of a forced recovery: the order for the next start (force-recovery.ts), then
+// the recovered groups, which are reported to the metadata group until it has committed them.
 
 import type { GroupId } from '#base/brand'
-import { keys, type StateStore } from '#storage'
+import type { Clock } from '#base/clock'
+import type { StateStore } from '#storage'
+import { readValue, writeValues } from '../membership/node-identity.ts'
+import type { Propose } from '../metadata/metadata-machine.ts'
 import type { GivenUp, RecoverGroup } from '../metadata/recovery.ts'
+import { SingleFlight } from '../metadata/single-flight.ts'
 
 export interface RecoveryOrder {
-  /** Groups that go on here, each as another member. */
+  /** Groups that continue from this node, each under a new member number. */
   readonly keep: readonly {
     readonly group: GroupId
     readonly number: number
-    /** Set: nobody has anything of it, and it begins empty, above this index. */
+    /** Set if no replica survived: the group starts empty, above this index. */
     readonly emptyAfter?: number
   }[]
-  /** Groups that go on elsewhere: what is here of them is made anew. */
+  /** Groups that continue elsewhere; the local replicas are rebuilt. */
   readonly leave: readonly GroupId[]
   readonly lost: readonly GivenUp[]
 }
 
-const orderKey = keys.nodeMetadataKey('recovery')
-const newsKey = keys.nodeMetadataKey('recovered')
+const reportRetryMs = 500
+const reportTimeoutMs = 3_000
 
-export function storedOrder(store: Pick<StateStore, 'get'>): RecoveryOrder | undefined {
-  const bytes = store.get(orderKey)
-  return bytes === undefined ? undefined : JSON.parse(Buffer.from(bytes).toString())
+export function storedOrder(store: StateStore): RecoveryOrder | undefined {
+  const text = readValue(store, 'recovery')
+  return text === undefined ? undefined : JSON.parse(text)
 }
 
-/** Undefined: the one that is there is taken back. */
-export async function noteOrder(
-  store: Pick<StateStore, 'batch' | 'write'>,
-  order: RecoveryOrder | undefined,
-): Promise<void> {
-  const batch = store.batch()
-  if (order === undefined) batch.del(orderKey)
-  else batch.put(orderKey, Buffer.from(JSON.stringify(order)))
-  await store.write(batch)
+/** Undefined cancels the stored order. */
+export function storeOrder(store: StateStore, order: RecoveryOrder | undefined): Promise<void> {
+  return writeValues(store, { recovery: order && JSON.stringify(order) })
 }
 
-export function storedNews(store: Pick<StateStore, 'get'>): readonly RecoverGroup[] {
-  const bytes = store.get(newsKey)
-  return bytes === undefined ? [] : JSON.parse(Buffer.from(bytes).toString())
+export function pendingReports(store: StateStore): readonly RecoverGroup[] {
+  return JSON.parse(readValue(store, 'recovered') ?? '[]')
 }
 
-/** What is left to be told. With the first of it the order is done. */
-export async function noteNews(
-  store: Pick<StateStore, 'batch' | 'write'>,
-  news: readonly RecoverGroup[],
-): Promise<void> {
-  const batch = store.batch()
-  batch.del(orderKey)
-  if (news.length === 0) batch.del(newsKey)
-  else batch.put(newsKey, Buffer.from(JSON.stringify(news)))
-  await store.write(batch)
+/** Also deletes the order, which is complete by then. */
+export function storeReports(store: StateStore, reports: readonly RecoverGroup[]): Promise<void> {
+  const recovered = reports.length === 0 ? undefined : JSON.stringify(reports)
+  return writeValues(store, { recovery: undefined, recovered })
+}
+
+/** Returns a function to call periodically; each call sends the next pending report. */
+export function recoveryReporter(node: {
+  readonly store: StateStore
+  readonly clock: Clock
+  readonly propose: Propose
+  readonly onFatal: (error: unknown) => void
+}): () => void {
+  const { store, clock, propose, onFatal } = node
+  const flight = new SingleFlight()
+  let pending = pendingReports(store)
+  let retryAtMs = 0
+  return () => {
+    const [first] = pending
+    if (first === undefined || clock.monotonicMs() < retryAtMs) return
+    flight.run(async () => {
+      retryAtMs = clock.monotonicMs() + reportRetryMs
+      await propose(first, reportTimeoutMs)
+      retryAtMs = 0
+      pending = pending.slice(1)
+      await storeReports(store, pending).catch(onFatal)
+    })
+  }
 }

@@ -1,5 +1,4 @@
-// An authority of a cluster's own, and the certificates that it signs, made with OpenSSL.
-// Owns: what stands in them.  Does not: hand them out, or keep the authority's key safe.
+// Creates a cluster's own CA and the certificates that it signs, with OpenSSL.
 
 import { execFileSync } from 'node:child_process'
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -19,20 +18,20 @@ interface Leaf {
 
 const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes']
 const digest = '-sha256'
-/** Of a common name (X.520). Nobody reads those of authorities and nodes but people. */
+/** Length of a common name (X.520). Those of CAs and nodes are only for people. */
 const subjectCharsMax = 64
 
-/** The certificate and the key by which all others are signed. */
-export function authorityFiles(directory: string): CertificateFiles {
+/** The CA's certificate and key. */
+export function caFiles(directory: string): CertificateFiles {
   return filesOf(directory, 'authority')
 }
 
-/** Throws an Error that says what to do: there is one already, or OpenSSL is missing. */
+/** Throws an Error with a remedy if the CA exists already or OpenSSL is missing. */
 export function makeAuthority(
   directory: string,
   { cluster, days }: { readonly cluster: string; readonly days: number },
 ): CertificateFiles {
-  const files = authorityFiles(directory)
+  const files = caFiles(directory)
   return make(directory, files, (config) => {
     const subject = `schedd authority of ${cluster}`.slice(0, subjectCharsMax)
     const extensions = [
@@ -68,7 +67,7 @@ export function makeNodeCertificate(
   return makeLeaf(directory, leaf, days)
 }
 
-/** For a client: who it is says the common name. */
+/** The common name identifies the client. */
 export function makeClientCertificate(
   directory: string,
   { name, days }: { readonly name: string; readonly days: number },
@@ -80,7 +79,7 @@ export function makeClientCertificate(
 function makeLeaf(directory: string, leaf: Leaf, days: number): CertificateFiles {
   const { name, subject, extensions } = leaf
   const files = filesOf(directory, name)
-  const authority = authorityFiles(directory)
+  const authority = caFiles(directory)
   if (!existsSync(authority.keyFile)) {
     throw new Error(`there is no ${authority.keyFile}: make the authority first`)
   }
@@ -125,7 +124,7 @@ function filesOf(directory: string, name: string): CertificateFiles {
   }
 }
 
-/** Each value in a line of its own: what a name may hold was checked by whoever asks. */
+/** Values are not escaped: the caller has validated the names. */
 function configOf(subject: string, extensions: readonly string[]): string {
   return [
     '[req]',

@@ -1,20 +1,16 @@
-// The certificate by which a node proves itself, and the authority whose certificates it takes.
-// Owns: reading them, and again when the files change; which node a certificate names.
-// Does not: open connections (secure-port.ts, peer-security.ts).
-//   TLS-1. Between nodes a certificate counts for the node that it names,
-//       `spiffe://CLUSTER/node/ID`,
-//        and for no other: whose certificate was stolen or badly made is that one node at most.
-//   TLS-2. Files that can not be used change nothing: the node goes on with what it had, and says
-//       so.
+// A node's TLS certificate and trusted CA, reloaded when their files change.
+//   TLS-1. Between nodes a certificate is valid only for the node it names,
+//       `spiffe://CLUSTER/node/ID`: a stolen or faulty one compromises at most that node.
+//   TLS-2. Unusable files change nothing: the node keeps its current certificate and warns.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import type { Clock, Timer } from '#base/clock'
 import { ConfigError, type NodeConfig } from '#engine/kernel/config'
 
-/** The files are looked at this often. */
+/** The files are reloaded this often. */
 export const rereadMs = 10_000
-/** A certificate that ends within this is warned of, at the start and once a day. */
+/** A certificate that expires within this time causes a warning at the start and daily. */
 export const warnBeforeMs: number = 14 * 86_400_000
 const dayMs = 86_400_000
 
@@ -25,7 +21,7 @@ export interface Material {
   readonly certificate: Buffer
   readonly privateKey: Buffer
   readonly authority: Buffer
-  /** When the certificate ends. */
+  /** Expiry of the certificate. */
   readonly endsMs: number
 }
 
@@ -66,7 +62,7 @@ export class NodeCertificate {
     return this.#material
   }
 
-  /** Calls back with each new one, until what it returns is called. */
+  /** Calls back on every reload; returns the function that unsubscribes. */
   watch(changed: (material: Material) => void): () => void {
     this.#watchers.add(changed)
     return () => void this.#watchers.delete(changed)
@@ -85,7 +81,7 @@ export class NodeCertificate {
     })
   }
 
-  /** TLS-2. While somebody writes them the files may not fit each other: the next look is whole. */
+  /** Files being rewritten may not match each other; the next reload succeeds (TLS-2). */
   #reread(): void {
     try {
       const next = readMaterial(this.#files, this.owner)
@@ -128,7 +124,7 @@ function readMaterial(files: TlsConfig, owner: CertificateOwner): Material {
   if (!own.checkPrivateKey(key)) {
     throw refusal('keyFile', `${files.keyFile} is not the key of the certificate`)
   }
-  const name = nodeUri(owner)
+  const name = `URI:spiffe://${owner.cluster}/node/${owner.node}`
   if (!namesIn(own.subjectAltName).includes(name)) {
     const command = `schedctl certificate node ${owner.node} --cluster ${owner.cluster}`
     const message = `the certificate does not name this node, ${name}; make one with "${command}"`
@@ -156,10 +152,6 @@ function refusal(field: FileField, message: string): ConfigError {
   return new ConfigError(`tls.${field}`, [message])
 }
 
-export function nodeUri({ cluster, node }: CertificateOwner): string {
-  return `URI:spiffe://${cluster}/node/${node}`
-}
-
 /** The node of this cluster that a certificate names; undefined: none, or more than one. */
 export function nodeNamedBy(names: string | undefined, cluster: string): number | undefined {
   const head = `URI:spiffe://${cluster}/node/`
@@ -170,10 +162,7 @@ export function nodeNamedBy(names: string | undefined, cluster: string): number 
   return ids.length === 1 && /^[1-9]\d{0,3}$/.test(id) ? Number(id) : undefined
 }
 
-/**
- * The names of a certificate as OpenSSL lists them. What has commas in it stands in quotes: nobody
- * gets a name by writing it into another one.
- */
+/** Splits OpenSSL's list of names, honouring quotes so that no name can embed another. */
 export function namesIn(list: string | undefined): string[] {
   return list?.match(/(?:"(?:[^"\\]|\\.)*"|[^",])+/g)?.map((name) => name.trim()) ?? []
 }

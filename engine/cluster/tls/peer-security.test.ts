@@ -20,7 +20,7 @@ import {
   rereadMs,
   type TlsConfig,
 } from './node-certificate.ts'
-import { certifiedPeers, openPeers, type PeerSecurity } from './peer-security.ts'
+import { mutualTlsPeers, openPeers, type PeerSecurity } from './peer-security.ts'
 
 const cluster = 'tls'
 const days = 30
@@ -55,7 +55,7 @@ function open(t: TestContext, files: TlsConfig, node: number, clock: Clock = sys
   const certificate = new NodeCertificate(files, { cluster, node }, { clock, warn })
   t.after(() => certificate.close())
   const refused: string[] = []
-  const security = certifiedPeers(certificate, {
+  const security = mutualTlsPeers(certificate, {
     mode: files.peers,
     refused: (from) => refused.push(from),
   })

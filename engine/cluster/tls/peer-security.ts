@@ -1,42 +1,42 @@
-// How nodes know each other: by certificates that name them, or not at all.
-// Owns: both ends of a connection between nodes.  Does not: know what goes over it.
-// A cluster changes over without a pause: all nodes `accepted`, then all `preferred`, then all
-// `required`, one after the other each time.
+// Mutual TLS between nodes, for both ends of a connection.
+// A cluster enables it without downtime in three rolling restarts: `accepted`, `preferred`,
+// `required`.
 
 import { createConnection, type Server, type Socket } from 'node:net'
 import { connect, type PeerCertificate, TLSSocket } from 'node:tls'
 import { type ChannelCredentials, credentials, experimental } from '@grpc/grpc-js'
 import type { NodeId } from '#base/brand'
-import type { NodeConfig } from '#engine/kernel/config'
-import { type Material, type NodeCertificate, nodeNamedBy } from './node-certificate.ts'
+import {
+  type Material,
+  type NodeCertificate,
+  nodeNamedBy,
+  type TlsConfig,
+} from './node-certificate.ts'
 import { contextOf, createPort } from './secure-port.ts'
 
 export interface PeerSecurity {
   /** For gRPC to a peer. */
   credentialsOf(peer: NodeId): ChannelCredentials
-  /** A connection of another kind. */
+  /** For a frame stream. */
   connect(to: { readonly host: string; readonly port: number; readonly node: NodeId }): Socket
-  /** `named`: whose certificate was shown; undefined where none has to be. */
+  /** `named`: the node in the peer's certificate; undefined without TLS. */
   createPort(take: (socket: Socket, named: NodeId | undefined) => void): Server
 }
 
-/** Whoever reaches the port is a node: for networks that nobody else can reach. */
+/** No authentication: for isolated networks. */
 export const openPeers: PeerSecurity = {
   credentialsOf: () => credentials.createInsecure(),
   connect: ({ host, port }) => createConnection({ host, port, noDelay: true }),
   createPort: (take) => createPort(undefined, (socket) => take(socket, undefined)),
 }
 
-export function certifiedPeers(
+/** `refused` is called for a certificate of the CA that names no node. */
+export function mutualTlsPeers(
   certificate: NodeCertificate,
   {
     mode,
     refused,
-  }: {
-    readonly mode: NonNullable<NodeConfig['tls']>['peers']
-    /** A certificate of the authority that names no node. */
-    readonly refused: (from: string) => void
-  },
+  }: { readonly mode: TlsConfig['peers']; readonly refused: (from: string) => void },
 ): PeerSecurity {
   const { cluster } = certificate.owner
   const provider = providerOf(certificate)
@@ -56,27 +56,21 @@ export function certifiedPeers(
     },
   }
   const takesPlain = mode !== 'required'
-  const port = { certificate, takesPlain, mustProve: true, protocols: ['h2'] }
+  const port = { certificate, takesPlain, requiresCertificate: true, protocols: ['h2'] }
   return {
     ...(mode === 'accepted' ? openPeers : opened),
     createPort: (take) =>
       createPort(port, (socket) => {
-        if (!(socket instanceof TLSSocket)) {
-          take(socket, undefined)
-          return
-        }
+        if (!(socket instanceof TLSSocket)) return take(socket, undefined)
         const named = nodeNamedBy(socket.getPeerCertificate().subjectaltname, cluster)
-        if (named !== undefined) {
-          take(socket, named as NodeId)
-          return
-        }
-        refused(`${socket.remoteAddress ?? ''}`)
+        if (named !== undefined) return take(socket, named as NodeId)
+        refused(socket.remoteAddress ?? '')
         socket.destroy()
       }),
   }
 }
 
-/** For gRPC, which asks for what is in force with each connection. */
+/** Gives gRPC the current certificate for each new connection. */
 function providerOf(certificate: NodeCertificate): experimental.CertificateProvider {
   const watched = new Map<unknown, () => void>()
   const add = <U>(listener: (update: U) => void, updateOf: (material: Material) => U): void => {

@@ -1,34 +1,33 @@
-// A port that takes connections with TLS, without, or both while a cluster changes over.
-// Owns: the handshake.  Does not: know what is said on a connection.
+// A listener that accepts TLS, plain connections, or both while a cluster migrates.
 
 import { createServer, type Server, type Socket } from 'node:net'
 import { createServer as createSecureServer, TLSSocket } from 'node:tls'
 import type { Material, NodeCertificate } from './node-certificate.ts'
 
-/** A connection that has said nothing, or not finished its handshake, after this is ended. */
+/** A connection that is silent or still in its handshake after this time is closed. */
 const handshakeMsMax = 5_000
-/** With this byte TLS begins, and neither HTTP nor our own streams. */
+/** The first byte of TLS, and of neither HTTP nor frame streams. */
 const tlsRecord = 0x16
 
 export interface PortSecurity {
   readonly certificate: NodeCertificate
   /** Connections without TLS are taken as well. */
   readonly takesPlain: boolean
-  /** Only who shows a certificate of the authority is let in; otherwise it is asked for. */
-  readonly mustProve: boolean
+  /** A client certificate signed by the CA is required; otherwise it is optional. */
+  readonly requiresCertificate: boolean
   readonly protocols: readonly string[]
 }
 
-/** Undefined: without TLS. `take` gets each connection once it is safe to speak. */
+/** Plain TCP without `security`. `take` receives each connection after its handshake. */
 export function createPort(
   security: PortSecurity | undefined,
   take: (socket: Socket | TLSSocket) => void,
 ): Server {
   if (security === undefined) return createServer({ noDelay: true }, take)
-  const { certificate, takesPlain, mustProve, protocols } = security
-  // A handshake may end after the port was closed: nobody would end that connection any more.
+  const { certificate, takesPlain, requiresCertificate, protocols } = security
+  // A handshake may finish after the port was closed; that connection would leak.
   const admit = (socket: Socket): void => {
-    if (door.listening) take(socket)
+    if (listener.listening) take(socket)
     else socket.destroy()
   }
   const secure = createSecureServer(
@@ -36,7 +35,7 @@ export function createPort(
       ...contextOf(certificate.material),
       minVersion: 'TLSv1.2',
       requestCert: true,
-      rejectUnauthorized: mustProve,
+      rejectUnauthorized: requiresCertificate,
       handshakeTimeout: handshakeMsMax,
       ALPNProtocols: [...protocols],
     },
@@ -44,14 +43,14 @@ export function createPort(
   )
   const forget = certificate.watch((material) => secure.setSecureContext(contextOf(material)))
   const begin = (socket: Socket): void => void secure.emit('connection', socket)
-  const door = createServer({ noDelay: true }, (socket) => {
+  const listener = createServer({ noDelay: true }, (socket) => {
     if (takesPlain) byFirstByte(socket, { begin, take: admit })
     else begin(socket)
   })
-  return door.on('close', forget)
+  return listener.on('close', forget)
 }
 
-/** Who shows a certificate of the authority is called by its common name; undefined: nobody. */
+/** The common name of a client certificate signed by the CA, if any. */
 export function certifiedName(socket: Socket): string | undefined {
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined
   const name: unknown = socket.getPeerCertificate().subject?.CN
@@ -73,7 +72,7 @@ function byFirstByte(
     if (first === null) return
     socket.off('readable', look).off('timeout', drop).setTimeout(0)
     socket.unshift(first)
-    // Whoever listens next is told of these bytes only once it is known that nobody does.
+    // The next listener gets these bytes only after the stream has noticed that this one is gone.
     queueMicrotask(() => (first[0] === tlsRecord ? begin(socket) : take(socket)))
   }
   socket.on('readable', look)

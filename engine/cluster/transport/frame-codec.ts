@@ -1,9 +1,7 @@
-// A frame of Raft messages as bytes. Large payloads are copied once, to where they leave from.
-// Owns: the choice between the compiled codec and the direct way.  Does not: know the transport.
-//   The bytes of both ways decode to the same frame; only the order of fields in them may differ.
-// Why: the compiled codec writes into a buffer that grows, and moves a nested message when its
-// length is known: a payload was copied about six times for each peer. At 512 KiB an entry that
-// was a third of a leader's CPU.
+// Encodes a frame of Raft messages, copying large payloads only once.
+// The compiled codec writes into a growing buffer and moves each nested message once its length is
+// known: about six copies of a payload per peer, a third of a leader's CPU at 512 KiB an entry.
+// Large frames are therefore assembled directly; only the field order may differ.
 
 import { internalCodec } from '#proto'
 import type { WireBeat } from './heartbeat-codec.ts'
@@ -17,9 +15,9 @@ export interface WireFrame {
   beat?: WireBeat | null
 }
 
-/** Below it, by payload bytes of a frame, the compiled codec is as fast. */
+/** Up to this many payload bytes per frame, the compiled codec is just as fast. */
 const directBytesMin: number = 32 << 10
-/** Below it, by mean bytes of a payload, pieces cost more than copies. */
+/** Below this mean payload size, pieces cost more than copies. */
 const meanBytesMin: number = 2 << 10
 
 // Tags of length-delimited fields, (number << 3) | 2.
@@ -31,7 +29,7 @@ const frameCodec = internalCodec('RaftFrame') as Codec<WireFrame>
 const messageCodec = internalCodec('RaftMessage') as Codec<WireMessage>
 const entryCodec = internalCodec('Entry') as Codec<WireEntry>
 
-interface Codec<T> {
+export interface Codec<T> {
   readonly encode: (value: T) => Buffer
   readonly decode: (bytes: Uint8Array) => T
 }
@@ -69,7 +67,7 @@ function entryPieces(entry: WireEntry): Pieces {
   return pieces
 }
 
-/** Bytes that will lie behind each other. */
+/** Buffers to be concatenated. */
 class Pieces {
   readonly list: Uint8Array[] = []
   bytes = 0

@@ -5,9 +5,8 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer, type Server as SocketServer, type Socket } from 'node:net'
 import { test, type TestContext } from 'node:test'
-import { Server, ServerCredentials, type ServerDuplexStream } from '@grpc/grpc-js'
 import type { NodeId } from '#base/brand'
-import { pause, systemClock } from '#base/clock'
+import { systemClock } from '#base/clock'
 import { createPrng } from '#base/prng'
 import { hostAndPort } from '#engine/kernel/addresses'
 import { openPeers } from '../tls/peer-security.ts'
@@ -18,10 +17,8 @@ import {
   openFrames,
   PieceReader,
   readFrames,
-  type StreamEnd,
 } from './frame-stream.ts'
 import { PeerLink, silentMsMax } from './peer-link.ts'
-import { peerChannelOptions, peerService, type WireFrame } from './wire.ts'
 
 const hello: Hello = { clusterId: 'c', node: 1, incarnation: 7 }
 
@@ -42,8 +39,8 @@ async function listen(t: TestContext, onSocket: (socket: Socket) => void): Promi
   return address.port
 }
 
-function open(t: TestContext, port: number): { writer: FrameWriter; end: Promise<StreamEnd> } {
-  const { promise: end, resolve } = Promise.withResolvers<StreamEnd>()
+function open(t: TestContext, port: number): { writer: FrameWriter; end: Promise<boolean> } {
+  const { promise: end, resolve } = Promise.withResolvers<boolean>()
   const socket = openPeers.connect({ host: '127.0.0.1', port, node: 2 as NodeId })
   const writer = openFrames(socket, hello, resolve)
   t.after(() => writer.close())
@@ -98,7 +95,7 @@ test('a damaged frame ends its stream, and nothing behind it is taken', async (t
   assert.throws(() => new PieceReader(() => {}).push(endless), /bytes is none/)
 })
 
-test('who is not welcome is told nothing, and sends nothing', async (t) => {
+test('a refused sender is disconnected and its frames are ignored', async (t) => {
   const frames: Buffer[] = []
   const seen: Hello[] = []
   const port = await listen(t, (socket) => {
@@ -115,7 +112,7 @@ test('who is not welcome is told nothing, and sends nothing', async (t) => {
   })
   const refused = open(t, port)
   refused.writer.write(Buffer.from('x'), () => {})
-  assert.deepEqual(await refused.end, { isRefused: false, isUnknown: true })
+  assert.equal(await refused.end, false, 'the port itself was open')
   assert.equal(frames.length, 0)
   const welcome = open(t, port)
   welcome.writer.write(Buffer.from('y'), () => {})
@@ -139,38 +136,6 @@ function linkTo(t: TestContext, port: number, clock = systemClock): PeerLink {
   link.open()
   return link
 }
-
-test('a peer of an older build gets its frames over gRPC', async (t) => {
-  const server = new Server(peerChannelOptions)
-  const { promise: heard, resolve } = Promise.withResolvers<WireFrame>()
-  const refuse = (): void => {}
-  server.addService(peerService, {
-    Raft: (stream: ServerDuplexStream<WireFrame, { sequence: number }>) => {
-      stream.on('data', resolve)
-      stream.on('error', () => {})
-    },
-    ...{ InstallSnapshot: refuse, Call: refuse, Ping: refuse },
-  })
-  const port = await new Promise<number>((bound, failed) => {
-    server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (error, number) => {
-      if (error === null) bound(number)
-      else failed(error)
-    })
-  })
-  t.after(() => server.forceShutdown())
-  const link = linkTo(t, port)
-  let isHeard = false
-  void heard.then(() => {
-    isHeard = true
-  })
-  // What was sent before it is known to be older is lost; Raft repeats it.
-  while (!isHeard) {
-    link.queue({ group: 3, type: 3, term: 1, entries: [] })
-    link.flush()
-    await pause(systemClock, 10)
-  }
-  assert.equal((await heard).messages[0]?.group, 3)
-})
 
 test('a peer that was silent gets a new stream: the old one may be dead', async (t) => {
   let connections = 0

@@ -1,24 +1,23 @@
-// Raft frames on a connection of their own, one way.
-// Owns: its bytes.  Does not: know what a frame says, or open the next stream when one is lost.
+// A one-way stream of Raft frames on a dedicated connection; peer-link.ts reopens a lost one.
 //   A stream begins with `preamble` and a hello; each piece after that, the hello too, is
 //     length u32 | CRC-32 of the bytes u32 | bytes            (big-endian)
 //   The receiver answers the hello with one byte, `welcome`, or closes the connection.
-// Not gRPC, over which nodes ask each other everything else: a frame passes one turn of either
-// event loop instead of two or three (docs/decisions/0024-raft-frames-have-connections.md).
+// Other peer traffic uses gRPC, where a frame would take two or three turns of each event loop
+// instead of one (docs/decisions/0024-raft-frames-have-connections.md).
 
 import type { Socket } from 'node:net'
 import { crc32 } from 'node:zlib'
 
-/** Tells these connections from those of gRPC, which begin with `PRI * HTTP/2.0`. */
+/** Distinguishes these connections from gRPC's, which begin with `PRI * HTTP/2.0`. */
 export const preamble: Buffer = Buffer.from('sched frames 1\r\n')
 const welcome = 1
 const headBytes = 8
-/** A piece that claims to be longer is none: frames are cut at 8 MiB, or hold a single entry. */
+/** A longer piece is invalid: frames are cut at 8 MiB, or hold a single entry. */
 export const pieceBytesMax: number = 64 << 20
-/** A connection that is not there after this is given up. */
+/** Time to establish a connection. */
 const connectTimeoutMs = 2_000
 
-/** Who opens a stream. */
+/** Identifies the sender. */
 export interface Hello {
   readonly clusterId: string
   readonly node: number
@@ -26,43 +25,30 @@ export interface Hello {
 }
 
 export interface FrameWriter {
-  /** `taken`: the network has it. */
+  /** `taken` is called when the frame has been handed to the network. */
   write(frame: Buffer, taken: () => void): void
   close(): void
 }
 
-export interface StreamEnd {
-  /** Nobody listens at that address. */
-  readonly isRefused: boolean
-  /** There was a connection, and whoever accepted it does not know this kind of stream. */
-  readonly isUnknown: boolean
-}
-
 /**
- * Over a connection that is being opened. `onEnd` is called once. What is written before the stream
- * stands leaves when it does.
+ * `socket` may still be connecting; writes are buffered until then. `onEnd` is called once;
+ * `isRefused` means that nothing listens at the address.
  */
 export function openFrames(
   socket: Socket,
   hello: Hello,
-  onEnd: (end: StreamEnd) => void,
+  onEnd: (isRefused: boolean) => void,
 ): FrameWriter {
   let isRefused = false
-  let isConnected = false
-  let isWelcome = false
   socket.setTimeout(connectTimeoutMs, () => socket.destroy())
-  socket.on('connect', () => {
-    isConnected = true
-    socket.setTimeout(0)
-  })
-  socket.on('data', ([first]) => {
-    isWelcome ||= first === welcome
-  })
+  socket.on('connect', () => socket.setTimeout(0))
+  // The welcome byte must be consumed, or the end of the stream would never be seen.
+  socket.resume()
   socket.on('error', ({ code }: NodeJS.ErrnoException) => {
     isRefused = code === 'ECONNREFUSED'
   })
   socket.on('end', () => socket.destroy())
-  socket.on('close', () => onEnd({ isRefused, isUnknown: isConnected && !isWelcome }))
+  socket.on('close', () => onEnd(isRefused))
   socket.write(preamble)
   writePiece(socket, Buffer.from(JSON.stringify(hello)))
   return {
@@ -81,7 +67,7 @@ function writePiece(socket: Socket, bytes: Buffer, taken?: () => void): void {
   socket.uncork()
 }
 
-/** Looks at the first bytes of a connection. */
+/** Routes a connection by its first bytes. */
 export function acceptByKind(
   socket: Socket,
   kinds: { readonly frames: () => void; readonly others: () => void },
@@ -90,7 +76,7 @@ export function acceptByKind(
   socket.setTimeout(connectTimeoutMs, () => socket.destroy())
   const look = (): void => {
     const bytes = socket.read(preamble.length) as Buffer | null
-    // Fewer are there yet; at the end there are no more, and the socket closes.
+    // Too few bytes so far. If no more come, the socket closes.
     if (bytes === null) return
     socket.off('readable', look)
     socket.setTimeout(0)
@@ -103,23 +89,20 @@ export function acceptByKind(
   socket.on('readable', look)
 }
 
-/** Reads a stream behind its preamble. What is thrown, in here or by these, ends it. */
+/** Reads a stream after its preamble. Any exception, also from a callback, ends it. */
 export function readFrames(
   socket: Socket,
   on: {
-    /** Undefined: it may not speak to us. */
+    /** Returns undefined to refuse the sender. */
     readonly hello: (hello: Hello) => ((frame: Buffer) => void) | undefined
     readonly broken: (error: unknown) => void
   },
 ): void {
   let take: ((frame: Buffer) => void) | undefined
   const pieces = new PieceReader((piece) => {
-    if (take !== undefined) {
-      take(piece)
-      return
-    }
+    if (take !== undefined) return take(piece)
     const taken = on.hello(JSON.parse(piece.toString()) as Hello)
-    // What came with a hello that was refused is not looked at.
+    // Frames that arrived together with a refused hello are ignored.
     take = taken ?? (() => {})
     if (taken === undefined) socket.destroy()
     else socket.write(Buffer.of(welcome))
@@ -134,19 +117,19 @@ export function readFrames(
   })
 }
 
-/** Puts pieces together again, however the network cut them. */
+/** Reassembles pieces from arbitrary network chunks. */
 export class PieceReader {
   readonly #take: (piece: Buffer) => void
   #chunks: Buffer[] = []
   #held = 0
-  /** Less than this has no whole piece. */
+  /** Bytes needed before the next piece can be complete. */
   #needed = headBytes
 
   constructor(take: (piece: Buffer) => void) {
     this.#take = take
   }
 
-  /** Throws when a piece is damaged: nothing behind it can be trusted. */
+  /** Throws on a damaged piece: nothing after it can be trusted. */
   push(chunk: Buffer): void {
     this.#chunks.push(chunk)
     this.#held += chunk.length

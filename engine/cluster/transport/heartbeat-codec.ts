@@ -1,6 +1,4 @@
-// The heartbeats of many groups between two nodes, as columns: a few bytes for each.
-// Owns: the mapping between messages of raft/core and `NodeBeat` of the wire.  Does not: gather
-// them (raft/host/outgoing.ts).  Total: columns that do not fit together are refused.
+// Columnar encoding of coalesced heartbeats (raft/host/outgoing.ts): a few bytes per group.
 
 import {
   type GroupId,
@@ -76,7 +74,7 @@ function columnsOf(messages: readonly BeatMessage[]): WireColumns {
   }
 }
 
-/** Throws RangeError for columns that are no beat; the frame is dropped then. */
+/** Throws RangeError for inconsistent columns; the frame is then dropped. */
 export function beatFromWire(wire: WireBeat, from: NodeId, to: NodeId): NodeBeat {
   const messages: BeatMessage[] = []
   const { heartbeats, replies, sleeps, asleep } = wire
@@ -85,25 +83,18 @@ export function beatFromWire(wire: WireBeat, from: NodeId, to: NodeId): NodeBeat
   if (count > beatMessagesMax) {
     throw new RangeError(`a beat has ${count} messages; at most ${beatMessagesMax} are taken`)
   }
+  const envelope = (row: Row) => ({
+    from: memberId(from, row.fromNumber),
+    to: memberId(to, row.toNumber),
+    term: row.term as Term,
+    readContext: row.context,
+  })
   read(heartbeats, (group, row) => {
-    const head = { type: 'Heartbeat', from: memberId(from, row.fromNumber) } as const
-    const tail = { commit: row.commit as LogIndex, readContext: row.context }
-    messages.push({
-      group,
-      message: { ...head, to: memberId(to, row.toNumber), term: row.term as Term, ...tail },
-    })
+    const commit = row.commit as LogIndex
+    messages.push({ group, message: { type: 'Heartbeat', ...envelope(row), commit } })
   })
   read(replies, (group, row) => {
-    const head = { type: 'HeartbeatReply', from: memberId(from, row.fromNumber) } as const
-    messages.push({
-      group,
-      message: {
-        ...head,
-        to: memberId(to, row.toNumber),
-        term: row.term as Term,
-        readContext: row.context,
-      },
-    })
+    messages.push({ group, message: { type: 'HeartbeatReply', ...envelope(row) } })
   })
   return { messages, sleeps: notesFromWire(sleeps), asleep: notesFromWire(asleep) }
 }

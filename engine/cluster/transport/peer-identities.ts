@@ -1,9 +1,8 @@
-// Who is at the far end of a connection, by the certificate that it showed.
-// Owns: finding it again for a call of gRPC.  Does not: check certificates (tls/).
+// Maps a gRPC call to the identity in its connection's certificate (verified in tls/).
 
 import type { Socket } from 'node:net'
 
-/** A call of gRPC: it knows its connection by the address of the far end only. */
+/** A gRPC call identifies its connection only by the remote address. */
 interface Called {
   getPeer(): string
 }
@@ -18,8 +17,8 @@ export class PeerIdentities<Name extends string | number> {
   readonly #byAddress = new Map<string, PeerIdentity<Name>>()
 
   /**
-   * False: another connection has the same far end, since the two came to different addresses of
-   * this machine. Calls of both would look alike: the second one is to be ended.
+   * False if another connection has the same remote address (they reached different local ones).
+   * Their calls would be indistinguishable, so the caller must close the second.
    */
   note(socket: Socket, name: Name | undefined): boolean {
     const address = `${socket.remoteAddress}:${socket.remotePort}`
@@ -37,11 +36,11 @@ export class PeerIdentities<Name extends string | number> {
     return this.#byAddress.get(call.getPeer())?.name
   }
 
-  /** What to say to who claims to be another than its certificate names (tls T1). */
+  /** The refusal for a peer that claims another identity than its certificate's (TLS-1). */
   impostorIn(call: Called, claimed: Name): string | undefined {
-    const farEnd = this.#byAddress.get(call.getPeer())
-    if (farEnd === undefined) return 'this connection has ended'
-    const { name } = farEnd
+    const identity = this.#byAddress.get(call.getPeer())
+    if (identity === undefined) return 'this connection has ended'
+    const { name } = identity
     if (name === undefined || name === claimed) return undefined
     return `the certificate of this connection is of node ${name}, not of node ${claimed}`
   }

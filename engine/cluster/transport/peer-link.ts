@@ -1,23 +1,17 @@
-// One peer as this node sees it: a stream of Raft frames, snapshots, calls, pings.
-// Owns: the outgoing connection.  Does not: resend; what is lost is lost, Raft repairs.
+// The outgoing link to one peer: Raft frames, snapshots, calls and pings. It never resends; Raft
+// repairs losses.
 
 import { crc32 } from 'node:zlib'
-import {
-  Client,
-  type ClientWritableStream,
-  Metadata,
-  type MethodDefinition,
-  type ServiceError,
-} from '@grpc/grpc-js'
+import { Client, Metadata, type MethodDefinition, type ServiceError } from '@grpc/grpc-js'
 import { type NodeId, numberOf } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { hostAndPort } from '#engine/kernel/addresses'
 import type { SnapshotAnswer, SnapshotHead, SnapshotRoute, SnapshotStream } from '#raft/host/ports'
 import type { PeerSecurity } from '../tls/peer-security.ts'
 import { encodeFrame } from './frame-codec.ts'
-import { type FrameWriter, openFrames, type StreamEnd } from './frame-stream.ts'
+import { type FrameWriter, openFrames } from './frame-stream.ts'
 import type { WireBeat } from './heartbeat-codec.ts'
-import { snapshotToWire, type WireMessage } from './raft-codec.ts'
+import type { WireMessage } from './raft-codec.ts'
 import {
   originKey,
   peerChannelOptions,
@@ -30,9 +24,7 @@ import {
   type WireSnapshotChunk,
 } from './wire.ts'
 
-/**
- * Frames on their way to one peer that the network has not taken yet; beyond it frames are dropped.
- */
+/** Frames to one peer that the network has not accepted yet; further ones are dropped. */
 export const framesQueuedMax = 1_024
 /** The same by bytes of their entries; a frame is let through when nothing else is on its way. */
 export const bytesQueuedMax: number = 64 << 20
@@ -43,22 +35,19 @@ export const beatsQueuedMax = 64
 /** Wait before a broken stream is opened again. */
 const reopenDelayMs = 100
 /**
- * A peer that answers no ping for so long gets a new stream: the connection may be dead, and a
- * network that is whole again would repeat on it what was lost only minutes later.
+ * A peer that answers no ping for this long gets a new stream: the connection may be dead, and
+ * after a partition heals TCP might retransmit only minutes later.
  */
 export const silentMsMax = 8_000
-/** A peer that ends so many streams without a word is of a build that wants them over gRPC. */
-const unknownEndsMax = 2
 /** A frame is cut before it exceeds this, by the sizes of its entries. */
 const frameBytesMax = 8 << 20
 /** A snapshot that makes no progress for this long is given up. */
 const snapshotTimeoutMs = 10 * 60_000
 /** Chunks of a snapshot that are sent before the first of them has left, 256 KiB each. */
 export const chunksAheadMax = 8
-/** The question how far a snapshot has come is asked again after this. */
+/** Timeout of the query for a snapshot's progress. */
 const askTimeoutMs = 2_000
 
-/** What left over a link, and what its bound kept back. */
 export interface LinkTraffic {
   frames: number
   messages: number
@@ -67,20 +56,24 @@ export interface LinkTraffic {
   dropped: number
 }
 
-export class PeerLink {
+interface PeerLinkOptions {
+  readonly self: NodeId
+  readonly incarnation: number
   readonly node: NodeId
   readonly address: string
-  private readonly self: NodeId
-  private readonly incarnation: number
-  private readonly clusterId: string
-  /** Says who this node is, and of which cluster, with every call and stream. */
+  readonly clusterId: string
+  readonly clock: Clock
+  readonly security: PeerSecurity
+  /** `isRefused`: nothing listens at the peer's address. */
+  readonly onLost: (isRefused: boolean) => void
+}
+
+export class PeerLink {
+  readonly o: PeerLinkOptions
+  /** Identifies this node and its cluster on every call. */
   private readonly origin = new Metadata()
   private readonly client: Client
-  private readonly clock: Clock
-  private readonly security: PeerSecurity
-  private readonly onLost: (isRefused: boolean) => void
   private stream: FrameWriter | undefined
-  private unknownEnds = 0
   private heardMs: number
   private reopenTimer: NodeJS.Timeout | undefined
   private queued: WireMessage[] = []
@@ -92,31 +85,14 @@ export class PeerLink {
   /** Since the start. */
   readonly sent: LinkTraffic = { frames: 0, messages: 0, bytes: 0, dropped: 0 }
 
-  constructor(options: {
-    readonly self: NodeId
-    readonly incarnation: number
-    readonly node: NodeId
-    readonly address: string
-    readonly clusterId: string
-    readonly clock: Clock
-    readonly security: PeerSecurity
-    /** `isRefused`: nobody listens at its address. */
-    readonly onLost: (isRefused: boolean) => void
-  }) {
-    this.self = options.self
-    this.incarnation = options.incarnation
-    this.clusterId = options.clusterId
+  constructor(options: PeerLinkOptions) {
+    this.o = options
     this.origin.set(originKey, encodeURIComponent(options.clusterId))
     this.origin.set(senderKey, `${options.self}.${options.incarnation}`)
-    this.clock = options.clock
     this.heardMs = options.clock.monotonicMs()
-    this.node = options.node
-    this.address = options.address
-    this.onLost = options.onLost
-    this.security = options.security
     this.client = new Client(options.address, options.security.credentialsOf(options.node), {
       ...peerChannelOptions,
-      // Of a name that TLS may send: an address is none. Whose it is says the certificate.
+      // SNI must be a name, not an address. The identity is checked in the certificate.
       'grpc.ssl_target_name_override': `node-${options.node}`,
     })
   }
@@ -126,51 +102,25 @@ export class PeerLink {
     this.sequence = 0
     this.framesInFlight = 0
     this.bytesInFlight = 0
-    const isOlder = this.unknownEnds >= unknownEndsMax
-    const stream = isOlder ? this.openByGrpc((end) => lost(end)) : this.openOwn((end) => lost(end))
-    const lost = ({ isRefused, isUnknown }: StreamEnd): void => {
+    const { clusterId, self, incarnation, node, address, security } = this.o
+    const socket = security.connect({ ...hostAndPort(address), node })
+    const stream = openFrames(socket, { clusterId, node: self, incarnation }, (isRefused) => {
       if (this.stream !== stream) return
       this.stream = undefined
-      this.unknownEnds = isUnknown ? this.unknownEnds + 1 : 0
-      this.onLost(isRefused)
+      this.o.onLost(isRefused)
       this.reopenTimer = setTimeout(() => this.open(), reopenDelayMs)
-    }
+    })
     this.stream = stream
-  }
-
-  private openOwn(onEnd: (end: StreamEnd) => void): FrameWriter {
-    const { clusterId, self, incarnation, node, address } = this
-    const socket = this.security.connect({ ...hostAndPort(address), node })
-    return openFrames(socket, { clusterId, node: self, incarnation }, onEnd)
-  }
-
-  /** To a peer of a build before these streams, until it is upgraded as well. */
-  private openByGrpc(onEnd: (end: StreamEnd) => void): FrameWriter {
-    const { path, responseDeserialize } = peerService.Raft
-    const asTheyAre = (bytes: Buffer): Buffer => bytes
-    const stream = this.client.makeBidiStreamRequest(
-      path,
-      asTheyAre,
-      responseDeserialize,
-      this.origin,
-    )
-    const end = (error?: Partial<ServiceError>): void =>
-      onEnd({ isRefused: error?.details?.includes('ECONNREFUSED') === true, isUnknown: false })
-    stream.on('data', () => {})
-    stream.on('error', end)
-    stream.on('end', () => end())
-    stream.on('close', () => end())
-    return { write: (frame, taken) => stream.write(frame, taken), close: () => stream.cancel() }
   }
 
   /** The peer answered. */
   heard(): void {
-    this.heardMs = this.clock.monotonicMs()
+    this.heardMs = this.o.clock.monotonicMs()
   }
 
-  /** Called now and then. */
+  /** Called periodically: drops the stream of a silent peer. */
   watch(): void {
-    if (this.clock.monotonicMs() - this.heardMs < silentMsMax) return
+    if (this.o.clock.monotonicMs() - this.heardMs < silentMsMax) return
     this.heard()
     this.stream?.close()
   }
@@ -220,8 +170,8 @@ export class PeerLink {
     this.sent.messages += messages.length
     this.framesInFlight += 1
     this.bytesInFlight += bytes
-    const { self: from, node: to, sequence } = this
-    const frame = encodeFrame({ from, to, sequence, messages, beat })
+    const { self: from, node: to } = this.o
+    const frame = encodeFrame({ from, to, sequence: this.sequence, messages, beat })
     this.sent.bytes += frame.length
     stream.write(frame, () => {
       if (this.stream !== stream) return
@@ -245,7 +195,7 @@ export class PeerLink {
 
   private unary<Q, A>(method: MethodDefinition<Q, A>, request: Q, timeoutMs: number): Promise<A> {
     return new Promise((resolve, reject) => {
-      const deadline = this.clock.wallMs() + timeoutMs
+      const deadline = this.o.clock.wallMs() + timeoutMs
       const done = (error: ServiceError | null, value?: A): void => {
         if (error !== null) reject(error)
         else if (value === undefined) reject(new Error('the peer answered nothing'))
@@ -270,20 +220,19 @@ export class PeerLink {
     source: SnapshotStream,
   ): Promise<SnapshotAnswer | undefined> {
     const { answer, stream } = this.openSnapshot(snapshotTimeoutMs)
-    // Once the call has its answer nothing takes what is written: every wait for a write has to end
-    // with it.
+    // After the answer nothing consumes writes, so every pending write must end with it.
     let answered = false
     const over = answer.then(() => {
       answered = true
     })
-    const send = (chunk: WireSnapshotChunk): Promise<void> =>
-      Promise.race([this.sendChunk(stream, chunk), over])
+    // A write error surfaces as the call's answer.
+    const send = (chunk: WireSnapshotChunk): Promise<unknown> =>
+      Promise.race([new Promise((resolve) => stream.write(chunk, resolve)), over])
     const header = this.headerOf(route, source, { first: source.first, asks: false })
     await send({ header, index: 0, crc32: 0, last: false, data: noBytes })
     let index = source.first
-    // Some are on their way while the next ones are read: on a busy node each wait is a turn of two
-    // event loops.
-    const sending: Promise<void>[] = []
+    // Chunks are pipelined: on a busy node each wait costs a turn of two event loops.
+    const sending: Promise<unknown>[] = []
     for await (const data of source.chunks) {
       if (answered) break
       sending.push(send({ index, crc32: crc32(data), last: false, data }))
@@ -315,7 +264,7 @@ export class PeerLink {
       requestSerialize,
       responseDeserialize,
       this.origin,
-      { deadline: this.clock.wallMs() + timeoutMs },
+      { deadline: this.o.clock.wallMs() + timeoutMs },
       (error, value) => {
         if (error !== null || value === undefined) resolve(undefined)
         else resolve({ staged: value.staged, chunks: value.resumeIndex })
@@ -332,9 +281,9 @@ export class PeerLink {
   ) {
     return {
       group: route.group,
-      from: this.self,
-      to: this.node,
-      meta: snapshotToWire(meta),
+      from: this.o.self,
+      to: this.o.node,
+      meta,
       format: 1,
       term,
       fromNumber: numberOf(route.from),
@@ -342,16 +291,6 @@ export class PeerLink {
       name,
       ...options,
     }
-  }
-
-  private sendChunk(
-    stream: ClientWritableStream<WireSnapshotChunk>,
-    chunk: WireSnapshotChunk,
-  ): Promise<void> {
-    return new Promise((resolve) => {
-      // An error surfaces as the call's answer; here it only must not hang.
-      stream.write(chunk, () => resolve())
-    })
   }
 
   close(): void {

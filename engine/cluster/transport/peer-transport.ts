@@ -1,5 +1,4 @@
-// All peers of a node behind the port Transport, and the server they reach it by.
-// Owns: links and their pings.  Does not: understand Raft or calls (handlers are given).
+// The peer transport: a link to every peer, pings, and the server of the peer port.
 
 import type { Server as SocketServer, Socket } from 'node:net'
 import { crc32 } from 'node:zlib'
@@ -8,7 +7,6 @@ import {
   type sendUnaryData,
   Server,
   ServerCredentials,
-  type ServerDuplexStream,
   type ServerReadableStream,
   type ServerUnaryCall,
   type ServiceError,
@@ -27,7 +25,6 @@ import type {
   Transport,
   TransportHandler,
 } from '#raft/host/ports'
-import type { Introduction, RemovalTombstone } from '../membership/removal-tombstone.ts'
 import { commandLevel } from '../metadata/feature-levels.ts'
 import { openPeers, type PeerSecurity } from '../tls/peer-security.ts'
 import { decodeFrame } from './frame-codec.ts'
@@ -52,11 +49,19 @@ import {
   type WireSnapshotResult,
 } from './wire.ts'
 
-/** A peer's clock and life are asked for this often. */
+/** Interval of the pings that sample a peer's liveness and clock. */
 export const pingIntervalMs = 500
 const pingTimeoutMs = 2_000
 /** Calls of peers that still run when the node ends are cut after this. */
 const shutdownGraceMs = 500
+
+export type RemovalTombstone = 'removed' | 'replaced'
+
+/** A peer's answer to a first ping; undefined: none. A refusal with a tombstone is final. */
+export type Introduction =
+  | 'known'
+  | { readonly refusal: string; readonly farewell?: RemovalTombstone }
+  | undefined
 
 export interface PeerAddress {
   readonly node: NodeId
@@ -67,27 +72,26 @@ export interface PeerTransportOptions {
   readonly self: NodeId
   readonly clusterId: string
   readonly version: string
-  /** This process as an executor; peers tell a restarted node by it. */
+  /** This process's executor session; peers detect a restart by it. */
   readonly sessionId: number
   readonly listen: string
   readonly peers: readonly PeerAddress[]
   readonly clock: Clock
-  /** Absent: whoever reaches the peer port is a node. */
+  /** Absent: peers are not authenticated. */
   readonly security?: PeerSecurity | undefined
   readonly onCall: (call: WireCall) => Promise<WireCallAnswer>
   /** This node gives its leaderships away. */
   readonly isDraining: () => boolean
   /** Shards that this node leads, with more due than it can run. */
   readonly surplus: () => readonly number[]
-  /** This node's data directory, as its peers know it. */
+  /** Identifies this node's data directory. */
   readonly incarnation: number
-  /** Whether the peer may talk to us, by its data directory; a text says why not. */
+  /** Returns the reason if the peer's incarnation is refused. */
   readonly admit: (peer: NodeId, incarnation: number) => Promise<string | undefined>
   /** Whether the peer, with this data directory, is gone for good (NODE-5). */
   readonly tombstoneFor: (peer: NodeId, incarnation: number) => RemovalTombstone | undefined
-  /** A peer says so of this node. */
-  readonly onTombstone: (farewell: RemovalTombstone) => void
-  /** A ping to `peer` was answered. */
+  /** A peer reports that this node is gone for good. */
+  readonly onTombstone: (tombstone: RemovalTombstone) => void
   readonly onPong: (
     peer: NodeId,
     pong: WirePong,
@@ -96,27 +100,24 @@ export interface PeerTransportOptions {
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
-/** What a node asks of its peers beside Raft: calls, introductions. */
+/** The Raft transport, plus calls and introductions. */
 export interface PeerNetwork extends Transport {
-  /** From now on these, at these addresses, and no others. */
+  /** Replaces the set of peers. */
   setPeers(peers: readonly PeerAddress[]): void
   /** Binds the peer port; rejects with the reason when it is taken. */
   listen(): Promise<void>
-  /** Asks a peer's shards; undefined: there is no such peer. */
+  /** Undefined: there is no such peer. */
   call(to: NodeId, request: WireCall, timeoutMs: number): Promise<WireCallAnswer> | undefined
-  /**
-   * Introduces this node to a peer. A text: the peer refuses it. Undefined: there was no answer.
-   */
   introduce(peer: NodeId): Promise<Introduction>
-  /** Raft frames that left, over all links, since the start. */
+  /** Summed over all links, since the start. */
   traffic(): Readonly<LinkTraffic>
 }
 
 export class PeerTransport implements PeerNetwork {
   private readonly o: PeerTransportOptions
   private readonly links = new Map<NodeId, PeerLink>()
-  /** Of the peer port; each connection says with its first bytes whose it is. */
-  private readonly door: SocketServer
+  /** Shared by gRPC and frame streams. */
+  private readonly listener: SocketServer
   private readonly server: Server
   private readonly security: PeerSecurity
   private readonly names = new PeerIdentities<number>()
@@ -132,32 +133,12 @@ export class PeerTransport implements PeerNetwork {
     this.setPeers(options.peers)
     this.server = new Server(peerChannelOptions)
     this.server.addService(peerService, {
-      Raft: (stream: ServerDuplexStream<WireFrame, { sequence: number }>) => this.serveRaft(stream),
-      InstallSnapshot: (
-        stream: ServerReadableStream<WireSnapshotChunk, WireSnapshotResult>,
-        done: sendUnaryData<WireSnapshotResult>,
-      ) => {
-        const stranger = this.strangerIn(stream.metadata) ?? this.goneIn(stream.metadata)
-        if (stranger === undefined) this.serveSnapshot(stream, done)
-        else done({ code: status.FAILED_PRECONDITION, details: stranger })
-      },
-      Call: (
-        call: ServerUnaryCall<WireCall, WireCallAnswer>,
-        done: sendUnaryData<WireCallAnswer>,
-      ) => {
-        const stranger =
-          this.strangerIn(call.metadata) ??
-          this.names.impostorIn(call, call.request.from) ??
-          this.goneIn(call.metadata) ??
-          this.gone(call.request.from, 0)
-        if (stranger === undefined) this.serveCall(call.request, done)
-        else done({ code: status.FAILED_PRECONDITION, details: stranger })
-      },
-      Ping: (call: ServerUnaryCall<WirePing, WirePong>, done: sendUnaryData<WirePong>) =>
-        this.servePing(call, done),
+      InstallSnapshot: grpcHandler((stream: SnapshotCall) => this.serveSnapshot(stream)),
+      Call: grpcHandler((call: ServerUnaryCall<WireCall, unknown>) => this.serveCall(call)),
+      Ping: grpcHandler((call: ServerUnaryCall<WirePing, unknown>) => this.servePing(call)),
     })
     const byGrpc = this.server.createConnectionInjector(ServerCredentials.createInsecure())
-    this.door = this.security.createPort((socket, named) => {
+    this.listener = this.security.createPort((socket, named) => {
       if (!this.names.note(socket, named)) {
         socket.destroy()
         return
@@ -170,8 +151,7 @@ export class PeerTransport implements PeerNetwork {
   }
 
   setPeers(peers: readonly PeerAddress[]): void {
-    const { self, incarnation, clusterId, clock } = this.o
-    const isCurrent = ({ node, address }: PeerLink): boolean =>
+    const isCurrent = ({ o: { node, address } }: PeerLink): boolean =>
       peers.some((peer) => peer.node === node && peer.address === address)
     for (const [node, link] of this.links) {
       if (isCurrent(link)) continue
@@ -179,11 +159,9 @@ export class PeerTransport implements PeerNetwork {
       link.close()
     }
     for (const { node, address } of peers) {
-      if (node === self || this.links.has(node)) continue
+      if (node === this.o.self || this.links.has(node)) continue
       const onLost = (isRefused: boolean): void => this.handler?.onUnreachable(node, isRefused)
-      const { security } = this
-      const own = { self, incarnation, clusterId, clock, security }
-      const link = new PeerLink({ ...own, node, address, onLost })
+      const link = new PeerLink({ ...this.o, security: this.security, node, address, onLost })
       this.links.set(node, link)
       if (this.handler !== undefined) link.open()
     }
@@ -191,8 +169,8 @@ export class PeerTransport implements PeerNetwork {
 
   listen(): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.door.once('error', reject)
-      this.door.listen(hostAndPort(this.o.listen), resolve)
+      this.listener.once('error', reject)
+      this.listener.listen(hostAndPort(this.o.listen), resolve)
     })
   }
 
@@ -244,7 +222,7 @@ export class PeerTransport implements PeerNetwork {
     this.closed = true
     clearTimeout(this.pingTimer)
     for (const link of this.links.values()) link.close()
-    this.door.close()
+    this.listener.close()
     for (const socket of this.streams) socket.destroy()
     await shutDown(this.server, shutdownGraceMs)
   }
@@ -266,8 +244,8 @@ export class PeerTransport implements PeerNetwork {
       return 'known'
     } catch (error) {
       const { code, details } = error as ServiceError
-      const farewell = tombstoneOf(error)
-      if (farewell !== undefined) return { refusal: details, farewell }
+      const tombstone = tombstoneOf(error)
+      if (tombstone !== undefined) return { refusal: details, farewell: tombstone }
       return code === status.FAILED_PRECONDITION ? { refusal: details } : undefined
     }
   }
@@ -279,12 +257,12 @@ export class PeerTransport implements PeerNetwork {
       (pong) => {
         if (this.closed) return
         link.heard()
-        this.o.onPong(link.node, pong, { sentMs, receivedMs: clock.monotonicMs() })
+        this.o.onPong(link.o.node, pong, { sentMs, receivedMs: clock.monotonicMs() })
       },
       (error: unknown) => {
         // A silent peer is a peer without samples: the clock quorum and the status show it.
-        const farewell = tombstoneOf(error)
-        if (farewell !== undefined && !this.closed) this.o.onTombstone(farewell)
+        const tombstone = tombstoneOf(error)
+        if (tombstone !== undefined && !this.closed) this.o.onTombstone(tombstone)
       },
     )
   }
@@ -294,12 +272,12 @@ export class PeerTransport implements PeerNetwork {
     return {
       from: self,
       wallMs: clock.wallMs(),
-      monotonicUs: 0,
       clusterId,
       version,
-      clockErrorMs: 0,
       sessionId,
       incarnation,
+      monotonicUs: 0,
+      clockErrorMs: 0,
     }
   }
 
@@ -312,28 +290,12 @@ export class PeerTransport implements PeerNetwork {
     readFrames(socket, {
       hello: ({ clusterId, node, incarnation }) => {
         const isOurs = clusterId === this.o.clusterId && (named ?? node) === node
-        const farewell = this.o.tombstoneFor(node as NodeId, incarnation)
-        if (!isOurs || farewell !== undefined) return undefined
+        const tombstone = this.o.tombstoneFor(node as NodeId, incarnation)
+        if (!isOurs || tombstone !== undefined) return undefined
         return (frame) => this.takeFrame(decodeFrame(frame), node, () => socket.destroy())
       },
       broken: (error) => warn('a stream of Raft frames was ended', { error: String(error) }),
     })
-  }
-
-  /** Of peers of an older build. */
-  private serveRaft(stream: ServerDuplexStream<WireFrame, { sequence: number }>): void {
-    const stranger = this.strangerIn(stream.metadata) ?? this.goneIn(stream.metadata)
-    if (stranger !== undefined) {
-      stream.destroy(Object.assign(new Error(stranger), { code: status.FAILED_PRECONDITION }))
-      return
-    }
-    stream.on('data', (frame: WireFrame) => {
-      const isImpostor = this.names.impostorIn(stream, frame.from) !== undefined
-      if (isImpostor) stream.destroy()
-      else this.takeFrame(frame, frame.from, () => stream.destroy())
-    })
-    stream.on('end', () => stream.end())
-    stream.on('error', () => {})
   }
 
   private takeFrame(frame: WireFrame, sender: number, refuse: () => void): void {
@@ -344,8 +306,7 @@ export class PeerTransport implements PeerNetwork {
       return
     }
     try {
-      const { self } = this.o
-      const { messages, beat } = frameFromWire(frame, from, self)
+      const { messages, beat } = frameFromWire(frame, from, this.o.self)
       if (beat !== undefined) this.handler?.onBeat(from, beat)
       if (messages.length > 0) this.handler?.onMessages(from, messages)
     } catch (error) {
@@ -353,47 +314,34 @@ export class PeerTransport implements PeerNetwork {
     }
   }
 
-  /**
-   * What to say to a node of another cluster; undefined: it is of ours. Older builds do not say of
-   * which they are.
-   */
-  private strangerIn(metadata: Metadata): string | undefined {
-    const [told] = metadata.get(originKey)
-    if (told === undefined) return undefined
-    const theirs = decodeURIComponent(String(told))
-    if (theirs === this.o.clusterId) return undefined
-    return `this node belongs to cluster "${this.o.clusterId}", not "${theirs}"`
+  /** Refuses nodes of other clusters, and those that are gone for good (NODE-5). */
+  private checkSender(metadata: Metadata): void {
+    this.checkCluster(decodeURIComponent(String(metadata.get(originKey)[0] ?? '')))
+    const [node = 0, incarnation = 0] = String(metadata.get(senderKey)[0]).split('.').map(Number)
+    this.checkNotGone(node, incarnation)
   }
 
-  /** What to say to who is gone for good (NODE-5). Older builds do not say who they are. */
-  private goneIn(metadata: Metadata): string | undefined {
-    const [told] = metadata.get(senderKey)
-    if (told === undefined) return undefined
-    const [node = 0, incarnation = 0] = String(told).split('.').map(Number)
-    return this.gone(node, incarnation)
+  private checkCluster(theirs: string): void {
+    const ours = this.o.clusterId
+    if (theirs !== ours)
+      throw new Refusal(`this node belongs to cluster "${ours}", not "${theirs}"`)
   }
 
-  private gone(node: number, incarnation: number): string | undefined {
-    const farewell = this.o.tombstoneFor(node as NodeId, incarnation)
-    return farewell === undefined ? undefined : `node ${node} was ${farewell}`
+  private checkNotGone(node: number, incarnation: number): void {
+    const tombstone = this.o.tombstoneFor(node as NodeId, incarnation)
+    if (tombstone) throw new Refusal(`node ${node} was ${tombstone}`, tombstoneCodes[tombstone])
   }
 
-  private serveSnapshot(
-    stream: ServerReadableStream<WireSnapshotChunk, WireSnapshotResult>,
-    done: sendUnaryData<WireSnapshotResult>,
-  ): void {
-    this.takeSnapshot(stream).then(
-      (answer) => {
-        if (answer === undefined) done({ code: status.UNAVAILABLE, details: 'another snapshot' })
-        else done(null, { staged: answer.staged, message: '', resumeIndex: answer.chunks })
-      },
-      (error: unknown) => done({ code: status.ABORTED, details: String(error) }),
-    )
+  private async serveSnapshot(stream: SnapshotCall): Promise<WireSnapshotResult> {
+    this.checkSender(stream.metadata)
+    const answer = await this.takeSnapshot(stream).catch((error: unknown) => {
+      throw new Refusal(String(error), status.ABORTED)
+    })
+    if (answer === undefined) throw new Refusal('another snapshot', status.UNAVAILABLE)
+    return { staged: answer.staged, message: '', resumeIndex: answer.chunks }
   }
 
-  private async takeSnapshot(
-    stream: ServerReadableStream<WireSnapshotChunk, WireSnapshotResult>,
-  ): Promise<SnapshotAnswer | undefined> {
+  private async takeSnapshot(stream: SnapshotCall): Promise<SnapshotAnswer | undefined> {
     const nothing = { staged: false, chunks: 0 }
     const chunks = stream[Symbol.asyncIterator]() as AsyncIterator<WireSnapshotChunk>
     const opening = await chunks.next()
@@ -417,64 +365,69 @@ export class PeerTransport implements PeerNetwork {
     return await handler.onSnapshot(route, source)
   }
 
-  private serveCall(call: WireCall, done: sendUnaryData<WireCallAnswer>): void {
-    this.o.onCall(call).then(
-      (answer) => done(null, answer),
-      (error: unknown) => done({ code: status.INTERNAL, details: String(error) }),
-    )
+  private async serveCall(call: ServerUnaryCall<WireCall, unknown>): Promise<WireCallAnswer> {
+    this.checkSender(call.metadata)
+    refuseIf(this.names.impostorIn(call, call.request.from))
+    this.checkNotGone(call.request.from, 0)
+    return await this.o.onCall(call.request)
   }
 
-  private servePing(
-    call: ServerUnaryCall<WirePing, WirePong>,
-    done: sendUnaryData<WirePong>,
-  ): void {
+  private async servePing(call: ServerUnaryCall<WirePing, unknown>): Promise<WirePong> {
     const ping = call.request
-    const refuse = (details: string): void => done({ code: status.FAILED_PRECONDITION, details })
-    if (ping.clusterId !== this.o.clusterId) {
-      refuse(`this node belongs to cluster "${this.o.clusterId}", not "${ping.clusterId}"`)
-      return
-    }
-    const impostor = this.names.impostorIn(call, ping.from)
-    if (impostor !== undefined) {
-      refuse(impostor)
-      return
-    }
-    const farewell = this.o.tombstoneFor(ping.from as NodeId, ping.incarnation)
-    if (farewell !== undefined) {
-      done({ code: farewellCodes[farewell], details: `node ${ping.from} was ${farewell}` })
-      return
-    }
-    this.o.admit(ping.from as NodeId, ping.incarnation).then(
-      (refusal) => (refusal === undefined ? this.pong(ping, done) : refuse(refusal)),
-      (error: unknown) => done({ code: status.INTERNAL, details: String(error) }),
-    )
-  }
-
-  private pong(ping: WirePing, done: sendUnaryData<WirePong>): void {
-    done(null, {
+    this.checkCluster(ping.clusterId)
+    refuseIf(this.names.impostorIn(call, ping.from))
+    this.checkNotGone(ping.from, ping.incarnation)
+    refuseIf(await this.o.admit(ping.from as NodeId, ping.incarnation))
+    return {
       node: this.o.self,
       wallMs: this.o.clock.wallMs(),
       monotonicUs: ping.monotonicUs,
       version: this.o.version,
       clockErrorMs: 0,
       draining: this.o.isDraining(),
-      surplusShards: this.o.surplus(),
+      surplusShards: this.o.surplus(), // released name
       sessionId: this.o.sessionId,
       commandLevel,
-    })
+    }
   }
 }
 
-/** A ping is answered with these to who is gone for good. */
-const farewellCodes: Readonly<Record<RemovalTombstone, status>> = {
+type SnapshotCall = ServerReadableStream<WireSnapshotChunk, WireSnapshotResult>
+
+class Refusal extends Error {
+  readonly code: status
+
+  constructor(message: string, code = status.FAILED_PRECONDITION) {
+    super(message)
+    this.code = code
+  }
+}
+
+function refuseIf(reason: string | undefined): void {
+  if (reason !== undefined) throw new Refusal(reason)
+}
+
+/** Adapts an async function to gRPC's callback. */
+function grpcHandler<Call, Answer>(serve: (call: Call) => Promise<Answer>) {
+  return (call: Call, done: sendUnaryData<Answer>): void => {
+    serve(call).then(
+      (answer) => done(null, answer),
+      (error: unknown) =>
+        done(error instanceof Refusal ? error : { code: status.INTERNAL, details: String(error) }),
+    )
+  }
+}
+
+/** The gRPC status with which a node that is gone for good is refused. */
+const tombstoneCodes: Readonly<Record<RemovalTombstone, status>> = {
   removed: status.PERMISSION_DENIED,
   replaced: status.UNAUTHENTICATED,
 }
 
 function tombstoneOf(error: unknown): RemovalTombstone | undefined {
   const { code } = error as ServiceError
-  if (code === farewellCodes.removed) return 'removed'
-  return code === farewellCodes.replaced ? 'replaced' : undefined
+  if (code === tombstoneCodes.removed) return 'removed'
+  return code === tombstoneCodes.replaced ? 'replaced' : undefined
 }
 
 /** Data chunks in order, each checked; throws when one is missing or altered. */

@@ -1,6 +1,4 @@
-// Raft messages as the flat protobuf messages of sched.internal.v1, and back.
-// Owns: the mapping.  Does not: frame or send (transport/).  Total: an unknown type is refused by
-// name.
+// Converts Raft messages to and from the flat protobuf messages of sched.internal.v1.
 
 import {
   type GroupId,
@@ -10,7 +8,7 @@ import {
   numberOf,
   type Term,
 } from '#base/brand'
-import type { Entry, EntryKind, Membership, PeerMessage, SnapshotMeta } from '#raft/core'
+import type { Entry, EntryKind, PeerMessage, SnapshotMeta } from '#raft/core'
 import type { GroupMessage } from '#raft/host/ports'
 
 const kinds: readonly EntryKind[] = ['command', 'empty', 'membership']
@@ -35,19 +33,8 @@ export interface WireEntry {
   payload: Uint8Array
 }
 
-export interface WireMembership {
-  voters: number[]
-  votersOutgoing: number[]
-  learners: number[]
-  learnersNext: number[]
-  autoLeave: boolean
-}
-
-export interface WireSnapshotMeta {
-  index: number
-  term: number
-  membership: WireMembership
-}
+/** The protobuf message has the same fields. */
+export type WireSnapshotMeta = SnapshotMeta
 
 /** A `RaftMessage` as protobufjs gives it: absent fields have their defaults. */
 export interface WireMessage {
@@ -114,7 +101,7 @@ export function messageToWire(group: GroupId, message: PeerMessage): WireMessage
     case 'HeartbeatReply':
       return { ...base, context: message.readContext }
     case 'InstallSnapshot':
-      return { ...base, snapshot: snapshotToWire(message.snapshot) }
+      return { ...base, snapshot: message.snapshot }
     case 'TimeoutNow':
       return base
     case 'ReadIndex':
@@ -124,41 +111,17 @@ export function messageToWire(group: GroupId, message: PeerMessage): WireMessage
   }
 }
 
-function entryToWire(entry: Entry): WireEntry {
-  return {
-    index: entry.index,
-    term: entry.term,
-    kind: kinds.indexOf(entry.kind),
-    payload: entry.payload,
-  }
+function entryToWire({ index, term, kind, payload }: Entry): WireEntry {
+  return { index, term, kind: kinds.indexOf(kind), payload }
 }
 
-export function snapshotToWire(meta: SnapshotMeta): WireSnapshotMeta {
-  const { membership: m } = meta
-  return {
-    index: meta.index,
-    term: meta.term,
-    membership: {
-      voters: [...m.voters],
-      votersOutgoing: [...m.votersOutgoing],
-      learners: [...m.learners],
-      learnersNext: [...m.learnersNext],
-      autoLeave: m.autoLeave,
-    },
-  }
+/** Copies a decoded message into plain objects, which is how it is stored. */
+export function snapshotFromWire({ index, term, membership }: SnapshotMeta): SnapshotMeta {
+  const { voters, votersOutgoing, learners, learnersNext, autoLeave } = membership
+  return { index, term, membership: { voters, votersOutgoing, learners, learnersNext, autoLeave } }
 }
 
-export function snapshotFromWire(wire: WireSnapshotMeta): SnapshotMeta {
-  const m = wire.membership
-  const membership: Membership = {
-    voters: m.voters as NodeId[],
-    votersOutgoing: m.votersOutgoing as NodeId[],
-    learners: m.learners as NodeId[],
-    learnersNext: m.learnersNext as NodeId[],
-    autoLeave: m.autoLeave,
-  }
-  return { index: wire.index as LogIndex, term: wire.term as Term, membership }
-}
+export const snapshotToWire = snapshotFromWire
 
 function entryFromWire(wire: WireEntry): Entry {
   const kind = kinds[wire.kind]
@@ -171,10 +134,7 @@ function entryFromWire(wire: WireEntry): Entry {
   }
 }
 
-/**
- * `from` and `to` are the nodes of the frame. Throws RangeError for what this build does not know;
- * the frame is dropped then.
- */
+/** `from` and `to` are the frame's nodes. Throws RangeError for an unknown type. */
 export function messageFromWire(wire: WireMessage, from: NodeId, to: NodeId): GroupMessage {
   const group = wire.group as GroupId
   const base = {

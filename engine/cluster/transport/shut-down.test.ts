@@ -7,15 +7,15 @@ import { Server, ServerCredentials } from '@grpc/grpc-js'
 import { shutDown } from './shut-down.ts'
 
 test('a server ends although a connection breaks in that moment', async (t) => {
-  const door = createServer()
-  t.after(() => door.close())
-  await once(door.listen(0, '127.0.0.1'), 'listening')
-  const { port } = door.address() as AddressInfo
+  const listener = createServer()
+  t.after(() => listener.close())
+  await once(listener.listen(0, '127.0.0.1'), 'listening')
+  const { port } = listener.address() as AddressInfo
   for (let turns = 0; turns < 12; turns += 1) {
     const server = new Server()
     const injector = server.createConnectionInjector(ServerCredentials.createInsecure())
     const caller = createConnection(port, '127.0.0.1')
-    const [socket] = (await once(door, 'connection')) as [Socket]
+    const [socket] = (await once(listener, 'connection')) as [Socket]
     injector.injectConnection(socket)
     caller.on('error', () => {}).write('this is not HTTP/2 at all, not even its first line\r\n')
     for (let turn = 0; turn < turns; turn += 1) await new Promise(setImmediate)

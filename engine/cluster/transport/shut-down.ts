@@ -1,11 +1,10 @@
-// The end of a gRPC server.
-// Owns: that it comes.  Does not: own the port its connections came by.
+// Shuts a gRPC server down within a bounded time.
 
 import type { Server } from '@grpc/grpc-js'
 
 /**
- * Calls that run have `graceMs` to end, then they are cut. The server does not report its end when
- * a connection broke in the moment it was asked to, so nobody waits for that beyond the grace.
+ * Running calls get `graceMs` to finish. The server never reports its shutdown if a connection
+ * breaks at that moment, so the wait ends with the grace period.
  */
 export function shutDown(server: Server, graceMs: number): Promise<void> {
   return new Promise((resolve) => {

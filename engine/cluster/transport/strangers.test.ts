@@ -45,7 +45,7 @@ async function pair(
         },
         admit: async () => undefined,
         tombstoneFor: (peer, incarnation) => (peer === 1 && incarnation === 0 ? gone : undefined),
-        onTombstone: (farewell) => told.push(farewell),
+        onTombstone: (tombstone) => told.push(tombstone),
         onPong: () => {},
         warn: () => {},
       }),
@@ -115,14 +115,14 @@ test('a node of another cluster is refused by name, whatever it sends', async (t
 })
 
 test('NODE-5: who is gone for good is told so, and nothing of it is taken', async (t) => {
-  for (const farewell of ['removed', 'replaced'] as const) {
-    const two = await pair(t, ['one', 'one'], farewell)
+  for (const tombstone of ['removed', 'replaced'] as const) {
+    const two = await pair(t, ['one', 'one'], tombstone)
     const { call: answer, snapshot } = await sendEverything(two)
-    assert.match(answer, new RegExp(`node 1 was ${farewell}`))
+    assert.match(answer, new RegExp(`node 1 was ${tombstone}`))
     assert.equal(snapshot, undefined)
     assert.deepEqual([two.called, two.heard], [[], []])
     const hello = await two.from.introduce(2 as NodeId)
-    assert.deepEqual(hello, { refusal: `node 1 was ${farewell}`, farewell })
-    assert.ok(two.told.every((each) => each === farewell) && two.told.length > 0)
+    assert.deepEqual(hello, { refusal: `node 1 was ${tombstone}`, farewell: tombstone })
+    assert.ok(two.told.every((each) => each === tombstone) && two.told.length > 0)
   }
 })

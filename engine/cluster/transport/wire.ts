@@ -1,17 +1,16 @@
-// The methods between nodes, as gRPC method definitions over protobufjs types.
-// Owns: paths and codecs.  Does not: connect (peer-link.ts) or serve (peer-server.ts).
+// The gRPC service between nodes: message shapes, method definitions and channel options.
 
 import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js'
 import type { NodeId } from '#base/brand'
 import { internalCodec } from '#proto'
 import type { GroupMessage, NodeBeat } from '#raft/host/ports'
-import { decodeFrame, encodeFrame, type WireFrame } from './frame-codec.ts'
+import type { Codec, WireFrame } from './frame-codec.ts'
 import { beatFromWire } from './heartbeat-codec.ts'
 import { messageFromWire, type WireSnapshotMeta } from './raft-codec.ts'
 
 export type { WireFrame }
 
-/** Throws RangeError for what this build does not know; the frame is dropped then, whole. */
+/** Throws RangeError for anything unknown to this build; the whole frame is then dropped. */
 export function frameFromWire(
   { messages, beat }: WireFrame,
   from: NodeId,
@@ -84,18 +83,9 @@ export interface WirePong {
   clockErrorMs: number
   draining: boolean
   sessionId: number
-  surplusShards: readonly number[]
+  surplusShards: readonly number[] // released name
   commandLevel: number
 }
-
-const frame: Codec<WireFrame> = { encode: encodeFrame, decode: decodeFrame }
-const chunk = internalCodec('SnapshotChunk') as Codec<WireSnapshotChunk>
-const result = internalCodec('SnapshotResult') as Codec<WireSnapshotResult>
-const call = internalCodec('CallRequest') as Codec<WireCall>
-const answer = internalCodec('CallResponse') as Codec<WireCallAnswer>
-const ping = internalCodec('PingRequest') as Codec<WirePing>
-const pong = internalCodec('PingResponse') as Codec<WirePong>
-const ack = internalCodec('RaftFrameAck') as Codec<{ sequence: number }>
 
 export interface WireSnapshotResult {
   staged: boolean
@@ -103,43 +93,36 @@ export interface WireSnapshotResult {
   resumeIndex: number
 }
 
-interface Codec<T> {
-  readonly encode: (value: T) => Buffer
-  readonly decode: (bytes: Buffer) => T
-}
+type MessageName = Parameters<typeof internalCodec>[0]
 
-function method<Q, A>(
-  name: string,
-  codecs: { readonly request: Codec<Q>; readonly response: Codec<A> },
-  streams: { readonly request: boolean; readonly response: boolean },
-): MethodDefinition<Q, A> {
+function method<Q, A>(name: string, from: MessageName, to: MessageName): MethodDefinition<Q, A> {
+  const request = internalCodec(from) as unknown as Codec<Q>
+  const response = internalCodec(to) as unknown as Codec<A>
   return {
     path: `/sched.internal.v1.PeerService/${name}`,
-    requestStream: streams.request,
-    responseStream: streams.response,
-    requestSerialize: codecs.request.encode,
-    requestDeserialize: codecs.request.decode,
-    responseSerialize: codecs.response.encode,
-    responseDeserialize: codecs.response.decode,
+    requestStream: name === 'InstallSnapshot',
+    responseStream: false,
+    requestSerialize: request.encode,
+    requestDeserialize: request.decode,
+    responseSerialize: response.encode,
+    responseDeserialize: response.decode,
   }
 }
 
-const unary = { request: false, response: false }
-
 export const peerService = {
-  Raft: method('Raft', { request: frame, response: ack }, { request: true, response: true }),
-  InstallSnapshot: method(
+  Raft: method<WireFrame, object>('Raft', 'RaftFrame', 'RaftFrameAck'),
+  InstallSnapshot: method<WireSnapshotChunk, WireSnapshotResult>(
     'InstallSnapshot',
-    { request: chunk, response: result },
-    { request: true, response: false },
+    'SnapshotChunk',
+    'SnapshotResult',
   ),
-  Call: method('Call', { request: call, response: answer }, unary),
-  Ping: method('Ping', { request: ping, response: pong }, unary),
+  Call: method<WireCall, WireCallAnswer>('Call', 'CallRequest', 'CallResponse'),
+  Ping: method<WirePing, WirePong>('Ping', 'PingRequest', 'PingResponse'),
 } satisfies ServiceDefinition
 
 /** Metadata of every call between nodes: the sender's cluster, encoded like a part of a URL. */
 export const originKey = 'schedd-cluster'
-/** The same of the sender and its data directory: `<node>.<incarnation>`. */
+/** Likewise the sender: `<node>.<incarnation>`. */
 export const senderKey = 'schedd-sender'
 
 /** Options of every channel and server between nodes. */

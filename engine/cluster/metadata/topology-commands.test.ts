@@ -4,11 +4,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type GroupId, memberId, type NodeId } from '#base/brand'
+import { type AdmissionCommand, applyTopology } from './topology-commands.ts'
 import {
-  type AdmissionCommand,
   admissionOf,
   type AdmissionOutcome,
-  applyTopology,
   drainOf,
   emptyTopology,
   numberIn,

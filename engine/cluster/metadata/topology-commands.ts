@@ -1,0 +1,206 @@
+// Applies the commands that change the topology; holds the rules of admission and drains.
+//   TOPOLOGY-3. A member number only grows, once per loss however often the loss is reported: the
+//       command names the lost number.
+//   TOPOLOGY-4. A node has one incarnation at a time. A replaced one is never readmitted.
+//   TOPOLOGY-8. An empty disk replaces only the incarnation that it names: a delayed request from a
+//       disk that was wiped again must not retire its successor.
+
+import * as moves from './moves.ts'
+import { recoverGroup, type RecoverGroup } from './recovery.ts'
+import {
+  admissionOf,
+  type ClusterNode,
+  done,
+  drainOf,
+  invitationOf,
+  metadataGroupId,
+  type NodeDrain,
+  numberIn,
+  refused,
+  type Topology,
+  type TopologyChange,
+  withEntry,
+  withNumber,
+} from './topology.ts'
+
+/** Retired incarnations remembered per node, so that none returns (TOPOLOGY-4). */
+const retiredMax = 16
+
+export type TopologyCommand =
+  /** The first leader of group 0 proposes it; any later one is refused. */
+  | { readonly type: 'Bootstrap'; readonly state: Topology }
+  /** A node's addresses changed. */
+  | { readonly type: 'PutNode'; readonly node: ClusterNode }
+  /** A node gives its leaderships away and takes none; undefined: it may lead again. */
+  | { readonly type: 'SetDrain'; readonly node: number; readonly drain: NodeDrain | undefined }
+  /** Sets the node that leads a shard whenever it is healthy. */
+  | { readonly type: 'PreferLeader'; readonly group: number; readonly node: number }
+  | AdmissionCommand
+  | moves.MoveCommand
+  | RecoverGroup
+
+/** All are idempotent. */
+export type AdmissionCommand =
+  /** A node with intact data reports its incarnation. */
+  | { readonly type: 'RecordNode'; readonly node: number; readonly incarnation: number }
+  /** A node with an empty disk gets new member numbers in all its groups. */
+  | {
+      readonly type: 'ReadmitNode'
+      readonly node: number
+      readonly incarnation: number
+      /** The node's current incarnation; 0: none. */
+      readonly replaces?: number
+      /** The hash of the join token, and the time against which its expiry is checked. */
+      readonly invited?: { readonly secretHash: string; readonly atMs: number }
+    }
+  /** A node lost its replica of one group. */
+  | {
+      readonly type: 'RenewMember'
+      readonly node: number
+      readonly incarnation: number
+      readonly group: number
+      readonly lostNumber: number
+    }
+
+export function applyTopology(
+  state: Topology,
+  command: TopologyCommand,
+  index: number,
+): TopologyChange {
+  switch (command.type) {
+    case 'Bootstrap':
+      return state.clusterName === '' ? done(command.state) : refused(state)
+    case 'PutNode': {
+      const others = state.nodes.filter((node) => node.id !== command.node.id)
+      const nodes = [...others, command.node].sort((a, b) => a.id - b.id)
+      return done({ ...state, nodes })
+    }
+    case 'SetDrain':
+      return setDrain(state, command.node, command.drain)
+    case 'PreferLeader':
+      return preferLeader(state, command.group, command.node)
+    case 'RecordNode':
+    case 'ReadmitNode':
+    case 'RenewMember':
+      return admit(state, command, index)
+    case 'AddNode':
+      return moves.addNode(state, command.node, command.invitation)
+    case 'DismissNode':
+      return moves.dismissNode(state, command.node)
+    case 'RemoveNode':
+      return moves.removeNode(state, command.node)
+    case 'PlaceShard':
+      return moves.placeShard(state, command)
+    case 'ReplicaLeft':
+      return moves.replicaLeft(state, command)
+    case 'ReplicaGone':
+      return moves.replicaGone(state, command)
+    case 'SetReplicationFactor':
+      return done({ ...state, replicationFactor: command.factor })
+    case 'RecoverGroup':
+      return recoverGroup(state, command)
+    default:
+      throw unknownCommand(command, index)
+  }
+}
+
+/** A replica that skipped the entry would diverge from the others. */
+function unknownCommand(command: never, index: number): Error {
+  const { type } = command as { readonly type: string }
+  return new Error(
+    `entry ${index} of the metadata, ${type}, is of a newer version of schedd: start that here`,
+  )
+}
+
+function setDrain(state: Topology, node: number, drain: NodeDrain | undefined): TopologyChange {
+  if (!state.nodes.some(({ id }) => id === node)) return refused(state)
+  // A repeated drain keeps its original time.
+  const before = drainOf(state, node)
+  const isNew = before === undefined || (drain?.leaves === true && before.leaves !== true)
+  if (drain !== undefined && !isNew) return done(state)
+  const others = (state.drains ?? []).filter((each) => each.node !== node)
+  const drains = drain === undefined ? others : [...others, drain].sort((a, b) => a.node - b.node)
+  return done({ ...state, drains })
+}
+
+function preferLeader(state: Topology, group: number, node: number): TopologyChange {
+  const nodes = state.placement[group - 1]
+  if (nodes?.includes(node) !== true) return refused(state)
+  const reordered = [node, ...nodes.filter((other) => other !== node)]
+  const placement = state.placement.map((each, at) => (at === group - 1 ? reordered : each))
+  return done({ ...state, placement })
+}
+
+// ------------------------------------------------------------------------------------- admission
+
+function admit(state: Topology, command: AdmissionCommand, index: number): TopologyChange {
+  const { node, incarnation } = command
+  const deny = (admission: 'replaced' | 'unknown' | 'uninvited'): TopologyChange => ({
+    state,
+    outcome: { admission, index, numbers: [] },
+  })
+  if (!state.nodes.some(({ id }) => id === node)) return deny('unknown')
+  const invitation = invitationOf(state, node)
+  if (invitation !== undefined) {
+    const token = command.type === 'ReadmitNode' ? command.invited : undefined
+    const isInvited = token?.secretHash === invitation.secretHash && token.atMs < invitation.untilMs
+    return isInvited ? welcome(joined(state, node, incarnation), node, index) : deny('uninvited')
+  }
+  const known = admissionOf(state, node)
+  if (known?.retired.includes(incarnation) === true) return deny('replaced')
+  if (command.type === 'ReadmitNode') {
+    if (known?.incarnation === incarnation) return welcome(state, node, index)
+    const current = known?.incarnation ?? 0
+    if ((command.replaces ?? current) !== current) {
+      return { state, outcome: { admission: 'succeeds', index, numbers: [], current } }
+    }
+    return welcome(raiseAll(recorded(state, node, incarnation), node), node, index)
+  }
+  if (known !== undefined && known.incarnation !== incarnation) return deny('replaced')
+  const sure = known === undefined ? recorded(state, node, incarnation) : state
+  if (command.type === 'RecordNode') return welcome(sure, node, index)
+  const { group, lostNumber } = command
+  const isWanted = groupsOf(sure, node).includes(group)
+  const isNew = isWanted && numberIn(sure, group, node) === lostNumber
+  return welcome(isNew ? raised(sure, group, node) : sure, node, index)
+}
+
+/** A joining node gets numbers above 0, since it is not a founder (TOPOLOGY-10). */
+function joined(state: Topology, node: number, incarnation: number): Topology {
+  const invitations = (state.invitations ?? []).filter((each) => each.node !== node)
+  return raiseAll(recorded({ ...state, invitations }, node, incarnation), node)
+}
+
+function welcome(state: Topology, node: number, index: number): TopologyChange {
+  const numbers = groupsOf(state, node).map((group) => ({
+    group,
+    number: numberIn(state, group, node),
+  }))
+  const nodes = state.nodes.map(({ id, peer }) => ({ node: id, address: peer }))
+  return { state, outcome: { admission: 'welcome', index, numbers, nodes } }
+}
+
+function recorded(state: Topology, node: number, incarnation: number): Topology {
+  const before = admissionOf(state, node)
+  const former = before === undefined ? [] : [before.incarnation, ...before.retired]
+  const admission = { node, incarnation, retired: former.slice(0, retiredMax) }
+  return { ...state, admissions: withEntry(state.admissions, admission) }
+}
+
+function raiseAll(state: Topology, node: number): Topology {
+  return groupsOf(state, node).reduce((after, group) => raised(after, group, node), state)
+}
+
+function raised(state: Topology, group: number, node: number): Topology {
+  const number = numberIn(state, group, node) + 1
+  return { ...state, members: withNumber(state.members, { group, node, number }) }
+}
+
+/** The metadata group and the shards placed on the node, ascending. */
+function groupsOf(state: Topology, node: number): number[] {
+  const groups: number[] = [metadataGroupId]
+  for (const [position, nodes] of state.placement.entries()) {
+    if (nodes.includes(node)) groups.push(position + 1)
+  }
+  return groups
+}

@@ -1,0 +1,64 @@
+// The view of a node (node.ts) that its wiring code uses. While the node is being constructed,
+// later members are not set yet: read those lazily.
+
+import type { GroupId, NodeId } from '#base/brand'
+import type { Clock } from '#base/clock'
+import type { MetadataClient } from '#engine/cluster/metadata/metadata-client'
+import type { MetadataGroup } from '#engine/cluster/metadata/metadata-group'
+import type { Topology } from '#engine/cluster/metadata/topology'
+import type { NodeCalls } from '#engine/cluster/node-calls'
+import type { PeerRegistry } from '#engine/cluster/peer-registry'
+import type { Router } from '#engine/cluster/router'
+import type { PeerNetwork } from '#engine/cluster/transport/peer-transport'
+import type { Executor } from '#engine/delivery/attempt'
+import type { NodeConfig } from '#engine/kernel/config'
+import type { ClockQuorum } from '#engine/scheduler/clock-quorum'
+import type { Membership, RaftConfig, RestoredState, SnapshotMeta } from '#raft/core'
+import type { Host } from '#raft/host'
+import type { DataDirectory, StateStore } from '#storage'
+import type { NodeEnvironment } from './environment.ts'
+import type { Leaderships } from './leaderships.ts'
+import type { NodeEvent } from './node-events.ts'
+import type { Scrubber } from './scrub.ts'
+import type { WakeupScheduler } from './wakeup-scheduler.ts'
+
+export interface NodeContext {
+  readonly self: NodeId
+  readonly sessionId: number
+  readonly startedMs: number
+  readonly config: NodeConfig
+  readonly raftConfig: RaftConfig
+  readonly doors: NodeEnvironment
+  readonly files: DataDirectory
+  readonly store: StateStore
+  readonly clock: Clock
+  readonly clocks: ClockQuorum
+  /** The source of recorded timestamps (CLOCK-3). */
+  readonly quorumBoundedClock: Clock
+  readonly peers: PeerRegistry
+  readonly wakeups: WakeupScheduler
+  readonly scrubber: Scrubber
+  readonly executor: Executor
+  readonly transport: PeerNetwork
+  readonly leaderships: Leaderships
+  readonly host: Host
+  readonly router: Router
+  readonly cluster: NodeCalls
+  /** Undefined until the metadata group has started; until then the next three throw. */
+  readonly startedMetadata: MetadataGroup | undefined
+  readonly part: MetadataGroup
+  readonly topology: Topology
+  readonly resources: MetadataClient
+  readonly stopping: boolean
+  /** Every node understands the new fields of shard commands (TOPOLOGY-17). */
+  readonly hasNews: () => boolean
+  readonly tell: (event: NodeEvent) => void
+  readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
+  readonly onFatal: (error: unknown) => void
+  /** All known nodes of the cluster, including this one. */
+  nodeIds(): readonly NodeId[]
+  ownAddress(): NodeConfig['cluster']['nodes'][number]
+  /** An operator wants this node to lead nothing and steal no work. */
+  isDrained(): boolean
+  restoreGroup(group: GroupId, durable: SnapshotMeta, bootstrap: Membership): Promise<RestoredState>
+}
