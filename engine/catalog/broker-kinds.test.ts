@@ -24,7 +24,7 @@ test('addresses are host and port, with the ports of their kind', () => {
   }
 })
 
-test('what is wrong with an address is said', () => {
+test('an invalid address is explained', () => {
   const bad: readonly (readonly [BrokerKind, string, boolean, RegExp])[] = [
     ['RABBITMQ', 'amqps://mq', false, /tls is false/],
     ['RABBITMQ', 'redis://mq', false, /write host:port or amqp:/],

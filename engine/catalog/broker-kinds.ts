@@ -1,16 +1,13 @@
-// The kinds of brokers: what their connections look like. Known without any of their packages.
-// Owns: addresses, options and credentials of each kind.  Does not: speak to them (the drivers).
+// The address formats and connection options of each kind of broker, without loading its driver.
 
 import { X509Certificate } from 'node:crypto'
 
 export type BrokerKind = 'RABBITMQ' | 'NATS' | 'REDIS' | 'KAFKA' | 'SQS'
 
 interface KindRules {
-  readonly plainScheme: string
-  readonly secureScheme: string
-  readonly plainPort: number
-  readonly securePort: number
-  /** Options that a connection may have, and what is wrong with a value; '' : nothing. */
+  readonly plain: { readonly scheme: string; readonly port: number }
+  readonly secure: { readonly scheme: string; readonly port: number }
+  /** A validator for each allowed option. It returns the problem, or '' for a valid value. */
   readonly options: Readonly<Record<string, (value: string) => string>>
 }
 
@@ -21,10 +18,10 @@ const oneOf =
   (value: string): string =>
     known.includes(value) ? '' : `must be one of ${known.join(', ')}`
 
-/** Of the option `ca`. */
+/** The length of the option `ca`. */
 const caCharsMax = 65_536
 
-/** Who may have signed the broker's certificate, instead of those whom the node trusts. */
+/** CA certificates that replace the node's trust store for this broker. */
 function ca(value: string): string {
   if (value.length > caCharsMax) return `must have at most ${caCharsMax} characters`
   const certificates = value.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)
@@ -40,41 +37,31 @@ function ca(value: string): string {
 
 export const brokerKinds: Readonly<Record<BrokerKind, KindRules>> = {
   RABBITMQ: {
-    plainScheme: 'amqp:',
-    secureScheme: 'amqps:',
-    plainPort: 5_672,
-    securePort: 5_671,
+    plain: { scheme: 'amqp:', port: 5_672 },
+    secure: { scheme: 'amqps:', port: 5_671 },
     options: { ca, vhost: anyText },
   },
   NATS: {
-    plainScheme: 'nats:',
-    secureScheme: 'tls:',
-    plainPort: 4_222,
-    securePort: 4_222,
+    plain: { scheme: 'nats:', port: 4_222 },
+    secure: { scheme: 'tls:', port: 4_222 },
     options: { ca, domain: anyText },
   },
   REDIS: {
-    plainScheme: 'redis:',
-    secureScheme: 'rediss:',
-    plainPort: 6_379,
-    securePort: 6_379,
+    plain: { scheme: 'redis:', port: 6_379 },
+    secure: { scheme: 'rediss:', port: 6_379 },
     options: {
       ca,
       db: (value) => (/^\d{1,5}$/.test(value) ? '' : 'must be the number of a database'),
     },
   },
   KAFKA: {
-    plainScheme: 'kafka:',
-    secureScheme: 'kafkas:',
-    plainPort: 9_092,
-    securePort: 9_092,
+    plain: { scheme: 'kafka:', port: 9_092 },
+    secure: { scheme: 'kafkas:', port: 9_092 },
     options: { ca, mechanism: oneOf('PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512') },
   },
   SQS: {
-    plainScheme: 'http:',
-    secureScheme: 'https:',
-    plainPort: 80,
-    securePort: 443,
+    plain: { scheme: 'http:', port: 80 },
+    secure: { scheme: 'https:', port: 443 },
     options: { ca },
   },
 }
@@ -84,20 +71,20 @@ export interface BrokerAddress {
   readonly port: number
 }
 
-/** `host:port`, or with a scheme; or, as a string, what is wrong with it. */
+/** Parses `[scheme://]host[:port]`. A string result describes the problem. */
 export function parseAddress(kind: BrokerKind, text: string, tls: boolean): BrokerAddress | string {
-  const { plainScheme, secureScheme, plainPort, securePort } = brokerKinds[kind]
-  const expected = tls ? secureScheme : plainScheme
+  const { plain, secure } = brokerKinds[kind]
+  const { scheme: expected, port: defaultPort } = tls ? secure : plain
   const match = /^([a-z][a-z0-9+.-]*:)\/\/(.*)$/i.exec(text)
   const scheme = match?.[1]?.toLowerCase() ?? expected
   if (scheme !== expected) {
-    const isOther = scheme === plainScheme || scheme === secureScheme
+    const isOther = scheme === plain.scheme || scheme === secure.scheme
     if (isOther) return `begins with ${scheme}//, but tls is ${tls}; let both say the same`
     return `begins with ${scheme}//; write host:port or ${expected}//host:port`
   }
-  const place = match?.[2] ?? text
-  // The rules of http: are those of any host and port, but for the port that it leaves out.
-  const url = URL.parse(`http://${place}`)
+  const hostAndPort = match?.[2] ?? text
+  // The http: parser fits any host and port, except that it drops port 80.
+  const url = URL.parse(`http://${hostAndPort}`)
   if (url === null || url.hostname === '') return 'is not host:port'
   if (url.username !== '' || url.password !== '') {
     return 'must not contain a user name or password; name a credential'
@@ -105,8 +92,7 @@ export function parseAddress(kind: BrokerKind, text: string, tls: boolean): Brok
   if (url.search !== '' || url.hash !== '' || url.pathname !== '/') {
     return 'must end after the port; what else there is to say belongs into options'
   }
-  const isPort80 = /:0*80\/?$/.test(place)
-  const unsaid = isPort80 ? 80 : tls ? securePort : plainPort
+  const impliedPort = /:0*80\/?$/.test(hostAndPort) ? 80 : defaultPort
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1')
-  return { host, port: url.port === '' ? unsaid : Number(url.port) }
+  return { host, port: url.port === '' ? impliedPort : Number(url.port) }
 }

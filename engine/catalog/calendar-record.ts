@@ -1,6 +1,5 @@
-// A calendar as it is stored: its owner's days, and those of the file at its `ics_url`.
-// Owns: which day is whose.  Does not: read files (api/calendars/calendar-follower.ts), check days
-// (calendar-service.ts). Both are in `days`: whoever evaluates them needs not know of files.
+// The stored form of a calendar. `days` holds both the user's days and those imported from
+// `ics_url` (api/calendars/calendar-follower.ts), so evaluation need not know about files.
 
 import { apiCodec, type MessageOutputs } from '#proto'
 import type { ResourceChange } from './resource-table.ts'
@@ -22,16 +21,16 @@ export function calendarChange(
   return { kind: 'calendar', key: `${namespace}/${calendarId}`, expected, value }
 }
 
-/** What its owner says of its days. */
+/** The days that the user entered. */
 export function ownDays({ days }: Pick<Calendar, 'days'>): readonly CalendarDay[] {
   return days.filter(({ fromIcsUrl }) => !fromIcsUrl)
 }
 
-/** As its owner says it; what was read of its file before stays until the file is read anew. */
+/** The user's new definition. Imported days stay until the file is read again. */
 export function asGiven(given: Calendar, before?: Calendar): Calendar {
   const { icsUrl } = given
   if (icsUrl === '') {
-    // A copy of a calendar that follows a file has its days, and follows none.
+    // A copy of a calendar that follows a file gets the imported days as its own.
     const days = before === undefined ? given.days : ownDays(given)
     const plain = days.map((day) => ({ ...day, fromIcsUrl: false }))
     return { ...given, days: plain, ...unread }

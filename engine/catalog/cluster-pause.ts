@@ -1,7 +1,5 @@
-// The pause of the whole cluster as the directory keeps it, and what is in force of it now.
-// Owns: the record and its meaning.  Does not: hold tasks back (holds.ts), change it
-// (api/cluster/pause-service.ts).
-// It stays when it is over: whoever leads then knows since when, and begins slowly.
+// The catalog record of a cluster-wide pause; holds.ts enforces it.
+// The record outlives the pause, so that every leader knows when its slow start began.
 
 import { Packr } from 'msgpackr'
 import { timestampMs } from '#engine/kernel/wire-time'
@@ -28,9 +26,7 @@ const codec = apiCodec('PauseInfo')
 /** Undefined: it was never paused. */
 export function clusterPauseOf(table: ResourceReader): ClusterPauseRecord | undefined {
   const record = table.get('clusterPause', recordKey)
-  return record === undefined
-    ? undefined
-    : { ...decodeClusterPause(record), version: record.version }
+  return record && { ...decodeClusterPause(record), version: record.version }
 }
 
 export function decodeClusterPause({ value }: Pick<ResourceRecord, 'value'>): ClusterPause {
@@ -38,7 +34,7 @@ export function decodeClusterPause({ value }: Pick<ResourceRecord, 'value'>): Cl
   return { pause: codec.decode(pause), resumedMs }
 }
 
-/** `before`: as it was read; undefined: there is none. */
+/** `before`: the record that the change is conditional on; undefined: there is none. */
 export function putClusterPause(
   before: ClusterPauseRecord | undefined,
   { pause, resumedMs }: ClusterPause,
@@ -47,19 +43,19 @@ export function putClusterPause(
   return { kind: 'clusterPause', key: recordKey, expected: before?.version ?? 'absent', value }
 }
 
-/** When it ends, or has ended; Infinity: not by itself. */
+/** When the pause ends or ended; Infinity: it lasts until it is resumed. */
 export function endOfPause({ pause, resumedMs }: ClusterPause): number {
   return resumedMs > 0 ? resumedMs : (timestampMs(pause.until) ?? Number.POSITIVE_INFINITY)
 }
 
-/** Null: dispatch goes on. */
+/** Null: the cluster is not paused. */
 export function clusterPauseInForce(table: ResourceReader, nowMs: number): PauseInfo | null {
   const found = clusterPauseOf(table)
   if (found === undefined || found.resumedMs > 0) return null
   return nowMs < endOfPause(found) ? found.pause : null
 }
 
-/** For people: since when, who, why, until when. */
+/** Describes the pause for operators. */
 export function pauseWarning({ reason, pausedBy, pauseTime, until }: PauseInfo): string {
   const textOf = (time: PauseInfo['until']): string =>
     new Date(timestampMs(time) ?? 0).toISOString()

@@ -1,22 +1,22 @@
-// What the nodes of the cluster agreed to be able to do, once somebody has said so.
-// Owns: the record.  Does not: hold back what is newer (cluster/metadata/feature-levels.ts), change
-// it (api/cluster/upgrade-service.ts).
+// The catalog record of the finalized cluster version (see cluster/metadata/feature-levels.ts).
 
 import { Packr } from 'msgpackr'
 import type { ResourceReader } from './resource-store.ts'
 import type { ResourceChange } from './resource-table.ts'
 
 export interface ClusterVersion {
-  /** Of schedd, for people. */
+  /** The schedd version, for display. */
   readonly version: string
-  /** Commands that are newer wait (TOPOLOGY-18). */
+  /** Commands of a higher feature level are not used yet (TOPOLOGY-18). */
   readonly level: number
 }
 
 const recordKey = 'cluster'
 const packr = new Packr({ useRecords: false })
 
-/** Undefined: nobody ever did; what all nodes know is in use. */
+/**
+ * Undefined: no version was ever finalized, and the highest level of all nodes in common applies.
+ */
 export function clusterVersionOf(table: ResourceReader): ClusterVersion | undefined {
   const record = table.get('clusterVersion', recordKey)
   if (record === undefined) return undefined
@@ -24,12 +24,9 @@ export function clusterVersionOf(table: ResourceReader): ClusterVersion | undefi
   return { version, level }
 }
 
-/** Based on the record that the table has now. */
-export function putClusterVersion(
-  table: ResourceReader,
-  { version, level }: ClusterVersion,
-): ResourceChange {
-  const value = packr.pack([1, version, level])
+/** Conditional on the table's current record. */
+export function putClusterVersion(table: ResourceReader, next: ClusterVersion): ResourceChange {
+  const value = packr.pack([1, next.version, next.level])
   const expected = table.get('clusterVersion', recordKey)?.version ?? 'absent'
   return { kind: 'clusterVersion', key: recordKey, expected, value }
 }

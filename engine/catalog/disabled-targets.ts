@@ -1,18 +1,16 @@
-// Which targets are disabled, and the way from an answer that says so to the directory.
-// Owns: the records, their names, a bounded number of changes on their way.  Does not: judge
-// answers (delivery/retry-rules.ts), serve the API (target-service.ts).
-//   TARGET-1. A target is disabled for all nodes, until somebody enables it. An answer that
-//       disables it and is lost with its node comes again with the next task.
+// Disabled webhook targets: their catalog records, and disabling a target after its response.
+//   TARGET-1. A target is disabled on all nodes until a user enables it. If a node dies before it
+//       records a disabling response, the next task gets that response again.
 
 import type { Clock } from '#base/clock'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { apiCodec, type MessageOutputs } from '#proto'
 import type { ResourceReader, ResourceStore } from './resource-store.ts'
-import type { ResourceChange } from './resource-table.ts'
+import { removalsOf, type ResourceChange } from './resource-table.ts'
 
 export type DisabledTargetMessage = MessageOutputs['DisabledTarget']
 
-/** A URL of a namespace, with what proves who asks. */
+/** A URL within a namespace, together with the credential used for it. */
 export interface TargetName {
   readonly namespace: string
   readonly url: string
@@ -20,18 +18,18 @@ export interface TargetName {
   readonly credential: string
 }
 
-/** Targets that answers disable at the same moment; of more the next answer says it again. */
+/** Targets being disabled at the same time; a further one is disabled by its next response. */
 export const disablingMax = 100
 const changeTimeoutMs = 5_000
 
 export const targetCodec = apiCodec('DisabledTarget')
 
-/** Neither namespaces nor credentials have slashes: what is behind the second one is the URL. */
+/** Namespaces and credential names have no slashes, so the URL follows the second one. */
 export function targetKey({ namespace, url, credential }: TargetName): string {
   return `${namespace}/${credential}/${plainUrl(url)}`
 }
 
-/** However it was written; without a fragment, which nobody sends. */
+/** The normalized URL without its fragment, which is never sent. */
 export function plainUrl(url: string): string {
   const parsed = URL.parse(url)
   if (parsed === null) return url
@@ -40,25 +38,21 @@ export function plainUrl(url: string): string {
 }
 
 export class DisabledTargets {
-  private readonly door: () => ResourceStore
-  private readonly clock: Clock
-  private readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
-  private readonly disabling = new Set<string>()
-
-  constructor(options: {
-    /** There once the node has its directory; asked when attempts run. */
+  private readonly o: {
+    /** A function, because the metadata group starts after this object is created. */
     readonly door: () => ResourceStore
     readonly clock: Clock
     readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
-  }) {
-    this.door = options.door
-    this.clock = options.clock
-    this.warn = options.warn
+  }
+  private readonly disabling = new Set<string>()
+
+  constructor(options: DisabledTargets['o']) {
+    this.o = options
   }
 
   /** Why nothing is sent to a target; undefined: it is enabled. */
   refusalOf(target: TargetName): string | undefined {
-    const { table } = this.door()
+    const { table } = this.o.door()
     if (table.countOf('disabledTarget') === 0) return undefined
     const found = readTarget(table, targetKey(target))
     if (found === undefined) return undefined
@@ -68,34 +62,26 @@ export class DisabledTargets {
     return `its target is disabled since ${since}, ${by}${why}; enable it by EnableTarget`
   }
 
-  /** An answer says that nothing is to be sent there any more. */
+  /** Disables a target in the background, because its response demanded that. */
   disable(target: TargetName, by: { readonly taskId: string; readonly reason: string }): void {
     const key = targetKey(target)
     if (this.disabling.has(key) || this.disabling.size >= disablingMax) return
     this.disabling.add(key)
-    const atMs = this.clock.wallMs()
-    const value = targetCodec.encode({
-      ...target,
-      ...by,
-      url: plainUrl(target.url),
-      disableTime: toTimestamp(atMs) as DisabledTargetMessage['disableTime'],
-    })
-    const change = { kind: 'disabledTarget', key, expected: 'absent', value } as const
-    const told = { namespace: target.namespace, url: target.url, task: by.taskId }
-    const set = { changes: [change], requestHash: 0, atMs }
-    void this.door()
-      .change(set, changeTimeoutMs)
-      .then(
-        (outcome) => {
-          if (outcome.ok) this.warn('a target was disabled by its answer', told)
-          else if (outcome.code !== 'EXISTS') {
-            this.warn('a target could not be disabled', { ...told, limit: outcome.limit ?? '' })
-          }
-        },
-        (error: unknown) => {
-          this.warn('a target could not be disabled', { ...told, error: String(error) })
-        },
-      )
+    const { clock, warn } = this.o
+    const atMs = clock.wallMs()
+    const url = plainUrl(target.url)
+    const value = targetCodec.encode({ ...target, ...by, url, disableTime: toTimestamp(atMs) })
+    const changes = [{ kind: 'disabledTarget', key, expected: 'absent', value }] as const
+    const fields = { namespace: target.namespace, url: target.url, task: by.taskId }
+    const failed = 'a target could not be disabled'
+    void this.o
+      .door()
+      .change({ changes, requestHash: 0, atMs }, changeTimeoutMs)
+      .then((outcome) => {
+        if (outcome.ok) warn('a target was disabled by its answer', fields)
+        else if (outcome.code !== 'EXISTS') warn(failed, { ...fields, limit: outcome.limit ?? '' })
+      })
+      .catch((error: unknown) => warn(failed, { ...fields, error: String(error) }))
       .finally(() => this.disabling.delete(key))
   }
 }
@@ -105,15 +91,10 @@ export function readTarget(table: ResourceReader, key: string): DisabledTargetMe
   return record === undefined ? undefined : targetCodec.decode(record.value)
 }
 
-/** Of each kind what goes with its namespace, in one change with its keys. */
+/** Disabled targets, and host limits, removed in one change when their namespace is deleted. */
 const removedMax = 90
 
 export function targetRemovals(table: ResourceReader, namespace: string): ResourceChange[] {
-  return (['disabledTarget', 'hostLimit'] as const).flatMap((kind) =>
-    table
-      .list(kind)
-      .filter(({ key }) => key.startsWith(`${namespace}/`))
-      .slice(0, removedMax)
-      .map(({ key, version }) => ({ kind, key, expected: version, value: undefined })),
-  )
+  const kinds = ['disabledTarget', 'hostLimit'] as const
+  return kinds.flatMap((kind) => removalsOf(table.list(kind, `${namespace}/`).slice(0, removedMax)))
 }

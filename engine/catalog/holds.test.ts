@@ -5,41 +5,41 @@ import { test } from 'node:test'
 import { StandingClock } from '#engine/testing/solo-group'
 import { apiCodec } from '#proto'
 import { type ClusterPause, clusterPauseOf, putClusterPause } from './cluster-pause.ts'
-import { clusterPlace, Holds } from './holds.ts'
+import { clusterScope, Holds } from './holds.ts'
 import { SoloTable } from './testing/solo-table.ts'
 
-function put(door: SoloTable, kind: 'namespace' | 'queue', key: string, message: object): void {
+function put(store: SoloTable, kind: 'namespace' | 'queue', key: string, message: object): void {
   const value = apiCodec(kind === 'namespace' ? 'Namespace' : 'Queue').encode(message as never)
-  const expected = door.table.get(kind, key) === undefined ? 'absent' : 'any'
+  const expected = store.table.get(kind, key) === undefined ? 'absent' : 'any'
   const set = { changes: [{ kind, key, expected, value } as const], requestHash: 0, atMs: 1 }
-  assert.ok(door.table.apply(set).ok)
+  assert.ok(store.table.apply(set).ok)
 }
 
 test('a namespace holds all of its tasks back, a queue its own, and others none', () => {
-  const door = new SoloTable()
-  const holds = new Holds({ table: () => door.table }, new StandingClock())
+  const store = new SoloTable()
+  const holds = new Holds({ table: () => store.table }, new StandingClock())
   assert.equal(holds.placeOf('n/t', 'mail'), undefined)
-  put(door, 'queue', 'n/mail', { state: 'QUEUE_STATE_PAUSED', pause: {} })
+  put(store, 'queue', 'n/mail', { state: 'QUEUE_STATE_PAUSED', pause: {} })
   assert.equal(holds.placeOf('n/t', 'mail'), 'n/mail')
   assert.equal(holds.placeOf('n/t', 'default'), undefined)
   assert.equal(holds.placeOf('nn/t', 'mail'), undefined)
-  put(door, 'namespace', 'n', { paused: true })
+  put(store, 'namespace', 'n', { paused: true })
   assert.equal(holds.placeOf('n/t', 'default'), 'n/')
   assert.equal(holds.placeOf('n/t', 'mail'), 'n/')
   assert.equal(holds.placeOf('nn/t', 'default'), undefined)
   assert.ok(holds.isHeld('n/') && holds.isHeld('n/mail') && !holds.isHeld('nn/'))
-  put(door, 'namespace', 'n', { paused: false })
+  put(store, 'namespace', 'n', { paused: false })
   assert.equal(holds.placeOf('n/t', 'default'), undefined)
   assert.equal(holds.placeOf('n/t', 'mail'), 'n/mail')
 })
 
-test('a pause ends when it said, without anybody changing anything', () => {
-  const door = new SoloTable()
+test('a pause ends at its end time, without a catalog change', () => {
+  const store = new SoloTable()
   const clock = new StandingClock()
-  const holds = new Holds({ table: () => door.table }, clock)
+  const holds = new Holds({ table: () => store.table }, clock)
   const endMs = clock.wallMs() + 5_000
   const until = { seconds: String(Math.floor(endMs / 1_000)), nanos: 0 }
-  put(door, 'queue', 'n/mail', { state: 'QUEUE_STATE_PAUSED', pause: { until } })
+  put(store, 'queue', 'n/mail', { state: 'QUEUE_STATE_PAUSED', pause: { until } })
   assert.equal(holds.nextEndMs, endMs)
   clock.pass(4_999)
   assert.ok(holds.isHeld('n/mail'))
@@ -49,39 +49,39 @@ test('a pause ends when it said, without anybody changing anything', () => {
 })
 
 test('a node that was away starts nothing until it has heard whether the cluster is paused', () => {
-  const door = new SoloTable()
+  const store = new SoloTable()
   let isCurrent = false
-  const source = { table: () => door.table, isCurrent: () => isCurrent }
+  const source = { table: () => store.table, isCurrent: () => isCurrent }
   const holds = new Holds(source, new StandingClock())
-  assert.deepEqual([holds.placeOf('n/t', 'x'), holds.isHeld(clusterPlace)], ['/', true])
+  assert.deepEqual([holds.placeOf('n/t', 'x'), holds.isHeld(clusterScope)], ['/', true])
   isCurrent = true
-  assert.deepEqual([holds.placeOf('n/t', 'x'), holds.isHeld(clusterPlace)], [undefined, false])
+  assert.deepEqual([holds.placeOf('n/t', 'x'), holds.isHeld(clusterScope)], [undefined, false])
 })
 
-function pauseCluster(door: SoloTable, untilMs: number, resumedMs: number): void {
+function pauseCluster(store: SoloTable, untilMs: number, resumedMs: number): void {
   const until = untilMs === 0 ? null : { seconds: String(untilMs / 1_000), nanos: 0 }
   const pause = { reason: '', pausedBy: '', pauseTime: null, until } as ClusterPause['pause']
-  const change = putClusterPause(clusterPauseOf(door.table), { pause, resumedMs })
-  assert.ok(door.table.apply({ changes: [change], requestHash: 0, atMs: 1 }).ok)
+  const change = putClusterPause(clusterPauseOf(store.table), { pause, resumedMs })
+  assert.ok(store.table.apply({ changes: [change], requestHash: 0, atMs: 1 }).ok)
 }
 
 test('a paused cluster holds everything back, until its end or until it is resumed', () => {
-  const door = new SoloTable()
+  const store = new SoloTable()
   const clock = new StandingClock()
-  const holds = new Holds({ table: () => door.table }, clock)
-  put(door, 'queue', 'n/mail', { state: 'QUEUE_STATE_PAUSED', pause: {} })
+  const holds = new Holds({ table: () => store.table }, clock)
+  put(store, 'queue', 'n/mail', { state: 'QUEUE_STATE_PAUSED', pause: {} })
   assert.equal(holds.clusterResumedMs, 0)
   const endMs = clock.wallMs() + 5_000
-  pauseCluster(door, endMs, 0)
+  pauseCluster(store, endMs, 0)
   assert.deepEqual([holds.placeOf('n/t', 'x'), holds.placeOf('m/t', 'mail')], ['/', '/'])
-  assert.deepEqual([holds.isHeld(clusterPlace), holds.nextEndMs], [true, endMs])
+  assert.deepEqual([holds.isHeld(clusterScope), holds.nextEndMs], [true, endMs])
   clock.pass(5_000)
   assert.deepEqual([holds.placeOf('n/t', 'x'), holds.placeOf('n/t', 'mail')], [undefined, 'n/mail'])
   assert.equal(holds.clusterResumedMs, endMs)
-  pauseCluster(door, 0, 0)
-  assert.deepEqual([holds.isHeld(clusterPlace), holds.clusterResumedMs], [true, 0])
+  pauseCluster(store, 0, 0)
+  assert.deepEqual([holds.isHeld(clusterScope), holds.clusterResumedMs], [true, 0])
   // By a node whose clock is ahead.
   const resumedMs = clock.wallMs() + 60_000
-  pauseCluster(door, 0, resumedMs)
-  assert.deepEqual([holds.isHeld(clusterPlace), holds.clusterResumedMs], [false, resumedMs])
+  pauseCluster(store, 0, resumedMs)
+  assert.deepEqual([holds.isHeld(clusterScope), holds.clusterResumedMs], [false, resumedMs])
 })

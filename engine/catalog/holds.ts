@@ -1,19 +1,20 @@
-// What holds tasks back now: the cluster as a whole, namespaces, queues, concurrency keys.
-// Owns: the set of what is paused, made anew when resources change or a pause ends.  Does not:
-// hold anything (the leader's lanes do), stop what is under way.
+// The pauses in force: of the cluster, namespaces, queues and concurrency keys.
+// The set is rebuilt when the catalog changes or a pause ends. Running attempts are not affected.
 
 import type { Clock } from '#base/clock'
+import { memoized } from '#engine/kernel/caches'
 import { timestampMs } from '#engine/kernel/wire-time'
-import { apiCodec, type MessageOutputs } from '#proto'
+import { siblingKey } from '#machine'
+import { apiCodec } from '#proto'
 import { clusterPauseOf, endOfPause } from './cluster-pause.ts'
 import type { ResourceReader } from './resource-store.ts'
 import type { ResourceRecord } from './resource-table.ts'
 
-/** A place that is held: `namespace/queue`, `namespace/queue/key`, `namespace/`, or all of them. */
-export type HeldPlace = string
+/** A paused scope: `namespace/`, `namespace/queue`, `namespace/queue/key` or the cluster. */
+export type PausedScope = string
 
-/** No namespace is without a name. */
-export const clusterPlace: HeldPlace = '/'
+/** Cannot collide with a namespace, whose name is never empty. */
+export const clusterScope: PausedScope = '/'
 
 export class Holds {
   private readonly table: () => ResourceReader
@@ -21,10 +22,9 @@ export class Holds {
   private readonly isCurrent: () => boolean
   private readonly clock: Clock
   private generation = -1
-  private places: ReadonlySet<HeldPlace> = new Set()
+  private scopes: ReadonlySet<PausedScope> = new Set()
   private endsMs = Number.POSITIVE_INFINITY
   private clusterEndedMs = 0
-  private readonly decoded = new WeakMap<ResourceRecord, Hold>()
 
   constructor(
     source: { readonly table: () => ResourceReader; readonly isCurrent?: () => boolean },
@@ -35,101 +35,69 @@ export class Holds {
     this.clock = clock
   }
 
-  /** The place that holds a task of this key and queue back; undefined: none does. */
-  placeOf(taskKey: string, queue: string, concurrencyKey?: string): HeldPlace | undefined {
-    if (!this.isCurrent()) return clusterPlace
-    const places = this.current()
-    if (places.size === 0) return undefined
-    if (places.has(clusterPlace)) return clusterPlace
-    const namespace = taskKey.slice(0, taskKey.indexOf('/') + 1)
-    if (places.has(namespace)) return namespace
-    const place = `${namespace}${queue}`
-    if (places.has(place)) return place
+  /** The paused scope that holds back such a task, if any. */
+  placeOf(taskKey: string, queue: string, concurrencyKey?: string): PausedScope | undefined {
+    if (!this.isCurrent()) return clusterScope
+    const scopes = this.current()
+    if (scopes.size === 0) return undefined
+    if (scopes.has(clusterScope)) return clusterScope
+    const namespace = siblingKey(taskKey, '')
+    if (scopes.has(namespace)) return namespace
+    const scope = `${namespace}${queue}`
+    if (scopes.has(scope)) return scope
     if (concurrencyKey === undefined) return undefined
-    const ofKey = `${place}/${concurrencyKey}`
-    return places.has(ofKey) ? ofKey : undefined
+    const ofKey = `${scope}/${concurrencyKey}`
+    return scopes.has(ofKey) ? ofKey : undefined
   }
 
-  isHeld(place: HeldPlace): boolean {
-    return this.current().has(place) || (place === clusterPlace && !this.isCurrent())
+  isHeld(scope: PausedScope): boolean {
+    return this.current().has(scope) || (scope === clusterScope && !this.isCurrent())
   }
 
-  /** When the first pause ends by itself (wall clock); Infinity: none does. */
+  /** When the next timed pause ends (wall clock); Infinity: there is none. */
   get nextEndMs(): number {
     this.current()
     return this.endsMs
   }
 
-  /** When the last pause of the cluster ended (wall clock); 0: there was none, or it goes on. */
+  /** When the last cluster pause ended (wall clock); 0: there was none, or it is in force. */
   get clusterResumedMs(): number {
     this.current()
     return this.clusterEndedMs
   }
 
-  private current(): ReadonlySet<HeldPlace> {
+  private current(): ReadonlySet<PausedScope> {
     const table = this.table()
     const nowMs = this.clock.wallMs()
-    if (table.generation === this.generation && nowMs < this.endsMs) return this.places
+    if (table.generation === this.generation && nowMs < this.endsMs) return this.scopes
     this.generation = table.generation
     this.endsMs = Number.POSITIVE_INFINITY
-    const places = new Set<HeldPlace>()
-    for (const kind of ['namespace', 'queue', 'key'] as const) {
-      for (const record of table.list(kind)) {
-        const { place, untilMs } = this.holdOf(record)
-        if (untilMs <= nowMs) continue
-        places.add(place)
-        this.endsMs = Math.min(this.endsMs, untilMs)
-      }
+    const scopes = new Set<PausedScope>()
+    const add = (scope: PausedScope, untilMs: number): void => {
+      if (untilMs <= nowMs) return
+      scopes.add(scope)
+      this.endsMs = Math.min(this.endsMs, untilMs)
     }
-    this.addCluster(places, nowMs)
-    this.places = places
-    return places
-  }
-
-  private addCluster(places: Set<HeldPlace>, nowMs: number): void {
-    const found = clusterPauseOf(this.table())
-    const endMs = found === undefined ? 0 : endOfPause(found)
-    // What somebody has resumed goes on, whatever this node's clock shows.
-    const isOver = endMs <= nowMs || (found?.resumedMs ?? 0) > 0
-    this.clusterEndedMs = isOver ? endMs : 0
-    if (isOver) return
-    places.add(clusterPlace)
-    this.endsMs = Math.min(this.endsMs, endMs)
-  }
-
-  /** Decoded once: most resources stay as they are while others change. */
-  private holdOf(record: ResourceRecord): Hold {
-    const known = this.decoded.get(record)
-    if (known !== undefined) return known
-    const hold = decodedHold(record)
-    this.decoded.set(record, hold)
-    return hold
+    for (const record of table.list('namespace')) add(`${record.key}/`, pausedUntilMs(record))
+    for (const record of table.list('queue')) add(record.key, pausedUntilMs(record))
+    for (const record of table.list('key')) add(record.key, pausedUntilMs(record))
+    const pause = clusterPauseOf(table)
+    const endMs = pause === undefined ? 0 : endOfPause(pause)
+    // An explicit resume takes effect whatever this node's clock shows.
+    if (pause?.resumedMs === 0) add(clusterScope, endMs)
+    this.clusterEndedMs = scopes.has(clusterScope) ? 0 : endMs
+    this.scopes = scopes
+    return scopes
   }
 }
 
-interface Hold {
-  readonly place: HeldPlace
-  /** 0: it holds nothing back. */
-  readonly untilMs: number
-}
-
-function decodedHold({ kind, key, value }: ResourceRecord): Hold {
-  switch (kind) {
-    case 'namespace': {
-      const { paused } = apiCodec('Namespace').decode(value)
-      return { place: `${key}/`, untilMs: paused ? Number.POSITIVE_INFINITY : 0 }
-    }
-    case 'queue': {
-      const { state, pause } = apiCodec('Queue').decode(value)
-      return { place: key, untilMs: state === 'QUEUE_STATE_PAUSED' ? endOf(pause) : 0 }
-    }
-    default: {
-      const { pause } = apiCodec('Key').decode(value)
-      return { place: key, untilMs: pause === null ? 0 : endOf(pause) }
-    }
+/** 0: not paused. Decoded once per record, since a change leaves most records as they are. */
+const pausedUntilMs = memoized(({ kind, value }: ResourceRecord): number => {
+  if (kind === 'namespace') return apiCodec('Namespace').decode(value).paused ? Infinity : 0
+  if (kind === 'queue') {
+    const { state, pause } = apiCodec('Queue').decode(value)
+    return state === 'QUEUE_STATE_PAUSED' ? (timestampMs(pause?.until) ?? Infinity) : 0
   }
-}
-
-function endOf(pause: MessageOutputs['PauseInfo'] | null): number {
-  return timestampMs(pause?.until) ?? Number.POSITIVE_INFINITY
-}
+  const { pause } = apiCodec('Key').decode(value)
+  return pause === null ? 0 : (timestampMs(pause.until) ?? Infinity)
+})

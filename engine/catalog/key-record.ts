@@ -1,10 +1,9 @@
-// A concurrency key as the directory keeps it: only one that has a limit, a weight or a pause.
-// Owns: names and meaning of the records.  Does not: change them (key-service.ts).
+// The catalog record of a concurrency key. Only keys with a limit, a weight or a pause have one.
 
 import { timestampMs } from '#engine/kernel/wire-time'
 import { apiCodec, type MessageOutputs } from '#proto'
 import type { ResourceReader } from './resource-store.ts'
-import type { ResourceChange } from './resource-table.ts'
+import { removalsOf, type ResourceChange } from './resource-table.ts'
 
 export type KeyMessage = MessageOutputs['Key']
 
@@ -21,7 +20,7 @@ export const keyCodec = apiCodec('Key')
 
 const nothing = new Uint8Array(0)
 
-/** Queue ids hold no slash: what is behind the second one is the key, whatever it holds. */
+/** Queue ids have no slash, so the key follows the second one and may contain any character. */
 export function recordKey({ namespace, queueId, key }: KeyName): string {
   return `${namespace}/${queueId}/${key}`
 }
@@ -38,8 +37,7 @@ export function keyRecordOf(
 /** Keys of a queue that have a record, in order. */
 export function recordedKeys(table: ResourceReader, { namespace, queueId }: KeyPlace): string[] {
   const prefix = `${namespace}/${queueId}/`
-  const records = table.list('key').filter(({ key }) => key.startsWith(prefix))
-  return records.map(({ key }) => key.slice(prefix.length))
+  return table.list('key', prefix).map(({ key }) => key.slice(prefix.length))
 }
 
 /** The pause in force; null: the key is not paused. */
@@ -51,14 +49,11 @@ export function pauseInForce(key: KeyMessage, nowMs: number): KeyMessage['pause'
 /** Keys that are removed in one change; more take several. */
 const removedMax = 900
 
-/** What removes the keys of a queue, or of a whole namespace; empty: there are none. */
+/** The next changes that remove the keys of a queue or namespace; empty: none are left. */
 export function keyRemovals(
   table: ResourceReader,
   { namespace, queueId }: { readonly namespace: string; readonly queueId?: string },
 ): ResourceChange[] {
   const prefix = queueId === undefined ? `${namespace}/` : `${namespace}/${queueId}/`
-  const records = table.list('key').filter(({ key }) => key.startsWith(prefix))
-  return records
-    .slice(0, removedMax)
-    .map(({ key, version }) => ({ kind: 'key', key, expected: version, value: undefined }))
+  return removalsOf(table.list('key', prefix).slice(0, removedMax))
 }

@@ -1,5 +1,4 @@
-// An operation as the directory keeps it: what users see of it, what it was asked, and how far it
-// is. Owns: the encoding.  Does not: run anything.
+// The catalog record of a long-running operation: its public state, its request and its progress.
 
 import { Packr } from 'msgpackr'
 import { apiCodec, type MessageOutputs } from '#proto'
@@ -8,44 +7,43 @@ import type { StoredResources } from './resource-table.ts'
 export type OperationMessage = MessageOutputs['Operation']
 export type OperationKind = OperationMessage['kind']
 
-/** What an operation was asked to do: all that its steps need, after a failover too. */
+/** Everything that the operation's steps need, also after a failover. */
 export interface OperationRequest {
   readonly kind: OperationKind
   readonly namespace: string
-  /** Of the kind's own; encoded messages and plain values. */
+  /** Specific to the kind: encoded messages and plain values. */
   readonly details: Readonly<Record<string, unknown>>
   readonly dryRun: boolean
-  /** More than this many: nothing is changed, and it ends as failed. 0: no bound. */
+  /** If more items match, the operation fails without changing anything. 0: no limit. */
   readonly maxAffected: number
-  /** 0: as fast as it goes. */
+  /** 0: no rate limit. */
   readonly maxPerSecond: number
 }
 
 export interface OperationRecord {
   readonly operation: OperationMessage
   readonly request: OperationRequest
-  /** Counting comes first where a bound or a dry run asks for it. */
+  /** Counting comes first if `maxAffected` or a dry run needs it. */
   readonly phase: 'count' | 'change'
-  /** Where the step goes on; '' at the beginning. Opaque to all but the step. */
+  /** Where the next step continues; '' at the start. Only the step interprets it. */
   readonly cursor: string
 }
+type StoredFields = [1, Uint8Array, OperationRequest, OperationRecord['phase'], string]
 
 const packr = new Packr({ useRecords: false })
 const codec = apiCodec('Operation')
 
-export function encodeOperation(record: OperationRecord): Uint8Array {
-  const { operation, request, phase, cursor } = record
-  return packr.pack([1, codec.encode(operation), request, phase, cursor])
+export function encodeOperation({
+  operation,
+  request,
+  phase,
+  cursor,
+}: OperationRecord): Uint8Array {
+  return packr.pack([1, codec.encode(operation), request, phase, cursor] satisfies StoredFields)
 }
 
 export function decodeOperation(value: Uint8Array): OperationRecord {
-  const [, operation, request, phase, cursor] = packr.unpack(value) as [
-    number,
-    Uint8Array,
-    OperationRequest,
-    OperationRecord['phase'],
-    string,
-  ]
+  const [, operation, request, phase, cursor] = packr.unpack(value) as StoredFields
   return { operation: codec.decode(operation), request, phase, cursor }
 }
 
@@ -55,7 +53,7 @@ export function hasEnded({ state }: Pick<OperationMessage, 'state'>): boolean {
   return ended.includes(state)
 }
 
-/** Resources without backups that have not ended. */
+/** Omits the backup operations that are still running. */
 export function withoutBackups(resources: StoredResources): StoredResources {
   const records = resources.records.filter(({ kind, value }) => {
     if (kind !== 'operation') return true

@@ -1,16 +1,11 @@
-// The way to the resources of the cluster: read here, changed through the directory's leader.
+// Access to the catalog: reads are local, changes go through the leader of the metadata group.
 
-import type {
-  ChangeResources,
-  ResourceKind,
-  ResourceOutcome,
-  ResourceTable,
-} from './resource-table.ts'
+import type { ChangeResources, ResourceOutcome, ResourceTable } from './resource-table.ts'
 
-/** What is in force as far as this node knows: a moment old at most. */
+/** The catalog as this node has applied it, which may lag slightly. */
 export type ResourceReader = Pick<ResourceTable, 'get' | 'list' | 'countOf' | 'generation'>
 
-/** What a node of an older version takes away when it changes the resource. */
+/** A field that an older node would drop when it changes the resource. */
 export type ResourceField = 'ics_url'
 
 export interface ResourceStore {
@@ -22,5 +17,3 @@ export interface ResourceStore {
   /** Throws if a node does not know the field. Absent: there are no other nodes. */
   assertKnown?(field: ResourceField): void
 }
-
-export type { ResourceKind }

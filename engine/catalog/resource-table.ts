@@ -1,55 +1,32 @@
-// Resources of the whole cluster: namespaces, queues, keys, calendars, operations. A table of
-// opaque values with versions, replicated in the directory group.
-// Owns: conditional changes, their answers, the limits.  Does not: know what a value means
-// (services/, resource-view.ts), read a clock or draw anything (it is in the change).
-//   RESOURCE-1. A change set happens as a whole or not at all; each change names the version it is
-//       based on.
-//   RESOURCE-2. A request that was answered before gets the same answer and changes nothing.
-//   RESOURCE-3. Every replica has the same table at the same index, in the same order: what is
-//       listed, stored and forgotten follows keys and the log, never the history of a Map.
+// The catalog: a table of versioned, opaque resources (namespaces, queues, calendars and so on),
+// replicated by the metadata group. It is deterministic; resource-view.ts decodes the values.
+//   RESOURCE-1. A change set is atomic, and each change names the version that it is based on.
+//   RESOURCE-2. A repeated request gets the same answer and changes nothing (idempotency).
+//   RESOURCE-3. Every replica has the same table at the same index. Listing, storage and eviction
+//       follow key order or log order, never the history of a Map.
 
 import { assert } from '#base/assert'
 import { compareText } from '#base/order'
+import { setBounded } from '#engine/kernel/caches'
 
-export type ResourceKind =
-  | 'namespace'
-  | 'queue'
-  | 'calendar'
-  | 'operation'
-  | 'key'
-  | 'secret'
-  | 'credential'
-  | 'connection'
-  | 'disabledTarget'
-  | 'hostLimit'
-  | 'apiKey'
-  /** Changed when an API key was used. */
-  | 'apiKeyUse'
-  | 'subject'
-  /** Whether anything starts at all (cluster-pause.ts). */
-  | 'clusterPause'
-  /** What all nodes agreed to be able to do (cluster-version.ts). */
-  | 'clusterVersion'
+export type ResourceKind = keyof typeof countLimits
 
 export interface ResourceRecord {
   readonly kind: ResourceKind
-  /** `id` of a namespace or operation; `namespace/id` of what a namespace holds. */
+  /** `id` for a cluster-wide resource, `namespace/id` for one within a namespace. */
   readonly key: string
-  /** The etag; starts at 1, and at more than it ever was when a removed key comes again. */
+  /** The etag. It starts at 1 and never repeats, even if the key is removed and reused. */
   readonly version: number
   readonly createdMs: number
   readonly updatedMs: number
   readonly value: Uint8Array
 }
 
-/** What a change expects to find. */
-export type Expected = 'absent' | 'any' | number
-
 export interface ResourceChange {
   readonly kind: ResourceKind
   readonly key: string
-  /** A number: that version and no other. `any`: it is there. */
-  readonly expected: Expected
+  /** The precondition: exactly this version, any existing version, or no record. */
+  readonly expected: number | 'any' | 'absent'
   /** Undefined: remove it. */
   readonly value: Uint8Array | undefined
 }
@@ -74,7 +51,7 @@ export type ResourceOutcome =
       readonly limit?: string
     }
 
-/** Each kind's count and the bytes of all: the table is in the memory of every node. */
+/** Counts and bytes are limited because every node holds the table in memory. */
 export const resourceLimits = {
   /** Namespaces of the cluster. */
   namespacesMax: 1_000,
@@ -98,9 +75,9 @@ export const resourceLimits = {
   hostLimitsMax: 10_000,
   /** API keys of the cluster. */
   apiKeysMax: 10_000,
-  /** Subjects of certificates that may do something. */
+  /** Certificate subjects that have roles. */
   subjectsMax: 10_000,
-  /** The pause of the whole cluster, or the one before. */
+  /** The current or last pause of the whole cluster. */
   clusterPausesMax: 1,
   /** The version that was finalized last. */
   clusterVersionsMax: 1,
@@ -110,33 +87,35 @@ export const resourceLimits = {
   tableBytesMax: 32 << 20,
   /** Changes in one set. */
   changesMax: 1_000,
-  /** Answered requests that are remembered, over all kinds; the oldest is forgotten first. */
+  /** Idempotency records over all kinds; the oldest is evicted first. */
   requestsRememberedMax: 4_096,
 } as const
 
-const countMax: Readonly<Record<ResourceKind, readonly [string, number]>> = {
-  namespace: ['namespacesMax', resourceLimits.namespacesMax],
-  queue: ['queuesMax', resourceLimits.queuesMax],
-  calendar: ['calendarsMax', resourceLimits.calendarsMax],
-  operation: ['operationsMax', resourceLimits.operationsMax],
-  key: ['keysMax', resourceLimits.keysMax],
-  secret: ['secretsMax', resourceLimits.secretsMax],
-  credential: ['credentialsMax', resourceLimits.credentialsMax],
-  connection: ['connectionsMax', resourceLimits.connectionsMax],
-  disabledTarget: ['disabledTargetsMax', resourceLimits.disabledTargetsMax],
-  hostLimit: ['hostLimitsMax', resourceLimits.hostLimitsMax],
-  apiKey: ['apiKeysMax', resourceLimits.apiKeysMax],
-  apiKeyUse: ['apiKeysMax', resourceLimits.apiKeysMax],
-  subject: ['subjectsMax', resourceLimits.subjectsMax],
-  clusterPause: ['clusterPausesMax', resourceLimits.clusterPausesMax],
-  clusterVersion: ['clusterVersionsMax', resourceLimits.clusterVersionsMax],
-}
+/** Every kind of resource, with the limit of its count. */
+const countLimits = {
+  namespace: 'namespacesMax',
+  queue: 'queuesMax',
+  calendar: 'calendarsMax',
+  operation: 'operationsMax',
+  key: 'keysMax',
+  secret: 'secretsMax',
+  credential: 'credentialsMax',
+  connection: 'connectionsMax',
+  disabledTarget: 'disabledTargetsMax',
+  hostLimit: 'hostLimitsMax',
+  apiKey: 'apiKeysMax',
+  /** Changed when an API key was used. */
+  apiKeyUse: 'apiKeysMax',
+  subject: 'subjectsMax',
+  clusterPause: 'clusterPausesMax',
+  clusterVersion: 'clusterVersionsMax',
+} as const
 
-export const resourceKinds = Object.keys(countMax) as readonly ResourceKind[]
+export const resourceKinds = Object.keys(countLimits) as readonly ResourceKind[]
 
 type Refused = Extract<ResourceOutcome, { readonly ok: false }>
 
-/** As it is stored: everything in the order of its keys, requests in the order of the log. */
+/** The stored form: records in key order, idempotency records in log order. */
 export interface StoredResources {
   readonly lastVersion: number
   readonly records: readonly ResourceRecord[]
@@ -150,9 +129,9 @@ export class ResourceTable {
   readonly #counts = new Map<ResourceKind, number>()
   readonly #requests = new Map<number, readonly number[]>()
   #bytes = 0
-  /** Versions are drawn from one counter, so that a key that comes again never repeats one. */
+  /** All versions come from one counter, so a reused key never repeats one. */
   #lastVersion: number
-  /** Grows with every change: views know by it that they are old. */
+  /** Grows with every change, which invalidates cached views. */
   #generation = 0
 
   constructor(stored: StoredResources = noResources) {
@@ -173,20 +152,24 @@ export class ResourceTable {
     return this.#counts.get(kind) ?? 0
   }
 
-  /** All of a kind, in the order of their keys. */
-  list(kind: ResourceKind): ResourceRecord[] {
-    const found = [...this.#records.values()].filter((record) => record.kind === kind)
-    return found.sort((a, b) => compareText(a.key, b.key))
+  /** The records of a kind whose keys begin with `prefix`, in key order. */
+  list(kind: ResourceKind, prefix = ''): ResourceRecord[] {
+    return [...this.#records.values()]
+      .filter((record) => record.kind === kind && record.key.startsWith(prefix))
+      .sort((a, b) => compareText(a.key, b.key))
   }
 
-  /** RESOURCE-1, RESOURCE-2. The only door through which the table changes. */
+  /** The only way to change the table (RESOURCE-1, RESOURCE-2). */
   apply(set: ChangeResources): ResourceOutcome {
     const answered = set.requestHash === 0 ? undefined : this.#requests.get(set.requestHash)
     if (answered !== undefined) return { ok: true, repeated: true, versions: answered }
     const refused = this.#refusal(set)
     if (refused !== undefined) return refused
     const versions = set.changes.map((change) => this.#change(change, set.atMs))
-    if (set.requestHash !== 0) this.#remember(set.requestHash, versions)
+    if (set.requestHash !== 0) {
+      // Insertion order is log order here, and is stored as such (RESOURCE-3).
+      setBounded(this.#requests, set.requestHash, versions, resourceLimits.requestsRememberedMax)
+    }
     this.#generation += 1
     return { ok: true, repeated: false, versions }
   }
@@ -208,8 +191,7 @@ export class ResourceTable {
     const added = new Map<ResourceKind, number>()
     const named = new Set<string>()
     let bytes = this.#bytes
-    for (const [position, change] of changes.entries()) {
-      const { kind, key, expected, value } = change
+    for (const [position, { kind, key, expected, value }] of changes.entries()) {
       assert(!named.has(nameOf(kind, key)), 'a set names a resource once', () => key)
       named.add(nameOf(kind, key))
       const found = this.get(kind, key)
@@ -222,8 +204,8 @@ export class ResourceTable {
       bytes += size - (found?.value.length ?? 0)
       const more = (value === undefined ? 0 : 1) - (found === undefined ? 0 : 1)
       added.set(kind, (added.get(kind) ?? 0) + more)
-      const [limit, max] = countMax[kind]
-      if (more > 0 && this.countOf(kind) + (added.get(kind) ?? 0) > max) {
+      const limit = countLimits[kind]
+      if (more > 0 && this.countOf(kind) + (added.get(kind) ?? 0) > resourceLimits[limit]) {
         return refuse('LIMIT', position, limit)
       }
     }
@@ -252,14 +234,16 @@ export class ResourceTable {
     this.#counts.set(record.kind, this.countOf(record.kind) - 1)
     this.#bytes -= record.value.length
   }
+}
 
-  #remember(hash: number, versions: readonly number[]): void {
-    this.#requests.set(hash, versions)
-    if (this.#requests.size <= resourceLimits.requestsRememberedMax) return
-    // Insertion order is the order of the log here, and stored as such (RESOURCE-3).
-    const [oldest] = this.#requests.keys()
-    if (oldest !== undefined) this.#requests.delete(oldest)
-  }
+/** Changes that remove these records, unless they have changed meanwhile. */
+export function removalsOf(records: readonly ResourceRecord[]): ResourceChange[] {
+  return records.map(({ kind, key, version }) => ({
+    kind,
+    key,
+    expected: version,
+    value: undefined,
+  }))
 }
 
 function nameOf(kind: ResourceKind, key: string): string {

@@ -1,11 +1,10 @@
-// What the resources mean: decoded queues, namespaces and calendars, for whoever needs them now.
-// Owns: decoding, once per record, and what is there without having been made.  Does not: wait for
-// anything; it shows what this node has applied.
+// Decoded view of this node's catalog, including the implicit default namespace and queues.
 
+import { memoized } from '#engine/kernel/caches'
 import { defaultNamespace, defaultQueue } from '#engine/kernel/default-names'
 import { apiCodec, type MessageName, type MessageOutputs } from '#proto'
 import type { ResourceReader } from './resource-store.ts'
-import type { ResourceKind, ResourceRecord } from './resource-table.ts'
+import type { ResourceRecord } from './resource-table.ts'
 
 export type QueueMessage = MessageOutputs['Queue']
 export type NamespaceMessage = MessageOutputs['Namespace']
@@ -14,29 +13,35 @@ export type ConnectionMessage = MessageOutputs['Connection']
 
 const nothing = new Uint8Array(0)
 
-/** A message with the record it was decoded from; undefined: it is there without one. */
+/** A message with the record that it was decoded from. An implicit resource has no record. */
 export interface Resource<Message> {
   readonly record: ResourceRecord | undefined
   readonly message: Message
 }
 
-let standing: Resource<NamespaceMessage> | undefined
+/** Decodes each record once. */
+function decoder<Name extends MessageName>(
+  name: Name,
+): (record: ResourceRecord) => Resource<MessageOutputs[Name]> {
+  return memoized((record) => ({ record, message: apiCodec(name).decode(record.value) }))
+}
 
-function standingNamespace(): Resource<NamespaceMessage> {
-  standing ??= {
-    record: undefined,
-    message: { ...apiCodec('Namespace').decode(nothing), namespace: defaultNamespace },
-  }
-  return standing
+const queueOf = decoder('Queue')
+const namespaceOf = decoder('Namespace')
+const calendarOf = decoder('Calendar')
+const connectionOf = decoder('Connection')
+
+const implicitNamespace: Resource<NamespaceMessage> = {
+  record: undefined,
+  message: { ...apiCodec('Namespace').decode(nothing), namespace: defaultNamespace },
 }
 
 export class ResourceView {
   readonly #source: { readonly table: ResourceReader }
-  /** The queue `default` of namespaces that there are. */
-  readonly #standing = new Map<string, Resource<QueueMessage>>()
-  readonly #decoded = new WeakMap<ResourceRecord, object>()
+  /** By existing namespace. */
+  readonly #implicitQueues = new Map<string, Resource<QueueMessage>>()
 
-  /** The table is asked for anew each time: a snapshot brings another one. */
+  /** `table` is read on each use, because installing a snapshot replaces it. */
   constructor(source: { readonly table: ResourceReader }) {
     this.#source = source
   }
@@ -46,87 +51,69 @@ export class ResourceView {
     return this.#source.table.generation
   }
 
-  /** Every namespace has the queue `default`, made or not. */
+  /** Every namespace has the queue `default`, whether it was created or not. */
   queue(namespace: string, id: string): Resource<QueueMessage> | undefined {
     const record = this.#source.table.get('queue', `${namespace}/${id}`)
-    if (record !== undefined) return this.#resource('Queue', record)
-    return id === defaultQueue ? this.#standingQueue(namespace) : undefined
+    if (record !== undefined) return queueOf(record)
+    return id === defaultQueue ? this.#implicitQueue(namespace) : undefined
   }
 
-  /** The namespace `default` is always there. */
+  /** The namespace `default` always exists. */
   namespace(id: string): Resource<NamespaceMessage> | undefined {
     const record = this.#source.table.get('namespace', id)
-    if (record !== undefined) return this.#resource('Namespace', record)
-    return id === defaultNamespace ? standingNamespace() : undefined
+    if (record !== undefined) return namespaceOf(record)
+    return id === defaultNamespace ? implicitNamespace : undefined
   }
 
   calendar(namespace: string, id: string): Resource<CalendarMessage> | undefined {
     const record = this.#source.table.get('calendar', `${namespace}/${id}`)
-    return record === undefined ? undefined : this.#resource('Calendar', record)
+    return record && calendarOf(record)
   }
 
   connection(namespace: string, id: string): Resource<ConnectionMessage> | undefined {
     const record = this.#source.table.get('connection', `${namespace}/${id}`)
-    return record === undefined ? undefined : this.#resource('Connection', record)
+    return record && connectionOf(record)
   }
 
   connections(namespace: string): Resource<ConnectionMessage>[] {
-    return this.#of('connection', namespace).map((record) => this.#resource('Connection', record))
+    return this.#source.table.list('connection', `${namespace}/`).map(connectionOf)
   }
 
   queues(namespace: string): Resource<QueueMessage>[] {
-    const made = this.#of('queue', namespace).map((record) => this.#resource('Queue', record))
-    if (made.some(({ message }) => message.queueId === defaultQueue)) return made
-    const standing = this.queue(namespace, defaultQueue)
-    const all = standing === undefined ? made : [...made, standing]
+    const all = this.#source.table.list('queue', `${namespace}/`).map(queueOf)
+    if (all.some(({ message }) => message.queueId === defaultQueue)) return all
+    all.push(this.#implicitQueue(namespace))
     return all.sort((a, b) => (a.message.queueId < b.message.queueId ? -1 : 1))
   }
 
-  /** Of all namespaces; the queues that are there without having been made are left out. */
+  /** The queues of all namespaces, without the implicit ones. */
   madeQueues(): Resource<QueueMessage>[] {
-    return this.#source.table.list('queue').map((record) => this.#resource('Queue', record))
+    return this.#source.table.list('queue').map(queueOf)
   }
 
   calendars(namespace: string): Resource<CalendarMessage>[] {
-    return this.#of('calendar', namespace).map((record) => this.#resource('Calendar', record))
+    return this.#source.table.list('calendar', `${namespace}/`).map(calendarOf)
   }
 
   /** Of all namespaces. */
   everyCalendar(): Resource<CalendarMessage>[] {
-    return this.#source.table.list('calendar').map((record) => this.#resource('Calendar', record))
+    return this.#source.table.list('calendar').map(calendarOf)
   }
 
   namespaces(): Resource<NamespaceMessage>[] {
-    const made = this.#source.table.list('namespace').map((r) => this.#resource('Namespace', r))
-    if (made.some(({ message }) => message.namespace === defaultNamespace)) return made
-    const standing = this.namespace(defaultNamespace)
-    const all = standing === undefined ? made : [...made, standing]
+    const all = this.#source.table.list('namespace').map(namespaceOf)
+    if (all.some(({ message }) => message.namespace === defaultNamespace)) return all
+    all.push(implicitNamespace)
     return all.sort((a, b) => (a.message.namespace < b.message.namespace ? -1 : 1))
   }
 
-  /** Asked for with every task: one object per namespace. */
-  #standingQueue(namespace: string): Resource<QueueMessage> {
-    const known = this.#standing.get(namespace)
+  /** Cached, because every task needs its queue. */
+  #implicitQueue(namespace: string): Resource<QueueMessage> {
+    const known = this.#implicitQueues.get(namespace)
     if (known !== undefined) return known
     const message = { ...apiCodec('Queue').decode(nothing), namespace, queueId: defaultQueue }
     const resource = { record: undefined, message }
-    if (this.namespace(namespace) !== undefined) this.#standing.set(namespace, resource)
+    if (this.namespace(namespace) !== undefined) this.#implicitQueues.set(namespace, resource)
     return resource
-  }
-
-  /** A prefix never reaches into another namespace: the separator belongs to it (S-13). */
-  #of(kind: ResourceKind, namespace: string): ResourceRecord[] {
-    return this.#source.table.list(kind).filter(({ key }) => key.startsWith(`${namespace}/`))
-  }
-
-  #resource<Name extends MessageName>(
-    name: Name,
-    record: ResourceRecord,
-  ): Resource<MessageOutputs[Name]> {
-    const known = this.#decoded.get(record)
-    if (known !== undefined) return { record, message: known as MessageOutputs[Name] }
-    const message = apiCodec(name).decode(record.value)
-    this.#decoded.set(record, message)
-    return { record, message }
   }
 }

@@ -1,11 +1,9 @@
-// How many finished tasks a queue or a schedule may keep: what they say, else their namespace.
-// Owns: which bound holds.  Does not: count (shard/query/retained-tasks.ts), remove
-// (api/queues/trimmer.ts).
+// Retention by count: a queue's or schedule's limit of finished tasks, or else its namespace's.
 
 import { apiLimits, type MessageOutputs } from '#proto'
 import type { ResourceView } from './resource-view.ts'
 
-/** Finished tasks that are kept together. */
+/** A set of finished tasks that share one limit. */
 export interface KeptPlace {
   /** `dead`: the dead letters of a queue. */
   readonly type: 'queue' | 'dead' | 'schedule'
@@ -23,19 +21,19 @@ export class RetentionCounts {
     this.view = view
   }
 
-  /** Infinity: there is none. `own`: what a schedule says itself. */
+  /** Infinity: there is no limit. `own`: the schedule's own policy. */
   maxOf({ type, namespace, id }: KeptPlace, own?: Policy): number {
     const queue = type === 'schedule' ? undefined : this.view.queue(namespace, id)?.message
     if (type === 'dead') {
       return Number(queue?.deadLetterPolicy?.maxCount ?? 0) || apiLimits.deadLetterCountDefault
     }
-    const said = Number((type === 'queue' ? queue?.retention : own)?.maxCount ?? 0)
-    if (said > 0) return said
+    const ownMax = Number((type === 'queue' ? queue?.retention : own)?.maxCount ?? 0)
+    if (ownMax > 0) return ownMax
     const ofNamespace = this.view.namespace(namespace)?.message.retention?.maxCount
     return Number(ofNamespace ?? 0) || Number.POSITIVE_INFINITY
   }
 
-  /** Whether full dead letters stop the queue; otherwise the oldest of them go. */
+  /** Whether full dead letters stop the queue; otherwise the oldest are removed. */
   stopsWhenFull({ type, namespace, id }: KeptPlace): boolean {
     const policy = this.view.queue(namespace, id)?.message.deadLetterPolicy
     return type === 'dead' && policy?.onFull === 'DEAD_LETTER_OVERFLOW_STOP_DISPATCH'

@@ -1,6 +1,4 @@
-// How long tasks stay readable when they are over, by how they ended: what their schedule, their
-// queue and their namespace say, in this order.
-// Owns: the order, and the least.  Does not: remove anything (engine/machine does).
+// Retention by age, per terminal state. The schedule overrides the queue, the queue the namespace.
 
 import { durationMs, toDuration, type WireTimestamp } from '#engine/kernel/wire-time'
 import type { StateRetention, TaskState } from '#machine'
@@ -9,16 +7,14 @@ import { apiLimits, type MessageOutputs } from '#proto'
 type Policy = Pick<MessageOutputs['RetentionPolicy'], 'byState'> | null
 type DeadLetters = Pick<MessageOutputs['DeadLetterPolicy'], 'disabled' | 'retention'> | null
 
-/** A repeated creation is to find the record of the first one: nothing goes before that. */
+/** Raises an age to the minimum, so that a retried creation still finds the first record. */
 export function raised(age: WireTimestamp | null | undefined): WireTimestamp | null {
-  const ms = durationMs(age ?? null)
+  const ms = durationMs(age)
   if (ms === undefined) return null
-  return ms >= apiLimits.retentionMsMin
-    ? (age ?? null)
-    : (toDuration(apiLimits.retentionMsMin) as WireTimestamp)
+  return ms >= apiLimits.retentionMsMin ? (age ?? null) : toDuration(apiLimits.retentionMsMin)
 }
 
-/** `own` before all; what a queue says about dead letters before what it says about states. */
+/** Precedence: `own`, then the queue's dead-letter policy, then `policies` in order. */
 export function retentionsOf(
   own: readonly StateRetention[],
   { deadLetters, policies }: { deadLetters: DeadLetters; policies: readonly Policy[] },

@@ -29,7 +29,7 @@ export function isAddress(text: string): boolean {
 export const addressAdvice =
   'must be "host:port" with a port of 1 to 65535, for example "10.0.0.1:7400"'
 
-/** Reached from its own machine alone. */
+/** Whether the address is reachable only from its own machine. */
 export function isLoopback(address: string): boolean {
   const { host } = hostAndPort(address)
   return host === 'localhost' || host === '::1' || (isIPv4(host) && host.startsWith('127.'))

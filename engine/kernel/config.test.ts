@@ -50,7 +50,7 @@ function withSetting(path: string, value: unknown): unknown {
   return config
 }
 
-test('the least that must be said is enough; the rest has its defaults', () => {
+test('a minimal configuration is enough; the rest has its defaults', () => {
   const config: NodeConfig = parseConfig(least(), 'schedd.yaml')
   assert.equal(config.cluster.shards, 16)
   assert.equal(config.cluster.nodes[0]?.zone, 'default')
@@ -115,7 +115,7 @@ test('addresses are host:port with a port that exists', () => {
   }
 })
 
-test('every problem is told at once, not one per start', () => {
+test('every problem is reported at once, not one per start', () => {
   const problems = problemsOf({ node: { id: 0 }, cluster: { name: 'A', nodes: [] } })
   const fields = problems.map((problem) => problem.split(':')[0])
   assert.deepEqual(fields, ['node.id', 'node.dataDirectory', 'cluster.name', 'cluster.nodes'])

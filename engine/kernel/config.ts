@@ -11,6 +11,9 @@ import { addressAdvice, isAddress, isNetwork, networkAdvice } from './addresses.
 export const auditKeptDaysDefault = 90
 
 const address = z.string().refine(isAddress, addressAdvice)
+const network = z
+  .string()
+  .refine(isNetwork, { error: ({ input }) => `"${String(input)}" ${networkAdvice}` })
 
 /** Longer than a restart of a machine, shorter than it takes somebody to wake up. */
 const replaceAfterMsDefault = 600_000
@@ -36,8 +39,8 @@ const schema = z.strictObject({
     id: z.int().min(1).max(8191),
     dataDirectory: z.string().min(1),
     /**
-     * Of a node that was added to a running cluster, for its first start: `cluster.nodes` then
-     * needs only itself and some of the others.
+     * For the first start of a node added to a running cluster. `cluster.nodes` then needs to list
+     * only this node and some of the others.
      */
     joinToken: z.string().min(1).max(256).optional(),
   }),
@@ -56,14 +59,14 @@ const schema = z.strictObject({
       .union([z.literal(1), z.literal(3), z.literal(5)], 'must be 1, 3 or 5')
       .default(3),
     /**
-     * A node that is away for so long is replaced: its replicas are made anew on nodes that have
-     * none of the same shards. 0: an operator does it.
+     * A node that is down this long is replaced: its replicas are rebuilt on nodes that have none
+     * of the same shards. 0: only an operator replaces nodes.
      */
     replaceAfterMs: z
       .int()
       .refine((ms) => ms === 0 || (ms >= 3_000 && ms <= 604_800_000), replaceAdvice)
       .default(replaceAfterMsDefault),
-    /** Who did what is kept this long, and a million of it at most. */
+    /** How long the audit log retains a record; it holds a million at most. */
     auditKeptDays: z.int().min(1).max(3_660).default(auditKeptDaysDefault),
   }),
   timing: z
@@ -79,10 +82,7 @@ const schema = z.strictObject({
     .prefault({}),
   raft: z
     .strictObject({
-      /**
-       * Of each group's log this much is kept behind the state on disk, so that a follower that was
-       * away needs no snapshot.
-       */
+      /** Log retained per group after a flush, so that a lagging follower needs no snapshot. */
       retainedBytes: z
         .int()
         .min(0)
@@ -93,8 +93,8 @@ const schema = z.strictObject({
   tasks: z
     .strictObject({
       /**
-       * A task with a longer payload is refused by this node. What is taken in is every node's:
-       * they may differ while one after the other is restarted.
+       * This node refuses tasks with a longer payload. All nodes handle a task once it is accepted,
+       * so the limits may differ during a rolling restart.
        */
       payloadBytesMax: z
         .int()
@@ -110,64 +110,53 @@ const schema = z.strictObject({
       /** Connections to one origin. */
       connectionsPerOrigin: z.int().min(1).max(1_000).default(64),
       /** Networks that webhooks may reach although they are private, as CIDR. */
-      allowNetworks: z
-        .array(
-          z
-            .string()
-            .refine(isNetwork, { error: ({ input }) => `"${String(input)}" ${networkAdvice}` }),
-        )
-        .max(256)
-        .default([]),
+      allowNetworks: z.array(network).max(256).default([]),
     })
     .prefault({}),
   /** Absent: no port has TLS. All files are PEM, and read again when they change. */
   tls: z
     .strictObject({
-      /** Of this node, with what lies between it and the authority; it names the node. */
+      /** This node's certificate, which names the node, followed by any intermediates. */
       certificateFile: z.string().min(1),
       keyFile: z.string().min(1),
-      /** Whose certificates are taken, of nodes and of clients. */
+      /** The CA that certificates of nodes and clients must chain to. */
       authorityFile: z.string().min(1),
       /**
-       * `required`: nodes speak TLS only. To change a running cluster over: `accepted` on all of
-       * them, which take both and open connections without, then `preferred`, which open them with.
+       * `required`: nodes speak TLS only. To migrate a running cluster, first set `accepted`
+       * everywhere (accept both, connect without TLS), then `preferred` (connect with TLS).
        */
       peers: z.enum(['required', 'preferred', 'accepted']).default('required'),
-      /**
-       * The client port and the admin port. `accepted`: with TLS and without; `certified`: only who
-       * shows a certificate of the authority.
-       */
-      clients: z.enum(['required', 'accepted', 'certified']).default('required'),
+      /** The client and admin ports, in order: TLS only, with or without TLS, mutual TLS only. */
+      clients: z.enum(['required', 'accepted', 'certified']).default('required'), // released name
     })
     .optional(),
   admin: z
     .strictObject({
       /**
-       * Names by which browsers reach the admin port, beside those that the configuration, the
-       * certificate and the network have: of a reverse proxy. "*": any. They count while there is
-       * no `access`.
+       * Host names for the admin port, such as a reverse proxy's, beyond those from the
+       * configuration, certificate and network. "*": any. Checked only without `access`.
        */
       names: z.array(z.string().min(1).max(253)).max(100).default([]),
     })
     .prefault({}),
-  /** Absent: whoever reaches the client or the admin port may do everything. */
+  /** Absent: anyone who can reach the client or admin port has full access. */
   access: z
     .strictObject({
       /**
-       * A file with the key that may do everything, the same on all nodes: by it the first keys are
-       * made. At least 32 characters.
+       * Holds the root key, which creates the first API keys: at least 32 characters, the same on
+       * all nodes.
        */
       rootKeyFile: z.string().min(1),
-      /** Absent: JWTs are not taken. */
+      /** Absent: JWTs are not accepted. */
       tokens: z
         .strictObject({
           issuer: z.string().min(1),
-          /** What stands for this cluster in `aud`. */
+          /** The value of `aud` that identifies this cluster. */
           audience: z.string().min(1),
-          /** The provider's keys, as a JSON Web Key Set: a file, or where it has them. */
+          /** The provider's JSON Web Key Set, from a file or a URL. */
           keysFile: z.string().min(1).optional(),
           keysUrl: z.url({ protocol: /^https?$/ }).optional(),
-          /** The claim that says whose it is; `subject set` grants roles to it. */
+          /** The JWT claim that names the subject, to which `subject set` grants roles. */
           subjectClaim: z.string().min(1).default('sub'),
         })
         .refine(
@@ -179,12 +168,9 @@ const schema = z.strictObject({
     .optional(),
   secrets: z
     .strictObject({
-      /**
-       * A file with 32 bytes in base64, the same on all nodes: secrets are sealed under it. Without
-       * one there are none.
-       */
+      /** The encryption key, needed to store secrets: 32 bytes in base64, the same on all nodes. */
       keyFile: z.string().min(1).optional(),
-      /** Keys from before, until nothing is sealed under them. */
+      /** Previous keys, needed until everything is re-encrypted. */
       oldKeyFiles: z.array(z.string().min(1)).max(16).default([]),
     })
     .prefault({}),
@@ -196,12 +182,8 @@ const schema = z.strictObject({
 })
 
 export type NodeConfig = z.infer<typeof schema>
-export type NodeAddress = z.infer<typeof nodeSchema>
 
-/**
- * The configuration can not be used. `problems` has one line per field: where, what, how to mend
- * it.
- */
+/** An invalid configuration. `problems` has one line per field, with the fault and its fix. */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError'
   readonly problems: readonly string[]
@@ -217,12 +199,9 @@ export class ConfigError extends Error {
 export function parseConfig(value: unknown, source: string): NodeConfig {
   const parsed = schema.safeParse(value)
   if (!parsed.success) {
-    throw new ConfigError(
-      source,
-      parsed.error.issues.map(
-        (issue) => `${issue.path.join('.') || '(top level)'}: ${remedyOf(issue)}`,
-      ),
-    )
+    const lineOf = (issue: Issue): string =>
+      `${issue.path.join('.') || '(top level)'}: ${remedyOf(issue)}`
+    throw new ConfigError(source, parsed.error.issues.map(lineOf))
   }
   const problems = relationProblems(parsed.data)
   if (problems.length > 0) throw new ConfigError(source, problems)
@@ -230,8 +209,9 @@ export function parseConfig(value: unknown, source: string): NodeConfig {
 }
 
 type Issue = z.core.$ZodIssue
+type Environment = Readonly<Record<string, string | undefined>>
 
-/** What is wrong, said as what to do. */
+/** Phrases a problem as its fix. */
 function remedyOf(issue: Issue): string {
   switch (issue.code) {
     case 'invalid_type':
@@ -299,10 +279,7 @@ function relationProblems(config: NodeConfig): string[] {
 }
 
 /** Reads a YAML or JSON file, then the environment (`SCHEDD_NODE_ID`, `SCHEDD_DATA_DIRECTORY`). */
-export function loadConfig(
-  path: string,
-  env: Readonly<Record<string, string | undefined>>,
-): NodeConfig {
+export function loadConfig(path: string, env: Environment): NodeConfig {
   let bytes: Buffer
   try {
     bytes = readFileSync(path)
@@ -314,7 +291,7 @@ export function loadConfig(
   }
   const read = readText(bytes)
   const text = (read.ok ? read.value : new TextDecoder().decode(bytes)).replaceAll(/\r\n?/g, '\n')
-  // A comment in Latin-1 harms nobody; a label would lose its letters without a word.
+  // Latin-1 in a comment is harmless, but a value would silently lose characters.
   if (!read.ok && hasLostLetters(text)) throw new ConfigError(path, [`${read.wrong}; ${read.mend}`])
   let value: unknown
   try {
@@ -325,7 +302,7 @@ export function loadConfig(
   return parseConfig(withEnvironment(value, env), path)
 }
 
-/** Whether a key or a value has the mark that stands for bytes that could not be decoded. */
+/** Whether a key or a value contains the Unicode replacement character. */
 function hasLostLetters(yaml: string): boolean {
   let has = false
   visit(parseDocument(yaml), {
@@ -336,10 +313,7 @@ function hasLostLetters(yaml: string): boolean {
   return has
 }
 
-function withEnvironment(
-  value: unknown,
-  env: Readonly<Record<string, string | undefined>>,
-): unknown {
+function withEnvironment(value: unknown, env: Environment): unknown {
   const id = env['SCHEDD_NODE_ID']
   const dataDirectory = env['SCHEDD_DATA_DIRECTORY']
   const level = env['SCHEDD_LOG_LEVEL']

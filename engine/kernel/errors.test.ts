@@ -17,7 +17,7 @@ test('what fails after a write does not say that the write never was', async () 
   }
 })
 
-test('what is sure is told as it is', async () => {
+test('a definite result passes through unchanged', async () => {
   const sure = new SchedulerError('TASK_NOT_FOUND', 'it is gone')
   await assert.rejects(afterWrite(Promise.reject(sure)), sure)
   const bug = new Error('a mistake of ours')

@@ -1,17 +1,16 @@
-// Ports for servers that tests and benchmarks are about to start.
-// Owns: finding them.  Does not: keep them: who is slow may lose one to another who looks.
+// Finds free ports for servers about to start. They are not reserved: another process may win one.
 
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:net'
 
-/** Below those that a system gives to connections on their way out: none can take one meanwhile. */
+/** Below the ephemeral range, so that no outgoing connection takes a port meanwhile. */
 const firstPort = 10_000
 const endPort = 32_768
 const triesMax = 100
-/** Processes that look at the same time begin at different places. */
-let place = process.pid * 101
+/** Concurrent processes start their search at different ports. */
+let cursor = process.pid * 101
 
-/** Free ports, held open together so that none is handed out twice, then let go. */
+/** Free ports, held open together so that none is returned twice, then released. */
 export async function freePorts(count: number): Promise<number[]> {
   const held = await Promise.all(Array.from({ length: count }, hold))
   await Promise.all(held.map(({ server }) => once(server.close(), 'close')))
@@ -20,8 +19,8 @@ export async function freePorts(count: number): Promise<number[]> {
 
 async function hold(): Promise<{ readonly server: Server; readonly port: number }> {
   for (let tries = 1; ; tries += 1) {
-    place += 1
-    const port = firstPort + (place % (endPort - firstPort))
+    cursor += 1
+    const port = firstPort + (cursor % (endPort - firstPort))
     const server = createServer()
     try {
       await once(server.listen(port, '127.0.0.1'), 'listening')

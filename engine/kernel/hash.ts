@@ -16,9 +16,9 @@ export function hash53(text: string): number {
 }
 
 /**
- * 21 bits of anything that messages are made of: equal content has equal bits, and other content
- * other ones in all but one of two million cases. The order of a map's keys is nobody's choice, and
- * a time may be computed anew from now by a client that repeats itself: both are left out.
+ * A 21-bit hash of message content: different content collides once in two million cases. It
+ * ignores the order of map keys, which clients do not control, and timestamps, which a retrying
+ * client may recompute from the current time.
  */
 export function contentBits(...parts: readonly unknown[]): number {
   return mix(parts.reduce((bits: number, part) => digested(bits, part), 0x811c9dc5)) & 0x1fffff
@@ -36,7 +36,7 @@ function digested(bits: number, value: unknown): number {
     for (const key of countedKeys(parts)) h = digested(digested(h, key), parts[key])
     return h
   }
-  // As of the text `${typeof value} ${value}`, without making it.
+  // Hashes the text `${typeof value} ${value}` without building it.
   const [type, text] = [typeof value, String(value)]
   const h = Math.imul(bits ^ (type.length + 1 + text.length), 0x01000193)
   return digestedText(Math.imul(digestedText(h, type) ^ 0x20, 0x01000193), text)
@@ -48,11 +48,11 @@ function digestedText(bits: number, text: string): number {
   return h
 }
 
-/** Messages of a kind come with the same keys in the same order: sorted once each. */
+/** Cached key orders: messages of one type have the same keys, so each type is sorted once. */
 const ordersMax = 1_000
 const orders = new Map<string, { readonly of: readonly string[]; readonly order: string[] }>()
 
-/** Those that count, in their order. */
+/** The keys that are hashed, in canonical order. */
 function countedKeys(value: object): readonly string[] {
   const of = Object.keys(value)
   if (Array.isArray(value)) return of

@@ -1,25 +1,19 @@
 // Label selectors: `key=value`, `key!=value`, `key in (a,b)`, `key notin (a,b)`, `key`, `!key`,
 // joined by commas, all of which have to hold.
-// Owns: the syntax and the match.  Does not: look anything up.
 
 import { apiLimits, namePatterns } from '#proto'
 import type { Violations } from './violations.ts'
 
 export type Requirement =
-  | { readonly type: 'in'; readonly key: string; readonly values: readonly string[] }
-  | { readonly type: 'notIn'; readonly key: string; readonly values: readonly string[] }
-  | { readonly type: 'exists'; readonly key: string }
-  | { readonly type: 'absent'; readonly key: string }
+  | { readonly type: 'in' | 'notIn'; readonly key: string; readonly values: readonly string[] }
+  | { readonly type: 'exists' | 'absent'; readonly key: string }
 
 export type Selector = readonly Requirement[]
 
-const patterns = {
-  set: /^(\S+)\s+(in|notin)\s*\(([^()]*)\)$/,
-  different: /^([^=!\s]+)\s*!=\s*(.*)$/,
-  equal: /^([^=!\s]+)\s*==?\s*(.*)$/,
-} as const
+const setPattern = /^(\S+)\s+(in|notin)\s*\(([^()]*)\)$/
+const comparisonPattern = /^([^=!\s]+)\s*(!=|==?)\s*(.*)$/
 
-/** Adds a violation that shows the part that is wrong; the result must not be used then. */
+/** Adds a violation for each invalid part; the result must not be used then. */
 export function parseSelector(v: Violations, field: string, text: string): Selector {
   if (text.length > apiLimits.labelSelectorCharsMax) {
     v.add(field, `must have at most ${apiLimits.labelSelectorCharsMax} characters`)
@@ -59,17 +53,12 @@ function partsOf(text: string): string[] {
 }
 
 function parsePart(part: string): Requirement | undefined {
-  const set = patterns.set.exec(part)
-  if (set !== null) {
-    const values = (set[3] ?? '').split(',').map((value) => value.trim())
-    return { type: set[2] === 'in' ? 'in' : 'notIn', key: set[1] ?? '', values }
+  const set = setPattern.exec(part)
+  const [, key, operator, text = ''] = set ?? comparisonPattern.exec(part) ?? []
+  if (key !== undefined) {
+    const values = (set === null ? [text] : text.split(',')).map((value) => value.trim())
+    return { type: operator === 'notin' || operator === '!=' ? 'notIn' : 'in', key, values }
   }
-  const different = patterns.different.exec(part)
-  if (different !== null) {
-    return { type: 'notIn', key: different[1] ?? '', values: [different[2]?.trim() ?? ''] }
-  }
-  const equal = patterns.equal.exec(part)
-  if (equal !== null) return { type: 'in', key: equal[1] ?? '', values: [equal[2]?.trim() ?? ''] }
   if (part.startsWith('!')) return { type: 'absent', key: part.slice(1).trim() }
   return { type: 'exists', key: part }
 }

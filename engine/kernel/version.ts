@@ -1,11 +1,7 @@
-// The version of this build, as package.json says.
+// The version of this build, from package.json.
 
 import { readFileSync } from 'node:fs'
 
-const manifest = JSON.parse(
-  readFileSync(new URL('../../package.json', import.meta.url), 'utf8'),
-) as {
-  version: string
-}
+const manifest = readFileSync(new URL('../../package.json', import.meta.url), 'utf8')
 
-export const version: string = manifest.version
+export const version: string = (JSON.parse(manifest) as { version: string }).version

@@ -71,19 +71,6 @@ export interface WireRetryPolicy {
   rules?: readonly WireRetryRule[]
 }
 
-export interface WireInFlightAttempt {
-  attemptNumber: number
-  executor: string
-  sessionId: string
-  leaseToken: string
-  grantTime: WireTimestamp | null
-  startTime: WireTimestamp | null
-  deadlineTime: WireTimestamp | null
-  /** Null where the session is not known: in events. */
-  leaseExpireTime: WireTimestamp | null
-  progress: string
-}
-
 export interface WireTask {
   namespace?: string
   taskId?: string

@@ -1,4 +1,4 @@
-// If this breaks: what a living executor runs is given away when the agreed time leaps, or a dead
+// If this breaks: what a living executor runs is given away when the agreed time jumps, or a dead
 // one keeps its leases for ever (LEADER-5).
 
 import assert from 'node:assert/strict'
@@ -45,7 +45,7 @@ class Model {
   }
 }
 
-test('a session loses no more than time has passed, and the bound, however the clock leaps', () => {
+test('a session loses no more than time has passed, and the bound, however the clock jumps', () => {
   const step = fc.record({
     passMs: fc.oneof(fc.nat(20), fc.nat(800)),
     leapMs: fc.oneof(fc.constant(0), fc.nat(30), fc.nat(2_500)),
@@ -70,7 +70,7 @@ test('a session loses no more than time has passed, and the bound, however the c
   )
 })
 
-test('clocks that drift apart spare nobody: who is dead is found dead', () => {
+test('clocks that drift apart extend no session: a dead one expires', () => {
   const model = new Model()
   model.advance(model.clockMs)
   const beforeMs = model.expiresMs

@@ -209,7 +209,7 @@ test('trust counts from when a renewal was proposed, not from its answer', () =>
 })
 
 // If it broke, a result whose entry was lost would be lost too, and the task sent again (S-17).
-test('results are told again, in their order, until they are recorded', () => {
+test('results are resent, in their order, until they are recorded', () => {
   const { session, end } = makeSession()
   for (const number of [1, 2, 3]) session.start({ ...grantedTask(dueMs), number }, dueMs)
   end(report)

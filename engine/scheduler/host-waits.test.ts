@@ -27,9 +27,9 @@ interface Running {
 }
 
 interface Fixture extends SoloShard {
-  readonly duties: LeaderScheduler
-  readonly gates: CircuitBreakers
-  readonly turns: ResourceQueues
+  readonly scheduler: LeaderScheduler
+  readonly breakers: CircuitBreakers
+  readonly hostQueues: ResourceQueues
   /** Under way, in the order in which they were started. */
   readonly running: Running[]
   readonly startedCount: () => number
@@ -55,12 +55,12 @@ async function startHosts(t: TestContext, ofHost = perHostMax): Promise<Fixture>
     stop: async () => {},
   }
   let reserved = 0
-  const gates = new CircuitBreakers({ concurrency, perHostMax: ofHost })
+  const breakers = new CircuitBreakers({ concurrency, perHostMax: ofHost })
   const free = new CircuitBreakers({ concurrency: Infinity, perHostMax: Infinity })
   const common = { monotonicMs: () => clock.monotonicMs(), onRoom: () => {} }
-  const turns = new ResourceQueues({ gates, ...common })
+  const hostQueues = new ResourceQueues({ gates: breakers, ...common })
   const keys = new ResourceQueues({ gates: free, of: concurrencyKeys, ...common })
-  const duties = new LeaderScheduler({
+  const scheduler = new LeaderScheduler({
     ...{ handle, replica, proposer, clock },
     session: new ExecutorSession({
       ...{ group: soloGroup, sessionId: 5, nodeId: soloNode, ttlMs: 60_000, clock, executor },
@@ -93,12 +93,12 @@ async function startHosts(t: TestContext, ofHost = perHostMax): Promise<Fixture>
       roomAt: () => Number.POSITIVE_INFINITY,
       askHomes: () => Number.POSITIVE_INFINITY,
     },
-    ...{ hosts: turns, keys },
+    ...{ hosts: hostQueues, keys },
     agingMsOf: () => 60_000,
     wakeAt: () => {},
   })
-  duties.lead(replica.appliedTerm)
-  return { ...shard, duties, gates, turns, running, startedCount: () => started }
+  scheduler.lead(replica.appliedTerm)
+  return { ...shard, scheduler, breakers, hostQueues, running, startedCount: () => started }
 }
 
 /** Due now, for hosts whose names are the first parts of the ids. */
@@ -129,15 +129,15 @@ const ids = (host: string, count: number): string[] =>
   Array.from({ length: count }, (_, i) => `${host}-${String(i).padStart(4, '0')}`)
 
 /** Steps until nothing happens any more. */
-async function settle({ duties, startedCount, replica, clock }: Fixture): Promise<void> {
+async function settle({ scheduler, startedCount, replica, clock }: Fixture): Promise<void> {
   for (let still = 0; still < 5; still += 1) {
     const before = `${startedCount()} ${replica.machine.readyCount}`
     clock.pass(5)
-    duties.pump()
+    scheduler.pump()
     for (let turn = 0; turn < 10; turn += 1) await nextTurn()
     // An entry may wait for the disk, which takes as many turns as it likes.
     const isSame = `${startedCount()} ${replica.machine.readyCount}` === before
-    if (!isSame || !duties.isSettled) still = -1
+    if (!isSame || !scheduler.isSettled) still = -1
   }
 }
 
@@ -173,7 +173,7 @@ function task({ replica }: Fixture, id: string) {
   return found
 }
 
-test('who waits for a host is granted as room comes: in order, each once (LIMIT-10)', async (t) => {
+test('a task that waits for a host is granted as room comes: in order, each once (LIMIT-10)', async (t) => {
   const fixture = await startHosts(t)
   const all = ids('h', 300)
   await create(fixture, all)
@@ -194,16 +194,19 @@ test('who waits for a host is granted as room comes: in order, each once (LIMIT-
 
 test('a dead host costs its tasks no attempt: one after the other tries it', async (t) => {
   const fixture = await startHosts(t)
-  const { clock, gates, startedCount } = fixture
+  const { clock, breakers, startedCount } = fixture
   const all = ids('dead', 200)
   await create(fixture, all)
   await settle(fixture)
-  while (gates.shutHosts().length === 0) {
+  while (breakers.shutHosts().length === 0) {
     end(fixture, 'dead', 'BROKEN_OFF')
     await settle(fixture)
   }
   const before = startedCount()
-  assert.ok(before <= hostLimits.failureThreshold + perHostMax, `${before} attempts until it shut`)
+  assert.ok(
+    before <= hostLimits.failureThreshold + perHostMax,
+    `${before} attempts until the breaker opened`,
+  )
   for (let tries = 1; tries <= 3; tries += 1) {
     clock.pass(hostLimits.pauseMsMax)
     await settle(fixture)
@@ -216,7 +219,7 @@ test('a dead host costs its tasks no attempt: one after the other tries it', asy
   await settle(fixture)
   end(fixture, 'dead', 'SUCCEEDED')
   await settle(fixture)
-  assert.ok(underWay(fixture, 'dead').length >= perHostMax, 'it answers: the gate is open')
+  assert.ok(underWay(fixture, 'dead').length >= perHostMax, 'it answers: the breaker is closed')
 })
 
 const agedBy = (maxAgeMs: number) => ({ retry: { ...anyDefinition.retry, maxAgeMs } })
@@ -232,7 +235,7 @@ async function stayDead(fixture: Fixture, host: string, forMs: number): Promise<
   }
 }
 
-test('who waits for a dead host ends when its time is over, and says for what (LIMIT-11)', async (t) => {
+test('a task that waits for a dead host times out, and names the host (LIMIT-11)', async (t) => {
   const fixture = await startHosts(t)
   await create(fixture, ids('dead', 600), agedBy(60_000))
   await create(fixture, ['dead-late'], { startDeadlineMs: 20_000 })
@@ -265,17 +268,18 @@ test('a slow host ends nobody; nor does the time before the wait (LIMIT-11)', as
   assert.equal(task(fixture, 'dead-0099').endReason, 'MAX_AGE')
 })
 
-test('it is told which host tasks wait for, why, and until when', async (t) => {
+test('statistics show which host tasks wait for, why, and until when', async (t) => {
   const fixture = await startHosts(t)
-  const { clock, gates, turns, replica } = fixture
-  const told = (queue = 'default/default') => turns.delaysOf(replica.machine, queue, clock.wallMs())
+  const { clock, breakers, hostQueues, replica } = fixture
+  const told = (queue = 'default/default') =>
+    hostQueues.delaysOf(replica.machine, queue, clock.wallMs())
   await create(fixture, ids('dead', 100))
   await settle(fixture)
   assert.deepEqual(
     told().map(({ host, reason, nextTryMs }) => [host, reason, nextTryMs]),
     [['default/http://dead', 'BUSY', 0]],
   )
-  while (gates.shutHosts().length === 0) {
+  while (breakers.shutHosts().length === 0) {
     end(fixture, 'dead', 'BROKEN_OFF')
     await settle(fixture)
   }
@@ -292,12 +296,12 @@ test('it is told which host tasks wait for, why, and until when', async (t) => {
 
 test('a new leadership finds what waits for hosts', async (t) => {
   const fixture = await startHosts(t)
-  const { duties, replica } = fixture
+  const { scheduler, replica } = fixture
   await create(fixture, ids('h', 50))
   await settle(fixture)
-  duties.follow()
+  scheduler.follow()
   end(fixture, 'h', 'SUCCEEDED')
-  duties.lead(replica.appliedTerm)
+  scheduler.lead(replica.appliedTerm)
   await settle(fixture)
   assert.ok(underWay(fixture, 'h').length >= perHostMax)
 })
@@ -315,9 +319,9 @@ test('the more urgent go first, though they came last', async (t) => {
 
 test('one step moves a bounded number of tasks aside', async (t) => {
   const fixture = await startHosts(t)
-  const { duties, replica } = fixture
+  const { scheduler, replica } = fixture
   await create(fixture, ids('h', 1_000))
-  duties.pump()
+  scheduler.pump()
   const held = replica.machine.waitLists().map((place) => replica.machine.heldCount(place))
   const moved = held.reduce((sum, count) => sum + count, 0)
   assert.ok(moved > 0 && moved <= hostMovesPerStepMax + concurrency, `${moved}`)
@@ -332,7 +336,7 @@ const sharing = (key: string): Partial<TaskDefinition> => ({
   extra: { jitterMs: 0, callbacks: [], basicSpec: noBytes, fairness: { key, weight: 1 } },
 })
 
-test('who shares a queue by turns keeps to them at a busy host (LIMIT-15)', async (t) => {
+test('fairness keys keep their shares at a busy host (LIMIT-15)', async (t) => {
   const fixture = await startHosts(t, concurrency)
   // Two slots are left, and the host has room for many more.
   const others = Array.from({ length: concurrency - 2 }, (_, i) => `x${i}-0`)
@@ -343,10 +347,10 @@ test('who shares a queue by turns keeps to them at a busy host (LIMIT-15)', asyn
   await create(fixture, many, sharing('many'))
   const few = Array.from({ length: 10 }, (_, i) => `h-few-${i}`)
   await create(fixture, few, sharing('few'))
-  const { clock, duties, replica } = fixture
+  const { clock, scheduler, replica } = fixture
   const step = async (): Promise<void> => {
     clock.pass(5)
-    duties.pump()
+    scheduler.pump()
     for (let turn = 0; turn < 20; turn += 1) await nextTurn()
   }
   // It answers when all of the few and some of the many were moved aside.
@@ -406,12 +410,12 @@ test('what its receiver took over leaves room, however long it takes (LIMIT-12)'
   assert.equal(fixture.startedCount(), all.length)
 })
 
-test('a host that puts its tasks off answers: a shut gate opens', async (t) => {
+test('a snooze counts as a response and closes an open circuit breaker', async (t) => {
   const fixture = await startHosts(t)
-  const { clock, gates } = fixture
+  const { clock, breakers } = fixture
   await create(fixture, ids('busy', 200))
   await settle(fixture)
-  while (gates.shutHosts().length === 0) {
+  while (breakers.shutHosts().length === 0) {
     end(fixture, 'busy', 'BROKEN_OFF')
     await settle(fixture)
   }

@@ -1,5 +1,5 @@
 // If this breaks: after a pause of the machine in the wrong moment, what is urgent waits for half
-// an hour behind a herd.
+// an hour behind a burst.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -13,7 +13,7 @@ import { collectAgainMs, collectAgainMsMax, LaneFiller } from './lane-filler.ts'
 const taskCount = 2_000
 const dueMs = 1_000
 
-function machineWithHerd(): Machine {
+function machineWithBurst(): Machine {
   const shell = new ModelShell(createPrng(1), {})
   shell.machine.beginLoad(10 ** 9)
   shell.machine.endLoad()
@@ -31,7 +31,7 @@ function machineWithHerd(): Machine {
 
 /** After how long the next turn follows one that took so long. */
 function restAfter(tookMs: number): number {
-  const machine = machineWithHerd()
+  const machine = machineWithBurst()
   const rests: number[] = []
   let nowMs = 0
   const clock = {
@@ -52,7 +52,7 @@ function restAfter(tookMs: number): number {
   return rests[0] ?? Number.NaN
 }
 
-test('the next turn follows by what this one took, within bounds', () => {
+test('the pause after a batch follows its duration, within bounds', () => {
   assert.equal(restAfter(0), collectAgainMs)
   assert.equal(restAfter(2), 60)
   assert.equal(restAfter(60_000), collectAgainMsMax)

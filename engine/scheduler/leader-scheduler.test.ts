@@ -30,7 +30,7 @@ const spec = encodeSpec({
 })
 
 interface Fixture extends SoloShard {
-  readonly duties: LeaderScheduler
+  readonly scheduler: LeaderScheduler
   readonly session: ExecutorSession
   readonly started: Attempt[]
   /** Slots that are reserved now. */
@@ -51,7 +51,7 @@ interface Fixture extends SoloShard {
 function limitsOf({ clock, replica }: SoloShard, limit: () => PlaceLimit | undefined): GrantLimits {
   const limitOf = limit
   const placesOf = (): string[] => (limit() === undefined ? [] : ['default/default'])
-  const desk = new RateLimiterHome({ limitOf }, clock)
+  const limiterHome = new RateLimiterHome({ limitOf }, clock)
   const { machine } = replica
   return new GrantLimits({
     view: {
@@ -61,13 +61,13 @@ function limitsOf({ clock, replica }: SoloShard, limit: () => PlaceLimit | undef
     used: (place) => machine.leasesAt(place),
     waiting: (place) => machine.heldCount(limitWaitList(place)),
     homeOf: () => soloGroup,
-    ask: async (shard, asks) => desk.answer({ shard, asks }),
+    ask: async (shard, asks) => limiterHome.answer({ shard, asks }),
     onNews: () => {},
   })
 }
 
-/** A shard that leads, with its duties: a test pumps them. */
-async function startDuties(t: TestContext): Promise<Fixture> {
+/** A shard that leads, with its scheduler, which the test pumps. */
+async function startScheduler(t: TestContext): Promise<Fixture> {
   const shard = await startSoloShard(t)
   const { clock, handle, replica, proposer, core } = shard
   const started: Attempt[] = []
@@ -91,7 +91,7 @@ async function startDuties(t: TestContext): Promise<Fixture> {
   const release = (count: number): void => {
     taken -= count
   }
-  const duties = new LeaderScheduler({
+  const scheduler = new LeaderScheduler({
     handle,
     replica,
     proposer,
@@ -115,15 +115,15 @@ async function startDuties(t: TestContext): Promise<Fixture> {
   const fixture: Fixture = {
     ...shard,
     ...seen,
-    duties,
+    scheduler,
     session,
     started,
     current: ownSession,
     heldQueue: '',
     limit: undefined,
   }
-  duties.lead(replica.appliedTerm)
-  duties.pump()
+  scheduler.lead(replica.appliedTerm)
+  scheduler.pump()
   return fixture
 }
 
@@ -146,7 +146,7 @@ async function create(fixture: Fixture, key: string): Promise<void> {
 async function createAndStart(fixture: Fixture, key: string): Promise<void> {
   await create(fixture, key)
   const before = fixture.started.length
-  fixture.duties.pump()
+  fixture.scheduler.pump()
   await until(() => fixture.started.length > before)
 }
 
@@ -155,8 +155,8 @@ async function someTurns(): Promise<void> {
   for (let turn = 0; turn < 20; turn += 1) await nextTurn()
 }
 
-test('sessions keep their life when the agreed time leaps (LEADER-5)', async (t) => {
-  const fixture = await startDuties(t)
+test('sessions keep their life when the agreed time jumps (LEADER-5)', async (t) => {
+  const fixture = await startScheduler(t)
   const { clock, replica, started } = fixture
   await createAndStart(fixture, 'default/a')
   clock.pass(100)
@@ -185,31 +185,31 @@ const leasesIn = ({ replica }: Fixture): number => replica.machine.leasesOf(ownS
 
 /** The leader's clock is of now. */
 async function moveClock(fixture: Fixture): Promise<void> {
-  const { clock, duties, replica } = fixture
-  duties.pump()
+  const { clock, scheduler, replica } = fixture
+  scheduler.pump()
   await until(() => replica.machine.clockMs === clock.wallMs())
 }
 
-test('sessions keep their life when the agreed time leaps little by little (LEADER-5)', async (t) => {
-  const fixture = await startDuties(t)
+test('sessions keep their life when the agreed time jumps little by little (LEADER-5)', async (t) => {
+  const fixture = await startScheduler(t)
   await createAndStart(fixture, 'default/a')
-  for (let leaps = 0; leaps < 5; leaps += 1) {
+  for (let jumps = 0; jumps < 5; jumps += 1) {
     // As much as one leap may take from them.
     fixture.clock.wall += clockLagMaxMs
     await moveClock(fixture)
-    assert.equal(leasesIn(fixture), 1, `after ${leaps + 1}`)
+    assert.equal(leasesIn(fixture), 1, `after ${jumps + 1}`)
   }
 })
 
 test('sessions that were renewed by a clock that stood keep their life (LEADER-5)', async (t) => {
-  const fixture = await startDuties(t)
-  const { clock, duties, proposed } = fixture
+  const fixture = await startScheduler(t)
+  const { clock, scheduler, proposed } = fixture
   await createAndStart(fixture, 'default/a')
   // The clocks that agree were set back: the shard's stands until they have come so far again.
   clock.wall -= 10_000
   clock.pass((2 * ttlMs) / 3)
   const before = proposed()
-  duties.pump()
+  scheduler.pump()
   await until(() => proposed() > before)
   await someTurns()
   clock.wall += 10_000
@@ -220,16 +220,16 @@ test('sessions that were renewed by a clock that stood keep their life (LEADER-5
 })
 
 test('a new leader spares the sessions, also when its first entry is dropped (LEADER-5)', async (t) => {
-  const fixture = await startDuties(t)
-  const { clock, duties, replica, log, proposed } = fixture
+  const fixture = await startScheduler(t)
+  const { clock, scheduler, replica, log, proposed } = fixture
   await createAndStart(fixture, 'default/a')
   clock.pass(5 * ttlMs)
-  duties.lead(replica.appliedTerm)
+  scheduler.lead(replica.appliedTerm)
   log.hold()
   const before = proposed()
   const other = create(fixture, 'default/b')
   await until(() => proposed() === before + 1)
-  duties.pump()
+  scheduler.pump()
   clock.pass(6_000)
   log.letThrough()
   await other
@@ -241,15 +241,15 @@ test('a new leader spares the sessions, also when its first entry is dropped (LE
 
 // If it broke, a task whose grant never reached the log would never be sent (S-17).
 test('a task whose grant was dropped is granted again, and its slots are free', async (t) => {
-  const fixture = await startDuties(t)
-  const { clock, log, duties, started, proposed, taken } = fixture
+  const fixture = await startScheduler(t)
+  const { clock, log, scheduler, started, proposed, taken } = fixture
   await create(fixture, 'default/a')
   log.hold()
   // The disk is busy with somebody else's write: the grant waits behind it until it is too late.
   const before = proposed()
   const other = create(fixture, 'default/b')
   await until(() => proposed() === before + 1)
-  duties.pump()
+  scheduler.pump()
   assert.equal(taken(), 1)
   clock.pass(6_000)
   log.letThrough()
@@ -257,19 +257,19 @@ test('a task whose grant was dropped is granted again, and its slots are free', 
   await until(() => taken() <= 0)
   assert.equal(taken(), 0, 'what was reserved is free, once (S-14)')
   assert.equal(started.length, 0)
-  duties.pump()
+  scheduler.pump()
   await until(() => started.length === 2)
   assert.equal(taken(), 0)
 })
 
 // If it broke, a task whose grant was confirmed too late would wait for the next sweep (S-17).
 test('a grant that comes true after it was given up goes back, and is made again', async (t) => {
-  const fixture = await startDuties(t)
-  const { clock, log, duties, started, proposed, taken, replica } = fixture
+  const fixture = await startScheduler(t)
+  const { clock, log, scheduler, started, proposed, taken, replica } = fixture
   await create(fixture, 'default/a')
   log.hold()
   const before = proposed()
-  duties.pump()
+  scheduler.pump()
   await until(() => proposed() > before)
   clock.pass(6_000)
   await until(() => taken() <= 0)
@@ -277,18 +277,18 @@ test('a grant that comes true after it was given up goes back, and is made again
   await until(() => replica.machine.leasesOf(ownSession).length === 1)
   const [lost] = replica.machine.leasesOf(ownSession)
   assert.equal(started.length, 0, 'nobody runs under that lease')
-  duties.pump()
+  scheduler.pump()
   await until(() => replica.machine.leasesOf(ownSession).length === 0)
   clock.pass(60_000)
-  duties.pump()
+  scheduler.pump()
   await until(() => started.length === 1)
   assert.ok((started[0]?.token ?? 0) > (lost?.token ?? 0))
 })
 
 // If it broke, that task would wait until its deadline where nothing else gives the lease back.
 test('a sweep finds leases of ours that nothing runs under', async (t) => {
-  const fixture = await startDuties(t)
-  const { clock, duties, started, replica } = fixture
+  const fixture = await startScheduler(t)
+  const { clock, scheduler, started, replica } = fixture
   await create(fixture, 'default/a')
   // As a leader of before might have granted them, and its answer was lost.
   const open = { sessionId: ownSession, nodeId: soloNode, ttlMs: 10 * ttlMs }
@@ -298,31 +298,31 @@ test('a sweep finds leases of ours that nothing runs under', async (t) => {
   await propose(fixture, { type: 'GrantLeases', sessionId: ownSession, start: true, keys })
   assert.equal(replica.machine.leasesOf(ownSession).length, 1)
   assert.equal(started.length, 0)
-  duties.sweep()
+  scheduler.sweep()
   await until(() => replica.machine.leasesOf(ownSession).length === 0)
 })
 
 // If it broke, a node that was just elected would hand out what its predecessor has handed out.
-test('who leads does nothing before an entry of its own term is applied (R14)', async (t) => {
-  const fixture = await startDuties(t)
-  const { duties, replica, started, proposed } = fixture
+test('a leader does nothing before an entry of its own term is applied (R14)', async (t) => {
+  const fixture = await startScheduler(t)
+  const { scheduler, replica, started, proposed } = fixture
   await create(fixture, 'default/a')
   const before = proposed()
-  duties.lead(replica.appliedTerm + 1)
-  assert.equal(duties.active, false)
-  duties.pump()
-  duties.sweep()
+  scheduler.lead(replica.appliedTerm + 1)
+  assert.equal(scheduler.active, false)
+  scheduler.pump()
+  scheduler.sweep()
   await someTurns()
   assert.equal(proposed(), before)
-  duties.lead(replica.appliedTerm)
-  duties.pump()
+  scheduler.lead(replica.appliedTerm)
+  scheduler.pump()
   await until(() => started.length === 1)
 })
 
 // If it broke, a change of leaders would send again what runs (S-07, S-11).
 test('a new leader closes the sessions of processes that are gone, and no others', async (t) => {
-  const fixture = await startDuties(t)
-  const { duties, replica, clock } = fixture
+  const fixture = await startScheduler(t)
+  const { scheduler, replica, clock } = fixture
   await createAndStart(fixture, 'default/a')
   const sessions = (): number[] => [...replica.machine.sessions.keys()].sort((a, b) => a - b)
   for (const sessionId of [ownSession - 1, ownSession + 1]) {
@@ -330,15 +330,15 @@ test('a new leader closes the sessions of processes that are gone, and no others
   }
   // Nobody knows yet which process runs: all of them are left alone.
   fixture.current = undefined
-  duties.lead(replica.appliedTerm)
+  scheduler.lead(replica.appliedTerm)
   clock.pass(10)
-  duties.pump()
+  scheduler.pump()
   await someTurns()
   assert.deepEqual(sessions(), [ownSession - 1, ownSession, ownSession + 1])
 
   fixture.current = ownSession
-  duties.sessionsChanged()
-  duties.pump()
+  scheduler.sessionsChanged()
+  scheduler.pump()
   await until(() => sessions().length < 3)
   assert.deepEqual(sessions(), [ownSession, ownSession + 1], 'a newer one is not gone')
   assert.equal(replica.machine.leasesOf(ownSession).length, 1)
@@ -346,17 +346,17 @@ test('a new leader closes the sessions of processes that are gone, and no others
 
 // If it broke, what waited in a queue that was paused would never be sent (S-12).
 test('what a pause holds back is handed out when it is over, in its order', async (t) => {
-  const fixture = await startDuties(t)
-  const { duties, started, taken } = fixture
+  const fixture = await startScheduler(t)
+  const { scheduler, started, taken } = fixture
   fixture.heldQueue = 'default'
   for (const key of ['default/a', 'default/b']) await create(fixture, key)
-  duties.pump()
+  scheduler.pump()
   await someTurns()
   assert.deepEqual([started.length, taken()], [0, 0])
   fixture.heldQueue = ''
   await until(() => {
     // The entry of the step before may still be on its way.
-    duties.pump()
+    scheduler.pump()
     return started.length === 2
   })
   assert.deepEqual(
@@ -366,9 +366,9 @@ test('what a pause holds back is handed out when it is over, in its order', asyn
 })
 
 // If it broke, a tenant's ten tasks would be sent after the other's thousands.
-test('who shares a queue has its turn, also where a limit holds the queue back', async (t) => {
-  const fixture = await startDuties(t)
-  const { duties, started, clock } = fixture
+test('each fairness key gets its share, also where a limit holds the queue back', async (t) => {
+  const fixture = await startScheduler(t)
+  const { scheduler, started, clock } = fixture
   const createFor = (id: string, key: string): Promise<void> => {
     const extra = { ...plainDefinition, fairness: { key, weight: 1 } }
     const definition = { ...anyDefinition, fireAtMs: clock.wallMs(), spec, extra }
@@ -384,7 +384,7 @@ test('who shares a queue has its turn, also where a limit holds the queue back',
   const first = (count: number): string[] => started.slice(0, count).map(({ taskId }) => taskId)
   fixture.limit = { ratePerSecond: 1_000, burst: 2, concurrentMax: 1_000, slowStartMs: 0 }
   while (started.length < 20) {
-    duties.pump()
+    scheduler.pump()
     await someTurns()
     clock.pass(100)
   }
@@ -399,20 +399,20 @@ test('who shares a queue has its turn, also where a limit holds the queue back',
 })
 
 // If it broke, what waits for its queue's rate would be passed by all that comes later.
-test('who comes later stands behind those that wait for a limit', async (t) => {
-  const fixture = await startDuties(t)
-  const { duties, started, clock } = fixture
+test('a new task queues behind those that wait for a limit', async (t) => {
+  const fixture = await startScheduler(t)
+  const { scheduler, started, clock } = fixture
   fixture.limit = { ratePerSecond: 50, burst: 5, concurrentMax: 1_000, slowStartMs: 0 }
   const ids = Array.from({ length: 24 }, (_, at) => `t-${at}`)
   for (const [at, id] of ids.entries()) {
     await create(fixture, `default/${id}`)
     if (at < 14) continue
-    duties.pump()
+    scheduler.pump()
     await someTurns()
     clock.pass(40)
   }
   while (started.length < ids.length) {
-    duties.pump()
+    scheduler.pump()
     await someTurns()
     clock.pass(40)
   }
@@ -423,14 +423,14 @@ test('who comes later stands behind those that wait for a limit', async (t) => {
 })
 
 test('what is due is READY though it may not start: the clock comes so far', async (t) => {
-  const fixture = await startDuties(t)
-  const { duties, clock, replica, started } = fixture
+  const fixture = await startScheduler(t)
+  const { scheduler, clock, replica, started } = fixture
   fixture.heldQueue = 'default'
   const fireAtMs = clock.wallMs() + 50
   const definition = { ...anyDefinition, fireAtMs, spec }
   await propose(fixture, { type: 'CreateTask', key: 'default/a', definition, requestHash: 0 })
   clock.pass(100)
-  duties.pump()
+  scheduler.pump()
   await until(() => replica.machine.clockMs >= fireAtMs)
   const task = replica.machine.readTask('default/a')
   assert.ok(task !== undefined)
@@ -438,22 +438,22 @@ test('what is due is READY though it may not start: the clock comes so far', asy
   const proposed = fixture.proposed()
   for (let turn = 0; turn < 20; turn += 1) {
     clock.pass(10)
-    duties.pump()
+    scheduler.pump()
     await someTurns()
   }
   assert.deepEqual([started.length, fixture.proposed()], [0, proposed], 'once is enough')
 })
 
 test('a limit holds tasks back, and lets one start when another ends', async (t) => {
-  const fixture = await startDuties(t)
-  const { duties, started, clock, session } = fixture
+  const fixture = await startScheduler(t)
+  const { scheduler, started, clock, session } = fixture
   const slowStartMs = 0
   const ratePerSecond = Number.POSITIVE_INFINITY
   fixture.limit = { ratePerSecond, burst: 1, concurrentMax: 2, slowStartMs }
   for (const key of ['default/a', 'default/b', 'default/c']) await create(fixture, key)
   const pumped = async (): Promise<void> => {
     for (let turn = 0; turn < 20; turn += 1) {
-      duties.pump()
+      scheduler.pump()
       await someTurns()
       clock.pass(100)
     }
@@ -489,9 +489,9 @@ function executorInto(started: Attempt[]): Executor {
   }
 }
 
-// If it broke, single tasks would be taken for a herd, and wait up to a tenth of a second.
+// If it broke, single tasks would be taken for a burst, and wait up to a tenth of a second.
 test('a step asks for no more slots than there are tasks', async (t) => {
-  const fixture = await startDuties(t)
+  const fixture = await startScheduler(t)
   await createAndStart(fixture, 'default/a')
   assert.equal(Math.max(...fixture.asked), 1)
 })

@@ -89,10 +89,10 @@ class SlowExecutor implements Executor {
   async stop(): Promise<void> {}
 }
 
-function dutiesOf(shard: SoloShard, limits: Limits, executor: Executor): LeaderScheduler {
+function schedulerOf(shard: SoloShard, limits: Limits, executor: Executor): LeaderScheduler {
   const { clock, handle, replica, proposer } = shard
   const view = viewOf(limits)
-  const desk = new RateLimiterHome(view, clock)
+  const limiterHome = new RateLimiterHome(view, clock)
   const { machine } = replica
   const session = { group: soloGroup, sessionId: 5, nodeId: soloNode, ttlMs: 60_000 }
   return new LeaderScheduler({
@@ -114,7 +114,7 @@ function dutiesOf(shard: SoloShard, limits: Limits, executor: Executor): LeaderS
       waiting: (place) => machine.heldCount(limitWaitList(place)),
       placeLeases: (placeOf) => machine.placeLeases(placeOf),
       homeOf: () => soloGroup,
-      ask: async (group, asks) => desk.answer({ shard: group, asks }),
+      ask: async (group, asks) => limiterHome.answer({ shard: group, asks }),
       onNews: () => {},
     }),
     agingMsOf: () => 60_000,
@@ -141,15 +141,15 @@ async function measure(t: TestContext, limits: Limits): Promise<readonly [number
   const shard = await startSoloShard(t)
   const { clock, replica } = shard
   const executor = new SlowExecutor(() => clock.monotonicMs())
-  const duties = dutiesOf(shard, limits, executor)
-  duties.lead(replica.appliedTerm)
+  const scheduler = schedulerOf(shard, limits, executor)
+  scheduler.lead(replica.appliedTerm)
   await createAll(shard)
   let before = 0
   for (let ms = 0; ms < settledMs + measuredMs; ms += stepMs) {
     if (ms === settledMs) before = executor.started
     clock.pass(stepMs)
     executor.endDue()
-    duties.pump()
+    scheduler.pump()
     for (let turn = 0; turn < 3; turn += 1) await nextTurn()
   }
   return [((executor.started - before) * 1_000) / measuredMs, executor.peak]

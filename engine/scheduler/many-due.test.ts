@@ -1,5 +1,5 @@
-// If this breaks: a leader that has no room for a herd fills its log with entries that do nothing,
-// or forgets the rest of the herd until something else wakes it.
+// If this breaks: a leader that has no room for a burst fills its log with entries that do nothing,
+// or forgets the rest of the burst until something else wakes it.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -15,7 +15,7 @@ import { plainSources, ScheduleCache } from './schedules/schedule-times.ts'
 
 const taskCount = 10_000
 
-test('a herd without a free slot is collected, and costs no entries', async (t) => {
+test('a burst without a free slot is collected, and costs no entries', async (t) => {
   const shard = await startSoloShard(t)
   const { clock, replica, proposer, handle, core } = shard
   const { machine } = replica
@@ -30,7 +30,7 @@ test('a herd without a free slot is collected, and costs no entries', async (t) 
   const none = { limitOf: () => undefined, placesOf: () => [], weightOf: () => 0 }
   const limitView = { ...none, limitedHosts: () => new Set() }
   let isWoken = true
-  const duties = new LeaderScheduler({
+  const scheduler = new LeaderScheduler({
     ...{ handle, replica, proposer, clock, clocks: new ClockQuorum(soloNode, clock) },
     session: new ExecutorSession({
       ...{ group: soloGroup, sessionId: 5, nodeId: soloNode, ttlMs: 3_000, clock },
@@ -51,22 +51,22 @@ test('a herd without a free slot is collected, and costs no entries', async (t) 
       isWoken = true
     },
   })
-  duties.lead(replica.appliedTerm)
+  scheduler.lead(replica.appliedTerm)
   clock.pass(100)
   const before = core.lastIndex
-  // It is known for a herd at once. Turns 25 ms apart move it, and not each step of the duties.
+  // It is known for a burst at once. Turns 25 ms apart move it, and not each step of the scheduler.
   const beganMs = clock.monotonicMs()
   for (let step = 0; step < 20; step += 1) {
-    duties.pump()
-    await until(() => duties.isSettled)
+    scheduler.pump()
+    await until(() => scheduler.isSettled)
   }
   assert.equal(machine.readyCount + machine.uncollectedCount(), taskCount)
   const turns = 3 + (clock.monotonicMs() - beganMs) / 25
   assert.ok(machine.readyCount <= 500 * turns, `${machine.readyCount} in ${turns} turns`)
   await until(() => {
-    if (isWoken) duties.pump()
+    if (isWoken) scheduler.pump()
     isWoken = false
-    return machine.readyCount === taskCount && duties.isSettled
+    return machine.readyCount === taskCount && scheduler.isSettled
   })
   assert.ok(core.lastIndex - before <= 2, `${core.lastIndex - before} entries`)
 })

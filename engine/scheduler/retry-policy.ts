@@ -4,6 +4,7 @@ import type { AttemptReport } from '#engine/delivery/attempt'
 import type { AttemptRules, RetryAction, RetryRule } from '#engine/delivery/retry-rules'
 import { durationMs } from '#engine/kernel/wire-time'
 import type { Spec, SpecRetry } from '#engine/shard/codec/task-spec'
+import { isUndelivered } from '#engine/shard/task-output'
 import type { FailureKind, TaskRecord } from '#machine'
 import { apiLimits } from '#proto'
 
@@ -66,9 +67,6 @@ function ruleOf(rule: SpecRetry['rules'][number]): RetryRule {
 /** Doublings of the backoff; the policy's maximum backoff usually caps it first. */
 const doublingsMax = 16
 
-/** A retryable failure of these kinds happened before anything was sent. */
-const unsentKinds: readonly unknown[] = ['CONNECT', 'DNS', 'TLS', 'BLOCKED', 'CONFIGURATION']
-
 /**
  * Retries an AT_MOST_ONCE task of which nothing was sent. The machine ends such a task at any
  * failure, since it cannot know what the receiver saw. The executor therefore snoozes the task: the
@@ -81,7 +79,7 @@ export function snoozeIfUnsent(
   if (definition.guarantee !== 'AT_MOST_ONCE' || report.outcome !== 'FAILED_RETRYABLE') {
     return report
   }
-  if (!unsentKinds.includes(report.details?.kind)) return report
+  if (!isUndelivered(report.details?.kind)) return report
   const { minBackoffMs, maxBackoffMs } = definition.retry
   const waitMs = minBackoffMs * 2 ** Math.min(extra?.snoozeCount ?? 0, doublingsMax)
   return {

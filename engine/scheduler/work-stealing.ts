@@ -114,7 +114,7 @@ export class WorkStealingSource {
         }
         const tasks = settleGrant(machine, granted, outcomes.at(-1), readTask)
         const { clockMs } = machine
-        call.resolve({ tasks, schedules: [], clockMs, hasMore: this.hasSurplus, standing })
+        call.resolve({ tasks, clockMs, hasMore: this.hasSurplus, standing })
       },
     }
   }

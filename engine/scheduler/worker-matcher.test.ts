@@ -52,7 +52,7 @@ const now = 1_700_000_000_000
 const v = new Violations()
 const second = { seconds: '1', nanos: 0 }
 
-test('LEADER-7: told again, what was put off or given back is as it was', async (t) => {
+test('LEADER-7: a repeated snooze or release changes nothing', async (t) => {
   const shard = await startSoloMatcher(t)
   await createWork(shard, 'a')
   const first = await leased(shard, 'a')
@@ -69,7 +69,7 @@ test('LEADER-7: told again, what was put off or given back is as it was', async 
   assert.deepEqual([task?.attemptCount, task?.extra?.snoozeCount], [0, 1])
 })
 
-test('a worker that puts a task off may have its attempts counted anew', async (t) => {
+test('a worker that puts a task off may have its attempts reset', async (t) => {
   const shard = await startSoloMatcher(t)
   const { clock, desk, duties } = shard
   const retry = { ...anyDefinition.retry, maxAttempts: 2, minBackoffMs: 1, maxBackoffMs: 1 }
@@ -88,7 +88,7 @@ test('a worker that puts a task off may have its attempts counted anew', async (
   assert.equal(shard.replica.machine.readTask('default/a')?.state, 'FAILED')
 })
 
-test('a worker may put a task off for longer than it is retried, and that is told', async (t) => {
+test('a worker may put a task off for longer than it is retried, and the task shows it', async (t) => {
   const shard = await startSoloMatcher(t)
   await createWork(shard, 'a')
   const delay = { seconds: String(7 * 86_400), nanos: 0 }
@@ -100,7 +100,7 @@ test('a worker may put a task off for longer than it is retried, and that is tol
   assert.ok(explain(task, moment).some(({ code }) => code === 'PUT_OFF'))
 })
 
-test('a lease says when it runs out, and an attempt that has ended who had it', async (t) => {
+test('a lease says when it runs out, and an attempt that has ended names its worker', async (t) => {
   const shard = await startSoloMatcher(t)
   await createWork(shard, 'a')
   const task = await leased(shard, 'a')

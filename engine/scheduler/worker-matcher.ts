@@ -203,7 +203,7 @@ export class WorkerMatcher {
 
   private emptyAnswer(): AwaitWorkAnswer {
     const mark = { term: this.term, arrivals: this.arrivals }
-    return { tasks: [], schedules: [], waiting: [], gone: [], mark }
+    return { waiting: [], gone: [], mark }
   }
 
   private pollAnswer(request: AwaitWorkRequest): AwaitWorkAnswer {
@@ -264,7 +264,7 @@ export class WorkerMatcher {
           settleGrant(this.o.machine(), grant.tasks, outcomes[grant.at], taskView),
         )
         if (error !== undefined) reject(error)
-        else resolve({ tasks, schedules: [], isCut, clockMs: this.o.machine().clockMs })
+        else resolve({ tasks, isCut, clockMs: this.o.machine().clockMs })
       },
     }
   }

@@ -68,7 +68,6 @@ export function planTouch(
       })
     return {
       tasks: [...touches, ...results].map(({ key }) => now.readTask(key)),
-      schedules: [],
       sessions: sessions.map(({ id }, at) => ({
         isAlive: outcomes[at]?.ok === true,
         ttlMs: now.sessions.get(id)?.ttlMs ?? 0,

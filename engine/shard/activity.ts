@@ -1,71 +1,74 @@
-// What a shard has done in the last hour, in steps: what the dashboard draws.
-// Owns: the counts of each step.  Does not: say what counts (queue-rates.ts), add up shards
-// (api/cluster/activity-view.ts).
+// Sliding-window counters, and the shard activity of the last hour that the dashboard draws.
 
-import { latenessBuckets } from './dispatch-delay.ts'
+import { delayBuckets } from './dispatch-delay.ts'
 
 export const activityLimits = {
   stepMs: 10_000,
-  /** An hour. Older ones are forgotten. All of them take 160 KB of each replica that is in use. */
+  /** One hour of steps, which takes 160 KB in each active replica. */
   stepsMax: 360,
 } as const
 
-/** Places of the counts; those behind them are attempts by how late they started. */
+/** The first columns of a step. The buckets of the dispatch delay follow them. */
 export const activityCounts = ['created', 'started', 'completed', 'failed'] as const
-export type Counted = (typeof activityCounts)[number]
-
-interface ActivityStep {
-  /** Its time, counted in steps. */
-  readonly place: number
-  /** By `activityCounts`, then by bucket of lateness. */
-  readonly counts: Uint32Array
+export const activityShape: RingShape = {
+  ...activityLimits,
+  columns: activityCounts.length + delayBuckets,
 }
 
-export class Activity {
-  /** What happened before is not known here. */
-  sinceMs: number
-  /** A ring; a step that nothing happened in is not there, or one of long ago. */
-  private readonly ring: (ActivityStep | undefined)[] = []
+interface RingShape {
+  readonly stepMs: number
+  readonly stepsMax: number
+  readonly columns: number
+}
 
-  constructor(nowMs: number) {
-    this.sinceMs = nowMs
+export class CounterRing {
+  private readonly shape: RingShape
+  /** By slot: the step that it holds, counted from the epoch. Unused slots are holes. */
+  private readonly steps: number[] = []
+  /** By slot, then by column. Allocated on first use. */
+  private counts: Uint32Array | undefined
+
+  constructor(shape: RingShape) {
+    this.shape = shape
   }
 
-  add(what: Counted, atMs: number): void {
-    const step = this.stepAt(atMs)
-    if (step !== undefined) increment(step.counts, activityCounts.indexOf(what))
+  add(column: number, atMs: number): void {
+    const { stepMs, stepsMax, columns } = this.shape
+    const step = Math.floor(atMs / stepMs)
+    const slot = step % stepsMax
+    const held = this.steps[slot] ?? -1
+    // The wall clocks of two leaders may differ by more than the window; the later step stays.
+    if (held > step) return
+    this.counts ??= new Uint32Array(stepsMax * columns)
+    const from = slot * columns
+    if (held < step) this.counts.fill(0, from, from + columns)
+    this.steps[slot] = step
+    this.counts[from + column] = (this.counts[from + column] ?? 0) + 1
   }
 
-  addLateness(bucket: number, atMs: number): void {
-    const step = this.stepAt(atMs)
-    if (step !== undefined) increment(step.counts, activityCounts.length + bucket)
+  /** The sum of a column over the window that ends at `nowMs`. */
+  total(column: number, nowMs: number): number {
+    const { stepMs, stepsMax, columns } = this.shape
+    const expired = Math.floor(nowMs / stepMs) - stepsMax
+    return this.steps.reduce((sum, step, slot) => {
+      return step > expired ? sum + (this.counts?.[slot * columns + column] ?? 0) : sum
+    }, 0)
   }
 
-  /** Adds what happened from a step on to sums by the steps' places. */
-  addTo(sums: Map<number, Uint32Array>, firstPlace: number): void {
-    for (const step of this.ring) {
-      if (step === undefined || step.place < firstPlace) continue
-      const sum = sums.get(step.place) ?? emptyCounts()
-      sums.set(step.place, sum)
-      addCounts(sum, step.counts)
-    }
-  }
-
-  /** Undefined: the wall clocks of two leaders differ by an hour, and this one is behind. */
-  private stepAt(atMs: number): ActivityStep | undefined {
-    const place = placeOf(atMs)
-    const at = place % activityLimits.stepsMax
-    const found = this.ring[at]
-    if (found?.place === place) return found
-    if (found !== undefined && found.place > place) return undefined
-    const fresh = { place, counts: emptyCounts() }
-    this.ring[at] = fresh
-    return fresh
+  /** Adds the steps from `firstStep` on to `sums`, which is keyed by step. */
+  addTo(sums: Map<number, Uint32Array>, firstStep: number): void {
+    const { columns } = this.shape
+    this.steps.forEach((step, slot) => {
+      if (step < firstStep) return
+      const sum = sums.get(step) ?? new Uint32Array(columns)
+      sums.set(step, sum)
+      addCounts(sum, this.counts?.subarray(slot * columns) ?? [])
+    })
   }
 }
 
 export function emptyCounts(): Uint32Array {
-  return new Uint32Array(activityCounts.length + latenessBuckets)
+  return new Uint32Array(activityShape.columns)
 }
 
 export function addCounts(sum: Uint32Array, more: ArrayLike<number>): void {
@@ -74,8 +77,4 @@ export function addCounts(sum: Uint32Array, more: ArrayLike<number>): void {
 
 export function placeOf(atMs: number): number {
   return Math.floor(atMs / activityLimits.stepMs)
-}
-
-function increment(counts: Uint32Array, at: number): void {
-  counts[at] = (counts[at] ?? 0) + 1
 }

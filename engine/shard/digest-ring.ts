@@ -1,5 +1,4 @@
-// The digests of a replica's state after each of its last entries.
-// Owns: so many of them.  Does not: compute or compare (compare-digests.ts).
+// Ring buffer of a replica's state digests after its latest entries, for comparing replicas.
 
 /** Entries that are remembered: replicas that are further apart have no index in common. */
 export const digestsKept = 8_192
@@ -17,18 +16,18 @@ export class DigestRing {
   private newest = 0
 
   note(index: number, digest: { readonly high: number; readonly low: number }): void {
-    const place = index % digestsKept
-    this.indexes[place] = index
-    this.high[place] = digest.high
-    this.low[place] = digest.low
+    const slot = index % digestsKept
+    this.indexes[slot] = index
+    this.high[slot] = digest.high
+    this.low[slot] = digest.low
     this.newest = index
   }
 
-  /** Undefined: it is too long ago, or not yet. */
+  /** Undefined: the entry is too old, or not applied yet. */
   at(index: number): IndexedDigest | undefined {
-    const place = index % digestsKept
-    if (index <= 0 || this.indexes[place] !== index) return undefined
-    return { index, high: this.high[place] ?? 0, low: this.low[place] ?? 0 }
+    const slot = index % digestsKept
+    if (index <= 0 || this.indexes[slot] !== index) return undefined
+    return { index, high: this.high[slot] ?? 0, low: this.low[slot] ?? 0 }
   }
 
   get latest(): IndexedDigest | undefined {

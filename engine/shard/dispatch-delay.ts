@@ -2,12 +2,12 @@
 
 /** Buckets: four to each doubling, from 1 ms to about 18 hours. */
 const perDoubling = 4
-export const latenessBuckets = 26 * perDoubling + 1
+export const delayBuckets = 26 * perDoubling + 1
 
 /** Bucket 0 ends at 1 ms; each further one ends a quarter of a doubling later. */
-export function bucketOf(lateMs: number): number {
-  if (lateMs <= 1) return 0
-  return Math.min(Math.ceil(Math.log2(lateMs) * perDoubling), latenessBuckets - 1)
+export function bucketOf(delayMs: number): number {
+  if (delayMs <= 1) return 0
+  return Math.min(Math.ceil(Math.log2(delayMs) * perDoubling), delayBuckets - 1)
 }
 
 /** The upper bound of a bucket. */
@@ -16,19 +16,19 @@ export function bucketMaxMs(bucket: number): number {
 }
 
 export function sumHistograms(histograms: readonly (readonly number[])[]): number[] {
-  return Array.from({ length: latenessBuckets }, (_, bucket) =>
+  return Array.from({ length: delayBuckets }, (_, bucket) =>
     histograms.reduce((sum, counts) => sum + (counts[bucket] ?? 0), 0),
   )
 }
 
 /** The delay that `share` of the attempts did not exceed; undefined: there were none. */
-export function quantileMs(lateness: readonly number[], share: number): number | undefined {
-  const all = lateness.reduce((total, count) => total + count, 0)
+export function quantileMs(histogram: readonly number[], share: number): number | undefined {
+  const all = histogram.reduce((total, count) => total + count, 0)
   if (all === 0) return undefined
   let passed = 0
-  for (const [bucket, count] of lateness.entries()) {
+  for (const [bucket, count] of histogram.entries()) {
     passed += count
     if (passed >= all * share) return bucketMaxMs(bucket)
   }
-  return bucketMaxMs(lateness.length - 1)
+  return bucketMaxMs(histogram.length - 1)
 }

@@ -1,44 +1,36 @@
-// Moves the due index from disk into the wheel, a window ahead of the clock, by cursor.
-// Owns: how far ahead the wheel is filled.  Does not: fire anything.
+// Loads the due index from disk into the timing wheel, a window ahead of the clock, by cursor.
 // Memory is bounded by what is due soon, not by what is stored.
 
-import type { GroupId } from '#base/brand'
-import type { Machine } from '#machine'
-import { keys, type StateStore } from '#storage'
+import { keys } from '#storage'
 import { decodeDueRow } from './codec/due-codec.ts'
+import type { TaskSource } from './state-rows.ts'
 
 /** How far ahead of the clock the wheel is filled at least, and in which steps. */
 export const windowAheadMs = 60_000
 export const windowStepMs = 60_000
 
 export class DueWindow {
-  private readonly store: StateStore
-  private readonly group: GroupId
-  private readonly machine: Machine
+  private readonly source: TaskSource
   private loading: Promise<void> | undefined
   private closed = false
 
-  constructor(options: {
-    readonly store: StateStore
-    readonly group: GroupId
-    readonly machine: Machine
-  }) {
-    this.store = options.store
-    this.group = options.group
-    this.machine = options.machine
+  constructor(source: TaskSource) {
+    this.source = source
   }
 
-  /** Starts to load if the window is about to run out; returns what is under way. */
+  /** Starts a load if the window is about to run out. Returns the load in progress. */
   keepAhead(nowMs: number): Promise<void> | undefined {
     if (this.loading !== undefined || this.closed) return this.loading
-    if (this.machine.loadedUntilMs >= nowMs + windowAheadMs) return undefined
-    return this.loadUntil(nowMs + windowAheadMs + windowStepMs)
+    if (this.source.machine.loadedUntilMs >= nowMs + windowAheadMs) return undefined
+    this.loading = this.load(nowMs + windowAheadMs + windowStepMs)
+    return this.loading
   }
 
   /** Resolves once everything due before `untilMs` is in the wheel. */
   async ensure(untilMs: number): Promise<void> {
-    while (!this.closed && this.machine.loadedUntilMs < untilMs) {
-      await (this.loading ?? this.loadUntil(untilMs + windowStepMs))
+    while (!this.closed && this.source.machine.loadedUntilMs < untilMs) {
+      this.loading ??= this.load(untilMs + windowStepMs)
+      await this.loading
     }
     await this.loading
   }
@@ -47,27 +39,19 @@ export class DueWindow {
     this.closed = true
   }
 
-  private loadUntil(untilMs: number): Promise<void> {
-    const fromMs = this.machine.loadedUntilMs
-    // The view and the machine's bound belong to one moment: what changes later goes to the wheel
-    // itself.
-    this.machine.beginLoad(untilMs)
-    const view = this.store.view()
-    const range = keys.dueRange(this.group, { fromMs, untilMs })
-    this.loading = this.load(view, range)
-    return this.loading
-  }
-
-  private async load(
-    view: ReturnType<StateStore['view']>,
-    range: { from: Uint8Array; until: Uint8Array },
-  ): Promise<void> {
+  private async load(untilMs: number): Promise<void> {
+    const { store, group, machine } = this.source
+    const fromMs = machine.loadedUntilMs
+    // The view is taken together with the new bound: later changes go to the wheel directly.
+    machine.beginLoad(untilMs)
+    const view = store.view()
+    const range = keys.dueRange(group, { fromMs, untilMs })
     try {
-      for await (const page of this.store.scan(range, view)) {
+      for await (const page of store.scan(range, view)) {
         if (this.closed) return
-        this.machine.addLoaded(page.map(decodeDueRow))
+        machine.addLoaded(page.map(decodeDueRow))
       }
-      if (!this.closed) this.machine.endLoad()
+      if (!this.closed) machine.endLoad()
     } finally {
       this.loading = undefined
       await view.close()

@@ -1,25 +1,16 @@
-// Runs of schedules that have ended since somebody asked, so that only what grows is counted.
-// Owns: a number by schedule, a hint.  Does not: know how many are kept, or may be.
+// Counts each schedule's runs that ended since its last retention check, as a hint to check again.
 
-import type { MachineEvent, TaskState } from '#machine'
+import { type MachineEvent, taskStates } from '#machine'
 
-/** Schedules that are followed; one that is forgotten is met again with its next run. */
+/** Schedules tracked at most; an evicted one returns with its next run. */
 const schedulesMax = 10_000
-
-const ends: ReadonlySet<TaskState | undefined> = new Set<TaskState | undefined>([
-  'COMPLETED',
-  'FAILED',
-  'CANCELLED',
-  'EXPIRED',
-  'SKIPPED',
-])
 
 export class EndedRuns {
   private readonly counts = new Map<string, number>()
 
   note(events: readonly MachineEvent[]): void {
     for (const { key, state } of events) {
-      if (!ends.has(state)) continue
+      if (state === undefined || !taskStates[state].isTerminal) continue
       const schedule = scheduleKeyOf(key)
       if (schedule === undefined) continue
       if (this.counts.size >= schedulesMax && !this.counts.has(schedule)) this.counts.clear()
@@ -36,8 +27,8 @@ export class EndedRuns {
   }
 }
 
-/** Of an occurrence, `namespace/schedule@time`; what it tells by callbacks has a second mark. */
+/** An occurrence's key is `namespace/schedule@time`; that of its callback has a second `@`. */
 export function scheduleKeyOf(taskKey: string): string | undefined {
-  const mark = taskKey.indexOf('@')
-  return mark === -1 || taskKey.includes('@', mark + 1) ? undefined : taskKey.slice(0, mark)
+  const at = taskKey.indexOf('@')
+  return at === -1 || taskKey.includes('@', at + 1) ? undefined : taskKey.slice(0, at)
 }

@@ -74,7 +74,7 @@ test('whoever goes on from any position gets every event behind it, once', async
   assert.equal(await keysAfter(again, { index: 1, place: 1 }), 'bcdefg', 'after a restart')
 })
 
-test('who was away for too long is told that events are gone', async (t) => {
+test('a reader that was away too long learns that events are gone', async (t) => {
   const { store, log, batch } = await start(t)
   await store.write(batch)
   log.flushed()

@@ -1,47 +1,33 @@
-// The events of one shard, as far as they are kept: the newest in memory, the others in rows of
-// the state store, one per flush.
-// Owns: positions, rows, what is kept.  Does not: make events (the machine), send them
-// (services/event-stream.ts).
-//   EVENT-1. An event has the same position on every replica: index of its entry, place in it.
-//   EVENT-2. Rows are written in the batch that writes what the events tell of; a snapshot brings
-//       them
-//        along. So whoever goes on from a position gets every event behind it, or is told that
-//        some are not kept any more.
+// A shard's event log: the newest events in memory, older ones in the store, one row per flush.
+//   EVENT-1. An event has the same position on every replica: its entry's index and its offset.
+//   EVENT-2. Events are written in the same batch as the changes they describe, and are part of
+//       snapshots. A reader that resumes from a position gets every later event, or learns that
+//       some are no longer retained.
 
 import { Packr } from 'msgpackr'
 import type { GroupId } from '#base/brand'
-import type { MachineEvent, TaskState } from '#machine'
+import { type MachineEvent, namesByCode, taskStates } from '#machine'
 import { keys, type StateBatch, type StateStore } from '#storage'
 
-/** Events that a shard keeps at most; older ones go with the next flush. */
+/** Events that a shard retains at most; the next flush removes older ones. */
 export const eventsKeptMax = 100_000
-/** How long events are kept at most. */
+/** How long events are retained at most. */
 export const eventsKeptMs = 3_600_000
 
 export interface EventPosition {
   readonly index: number
-  /** Place in the entry, from 0. */
+  /** The offset within the entry, from 0. This name is sent between nodes. */
   readonly place: number
 }
 
-/** What is told of the cluster and its queues, by the directory. */
-export type DirectoryEventType =
-  | 'TASK_OVERDUE'
-  | 'QUEUE_PAUSED'
-  | 'QUEUE_RESUMED'
-  | 'DEAD_LETTERS_FULL'
-  | 'LEADER_CHANGED'
-  | 'NODE_UP'
-  | 'NODE_DOWN'
-  | 'CLOCK_SKEW'
-  | 'CLUSTER_PAUSED'
-  | 'CLUSTER_RESUMED'
+/** Events about the cluster and its queues, which the metadata group logs. */
+export type DirectoryEventType = Exclude<LoggedEvent['type'], MachineEvent['type']>
 
 export interface LoggedEvent extends Omit<MachineEvent, 'type'> {
-  readonly type: MachineEvent['type'] | DirectoryEventType
-  /** For people. Absent: the type says it all. */
+  readonly type: (typeof eventTypes)[number]
+  /** A description for people, if the type is not enough. */
   readonly message?: string
-  /** The shard that it is about, if not the one that tells it. */
+  /** The shard that the event is about, if another group logs it. */
   readonly shard?: number
 }
 
@@ -53,16 +39,16 @@ interface Row {
   readonly count: number
 }
 
-/** What an entry told; never empty. */
-interface Told {
+/** The events of one entry; never empty. */
+interface EntryEvents {
   readonly index: number
   readonly events: readonly LoggedEvent[]
 }
 
 const packr = new Packr({ useRecords: false })
 
-/** Codes of types and states are their places here: for ever; new ones go to the end. */
-export const eventTypes: readonly LoggedEvent['type'][] = [
+/** A type's position is its stored code: append only. */
+export const eventTypes = [
   'TASK_CREATED',
   'TASK_UPDATED',
   'TASK_CLAIMED',
@@ -92,19 +78,8 @@ export const eventTypes: readonly LoggedEvent['type'][] = [
   'TASK_OVERDUE',
   'CLUSTER_PAUSED',
   'CLUSTER_RESUMED',
-]
-const states: readonly (TaskState | undefined)[] = [
-  undefined,
-  'PENDING',
-  'CLAIMED',
-  'RUNNING',
-  'RETRYING',
-  'COMPLETED',
-  'FAILED',
-  'CANCELLED',
-  'EXPIRED',
-  'SKIPPED',
-]
+] as const
+const states = namesByCode(taskStates, 'event')
 
 type EventFields = [
   ...[number, number, number, number, string, string, number, number],
@@ -114,13 +89,13 @@ type EventFields = [
 export class EventLog {
   private readonly store: StateStore
   private readonly group: GroupId
-  /** Not in a row yet, in the order of their positions. Most are never read: they stay as told. */
-  private recent: Told[] = []
-  /** In the row that a flush under way writes. */
-  private flushing: readonly Told[] = []
+  /** Not flushed yet, in order. Most events are never read, so positions are added on demand. */
+  private recent: EntryEvents[] = []
+  /** Being written by the flush in progress. */
+  private flushing: readonly EntryEvents[] = []
   private rows: Row[] = []
-  private kept = 0
-  /** Everything behind this index is here; what is at it or before may be gone. */
+  private retainedCount = 0
+  /** All events after this index are retained. */
   private floor = 0
   private readonly waiters = new Set<() => void>()
 
@@ -131,23 +106,22 @@ export class EventLog {
 
   static async open(store: StateStore, group: GroupId, appliedIndex: number): Promise<EventLog> {
     const log = new EventLog(store, group)
-    let first: Row | undefined
     for await (const page of store.scan(keys.eventsRange(group))) {
       for (const row of page) {
         const key = keys.parseKey(row.key)
         if (key?.type !== 'events') continue
-        first ??= key
         log.rows.push({ index: key.index, atMs: key.atMs, count: key.count })
-        log.kept += key.count
+        log.retainedCount += key.count
       }
     }
-    // Of the row before the first one nothing is known any more, nor how far it reached.
-    log.floor = first === undefined ? appliedIndex : await log.floorOf(first)
+    // Nothing is known about the rows that were trimmed before the first one.
+    const [first] = log.rows
+    log.floor = first === undefined ? appliedIndex : log.floorOf(first)
     return log
   }
 
-  private async floorOf(row: Row): Promise<number> {
-    const [event] = await this.eventsOf(row)
+  private floorOf(row: Row): number {
+    const [event] = this.eventsOf(row)
     return event === undefined ? row.index : event.index - 1
   }
 
@@ -158,7 +132,7 @@ export class EventLog {
     this.waiters.clear()
   }
 
-  /** EVENT-2. Called in the turn in which the changes of a flush are taken. */
+  /** EVENT-2. Must be called in the same event-loop turn in which the flush takes its changes. */
   flushInto(batch: StateBatch, appliedIndex: number): void {
     const { recent, group } = this
     if (recent.length === 0) return
@@ -171,7 +145,7 @@ export class EventLog {
     this.flushing = recent
     this.recent = []
     this.rows.push(row)
-    this.kept += row.count
+    this.retainedCount += row.count
     this.trimInto(batch, newest.atMs)
   }
 
@@ -185,58 +159,60 @@ export class EventLog {
     // The row of this flush stays, whatever it holds.
     while (drop < this.rows.length - 1) {
       const row = this.rows[drop] as Row
-      if (this.kept <= eventsKeptMax && row.atMs >= nowMs - eventsKeptMs) break
+      if (this.retainedCount <= eventsKeptMax && row.atMs >= nowMs - eventsKeptMs) break
       batch.del(keys.eventsKey(this.group, row))
-      this.kept -= row.count
+      this.retainedCount -= row.count
       this.floor = row.index
       drop += 1
     }
     if (drop > 0) this.rows = this.rows.slice(drop)
   }
 
-  /** The place behind the newest event. */
+  /** The position after the newest event. */
   get end(): EventPosition {
     const last = this.recent.at(-1) ?? this.flushing.at(-1)
     if (last !== undefined) return { index: last.index, place: last.events.length }
     return { index: this.rows.at(-1)?.index ?? this.floor, place: Number.MAX_SAFE_INTEGER }
   }
 
-  /** Whether every event behind `position` is kept. */
+  /** Whether every event from `position` on is retained. */
   reaches(position: EventPosition): boolean {
     return position.index >= this.floor
   }
 
-  /** Up to `limit` events behind a position, in order. */
+  /** Up to `limit` events from a position on, in order. */
   async after(position: EventPosition, limit: number): Promise<ShardEvent[]> {
-    const found: ShardEvent[] = []
-    for (const row of this.rows) {
-      if (found.length >= limit) return found
-      if (row.index < position.index) continue
-      // A row whose flush is under way is not on disk yet; its events are below.
-      const isFlushing = this.flushing.length > 0 && row === this.rows.at(-1)
-      if (!isFlushing) take(await this.eventsOf(row), { position, limit, found })
-    }
-    take(placed([...this.flushing, ...this.recent], position.index), { position, limit, found })
-    return found
+    return firstMatches(
+      this.oldestFirst(position.index),
+      limit,
+      (event) => compare(event, position) >= 0,
+    )
   }
 
   /** Up to `limit` events before a position, the newest first. */
   async before(position: EventPosition, limit: number): Promise<ShardEvent[]> {
-    const isBefore = (event: ShardEvent): boolean => compare(event, position) < 0
-    const young = [...placed([...this.flushing, ...this.recent])]
-    const found = young.filter(isBefore).reverse().slice(0, limit)
-    const isFlushing = this.flushing.length > 0
-    const rows = isFlushing ? this.rows.slice(0, -1) : this.rows
-    for (let at = rows.length - 1; at >= 0 && found.length < limit; at -= 1) {
-      const events = await this.eventsOf(rows[at] as Row)
-      found.push(
-        ...events
-          .filter(isBefore)
-          .reverse()
-          .slice(0, limit - found.length),
-      )
+    return firstMatches(this.newestFirst(), limit, (event) => compare(event, position) < 0)
+  }
+
+  private *oldestFirst(fromIndex: number): Generator<ShardEvent> {
+    for (const row of this.rowsOnDisk) if (row.index >= fromIndex) yield* this.eventsOf(row)
+    yield* this.inMemory(fromIndex)
+  }
+
+  private *newestFirst(): Generator<ShardEvent> {
+    yield* [...this.inMemory(0)].reverse()
+    for (const row of this.rowsOnDisk.toReversed()) yield* this.eventsOf(row).reverse()
+  }
+
+  private get rowsOnDisk(): readonly Row[] {
+    return this.flushing.length > 0 ? this.rows.slice(0, -1) : this.rows
+  }
+
+  private *inMemory(fromIndex: number): Generator<ShardEvent> {
+    for (const { index, events } of [...this.flushing, ...this.recent]) {
+      if (index < fromIndex) continue
+      for (const [place, event] of events.entries()) yield { ...event, index, place }
     }
-    return found
   }
 
   /** Calls `wake` once, when there are more events. Returns how to stop waiting. */
@@ -245,43 +221,29 @@ export class EventLog {
     return () => this.waiters.delete(wake)
   }
 
-  private async eventsOf(row: Row): Promise<ShardEvent[]> {
+  private eventsOf(row: Row): ShardEvent[] {
     const bytes = this.store.get(keys.eventsKey(this.group, row))
     return bytes === undefined ? [] : (packr.unpack(bytes) as EventFields[]).map(eventOf)
   }
 }
 
-/** Those of the entries from this index on, with their positions. */
-function* placed(told: readonly Told[], fromIndex = 0): Generator<ShardEvent> {
-  for (const { index, events } of told) {
-    if (index < fromIndex) continue
-    for (const [place, event] of events.entries()) yield { ...event, index, place }
+function firstMatches<T>(items: Iterable<T>, limit: number, matches: (item: T) => boolean): T[] {
+  const found: T[] = []
+  for (const item of items) {
+    if (found.length >= limit) break
+    if (matches(item)) found.push(item)
   }
+  return found
 }
 
-/** Adds what is behind the position and behind what was found, up to the limit. */
-function take(
-  events: Iterable<ShardEvent>,
-  to: { readonly position: EventPosition; readonly limit: number; readonly found: ShardEvent[] },
-): void {
-  const { found, limit } = to
-  for (const event of events) {
-    if (found.length >= limit) return
-    const last = found.at(-1)
-    if (compare(event, to.position) < 0) continue
-    // A flush may have ended while a row was read: its events are met twice then.
-    if (last === undefined || compare(event, last) > 0) found.push(event)
-  }
-}
-
-export function compare(a: EventPosition, b: EventPosition): number {
+function compare(a: EventPosition, b: EventPosition): number {
   return a.index - b.index || a.place - b.place
 }
 
 function fieldsOf(event: LoggedEvent, index: number, place: number): EventFields {
   const { type, atMs, key, queue, state, attempt, message, shard } = event
   const typeCode = eventTypes.indexOf(type)
-  const stateCode = states.indexOf(state)
+  const stateCode = state === undefined ? 0 : taskStates[state].event
   if (message === undefined && shard === undefined) {
     return [index, place, typeCode, atMs, key, queue, stateCode, attempt]
   }

@@ -1,14 +1,12 @@
-// Which shard of a node puts its changes into a batch now.
-// Owns: that there is one at a time. All shards have work at the same pace, and so enough for a
-// flush in the same moments: encoded side by side, a slice of each in every turn of the event loop,
-// they kept whoever asked the node for something waiting for up to 30 ms.  Does not: write; the
-// state store takes one batch after the other.
+// Flush scheduler: a first-in, first-out lock that lets one shard of a node encode a flush at a
+// time. Shards fill up at the same pace and so flush at the same moments. Encoding them
+// concurrently delayed the node's requests by up to 30 ms.
 
 export class FlushTurns {
   private isTaken = false
   private readonly waiting: (() => void)[] = []
 
-  /** Undefined: it is the caller's turn at once; else it is when this resolves. `end` ends it. */
+  /** Acquires the lock: at once if the result is undefined, otherwise when it resolves. */
   begin(): Promise<void> | undefined {
     if (this.isTaken) return new Promise((resolve) => this.waiting.push(resolve))
     this.isTaken = true

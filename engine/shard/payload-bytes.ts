@@ -1,14 +1,12 @@
-// How many bytes of payloads a shard keeps, by namespace: counted when records are written.
-// Owns: the sums, written with the records that they are of.  Does not: count what waits to be
-// written, some seconds of work; judge (api/tasks/task-quotas.ts).
-//   PAYLOAD-1. The sum is that of the records on disk, at every moment.
+// A shard's stored payload bytes by namespace, for quotas. Unflushed changes are not counted.
+//   PAYLOAD-1. The sums always match the records on disk: both are written in one batch.
 
-import type { RecordChange } from '#machine'
+import { namespaceOf, type RecordChange } from '#machine'
 import { payloadLengthOf } from './query/spec-part.ts'
 
 export type NamespaceBytes = readonly (readonly [namespace: string, bytes: number])[]
 
-/** The sums after a flush; namespaces that keep nothing are left out. */
+/** The sums after a flush, without the namespaces that store nothing. */
 export function payloadBytesAfter(
   before: NamespaceBytes,
   changes: readonly RecordChange[],
@@ -21,7 +19,7 @@ export function payloadBytesAfter(
     const was = stored === undefined ? 0 : payloadLengthOf(stored.definition.spec)
     const is = record === undefined ? 0 : payloadLengthOf(record.definition.spec)
     if (was === is) continue
-    const namespace = key.slice(0, key.indexOf('/'))
+    const namespace = namespaceOf(key)
     sums.set(namespace, (sums.get(namespace) ?? 0) + is - was)
   }
   return [...sums].filter(([, bytes]) => bytes !== 0)

@@ -157,12 +157,12 @@ test(
   },
 )
 
-test('clients and the duties of the leader do not wait for each other', limits, async (t) => {
+test('clients and the leader scheduler do not wait for each other', limits, async (t) => {
   const fixture = await start(t, { leads: true })
   const { proposer, core, log, clock } = fixture
   const cancel = { type: 'CancelTask', key: 'a/b', expectedVersion: 0, requestHash: 0 } as const
   log.hold()
-  const duty = ask(fixture, { numbers: [1], isLeaderCommand: true })
+  const leaderEntry = ask(fixture, { numbers: [1], isLeaderCommand: true })
   await until(() => core.lastIndex === 2)
   assert.equal(proposer.callCount, 0)
   const client = new Promise<void>((resolve) => {
@@ -178,10 +178,10 @@ test('clients and the duties of the leader do not wait for each other', limits, 
   const next = ask(fixture, { numbers: [4], isLeaderCommand: true })
   await until(() => core.lastIndex === 4)
   log.letThrough()
-  await Promise.all([duty, client, late, next])
-  // The duty took along who waited.
+  await Promise.all([leaderEntry, client, late, next])
+  // The leader's entry included the waiting clients.
   assert.deepEqual(fixture.machine.batches, [[1], [], [4, 3]])
-  assert.equal(proposer.callCount, 1, 'reports and duties are no calls')
+  assert.equal(proposer.callCount, 1, 'reports and leader commands are not calls')
 })
 
 test(
@@ -226,11 +226,11 @@ test('a full queue refuses by name, and works again when it has drained', limits
   assert.deepEqual(refused.error.metadata, { limit: 'commandsQueuedMax' })
   assert.ok(refused.error.retryAfterMs > 0)
   assert.equal(fixture.proposer.queued, commandsQueuedMax)
-  // The leader's own duties pass: clients must not stop the clock.
-  const duty = ask(fixture, { numbers: [7], isLeaderCommand: true })
+  // The leader's own commands pass: clients must not stop the clock.
+  const leaderEntry = ask(fixture, { numbers: [7], isLeaderCommand: true })
   fixture.log.letThrough()
   for (const answer of await Promise.all(waiting)) assert.equal(answer.error, undefined)
-  assert.deepEqual(await duty, { error: undefined, numbers: [7] })
+  assert.deepEqual(await leaderEntry, { error: undefined, numbers: [7] })
   assert.equal(fixture.proposer.queued, 0)
   assert.equal((await ask(fixture, { numbers: [1] })).error, undefined)
 
@@ -300,13 +300,13 @@ test('TOPOLOGY-17: while an older node is there, the log says nothing that it do
   const claim = { key: 'k', windowMs: 0, onConflict: 'DEBOUNCE' } as const
   const named = { type: 'CreateTask', key: 'default/a', requestHash: 1 } as const
   const create = { ...named, definition: anyDefinition, claim }
-  const news = { ...create, claim: { ...claim, maxWaitMs: 3 } }
-  for (const hasNews of [false, true]) {
-    const proposer = new Proposer(handle, clock, () => hasNews)
+  const withNewFields = { ...create, claim: { ...claim, maxWaitMs: 3 } }
+  for (const allowsNewFields of [false, true]) {
+    const proposer = new Proposer(handle, clock, () => allowsNewFields)
     const options = { bytes: 10, deadlineMs: clock.monotonicMs() + 1e9 }
     await new Promise<void>((resolve) => {
-      proposer.propose([commandToFields(news)], options, () => resolve())
+      proposer.propose([commandToFields(withNewFields)], options, () => resolve())
     })
-    assert.deepEqual(machine.last, [hasNews ? news : create])
+    assert.deepEqual(machine.last, [allowsNewFields ? withNewFields : create])
   }
 })

@@ -1,13 +1,12 @@
-// Many commands, one log entry: collects what clients and duties want of one shard.
-// Owns: the batch in the making.  Does not: encode definitions (codec/) or retry (its callers do).
-// A client's batch leaves at once when no other is in flight; otherwise it grows until the one
-// before returns, so a light load waits for nobody and a heavy one pays consensus once per hundreds
-// of commands. The duties, one entry at a time, wait for no client, nor clients for them: during a
-// herd some are always on the way.
+// Proposal batching: packs the commands of clients and of the leader scheduler into log entries.
+// A client batch is sent at once if no other is in flight, and otherwise grows until that one
+// returns. So light load adds no latency, and heavy load pays for consensus once per hundreds of
+// commands. Scheduler entries and clients never wait for each other, because during a burst a
+// scheduler entry is always in flight. Callers do their own retries.
 
 import { nodeOf } from '#base/brand'
 import type { Clock } from '#base/clock'
-import { SchedulerError } from '#engine/kernel/errors'
+import { notLeaderError, overloaded, SchedulerError } from '#engine/kernel/errors'
 import type { Outcome } from '#machine'
 import type { GroupHandle, ProposalOutcome } from '#raft/host'
 import { type CommandFields, encodeBatch, isReport } from './codec/command-codec.ts'
@@ -17,30 +16,33 @@ import { downgrade } from './codec/downgrade.ts'
 export const batchCommandsMax = 1_000
 /** Rough bytes of one entry. */
 export const batchBytesMax: number = 512 << 10
-/** Entries of one shard on their way at the same time. */
+/** Entries of one shard in flight at the same time. */
 export const entriesInFlightMax = 4
 /** Commands that wait for their entry; beyond it callers are refused. */
 export const commandsQueuedMax = 50_000
 /** Rough bytes that wait for their entry; beyond it callers are refused. */
 export const bytesQueuedMax: number = 64 << 20
 
-export type ProposeSettled = (
-  error: SchedulerError | undefined,
-  outcomes: readonly Outcome[],
-) => void
+type ProposeSettled = (error: SchedulerError | undefined, outcomes: readonly Outcome[]) => void
 
-interface Waiting {
-  readonly commands: readonly CommandFields[]
+interface ProposeOptions {
+  /** An estimate of the encoded size. */
   readonly bytes: number
+  /** On the monotonic clock. */
   readonly deadlineMs: number
-  readonly isLeaderCommand: boolean
+  /** The leader's own commands go first and are never refused: clients must not starve them. */
+  readonly isLeaderCommand?: boolean
+}
+
+interface Waiting extends ProposeOptions {
+  readonly commands: readonly CommandFields[]
   readonly settle: ProposeSettled
 }
 
 export class Proposer {
   private readonly handle: GroupHandle
   private readonly clock: Clock
-  private readonly hasNews: () => boolean
+  private readonly allowsNewFields: () => boolean
   private queue: Waiting[] = []
   private queuedCommands = 0
   private queuedBytes = 0
@@ -51,40 +53,29 @@ export class Proposer {
   callCount = 0
   private scheduled = false
 
-  /** `hasNews`: every node knows what is new in this build's commands (TOPOLOGY-17). */
-  constructor(handle: GroupHandle, clock: Clock, hasNews: () => boolean = () => true) {
+  /** `allowsNewFields`: every node supports this build's new command fields (TOPOLOGY-17). */
+  constructor(handle: GroupHandle, clock: Clock, allowsNewFields: () => boolean = () => true) {
     this.handle = handle
     this.clock = clock
-    this.hasNews = hasNews
+    this.allowsNewFields = allowsNewFields
   }
 
   get queued(): number {
     return this.queuedCommands
   }
 
-  /**
-   * Proposes commands; they share one entry, in order. `deadlineMs` is on the monotonic clock.
-   * `bytes` is an estimate of their encoded size.
-   */
+  /** Proposes commands; they share one entry, in order. */
   propose(
     commands: readonly CommandFields[],
-    options: {
-      readonly bytes: number
-      readonly deadlineMs: number
-      /**
-       * The leader's own: first in the queue and never refused by it, clients must not starve it.
-       */
-      readonly isLeaderCommand?: boolean
-    },
+    options: ProposeOptions,
     settle: ProposeSettled,
   ): void {
-    const isLeaderCommand = options.isLeaderCommand === true
+    const { bytes, deadlineMs, isLeaderCommand = false } = options
     const tooMany = this.queuedCommands + commands.length > commandsQueuedMax
     if (!isLeaderCommand && (tooMany || this.queuedBytes + options.bytes > bytesQueuedMax)) {
       settle(this.overloaded(tooMany), [])
       return
     }
-    const { bytes, deadlineMs } = options
     if (!isLeaderCommand && !isReport(commands)) this.callCount += 1
     const waiting = { commands, bytes, deadlineMs, isLeaderCommand, settle }
     if (isLeaderCommand) this.queue.unshift(waiting)
@@ -102,7 +93,7 @@ export class Proposer {
     const max = tooMany ? commandsQueuedMax : bytesQueuedMax
     const limit = tooMany ? 'commandsQueuedMax' : 'bytesQueuedMax'
     const message = `shard ${this.handle.id} has ${what} waiting (limit ${max}); slow down`
-    return new SchedulerError('OVERLOADED', message, { metadata: { limit }, retryAfterMs: 100 })
+    return overloaded(limit, message)
   }
 
   private readonly pump = (): void => {
@@ -110,8 +101,6 @@ export class Proposer {
     while (this.queue.length > 0) {
       if (this.inFlight >= entriesInFlightMax) return
       const full = this.queuedCommands >= batchCommandsMax
-      // Clients wait for each other, to share an entry; not for the duties, of which a herd always
-      // has some on the way, nor these for them.
       const isLeaderCommand = this.queue[0]?.isLeaderCommand === true
       if (this.clientsInFlight > 0 && !full && !isLeaderCommand) return
       const batch = this.takeBatch().filter((waiting) => this.isInTime(waiting))
@@ -119,7 +108,7 @@ export class Proposer {
     }
   }
 
-  /** A caller that gave up while it waited is told that nothing happened, and nothing does. */
+  /** A proposal whose deadline passed in the queue is dropped, so it certainly has no effect. */
   private isInTime(waiting: Waiting): boolean {
     if (waiting.deadlineMs > this.clock.monotonicMs()) return true
     waiting.settle(proposalError(this.handle, { type: 'dropped' }), [])
@@ -150,7 +139,7 @@ export class Proposer {
       for (const command of waiting.commands) commands.push(command)
       deadlineMs = Math.max(deadlineMs, waiting.deadlineMs)
     }
-    const known = this.hasNews() ? commands : commands.map(downgrade)
+    const known = this.allowsNewFields() ? commands : commands.map(downgrade)
     const payload = encodeBatch(this.clock.wallMs(), known)
     const clients = batch.some(({ isLeaderCommand }) => !isLeaderCommand) ? 1 : 0
     this.inFlight += 1
@@ -158,18 +147,16 @@ export class Proposer {
     this.handle.propose(payload, deadlineMs, (outcome) => {
       this.inFlight -= 1
       this.clientsInFlight -= clients
-      settleBatch(this.handle, batch, outcome)
+      this.settleBatch(batch, outcome)
       if (this.queue.length > 0) this.pump()
     })
   }
-}
-
-function settleBatch(
-  handle: GroupHandle,
-  batch: readonly Waiting[],
-  outcome: ProposalOutcome,
-): void {
-  if (outcome.type === 'applied') {
+  private settleBatch(batch: readonly Waiting[], outcome: ProposalOutcome): void {
+    if (outcome.type !== 'applied') {
+      const error = proposalError(this.handle, outcome)
+      for (const waiting of batch) waiting.settle(error, [])
+      return
+    }
     const outcomes = outcome.result as readonly Outcome[]
     let from = 0
     for (const waiting of batch) {
@@ -177,52 +164,34 @@ function settleBatch(
       waiting.settle(undefined, batch.length === 1 ? outcomes : outcomes.slice(from, until))
       from = until
     }
-    return
   }
-  const error = proposalError(handle, outcome)
-  for (const waiting of batch) waiting.settle(error, [])
 }
 
 function proposalError(
-  handle: GroupHandle,
+  { id }: GroupHandle,
   outcome: Exclude<ProposalOutcome, { type: 'applied' }>,
 ): SchedulerError {
-  switch (outcome.type) {
-    case 'dropped':
-      return new SchedulerError(
-        'PROPOSAL_DROPPED',
-        `shard ${handle.id} dropped the write before it was committed; nothing happened, try again`,
+  if (outcome.type === 'dropped') {
+    const problem = `shard ${id} dropped the write before it was committed`
+    return new SchedulerError('PROPOSAL_DROPPED', `${problem}; nothing happened, try again`)
+  }
+  if (outcome.type === 'unknown') {
+    const problem = `shard ${id} did not confirm the write in time; it may still happen`
+    return new SchedulerError('OUTCOME_UNKNOWN', `${problem}: repeat it with the same request_id`)
+  }
+  const { reason, leader } = outcome
+  const advice = `(${reason}); slow down`
+  switch (reason) {
+    case 'uncommittedLimit':
+    case 'proposalQueueFull':
+      return overloaded(reason, `shard ${id} has too much on its way to a quorum ${advice}`)
+    case 'logFull':
+      return overloaded(
+        reason,
+        `shard ${id} can not make its state durable fast enough ${advice}`,
+        1_000,
       )
-    case 'unknown':
-      return new SchedulerError(
-        'OUTCOME_UNKNOWN',
-        `shard ${handle.id} did not confirm the write in time; it may still happen: ` +
-          'repeat it with the same request_id',
-      )
-    case 'refused':
-      return refusal(handle, outcome.reason, nodeOf(outcome.leader))
+    default:
+      return notLeaderError(id, nodeOf(leader))
   }
-}
-
-function refusal(handle: GroupHandle, reason: string, leader: number): SchedulerError {
-  if (reason === 'uncommittedLimit' || reason === 'proposalQueueFull') {
-    return new SchedulerError(
-      'OVERLOADED',
-      `shard ${handle.id} has too much on its way to a quorum (${reason}); slow down`,
-      { metadata: { limit: reason }, retryAfterMs: 100 },
-    )
-  }
-  if (reason === 'logFull') {
-    return new SchedulerError(
-      'OVERLOADED',
-      `shard ${handle.id} can not make its state durable fast enough (${reason}); slow down`,
-      { metadata: { limit: reason }, retryAfterMs: 1_000 },
-    )
-  }
-  if (leader === 0) {
-    return new SchedulerError('NO_LEADER', `shard ${handle.id} has no leader at the moment`)
-  }
-  return new SchedulerError('NOT_LEADER', `shard ${handle.id} is led by node ${leader}`, {
-    metadata: { leader: String(leader) },
-  })
 }

@@ -28,8 +28,8 @@ test('what is counted is of the last minute: a second older, and it is gone', ()
   assert.equal(book.of('shop', 'mail', lastMs + 30_000).started, 60)
   assert.equal(book.of('shop', 'mail', lastMs + rateLimits.windowMs).started, 0)
   assert.equal(book.of('shop', 'other', lastMs).started, 0)
-  const { lateness } = book.of('shop', 'mail', lastMs)
-  const median = quantileMs(lateness, 0.5) ?? 0
+  const delays = book.of('shop', 'mail', lastMs).lateness // released name
+  const median = quantileMs(delays, 0.5) ?? 0
   assert.ok(median >= 500 && median < 600, `${median} ms`)
 })
 
@@ -43,7 +43,7 @@ test('only attempts that failed are failures: not one that was never sent', () =
   assert.equal(book.of('shop', 'mail', startMs).failed, 2)
 })
 
-test('buckets of lateness: each value is at most its bucket, and more than the one before', () => {
+test('buckets of dispatch delay: each value is at most its bucket, and more than the one before', () => {
   for (const ms of [0, 1, 2, 3, 10, 999, 1_000, 60_000, 3_600_000]) {
     const bucket = bucketOf(ms)
     assert.ok(bucketMaxMs(bucket) >= ms, `${ms} ms`)

@@ -1,13 +1,12 @@
-// Events of a log as they are asked for: behind a position, or before one, with a wait.
-// Owns: where the next question goes on.  Does not: keep events (event-log.ts).
+// Reads a page of an event log, forwards with a long poll or backwards.
 
 import type { Clock } from '#base/clock'
 import type { EventLog, EventPosition, ShardEvent } from './event-log.ts'
 
 export interface EventsRequest {
-  /** Behind this position; undefined: from now on. */
+  /** Where to start; undefined: at the end of the log. */
   readonly after: EventPosition | undefined
-  /** Backwards: before the position, the newest first; undefined: from the newest. */
+  /** Reads the events before the position, the newest first. */
   readonly backwards: boolean
   readonly limit: number
   /** Waits this long for an event if there is none. */
@@ -16,9 +15,9 @@ export interface EventsRequest {
 
 export interface FoundEvents {
   readonly events: readonly ShardEvent[]
-  /** Where to go on. */
+  /** Where the next page starts. */
   readonly next: EventPosition
-  /** False: events behind the position are not kept any more. */
+  /** False: some events after the position are no longer retained. */
   readonly reaches: boolean
 }
 
@@ -28,32 +27,18 @@ export async function readEvents(
   { after, backwards, limit, waitMs }: EventsRequest,
 ): Promise<FoundEvents> {
   const from = after ?? log.end
-  const reaches = backwards || log.reaches(from)
-  let events: readonly ShardEvent[] = []
-  if (reaches) {
-    const read = (): Promise<ShardEvent[]> =>
-      backwards ? log.before(from, limit) : log.after(from, limit)
-    events = await read()
-    if (events.length === 0 && waitMs > 0 && !backwards) {
-      await moreEvents(log, clock, waitMs)
-      events = await read()
-    }
+  if (!backwards && !log.reaches(from)) return { events: [], next: from, reaches: false }
+  let events = await (backwards ? log.before(from, limit) : log.after(from, limit))
+  if (events.length === 0 && waitMs > 0 && !backwards) {
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const timer = clock.after(waitMs, resolve)
+    const stopWaiting = log.whenMore(resolve)
+    await promise
+    timer.cancel()
+    stopWaiting()
+    events = await log.after(from, limit)
   }
   const last = events.at(-1)
-  const behind = last && { index: last.index, place: last.place + 1 }
-  const { index, place } = backwards ? (last ?? from) : (behind ?? from)
-  return { events, next: { index, place }, reaches }
-}
-
-function moreEvents(log: EventLog, clock: Clock, waitMs: number): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = clock.after(waitMs, () => {
-      stop()
-      resolve()
-    })
-    const stop = log.whenMore(() => {
-      timer.cancel()
-      resolve()
-    })
-  })
+  const next = last && { index: last.index, place: last.place + (backwards ? 0 : 1) }
+  return { events, next: next ?? from, reaches: true }
 }

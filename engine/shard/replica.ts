@@ -1,12 +1,11 @@
-// One shard's replica: the pure machine in its shell. Applies entries, flushes behind them, keeps
-// the wheel filled, cuts and installs snapshots.
-// Owns: the machine's life and the write-behind.  Does not: act as leader (leader.ts), route
-// (router.ts).
+// A shard's replica: applies entries to the pure machine, flushes behind them (write-behind), keeps
+// the timing wheel filled, and cuts and installs snapshots. Leaders and followers run it alike;
+// everything that only a leader does is in engine/scheduler.
 //   STORAGE-3. A flush is one atomic, synced batch of records, due rows, applied index and digest:
 //       state and applied index can not disagree after a crash.
 
 import { assert } from '#base/assert'
-import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
+import type { GroupId, LogIndex, Term } from '#base/brand'
 import type { Clock } from '#base/clock'
 import {
   type CommandBatch,
@@ -15,7 +14,6 @@ import {
   type Machine,
   type RecordChange,
   type RevokedLease,
-  TaskCounts,
   type TaskRecord,
 } from '#machine'
 import type { Entry, Membership, SnapshotMeta } from '#raft/core'
@@ -30,14 +28,13 @@ import { EndedRuns } from './ended-runs.ts'
 import { EventLog } from './event-log.ts'
 import { FlushTurns } from './flush-scheduler.ts'
 import { type NamespaceBytes, payloadBytesAfter } from './payload-bytes.ts'
-import { ensureIndex, ensureIndexOfSnapshot } from './query/task-index.ts'
 import { QueueRateTracker } from './queue-rates.ts'
 import { installStream, snapshotOf, stageStream } from './shard-snapshot.ts'
-import { encodeChanges, putDeadRows, recordReader } from './state-rows.ts'
+import { encodeChanges, recordReader } from './state-rows.ts'
 
-/** Records that wait at most before a flush. */
+/** Changed records that trigger a flush. */
 export const flushRecordsMax = 1_000
-/** Bytes that wait at most before a flush. */
+/** Changed bytes that trigger a flush. */
 export const flushBytesMax: number = 4 << 20
 /** Age of the oldest unflushed change at most. */
 export const flushAgeMaxMs = 3_000
@@ -53,7 +50,7 @@ export interface ReplicaOptions {
   /** The membership that the group was created with. */
   readonly bootstrap: Membership
   readonly onFatal: (error: unknown) => void
-  /** Shared by all shards of the node. Absent: it is alone. */
+  /** Shared by all shards of the node. Absent: this is the only shard. */
   readonly flushTurns?: FlushTurns
 }
 
@@ -67,7 +64,6 @@ export interface ApplyListener {
 interface EncodedFlush {
   readonly batch: StateBatch
   readonly stored: StoredMeta
-  /** Up to where. */
   readonly applied: SnapshotMeta
 }
 
@@ -91,7 +87,7 @@ export class ShardReplica implements StateMachine {
   private stopped = false
   private term = 0 as Term
   flushCount = 0
-  /** What the state was like after each of the last entries: replicas are compared by it. */
+  /** The digests after the latest entries, by which replicas are compared. */
   readonly digests: DigestRing = new DigestRing()
   /** How fast attempts of each queue start and fail; outlives a snapshot. */
   readonly rates: QueueRateTracker
@@ -108,7 +104,6 @@ export class ShardReplica implements StateMachine {
 
   static async open(options: ReplicaOptions): Promise<ShardReplica> {
     const replica = new ShardReplica(options)
-    await ensureIndex(options.store, options.group)
     await replica.restore(options.bootstrap)
     return replica
   }
@@ -129,18 +124,18 @@ export class ShardReplica implements StateMachine {
     return this.term
   }
 
-  /** What the store holds: where the log has to go on, and with whom. */
+  /** The flushed state: where the log replay starts, and with which membership. */
   get durable(): StoredMeta {
     return this.stored
   }
 
-  /** Builds the machine from the store: facts stay there, leases and sessions come into memory. */
+  /** Builds the machine. Records stay in the store; only leases and sessions are loaded. */
   private async restore(bootstrap: Membership): Promise<void> {
     const bytes = this.store.get(keys.metaKey(this.group))
     this.stored =
       bytes === undefined ? { shard: emptyShardMeta, membership: bootstrap } : decodeMeta(bytes)
     this.term = this.stored.shard.appliedTerm as Term
-    await this.countOldTasks()
+    await this.countPayloadBytes()
     this.current = createMachine({
       facts: recordReader(this.store, this.group),
       meta: this.stored.shard,
@@ -154,37 +149,22 @@ export class ShardReplica implements StateMachine {
       }
     }
     const { appliedIndex } = this.stored.shard
-    // Where it begins, or what a snapshot brought: it has not to wait for an entry to be compared.
+    // A restored state can be compared at once, without waiting for the next entry.
     if (appliedIndex > 0) this.digests.note(appliedIndex, this.current.digest)
     this.eventLog = await EventLog.open(this.store, this.group, appliedIndex)
     this.window = new DueWindow({ store: this.store, group: this.group, machine: this.current })
     this.watch(this.window.keepAhead(Math.max(this.current.clockMs, this.clock.wallMs())))
   }
 
-  /**
-   * A state that an older build wrote has no counts, of payloads or of tasks, nor rows of dead
-   * letters: its tasks are looked at, once.
-   */
-  private async countOldTasks(): Promise<void> {
-    const { shard, payloadBytes } = this.stored
-    if (shard.taskCount === 0 || (shard.counts !== undefined && payloadBytes !== undefined)) return
-    const counts = new TaskCounts([])
-    let bytes: NamespaceBytes = []
-    const batch = this.store.batch()
+  /** A state restored from a backup has no payload sums, so its tasks are scanned once. */
+  private async countPayloadBytes(): Promise<void> {
+    if (this.stored.shard.taskCount === 0 || this.stored.payloadBytes !== undefined) return
+    let payloadBytes: NamespaceBytes = []
     for await (const page of this.store.scan(keys.taskRange(this.group))) {
-      const tasks = page.map(({ value }) => decodeTask(value))
-      for (const task of tasks) {
-        counts.add(task, task.definition.queue, task.state)
-        if (shard.counts === undefined) putDeadRows(batch, this.group, task)
-      }
-      bytes = payloadBytesAfter(bytes, tasks.map(newTask))
+      const changes = page.map(({ value }) => newTask(decodeTask(value)))
+      payloadBytes = payloadBytesAfter(payloadBytes, changes)
     }
-    await this.store.write(batch)
-    this.stored = {
-      ...this.stored,
-      shard: { ...shard, counts: shard.counts ?? counts.facts() },
-      payloadBytes: bytes,
-    }
+    this.stored = { ...this.stored, payloadBytes }
   }
 
   bind(handle: GroupHandle, onApplied: () => void): void {
@@ -192,7 +172,7 @@ export class ShardReplica implements StateMachine {
     this.onApplied = onApplied
   }
 
-  /** Who hears of what an entry did beside its outcomes, in the turn in which it is applied. */
+  /** Listeners are called synchronously while entries are applied. */
   listen(listener: Partial<ApplyListener>): void {
     this.listener = { ...this.listener, ...listener }
   }
@@ -262,9 +242,7 @@ export class ShardReplica implements StateMachine {
     if (this.flushing === undefined && !this.stopped) this.watch(this.flush())
   }
 
-  /**
-   * Writes what changed, with the applied index, as one batch. Flushes of a shard do not overlap.
-   */
+  /** Writes the changes and the applied index as one batch. A shard's flushes never overlap. */
   async flush(onDurable: () => void = () => {}): Promise<void> {
     while (this.flushing !== undefined) await this.flushing
     if (this.handle === undefined) return
@@ -275,18 +253,15 @@ export class ShardReplica implements StateMachine {
   }
 
   /**
-   * Resolves when everything that is applied by now is on disk. A flush under way has taken what it
-   * writes: nothing waits any more, and it is not there yet.
+   * Resolves when everything applied so far is on disk, including the records of a flush in
+   * progress, which are no longer dirty but not yet written.
    */
   async written(): Promise<void> {
     while (this.flushing !== undefined) await this.flushing
     if (this.current.dirtyCount > 0) await this.flush()
   }
 
-  /**
-   * Resolves when everything that was applied before this term is on disk: what another replica has
-   * shown the beginning of, when it led.
-   */
+  /** Resolves when all earlier terms are on disk: their leaders may have served first pages. */
   async writtenBefore(): Promise<void> {
     if (this.stored.shard.appliedTerm !== this.term) await this.written()
   }
@@ -308,12 +283,11 @@ export class ShardReplica implements StateMachine {
     onDurable()
   }
 
-  /** Takes what has changed into a batch. Undefined: there is nothing to write now. */
+  /** Undefined: nothing may be written now. */
   private async encodeFlush(handle: GroupHandle): Promise<EncodedFlush | undefined> {
     const machine = this.current
     const applied = handle.appliedMeta()
-    // A snapshot is being swapped in: what this machine holds is about to be replaced as a whole,
-    // and must not be written over what replaces it.
+    // A snapshot is being installed: the outgoing machine's changes must not overwrite it.
     if (applied === undefined) return undefined
     const set = machine.takeChanges()
     assert(applied.index === set.meta.appliedIndex, 'a flush is cut between rounds', () => ({
@@ -361,8 +335,7 @@ export class ShardReplica implements StateMachine {
     this.window.close()
     while (this.flushing !== undefined) await this.flushing
     await installStream(this.store, this.group, meta)
-    await ensureIndexOfSnapshot(this.store, this.group)
-    // What the entries that it stands for did is not counted here.
+    // The entries that the snapshot replaces were not counted here.
     this.rates.activity.sinceMs = this.clock.wallMs()
     await this.restore(meta.membership)
     assert(this.appliedIndex === meta.index, 'the installed state is the announced one')
@@ -391,11 +364,5 @@ function newTask(record: TaskRecord): RecordChange {
 }
 
 export function asMembership(stored: StoredMeta['membership']): Membership {
-  return {
-    voters: stored.voters as NodeId[],
-    votersOutgoing: stored.votersOutgoing as NodeId[],
-    learners: stored.learners as NodeId[],
-    learnersNext: stored.learnersNext as NodeId[],
-    autoLeave: stored.autoLeave,
-  }
+  return stored as Membership
 }

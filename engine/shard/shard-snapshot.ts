@@ -1,8 +1,7 @@
-// A shard's state as a snapshot stream, and back.
-// Owns: what the stream's header says.  Does not: cut or install at the right moment (replica.ts).
+// Streams a shard's state as a snapshot, and stages and installs a received one.
 
 import { assert } from '#base/assert'
-import type { GroupId, LogIndex } from '#base/brand'
+import type { GroupId } from '#base/brand'
 import type { SnapshotMeta } from '#raft/core'
 import type { SnapshotAnswer, SnapshotCut, SnapshotStream } from '#raft/host/ports'
 import {
@@ -15,7 +14,7 @@ import {
   type StateStore,
 } from '#storage'
 
-/** The state of this moment, seen through a view that is open until the cut is closed. */
+/** The current state, read through a view that stays open until the cut is closed. */
 export function snapshotOf(options: {
   readonly store: StateStore
   readonly group: GroupId
@@ -24,7 +23,7 @@ export function snapshotOf(options: {
   const { store, group, meta } = options
   const view = store.view()
   const header = { group, index: meta.index, term: meta.term, meta: new Uint8Array(0) }
-  // Their checksums are chained: whoever goes on in the middle makes the ones before as well.
+  // Checksums are chained, so a resumed transfer must compute the earlier chunks as well.
   async function* chunks(from: number): AsyncGenerator<Uint8Array> {
     let position = 0
     for await (const chunk of encodeRange(view, header)) {
@@ -46,15 +45,17 @@ export async function stageStream(
   return { staged: false, chunks: 0 }
 }
 
-/** Swaps in what was staged, which has to be the snapshot that was announced. */
+/** Installs the staged snapshot, which must be the announced one. */
 export async function installStream(
   store: StateStore,
   group: GroupId,
   meta: SnapshotMeta,
 ): Promise<void> {
   assert(isOf(meta, readStaged(store, group)), 'the staged snapshot is the announced one')
-  // Written first: a start after a crash in here must know that the log may lag behind the state.
-  await noteInstall(store, group, meta.index)
+  // Written first: after a crash during the install, the log may end before the state's index.
+  const batch = store.batch()
+  batch.put(keys.nodeMetadataKey(installName(group)), Buffer.from(String(meta.index)))
+  await store.write(batch)
   await installStaged(store, group)
 }
 
@@ -63,13 +64,6 @@ function isOf(meta: SnapshotMeta, staged: ReturnType<typeof readStaged>): boolea
 }
 
 export const installName = (group: GroupId): string => `installed/${group}`
-
-/** Remembers that a snapshot at `index` is being installed: its log may end before it. */
-async function noteInstall(store: StateStore, group: GroupId, index: LogIndex): Promise<void> {
-  const batch = store.batch()
-  batch.put(keys.nodeMetadataKey(installName(group)), Buffer.from(String(index)))
-  await store.write(batch)
-}
 
 /** Index of the last snapshot that was installed, or 0. */
 export function lastInstall(store: StateStore, group: GroupId): number {

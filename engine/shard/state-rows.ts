@@ -1,6 +1,4 @@
-// A shard's facts in the state store: which keys and values a change set becomes, and how they are
-// read. Owns: the mapping of records to rows.  Does not: decide what changes (the machine) or when
-// (replica.ts).
+// Maps a shard's records to rows of the state store: reads them, and encodes change sets.
 
 import type { GroupId } from '#base/brand'
 import { type Clock, nextTurn } from '#base/clock'
@@ -10,9 +8,9 @@ import {
   type DeadRow,
   deadRowOf,
   isHolder,
+  type Machine,
   type RecordChange,
   type RecordReader,
-  type TaskRecord,
 } from '#machine'
 import { keys, type StateBatch, type StateStore } from '#storage'
 import { encodeDueValue } from './codec/due-codec.ts'
@@ -26,7 +24,13 @@ import {
   encodeTask,
   type StoredMeta,
 } from './codec/record-codec.ts'
-import { indexChange } from './query/task-index.ts'
+import { indexChange } from './task-index.ts'
+/** A shard's state: the store holds the flushed records, the machine the newer changes. */
+export interface TaskSource {
+  readonly group: GroupId
+  readonly store: StateStore
+  readonly machine: Machine
+}
 
 export function recordReader(store: StateStore, group: GroupId): RecordReader {
   return {
@@ -47,26 +51,20 @@ export function recordReader(store: StateStore, group: GroupId): RecordReader {
 
 /** Changes that are encoded in one turn of the event loop, if `flushTurnsMax` allows it. */
 const changesPerTurn = 100
-/** A flush is encoded in so many turns at most: what changes meanwhile is the next one's. */
+/** Event-loop turns that encoding a flush may take; changes made meanwhile go into the next. */
 const flushTurnsMax = 16
 
-/**
- * Turns a change set into one atomic batch, in slices: who waits for an answer of this node does
- * not wait for a whole flush.
- */
+/** Encodes a change set into one atomic batch, yielding between slices to keep latency low. */
 export async function encodeChanges(
   batch: StateBatch,
   set: ChangeSet,
-  {
-    group,
-    stored,
-    clock,
-  }: { readonly group: GroupId; readonly stored: StoredMeta; readonly clock: Clock },
+  options: { readonly group: GroupId; readonly stored: StoredMeta; readonly clock: Clock },
 ): Promise<void> {
+  const { group, stored, clock } = options
   batch.put(keys.metaKey(group), encodeMeta(stored))
   const perTurn = Math.max(changesPerTurn, Math.ceil(set.changes.length / flushTurnsMax))
-  for (const [place, change] of set.changes.entries()) {
-    if (place > 0 && place % perTurn === 0) await nextTurn(clock)
+  for (const [position, change] of set.changes.entries()) {
+    if (position > 0 && position % perTurn === 0) await nextTurn(clock)
     encodeChange(batch, group, change)
   }
 }
@@ -83,35 +81,26 @@ function encodeChange(batch: StateBatch, group: GroupId, change: RecordChange): 
       batch.put(keys.leaseKey(group, putDue.number), keys.encodeLeaseValue(putDue.key))
     }
   }
-  if (change.type === 'claim') {
-    const key = keys.reservationKey(group, change.key)
-    if (change.record === undefined) batch.del(key)
-    else batch.put(key, encodeReservation(change.record))
-    return
-  }
+  const { type, key, record } = change
   if (change.type === 'task') {
     indexChange(batch, group, change)
-    const { stored, record } = change
-    for (const key of deadKeys(group, deadRowOf(change.key, stored))) batch.del(key)
-    if (record !== undefined) putDeadRows(batch, group, record)
-    const key = keys.taskKey(group, change.key)
-    if (change.record === undefined) batch.del(key)
-    else batch.put(key, encodeTask(change.record))
-    return
+    for (const row of deadKeys(group, deadRowOf(key, change.stored))) batch.del(row)
+    for (const row of deadKeys(group, deadRowOf(key, change.record))) {
+      batch.put(row, keys.encodeLeaseValue(key))
+    }
   }
-  const key = keys.scheduleKey(group, change.key)
-  if (change.record === undefined) batch.del(key)
-  else batch.put(key, encodeSchedule(change.record))
+  if (type === 'task') writeRow(batch, keys.taskKey(group, key), record && encodeTask(record))
+  else if (type === 'schedule') {
+    writeRow(batch, keys.scheduleKey(group, key), record && encodeSchedule(record))
+  } else writeRow(batch, keys.reservationKey(group, key), record && encodeReservation(record))
 }
 
-/** The rows of a dead letter; none of any other task. */
-export function putDeadRows(batch: StateBatch, group: GroupId, task: TaskRecord): void {
-  for (const key of deadKeys(group, deadRowOf(task.key, task))) {
-    batch.put(key, keys.encodeLeaseValue(task.key))
-  }
+function writeRow(batch: StateBatch, key: Uint8Array, value: Uint8Array | undefined): void {
+  if (value === undefined) batch.del(key)
+  else batch.put(key, value)
 }
 
-/** One row among those of its queue, one among those of its namespace. */
+/** A dead letter is indexed twice: under its queue and under its namespace. */
 function deadKeys(group: GroupId, row: DeadRow | undefined): Uint8Array[] {
   if (row === undefined) return []
   const { namespace, queue, endedAtMs: endedMs, number } = row
@@ -123,7 +112,7 @@ function deadKeys(group: GroupId, row: DeadRow | undefined): Uint8Array[] {
 /** Stands for every queue of a namespace in the index of dead letters; no queue has this name. */
 export const allQueues = ''
 
-/** Another queue may have the same: who reads the index looks at the records. */
+/** Hashes may collide, so readers of the index also check the records. */
 export function deadQueueHash(namespace: string, queue: string): number {
   return hash53(`${namespace}/${queue}`)
 }

@@ -29,7 +29,7 @@ function taskWith(target: object): TaskRecord {
   }
 }
 
-test('headers reach the request that they are for, and who may edit the task', () => {
+test('headers reach the request that they are for, and callers that may edit the task', () => {
   const webhook = { url: 'https://a.test/', headers: { authorization: 'hush-hush' } }
   const sent = taskWith({ webhook })
   const view = { shard: 1, clockMs: 0 }

@@ -1,14 +1,14 @@
-// Records as the public API shows them.
-// Owns: the mapping.  Does not: decide who may see them.
+// Converts task and attempt records to the messages of the public API, and to callback payloads.
 
-import { toDuration, toTimestamp, type WireTimestamp } from '#engine/kernel/wire-time'
-import type { WireDedupe, WireInFlightAttempt } from '#engine/kernel/wire-types'
+import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import {
   type AttemptRecord,
   type CallbackCause,
   dueAtMs,
   type EndReason,
   type FailureKind,
+  hasEnded,
+  idOf,
   type Lease,
   type Reservation,
   retentionMsOf,
@@ -18,22 +18,10 @@ import {
 } from '#machine'
 import { type MessageOutputs, toJson } from '#proto'
 import { specToWire } from './codec/task-spec.ts'
-import { lastFailureKind, triggerSourceOf } from './query/task-filter.ts'
+import { lastFailureKind, triggerSourceOf } from './task-view.ts'
 
-const endReasons: Readonly<Record<EndReason, string>> = {
-  NONE: 'END_REASON_UNSPECIFIED',
-  SUCCEEDED: 'END_REASON_SUCCEEDED',
-  MAX_ATTEMPTS: 'END_REASON_MAX_ATTEMPTS',
-  MAX_AGE: 'END_REASON_MAX_AGE',
-  PERMANENT_ERROR: 'END_REASON_PERMANENT_ERROR',
-  OUTCOME_UNKNOWN: 'END_REASON_OUTCOME_UNKNOWN',
-  CANCELLED_BY_CLIENT: 'END_REASON_CANCELLED_BY_REQUEST',
-  START_DEADLINE: 'END_REASON_START_DEADLINE',
-  TARGET_DISABLED: 'END_REASON_TARGET_DISABLED',
-  REPLACED: 'END_REASON_REPLACED',
-  SCHEDULE_DELETED: 'END_REASON_SCHEDULE_DELETED',
-  SKIPPED: 'END_REASON_SKIPPED',
-}
+type Task = MessageOutputs['Task']
+type InFlightAttempt = MessageOutputs['InFlightAttempt']
 
 const deadLetterReasons: Readonly<Partial<Record<EndReason, string>>> = {
   MAX_ATTEMPTS: 'DEAD_LETTER_REASON_MAX_ATTEMPTS',
@@ -41,20 +29,6 @@ const deadLetterReasons: Readonly<Partial<Record<EndReason, string>>> = {
   PERMANENT_ERROR: 'DEAD_LETTER_REASON_PERMANENT_ERROR',
   OUTCOME_UNKNOWN: 'DEAD_LETTER_REASON_OUTCOME_UNKNOWN',
   TARGET_DISABLED: 'DEAD_LETTER_REASON_TARGET_DISABLED',
-}
-
-const outcomes: Readonly<Record<AttemptRecord['outcome'], string>> = {
-  SUCCEEDED: 'ATTEMPT_OUTCOME_SUCCEEDED',
-  FAILED_RETRYABLE: 'ATTEMPT_OUTCOME_FAILED_RETRYABLE',
-  FAILED_PERMANENT: 'ATTEMPT_OUTCOME_FAILED_PERMANENT',
-  TIMED_OUT: 'ATTEMPT_OUTCOME_TIMED_OUT',
-  LEASE_EXPIRED: 'ATTEMPT_OUTCOME_LEASE_EXPIRED',
-  CANCELLED: 'ATTEMPT_OUTCOME_CANCELLED',
-  NOT_SENT: 'ATTEMPT_OUTCOME_RELEASED',
-  BROKEN_OFF: 'ATTEMPT_OUTCOME_FAILED_RETRYABLE',
-  THROTTLED: 'ATTEMPT_OUTCOME_THROTTLED',
-  TARGET_DISABLED: 'ATTEMPT_OUTCOME_FAILED_PERMANENT',
-  SNOOZED: 'ATTEMPT_OUTCOME_SNOOZED',
 }
 
 /** The state at the shard's time: a waiting task whose time has come is READY. */
@@ -69,8 +43,7 @@ export interface TaskView {
   /** BASIC leaves payload, headers and result out. */
   readonly full: boolean
   /**
-   * Whom it is for is not who made the task, but who does its work or hears of it: the headers of
-   * other requests, which may hold tokens, are none of its business.
+   * The reader is a worker or callback receiver, and must not see headers: they may hold tokens.
    */
   readonly isForReceiver?: boolean
 }
@@ -78,7 +51,7 @@ export interface TaskView {
 export function taskToWire(task: TaskRecord, view: TaskView): object {
   const { namespace, id } = splitKey(task.key)
   const { definition, origin, lease, extra } = task
-  const told = specToWire(definition.spec)
+  const spec = specToWire(definition.spec)
   const last = task.attempts.at(-1)
   const first = task.attempts[0]
   const showsHeaders = view.full && view.isForReceiver !== true
@@ -86,28 +59,28 @@ export function taskToWire(task: TaskRecord, view: TaskView): object {
     namespace,
     taskId: id,
     queue: definition.queue,
-    target: targetToWire(told.target, showsHeaders),
-    payload: view.full ? payloadOf(task, told.payload, view.shard) : noBytes,
-    contentType: told.contentType,
+    target: targetToWire(spec.target, showsHeaders),
+    payload: view.full ? payloadOf(task, spec.payload, view.shard) : noBytes,
+    contentType: spec.contentType,
     scheduleTime: toTimestamp(definition.fireAtMs),
     priority: definition.priority,
-    labels: told.labels,
-    metadata: view.full ? told.metadata : {},
-    retryPolicy: retryToWire(task, told.retryPolicy),
+    labels: spec.labels,
+    metadata: view.full ? spec.metadata : {},
+    retryPolicy: retryToWire(task, spec.retryPolicy),
     startDeadline: definition.startDeadlineMs > 0 ? toDuration(definition.startDeadlineMs) : null,
     attemptTimeout: toDuration(definition.attemptTimeoutMs),
     deliveryGuarantee: `DELIVERY_GUARANTEE_${definition.guarantee}`,
     dedupe: extra?.claim === undefined ? null : dedupeToWire(extra.claim),
-    jitter: told.jitter,
+    jitter: spec.jitter,
     retention: toDuration(definition.retentionMs),
-    callbacks: told.callbacks.map((callback) => ({
+    callbacks: spec.callbacks.map((callback) => ({
       ...callback,
       target: targetToWire(callback.target, showsHeaders),
     })),
-    traceContext: told.traceContext,
-    concurrencyKey: told.concurrencyKey,
-    fairness: told.fairness,
-    orderingKey: told.orderingKey,
+    traceContext: spec.traceContext,
+    concurrencyKey: spec.concurrencyKey,
+    fairness: spec.fairness,
+    orderingKey: spec.orderingKey,
     state: `TASK_STATE_${visibleState(task, view.clockMs)}`,
     etag: etagOf(task.version),
     version: String(task.version),
@@ -119,8 +92,8 @@ export function taskToWire(task: TaskRecord, view: TaskView): object {
     lastError: lastErrorOf(task),
     startTime: toTimestamp(first?.startedAtMs ?? lease?.grantedAtMs ?? 0),
     endTime: toTimestamp(task.endedAtMs),
-    endReason: endReasons[task.endReason],
-    scheduleId: origin === undefined ? '' : splitKey(origin.scheduleKey).id,
+    endReason: endReasonToWire(task.endReason),
+    scheduleId: origin === undefined ? '' : idOf(origin.scheduleKey),
     nominalTime: origin === undefined ? null : toTimestamp(origin.nominalMs),
     triggerSource: `TRIGGER_SOURCE_${triggerSourceOf(task)}`,
     skipReason: `SKIP_REASON_${skipReasonOf(task)}`,
@@ -135,7 +108,12 @@ export function taskToWire(task: TaskRecord, view: TaskView): object {
   }
 }
 
-/** Of a task that ended while it waited: for what. */
+function endReasonToWire(reason: EndReason): Task['endReason'] {
+  if (reason === 'NONE') return 'END_REASON_UNSPECIFIED'
+  return `END_REASON_${reason === 'CANCELLED_BY_CLIENT' ? 'CANCELLED_BY_REQUEST' : reason}`
+}
+
+/** For a task that ended in a wait list, the error names what it waited for. */
 function lastErrorOf({ attempts, extra, state, endedAtMs }: TaskRecord): object | null {
   const last = attempts.at(-1)
   const message = extra?.endNote ?? ''
@@ -154,17 +132,14 @@ function skipReasonOf({ origin }: TaskRecord): string {
 
 const noBytes = new Uint8Array(0)
 
-function targetToWire(
-  target: MessageOutputs['Task']['target'],
-  showsHeaders: boolean,
-): object | null {
+function targetToWire(target: Task['target'], showsHeaders: boolean): Task['target'] {
   if (target === null || showsHeaders) return target
   const { webhook, queue } = target
   if (webhook) return { ...target, webhook: { ...webhook, headers: {} } }
   return queue ? { ...target, queue: { ...queue, headers: {} } } : target
 }
 
-/** What is delivered. A callback's is the event that it tells of, unless someone replaced it. */
+/** The payload to deliver. That of a callback is its event, unless a client replaced it. */
 export function payloadOf(task: TaskRecord, payload: Uint8Array, shard: number): Uint8Array {
   const cause = task.extra?.cause
   return cause === undefined || payload.length > 0 ? payload : eventPayload(task, cause, shard)
@@ -178,7 +153,7 @@ export function versionOfEtag(etag: string): number | undefined {
   return match === null ? undefined : Number(match[1])
 }
 
-function retryToWire(task: TaskRecord, told: MessageOutputs['Task']['retryPolicy']): object {
+function retryToWire(task: TaskRecord, policy: Task['retryPolicy']): object {
   const { retry } = task.definition
   return {
     maxAttempts: retry.maxAttempts === 0 ? -1 : retry.maxAttempts,
@@ -187,13 +162,13 @@ function retryToWire(task: TaskRecord, told: MessageOutputs['Task']['retryPolicy
     backoffMultiplier: retry.multiplierPercent / 100,
     jitter: retry.jitterPercent / 100,
     maxAge: toDuration(retry.maxAgeMs),
-    ignoreRetryAfter: told?.ignoreRetryAfter ?? false,
-    maxRetryAfter: told?.maxRetryAfter ?? null,
-    rules: told?.rules ?? [],
+    ignoreRetryAfter: policy?.ignoreRetryAfter ?? false,
+    maxRetryAfter: policy?.maxRetryAfter ?? null,
+    rules: policy?.rules ?? [],
   }
 }
 
-export function leaseToWire(lease: Lease): WireInFlightAttempt {
+export function leaseToWire(lease: Lease): Omit<InFlightAttempt, 'cancelRequested'> {
   return {
     attemptNumber: lease.attempt,
     executor: executorName(lease.nodeId, lease.worker),
@@ -221,12 +196,12 @@ function attemptError(attempt: AttemptRecord): object {
   }
 }
 
-/** A worker's failure gives back nothing else. */
+/** A worker's failure stores its stack trace as the response. */
 function stackOf({ details, response }: AttemptRecord): string {
   return details?.kind === 'WORKER' ? Buffer.from(response).toString() : ''
 }
 
-/** What the last attempt gave back, success or not. */
+/** The response to an attempt, successful or not. */
 export function resultToWire(attempt: AttemptRecord, full: boolean): object {
   return {
     data: full ? attempt.response : noBytes,
@@ -238,24 +213,18 @@ export function resultToWire(attempt: AttemptRecord, full: boolean): object {
   }
 }
 
-export interface WireAttempt {
-  readonly attemptNumber: number
-  readonly endTime: WireTimestamp | null
+/** Whether a failure of this kind happens before anything reaches the receiver. */
+export function isUndelivered(kind: FailureKind = 'NONE'): boolean {
+  return ['CONNECT', 'DNS', 'TLS', 'BLOCKED', 'CONFIGURATION'].includes(kind)
 }
 
-/** Nothing reached the receiver: these kinds of failure are of the way to it. */
-const undelivered: readonly (FailureKind | undefined)[] = [
-  'CONNECT',
-  'DNS',
-  'TLS',
-  'BLOCKED',
-  'CONFIGURATION',
-]
-
-function outcomeToWire({ outcome, details }: AttemptRecord): string {
+function outcomeToWire({ outcome, details }: AttemptRecord): MessageOutputs['Attempt']['outcome'] {
   const failed = outcome === 'FAILED_RETRYABLE' || outcome === 'FAILED_PERMANENT'
-  if (failed && undelivered.includes(details?.kind)) return 'ATTEMPT_OUTCOME_UNDELIVERABLE'
-  return outcomes[outcome]
+  if (failed && isUndelivered(details?.kind)) return 'ATTEMPT_OUTCOME_UNDELIVERABLE'
+  if (outcome === 'NOT_SENT') return 'ATTEMPT_OUTCOME_RELEASED'
+  if (outcome === 'BROKEN_OFF') return 'ATTEMPT_OUTCOME_FAILED_RETRYABLE'
+  if (outcome === 'TARGET_DISABLED') return 'ATTEMPT_OUTCOME_FAILED_PERMANENT'
+  return `ATTEMPT_OUTCOME_${outcome}`
 }
 
 export function attemptToWire(task: TaskRecord, attempt: AttemptRecord, full: boolean): object {
@@ -288,28 +257,20 @@ export function executorName(nodeId: number, worker?: string): string {
 
 // -------------------------------------------------------------------------------------- callbacks
 
-const eventTypes: Readonly<Record<string, string>> = {
-  COMPLETED: 'EVENT_TYPE_TASK_COMPLETED',
-  FAILED: 'EVENT_TYPE_TASK_FAILED',
-  CANCELLED: 'EVENT_TYPE_TASK_CANCELLED',
-  EXPIRED: 'EVENT_TYPE_TASK_EXPIRED',
-  SKIPPED: 'EVENT_TYPE_TASK_SKIPPED',
-}
-
-/** The JSON of an Event: the same bytes whenever and wherever they are asked for. */
+/** The JSON of an Event: the same bytes on every node and for every attempt. */
 function eventPayload(carrier: TaskRecord, cause: CallbackCause, shard: number): Uint8Array {
   const { task, includesPayload, atMs } = cause
   const { namespace, id } = splitKey(task.key)
   const last = task.attempts.at(-1)
-  // At clock 0 no state is READY: it is the one that the event led to.
+  // At clock 0 no task is READY, so the state shown is the one that the event led to.
   const view = { shard, clockMs: 0, full: includesPayload, isForReceiver: true }
   const event = {
     eventId: `${shard}-${carrier.number}`,
-    type: eventTypes[task.state] ?? 'EVENT_TYPE_TASK_RETRYING',
+    type: `EVENT_TYPE_TASK_${hasEnded(task) ? task.state : 'RETRYING'}`,
     time: toTimestamp(atMs),
     namespace,
     taskId: id,
-    scheduleId: task.origin === undefined ? '' : splitKey(task.origin.scheduleKey).id,
+    scheduleId: task.origin === undefined ? '' : idOf(task.origin.scheduleKey),
     queueId: task.definition.queue,
     shard,
     taskState: `TASK_STATE_${task.state}`,
@@ -341,9 +302,8 @@ function eventMessage({ event, task }: CallbackCause): string {
   }
 }
 
-/** As a claim is told of, with the queue that it was made in left out. */
-export function dedupeToWire(claim: Reservation): WireDedupe {
-  const { key, windowMs, onConflict, maxWaitMs = 0 } = claim
+/** The stored key begins with the queue, which the API omits. */
+function dedupeToWire({ key, windowMs, onConflict, maxWaitMs = 0 }: Reservation): Task['dedupe'] {
   return {
     key: key.slice(key.indexOf('\n') + 1),
     window: windowMs === 0 ? null : toDuration(windowMs),

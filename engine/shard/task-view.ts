@@ -1,8 +1,7 @@
-// A task as it is told: with what its record leaves to others.
-// Owns: when its lease ends, which is its session's to say.
+// Task view: values that users see but that a task's record does not store.
 
-import type { Machine, TaskRecord } from '#machine'
-
+import type { AttemptRecord, FailureKind, Machine, TaskRecord } from '#machine'
+/** The task with the expiry of its lease, which depends on the session. */
 export function taskView(machine: Machine, key: string): TaskRecord | undefined {
   const task = machine.readTask(key)
   const lease = task?.lease
@@ -10,4 +9,28 @@ export function taskView(machine: Machine, key: string): TaskRecord | undefined 
   if (task === undefined || lease === undefined || session === undefined) return task
   const expiresAtMs = Math.min(session.expiresAtMs, lease.deadlineMs)
   return { ...task, lease: { ...lease, expiresAtMs } }
+}
+
+export function triggerSourceOf(task: TaskRecord): string {
+  if ((task.extra?.redriveCount ?? 0) > 0) return 'REDRIVE'
+  if (task.extra?.cause !== undefined) return 'CALLBACK'
+  if (task.origin === undefined) return 'API'
+  return task.origin.run?.source ?? 'SCHEDULE'
+}
+
+export function lastFailure(task: Pick<TaskRecord, 'attempts'>): AttemptRecord | undefined {
+  const last = task.attempts.at(-1)
+  return last?.outcome === 'SUCCEEDED' ? undefined : last
+}
+
+/** How the last attempt failed, as recorded or else inferred; undefined: it did not fail. */
+export function lastFailureKind(task: Pick<TaskRecord, 'attempts'>): FailureKind | undefined {
+  const last = lastFailure(task)
+  if (last === undefined) return undefined
+  const { details, outcome, status } = last
+  if (details !== undefined && details.kind !== 'NONE') return details.kind
+  if (outcome === 'TIMED_OUT') return 'TIMEOUT'
+  if (outcome === 'LEASE_EXPIRED') return 'LEASE_LOST'
+  if (outcome === 'CANCELLED' || outcome === 'NOT_SENT') return undefined
+  return status > 0 ? 'HTTP_STATUS' : 'CONNECT'
 }

@@ -1,14 +1,13 @@
-// Callers that wait until a task is in a state, woken by the entry that changes it.
-// Owns: who waits, and how many at most.  Does not: keep a caller beyond its time (each has one).
-//   WAIT-1. A waiter is answered once: by a change that it waited for, its time, or the stop.
+// Long polls on a task's state, woken by the entry that changes the task.
+//   WAIT-1. A waiter is answered once: by the awaited change, its timeout, or shutdown.
 
 import type { Clock, Timer } from '#base/clock'
-import { SchedulerError } from '#engine/kernel/errors'
+import { overloaded } from '#engine/kernel/errors'
 import type { Machine, TaskRecord } from '#machine'
 
 /** Callers that wait on one shard at the same time. */
 export const waitersMax = 10_000
-/** READY comes with the clock, without a change: it is looked for this often. */
+/** The polling interval for READY, which a task reaches without a change of its record. */
 const readyLookMs = 100
 
 export interface TaskWait {
@@ -30,7 +29,7 @@ export class TaskWaits {
   private readonly byKey = new Map<string, Set<Waiter>>()
   private count = 0
 
-  /** The machine is asked for anew each time: a snapshot brings another one. */
+  /** `machineOf` is a function, because installing a snapshot replaces the machine. */
   constructor(machineOf: () => Machine, clock: Clock) {
     this.machineOf = machineOf
     this.clock = clock
@@ -50,7 +49,7 @@ export class TaskWaits {
   /** Called in the turn in which an entry was applied. */
   touched(keys: readonly string[]): void {
     for (const key of keys) {
-      for (const waiter of [...(this.byKey.get(key) ?? [])]) {
+      for (const waiter of this.byKey.get(key) ?? []) {
         if (this.isOver(waiter.wait)) this.end(waiter)
       }
     }
@@ -64,18 +63,13 @@ export class TaskWaits {
 
   private change(wait: TaskWait): Promise<void> {
     if (this.count >= waitersMax) {
-      throw new SchedulerError('OVERLOADED', `${this.count} callers wait on this shard already`, {
-        metadata: { limit: 'waitersMax' },
-        retryAfterMs: 1_000,
-      })
+      throw overloaded('waitersMax', `${this.count} callers wait on this shard already`, 1_000)
     }
     return new Promise((resolve) => {
       const timer = this.clock.after(wait.maxMs, () => this.end(waiter))
       const waiter: Waiter = { wait, done: resolve, timer }
       this.count += 1
-      const others = this.byKey.get(wait.key)
-      if (others === undefined) this.byKey.set(wait.key, new Set([waiter]))
-      else others.add(waiter)
+      this.byKey.set(wait.key, (this.byKey.get(wait.key) ?? new Set<Waiter>()).add(waiter))
       this.machineOf().watch(wait.key)
     })
   }

@@ -1,6 +1,6 @@
 // A Raft group of one replica for tests, in a real host: its log is in memory and can be held
 // back, its clock stands until it is moved.
-// Owns: the doors.  Does not: know what is replicated; the state machine is given.
+// Owns: the host's ports.  Does not: know what is replicated; the state machine is given.
 
 import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
 import { type Clock, systemClock, type Timer } from '#base/clock'
@@ -63,7 +63,7 @@ const freshState: RestoredState = {
 
 /** Writes return when they are let through. What was written is kept for a later start. */
 class HeldLog implements LogStore {
-  private gate: Promise<void> = Promise.resolve()
+  private barrier: Promise<void> = Promise.resolve()
   private letGo: () => void = () => {}
   private hardState: HardState
   private readonly entries: Entry[]
@@ -81,14 +81,14 @@ class HeldLog implements LogStore {
 
   hold(): void {
     this.letGo()
-    this.gate = new Promise((resolve) => {
+    this.barrier = new Promise((resolve) => {
       this.letGo = resolve
     })
   }
 
   letThrough(): void {
     this.letGo()
-    this.gate = Promise.resolve()
+    this.barrier = Promise.resolve()
   }
 
   recovered(): readonly [] {
@@ -105,7 +105,7 @@ class HeldLog implements LogStore {
       const [first] = entries
       if (first !== undefined) this.entries.splice(first.index - 1, this.entries.length, ...entries)
     }
-    return this.gate
+    return this.barrier
   }
 
   release(): void {}
@@ -166,11 +166,11 @@ export function startSoloGroup(
 }
 
 /** Nothing in a test takes this long unless it never comes. */
-const patienceMs = 20_000
+const timeoutMs = 20_000
 
 /** Waits for a fact, turn by turn; throws if it does not come. */
 export async function until(holds: () => boolean): Promise<void> {
-  const givenUpMs = systemClock.monotonicMs() + patienceMs
+  const givenUpMs = systemClock.monotonicMs() + timeoutMs
   while (!holds()) {
     if (systemClock.monotonicMs() > givenUpMs)
       throw new Error(`waited in vain: ${holds.toString()}`)

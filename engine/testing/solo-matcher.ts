@@ -1,4 +1,4 @@
-// A lone shard that leads and has a desk for workers, for tests.
+// A lone shard that leads and has a worker matcher, for tests.
 // Owns: the composition.  Does not: execute anything; gateways are the tests' own.
 
 import type { TestContext } from 'node:test'

@@ -245,11 +245,8 @@ export const schedulerMutants: readonly Mutant[] = [
     id: 'lost-grant-not-reconciled',
     rule: 'S-17',
     file: 'engine/scheduler/leader-scheduler.ts',
-    find:
-      '      // It may have been applied all the same: then leases of ours stand with' +
-      ' nothing running.\n' +
-      '      this.reconcile = true\n',
-    replace: '',
+    find: '      this.reconcile = true\n      return\n',
+    replace: '      return\n',
     harm: 'a task whose grant was confirmed too late waits for a sweep',
   },
   {
@@ -375,7 +372,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'standing-leases-hidden',
-    rule: 'E2',
+    rule: 'STEAL-2',
     file: 'engine/scheduler/work-stealing.ts',
     find: 'isInDoubt ? this.o.machine()',
     replace: 'isInDoubt && ttlMs === 0 ? this.o.machine()',

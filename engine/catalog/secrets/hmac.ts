@@ -1,5 +1,4 @@
-// HMAC-SHA256, fast for many short texts under one key.
-// Owns: the construction (RFC 2104).
+// HMAC-SHA256 (RFC 2104), fast for many short texts under one key.
 
 import { hash } from 'node:crypto'
 
@@ -7,13 +6,10 @@ const blockBytes = 64
 const digestBytes = 32
 const scratchBytesStart = 4_096
 
-/** What is hashed lies here, behind a key's block. One for all: a digest is one step. */
+/** Holds the key block and the message. All keys can share it, since a digest is synchronous. */
 let scratch = Buffer.alloc(scratchBytesStart)
 
-/**
- * Two plain hashes over memory that is there already. Measured on a busy machine: 2.4 µs a digest,
- * `createHmac` takes 5 to 30.
- */
+/** Two hashes over reused memory. Measured under load: 2.4 µs; `createHmac` takes 5 to 30 µs. */
 export class Hmac {
   readonly #inner = Buffer.alloc(blockBytes, 0x36)
   readonly #outer = Buffer.alloc(blockBytes + digestBytes, 0x5c)
@@ -26,7 +22,7 @@ export class Hmac {
     }
   }
 
-  /** Of a text in Latin-1, and bytes behind it. */
+  /** The digest of a Latin-1 text followed by bytes. */
   digest(text: string, bytes: Uint8Array, encoding: 'base64' | 'base64url'): string {
     const length = blockBytes + text.length + bytes.length
     if (scratch.length < length) scratch = Buffer.alloc(length * 2)

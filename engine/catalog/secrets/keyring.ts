@@ -1,30 +1,23 @@
-// The keys under which secrets are sealed at rest.
-// Owns: sealing and opening.  Does not: read files (node/environment.ts), or know what it seals.
-//   EGRESS-4. Sealed bytes open under the name they were sealed for, and no other.
+// Keyring: encrypts secrets at rest with AES-256-GCM, and supports key rotation.
+//   EGRESS-4. A ciphertext decrypts only under the resource name that it was encrypted for.
 
 import { createCipheriv, createDecipheriv, createHash, createHmac } from 'node:crypto'
 import type { RandomInt } from '#base/prng'
-import { ConfigError } from '#engine/kernel/config'
+import { ConfigError, type NodeConfig } from '#engine/kernel/config'
 import { SchedulerError } from '#engine/kernel/errors'
 import { drawBytes } from './signing-key.ts'
 
-export interface Sealed {
+export interface Encrypted {
   readonly keyId: string
   readonly nonce: Uint8Array
+  /** The ciphertext, named as in the stored message. */
   readonly sealed: Uint8Array
   readonly tag: Uint8Array
 }
 
-/** Sealed bytes can not be opened; the message is for operators, and holds nothing secret. */
+/** The message is for operators, and contains nothing secret. */
 export class DecryptionError extends Error {
   override readonly name = 'DecryptionError'
-}
-
-export interface KeyFiles {
-  /** Seals what is new. Absent: nothing can be sealed. */
-  readonly keyFile?: string | undefined
-  /** Open what was sealed under them. */
-  readonly oldKeyFiles: readonly string[]
 }
 
 const keyBytes = 32
@@ -38,60 +31,56 @@ export class Keyring {
   readonly #random: RandomInt
 
   /** Throws a ConfigError that names the file. */
-  constructor(files: KeyFiles, read: (path: string) => string, random: RandomInt) {
+  constructor(files: NodeConfig['secrets'], read: (path: string) => string, random: RandomInt) {
     this.#random = random
     const { keyFile, oldKeyFiles } = files
     for (const path of oldKeyFiles) this.#add(path, read)
     if (keyFile !== undefined) this.#current = this.#add(keyFile, read)
   }
 
-  /** Of the key that seals; undefined: there is none. */
+  /** The id of the key that encrypts; undefined: there is none. */
   get currentId(): string | undefined {
     return this.#current
   }
 
-  seal(name: string, plain: Uint8Array): Sealed {
+  encrypt(name: string, plain: Uint8Array): Encrypted {
     const keyId = this.#current
     const key = this.#keys.get(keyId ?? '')
     if (keyId === undefined || key === undefined) throw this.lacksKey()
     const nonce = drawBytes(this.#random, nonceBytes)
-    const sealing = createCipheriv(cipher, key, nonce)
-    sealing.setAAD(bindingOf(name))
-    const sealed = Buffer.concat([sealing.update(plain), sealing.final()])
-    return { keyId, nonce, sealed, tag: sealing.getAuthTag() }
+    const encryptor = createCipheriv(cipher, key, nonce)
+    encryptor.setAAD(bindingOf(name))
+    const sealed = Buffer.concat([encryptor.update(plain), encryptor.final()])
+    return { keyId, nonce, sealed, tag: encryptor.getAuthTag() }
   }
 
   /** Throws {@link DecryptionError}. */
-  open(name: string, { keyId, nonce, sealed, tag }: Sealed): Uint8Array {
+  decrypt(name: string, { keyId, nonce, sealed, tag }: Encrypted): Uint8Array {
     const key = this.#keys.get(keyId)
     if (key === undefined) {
       throw new DecryptionError(
-        `${name} is sealed under the key ${keyId}, which this node does not have; ` +
+        `${name} is encrypted under the key ${keyId}, which this node does not have; ` +
           'name its file in secrets.keyFile or secrets.oldKeyFiles',
       )
     }
-    const opening = createDecipheriv(cipher, key, nonce, { authTagLength: 16 })
-    opening.setAAD(bindingOf(name))
-    opening.setAuthTag(tag)
+    const decryptor = createDecipheriv(cipher, key, nonce, { authTagLength: 16 })
+    decryptor.setAAD(bindingOf(name))
+    decryptor.setAuthTag(tag)
     try {
-      return Buffer.concat([opening.update(sealed), opening.final()])
+      return Buffer.concat([decryptor.update(sealed), decryptor.final()])
     } catch (cause) {
-      throw new DecryptionError(
-        `${name} is damaged, or was sealed for something else; make it anew`,
-        {
-          cause,
-        },
-      )
+      const message = `${name} is damaged, or was encrypted for something else; create it again`
+      throw new DecryptionError(message, { cause })
     }
   }
 
-  /** Another key for another purpose, of the one that seals; undefined: there is none. */
+  /** Derives a key for another purpose from the current key; undefined: there is none. */
   derive(purpose: string): Uint8Array | undefined {
     const key = this.#keys.get(this.#current ?? '')
     return key === undefined ? undefined : derived(key, purpose)
   }
 
-  /** The same of every key that there is. */
+  /** As `derive`, from the current key and all old ones. */
   deriveAll(purpose: string): Uint8Array[] {
     return [...this.#keys.values()].map((key) => derived(key, purpose))
   }
@@ -99,7 +88,7 @@ export class Keyring {
   lacksKey(): SchedulerError {
     return new SchedulerError(
       'NOT_CONFIGURED',
-      'this node has no key to seal secrets with: give all nodes the same file in ' +
+      'this node has no key to encrypt secrets with: give all nodes the same file in ' +
         `secrets.keyFile; ${howToMake}`,
       { metadata: { setting: 'secrets.keyFile' } },
     )
@@ -124,7 +113,7 @@ export class Keyring {
   }
 }
 
-/** What the tag covers beside the sealed bytes (EGRESS-4). */
+/** The associated data, which the tag authenticates along with the ciphertext (EGRESS-4). */
 function bindingOf(name: string): Uint8Array {
   return Buffer.from(name)
 }

@@ -1,14 +1,13 @@
-// What a receiver proves with that it was sent an attempt, when it reports later.
-// Owns: making and opening these tokens.  Does not: know whether the attempt is still under way
-// (its lease does).
-//   EGRESS-6. A token names one attempt of one task, and nobody can make one who has no key file.
+// Report tokens: a receiver that reports later presents one to prove that it got the attempt.
+// The lease, not the token, decides whether the attempt is still running.
+//   EGRESS-6. A token names one attempt of one task, and cannot be forged without the key file.
 
 import { timingSafeEqual } from 'node:crypto'
 import { Hmac } from './hmac.ts'
 import type { Keyring } from './keyring.ts'
 
 const purpose = 'report tokens'
-/** Of the MAC, in base64url: 132 bits. */
+/** The length of the MAC in base64url: 132 bits. */
 const macChars = 22
 const noBytes = new Uint8Array(0)
 
@@ -20,16 +19,15 @@ export interface ReportedAttempt {
 }
 
 export class ReportTokens {
-  /** Makes new tokens, in another thread too; undefined: there is no key file. */
+  /** Signs new tokens, also in the webhook thread; undefined: there is no key file. */
   readonly currentKey: Uint8Array | undefined
   readonly #current: Hmac | undefined
   readonly #all: readonly Hmac[]
 
   constructor(keyring: Pick<Keyring, 'derive' | 'deriveAll'>) {
-    const hmacOf = (key: Uint8Array): Hmac => new Hmac(key)
     this.currentKey = keyring.derive(purpose)
-    this.#current = this.currentKey === undefined ? undefined : hmacOf(this.currentKey)
-    this.#all = keyring.deriveAll(purpose).map(hmacOf)
+    this.#current = this.currentKey && new Hmac(this.currentKey)
+    this.#all = keyring.deriveAll(purpose).map((key) => new Hmac(key))
   }
 
   /** Undefined: there is no key file. */
@@ -39,7 +37,7 @@ export class ReportTokens {
     return `${text}/${macOf(this.#current, text)}`
   }
 
-  /** Undefined: it is none, or made under a key that is gone. */
+  /** Undefined: the token is invalid, or its key has been retired. */
   open(text: string): ReportedAttempt | undefined {
     const match = /^([^/]+\/[^/]+)\/(\d{1,16})\/([\w-]+)$/.exec(text)
     if (match === null) return undefined

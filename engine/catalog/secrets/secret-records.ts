@@ -1,11 +1,9 @@
-// Secrets and credentials as records of the directory: what may be shown, and the material sealed.
-// Owns: their encoding, and decoding once per record.  Does not: check what users give
-// (secret-input.ts).
+// The catalog records of secrets and credentials: a public part, and the encrypted material.
 
 import { apiCodec, internalCodec, type MessageOutputs } from '#proto'
 import type { ResourceReader } from '../resource-store.ts'
 import type { ResourceRecord } from '../resource-table.ts'
-import type { Keyring, Sealed } from './keyring.ts'
+import type { Encrypted, Keyring } from './keyring.ts'
 
 export type CredentialMessage = MessageOutputs['Credential']
 export type WebhookSecretMessage = MessageOutputs['WebhookSecret']
@@ -19,22 +17,13 @@ export interface SigningSecret {
   readonly untilMs: number
 }
 
-interface SealedRecord extends Sealed {
-  readonly open: Uint8Array
-}
-
-interface Name {
-  readonly kind: SecretKind
-  /** `namespace/id`. */
-  readonly key: string
-}
-
-const recordCodec = internalCodec<SealedRecord>('SealedRecord')
+/** `open`: the public part. */
+const recordCodec = internalCodec<Encrypted & { readonly open: Uint8Array }>('SealedRecord')
 const signingCodec = internalCodec<{ secrets: readonly SigningSecret[] }>('SigningMaterial')
 const credentialCodec = apiCodec('Credential')
 const secretCodec = apiCodec('WebhookSecret')
 
-const nameOf = ({ kind, key }: Name): string => `${kind} ${key}`
+const nameOf = ({ kind, key }: Pick<ResourceRecord, 'kind' | 'key'>): string => `${kind} ${key}`
 
 export function encodeSecret(
   keyring: Keyring,
@@ -42,8 +31,8 @@ export function encodeSecret(
   content: { readonly shown: WebhookSecretMessage; readonly secrets: readonly SigningSecret[] },
 ): Uint8Array {
   const material = signingCodec.encode({ secrets: content.secrets })
-  const sealed = keyring.seal(nameOf({ kind: 'secret', key }), material)
-  return recordCodec.encode({ open: secretCodec.encode(content.shown), ...sealed })
+  const encrypted = keyring.encrypt(nameOf({ kind: 'secret', key }), material)
+  return recordCodec.encode({ open: secretCodec.encode(content.shown), ...encrypted })
 }
 
 export function encodeCredential(
@@ -52,34 +41,32 @@ export function encodeCredential(
   credential: CredentialMessage,
 ): Uint8Array {
   const material = credentialCodec.encode(credential)
-  const sealed = keyring.seal(nameOf({ kind: 'credential', key }), material)
-  return recordCodec.encode({
-    open: credentialCodec.encode(withoutMaterial(credential)),
-    ...sealed,
-  })
+  const encrypted = keyring.encrypt(nameOf({ kind: 'credential', key }), material)
+  const open = credentialCodec.encode(withoutMaterial(credential))
+  return recordCodec.encode({ open, ...encrypted })
 }
 
-/** What may be shown of a secret. */
+/** The public part of a secret. */
 export function shownSecret(record: ResourceRecord): WebhookSecretMessage {
   return secretCodec.decode(recordCodec.decode(record.value).open)
 }
 
-/** What may be shown of a credential. */
+/** The public part of a credential. */
 export function shownCredential(record: ResourceRecord): CredentialMessage {
   return credentialCodec.decode(recordCodec.decode(record.value).open)
 }
 
-/** Throws an DecryptionError. */
+/** Throws a DecryptionError. */
 export function signingSecretsOf(
   keyring: Keyring,
   record: ResourceRecord,
 ): readonly SigningSecret[] {
-  return signingCodec.decode(opened(keyring, record)).secrets
+  return signingCodec.decode(decrypted(keyring, record)).secrets
 }
 
-/** With its material. Throws an DecryptionError. */
+/** Includes the material. Throws a DecryptionError. */
 export function credentialOf(keyring: Keyring, record: ResourceRecord): CredentialMessage {
-  return credentialCodec.decode(opened(keyring, record))
+  return credentialCodec.decode(decrypted(keyring, record))
 }
 
 /** Records of one kind in a namespace, in the order of their ids. */
@@ -88,32 +75,34 @@ export function recordsOf(
   kind: SecretKind,
   namespace: string,
 ): ResourceRecord[] {
-  return table.list(kind).filter(({ key }) => key.startsWith(`${namespace}/`))
+  return table.list(kind, `${namespace}/`)
 }
 
-/** What has to go before its namespace can. */
+/** Secrets and credentials, which must be deleted before their namespace. */
 export function secretCount(table: ResourceReader, namespace: string): number {
   const count = (kind: SecretKind): number => recordsOf(table, kind, namespace).length
   return count('secret') + count('credential')
 }
 
-function opened(keyring: Keyring, { kind, key, value }: ResourceRecord): Uint8Array {
-  return keyring.open(nameOf({ kind: kind as SecretKind, key }), recordCodec.decode(value))
+function decrypted(keyring: Keyring, record: ResourceRecord): Uint8Array {
+  return keyring.decrypt(nameOf(record), recordCodec.decode(record.value))
 }
 
-/** The id of the key that its material is sealed under. */
+/** The id of the key that the material is encrypted under. */
 export function sealedUnder(record: ResourceRecord): string {
   return recordCodec.decode(record.value).keyId
 }
 
-/** The same under the present key. Throws an DecryptionError. */
+/** Re-encrypts the record under the current key. Throws a DecryptionError. */
 export function resealed(keyring: Keyring, record: ResourceRecord): Uint8Array {
   const { open } = recordCodec.decode(record.value)
-  const name = nameOf({ kind: record.kind as SecretKind, key: record.key })
-  return recordCodec.encode({ open, ...keyring.seal(name, opened(keyring, record)) })
+  return recordCodec.encode({
+    open,
+    ...keyring.encrypt(nameOf(record), decrypted(keyring, record)),
+  })
 }
 
-/** Everything marked INPUT_ONLY is gone. */
+/** Clears every INPUT_ONLY field. */
 export function withoutMaterial(credential: CredentialMessage): CredentialMessage {
   const { bearer, basic, oauth, tls, aws, header, ...rest } = credential
   return {

@@ -49,7 +49,7 @@ function stored(keyring: Keyring, nowMs = 0) {
   return { table, put, secrets: new StoredSecrets({ keyring, clock, table: () => table }) }
 }
 
-test('a credential is sealed at rest, shown without its material, and opened by its key', () => {
+test('a credential is encrypted at rest, shown without its material, and decrypted by its key', () => {
   const { table, put, secrets } = stored(ring('a'))
   put('credential', 'default/mail', encodeCredential(ring('a'), 'default/mail', basic))
   const record = table.get('credential', 'default/mail')
@@ -67,7 +67,7 @@ test('a credential is sealed at rest, shown without its material, and opened by 
   assert.equal(secrets.credential('default', 'other'), undefined)
 })
 
-test('sealed bytes do not open under another name (EGRESS-4)', () => {
+test('a ciphertext does not decrypt under another name (EGRESS-4)', () => {
   const { put, secrets } = stored(ring('a'))
   put('credential', 'default/stolen', encodeCredential(ring('a'), 'default/mail', basic))
   assert.throws(
@@ -77,7 +77,7 @@ test('sealed bytes do not open under another name (EGRESS-4)', () => {
   )
 })
 
-test('a key that went before opens what it sealed; a node without it says which it lacks', () => {
+test('an old key decrypts what it encrypted; a node without it says which it lacks', () => {
   const value = encodeCredential(ring('a'), 'default/mail', basic)
   for (const keyring of [ring('b', 'a'), ring(undefined, 'a')]) {
     const { put, secrets } = stored(keyring)
@@ -89,7 +89,7 @@ test('a key that went before opens what it sealed; a node without it says which 
   assert.throws(() => secrets.credential('default', 'mail'), /does not have.*secrets\.oldKeyFiles/)
 })
 
-test('without a key nothing is sealed; a key file that is none is named', () => {
+test('without a key nothing is encrypted; an invalid key file is named', () => {
   const sealing = (): unknown => encodeCredential(ring(undefined), 'default/mail', basic)
   assert.throws(sealing, /secrets\.keyFile/)
   for (const path of ['short', 'missing']) {
@@ -100,7 +100,7 @@ test('without a key nothing is sealed; a key file that is none is named', () => 
   }
 })
 
-test('the key before signs as long as it is said to, and not a moment longer', () => {
+test('the previous key signs until it expires, and not a moment longer', () => {
   const keyring = ring('a')
   const [newest, before] = ['HMAC_SHA256', 'ED25519'] as const
   const content = {

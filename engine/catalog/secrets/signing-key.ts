@@ -1,7 +1,5 @@
-// Keys that sign webhooks, as Standard Webhooks 1.0.0 says.
-// Owns: their text forms, and signatures.  Does not: keep keys (secret-records.ts), or choose them
-// (executor/).
-//   Signed is `id.timestamp.body`. An id must not hold a full stop: parts could change places.
+// Webhook signing keys and signatures, as specified by Standard Webhooks 1.0.0.
+// The signed text is `id.timestamp.body`, so an id with a full stop would be ambiguous.
 
 import { createHash, createPrivateKey, createPublicKey, type KeyObject, sign } from 'node:crypto'
 import type { RandomInt } from '#base/prng'
@@ -9,7 +7,7 @@ import { Hmac } from './hmac.ts'
 
 export type SigningAlgorithm = 'HMAC_SHA256' | 'ED25519'
 
-/** What is signed, beside the body. */
+/** The signed values other than the body. */
 export interface SignedHead {
   readonly id: string
   /** Seconds since 1970, as text. */
@@ -24,7 +22,7 @@ export interface SigningKey {
   sign(head: SignedHead, body: Uint8Array): string
 }
 
-/** A text that is no key; `message` says what it should be. */
+/** The text is not a valid key; `message` describes the expected form. */
 export class SigningKeyError extends Error {
   override readonly name = 'SigningKeyError'
 }
@@ -37,20 +35,15 @@ export const secretPrefixes: Readonly<Record<SigningAlgorithm, string>> = {
 const publicPrefix = 'whpk_'
 export const hmacBytesMin = 24
 export const hmacBytesMax = 64
-/** Of a secret that is made here. */
+/** The size of a generated secret. */
 const hmacBytesMade = 32
 const seedBytes = 32
 const base64Form = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/
 
 /** Throws {@link SigningKeyError}, which does not repeat the text. */
 export function parseSigningKey(text: string): SigningKey {
-  if (text.startsWith(secretPrefixes.HMAC_SHA256)) {
-    const key = decoded(text, secretPrefixes.HMAC_SHA256)
-    if (key.length >= hmacBytesMin && key.length <= hmacBytesMax) return new HmacKey(text, key)
-    const range = `${hmacBytesMin} to ${hmacBytesMax}`
-    throw new SigningKeyError(`holds ${key.length} bytes: a whsec_ secret has ${range}`)
-  }
-  if (text.startsWith(secretPrefixes.ED25519)) return new Ed25519Key(text, privateKeyOf(text))
+  if (text.startsWith(secretPrefixes.HMAC_SHA256)) return hmacKey(text)
+  if (text.startsWith(secretPrefixes.ED25519)) return ed25519Key(text)
   throw new SigningKeyError('is no secret: it begins with whsec_ or whsk_, and base64 follows')
 }
 
@@ -62,13 +55,13 @@ export function makeSigningSecret(algorithm: SigningAlgorithm, random: RandomInt
   return secretPrefixes[algorithm] + bytes.toString('base64')
 }
 
-/** What a receiver verifies with: the secret itself, or the public half of the pair. */
+/** The receiver's verification key: the secret itself, or the public half of the pair. */
 export function receiverKeyOf(text: string): string {
   if (!text.startsWith(secretPrefixes.ED25519)) return text
   return publicPrefix + publicBytes(privateKeyOf(text)).toString('base64')
 }
 
-/** The first 8 hexadecimal digits of the SHA-256 of what the receiver holds, without prefix. */
+/** The first 8 hexadecimal digits of the SHA-256 of the receiver's key, without its prefix. */
 export function fingerprintOf(text: string): string {
   const shown = receiverKeyOf(text)
   const bytes = Buffer.from(shown.slice(shown.indexOf('_') + 1), 'base64')
@@ -85,45 +78,36 @@ function decoded(text: string, prefix: string): Buffer {
   return Buffer.from(base64, 'base64')
 }
 
-// ------------------------------------------------------------------------------------------- HMAC
-
-class HmacKey implements SigningKey {
-  readonly algorithm = 'HMAC_SHA256'
-  readonly text: string
-  readonly #hmac: Hmac
-
-  constructor(text: string, key: Uint8Array) {
-    this.text = text
-    this.#hmac = new Hmac(key)
+function hmacKey(text: string): SigningKey {
+  const key = decoded(text, secretPrefixes.HMAC_SHA256)
+  if (key.length < hmacBytesMin || key.length > hmacBytesMax) {
+    const range = `${hmacBytesMin} to ${hmacBytesMax}`
+    throw new SigningKeyError(`holds ${key.length} bytes: a whsec_ secret has ${range}`)
   }
-
-  sign({ id, timestamp }: SignedHead, body: Uint8Array): string {
-    return `v1,${this.#hmac.digest(`${id}.${timestamp}.`, body, 'base64')}`
+  const hmac = new Hmac(key)
+  return {
+    algorithm: 'HMAC_SHA256',
+    text,
+    sign: ({ id, timestamp }, body) => `v1,${hmac.digest(`${id}.${timestamp}.`, body, 'base64')}`,
   }
 }
 
-// ---------------------------------------------------------------------------------------- Ed25519
+function ed25519Key(text: string): SigningKey {
+  const key = privateKeyOf(text)
+  return {
+    algorithm: 'ED25519',
+    text,
+    sign: ({ id, timestamp }, body) => {
+      const signed = Buffer.concat([Buffer.from(`${id}.${timestamp}.`, 'latin1'), body])
+      return `v1a,${sign(null, signed, key).toString('base64')}`
+    },
+  }
+}
 
 /** PKCS #8 around the 32 bytes of a private key (RFC 8410). */
 const keyFrame = Buffer.from('302e020100300506032b657004220420', 'hex')
 
-class Ed25519Key implements SigningKey {
-  readonly algorithm = 'ED25519'
-  readonly text: string
-  readonly #key: KeyObject
-
-  constructor(text: string, key: KeyObject) {
-    this.text = text
-    this.#key = key
-  }
-
-  sign({ id, timestamp }: SignedHead, body: Uint8Array): string {
-    const signed = Buffer.concat([Buffer.from(`${id}.${timestamp}.`, 'latin1'), body])
-    return `v1a,${sign(null, signed, this.#key).toString('base64')}`
-  }
-}
-
-/** 32 bytes, or 64 with the public half behind them, as most tools write a pair. */
+/** Accepts 32 bytes, or 64 with the public half appended, as most tools write a pair. */
 function privateKeyOf(text: string): KeyObject {
   const bytes = decoded(text, secretPrefixes.ED25519)
   if (bytes.length !== seedBytes && bytes.length !== 2 * seedBytes) {

@@ -1,5 +1,4 @@
-// The resources of a cluster of one for tests: a real table behind its door, without a log.
-// Owns: the door.  Does not: replicate; what it answers is what the directory group would.
+// A ResourceStore for tests: a real table without a log, answering as the metadata group would.
 
 import type { ResourceStore } from '../resource-store.ts'
 import { type ChangeResources, type ResourceOutcome, ResourceTable } from '../resource-table.ts'

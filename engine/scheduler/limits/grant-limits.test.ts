@@ -90,20 +90,20 @@ test('a rate begins with a tenth and grows', async () => {
 test('another leadership of the home gives no share that the one before may have given', () => {
   const clock = new StandingClock()
   const limit = { ratePerSecond: free, burst: 1, concurrentMax: 5, slowStartMs: 0 }
-  const desk = new RateLimiterHome({ limitOf: () => limit }, clock)
+  const limiterHome = new RateLimiterHome({ limitOf: () => limit }, clock)
   const shareOf = (used: number): number | undefined =>
-    desk.answer({ shard: 1, asks: [{ place, wanted: 5, used, share: 5 }] })[0]?.share
+    limiterHome.answer({ shard: 1, asks: [{ place, wanted: 5, used, share: 5 }] })[0]?.share
   const standMs = allowanceLimits.validMs + allowanceLimits.graceMs
   assert.equal(shareOf(2), 2)
   clock.pass(standMs)
   assert.equal(shareOf(2), 5)
-  desk.reset()
+  limiterHome.reset()
   assert.equal(shareOf(2), 2, 'what is in flight, and no more')
   clock.pass(standMs)
   assert.equal(shareOf(2), 5)
 })
 
-test('more places than a request has room for take turns', async () => {
+test('scopes rotate when one request cannot hold them all', async () => {
   const clock = new StandingClock()
   const asked = new Set<string>()
   const count = allowanceLimits.asksMax * 2 + 1

@@ -13,18 +13,18 @@ const messages = {
   hostLimit: 'HostLimit',
 } as const
 
-function put(door: SoloTable, kind: keyof typeof messages, key: string, message: object): void {
+function put(store: SoloTable, kind: keyof typeof messages, key: string, message: object): void {
   const value = apiCodec(messages[kind]).encode(message as never)
-  const expected = door.table.get(kind, key) === undefined ? 'absent' : 'any'
+  const expected = store.table.get(kind, key) === undefined ? 'absent' : 'any'
   const set = { changes: [{ kind, key, expected, value } as const], requestHash: 0, atMs: 1 }
-  assert.ok(door.table.apply(set).ok)
+  assert.ok(store.table.apply(set).ok)
 }
 
 test('a task stands in its key and its queue, each with its own limit or the one above', () => {
-  const door = new SoloTable()
-  const view = new LimitView({ table: () => door.table })
+  const store = new SoloTable()
+  const view = new LimitView({ table: () => store.table })
   assert.deepEqual(view.placesOf('n/t', 'mail', 'k'), [])
-  put(door, 'queue', 'n/mail', {
+  put(store, 'queue', 'n/mail', {
     rateLimit: { maxDispatchesPerSecond: 2.5 },
     slowStart: { seconds: '0', nanos: 0 },
   })
@@ -36,41 +36,43 @@ test('a task stands in its key and its queue, each with its own limit or the one
     concurrentMax: Number.POSITIVE_INFINITY,
     slowStartMs: 0,
   })
-  put(door, 'queue', 'n/mail', { defaultKeyLimit: { maxConcurrentDispatches: 3 } })
+  put(store, 'queue', 'n/mail', { defaultKeyLimit: { maxConcurrentDispatches: 3 } })
   assert.deepEqual(view.placesOf('n/t', 'mail', 'a/b'), ['n/mail/a/b'])
   assert.equal(view.limitOf('n/mail/a/b')?.concurrentMax, 3)
-  put(door, 'key', 'n/mail/a/b', { limit: { maxConcurrentDispatches: 1 } })
+  put(store, 'key', 'n/mail/a/b', { limit: { maxConcurrentDispatches: 1 } })
   assert.equal(view.limitOf('n/mail/a/b')?.concurrentMax, 1)
   assert.equal(view.limitOf('n/mail/c')?.concurrentMax, 3)
-  put(door, 'key', 'n/mail/a/b', { limit: { maxConcurrentDispatches: 0 } })
+  put(store, 'key', 'n/mail/a/b', { limit: { maxConcurrentDispatches: 0 } })
   assert.deepEqual(view.placesOf('n/t', 'mail', 'a/b'), [], 'its own limit says: none')
 })
 
 test('quotas of attempts hold for every task of a namespace, and for no other', () => {
-  const door = new SoloTable()
-  const view = new LimitView({ table: () => door.table })
-  put(door, 'namespace', 'n', { quotas: { maxDispatchesPerSecond: 5, maxConcurrentDispatches: 2 } })
-  put(door, 'queue', 'n/mail', { rateLimit: { maxConcurrentDispatches: 1 } })
+  const store = new SoloTable()
+  const view = new LimitView({ table: () => store.table })
+  put(store, 'namespace', 'n', {
+    quotas: { maxDispatchesPerSecond: 5, maxConcurrentDispatches: 2 },
+  })
+  put(store, 'queue', 'n/mail', { rateLimit: { maxConcurrentDispatches: 1 } })
   assert.deepEqual(view.placesOf('n/t', 'mail'), ['n/mail', 'n/'])
   assert.deepEqual(view.placesOf('n/t', 'other', 'k'), ['n/'])
   assert.deepEqual(view.placesOf('m/t', 'mail'), [])
   const limit = { ratePerSecond: 5, burst: 5, concurrentMax: 2, slowStartMs: 0 }
   assert.deepEqual(view.limitOf('n/'), limit)
-  put(door, 'namespace', 'n', { quotas: { maxLiveTasks: '7' } })
+  put(store, 'namespace', 'n', { quotas: { maxLiveTasks: '7' } })
   assert.deepEqual(view.placesOf('n/t', 'other'), [])
 })
 
 test('hosts have limits beside those of queues; the set changes only with its members', () => {
-  const door = new SoloTable()
-  const view = new LimitView({ table: () => door.table })
+  const store = new SoloTable()
+  const view = new LimitView({ table: () => store.table })
   assert.equal(view.limitedHosts().size, 0)
   const place = placeOfHost('n/https://api.example:8443')
-  put(door, 'hostLimit', place, { limit: { maxConcurrentDispatches: 4 } })
+  put(store, 'hostLimit', place, { limit: { maxConcurrentDispatches: 4 } })
   const hosts = view.limitedHosts()
   assert.deepEqual([...hosts], [place])
   assert.equal(view.limitOf(place)?.concurrentMax, 4)
-  put(door, 'hostLimit', place, { limit: { maxConcurrentDispatches: 5 } })
-  put(door, 'queue', 'n/mail', { rateLimit: { maxConcurrentDispatches: 1 } })
+  put(store, 'hostLimit', place, { limit: { maxConcurrentDispatches: 5 } })
+  put(store, 'queue', 'n/mail', { rateLimit: { maxConcurrentDispatches: 1 } })
   assert.equal(view.limitOf(place)?.concurrentMax, 5)
   assert.equal(view.limitedHosts(), hosts, 'attempts in flight need not be counted anew')
   assert.deepEqual(view.placesOf('n/t', 'mail'), ['n/mail'], 'no queue has the name of a host')

@@ -44,9 +44,9 @@ async function play(
   limit: Limit,
   moves: { readonly movesEveryMs: number; readonly unledMs: number },
 ): Promise<LimitPlay> {
-  const door = new SoloTable()
-  setLimit(door, kind, limit)
-  const view = new LimitView({ table: () => door.table })
+  const store = new SoloTable()
+  setLimit(store, kind, limit)
+  const view = new LimitView({ table: () => store.table })
   const played = new LimitPlay({ ...world, view, ...moves })
   await played.run()
   return played
@@ -90,12 +90,12 @@ for (const kind of ['queue', 'key', 'hostLimit'] as const) {
 
 // If it broke, an operator who throttles a queue in an emergency would have to wait, or restart.
 test('a limit that is changed counts from then on', async () => {
-  const door = new SoloTable()
-  const view = new LimitView({ table: () => door.table })
+  const store = new SoloTable()
+  const view = new LimitView({ table: () => store.table })
   const spanMs = 20_000
   const played = new LimitPlay({ ...world, view, runMs: spanMs })
   const startsUnder = async (kind: 'hostLimit' | 'queue', limit: Limit): Promise<number> => {
-    setLimit(door, kind, limit)
+    setLimit(store, kind, limit)
     const before = played.startedMs.length
     await played.run()
     return ((played.startedMs.length - before) * 1_000) / spanMs
@@ -114,7 +114,7 @@ test('a limit that is changed counts from then on', async () => {
 })
 
 // If it broke, "one a minute" would be one every ten seconds, for tasks that come one by one.
-test('a low rate holds for what comes now and then, however many places there are (LIMIT-1)', () => {
+test('a low rate holds for what comes now and then, however many scopes there are (LIMIT-1)', () => {
   const limit = { ratePerSecond: 0.01, burst: 1, concurrentMax: Infinity, slowStartMs: 10_000 }
   const limiter = new DistributedRateLimiter(0)
   const others = Array.from({ length: 2 * allowanceLimits.placesKept }, (_, i) => `default/q/${i}`)

@@ -71,7 +71,7 @@ interface Permit {
 export class ResourceQueues {
   private readonly of: LimitedResource
   private readonly prefix: string
-  private readonly gates: CircuitBreakers
+  private readonly breakers: CircuitBreakers
   private readonly monotonicMs: () => number
   private readonly onRoom: () => void
   /** By task key: grants that are planned or proposed. */
@@ -92,7 +92,7 @@ export class ResourceQueues {
   }) {
     this.of = options.of ?? hosts
     this.prefix = `${this.of.kind}|`
-    this.gates = options.gates
+    this.breakers = options.gates
     this.monotonicMs = options.monotonicMs
     this.onRoom = options.onRoom
   }
@@ -107,7 +107,7 @@ export class ResourceQueues {
         if (!machine.isTakenOver(task)) continue
         // The receiver has responded and continues asynchronously (LIMIT-12).
         this.leased.delete(key)
-        this.gates.leave(pass, 'ANSWERED', this.monotonicMs())
+        this.breakers.leave(pass, 'ANSWERED', this.monotonicMs())
         continue
       }
       this.leased.delete(key)
@@ -117,7 +117,7 @@ export class ResourceQueues {
       // A snoozed attempt leaves no record, but the host did respond.
       const hasAnswered = attempt === undefined && record !== undefined && isPutOff(record)
       const sign = hasAnswered ? 'ANSWERED' : this.of.signOf(attempt)
-      this.gates.leave(pass, sign, this.monotonicMs(), retryAfterMs)
+      this.breakers.leave(pass, sign, this.monotonicMs(), retryAfterMs)
     }
     if (this.leased.size < before) this.onRoom()
   }
@@ -125,7 +125,7 @@ export class ResourceQueues {
   /** The leadership has ended; the next leader counts from zero. */
   reset(): void {
     for (const { pass } of [...this.leased.values(), ...this.planned.values()]) {
-      this.gates.leave(pass, 'NONE', this.monotonicMs())
+      this.breakers.leave(pass, 'NONE', this.monotonicMs())
     }
     this.leased.clear()
     this.planned.clear()
@@ -154,7 +154,7 @@ export class ResourceQueues {
         // Tasks already released from the wait list have first call on the free capacity.
         const reserved = ready.cameBack(task.key) ? 0 : ready.releasedCount(waitList)
         const nowMs = this.monotonicMs()
-        const hasRoom = this.gates.roomAt(host, nowMs) - reserved >= 1
+        const hasRoom = this.breakers.roomAt(host, nowMs) - reserved >= 1
         if (hasRoom && !this.wouldOvertake(task, waitList, ready)) return undefined
         const weight = this.weightOfMove(host, nowMs)
         this.metQuick ||= weight >= quickMoveWeight
@@ -165,7 +165,8 @@ export class ResourceQueues {
         if (!missedStart(task, asOfMs)) this.acquire(task)
       },
       roomAt: (waitList) =>
-        this.gates.roomAt(hostAt(waitList), this.monotonicMs()) - machine().releasedCount(waitList),
+        this.breakers.roomAt(hostAt(waitList), this.monotonicMs()) -
+        machine().releasedCount(waitList),
     }
   }
 
@@ -178,8 +179,8 @@ export class ResourceQueues {
 
   /** The sooner a host has room, the less it pays to look past its tasks. */
   private weightOfMove(host: string, nowMs: number): number {
-    if (this.gates.isFresh(host, nowMs)) return quickMoveWeight
-    return 1 + Math.floor(this.gates.answersOf(host, nowMs) / answersPerWeight)
+    if (this.breakers.isFresh(host, nowMs)) return quickMoveWeight
+    return 1 + Math.floor(this.breakers.answersOf(host, nowMs) / answersPerWeight)
   }
 
   private hostOf(task: TaskRecord): string {
@@ -189,7 +190,7 @@ export class ResourceQueues {
 
   private acquire(task: TaskRecord): void {
     const host = this.hostOf(task)
-    const pass = host === '' ? undefined : this.gates.enter(host, this.monotonicMs())
+    const pass = host === '' ? undefined : this.breakers.enter(host, this.monotonicMs())
     if (pass !== undefined) this.planned.set(task.key, { pass, task: task.number })
   }
 
@@ -197,7 +198,7 @@ export class ResourceQueues {
   moveAway(tasks: readonly TaskRecord[]): void {
     for (const { key } of tasks) {
       const permit = this.planned.get(key)
-      if (permit !== undefined) this.gates.moveAway(permit.pass)
+      if (permit !== undefined) this.breakers.moveAway(permit.pass)
     }
   }
 
@@ -205,7 +206,7 @@ export class ResourceQueues {
   settled(machine: Machine): void {
     for (const [key, { pass, task }] of this.planned) {
       const token = machine.leaseTokenOf(task)
-      if (token === undefined) this.gates.leave(pass, 'NONE', this.monotonicMs())
+      if (token === undefined) this.breakers.leave(pass, 'NONE', this.monotonicMs())
       else this.leased.set(key, { pass, task, token })
     }
     this.planned.clear()
@@ -219,16 +220,16 @@ export class ResourceQueues {
   /** Why a wait list is blocked; undefined: it is of another kind. */
   reasonAt(waitList: string): HostWait['reason'] | undefined {
     if (!waitList.startsWith(this.prefix)) return undefined
-    return this.gates.waitAt(hostAt(waitList), this.monotonicMs())?.reason ?? 'BUSY'
+    return this.breakers.waitAt(hostAt(waitList), this.monotonicMs())?.reason ?? 'BUSY'
   }
 
   /** Describes a host with an open breaker; '': it is closed; undefined: not a host's wait list. */
   troubleAt(waitList: string): string | undefined {
     if (!waitList.startsWith(this.prefix)) return undefined
     const host = hostAt(waitList)
-    const reason = this.gates.shutAt(host)
+    const reason = this.breakers.shutAt(host)
     if (reason === undefined) return ''
-    return `${idOf(host)}, which ${reason === 'SILENT' ? 'did not answer' : 'had lastHost for less'}`
+    return `${idOf(host)}, which ${reason === 'SILENT' ? 'did not answer' : 'had asked for less'}`
   }
 
   /** Hosts that tasks of a queue, `namespace/queue`, wait for. */
@@ -237,7 +238,7 @@ export class ResourceQueues {
     const delays = machine.waitLists().flatMap((waitList): HostDelay[] => {
       if (!waitList.startsWith(`${this.prefix}${queue}/`)) return []
       const host = hostAt(waitList)
-      const wait = this.gates.waitAt(host, nowMs)
+      const wait = this.breakers.waitAt(host, nowMs)
       if (wait === undefined) return []
       const { reason, untilMs, sinceMs } = wait
       const nextTryMs = untilMs === 0 ? 0 : wallMs + Math.ceil(untilMs - nowMs)
@@ -253,7 +254,7 @@ export class ResourceQueues {
     let inMs = Number.POSITIVE_INFINITY
     for (const waitList of machine.waitLists()) {
       if (!waitList.startsWith(this.prefix)) continue
-      const untilMs = this.gates.waitAt(hostAt(waitList), nowMs)?.untilMs ?? 0
+      const untilMs = this.breakers.waitAt(hostAt(waitList), nowMs)?.untilMs ?? 0
       if (untilMs > nowMs) inMs = Math.min(inMs, untilMs - nowMs)
     }
     return inMs

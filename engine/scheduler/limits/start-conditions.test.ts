@@ -1,5 +1,5 @@
-// If this breaks: a task waits at a place that nobody opens, or a start that does not happen uses
-// up what others could have started with.
+// If this breaks: a task waits in a wait list that is never released, or a start that does not
+// happen uses up what others could have started with.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -14,7 +14,7 @@ import {
 
 const task = { key: 'work/t', definition: anyDefinition, state: 'PENDING' } as TaskRecord
 
-test('LEADER-9: who is held back by a later gate takes nothing from an earlier one', () => {
+test('LEADER-9: a task held back by a later condition acquires nothing from an earlier one', () => {
   let tokens = 1
   let isFull = true
   const rate: StartCondition = {

@@ -209,7 +209,7 @@ test('the newest times are found backwards, also before a crowd', () => {
   }
 })
 
-test('a schedule that can not be evaluated harms no other, and is told of (SCHEDULE-8, S-04)', () => {
+test('a schedule that can not be evaluated harms no other, and is logged (SCHEDULE-8, S-04)', () => {
   const shell = new ModelShell(createPrng(1), {})
   const good = Array.from({ length: 5 }, () => scheduleOf({ cron: ['* * * * *'] }))
   const bad = { ...scheduleOf({ cron: ['* * * * *'] }), key: 'n/bad', spec: Buffer.from('never') }
@@ -225,19 +225,19 @@ test('a schedule that can not be evaluated harms no other, and is told of (SCHED
   shell.machine.collectDue(100)
   const warned: string[] = []
   const clock = new StandingClock()
-  const duties = new ScheduleDriver({
+  const driver = new ScheduleDriver({
     machine: () => shell.machine,
     clock,
     cache,
     warn: (_, { key }) => warned.push(String(key)),
   })
-  const planned = duties.plan(nowMs)
+  const planned = driver.plan(nowMs)
   assert.equal(planned.commands.length, good.length)
   assert.deepEqual(warned, [bad.key])
   assert.equal(warned.length, 1)
-  assert.equal(duties.plan(nowMs).commands.length, 0, 'it is out of the way')
+  assert.equal(driver.plan(nowMs).commands.length, 0, 'it is out of the way')
   clock.pass(scheduleDriverLimits.poisonedWaitMs)
-  duties.plan(nowMs)
+  driver.plan(nowMs)
   assert.equal(shell.machine.takeDueSchedules(1).length, 0, 'and was tried again')
   assert.equal(warned.length, 1, 'warned of once for each version')
 })

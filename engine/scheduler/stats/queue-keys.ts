@@ -1,6 +1,6 @@
 // Task counts per concurrency key of a queue: a bounded scan per shard, merged into one page.
 
-import { indexTermOf } from '#engine/shard/query/index-terms'
+import { indexTermOf } from '#engine/shard/index-terms'
 import type { TaskSource } from '#engine/shard/query/task-scan'
 import { keys } from '#storage'
 

@@ -1,6 +1,6 @@
 // Explains why a due task has not started, from the wait list in which its leader holds it.
 
-import { clusterPlace } from '#engine/catalog/holds'
+import { clusterScope } from '#engine/catalog/holds'
 import type { HostWait } from '#engine/delivery/circuit-breaker'
 import {
   type Machine,
@@ -55,7 +55,7 @@ export const hostReasons: Readonly<Record<HostWait['reason'], HoldReason>> = {
 }
 
 export function reasonAt(waitList: string, reasons: WaitReasons): HoldReason {
-  if (waitList === clusterPlace) return 'CLUSTER_PAUSED'
+  if (waitList === clusterScope) return 'CLUSTER_PAUSED'
   if (waitList === orderWaitList) return 'ORDERING'
   if (waitList.startsWith(workerWaitList)) return 'NO_WORKER'
   if (reasons.isThrottledKey(waitList)) return 'KEY_THROTTLED'

@@ -76,7 +76,7 @@ interface Call {
   readonly answers: readonly Allowance[] | undefined
 }
 
-/** As a gate does it: nothing is taken where something blocks. */
+/** As a start condition does: nothing is taken where something blocks. */
 export function tryStart(limits: GrantLimits, task: PlayedTask): boolean {
   const { key, definition } = task
   const host = limits.hostPlaceOf(task)
@@ -104,7 +104,7 @@ export class LimitPlay {
   /** Until when nobody leads the shard. */
   private readonly unledUntilMs: number[]
   private calls: Call[] = []
-  private readonly desk: RateLimiterHome
+  private readonly limiterHome: RateLimiterHome
 
   constructor(world: LimitWorld) {
     this.w = world
@@ -117,7 +117,7 @@ export class LimitPlay {
       const shard = this.random(0, world.shards)
       this.waiting[shard] = (this.waiting[shard] ?? 0) + 1
     }
-    this.desk = new RateLimiterHome(world.view, this.clock)
+    this.limiterHome = new RateLimiterHome(world.view, this.clock)
     this.limits = this.used.map((_, shard) => this.limitsOf(shard))
   }
 
@@ -136,7 +136,7 @@ export class LimitPlay {
   private ask(shard: number, asks: readonly AllowanceAsk[]): Promise<readonly Allowance[]> {
     const isLost = this.random(0, 1_000) < this.w.lost || !this.isLed(homeShard)
     const arrives = this.isLed(homeShard) && (!isLost || this.random(0, 2) === 0)
-    const answers = arrives ? this.desk.answer({ shard, asks }) : undefined
+    const answers = arrives ? this.limiterHome.answer({ shard, asks }) : undefined
     // Where nobody leads, the question waits for who does.
     const lateMs = this.isLed(homeShard) ? allowanceLimits.timeoutMs : (this.w.unledMs ?? 0)
     const atMs = this.clock.monotonicMs() + (isLost ? lateMs : this.random(0, 20))
@@ -151,7 +151,7 @@ export class LimitPlay {
 
   async run(): Promise<void> {
     for (let ms = 0; ms < this.w.runMs; ms += stepMs) {
-      if (ms === this.w.homeChangesAt && ms > 0) this.desk.reset()
+      if (ms === this.w.homeChangesAt && ms > 0) this.limiterHome.reset()
       this.moveLeaders(ms)
       await this.step()
       this.clock.pass(stepMs)
@@ -167,7 +167,7 @@ export class LimitPlay {
     const shard = (ms / apartMs) % shards
     this.unledUntilMs[shard] = this.clock.monotonicMs() + unledMs
     this.limits[shard]?.reset()
-    if (shard === homeShard) this.desk.reset()
+    if (shard === homeShard) this.limiterHome.reset()
   }
 
   private async step(): Promise<void> {

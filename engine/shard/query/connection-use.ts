@@ -1,5 +1,4 @@
-// Whether a task's definition sends messages through a connection.
-// Owns: the answer, for the task's own target and for its callbacks'.
+// Whether a task or one of its callbacks publishes through a broker connection.
 
 import type { TaskDefinition } from '#machine'
 import { decodeSpec } from '../codec/task-spec.ts'

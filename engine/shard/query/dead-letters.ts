@@ -1,31 +1,22 @@
-// Dead letters of a shard, the newest first, by the index that holds nothing else.
-// Owns: the walk and its bound.  Does not: merge shards (api/tasks/dead-letter-order.ts).
+// Pages through a shard's dead letters, the newest first, using their own index.
 
 import type { TaskRecord } from '#machine'
-import { apiLimits } from '#proto'
 import { keys } from '#storage'
 import { deadQueueHash } from '../state-rows.ts'
-import { recordBytes } from './record-bytes.ts'
-import { matcherOf, type TaskFilter } from './task-filter.ts'
-import type { TaskSource } from './task-scan.ts'
+import { TaskPage, type TaskQuery, type TaskSource } from './task-scan.ts'
 import type { Written } from './task-search.ts'
 
-/** A place among the dead letters of a shard: later ends come first, then lower numbers. */
+/** A position among a shard's dead letters: later ends come first, then lower numbers. */
 export interface DeadCursor {
   readonly endedMs: number
   readonly number: number
 }
 
-export interface DeadLetterQuery {
-  readonly namespace: string
-  /** '' : of all queues. */
+export interface DeadLetterQuery extends Omit<TaskQuery, 'after'> {
+  /** '': all queues. */
   readonly queue: string
-  readonly filter: TaskFilter
-  /** Where the page starts, included; undefined: at the newest. */
+  /** Where the page starts, inclusive; undefined: at the newest. */
   readonly from: DeadCursor | undefined
-  readonly limit: number
-  /** Records looked at, matching or not. */
-  readonly scanMax: number
 }
 
 export interface FoundDeadLetters {
@@ -40,34 +31,26 @@ export async function findDeadLetters(
   written: Written,
 ): Promise<FoundDeadLetters> {
   const { machine, store, group } = source
-  const { namespace, queue, from, limit, scanMax } = query
-  // What came after the first page is newer than every other.
+  const { namespace, queue, from, scanMax } = query
+  // Dead letters added after the first page are newer, and belong on no later page.
   await written(from === undefined)
-  const matches = matcherOf(query.filter)
+  const page = new TaskPage(machine, query)
   const range = keys.deadRange(group, deadQueueHash(namespace, queue), from)
-  const tasks: TaskRecord[] = []
-  let looked = 0
-  let bytes = 0
-  for await (const page of store.scan({ ...range, limitRows: scanMax + 1 })) {
-    for (const row of page) {
-      const place = keys.parseKey(row.key)
-      if (place?.type !== 'dead') continue
-      const { endedMs, number } = place
-      const isFull = tasks.length >= limit || bytes >= apiLimits.pageBytesMax
-      if (isFull || looked >= scanMax) return { tasks, next: { endedMs, number } }
-      looked += 1
+  for await (const rows of store.scan({ ...range, limitRows: scanMax + 1 })) {
+    for (const row of rows) {
+      const key = keys.parseKey(row.key)
+      if (key?.type !== 'dead') continue
+      const { endedMs, number } = key
+      if (page.isFull) return { tasks: page.tasks, next: { endedMs, number } }
+      page.scanned += 1
       const task = machine.readTask(keys.decodeLeaseValue(row.value))
       // It may have been redriven or removed since the row was written; another queue or
       // namespace may have the same hash.
       if (task?.state !== 'FAILED' || task.number !== number) continue
       if (task.endedAtMs !== endedMs) continue
       if (!task.key.startsWith(`${namespace}/`)) continue
-      if (queue !== '' && task.definition.queue !== queue) continue
-      const moment = { state: 'FAILED' as const, nowMs: machine.clockMs }
-      if (!matches(task, moment)) continue
-      tasks.push(task)
-      bytes += recordBytes(task)
+      if (queue === '' || task.definition.queue === queue) page.addIfMatches(task)
     }
   }
-  return { tasks, next: undefined }
+  return { tasks: page.tasks, next: undefined }
 }

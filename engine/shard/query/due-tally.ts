@@ -1,23 +1,21 @@
-// Which tasks of a shard are due, by queue. No counter can tell: READY costs no write.
-// Owns: the look at them, in slices, for all who ask.  Does not: count what is stored
-// (engine/machine/counts.ts).
-// Beyond `keysMax` due tasks it looks at some of them, and the numbers are estimates.
+// Counts a shard's due tasks by queue. Becoming READY costs no write, so no stored counter exists.
+// Beyond `keysMax` due tasks it reads a sample, and the numbers are estimates.
 
 import { type Clock, nextTurn, pause } from '#base/clock'
-import type { Machine, TaskRecord } from '#machine'
+import { type Machine, siblingKey, type TaskRecord } from '#machine'
 
 export const tallyLimits = {
-  /** Due tasks that one look reads. */
+  /** Due tasks that one count reads. */
   keysMax: 500,
-  /** Of them, in one turn of the event loop: each may be a read of the state store. */
+  /** Tasks read per event-loop turn: each may be a read of the state store. */
   sliceMax: 50,
-  /** Between two slices, when there are many. */
+  /** The pause between two slices of a large count. */
   sliceRestMs: 10,
-  /** With more due tasks than this the same look serves others as well, for some time. */
+  /** The result of a count that read more tasks than this is cached. */
   freshMax: 100,
   /**
-   * For so long for each task that it read, and for so many times what it took: during a herd
-   * nobody pays much for being watched.
+   * It is cached this long per task read, or `restPerLook` times its duration if that is longer, so
+   * that monitoring stays cheap during a burst.
    */
   ageMsPerKey: 10,
   restPerLook: 10,
@@ -35,7 +33,7 @@ export interface DueOfQueue {
 const nothingDue: DueOfQueue = { pending: 0, retrying: 0, oldestMs: Number.POSITIVE_INFINITY }
 
 interface Look {
-  /** It serves until then. */
+  /** When the cached result expires. */
   untilMs: number
   readonly machine: Machine
   readonly found: Promise<ReadonlyMap<string, DueOfQueue>>
@@ -105,7 +103,7 @@ export class DueTally {
     return found
   }
 
-  /** Beside a herd there is much else to do: the look takes its time. */
+  /** A large count means a burst, which needs the CPU more. */
   private async rest(looked: number): Promise<void> {
     if (looked > tallyLimits.freshMax) await pause(this.clock, tallyLimits.sliceRestMs)
     else await nextTurn(this.clock)
@@ -113,10 +111,9 @@ export class DueTally {
 }
 
 function add(found: Map<string, DueOfQueue>, task: TaskRecord, weight: number): void {
-  const namespace = task.key.slice(0, task.key.indexOf('/'))
-  const place = `${namespace}/${task.definition.queue}`
-  let due = found.get(place)
-  if (due === undefined) found.set(place, (due = { ...nothingDue }))
+  const queue = siblingKey(task.key, task.definition.queue)
+  let due = found.get(queue)
+  if (due === undefined) found.set(queue, (due = { ...nothingDue }))
   if (task.state === 'PENDING') due.pending += weight
   else due.retrying += weight
   due.oldestMs = Math.min(due.oldestMs, task.nextAttemptAtMs)

@@ -1,12 +1,10 @@
-// The records of a schedule's occurrences, the newest first: its tasks lie beside each other, named
-// for their times.
-// Owns: the walk back over their keys.  Does not: tell what no record says (services/occurrences).
+// Lists a schedule's occurrence records, the newest first. Their keys sort by nominal time.
 
-import type { GroupId } from '#base/brand'
-import { type Machine, occurrenceKey, type TaskRecord } from '#machine'
-import { keys, type StateStore } from '#storage'
+import { occurrenceKey, type TaskRecord } from '#machine'
+import { keys } from '#storage'
+import type { TaskSource } from './task-scan.ts'
 
-/** Rows looked at beyond a bound for a range that reaches over it. */
+/** Rows scanned past the bound to find a range of skipped occurrences that spans it. */
 const coverRowsMax = 500
 
 export interface OccurrenceQuery {
@@ -17,21 +15,15 @@ export interface OccurrenceQuery {
 }
 
 export interface FoundOccurrences {
-  /** Descending; a range of skipped ones stands at its last time. */
+  /** Descending; a range of skipped occurrences sorts by its last time. */
   readonly tasks: TaskRecord[]
   /** There may be older ones. */
   readonly isCut: boolean
 }
 
-export interface OccurrenceSource {
-  readonly group: GroupId
-  readonly store: StateStore
-  readonly machine: Machine
-}
-
-/** Everything applied has to be flushed before. */
+/** The caller must flush first. */
 export async function scanOccurrences(
-  source: OccurrenceSource,
+  source: TaskSource,
   query: OccurrenceQuery,
 ): Promise<FoundOccurrences> {
   const { group, store } = source
@@ -41,32 +33,32 @@ export async function scanOccurrences(
   if (covering !== undefined) tasks.push(covering)
   const from = keys.taskKey(group, `${scheduleKey}@`)
   const until = keys.taskKey(group, occurrenceKey(scheduleKey, beforeMs))
-  let looked = 0
+  let scanned = 0
   for await (const page of store.scan({ from, until, reverse: true, limitRows: limit })) {
     for (const row of page) {
-      looked += 1
+      scanned += 1
       const task = occurrenceOf(source, scheduleKey, row.key)
       if (task !== undefined) tasks.push(task)
     }
   }
-  return { tasks, isCut: looked >= limit }
+  return { tasks, isCut: scanned >= limit }
 }
 
 /** A range that begins before the bound and ends at it or later. */
 async function coverOf(
-  source: OccurrenceSource,
+  source: TaskSource,
   { scheduleKey, beforeMs }: OccurrenceQuery,
 ): Promise<TaskRecord | undefined> {
   const { group, store } = source
   const from = keys.taskKey(group, occurrenceKey(scheduleKey, beforeMs))
-  // '@' and what follows it in the alphabet: behind the last of them.
+  // 'A' follows '@', so this key is after the last occurrence.
   const until = keys.taskKey(group, `${scheduleKey}A`)
   for await (const page of store.scan({ from, until, limitRows: coverRowsMax })) {
     for (const row of page) {
       const task = occurrenceOf(source, scheduleKey, row.key)
       const run = task?.origin?.run
       if (run === undefined || run.source === 'MANUAL' || run.source === 'BACKFILL') continue
-      // Decided in their order: what lies behind the first one does not reach over the bound.
+      // Occurrences are decided in order, so only the first one can span the bound.
       const reachesOver = run.skipReason !== 'NONE' && run.times !== undefined
       return reachesOver && run.firstMissedMs < beforeMs ? task : undefined
     }
@@ -75,13 +67,13 @@ async function coverOf(
 }
 
 function occurrenceOf(
-  { machine }: OccurrenceSource,
+  { machine }: TaskSource,
   scheduleKey: string,
   row: Uint8Array,
 ): TaskRecord | undefined {
-  const place = keys.parseKey(row)
-  if (place?.type !== 'task') return undefined
-  const task = machine.readTask(place.key)
-  // A callback lies among them, and is none.
+  const parsed = keys.parseKey(row)
+  if (parsed?.type !== 'task') return undefined
+  const task = machine.readTask(parsed.key)
+  // Callback tasks share the key prefix, but are not occurrences.
   return task?.origin?.scheduleKey === scheduleKey ? task : undefined
 }

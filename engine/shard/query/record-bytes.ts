@@ -1,11 +1,10 @@
-// How much a task weighs in an answer.
-// Owns: the estimate that ends pages early.  Does not: encode. One that is a little short does no
-// harm: a page ends a megabyte before the limit of a message (apiLimits.pageBytesMax).
+// Estimates the size of records in a response, to end pages early. A slight underestimate is
+// harmless: a page ends a megabyte below the message limit (apiLimits.pageBytesMax).
 
 import type { ScheduleRecord, TaskRecord } from '#machine'
 import { apiLimits } from '#proto'
 
-/** Its own fields, and one of its attempts. */
+/** The fixed fields of a record or an attempt. */
 const fixedBytes = 512
 
 /** Rough bytes of a task in full view: payload, labels, results. */
@@ -19,7 +18,7 @@ export function scheduleBytes({ spec, template }: ScheduleRecord): number {
   return fixedBytes + spec.length + template.spec.length
 }
 
-/** So many of the first as one message holds, at most `limit` and one at least. */
+/** How many leading items fit into one message: at least one, at most `limit`. */
 export function countThatFits<T>(
   items: readonly T[],
   limit: number,

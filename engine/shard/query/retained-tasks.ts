@@ -1,35 +1,39 @@
-// Finished tasks that a shard keeps of a queue or schedule: how many, and which are the oldest.
-// Owns: the counts, and the walk to the oldest.  Does not: know the bound of the cluster
-// (api/queues/trimmer.ts), remove anything.
-// Of a queue the counts are exact and cost nothing. Its oldest are found by the index of its tasks;
-// what stands in front of them and is none of them is passed over once, not each time.
+// Retention by count, a shard's part: counts the finished tasks of a queue or schedule and finds
+// the oldest, which api/queues/trimmer.ts removes. Queue counts are exact and need no scan.
 
 import type { KeptPlace, RetentionCounts } from '#engine/catalog/retention-counts'
-import { countedStates, hasEnded, type Machine, type TaskRecord, type TaskState } from '#machine'
+import { memoized } from '#engine/kernel/caches'
+import {
+  hasEnded,
+  type Machine,
+  splitKey,
+  type TaskRecord,
+  type TaskState,
+  taskStates,
+  terminalStates,
+} from '#machine'
 import { apiLimits } from '#proto'
 import { keys } from '#storage'
 import { decodeSchedule } from '../codec/schedule-spec.ts'
 import { type EndedRuns, scheduleKeyOf } from '../ended-runs.ts'
+import { indexTermOf, isQueueIndexed } from '../index-terms.ts'
 import { deadQueueHash } from '../state-rows.ts'
-import { indexTermOf, isQueueIndexed } from './index-terms.ts'
 import type { TaskSource } from './task-scan.ts'
 
-export const keptLimits = {
-  /** Places that a shard names in one answer. */
+export const retainedLimits = {
+  /** Queues and schedules that a shard names in one answer. */
   crowdsMax: 200,
-  /** Rows of an index that one look at the oldest reads. */
+  /** Index rows read by one search for the oldest tasks. */
   rowsMax: 5_000,
-  /** Queues whose place in the index is remembered. */
+  /** Queues whose position in the index is cached. */
   rememberedMax: 1_000,
-  /**
-   * A schedule is counted when so many hundredths of its bound have ended since the last time: a
-   * count reads a row for each.
-   */
+  /** A schedule is recounted, at one row per run, after this percentage of its limit has ended. */
   schedulePercent: 1,
 } as const
 
+/** Requests and answers are sent between nodes, so their field names are fixed. */
 export type KeptRequest =
-  /** Which places may have more than they may: one that has is named by some shard. */
+  /** Lists scopes that may exceed their limit. One that does is listed by at least one shard. */
   | { readonly type: 'crowds'; readonly shardCount: number }
   | { readonly type: 'oldest'; readonly place: KeptPlace; readonly limit: number }
 
@@ -41,29 +45,28 @@ export interface KeptTask {
 
 export interface KeptTasks {
   readonly crowds: readonly KeptPlace[]
-  /** Finished tasks of the place. */
+  /** Finished tasks in the scope. */
   readonly count: number
-  /** How many there may be on all shards; Infinity: there is no bound. */
+  /** The limit over all shards; Infinity: there is none. */
   readonly max: number
-  /** Ascending by their ends; only those that may go by now. */
+  /** Those that may be removed by now, in order of their end times. */
   readonly oldest: readonly KeptTask[]
 }
 
 interface Moment extends TaskSource {
-  /** Of a wall clock: the shard's own stands while nothing is due. */
+  /** Wall clock: the shard clock stands still while nothing is due. */
   readonly nowMs: number
   /** Resolves when everything applied is on disk. */
   readonly written: () => Promise<void>
 }
 
-const endStates = countedStates.filter((state) => hasEnded({ state }))
+const retentionOf = memoized((spec: Uint8Array) => decodeSchedule(spec).message.retention)
 
 export class KeptScan {
   private readonly bounds: RetentionCounts
   private readonly runs: EndedRuns
-  /** By facet: no finished task of the queue stands before this number. */
-  private readonly passed = new Map<number, number>()
-  private readonly scheduleBounds = new WeakMap<Uint8Array, { readonly maxCount: string } | null>()
+  /** By index term: where the next scan starts, so that unfinished tasks are skipped only once. */
+  private readonly cursors = new Map<number, number>()
 
   constructor(bounds: RetentionCounts, runs: EndedRuns) {
     this.bounds = bounds
@@ -72,128 +75,118 @@ export class KeptScan {
 
   /** Only while this replica leads. */
   async answer(source: Moment, request: KeptRequest): Promise<KeptTasks> {
-    const { machine } = source
-    const none = { count: 0, max: 0, oldest: [] }
-    if (request.type === 'crowds') {
-      return { ...none, crowds: this.crowds(machine, request.shardCount) }
+    if (request.type === 'oldest') {
+      return { crowds: [], ...(await this.oldest(source, request.place, request.limit)) }
     }
-    return { crowds: [], ...(await this.oldest(source, request)) }
+    return { crowds: this.crowds(source.machine, request.shardCount), count: 0, max: 0, oldest: [] }
   }
 
   private crowds(machine: Machine, shardCount: number): KeptPlace[] {
     const found: KeptPlace[] = []
     for (const { namespace, queue: id, counts } of machine.counts()) {
-      const failed = countOf(counts, ['FAILED'])
-      const ended = countOf(counts, endStates)
-      // Where all have less than an equal part, nothing is full.
-      const note = (place: KeptPlace, count: number): void => {
-        if (count > 0 && count * shardCount >= this.bounds.maxOf(place)) found.push(place)
+      for (const type of ['dead', 'queue'] as const) {
+        const scope = { type, namespace, id }
+        const count = countOf(counts, type)
+        // A scope cannot be full unless some shard holds at least an equal share of its limit.
+        if (count > 0 && count * shardCount >= this.bounds.maxOf(scope)) found.push(scope)
       }
-      note({ type: 'dead', namespace, id }, failed)
-      note({ type: 'queue', namespace, id }, ended)
-      if (found.length >= keptLimits.crowdsMax) return found
+      if (found.length >= retainedLimits.crowdsMax) return found
     }
     for (const [key, count] of this.runs.entries()) {
-      const place = placeOfSchedule(key)
-      const max = this.maxOf(machine, place)
+      const scope: KeptPlace = { type: 'schedule', ...splitKey(key) }
+      const max = this.maxOf(machine, scope)
       if (max === Number.POSITIVE_INFINITY) this.runs.forget(key)
-      else if (count * 100 >= max * keptLimits.schedulePercent) found.push(place)
-      if (found.length >= keptLimits.crowdsMax) return found
+      else if (count * 100 >= max * retainedLimits.schedulePercent) found.push(scope)
+      if (found.length >= retainedLimits.crowdsMax) return found
     }
     return found
   }
 
-  private maxOf(machine: Machine, place: KeptPlace): number {
-    const schedule = machine.readSchedule(`${place.namespace}/${place.id}`)
-    if (schedule === undefined) return Number.POSITIVE_INFINITY
-    let own = this.scheduleBounds.get(schedule.spec)
-    if (own === undefined) {
-      own = decodeSchedule(schedule.spec).message.retention
-      this.scheduleBounds.set(schedule.spec, own)
-    }
-    return this.bounds.maxOf(place, own)
+  private maxOf(machine: Machine, scope: KeptPlace): number {
+    const schedule = machine.readSchedule(`${scope.namespace}/${scope.id}`)
+    return schedule === undefined ? Infinity : this.bounds.maxOf(scope, retentionOf(schedule.spec))
   }
 
   private async oldest(
     source: Moment,
-    { place, limit }: Extract<KeptRequest, { type: 'oldest' }>,
+    scope: KeptPlace,
+    limit: number,
   ): Promise<Omit<KeptTasks, 'crowds'>> {
     const { machine } = source
-    const { type, namespace, id } = place
+    const { type, namespace, id } = scope
     if (type === 'schedule') {
       this.runs.forget(`${namespace}/${id}`)
-      return { ...(await oldestRuns(source, place, limit)), max: this.maxOf(machine, place) }
+      return { ...(await oldestRuns(source, scope, limit)), max: this.maxOf(machine, scope) }
     }
-    const counts = machine.countsOf(namespace, id) ?? []
-    const count = countOf(counts, type === 'dead' ? ['FAILED'] : endStates)
-    const found = type === 'dead' ? await oldestDead(source, place, limit) : []
+    const count = countOf(machine.countsOf(namespace, id) ?? [], type)
+    const found = type === 'dead' ? await oldestDead(source, scope, limit) : []
     if (type === 'queue') {
-      for (const facet of facetsOfQueue(place)) {
-        found.push(...(await this.oldestAt(source, { facet, place, limit })))
+      for (const term of termsOfQueue(scope)) {
+        found.push(...(await this.oldestAt(source, { term, scope, limit })))
       }
     }
     found.sort((a, b) => a.endedMs - b.endedMs)
-    return { count, oldest: found.slice(0, limit), max: this.bounds.maxOf(place) }
+    return { count, oldest: found.slice(0, limit), max: this.bounds.maxOf(scope) }
   }
 
   private async oldestAt(
     source: Moment,
-    asked: { readonly facet: number; readonly place: KeptPlace; readonly limit: number },
+    query: { readonly term: number; readonly scope: KeptPlace; readonly limit: number },
   ): Promise<KeptTask[]> {
     const { store, group } = source
-    const { facet, place, limit } = asked
+    const { term, scope, limit } = query
     const found: KeptTask[] = []
-    const { rowsMax: limitRows, rememberedMax } = keptLimits
-    const range = keys.indexTermRange(group, facet, this.passed.get(facet) ?? 0)
+    const { rowsMax: limitRows, rememberedMax } = retainedLimits
+    const range = keys.indexTermRange(group, term, this.cursors.get(term) ?? 0)
     let [first, last, rows] = [undefined as number | undefined, 0, 0]
     for await (const page of store.scan({ ...range, limitRows })) {
       for (const row of page) {
-        const key = keys.parseKey(row.key)
-        if (key?.type !== 'facet') continue
+        const key = keys.indexEntryOf(row.key)
+        if (key === undefined) continue
         rows += 1
         last = key.number
-        const task = finishedOf(source, { key: keys.decodeLeaseValue(row.value), place })
+        const task = finishedOf(source, row.value, scope)
         if (task === undefined || task.number !== key.number) continue
         first ??= key.number
-        if (found.length < limit && mayGo(source, task)) found.push(keptTask(task))
+        if (found.length < limit && isRemovable(source, task)) found.push(retainedTask(task))
       }
       if (found.length >= limit) break
     }
-    if (this.passed.size >= rememberedMax) this.passed.clear()
-    // What was passed over may have ended since: at the end of the index it begins anew.
+    if (this.cursors.size >= rememberedMax) this.cursors.clear()
+    // Skipped tasks may have ended since, so the scan wraps around at the end of the index.
     const isOver = first === undefined && rows < limitRows
-    this.passed.set(facet, isOver ? 0 : (first ?? last + 1))
+    this.cursors.set(term, isOver ? 0 : (first ?? last + 1))
     return found
   }
 }
 
-/** In the order of their creation. Most tasks are in the queue `default`, which has no index. */
-function facetsOfQueue({ namespace, id }: KeptPlace): number[] {
+/** A term lists tasks in order of creation. The queue `default` has no term of its own. */
+function termsOfQueue({ namespace, id }: KeptPlace): number[] {
   if (isQueueIndexed(id)) return [indexTermOf.queue(namespace, id)]
-  return endStates.map((state) => indexTermOf.state(namespace, state))
+  return terminalStates.map((state) => indexTermOf.state(namespace, state))
 }
 
-async function oldestDead(source: Moment, place: KeptPlace, limit: number): Promise<KeptTask[]> {
+async function oldestDead(source: Moment, scope: KeptPlace, limit: number): Promise<KeptTask[]> {
   const { store, group } = source
-  const range = keys.deadRange(group, deadQueueHash(place.namespace, place.id))
+  const range = keys.deadRange(group, deadQueueHash(scope.namespace, scope.id))
   const found: KeptTask[] = []
   for await (const page of store.scan({ ...range, reverse: true, limitRows: limit })) {
     for (const row of page) {
-      const task = finishedOf(source, { key: keys.decodeLeaseValue(row.value), place })
-      if (task?.state === 'FAILED' && mayGo(source, task)) found.push(keptTask(task))
+      const task = finishedOf(source, row.value, scope)
+      if (task?.state === 'FAILED' && isRemovable(source, task)) found.push(retainedTask(task))
     }
   }
   return found
 }
 
-/** By their nominal times; counted by the names of their records. */
+/** In order of nominal time. The count needs only the keys. */
 async function oldestRuns(
   source: Moment,
   { namespace, id }: KeptPlace,
   limit: number,
 ): Promise<Pick<KeptTasks, 'count' | 'oldest'>> {
   const { store, group, machine } = source
-  // What was removed a moment ago must not be counted again.
+  // Records that were just removed must not be counted again.
   await source.written()
   const scheduleKey = `${namespace}/${id}`
   const from = keys.taskKey(group, `${scheduleKey}@`)
@@ -207,7 +200,8 @@ async function oldestRuns(
       count += 1
       if (oldest.length >= limit) continue
       const task = machine.readTask(key.key)
-      if (task !== undefined && hasEnded(task) && mayGo(source, task)) oldest.push(keptTask(task))
+      if (task !== undefined && hasEnded(task) && isRemovable(source, task))
+        oldest.push(retainedTask(task))
     }
   }
   return { count, oldest }
@@ -215,27 +209,25 @@ async function oldestRuns(
 
 function finishedOf(
   { machine }: TaskSource,
-  { key, place }: { readonly key: string; readonly place: KeptPlace },
+  row: Uint8Array,
+  scope: KeptPlace,
 ): TaskRecord | undefined {
-  if (!key.startsWith(`${place.namespace}/`)) return undefined
+  const key = keys.decodeLeaseValue(row)
+  if (!key.startsWith(`${scope.namespace}/`)) return undefined
   const task = machine.readTask(key)
-  return task?.definition.queue === place.id && hasEnded(task) ? task : undefined
+  return task?.definition.queue === scope.id && hasEnded(task) ? task : undefined
 }
 
-/** Nothing goes before a repeated request had its time to find it. */
-function mayGo({ nowMs }: Moment, task: TaskRecord): boolean {
+/** A task stays long enough for a retried request to find it (idempotency). */
+function isRemovable({ nowMs }: Moment, task: TaskRecord): boolean {
   return task.endedAtMs + apiLimits.retentionMsMin <= nowMs
 }
 
-function keptTask({ key, version, endedAtMs: endedMs }: TaskRecord): KeptTask {
+function retainedTask({ key, version, endedAtMs: endedMs }: TaskRecord): KeptTask {
   return { key, version, endedMs }
 }
 
-function countOf(counts: readonly number[], states: readonly TaskState[]): number {
-  return states.reduce((sum, state) => sum + (counts[countedStates.indexOf(state)] ?? 0), 0)
-}
-
-function placeOfSchedule(key: string): KeptPlace {
-  const slash = key.indexOf('/')
-  return { type: 'schedule', namespace: key.slice(0, slash), id: key.slice(slash + 1) }
+function countOf(counts: readonly number[], type: 'dead' | 'queue'): number {
+  const states: readonly TaskState[] = type === 'dead' ? ['FAILED'] : terminalStates
+  return states.reduce((sum, state) => sum + (counts[taskStates[state].record] ?? 0), 0)
 }

@@ -1,5 +1,4 @@
-// Schedules of one shard in the order of their keys, from disk: the caller has it written first.
-// Owns: the page and its bounds.  Does not: filter (the services do, which know their times).
+// Pages through a shard's schedules in key order, unfiltered. The caller must flush first.
 
 import type { ScheduleRecord } from '#machine'
 import { apiLimits } from '#proto'
@@ -21,13 +20,10 @@ export async function scanSchedules(
   { namespace, afterId, limit }: ScheduleQuery,
 ): Promise<{ readonly schedules: ScheduleRecord[]; readonly nextAfterId: string | undefined }> {
   const prefix = namespace === '' ? '' : `${namespace}/`
-  const place = afterId === '' ? { prefix } : { prefix, after: `${prefix}${afterId}` }
+  const bounds = afterId === '' ? { prefix } : { prefix, after: `${prefix}${afterId}` }
   const schedules: ScheduleRecord[] = []
   let bytes = 0
-  for await (const page of store.scan({
-    ...keys.scheduleRange(group, place),
-    limitRows: limit,
-  })) {
+  for await (const page of store.scan({ ...keys.scheduleRange(group, bounds), limitRows: limit })) {
     for (const row of page) {
       const { key } = decodeSchedule(row.value)
       const schedule = machine.readSchedule(key)

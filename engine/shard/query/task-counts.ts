@@ -1,15 +1,15 @@
-// How many tasks a filter means, by visible state.
-// Owns: the counters where they can tell, a bounded search where they can not.  Does not: keep
-// counters (engine/machine/counts.ts).
+// Counts the tasks that match a filter, by visible state: from the machine's counters where they
+// suffice, otherwise by a bounded search.
 
 import { countedStates, type VisibleTaskState } from '#machine'
 import type { TaskFilter } from './task-filter.ts'
+import { waitingStates } from './task-plan.ts'
 import type { TaskSource } from './task-scan.ts'
 import { searchTasks } from './task-search.ts'
 
-/** Due tasks that are looked at to tell READY from PENDING and RETRYING. */
+/** Due tasks that are read to distinguish READY from PENDING and RETRYING. */
 export const dueLookedAtMax = 10_000
-/** Records that one count looks at. */
+/** Records that one count scans. */
 export const countScanMax = 50_000
 const pageLimit = 1_000
 
@@ -20,7 +20,7 @@ export interface TaskCountQuery {
 
 export interface CountedTasks {
   readonly byState: Readonly<Record<string, number>>
-  /** Counting stopped at a limit: there are at least so many. */
+  /** Counting stopped at a limit, so the true counts may be higher. */
   readonly lowerBound: boolean
 }
 
@@ -42,7 +42,7 @@ function fromCounters({ machine }: TaskSource, query: TaskCountQuery): CountedTa
   }
   for (const { namespace, queue, counts: ofQueue } of machine.counts()) {
     if (namespace !== query.namespace || queues?.includes(queue) === false) continue
-    for (const [place, state] of countedStates.entries()) add(state, ofQueue[place] ?? 0)
+    for (const [position, state] of countedStates.entries()) add(state, ofQueue[position] ?? 0)
   }
   const due = machine.dueSample(dueLookedAtMax)
   const prefix = `${query.namespace}/`
@@ -58,15 +58,9 @@ function fromCounters({ machine }: TaskSource, query: TaskCountQuery): CountedTa
     if (count > 0 && states?.includes(state) !== false) byState[state] = count
   }
   const isSampled = due.free.length + due.held.length === dueLookedAtMax
-  // What is due beyond the limit counts under the state that it is stored in.
-  return { byState, lowerBound: isSampled && splitsWaiting(states) }
-}
-
-/** Whether an answer depends on which of the waiting tasks are due. */
-function splitsWaiting(states: TaskFilter['states']): boolean {
-  if (states === undefined) return true
-  const waiting = (['PENDING', 'READY', 'RETRYING'] as const).filter((s) => states.includes(s))
-  return waiting.length > 0
+  // Due tasks beyond the sample count under their stored state, which affects only these states.
+  const isAffected = states?.some((state) => waitingStates.includes(state)) ?? true
+  return { byState, lowerBound: isSampled && isAffected }
 }
 
 async function bySearch(

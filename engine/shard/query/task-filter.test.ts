@@ -146,7 +146,7 @@ test('fields are joined by AND; an empty filter means every task', () => {
   assert.equal(matches(both, taskOf({ queue: 'a' })), false)
 })
 
-test('what is wrong with a filter is said field by field', () => {
+test('an invalid filter is explained field by field', () => {
   const wrong = {
     states: ['TASK_STATE_UNSPECIFIED' as const],
     labelSelector: 'a b c',

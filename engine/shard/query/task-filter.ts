@@ -1,16 +1,15 @@
-// Which tasks a client means: the TaskFilter of the API as plain data, and the match.
-// Owns: the meaning of each field.  Does not: find tasks (the indexes do), check what was sent
-// (filter-input.ts). Plain data, because a filter travels to the leaders of the shards.
+// The API's TaskFilter as plain data that is sent to shard leaders, and its match against a task.
 
 import { labelsMatch, type Selector } from '#engine/kernel/label-selector'
 import {
-  type AttemptRecord,
   type FailureKind as RecordedKind,
   hasEnded,
+  idOf,
   type TaskRecord,
   type VisibleTaskState,
 } from '#machine'
 import { decodeSpec, type Spec } from '../codec/task-spec.ts'
+import { lastFailure, lastFailureKind, triggerSourceOf } from '../task-view.ts'
 import { usesConnection } from './connection-use.ts'
 
 /** Half open, in milliseconds; absent: no bound. */
@@ -49,168 +48,89 @@ export interface TaskFilter {
   readonly overdueByMs?: number
 }
 
-/** What is asked of a task beside its record: the state at this moment, and the moment. */
+/** The visible state of a task, and the shard time at which it holds. */
 export interface Moment {
   readonly state: VisibleTaskState
   readonly nowMs: number
 }
 
-type Check = (task: TaskRecord, moment: Moment, spec: () => Spec) => boolean
-
-/** Cheap checks first; target, payload and labels are decoded only if one needs them. */
+/** Cheap checks come first; the spec is decoded only if the filter needs it. */
 export function matcherOf(filter: TaskFilter): (task: TaskRecord, moment: Moment) => boolean {
-  const checks = [...recordChecks(filter), ...attemptChecks(filter), ...specChecks(filter)]
-  return (task, moment) => {
-    let decoded: Spec | undefined
-    const spec = (): Spec => {
-      decoded ??= decodeSpec(task.definition.spec)
-      return decoded
-    }
-    return checks.every((check) => check(task, moment, spec))
-  }
+  return (task, moment) =>
+    matchesRecord(filter, task, moment) &&
+    matchesAttempts(filter, task) &&
+    matchesSpec(filter, task)
 }
 
-function recordChecks(filter: TaskFilter): Check[] {
-  const checks: Check[] = []
-  const { states, queues, scheduleId, idPrefix, triggerSources, endReasons } = filter
-  if (states !== undefined) checks.push((_, { state }) => states.includes(state))
-  if (queues !== undefined) checks.push((task) => queues.includes(task.definition.queue))
-  const { concurrencyKey, orderingKey } = filter
-  if (concurrencyKey !== undefined) {
-    checks.push(({ definition }) => definition.extra?.concurrencyKey === concurrencyKey)
-  }
-  if (orderingKey !== undefined) {
-    checks.push(({ definition }) => definition.extra?.orderingKey === orderingKey)
-  }
-  if (idPrefix !== undefined) checks.push((task) => idOf(task).startsWith(idPrefix))
-  if (scheduleId !== undefined) {
-    checks.push(
-      (task) => task.origin !== undefined && idPart(task.origin.scheduleKey) === scheduleId,
-    )
-  }
-  if (triggerSources !== undefined) {
-    checks.push((task) => triggerSources.includes(triggerSourceOf(task)))
-  }
-  const { skipReasons } = filter
-  if (skipReasons !== undefined) {
-    checks.push(({ origin }) => skipReasons.includes(origin?.run?.skipReason ?? 'NONE'))
-  }
-  if (endReasons !== undefined) {
-    checks.push((task) => task.state === 'FAILED' && endReasons.includes(task.endReason))
-  }
-  const within = (bounds: TimeBounds | undefined, timeOf: (task: TaskRecord) => number): void => {
-    if (bounds !== undefined) checks.push((task) => isWithin(bounds, timeOf(task)))
-  }
-  within(filter.scheduleTime, (task) => task.definition.fireAtMs)
-  within(filter.createTime, (task) => task.createdAtMs)
-  within(filter.endTime, (task) => task.endedAtMs)
-  within(filter.nominalTime, (task) => task.origin?.nominalMs ?? 0)
-  within(filter.nextAttemptTime, (task) => task.nextAttemptAtMs)
-  const { overdueByMs } = filter
-  if (overdueByMs !== undefined) {
-    checks.push(
-      (task, { nowMs }) => task.endedAtMs === 0 && nowMs - task.definition.fireAtMs > overdueByMs,
-    )
-  }
-  return checks
+function matchesRecord(filter: TaskFilter, task: TaskRecord, { state, nowMs }: Moment): boolean {
+  const { definition, origin, endedAtMs } = task
+  const { idPrefix, scheduleId, overdueByMs } = filter
+  return (
+    isAmong(filter.states, state) &&
+    isAmong(filter.queues, definition.queue) &&
+    isEqual(filter.concurrencyKey, definition.extra?.concurrencyKey) &&
+    isEqual(filter.orderingKey, definition.extra?.orderingKey) &&
+    (idPrefix === undefined || idOf(task.key).startsWith(idPrefix)) &&
+    (scheduleId === undefined || scheduleId === (origin && idOf(origin.scheduleKey))) &&
+    isAmong(filter.triggerSources, triggerSourceOf(task)) &&
+    isAmong(filter.skipReasons, origin?.run?.skipReason ?? 'NONE') &&
+    isAmong(filter.endReasons, task.state === 'FAILED' ? task.endReason : undefined) &&
+    isWithin(filter.scheduleTime, definition.fireAtMs) &&
+    isWithin(filter.createTime, task.createdAtMs) &&
+    isWithin(filter.endTime, endedAtMs) &&
+    isWithin(filter.nominalTime, origin?.nominalMs ?? 0) &&
+    isWithin(filter.nextAttemptTime, task.nextAttemptAtMs) &&
+    (overdueByMs === undefined || (endedAtMs === 0 && nowMs - definition.fireAtMs > overdueByMs))
+  )
 }
 
-function attemptChecks(filter: TaskFilter): Check[] {
-  const checks: Check[] = []
-  const { attemptCountMin, failureKinds, statuses, errorContains } = filter
-  if (attemptCountMin !== undefined) checks.push((task) => task.attemptCount >= attemptCountMin)
-  if (failureKinds !== undefined) {
-    checks.push((task) => {
-      const kind = lastFailureKind(task)
-      return kind !== undefined && failureKinds.includes(kind)
-    })
-  }
-  if (statuses !== undefined) {
-    checks.push((task) => {
-      const status = task.attempts.at(-1)?.status ?? 0
-      return statuses.some(([first, last]) => status >= first && status <= last)
-    })
-  }
-  if (errorContains !== undefined) {
-    const wanted = errorContains.toLowerCase()
-    checks.push((task) => lastFailure(task)?.error.toLowerCase().includes(wanted) === true)
-  }
-  return checks
+function matchesAttempts(filter: TaskFilter, task: TaskRecord): boolean {
+  const { attemptCountMin = 0, failureKinds, statuses } = filter
+  const status = task.attempts.at(-1)?.status ?? 0
+  const text = filter.errorContains?.toLowerCase()
+  return (
+    task.attemptCount >= attemptCountMin &&
+    isAmong(failureKinds, lastFailureKind(task)) &&
+    (statuses?.some(([first, last]) => status >= first && status <= last) ?? true) &&
+    (text === undefined || lastFailure(task)?.error.toLowerCase().includes(text) === true)
+  )
 }
 
-function specChecks(filter: TaskFilter): Check[] {
-  const checks: Check[] = []
-  const { labels, target, targetKinds, connectionInUse } = filter
-  if (labels !== undefined) checks.push((_, __, spec) => labelsMatch(labels, spec().labels))
-  if (target !== undefined) checks.push((_, __, spec) => targetOf(spec()) === target)
-  if (connectionInUse !== undefined) {
-    checks.push((task) => !hasEnded(task) && usesConnection(task.definition, connectionInUse))
-  }
-  if (targetKinds !== undefined) {
-    checks.push((_, __, spec) => targetKinds.includes(targetKindOf(spec())))
-  }
-  return checks
+function matchesSpec(filter: TaskFilter, task: TaskRecord): boolean {
+  const { labels, target, targetKinds, connectionInUse: id } = filter
+  if (id !== undefined && (hasEnded(task) || !usesConnection(task.definition, id))) return false
+  if (labels === undefined && target === undefined && targetKinds === undefined) return true
+  const spec = decodeSpec(task.definition.spec)
+  return (
+    (labels === undefined || labelsMatch(labels, spec.labels)) &&
+    (target === undefined || target === targetOf(spec)) &&
+    isAmong(targetKinds, targetKindOf(spec))
+  )
 }
 
-// ------------------------------------------------------------------------------- what a task is
-
-/** A time of 0 stands for "none": within no bounds. */
-function isWithin({ fromMs, untilMs }: TimeBounds, timeMs: number): boolean {
-  if (timeMs === 0) return false
-  return (fromMs === undefined || timeMs >= fromMs) && (untilMs === undefined || timeMs < untilMs)
+function isAmong(wanted: readonly string[] | undefined, value: string | undefined): boolean {
+  return wanted === undefined || (value !== undefined && wanted.includes(value))
 }
 
-function idPart(key: string): string {
-  return key.slice(key.indexOf('/') + 1)
+function isEqual(wanted: string | undefined, value: string | undefined): boolean {
+  return wanted === undefined || wanted === value
 }
 
-function idOf(task: TaskRecord): string {
-  return idPart(task.key)
+/** The time 0 means "not set", and is within no bounds. */
+function isWithin(bounds: TimeBounds | undefined, timeMs: number): boolean {
+  if (bounds === undefined) return true
+  const { fromMs = -Infinity, untilMs = Infinity } = bounds
+  return timeMs !== 0 && timeMs >= fromMs && timeMs < untilMs
 }
 
-export function triggerSourceOf(task: TaskRecord): string {
-  if ((task.extra?.redriveCount ?? 0) > 0) return 'REDRIVE'
-  if (task.extra?.cause !== undefined) return 'CALLBACK'
-  if (task.origin === undefined) return 'API'
-  return task.origin.run?.source ?? 'SCHEDULE'
+/** The name that a filter's `target` matches: a connection, a handler or a webhook's host. */
+export function targetOf({ target }: Spec): string {
+  if (target.queue) return target.queue.connection
+  if (target.worker) return target.worker.handler
+  return URL.parse(target.webhook?.url ?? '')?.host ?? ''
 }
 
-/** Host of a webhook, connection of a message, handler of a worker: what `target` names. */
-export function targetOf(spec: Spec): string {
-  if (spec.target.queue) return spec.target.queue.connection
-  const url = spec.target.webhook?.url ?? ''
-  if (spec.target.worker) return spec.target.worker.handler
-  return URL.canParse(url) ? new URL(url).host : ''
-}
-
-export function targetKindOf({ target }: Spec): string {
+function targetKindOf({ target }: Spec): string {
   if (target.queue) return 'queue'
   return target.worker ? 'worker' : 'webhook'
-}
-
-function lastFailure(task: Pick<TaskRecord, 'attempts'>): AttemptRecord | undefined {
-  const last = task.attempts.at(-1)
-  return last === undefined || last.outcome === 'SUCCEEDED' ? undefined : last
-}
-
-/** What went wrong last; undefined: nothing did. */
-export function lastFailureKind(task: Pick<TaskRecord, 'attempts'>): FailureKind | undefined {
-  const last = lastFailure(task)
-  return last === undefined ? undefined : failureKindOf(last)
-}
-
-function failureKindOf(attempt: AttemptRecord): FailureKind | undefined {
-  const told = attempt.details?.kind ?? 'NONE'
-  if (told !== 'NONE') return told
-  switch (attempt.outcome) {
-    case 'TIMED_OUT':
-      return 'TIMEOUT'
-    case 'LEASE_EXPIRED':
-      return 'LEASE_LOST'
-    case 'CANCELLED':
-    case 'NOT_SENT':
-      return undefined
-    default:
-      return attempt.status > 0 ? 'HTTP_STATUS' : 'CONNECT'
-  }
 }

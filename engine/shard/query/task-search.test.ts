@@ -11,9 +11,10 @@ import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/s
 import type { Command, TaskRecord, VisibleTaskState } from '#machine'
 import { keys } from '#storage'
 import { commandToFields } from '../codec/command-codec.ts'
+import { decodeTask } from '../codec/record-codec.ts'
 import { encodeSpec } from '../codec/task-spec.ts'
+import { termsOf } from '../index-terms.ts'
 import { matcherOf, type TaskFilter } from './task-filter.ts'
-import { actualRows, expectedRows } from './task-index.ts'
 import { searchTasks } from './task-search.ts'
 
 const namespaces = ['shop', 'shop-1'] as const
@@ -183,8 +184,20 @@ async function play(t: TestContext, seed: number): Promise<void> {
     assert.deepEqual(found.sort(), meant.sort(), what)
   }
   await shard.replica.flush()
-  const expected = await expectedRows(shard.store, soloGroup)
-  assert.deepEqual(await actualRows(shard.store, soloGroup), expected, `seed: ${seed}: INDEX-1`)
+  const expected: string[] = []
+  const actual: string[] = []
+  for await (const page of shard.store.scan(keys.groupRange(soloGroup))) {
+    for (const { key, value } of page) {
+      const entry = keys.indexEntryOf(key)
+      if (entry) actual.push(`${entry.term} ${entry.number} ${keys.decodeLeaseValue(value)}`)
+      if (keys.parseKey(key)?.type !== 'task') continue
+      const task = decodeTask(value)
+      expected.push(
+        ...[...termsOf(task.key, task)].map((term) => `${term} ${task.number} ${task.key}`),
+      )
+    }
+  }
+  assert.deepEqual(actual.sort(), expected.sort(), `seed: ${seed}: INDEX-1`)
   assert.ok(expected.length > 0)
 }
 
@@ -225,21 +238,6 @@ test('a thousand tasks due at one millisecond are found, each once', async (t) =
   const found = await pagesOf(shard, { namespace: 'shop', filter, limit: 333 })
   assert.equal(found.length, 1_200)
   assert.equal(new Set(found).size, 1_200)
-})
-
-test('data of before the index has its rows after the next start', async (t) => {
-  const shard = await startSoloShard(t)
-  const prng = createPrng(5)
-  await write(
-    shard,
-    Array.from({ length: 50 }, () => anyCreate(prng)),
-  )
-  await shard.replica.flush()
-  const before = await actualRows(shard.store, soloGroup)
-  await shard.store.clear(keys.indexEntriesRange(soloGroup))
-  const { ensureIndexOfSnapshot } = await import('./task-index.ts')
-  await ensureIndexOfSnapshot(shard.store, soloGroup)
-  assert.deepEqual(await actualRows(shard.store, soloGroup), before)
 })
 
 test('a page that goes on at a new leader misses nothing that the old one had', async (t) => {

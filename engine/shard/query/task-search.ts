@@ -1,31 +1,28 @@
-// Finds the tasks that a filter means, page by page, with a bounded amount of work per page.
-// Owns: walking the places of a plan, and cursors.  Does not: choose places (task-plan.ts).
-// A task that changes its state between two pages may be missed or met twice; one that stays as it
-// is is met once.
+// Task search: executes a query plan (task-plan.ts) page by page, with bounded work per page.
+// A task that changes state between two pages may be missed or repeated; any other appears once.
 
-import { noSession, type TaskRecord, type TaskState } from '#machine'
-import { apiLimits } from '#proto'
+import { noSession, type TaskState } from '#machine'
 import { keys } from '#storage'
 import { decodeDueRow } from '../codec/due-codec.ts'
-import { recordBytes } from './record-bytes.ts'
-import { matcherOf } from './task-filter.ts'
-import { type Place, planOf } from './task-plan.ts'
-import { type FoundTasks, scanTasks, type TaskQuery, type TaskSource } from './task-scan.ts'
+import { type AccessPath, planOf } from './task-plan.ts'
+import {
+  type FoundTasks,
+  scanTasks,
+  TaskPage,
+  type TaskQuery,
+  type TaskSource,
+} from './task-scan.ts'
 
 /**
- * Resolves when everything applied is on disk, what a flush under way writes included; after the
- * first page, when everything is that another leader may have shown a page of.
+ * Indexes cover only flushed records. For a first page this waits until everything applied is on
+ * disk; for a later one, everything that a previous leader's page may have reflected.
  */
 export type Written = (isFirst: boolean) => Promise<void>
 
 /** Rows of an index that are read at a time. */
 const rowsPerRead = 500
 
-/**
- * The cursor of a page is where the next one starts: the number of the place, and in it the last
- * row. Indexes show what is on disk: `written` sees to it for the first page, and for a further one
- * that the page before may have come from another leader.
- */
+/** A cursor is `path~row`: the position in the plan, and the last row read on that path. */
 export async function searchTasks(
   source: TaskSource,
   query: TaskQuery,
@@ -34,67 +31,56 @@ export async function searchTasks(
   const plan = planOf(query.namespace, query.filter, source.machine.clockMs)
   if (plan[0]?.type === 'keys') return await scanTasks(source, query)
   await written(query.after === '')
-  const cursor = cursorOf(query.after)
-  const page = new SearchedPage(source, query)
-  for (let at = cursor.place; at < plan.length; at += 1) {
-    const after = at === cursor.place ? cursor.row : ''
-    const last = await page.walk(plan[at] as Place, after)
-    if (last !== undefined) return { tasks: page.tasks, next: `${at}~${last}` }
+  const [, firstPath = '0', firstRow = ''] = /^(.*?)~(.*)$/.exec(query.after) ?? []
+  const search = new IndexSearch(source, query)
+  const { tasks } = search.page
+  for (let at = Number(firstPath), after = firstRow; at < plan.length; at += 1, after = '') {
+    const last = await search.walk(plan[at] as AccessPath, after)
+    if (last !== undefined) return { tasks, next: `${at}~${last}` }
   }
-  return { tasks: page.tasks, next: undefined }
+  return { tasks, next: undefined }
 }
 
-function cursorOf(text: string): { readonly place: number; readonly row: string } {
-  const mark = text.indexOf('~')
-  if (mark === -1) return { place: 0, row: '' }
-  return { place: Number(text.slice(0, mark)), row: text.slice(mark + 1) }
-}
-
-class SearchedPage {
-  readonly tasks: TaskRecord[] = []
+class IndexSearch {
+  readonly page: TaskPage
   private readonly seen = new Set<string>()
   private readonly source: TaskSource
-  private readonly query: TaskQuery
   private readonly prefix: string
-  private readonly matches: ReturnType<typeof matcherOf>
-  private looked = 0
-  private bytes = 0
 
   constructor(source: TaskSource, query: TaskQuery) {
+    this.page = new TaskPage(source.machine, query)
     this.source = source
-    this.query = query
     this.prefix = `${query.namespace}/`
-    this.matches = matcherOf(query.filter)
   }
 
-  /** Where the page ended within the place; undefined: the place was walked to its end. */
-  async walk(place: Place, after: string): Promise<string | undefined> {
-    switch (place.type) {
-      case 'facet':
-        return await this.walkFacet(place.facet, after)
+  /** The row at which the page became full; undefined: the path was read to its end. */
+  async walk(path: AccessPath, after: string): Promise<string | undefined> {
+    switch (path.type) {
+      case 'term':
+        return await this.walkTerm(path.term, after)
       case 'leases':
         return this.walkLeases(after)
       case 'due':
-        return await this.walkDue(place, after)
+        return await this.walkDue(path, after)
       case 'keys':
         throw new Error('a scan of keys is a plan of its own')
     }
   }
 
-  private async walkFacet(facet: number, after: string): Promise<string | undefined> {
+  private async walkTerm(term: number, after: string): Promise<string | undefined> {
     const { store, group } = this.source
     let from = after === '' ? 0 : Number(after) + 1
     for (;;) {
-      const range = keys.indexTermRange(group, facet, from)
+      const range = keys.indexTermRange(group, term, from)
       let rows = 0
       for await (const page of store.scan({ ...range, limitRows: rowsPerRead })) {
         for (const row of page) {
-          const key = keys.parseKey(row.key)
-          if (key?.type !== 'facet') continue
+          const key = keys.indexEntryOf(row.key)
+          if (key === undefined) continue
           rows += 1
           from = key.number + 1
           this.take(keys.decodeLeaseValue(row.value), key.number)
-          if (this.isFull) return String(key.number)
+          if (this.page.isFull) return String(key.number)
         }
       }
       if (rows < rowsPerRead) return undefined
@@ -108,19 +94,19 @@ class SearchedPage {
     for (const { key, number } of leases) {
       if (after !== '' && number <= Number(after)) continue
       this.take(key, number)
-      if (this.isFull) return String(number)
+      if (this.page.isFull) return String(number)
     }
     return undefined
   }
 
   private async walkDue(
-    place: Extract<Place, { type: 'due' }>,
+    path: Extract<AccessPath, { type: 'due' }>,
     after: string,
   ): Promise<string | undefined> {
     const { store, group } = this.source
     let row = after === '' ? undefined : rowOf(after)
     for (;;) {
-      const { fromMs, untilMs } = place
+      const { fromMs, untilMs } = path
       const range =
         row === undefined
           ? keys.dueRange(group, { fromMs, untilMs })
@@ -131,32 +117,22 @@ class SearchedPage {
           rows += 1
           const { dueMs, number, kind, key } = decodeDueRow(stored)
           row = { dueMs, number }
-          if (kind === 'FIRE') this.take(key, number, place.leavesOut)
-          else this.looked += 1
-          if (this.isFull) return `${dueMs}.${number}`
+          if (kind === 'FIRE') this.take(key, number, path.leavesOut)
+          else this.page.scanned += 1
+          if (this.page.isFull) return `${dueMs}.${number}`
         }
       }
       if (rows < rowsPerRead) return undefined
     }
   }
 
-  private get isFull(): boolean {
-    const { limit, scanMax, bytesMax = apiLimits.pageBytesMax } = this.query
-    return this.tasks.length >= limit || this.looked >= scanMax || this.bytes >= bytesMax
-  }
-
-  /** `number`: of the row; a key that was removed and came again is another task. */
+  /** The row's `number` must match: a key that was deleted and reused is another task. */
   private take(key: string, number: number, leavesOut?: TaskState): void {
-    this.looked += 1
+    this.page.scanned += 1
     if (!key.startsWith(this.prefix) || this.seen.has(key)) return
-    const { machine } = this.source
-    const task = machine.readTask(key)
+    const task = this.source.machine.readTask(key)
     if (task === undefined || task.number !== number || task.state === leavesOut) return
-    const moment = { state: machine.stateOf(task), nowMs: machine.clockMs }
-    if (!this.matches(task, moment)) return
-    this.seen.add(key)
-    this.tasks.push(task)
-    this.bytes += recordBytes(task)
+    if (this.page.addIfMatches(task)) this.seen.add(key)
   }
 }
 

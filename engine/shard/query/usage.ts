@@ -1,7 +1,6 @@
-// What a namespace, or a queue of it, uses of its shards.
-// Owns: the sums.  Does not: judge them (engine/api/tasks/task-quotas.ts).
+// Resource usage of a namespace or queue, per shard and summed, for quotas.
 
-import { countedStates, type Machine, type TaskState } from '#machine'
+import { type Machine, type TaskState, taskStates } from '#machine'
 import type { NamespaceBytes } from '../payload-bytes.ts'
 import type { QueueRateTracker } from '../queue-rates.ts'
 
@@ -9,19 +8,19 @@ export interface UsageQuery {
   readonly namespace: string
   /** '' : of all queues. */
   readonly queue: string
-  /** Schedules are counted, too: by a walk over them. */
+  /** Whether to count schedules too, which needs a scan. */
   readonly countsSchedules: boolean
 }
 
-/** Of one shard, or of all; plain values, they travel between nodes. */
+/** Sent between nodes. */
 export interface Usage {
   /** Tasks that wait for an attempt, due or not. */
   readonly waiting: number
   readonly inFlight: number
   readonly scheduleCount: number
-  /** Of payloads, as far as they are on disk. */
+  /** Flushed payloads only. */
   readonly payloadBytes: number
-  /** Of the last minute. */
+  /** In the last minute. */
   readonly started: number
   readonly written: number
 }
@@ -37,10 +36,10 @@ export function usageOf(
   },
 ): Usage {
   const countOf = (state: TaskState): number => {
-    const place = countedStates.indexOf(state)
-    if (queue !== '') return machine.countsOf(namespace, queue)?.[place] ?? 0
+    const position = taskStates[state].record
+    if (queue !== '') return machine.countsOf(namespace, queue)?.[position] ?? 0
     const own = machine.counts().filter((each) => each.namespace === namespace)
-    return own.reduce((sum, { counts }) => sum + (counts[place] ?? 0), 0)
+    return own.reduce((sum, { counts }) => sum + (counts[position] ?? 0), 0)
   }
   return {
     waiting: countOf('PENDING') + countOf('RETRYING'),
@@ -52,14 +51,13 @@ export function usageOf(
 }
 
 export function sumOfUsage(parts: readonly Usage[]): Usage {
-  const sum = (value: (part: Usage) => number): number =>
-    parts.reduce((total, part) => total + value(part), 0)
+  const sum = (field: keyof Usage): number => parts.reduce((total, part) => total + part[field], 0)
   return {
-    waiting: sum(({ waiting }) => waiting),
-    inFlight: sum(({ inFlight }) => inFlight),
-    scheduleCount: sum(({ scheduleCount }) => scheduleCount),
-    payloadBytes: sum(({ payloadBytes }) => payloadBytes),
-    started: sum(({ started }) => started),
-    written: sum(({ written }) => written),
+    waiting: sum('waiting'),
+    inFlight: sum('inFlight'),
+    scheduleCount: sum('scheduleCount'),
+    payloadBytes: sum('payloadBytes'),
+    started: sum('started'),
+    written: sum('written'),
   }
 }

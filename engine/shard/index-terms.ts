@@ -1,0 +1,82 @@
+// Secondary index terms of a task (queue, state, label, target), derived from its record (INDEX-1).
+// A term is a name hashed to 53 bits. Terms may collide, so readers also check the record.
+
+import { hash53 } from '#engine/kernel/hash'
+import { hasEnded, namespaceOf, type TaskRecord, type TaskState, terminalStates } from '#machine'
+import { connectionOf, searchedPart } from './query/spec-part.ts'
+
+type IndexedPart = Pick<TaskRecord, 'state' | 'definition'>
+
+/** Pending tasks are found through the due index, running ones through their leases. */
+const indexedStates: ReadonlySet<string> = new Set(['RETRYING', ...terminalStates])
+
+/** This queue holds most tasks, so an index would be no faster than a full scan. */
+const unindexedQueue = 'default'
+
+export const indexTermOf = {
+  label: (namespace: string, key: string, value: string): number =>
+    hash53(`${namespace}\nlabel\n${key}\n${value}`),
+  queue: (namespace: string, queue: string): number => cachedTerm(namespace, 'queue', queue),
+  target: (namespace: string, target: string): number => cachedTerm(namespace, 'target', target),
+  /** The tasks that go through a connection and have not ended. */
+  connection: (namespace: string, id: string): number => cachedTerm(namespace, 'connection', id),
+  state: (namespace: string, state: TaskState): number => cachedTerm(namespace, 'state', state),
+  /** Every task with a concurrency key, of whichever queue. */
+  concurrencyKey: (namespace: string, key: string): number => hash53(`${namespace}\nkey\n${key}`),
+  /** The tasks of a queue that have a concurrency key and have not ended. */
+  keyed: (namespace: string, queue: string): number => cachedTerm(namespace, 'keyed', queue),
+  /** The dead letters of a queue. */
+  dead: (namespace: string, queue: string): number => cachedTerm(namespace, 'dead', queue),
+} as const
+
+export function isQueueIndexed(queue: string): boolean {
+  return queue !== unindexedQueue
+}
+
+export function isStateIndexed(state: string): boolean {
+  return indexedStates.has(state)
+}
+
+export function termsOf(key: string, part: IndexedPart): Set<number> {
+  const terms = stateTermsOf(key, part)
+  const { definition } = part
+  const namespace = namespaceOf(key)
+  if (isQueueIndexed(definition.queue)) terms.add(indexTermOf.queue(namespace, definition.queue))
+  const concurrencyKey = definition.extra?.concurrencyKey
+  if (concurrencyKey !== undefined) terms.add(indexTermOf.concurrencyKey(namespace, concurrencyKey))
+  const { target, labels } = searchedPart(definition.spec)
+  if (target !== '') terms.add(indexTermOf.target(namespace, target))
+  for (const [name, value] of labels) terms.add(indexTermOf.label(namespace, name, value))
+  return terms
+}
+
+/** The terms that a task gains and loses without a change of its definition. */
+export function stateTermsOf(key: string, { state, definition }: IndexedPart): Set<number> {
+  const namespace = namespaceOf(key)
+  const { queue, extra } = definition
+  const terms = new Set<number>()
+  if (indexedStates.has(state)) terms.add(indexTermOf.state(namespace, state))
+  if (state === 'FAILED') terms.add(indexTermOf.dead(namespace, queue))
+  if (hasEnded({ state })) return terms
+  if (extra?.concurrencyKey !== undefined) terms.add(indexTermOf.keyed(namespace, queue))
+  const callbacks = extra?.callbacks ?? []
+  for (const { spec } of [definition, ...callbacks.map((callback) => callback.definition)]) {
+    const id = connectionOf(spec)
+    if (id !== '') terms.add(indexTermOf.connection(namespace, id))
+  }
+  return terms
+}
+
+/** Cached terms: queues, hosts and states recur, and hashing one costs as much as a whole row. */
+const cachedTermsMax = 10_000
+const hashed = new Map<string, number>()
+
+function cachedTerm(namespace: string, kind: string, name: string): number {
+  const text = `${namespace}\n${kind}\n${name}`
+  const found = hashed.get(text)
+  if (found !== undefined) return found
+  if (hashed.size >= cachedTermsMax) hashed.clear()
+  const term = hash53(text)
+  hashed.set(text, term)
+  return term
+}
