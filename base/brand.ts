@@ -1,5 +1,4 @@
 // Branded primitives: a number that is a log index cannot be passed where a term is meant.
-// Owns: the brands and the checked constructors.  Does not: any arithmetic.
 
 declare const brand: unique symbol
 export type Brand<T, Name extends string> = T & { readonly [brand]: Name }
@@ -13,7 +12,7 @@ export type Term = Brand<number, 'Term'>
  * member: see {@link memberId}.
  */
 export type NodeId = Brand<number, 'NodeId'>
-/** A Raft group. 0 is the directory, 1…N are the shards. */
+/** A Raft group. 0 is the metadata group, 1…N are the shards. */
 export type GroupId = Brand<number, 'GroupId'>
 /** Milliseconds since 1970-01-01T00:00:00Z, an integer. */
 export type TimestampMs = Brand<number, 'TimestampMs'>
@@ -35,14 +34,14 @@ export const timestampMs = (value: number): TimestampMs =>
   checked(value, 'TimestampMs') as TimestampMs
 export const durationMs = (value: number): DurationMs => checked(value, 'DurationMs') as DurationMs
 
-/** A node's number in memberships is below this; ids of nodes end before it (config.ts). */
+/** Node ids are below this (config.ts); the higher bits of a member id hold its number. */
 const membersPerNumber = 2 ** 16
 /** How often one node can be replaced in one group: member ids have to fit into four bytes. */
 export const memberNumberMax: number = 2 ** 16 - 1
 
 /**
- * Who a node is in one Raft group. A replica that lost what it had promised comes back under the
- * next number: to Raft it is somebody else, who never voted. Number 0 is the node itself.
+ * A node's identity in one Raft group. A replica that lost its durable state rejoins under the next
+ * number: to Raft it is a new member that never voted. With number 0 this is the node id.
  */
 export function memberId(node: NodeId, number: number): NodeId {
   if (node >= membersPerNumber) throw new RangeError(`node id ${node} is too large`)
@@ -52,12 +51,12 @@ export function memberId(node: NodeId, number: number): NodeId {
   return (number * membersPerNumber + node) as NodeId
 }
 
-/** The node on which a member lives; 0, for nobody, stays 0. */
+/** The node that hosts a member; 0, meaning none, stays 0. */
 export function nodeOf<T extends NodeId | 0>(member: T): T {
   return (member % membersPerNumber) as T
 }
 
-/** Which replica of its node in this group a member is. */
+/** How often the member's node had been replaced in this group. */
 export function numberOf(member: NodeId | 0): number {
   return Math.floor(member / membersPerNumber)
 }

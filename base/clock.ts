@@ -1,5 +1,5 @@
-// The door to real time and to the turns of the event loop. SystemClock is its only reader;
-// everything else is handed a Clock, so that a simulation can give it another one.
+// The clock port: time, timers and turns of the event loop. Only this file reads real time; all
+// other code is given a Clock, so that a simulation can substitute its own.
 
 export interface Clock {
   /** Milliseconds on a clock that never jumps; its zero has no meaning. May be fractional. */
@@ -7,21 +7,21 @@ export interface Clock {
   /** Milliseconds since 1970-01-01T00:00:00Z, an integer; may jump either way. */
   wallMs(): number
   /**
-   * What `wallMs()` may be at most by any clock that counts, for what must not come before its
-   * delay is over. Absent: no other clock counts.
+   * An upper bound of `wallMs()` across all clocks that count, for delays that must not end early.
+   * Absent: only this clock counts.
    */
   latestMs?(): number
   /**
    * Calls `act` once, `delayMs` (less than 2^31) from now. Node's timers fire up to a millisecond
-   * early: whoever acts on the time looks at it again.
+   * early, so a caller that depends on the time must check it again.
    */
   after(delayMs: number, act: () => void): Timer
-  /** Calls `act` once, in a later turn of the event loop, when what came in this one is known. */
+  /** Calls `act` once in a later turn of the event loop, after this turn's input was handled. */
   soon(act: () => void): void
 }
 
 export interface Timer {
-  /** Afterwards `act` is not called any more. A second time, or too late, does nothing. */
+  /** Prevents the call of `act`. Cancelling twice, or too late, does nothing. */
   cancel(): void
 }
 
@@ -42,12 +42,9 @@ export function kernelMs(): number {
   return Number(process.hrtime.bigint()) / 1e6
 }
 
-/**
- * For another thread: the system's clock, with the monotonic time of one that stood at zero when
- * the kernel's showed `zeroMs`.
- */
+/** For another thread: the system clock, with its monotonic zero at the kernel time `zeroMs`. */
 export function clockSince(zeroMs: number): Clock {
-  // Read in this order it may be ahead by what lies between, and is never behind.
+  // Read in this order, the clock may be ahead by the time between the reads, but never behind.
   const ownMs = performance.now()
   const aheadMs = kernelMs() - zeroMs - ownMs
   return { ...systemClock, monotonicMs: () => performance.now() + aheadMs }

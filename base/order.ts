@@ -1,5 +1,4 @@
-// The only legal orders. Locale and insertion order differ between machines; code units and bytes
-// do not.
+// Deterministic sort orders: by code unit or byte. Locale and insertion order differ between nodes.
 
 /** Orders two strings by UTF-16 code units. */
 export function compareText(a: string, b: string): number {

@@ -1,7 +1,7 @@
 // Seeded pseudo-random numbers: xoshiro128** (Blackman, Vigna 2018), seeded by splitmix32.
-// Owns: the generator.  Does not: seed itself; the shell or the simulator gives the seed.
+// The shell or the simulator supplies the seed.
 
-/** A whole number in `[from, until)`, of a span below 2^48; the port to chance of the shell. */
+/** The randomness port: a whole number in `[from, until)`, for a span below 2^48. */
 export type RandomInt = (from: number, until: number) => number
 
 export interface Ratio {
@@ -62,7 +62,7 @@ export function createPrng(seed: number): Prng {
   }
 }
 
-/** So many bytes in hexadecimal digits, as unforeseeable as `random` is. */
+/** `bytes` random bytes in hexadecimal, as unpredictable as `random` is. */
 export function drawHex(random: RandomInt, bytes: number): string {
   let text = ''
   for (let i = 0; i < bytes; i += 1) text += random(0, 256).toString(16).padStart(2, '0')

@@ -1,7 +1,6 @@
-// Copies of small pieces of bytes, side by side in blocks.
-// Owns: where they lie.  Does not: free them; a block goes with the last of its pieces.
-// A piece that was cut out of something large keeps all of that in memory. A buffer for each copy
-// would cost more than most of them are long.
+// Slab allocator for copies of small byte strings. A view would pin the large buffer that it was
+// cut from, and a buffer per copy would cost more than most copies hold. A block is garbage
+// collected with the last of its copies.
 
 /** Pieces that are larger than this have a buffer of their own. */
 const pieceBytesMax = 4 << 10
@@ -11,7 +10,7 @@ export class Slab {
   #block = new ArrayBuffer(0)
   #used = 0
 
-  /** Of the same class as the original. */
+  /** The copy of a Buffer is a Buffer. */
   copy(bytes: Uint8Array): Uint8Array {
     const { length } = bytes
     if (length > pieceBytesMax) return viewLike(bytes, new ArrayBuffer(length), 0)

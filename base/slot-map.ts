@@ -1,16 +1,14 @@
-// A Map for what comes and goes quickly, in great numbers.
-// Owns: where values lie.  Does not: order them otherwise than a Map does.
-// V8 moves what has outlived two collections of young objects to its old heap, where it looks only
-// now and then. A Map leaves its table behind whenever it makes itself another one, and what is in
-// a table that was moved counts as alive until then: so it is moved as well, with all that it
-// refers to. Here the table holds only numbers, and the place of a value is emptied when it goes.
-// Places stay for the next entries: there are as many as there ever were entries at one time.
-// (Ten entries alive at a time: 3 instead of 121 bytes of each are moved to the old heap.)
+// A Map for many short-lived entries that keeps their values out of V8's old generation.
+// A Map abandons its hash table whenever it rebuilds it. If that table was already promoted, its
+// values count as alive until the next full collection, so they are promoted too. Here the table
+// holds only slot numbers, and a slot is cleared when its entry is deleted. Slots are reused, so
+// there are as many as the peak number of entries. Measured with ten live entries: 3 instead of 121
+// bytes per entry are promoted.
 
 export class SlotMap<K, V extends {}> {
   readonly #slots = new Map<K, number>()
   readonly #values: (V | undefined)[] = []
-  /** Places behind those in use were never taken since it was last cleared. */
+  /** Slots from this index on have not been used since the last `clear`. */
   #used = 0
   readonly #free: number[] = []
 
@@ -58,7 +56,7 @@ export class SlotMap<K, V extends {}> {
     return this.#slots.keys()
   }
 
-  /** In the order in which their keys were first set, as a Map's. */
+  /** In insertion order, like a Map. */
   *values(): Generator<V> {
     for (const slot of this.#slots.values()) yield this.#values[slot] as V
   }

@@ -1,5 +1,5 @@
-// The one way in which the log changes a shard: an entry's commands, in order.
-// Owns: the entry's frame (index, bounds) and the switch.  Does not: what a command does.
+// Applies a log entry to a shard: sets the entry's index and work budget, then dispatches its
+// commands in order. This is the only way in which the log changes a shard.
 //   APPLY-1. Entries are applied once, in order, whole.
 
 import { assert, unreachable } from '#base/assert'
@@ -9,6 +9,7 @@ import type { Command, CommandBatch, Outcome } from './command.ts'
 import { mix } from './digest.ts'
 import { settleEnded } from './ended.ts'
 import { endWaits, expireTasks, grantLeases } from './grants.ts'
+import type { EntryPosition } from './machine.ts'
 import {
   defineSchedule,
   pauseSchedule,
@@ -17,35 +18,32 @@ import {
   stepSchedule,
   triggerSchedule,
 } from './schedule-commands.ts'
-import { createSchedule, deleteSchedule, fireSchedule } from './schedules.ts'
 import { closeSession, openSession, renewSession } from './sessions.ts'
 import type { State } from './state.ts'
-import { cancelTask, createTask, rescheduleTask, runTask, updateTask } from './task-commands.ts'
-import { deleteTask, retryTask } from './task-endings.ts'
-
-export interface EntryPosition {
-  readonly index: number
-  readonly term: number
-}
+import {
+  cancelTask,
+  createTask,
+  deleteTask,
+  rescheduleTask,
+  retryTask,
+  runTask,
+  updateTask,
+} from './task-commands.ts'
 
 export function applyEntry(state: State, entry: EntryPosition, batch: CommandBatch): Outcome[] {
-  assert(
-    entry.index === state.appliedIndex + 1,
-    'APPLY-1: entries are applied once, in order',
-    () => ({
-      applied: state.appliedIndex,
-      index: entry.index,
-    }),
-  )
+  const expected = state.appliedIndex + 1
+  assert(entry.index === expected, 'APPLY-1: entries are applied once, in order', () => {
+    return { expected, index: entry.index }
+  })
   const needed = loadNeeded(state, batch)
   assert(needed === undefined, 'the due index is loaded ahead of the clock', () => needed)
   state.appliedIndex = entry.index
   state.appliedTerm = entry.term
   state.atMs = batch.atMs
-  // Nobody asked for those of the entry before: a machine without a shell keeps none.
+  // Drop what nobody took after the previous entry: a machine without a shell must not grow.
   if (state.events.length > 0) state.events = []
   if (state.revoked.length > 0) state.revoked = []
-  state.upkeepLeft = state.bounds.upkeepPerEntryMax
+  state.expiriesLeft = state.bounds.expiriesPerEntryMax
   state.leasesLostLeft = state.bounds.leasesLostPerEntryMax
   mix(state.digest, entry.index)
   const outcomes = batch.commands.map((command) => {
@@ -57,7 +55,7 @@ export function applyEntry(state: State, entry: EntryPosition, batch: CommandBat
   return outcomes
 }
 
-/** Upkeep acts on what is due by the clock, so all of that has to be in the wheel. */
+/** Maintenance acts on every timer that the clock has passed, so all of them must be loaded. */
 export function loadNeeded(state: State, batch: CommandBatch): number | undefined {
   let reached: number | undefined
   for (const command of batch.commands) {
@@ -71,7 +69,7 @@ export function loadNeeded(state: State, batch: CommandBatch): number | undefine
   return reached + 1
 }
 
-/** ORDER-8: who comes before whom is known when all that is due is loaded. Only after a restart. */
+/** ORDER-8: the order is known only once all due rows are loaded. This matters after a restart. */
 function isOrdered(state: State, keys: readonly string[]): boolean {
   if (state.clockMs < state.timers.loadedUntilMs) return false
   return keys.some((key) => state.tasks.read(key)?.definition.extra?.orderingKey !== undefined)
@@ -111,12 +109,6 @@ function applyCommand(state: State, command: Command): Outcome {
       return endWaits(state, command)
     case 'CompleteAttempts':
       return completeAttempts(state, command)
-    case 'CreateSchedule':
-      return createSchedule(state, command)
-    case 'DeleteSchedule':
-      return deleteSchedule(state, command)
-    case 'FireSchedule':
-      return fireSchedule(state, command)
     case 'StepSchedule':
       return stepSchedule(state, command)
     case 'DefineSchedule':

@@ -1,12 +1,10 @@
-// How an attempt ends: by its result, or because its lease is lost.
-// Owns: results, lost leases, what follows from them.  Does not: begin attempts (grants.ts), know
-// sessions (sessions.ts), hold the lease index (leases.ts).
-//   LEASE-4. A result counts only under the lease in force: same task, session and token.
-//   ATTEMPT-2. An AT_MOST_ONCE task has at most one attempt; if its outcome is unknown the task
-//       says so.
+// Ends attempts, by a reported result or a lost lease, and decides on retry, failure or completion.
+// Attempts begin in grants.ts; the lease index is in leases.ts.
+//   ATTEMPT-2. An AT_MOST_ONCE task has at most one attempt; if its outcome is unknown, the task's
+//       end reason says so.
 
 import { assert } from '#base/assert'
-import { tellFailure } from './callbacks.ts'
+import { notifyFailure } from './callbacks.ts'
 import type {
   AttemptResult,
   CompleteAttempts,
@@ -16,49 +14,47 @@ import type {
 } from './command.ts'
 import { noSession } from './leases.ts'
 import { limits } from './limits.ts'
-import type { AttemptOutcome, AttemptRecord, EndReason, Lease, TaskRecord } from './records.ts'
+import type { AttemptRecord, EndReason, Lease, TaskRecord } from './records.ts'
 import { backoffMs, decideRetry, type RetryDecision } from './retry.ts'
 import { addExtra, changeTask, markEnded, ok, type State } from './state.ts'
+import type { AttemptOutcome } from './states.ts'
 import { countedAttempts } from './tasks.ts'
 
 export function completeAttempts(state: State, command: CompleteAttempts): Outcome {
-  const granted: number[] = []
-  const stale: number[] = []
-  for (const [position, result] of command.results.entries()) {
-    const held = state.leases.get(result.task)
-    const inForce = held?.sessionId === command.sessionId && held.token === result.token
-    if (held === undefined || !inForce) {
-      stale.push(position)
-      continue
-    }
-    complete(state, leasedTask(state, held.key), result)
-    granted.push(position)
-  }
-  return { ...ok(0), granted, stale }
+  return applyReports(state, command.sessionId, command.results, complete)
 }
 
 export function touchLeases(state: State, command: TouchLeases): Outcome {
+  return applyReports(state, command.sessionId, command.items, touch)
+}
+
+/** Fencing: a report counts only under the lease in force (LEASE-4). */
+function applyReports<Report extends AttemptResult | TouchedLease>(
+  state: State,
+  sessionId: number,
+  reports: readonly Report[],
+  apply: (state: State, task: LeasedRecord, report: Report) => void,
+): Outcome {
   const granted: number[] = []
   const stale: number[] = []
-  for (const [position, item] of command.items.entries()) {
-    const held = state.leases.get(item.task)
-    const inForce = held?.sessionId === command.sessionId && held.token === item.token
+  for (const [position, report] of reports.entries()) {
+    const held = state.leases.get(report.task)
+    const inForce = held?.sessionId === sessionId && held.token === report.token
     if (held === undefined || !inForce) {
       stale.push(position)
       continue
     }
-    touch(state, leasedTask(state, held.key), item)
+    apply(state, leasedTask(state, held.key), report)
     granted.push(position)
   }
   return { ...ok(0), granted, stale }
 }
 
-function touch(state: State, task: TaskRecord, { started, progress }: TouchedLease): void {
+function touch(state: State, task: LeasedRecord, { started, progress }: TouchedLease): void {
   const { lease } = task
-  assert(lease !== undefined, 'LEASE-5: a task in the lease index has a lease')
   const starts = started && task.state === 'CLAIMED'
   const moves = progress !== undefined && progress !== lease.progress
-  // Said again: nothing changes.
+  // A repeated report changes nothing.
   if (!starts && !moves) return
   changeTask(state, task, starts ? 'RUNNING' : task.state, (t) => {
     const begun = starts ? { ...lease, startedAtMs: state.atMs } : lease
@@ -66,15 +62,15 @@ function touch(state: State, task: TaskRecord, { started, progress }: TouchedLea
   })
 }
 
-function complete(state: State, task: TaskRecord, result: AttemptResult): void {
+function complete(state: State, task: LeasedRecord, result: AttemptResult): void {
   const { lease } = task
-  assert(lease !== undefined, 'LEASE-5: a task in the lease index has a lease')
   const { outcome } = result
   if (outcome === 'ACCEPTED') {
     handOver(state, task, lease, result)
     return
   }
-  const told: AttemptRecord = {
+  const details = detailsOf(lease, result)
+  const attempt: AttemptRecord = {
     attempt: lease.attempt,
     token: lease.token,
     sessionId: lease.sessionId,
@@ -86,10 +82,6 @@ function complete(state: State, task: TaskRecord, result: AttemptResult): void {
     error: cutText(result.error, limits.errorCharsMax),
     // A copy: the result's bytes may be part of a much larger entry.
     response: result.response.slice(0, limits.responseBytesMax),
-  }
-  const details = detailsOf(lease, result)
-  const attempt = {
-    ...told,
     ...(details === undefined ? {} : { details }),
     ...(lease.worker === undefined ? {} : { worker: lease.worker }),
   }
@@ -122,9 +114,7 @@ function complete(state: State, task: TaskRecord, result: AttemptResult): void {
   }
 }
 
-/**
- * The receiver holds the lease itself from now on; said again, until another deadline (LEASE-6).
- */
+/** The receiver takes over the lease. Accepting again moves the deadline (LEASE-6). */
 function handOver(state: State, task: TaskRecord, lease: Lease, result: AttemptResult): void {
   const deadlineMs = state.clockMs + (result.backoffMs ?? 0)
   const startedAtMs = lease.startedAtMs ?? result.startedAtMs
@@ -133,7 +123,7 @@ function handOver(state: State, task: TaskRecord, lease: Lease, result: AttemptR
   })
 }
 
-/** It took the attempt over, and never told what became of it (LEASE-6). */
+/** The receiver took over the attempt and never reported its result (LEASE-6). */
 function notReported(state: State, task: TaskRecord, { token, startedAtMs }: Lease): AttemptResult {
   return {
     task: task.number,
@@ -145,7 +135,7 @@ function notReported(state: State, task: TaskRecord, { token, startedAtMs }: Lea
     startedAtMs: startedAtMs ?? 0,
     endedAtMs: state.atMs,
     retryAfterMs: 0,
-    // Nobody can draw here: tasks that end together are spread by their numbers.
+    // `apply` has no randomness, so tasks that time out together are spread by their numbers.
     jitter: ((task.number % 65_536) * 40_503) % 65_536,
     details: { kind: 'TIMEOUT', errorType: '', contentType: '', truncated: false },
   }
@@ -158,7 +148,7 @@ function detailsOf(lease: Lease, result: AttemptResult): AttemptRecord['details'
 }
 
 /**
- * Nothing left the executor, or it puts the task off: the attempt does not count, under either
+ * The executor sent nothing, or snoozed the task: the attempt does not count, under either
  * guarantee. Only the task's age can end it here.
  */
 function release(
@@ -201,17 +191,15 @@ function decide(
   const { guarantee, retry } = task.definition
   if (guarantee === 'AT_MOST_ONCE') return { again: false, reason: ifOnce }
   const { jitter, retryAfterMs } = result
-  const computed = (): number =>
-    backoffMs(retry, { attempt: countedAttempts(task), jitter, retryAfterMs })
-  const waitMs = result.backoffMs ?? computed()
+  const attempt = countedAttempts(task)
+  const waitMs = result.backoffMs ?? backoffMs(retry, { attempt, jitter, retryAfterMs })
   return decideRetry(task, state.clockMs + waitMs)
 }
 
-/** The executor is gone, or silent beyond the deadline: nobody knows what became of the attempt. */
+/** The executor is gone, or silent beyond the deadline: the attempt's result is unknown. */
 export function loseLease(state: State, key: string): void {
   const task = leasedTask(state, key)
   const { lease } = task
-  assert(lease !== undefined, 'LEASE-5: a task in the lease index has a lease')
   if (lease.sessionId === noSession) {
     complete(state, task, notReported(state, task, lease))
     return
@@ -242,12 +230,12 @@ function retryOrFail(
   const { atMs } = decision
   const { details } = attempt
   changeTask(state, task, 'RETRYING', (t) => {
-    const told = details === undefined ? undefined : { ...details, nextAttemptAtMs: atMs }
-    withAttempt(t, told === undefined ? attempt : { ...attempt, details: told })
+    const timed = details === undefined ? undefined : { ...details, nextAttemptAtMs: atMs }
+    withAttempt(t, timed === undefined ? attempt : { ...attempt, details: timed })
     t.lease = undefined
     t.nextAttemptAtMs = atMs
   })
-  tellFailure(state, task)
+  notifyFailure(state, task)
 }
 
 interface AttemptEnd {
@@ -255,7 +243,7 @@ interface AttemptEnd {
   readonly reason: EndReason
 }
 
-/** It was to make room for a later occurrence, and did not succeed before. */
+/** The task was marked as replaced by a later one, and its last attempt did not succeed. */
 const replaced: AttemptEnd = { to: 'CANCELLED', reason: 'REPLACED' }
 
 function endAttempt(state: State, task: TaskRecord, attempt: AttemptRecord, end: AttemptEnd): void {
@@ -265,10 +253,10 @@ function endAttempt(state: State, task: TaskRecord, attempt: AttemptRecord, end:
     markEnded(state, t, end.reason)
   })
   const counts = attempt.outcome !== 'NOT_SENT' && attempt.outcome !== 'SNOOZED'
-  if (end.to !== 'COMPLETED' && counts) tellFailure(state, task)
+  if (end.to !== 'COMPLETED' && counts) notifyFailure(state, task)
 }
 
-/** The record of an attempt that brought no result of its own. */
+/** The record of an attempt that ended without a reported result. */
 export function attemptEnded(state: State, lease: Lease, outcome: AttemptOutcome): AttemptRecord {
   return {
     attempt: lease.attempt,
@@ -297,10 +285,12 @@ export function withAttempt(task: TaskRecord, attempt: AttemptRecord): void {
   }
 }
 
-function leasedTask(state: State, key: string): TaskRecord {
+type LeasedRecord = TaskRecord & { readonly lease: Lease }
+
+function leasedTask(state: State, key: string): LeasedRecord {
   const task = state.tasks.read(key)
-  assert(task !== undefined, 'LEASE-5: a leased task exists', () => key)
-  return task
+  assert(task?.lease !== undefined, 'LEASE-5: an indexed lease is in its task', () => key)
+  return task as LeasedRecord
 }
 
 /** Cuts between characters: half a surrogate pair would not come back from disk as it was. */

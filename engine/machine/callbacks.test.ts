@@ -8,7 +8,7 @@ import { createPrng } from '#base/prng'
 import type { Command } from './command.ts'
 import { createMachine } from './create-machine.ts'
 import type { Callback, TaskDefinition } from './records.ts'
-import { MemoryRecords } from './testing/memory-facts.ts'
+import { MemoryRecords } from './testing/memory-records.ts'
 import { randomDefinition } from './testing/random-definition.ts'
 
 const plain = { ...randomDefinition(createPrng(1), 1_000), retentionMs: 60_000 }
@@ -26,8 +26,8 @@ function tellingDefinition(depth: number): TaskDefinition {
 }
 
 test('a callback tells of one task, not of what that one told', () => {
-  const facts = new MemoryRecords()
-  const machine = createMachine({ facts, meta: facts.meta })
+  const records = new MemoryRecords()
+  const machine = createMachine({ facts: records, meta: records.meta })
   machine.beginLoad(100_000)
   machine.endLoad()
   let index = 0

@@ -1,21 +1,14 @@
-// Callbacks: what became of a task, told by a task of its own.
-// Owns: when one is made and what it is given.  Does not: write the message (the executor does,
-// from the record of the event).
+// Callbacks: inserts the task that reports another task's event, with a snapshot of that task.
+// The executor builds the message from the snapshot.
 //   CALLBACK-1. A callback is inserted by the entry in which its event happens, or not at all: none
-//       is lost, none is made twice.
+//       is lost or duplicated.
 
-import type {
-  AttemptRecord,
-  Callback,
-  CallbackCause,
-  CallbackEvent,
-  TaskRecord,
-  TaskState,
-} from './records.ts'
-import { insertTask, type State } from './state.ts'
+import type { AttemptRecord, Callback, CallbackEvent, TaskRecord } from './records.ts'
+import { insertTask, nowMs, type State } from './state.ts'
+import type { TaskState } from './states.ts'
 import { plainTask } from './tasks.ts'
 
-const eventOf: Readonly<Partial<Record<TaskState, CallbackEvent>>> = {
+export const endEvents: Readonly<Partial<Record<TaskState, CallbackEvent>>> = {
   COMPLETED: 'SUCCESS',
   FAILED: 'DEAD_LETTER',
   CANCELLED: 'CANCELLED',
@@ -23,46 +16,35 @@ const eventOf: Readonly<Partial<Record<TaskState, CallbackEvent>>> = {
   SKIPPED: 'MISSED',
 }
 
-/** The events that a task's end is, for checks. */
-export function tellsOf(task: TaskRecord): readonly CallbackEvent[] {
-  const event = eventOf[task.state]
-  return event === undefined ? [] : [event]
-}
-
-export function tellEnd(state: State, task: TaskRecord): void {
-  const event = eventOf[task.state]
-  if (event !== undefined && task.definition.extra !== undefined) tell(state, task, event)
+export function notifyEnd(state: State, task: TaskRecord): void {
+  const event = endEvents[task.state]
+  if (event !== undefined && task.definition.extra !== undefined) notify(state, task, event)
 }
 
 /** Called after an attempt has failed, whether another one follows or not. */
-export function tellFailure(state: State, task: TaskRecord): void {
-  if (task.definition.extra !== undefined) tell(state, task, 'ATTEMPT_FAILURE')
+export function notifyFailure(state: State, task: TaskRecord): void {
+  if (task.definition.extra !== undefined) notify(state, task, 'ATTEMPT_FAILURE')
 }
 
-function tell(state: State, task: TaskRecord, event: CallbackEvent): void {
+function notify(state: State, task: TaskRecord, event: CallbackEvent): void {
   for (const callback of task.definition.extra?.callbacks ?? []) {
-    if (callback.events.includes(event)) insertCallback(state, task, { callback, event })
+    if (callback.events.includes(event)) insertCallback(state, task, callback, event)
   }
 }
 
 export function insertCallback(
   state: State,
   task: TaskRecord,
-  told: { readonly callback: Callback; readonly event: CallbackEvent },
+  callback: Callback,
+  event: CallbackEvent,
 ): void {
-  const { callback, event } = told
   const { includesPayload } = callback
-  const atMs = Math.max(state.clockMs, state.atMs)
-  const cause: CallbackCause = {
-    event,
-    includesPayload,
-    atMs,
-    task: asOfNow(task, includesPayload),
-  }
+  const atMs = nowMs(state)
+  const cause = { event, includesPayload, atMs, task: snapshotOf(task, includesPayload) }
   insertTask(state, {
     key: callbackKey(task.key, state.nextNumber),
-    // Its retries have their time from now on: the shard's clock may lag by days when nothing was
-    // due, and the proposer's is kept near to what a majority shows (CLOCK-3).
+    // The retry window starts now. The shard clock may lag by days when nothing was due, while the
+    // proposer's clock stays close to the majority's (CLOCK-3).
     definition: { ...callback.definition, fireAtMs: atMs },
     requests: [],
     origin: undefined,
@@ -70,23 +52,23 @@ export function insertCallback(
   })
 }
 
-/** On the shard of its task; numbers are given once, so the name is new. */
+/** Hashes to the shard of its task. Numbers are never reused, so the key is unique. */
 function callbackKey(key: string, number: number): string {
   return `${key}${key.includes('@') ? '~' : '@'}callback-${number}`
 }
 
-/** What the event tells of the task. The record itself is a live object. */
-function asOfNow(task: TaskRecord, includesPayload: boolean): TaskRecord {
-  // What it tells of itself is not told again: an event holds one task, not a chain of them.
+/** A snapshot of the task for the event; the record itself keeps changing. */
+function snapshotOf(task: TaskRecord, includesPayload: boolean): TaskRecord {
+  // The task's own cause is dropped: an event holds one task, not a chain of them.
   const { extra, ...rest } = task
-  const { extra: asked, ...definition } = task.definition
-  const spec = includesPayload ? definition.spec : (asked?.basicSpec ?? definition.spec)
+  const { extra: options, ...definition } = task.definition
+  const spec = includesPayload ? definition.spec : (options?.basicSpec ?? definition.spec)
   const last = task.attempts.length - 1
   const attempts = task.attempts.map((attempt, at): AttemptRecord => {
     return includesPayload && at === last ? attempt : { ...attempt, response: noBytes }
   })
-  const told = { ...rest, definition: { ...definition, spec }, attempts, requests: [] }
-  return extra === undefined ? told : { ...told, extra: { ...extra, cause: undefined } }
+  const copy = { ...rest, definition: { ...definition, spec }, attempts, requests: [] }
+  return extra === undefined ? copy : { ...copy, extra: { ...extra, cause: undefined } }
 }
 
 const noBytes = new Uint8Array(0)

@@ -1,19 +1,20 @@
-// Everything derived, compared with the facts it is derived from (for tests and the checker mode).
-// Owns: the comparison over what is in memory.  Does not: read all facts; a shard has too many.
+// Invariant checks for tests and the checker mode: compares derived indexes with their records.
+// It covers the records in memory only; a shard has too many to read them all.
 
 import { assert } from '#base/assert'
 import { noSession } from './leases.ts'
 import type { DueRow } from './machine.ts'
 import type { TaskRecord } from './records.ts'
 import type { State } from './state.ts'
+import { taskStates } from './states.ts'
 import { hasEnded, isWaiting, timerOfReservation, timerOfSchedule, timerOfTask } from './tasks.ts'
 
 export function checkInvariants(state: State): void {
   state.tasks.checkInvariants()
   state.schedules.checkInvariants()
-  state.claims.checkInvariants()
+  state.reservations.checkInvariants()
   state.timers.fire.checkInvariants()
-  state.timers.upkeep.checkInvariants()
+  state.timers.expiry.checkInvariants()
   state.ready.checkInvariants()
   state.dueSchedules.checkInvariants()
   state.order.checkInvariants()
@@ -25,18 +26,15 @@ export function checkInvariants(state: State): void {
 
 function checkTask(state: State, task: TaskRecord): void {
   const { key, lease } = task
-  const isLeased = task.state === 'CLAIMED' || task.state === 'RUNNING'
+  const { isLeased } = taskStates[task.state]
   assert((lease !== undefined) === isLeased, 'a lease goes with an attempt under way', () => key)
-  assert(isWaiting(task) || task.nextAttemptAtMs === 0, 'only who waits has a next time', () => key)
+  assert(isWaiting(task) || task.nextAttemptAtMs === 0, 'only a waiting task is due', () => key)
   assert(hasEnded(task) === (task.endReason !== 'NONE'), 'TASK-1: an end has a reason', () => key)
   assert(task.number < state.nextNumber, 'numbers are given once', () => key)
   if (lease !== undefined) {
     assert(lease.token <= state.appliedIndex, 'LEASE-2: a token is an applied index', () => key)
-    assert(
-      state.leases.get(task.number)?.token === lease.token,
-      'LEASE-5: a lease is indexed',
-      () => key,
-    )
+    const indexed = state.leases.get(task.number)
+    assert(indexed?.token === lease.token, 'LEASE-5: a lease is indexed', () => key)
   }
   let last = 0
   for (const { token } of task.attempts) {
@@ -47,59 +45,46 @@ function checkTask(state: State, task: TaskRecord): void {
 }
 
 function checkLeases(state: State): void {
-  let count = 0
   for (const held of state.leases.all()) {
-    count += 1
     const task = state.tasks.read(held.key)
     assert(task?.number === held.number, 'LEASE-5: an indexed lease has its task', () => held)
-    const { lease } = task
-    assert(lease?.token === held.token, 'LEASE-5: the index agrees with the record', () => held)
-    assert(
-      lease.sessionId === held.sessionId,
-      'LEASE-5: the index agrees with the record',
-      () => held,
-    )
-    assert(
-      lease.deadlineMs === held.deadlineMs,
-      'LEASE-5: the index agrees with the record',
-      () => held,
-    )
-    const isKept = held.sessionId === noSession || state.sessions.byId.has(held.sessionId)
-    assert(isKept, 'a lease belongs to a session, or to its receiver (LEASE-6)', () => held)
+    for (const field of ['token', 'sessionId', 'deadlineMs'] as const) {
+      assert(
+        task.lease?.[field] === held[field],
+        `LEASE-5: the indexed ${field} agrees`,
+        () => held,
+      )
+    }
+    const hasOwner = held.sessionId === noSession || state.sessions.byId.has(held.sessionId)
+    assert(hasOwner, 'a lease belongs to a session, or to its receiver (LEASE-6)', () => held)
   }
   let bySession = state.leases.countOf(noSession)
   for (const id of state.sessions.byId.keys()) bySession += state.leases.countOf(id)
-  assert(bySession === count, 'LEASE-5: both sides of the lease index agree')
+  assert(bySession === state.leases.size, 'LEASE-5: both sides of the lease index agree')
 }
 
 /** WHEEL-6 for every record in memory whose timer is within the loaded window. */
 function checkTimers(state: State): void {
-  const upkeep = new Set(state.timers.upkeep.rows().map(nameOf))
+  const expiry = new Set(state.timers.expiry.rows().map(nameOf))
   const fire = new Set(state.timers.fire.rows().map(nameOf))
-  for (const task of state.tasks.inMemory()) {
-    const row = timerOfTask(task)
+  const rows = [
+    ...state.tasks.inMemory().map(timerOfTask),
+    ...state.reservations.inMemory().map(timerOfReservation),
+    ...state.schedules.inMemory().map(timerOfSchedule),
+  ]
+  for (const row of rows.filter((one) => one !== undefined)) {
+    const isLoaded = row.dueMs < state.timers.loadedUntilMs
     const turn = row.extra?.turn
-    if (turn?.isBetween === true)
-      assert(state.order.has(row), 'ORDER-8: it holds up others', () => row)
-    if (row.dueMs >= state.timers.loadedUntilMs) continue
-    if (turn !== undefined)
-      assert(state.order.has(row), 'ORDER-8: a due task is in order', () => row)
-    const isThere =
-      row.kind === 'FIRE'
-        ? fire.has(nameOf(row)) || state.ready.has(row.key)
-        : upkeep.has(nameOf(row))
-    assert(isThere, 'WHEEL-6: a timer in the window is in its wheel', () => row)
-  }
-  for (const claim of state.claims.inMemory()) {
-    const row = timerOfReservation(claim)
-    if (row === undefined || row.dueMs >= state.timers.loadedUntilMs) continue
-    assert(upkeep.has(nameOf(row)), 'WHEEL-6: a timer in the window is in its wheel', () => row)
-  }
-  for (const schedule of state.schedules.inMemory()) {
-    const row = timerOfSchedule(schedule)
-    if (row === undefined || row.dueMs >= state.timers.loadedUntilMs) continue
-    const isThere = fire.has(nameOf(row)) || state.dueSchedules.has(row.key)
-    assert(isThere, 'WHEEL-6: a timer in the window is in its wheel', () => row)
+    if (turn !== undefined && (turn.isBetween || isLoaded)) {
+      assert(state.order.has(row), 'ORDER-8: a due or retrying task is in the order', () => row)
+    }
+    if (!isLoaded) continue
+    const collected = row.kind === 'FIRE' ? state.ready : state.dueSchedules
+    const isSet =
+      row.kind === 'FIRE' || row.kind === 'SCHEDULE'
+        ? fire.has(nameOf(row)) || collected.has(row.key)
+        : expiry.has(nameOf(row))
+    assert(isSet, 'WHEEL-6: a timer in the window is in its wheel', () => row)
   }
 }
 

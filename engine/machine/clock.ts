@@ -1,16 +1,16 @@
-// AdvanceClock: the shard's time moves, and what it passed happens. On all replicas alike.
-// Owns: the order of it. Sessions expire first, then upkeep: leases past their deadline, records
-// past their retention, claims past their window.  Does not: fire tasks; they are due by the clock
-// alone, at no cost.
+// The replicated shard clock. AdvanceClock expires sessions, then runs maintenance: leases past
+// their deadline, records past their retention, reservations past their window. It does not fire
+// tasks: they become due by the clock alone, at no cost.
 //   WHEEL-1. The clock never goes back.
-//   WHEEL-4. One entry acts on at most `upkeepPerEntryMax` timers, oldest first; the rest stay due.
-// A replica that was restored has only the current timer of each record; one that replayed may have
-// stale ones as well. So a timer is judged by its record, and only those that count are counted.
+//   WHEEL-4. One entry acts on at most `expiriesPerEntryMax` timers, oldest first; the rest stay
+//       due.
+// A restored replica has only the current timer of each record; one that replayed the log may also
+// have stale ones. So each timer is checked against its record, and only valid ones use the budget.
 
 import { loseLease } from './attempts.ts'
 import type { AdvanceClock, Outcome } from './command.ts'
 import { mix } from './digest.ts'
-import { removeClaim } from './idempotency.ts'
+import { removeReservation } from './idempotency.ts'
 import type { DueRow } from './machine.ts'
 import { expireSessions, spareSessions } from './sessions.ts'
 import { ok, removeTask, type State } from './state.ts'
@@ -22,20 +22,20 @@ export function advanceClock(state: State, command: AdvanceClock): Outcome {
   state.clockMs += jumpMs
   mix(state.digest, state.clockMs)
   expireSessions(state)
-  runUpkeep(state)
+  runMaintenance(state)
   return ok(0)
 }
 
-function runUpkeep(state: State): void {
-  // One by one: acting may set a timer that is due already, and it has its place in the order.
-  while (state.upkeepLeft > 0) {
-    const row = state.timers.upkeep.pop(state.clockMs)
+function runMaintenance(state: State): void {
+  // One by one: acting on a timer may set another that is already due and must be taken in order.
+  while (state.expiriesLeft > 0) {
+    const row = state.timers.expiry.pop(state.clockMs)
     if (row === undefined) return
-    if (actOn(state, row)) state.upkeepLeft -= 1
+    if (actOn(state, row)) state.expiriesLeft -= 1
   }
 }
 
-/** Returns whether the timer still counted. */
+/** Returns whether the timer was still valid. */
 function actOn(state: State, row: DueRow): boolean {
   if (row.kind === 'LEASE') {
     if (isStaleLease(state, row)) return false
@@ -43,9 +43,9 @@ function actOn(state: State, row: DueRow): boolean {
     return true
   }
   if (row.kind === 'CLAIM') {
-    const claim = state.claims.read(row.key)
-    if (claim === undefined || !isSameRow(timerOfReservation(claim), row)) return false
-    removeClaim(state, claim)
+    const reservation = state.reservations.read(row.key)
+    if (reservation === undefined || !isSameRow(timerOfReservation(reservation), row)) return false
+    removeReservation(state, reservation)
     return true
   }
   const task = state.tasks.read(row.key)
@@ -58,18 +58,22 @@ function isStaleLease(state: State, row: DueRow): boolean {
   return state.leases.get(row.number)?.deadlineMs !== row.dueMs
 }
 
-/** Whether memory knows that a timer means nothing any more; without asking the disk. */
+/** Whether memory alone shows that a timer is stale. Never reads the disk. */
 export function isKnownStale(state: State, row: DueRow): boolean {
-  if (row.kind === 'LEASE') return isStaleLease(state, row)
+  return row.kind === 'LEASE' ? isStaleLease(state, row) : differsFromRecord(state, row)
+}
+
+/** Whether the row's record is in memory with another timer, or was removed. */
+export function differsFromRecord(state: State, row: DueRow): boolean {
   if (row.kind === 'SCHEDULE') {
     const schedule = state.schedules.readMemory(row.key)
     if (schedule === undefined) return state.schedules.isChanged(row.key)
     return !isSameRow(timerOfSchedule(schedule), row)
   }
   if (row.kind === 'CLAIM') {
-    const claim = state.claims.readMemory(row.key)
-    if (claim === undefined) return state.claims.isChanged(row.key)
-    return !isSameRow(timerOfReservation(claim), row)
+    const reservation = state.reservations.readMemory(row.key)
+    if (reservation === undefined) return state.reservations.isChanged(row.key)
+    return !isSameRow(timerOfReservation(reservation), row)
   }
   const task = state.tasks.readMemory(row.key)
   if (task === undefined) return state.tasks.isChanged(row.key)

@@ -1,10 +1,8 @@
-// What the log says to a shard. Commands carry decisions, not questions: whatever could differ
-// between nodes (wall time, jitter, the next cron date) was decided once, by the leader that
-// proposed it.
-// A command that was written is applied for ever: never change one, add the next.
+// The commands of a shard's log and their outcomes. Whatever could differ between nodes (wall time,
+// jitter, the next cron date) is decided once, by the proposing leader, and carried in the command.
+// What a command does is a stored format: never change one, add a new one.
 
 import type {
-  AttemptOutcome,
   Reservation,
   ResultDetails,
   RunSource,
@@ -12,6 +10,7 @@ import type {
   TaskDefinition,
 } from './records.ts'
 import type { Backlog, OverlapPolicy, SchedulePolicy } from './schedule-records.ts'
+import type { OutcomeIn } from './states.ts'
 
 /** One log entry's content. */
 export interface CommandBatch {
@@ -20,13 +19,30 @@ export interface CommandBatch {
   readonly commands: readonly Command[]
 }
 
-/** Leader duty: moves the clock forward; expires sessions and leases, removes what is too old. */
+/** A client's idempotent, conditional change of one task or schedule. */
+export interface ConditionalWrite {
+  readonly key: string
+  /** 0: any version. */
+  readonly expectedVersion: number
+  /** 0: the client gave no request id. */
+  readonly requestHash: number
+}
+
+/** A write that removes a record, so that reservations must recognise repeated requests. */
+interface Removal extends ConditionalWrite {
+  /** How long a repetition of this request is recognised. */
+  readonly memoryMs: number
+  /** For this long after the creation, a late retry of the create request is ignored (TASK-4). */
+  readonly creationMemoryMs?: number | undefined
+}
+
+/** From the leader: moves the clock forward; expires sessions, leases and old records. */
 export interface AdvanceClock {
   readonly type: 'AdvanceClock'
   readonly clockMs: number
   /**
-   * The first of a leader's term: sessions live on for as long as they had left. Nobody could renew
-   * them while there was no leader. Their executors' trust ends earlier all the same (LEADER-3).
+   * Set on the first one of a leader's term: sessions keep their remaining time, since they could
+   * not be renewed without a leader. Their executors still stop trusting them earlier (LEADER-3).
    */
   readonly sparesSessions: boolean
 }
@@ -37,83 +53,51 @@ export interface CreateTask {
   readonly definition: TaskDefinition
   /** 0: the client gave no request id. */
   readonly requestHash: number
-  /** Absent: its key alone makes the task unique. */
+  /** The dedupe key to reserve. Absent: only its own key makes the task unique. */
   readonly claim?: Reservation | undefined
-  /**
-   * That the holder of its claim was the answer is remembered so long, beyond the holder's end.
-   * Absent in what older versions wrote, and where the holder never is.
-   */
+  /** If the dedupe key's holder is returned: how long repetitions get that same response. */
   readonly memoryMs?: number | undefined
 }
 
 /** Replaces the definition of a task that has not ended. */
-export interface UpdateTask {
+export interface UpdateTask extends ConditionalWrite {
   readonly type: 'UpdateTask'
-  readonly key: string
-  readonly expectedVersion: number
   readonly definition: TaskDefinition
-  readonly requestHash: number
 }
 
-export interface CancelTask {
+export interface CancelTask extends ConditionalWrite {
   readonly type: 'CancelTask'
-  readonly key: string
-  /** 0: whatever its version is. */
-  readonly expectedVersion: number
-  readonly requestHash: number
-  /** For people; absent: none was given. */
+  /** Free text for people. */
   readonly reason?: string | undefined
 }
 
-/** Makes a waiting task due at `atMs` if it is not due before. */
-export interface RunTask {
+/** Makes a waiting task due at `atMs` unless it is due earlier. */
+export interface RunTask extends ConditionalWrite {
   readonly type: 'RunTask'
-  readonly key: string
-  readonly expectedVersion: number
-  /** Now, by the clock of the one who proposed it. */
+  /** Now, by the proposer's clock. */
   readonly atMs: number
-  readonly requestHash: number
 }
 
-/** Moves a task that has not ended to another time, between attempts as well. */
-export interface RescheduleTask {
+/** Moves a task that has not ended to another time, even between attempts. */
+export interface RescheduleTask extends ConditionalWrite {
   readonly type: 'RescheduleTask'
-  readonly key: string
-  readonly expectedVersion: number
   readonly fireAtMs: number
-  readonly requestHash: number
 }
 
-/** Starts a FAILED task anew, changed or not. */
-export interface RetryTask {
+/** Redrives a FAILED task, optionally with a new definition. */
+export interface RetryTask extends ConditionalWrite {
   readonly type: 'RetryTask'
-  readonly key: string
-  readonly expectedVersion: number
   readonly fireAtMs: number
-  /** Absent: as it was. Its `fireAtMs` is not looked at. */
+  /** Absent: unchanged. Its `fireAtMs` is ignored. */
   readonly definition?: TaskDefinition | undefined
-  readonly requestHash: number
 }
 
 /** Removes the record of a task before its retention has passed. */
-export interface DeleteTask {
+export interface DeleteTask extends Removal {
   readonly type: 'DeleteTask'
-  readonly key: string
-  readonly expectedVersion: number
-  /** Cancels it first if it has not ended. */
+  /** Cancels the task first if it has not ended. */
   readonly force: boolean
-  readonly requestHash: number
-  /** How long a repetition is known as such. */
-  readonly memoryMs: number
-  readonly creationMemoryMs?: CreationMemory
 }
-
-/**
- * What is removed was made by a request of which a try may still be on its way. For so long after
- * the creation such a try is known, and makes nothing (TASK-4). Absent in what older versions
- * wrote.
- */
-export type CreationMemory = number | undefined
 
 /** An executor registers with the shard, or comes back under the same id. */
 export interface OpenSession {
@@ -128,20 +112,20 @@ export interface RenewSession {
   readonly sessionId: number
 }
 
-/** The executor is done: what it still held goes back at once. */
+/** The executor is done: its remaining leases are released at once. */
 export interface CloseSession {
   readonly type: 'CloseSession'
   readonly sessionId: number
 }
 
-/** Leader duty: gives due tasks to a session. Each is checked again when applied. */
+/** From the leader: leases due tasks to a session. Each is checked again when applied. */
 export interface GrantLeases {
   readonly type: 'GrantLeases'
   readonly sessionId: number
   /** True for push executors (webhooks, publishers), which start at once: the task is RUNNING. */
   readonly start: boolean
   readonly keys: readonly string[]
-  /** The name of the worker whose session it is. Absent: it is a node's. */
+  /** The name of the session's worker. Absent: the session belongs to a node. */
   readonly worker?: string | undefined
 }
 
@@ -149,50 +133,41 @@ export interface TouchedLease {
   /** The task's number. */
   readonly task: number
   readonly token: number
-  /** A task that was CLAIMED is RUNNING. */
+  /** Moves a CLAIMED task to RUNNING. */
   readonly started: boolean
-  /** Kept with the lease. Absent: it stays as it is. */
+  /** Stored with the lease. Absent: unchanged. */
   readonly progress?: string | undefined
 }
 
-/**
- * What executors say of attempts that go on. A lease that is not in force stays untouched
- * (LEASE-4).
- */
+/** Progress reports of running attempts. Those under a stale lease are ignored (LEASE-4). */
 export interface TouchLeases {
   readonly type: 'TouchLeases'
   readonly sessionId: number
   readonly items: readonly TouchedLease[]
 }
 
-/** Leader duty: ends tasks whose start deadline passed while they waited. */
+/** From the leader: ends tasks whose start deadline passed while they waited. */
 export interface ExpireTasks {
   readonly type: 'ExpireTasks'
   readonly keys: readonly string[]
 }
 
-/**
- * Leader duty: ends due tasks that waited for something until their time was over: past their start
- * deadline, or past the maximum age of their retry policy. The others stay.
- */
+/** From the leader: ends those held-back tasks that are past their start deadline or max age. */
 export interface EndWaits {
   readonly type: 'EndWaits'
   readonly keys: readonly string[]
-  /** What each waited for, in words that its record keeps. */
+  /** What each task waited for; stored as its `endNote`. */
   readonly notes: readonly string[]
 }
 
 /** How an executor ends an attempt. */
-export type EndedOutcome = Exclude<AttemptOutcome, 'LEASE_EXPIRED' | 'CANCELLED'>
+export type EndedOutcome = Exclude<OutcomeIn<'command'>, 'ACCEPTED'>
 
 export interface AttemptResult {
   /** The task's number. */
   readonly task: number
   readonly token: number
-  /**
-   * ACCEPTED: no end yet. The receiver goes on by itself, and reports within `backoffMs` (LEASE-6).
-   */
-  readonly outcome: 'ACCEPTED' | EndedOutcome
+  readonly outcome: OutcomeIn<'command'>
   readonly status: number
   readonly error: string
   readonly response: Uint8Array
@@ -203,50 +178,19 @@ export interface AttemptResult {
   /** Drawn by the proposer in [0, 65536): spreads the backoff. */
   readonly jitter: number
   readonly details?: ResultDetails | undefined
-  /** A rule of the task names the wait; absent: it is computed. SNOOZED, ACCEPTED: for how long. */
+  /** The wait set by a retry rule; absent: computed. SNOOZED, ACCEPTED: for how long. */
   readonly backoffMs?: number | undefined
   /** SNOOZED: the retry policy counts attempts from 1 again. */
   readonly resetsAttempts?: boolean | undefined
-  /**
-   * SNOOZED: who has the task put off wants it then, however old it is: the maximum age of its
-   * retry policy counts from that time on. Absent: from when it was due.
-   */
+  /** SNOOZED: the maximum age counts from the end of the snooze instead of the due time. */
   readonly agesAnew?: boolean | undefined
 }
 
-/** What became of attempts. A result under a lease that is not its own any more is refused. */
+/** Results of attempts. Those under a stale lease are refused (LEASE-4). */
 export interface CompleteAttempts {
   readonly type: 'CompleteAttempts'
   readonly sessionId: number
   readonly results: readonly AttemptResult[]
-}
-
-/** As older builds made schedules; `DefineSchedule` is what is proposed now. */
-export interface CreateSchedule {
-  readonly type: 'CreateSchedule'
-  readonly key: string
-  readonly spec: Uint8Array
-  readonly template: TaskDefinition
-  readonly nextNominalMs: number
-  readonly requestHash: number
-}
-
-/** As older builds did; `RemoveSchedule` is what is proposed now. */
-export interface DeleteSchedule {
-  readonly type: 'DeleteSchedule'
-  readonly key: string
-  readonly requestHash: number
-}
-
-/** As older builds fired an occurrence; `StepSchedule` is what is proposed now. */
-export interface FireSchedule {
-  readonly type: 'FireSchedule'
-  readonly key: string
-  readonly expectedVersion: number
-  readonly nominalMs: number
-  /** When the task fires: nominal time plus jitter. */
-  readonly fireAtMs: number
-  readonly nextNominalMs: number
 }
 
 /** One occurrence that is due, or several in a row that do not run for the same reason. */
@@ -271,13 +215,13 @@ export type StepItem =
 /** What the leader has decided about the times of a schedule up to `settledMs`. */
 export interface ScheduleStep {
   readonly expectedVersion: number
-  /** What the schedule's next occurrence has to be, and when a run of it last ended. */
+  /** Preconditions: the schedule's next occurrence, and the end of its last run. */
   readonly expectedNextMs: number
   readonly expectedEndMs: number
   /** Ascending. */
   readonly items: readonly StepItem[]
   readonly settledMs: number
-  /** 0: none that is known. */
+  /** 0: no further occurrence is known. */
   readonly nextNominalMs: number
   readonly awaitsEnd: boolean
   /** When to look again if there is no next occurrence yet; 0: never. */
@@ -285,85 +229,66 @@ export interface ScheduleStep {
   readonly backlog: Backlog | undefined
 }
 
-/** Leader duty: occurrences are due. Each gets its task or record, and the next one is named. */
+/** From the leader: runs or skips the due occurrences and sets the next one. */
 export interface StepSchedule {
   readonly type: 'StepSchedule'
   readonly key: string
   readonly step: ScheduleStep
 }
 
-/** Makes a schedule, or replaces its definition. */
-export interface DefineSchedule {
+/** Replaces a schedule's definition; or, with `expectedVersion` 0, creates one that is new. */
+export interface DefineSchedule extends ConditionalWrite {
   readonly type: 'DefineSchedule'
-  readonly key: string
-  /** 0: there must be none. */
-  readonly expectedVersion: number
   readonly spec: Uint8Array
   readonly template: TaskDefinition
   readonly skippedSpec: Uint8Array
   readonly policy: SchedulePolicy
-  /** Times up to this are not of this definition. */
+  /** The definition applies only to times after this. */
   readonly settledMs: number
   readonly nextNominalMs: number
   readonly awaitsEnd: boolean
-  /** Made PAUSED, for this reason. */
+  /** Creates the schedule paused. */
   readonly pause?: { readonly reason: string; readonly by: string } | undefined
-  /** What was due by the old definition: done first, in the same change (S-15). */
+  /** Occurrences due under the old definition; applied first, atomically (SCHEDULE-5). */
   readonly step?: ScheduleStep | undefined
-  /** Its runs that wait take the new template. */
+  /** Waiting runs take the new template. */
   readonly updatesRuns: boolean
-  readonly requestHash: number
 }
 
-export interface PauseSchedule {
+export interface PauseSchedule extends ConditionalWrite {
   readonly type: 'PauseSchedule'
-  readonly key: string
-  readonly expectedVersion: number
   readonly reason: string
   readonly by: string
-  /** 0: it stays so. */
+  /** 0: until it is resumed. */
   readonly untilMs: number
-  readonly requestHash: number
 }
 
-export interface ResumeSchedule {
+export interface ResumeSchedule extends ConditionalWrite {
   readonly type: 'ResumeSchedule'
-  readonly key: string
-  readonly expectedVersion: number
-  /** The pause ended then. */
+  /** When the pause ended. */
   readonly atMs: number
-  /** Its occurrences are taken as missed. */
+  /** Treats the occurrences during the pause as missed. */
   readonly catchUp: boolean
-  /** By somebody, not by its own end: failures up to now do not pause it again. */
+  /** Resumed by a client, not by a timer: earlier failures do not pause the schedule again. */
   readonly isManual: boolean
-  readonly requestHash: number
 }
 
-/** Runs that are asked for by name, whatever the times of the schedule are. */
-export interface TriggerSchedule {
+/** Manual or backfill runs, independent of the schedule's own times. */
+export interface TriggerSchedule extends ConditionalWrite {
   readonly type: 'TriggerSchedule'
-  readonly key: string
-  readonly expectedVersion: number
   readonly source: 'MANUAL' | 'BACKFILL'
   readonly runs: readonly { readonly nominalMs: number; readonly fireAtMs: number }[]
-  /** False: the next millisecond that is free will do. */
+  /** False: if the nominal time is taken, the next free millisecond is used. */
   readonly isExact: boolean
   /** Absent: the schedule's. */
   readonly overlap?: OverlapPolicy | undefined
   /** Absent: the template's. */
   readonly definition?: TaskDefinition | undefined
-  readonly requestHash: number
 }
 
-export interface RemoveSchedule {
+export interface RemoveSchedule extends Removal {
   readonly type: 'RemoveSchedule'
-  readonly key: string
-  readonly expectedVersion: number
   readonly cancelsRuns: boolean
-  readonly requestHash: number
-  /** How long a repetition is known as such. */
-  readonly memoryMs: number
-  readonly creationMemoryMs?: CreationMemory
 }
 
 export type Command =
@@ -383,9 +308,6 @@ export type Command =
   | ExpireTasks
   | EndWaits
   | CompleteAttempts
-  | CreateSchedule
-  | DeleteSchedule
-  | FireSchedule
   | StepSchedule
   | DefineSchedule
   | PauseSchedule
@@ -393,7 +315,7 @@ export type Command =
   | TriggerSchedule
   | RemoveSchedule
 
-/** What became of a run that was asked for. */
+/** The result of one requested run. */
 export type RunAnswer = 'STARTED' | 'BUFFERED' | 'SKIPPED' | 'EXISTS'
 
 export type RefusalCode =
@@ -402,14 +324,14 @@ export type RefusalCode =
   | 'TASK_ENDED'
   /** It has not ended; deleting it takes `force`. */
   | 'TASK_NOT_ENDED'
-  /** Only a FAILED task is started anew. */
+  /** Only a FAILED task can be redriven. */
   | 'TASK_NOT_FAILED'
   /** An attempt is under way: there is nothing to make due. */
   | 'TASK_IN_FLIGHT'
   /** Another task holds the dedupe key. */
   | 'DEDUPE_KEY_HELD'
   | 'VERSION_MISMATCH'
-  /** This request id came before, with other content. */
+  /** The request id was used before with different content. */
   | 'REQUEST_REUSED'
   | 'SESSION_NOT_FOUND'
   | 'SCHEDULE_EXISTS'
@@ -417,32 +339,27 @@ export type RefusalCode =
   | 'STALE_OCCURRENCE'
 
 /**
- * The answer to one command. `version` is the record's version after it (0 where there is none);
- * `repeated` says that this request was answered before and nothing happened now.
+ * The result of one command. `version` is the record's version after it (0 if there is no record);
+ * `repeated` means that the request was applied before and changed nothing now.
  */
 export type Outcome =
   | {
       readonly ok: true
       readonly version: number
       readonly repeated: boolean
-      /**
-       * GrantLeases, ExpireTasks, EndWaits: which keys were granted or ended, as indexes into
-       * `keys`.
-       * CompleteAttempts: which results counted, as indexes into `results`; TouchLeases: likewise
-       * of `items`.
-       */
+      /** Indexes of the command's `keys`, `results` or `items` that took effect. */
       readonly granted?: readonly number[]
       /** CompleteAttempts, TouchLeases: indexes of those that were refused as stale (LEASE-4). */
       readonly stale?: readonly number[]
       /** Update, cancel: an attempt was under way already; it may still reach its target. */
       readonly inFlightAttempt?: number
-      /** TriggerSchedule: the runs, in the order in which they were asked for. */
+      /** TriggerSchedule: the runs, in request order. */
       readonly runs?: readonly { readonly nominalMs: number; readonly answer: RunAnswer }[]
       /** RemoveSchedule, DefineSchedule: tasks that were cancelled or changed. */
       readonly changedCount?: number
-      /** Of which task `inFlightAttempt` is, where the command names none. */
+      /** The task of `inFlightAttempt`, if the command names none. */
       readonly inFlightTask?: string
-      /** CreateTask: the task that holds the dedupe key is the answer, changed or not. */
+      /** CreateTask: the holder of the dedupe key, returned instead of a new task. */
       readonly existingTask?: string
     }
   | {

@@ -1,19 +1,12 @@
-// How many tasks there are, by namespace, queue and stored state.
-// Owns: the counters, facts of the shard that are written with its meta.  Does not: know which of
-// the waiting ones are due; that changes with the clock alone (READY costs no write).
+// Task counters by namespace, queue and stored state, persisted in the shard's meta row.
+// READY is not counted: it changes with the clock alone and costs no write.
 //   COUNT-1. Every task is counted once, under its queue and state as they are now.
 
 import { assert } from '#base/assert'
 import { sortedTextKeys } from '#base/order'
-import type { QueueCounts, TaskRecord, TaskState } from './records.ts'
-import { stateCode } from './tasks.ts'
-
-/** Places in `QueueCounts.counts`: for ever, as the codes of the states are. */
-export const countedStates: readonly TaskState[] = (
-  Object.entries(stateCode) as [TaskState, number][]
-)
-  .sort(([, a], [, b]) => a - b)
-  .map(([state]) => state)
+import { namespaceOf } from './qualified-name.ts'
+import type { QueueCounts, TaskRecord } from './records.ts'
+import { countedStates, type TaskState, taskStates } from './states.ts'
 
 interface Counter {
   /** `namespace/`. */
@@ -24,60 +17,52 @@ interface Counter {
 
 export class TaskCounts {
   readonly #byNamespace = new Map<string, Map<string, Counter>>()
-  /** Most changes follow one of the same queue: it is found without building its name. */
+  /** Consecutive changes mostly hit one queue; this finds it without slicing the key. */
   #last: Counter | undefined
 
-  constructor(facts: readonly QueueCounts[]) {
-    for (const { namespace, queue, counts } of facts) {
+  constructor(stored: readonly QueueCounts[]) {
+    for (const { namespace, queue, counts } of stored) {
       this.#make(namespace, queue).counts.splice(0, counts.length, ...counts)
     }
   }
 
   add(task: { readonly key: string }, queue: string, state: TaskState): void {
-    const { counts } = this.#of(task.key, queue)
-    counts[stateCode[state] - 1] = (counts[stateCode[state] - 1] as number) + 1
+    adjust(this.#of(task.key, queue), state, 1)
   }
 
-  /** Within its queue: what most changes are, at the price of one look-up. */
+  /** A change of state within one queue, the common case, costs a single lookup. */
   move(task: TaskRecord, from: TaskState): void {
-    const { counts } = this.#of(task.key, task.definition.queue)
-    const left = stateCode[from] - 1
-    const count = counts[left] as number
-    assert(count > 0, 'COUNT-1: only what was counted leaves', () => [task.key, from])
-    counts[left] = count - 1
-    const entered = stateCode[task.state] - 1
-    counts[entered] = (counts[entered] as number) + 1
+    const counter = this.#of(task.key, task.definition.queue)
+    adjust(counter, from, -1)
+    adjust(counter, task.state, 1)
   }
 
   remove(task: { readonly key: string }, queue: string, state: TaskState): void {
-    const { counts } = this.#of(task.key, queue)
-    const count = counts[stateCode[state] - 1] as number
-    assert(count > 0, 'COUNT-1: only what was counted leaves', () => [task.key, state])
-    counts[stateCode[state] - 1] = count - 1
+    adjust(this.#of(task.key, queue), state, -1)
   }
 
   of(namespace: string, queue: string): readonly number[] | undefined {
     return this.#byNamespace.get(namespace)?.get(queue)?.counts
   }
 
-  /** Queues that hold nothing are left out. Ascending by namespace, then queue. */
+  /** Ascending by namespace, then queue. Empty queues are dropped. */
   facts(): QueueCounts[] {
-    const facts: QueueCounts[] = []
+    const rows: QueueCounts[] = []
     for (const namespace of sortedTextKeys(this.#byNamespace)) {
       const queues = this.#byNamespace.get(namespace) as Map<string, Counter>
       for (const queue of sortedTextKeys(queues)) {
         const { counts } = queues.get(queue) as Counter
         if (counts.every((count) => count === 0)) this.#drop(namespace, queue)
-        else facts.push({ namespace, queue, counts: [...counts] })
+        else rows.push({ namespace, queue, counts: [...counts] })
       }
     }
-    return facts
+    return rows
   }
 
   #of(key: string, queue: string): Counter {
     const last = this.#last
     if (last !== undefined && last.queue === queue && key.startsWith(last.prefix)) return last
-    const namespace = key.slice(0, Math.max(0, key.indexOf('/')))
+    const namespace = namespaceOf(key)
     const found = this.#byNamespace.get(namespace)?.get(queue) ?? this.#make(namespace, queue)
     this.#last = found
     return found
@@ -99,9 +84,9 @@ export class TaskCounts {
   }
 }
 
-/** Counted from the records: what `facts` of a shard with these tasks has to be. */
-export function countTasks(tasks: Iterable<TaskRecord>): QueueCounts[] {
-  const counts = new TaskCounts([])
-  for (const task of tasks) counts.add(task, task.definition.queue, task.state)
-  return counts.facts()
+function adjust({ prefix, queue, counts }: Counter, state: TaskState, by: 1 | -1): void {
+  const at = taskStates[state].record
+  const count = (counts[at] as number) + by
+  assert(count >= 0, 'COUNT-1: only a counted task is removed', () => [prefix + queue, state])
+  counts[at] = count
 }

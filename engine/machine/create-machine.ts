@@ -1,5 +1,4 @@
-// The machine behind its face: machine.ts says what each of these promises.
-// Owns: putting the parts together.  Does not: decide anything itself.
+// Assembles the state machine from its parts. machine.ts documents each member.
 
 import { applyEntry, loadNeeded } from './apply.ts'
 import { checkInvariants } from './check.ts'
@@ -12,7 +11,6 @@ import { restoreHolder, taskAhead } from './order-view.ts'
 import type { ShardMeta } from './records.ts'
 import { type Bounds, createState, type State } from './state.ts'
 import { stateAt } from './tasks.ts'
-import * as watching from './watching.ts'
 import * as behind from './write-behind.ts'
 
 export interface MachineOptions {
@@ -44,28 +42,28 @@ export function createMachine(options: MachineOptions): Machine {
       return state.leases.size - state.leases.countOf(noSession)
     },
     get dirtyCount() {
-      return state.tasks.dirtyCount + state.schedules.dirtyCount + state.claims.dirtyCount
+      return state.tasks.dirtyCount + state.schedules.dirtyCount + state.reservations.dirtyCount
     },
     get dirtyBytes() {
-      return state.tasks.dirtyBytes + state.schedules.dirtyBytes + state.claims.dirtyBytes
+      return state.tasks.dirtyBytes + state.schedules.dirtyBytes + state.reservations.dirtyBytes
     },
     loadNeeded: (batch) => loadNeeded(state, batch),
     apply: (entry, batch) => applyEntry(state, entry, batch),
     takeEvents: () => takeEvents(state),
     readTask: (key) => state.tasks.read(key),
     readSchedule: (key) => state.schedules.read(key),
-    readReservation: (key) => state.claims.read(key),
+    readReservation: (key) => state.reservations.read(key),
     stateOf: (task) => stateAt(task, state.clockMs),
     leasesOf: (sessionId) => state.leases.of(sessionId),
-    leasesAt: (place) => state.leases.countAt(place),
+    leasesAt: (scope) => state.leases.countAt(scope),
     revoked: () => state.revoked,
     counts: () => state.counts.facts(),
     countsOf: (namespace, queue) => state.counts.of(namespace, queue),
     dueSample: (limit) => leader.dueSample(state, limit),
     digest: state.digest,
-    watch: (key) => watching.watch(state, key),
-    unwatch: (key) => watching.unwatch(state, key),
-    takeTouched: () => watching.takeTouched(state),
+    watch: (key) => void state.watched.add(key),
+    unwatch: (key) => void state.watched.delete(key),
+    takeTouched: () => takeTouched(state),
     nextDueMs: () => leader.nextDueMs(state),
     collectDue: (limit, asOfMs) => leader.collectDue(state, limit, asOfMs),
     get readyCount() {
@@ -75,7 +73,7 @@ export function createMachine(options: MachineOptions): Machine {
     takeReady: (limit, asOfMs, agingMsOf) => leader.takeReady(state, limit, asOfMs, agingMsOf),
     takeWork: (limit, asOfMs) => leader.takeWork(state, limit, asOfMs),
     putBackReady: (key) => leader.putBackReady(state, key),
-    ...placesOf(state),
+    ...leaseAndWaitListMembers(state),
     takeDueSchedules: (limit, asOfMs) => leader.takeDueSchedules(state, limit, asOfMs),
     putBackSchedule: (key) => leader.putBackSchedule(state, key),
     takeChanges: () => behind.takeChanges(state),
@@ -93,44 +91,35 @@ export function createMachine(options: MachineOptions): Machine {
   }
 }
 
-type Places =
-  | 'leaseTokenOf'
-  | 'isTakenOver'
-  | 'placeLeases'
-  | 'holdReady'
-  | 'heldAt'
-  | 'aheadOf'
-  | 'waitLists'
-  | 'heldCount'
-  | 'releasedCount'
-  | 'cameBack'
-  | 'weighBy'
-  | 'takeHeld'
-  | 'releaseHeld'
-
-function placesOf(state: State): Pick<Machine, Places> {
+function leaseAndWaitListMembers(state: State) {
   return {
     leaseTokenOf: (task) => state.leases.get(task)?.token,
-    placeLeases: (placeOf) => state.leases.placeBy(placeOf, (key) => state.tasks.read(key)),
+    placeLeases: (scopeOf) => state.leases.setExtraScope(scopeOf, (key) => state.tasks.read(key)),
     isTakenOver: (task) => state.leases.get(task)?.sessionId === noSession,
-    holdReady: (key, place) => leader.holdReady(state, key, place),
-    heldAt: (key) => state.ready.placeOf(key),
+    holdReady: (key, waitList) => leader.holdReady(state, key, waitList),
+    heldAt: (key) => state.ready.waitListOf(key),
     waitLists: () => state.ready.waitLists(),
     aheadOf: (task) => taskAhead(state, task),
-    heldCount: (place, queue) => state.ready.heldCount(place, queue),
-    releasedCount: (place) => state.ready.releasedCount(place),
+    heldCount: (waitList, queue) => state.ready.heldCount(waitList, queue),
+    releasedCount: (waitList) => state.ready.releasedCount(waitList),
     cameBack: (key) => state.ready.cameBack(key),
     weighBy: (weightOf) => {
       state.ready.weightOf = weightOf
     },
-    takeHeld: (place, limit, asOfMs) => leader.takeHeld(state, place, limit, asOfMs),
-    releaseHeld: (place, limit, agingMsOf) =>
-      leader.releaseHeld(state, { place, limit, agingMsOf }),
-  }
+    takeHeld: (waitList, limit, asOfMs) => leader.takeHeld(state, waitList, limit, asOfMs),
+    releaseHeld: (waitList, limit, agingMsOf) =>
+      leader.releaseHeld(state, waitList, limit, agingMsOf),
+  } satisfies Partial<Machine>
 }
 
 function takeEvents(state: State): readonly MachineEvent[] {
   const { events } = state
   if (events.length > 0) state.events = []
   return events
+}
+
+function takeTouched(state: State): readonly string[] {
+  const { touched } = state
+  if (touched.length > 0) state.touched = []
+  return touched
 }

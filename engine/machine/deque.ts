@@ -1,9 +1,8 @@
-// A queue with two ends, in one array.
-// Owns: room before its first item, so that what is put back needs no move of the others.
-// What was taken out is not referred to any more: nobody knows how long this array lives.
+// A double-ended queue in one array, with spare room at the front so that `unshift` moves nothing.
+// Removed items are cleared at once, because the array may live long.
 
-/** Items that were shifted out and may stay before the first one. */
-const shiftedKept = 512
+/** Free slots left at the front when the array is compacted. */
+const spareSlots = 512
 
 export class Deque<T> {
   #items: (T | undefined)[] = []
@@ -35,14 +34,13 @@ export class Deque<T> {
     if (this.#head === this.#items.length) {
       this.#items = []
       this.#head = 0
-    } else if (this.#head >= 4 * shiftedKept && this.#head * 2 >= this.#items.length) {
-      this.#items = this.#items.slice(this.#head - shiftedKept)
-      this.#head = shiftedKept
+    } else if (this.#head >= 4 * spareSlots && this.#head * 2 >= this.#items.length) {
+      this.#items = this.#items.slice(this.#head - spareSlots)
+      this.#head = spareSlots
     }
     return item
   }
 
-  /** Drops the items that `keeps` does not want. */
   keepOnly(keeps: (item: T) => boolean): void {
     this.#items = [...this].filter(keeps)
     this.#head = 0
@@ -52,7 +50,7 @@ export class Deque<T> {
     for (let at = this.#head; at < this.#items.length; at += 1) yield this.#items[at] as T
   }
 
-  /** In proportion to what is there, so that one item costs no more than a few moves. */
+  /** Grows in proportion to the length, so that `unshift` is amortised O(1). */
   #makeRoom(): void {
     const room = Math.max(8, this.#items.length >> 1)
     const empty: undefined[] = Array.from({ length: room }, () => undefined)

@@ -9,7 +9,8 @@ import { createMachine } from './create-machine.ts'
 import type { Machine, RecordReader } from './machine.ts'
 import type { TaskRecord } from './records.ts'
 import type { ScheduleRecord } from './schedule-records.ts'
-import { MemoryRecords } from './testing/memory-facts.ts'
+import { MemoryRecords } from './testing/memory-records.ts'
+import { createPlainSchedule, fireOccurrence } from './testing/plain-schedule.ts'
 import { randomDefinition } from './testing/random-definition.ts'
 
 const untouched = { requestHash: 0, expectedVersion: 0 }
@@ -26,30 +27,29 @@ const setup: CommandBatch = {
     { type: 'CreateTask', key, definition, requestHash: 0 },
     { type: 'CreateTask', key: 'default/ended', definition, requestHash: 0 },
     { type: 'CancelTask', key: 'default/ended', ...untouched },
-    {
-      type: 'CreateSchedule',
+    createPlainSchedule({
       key,
       spec: new Uint8Array(0),
       template: definition,
       nextNominalMs: 50_000,
       requestHash: 0,
-    },
+    }),
   ],
 }
 
-/** One replica's facts after the same entries; some of them may have rotted. */
+/** One replica's records after the same entries; some of them may have rotted. */
 function replica(rot: Partial<RecordReader> = {}): Machine {
-  const facts = new MemoryRecords()
-  const first = createMachine({ facts, meta: facts.meta })
+  const records = new MemoryRecords()
+  const first = createMachine({ facts: records, meta: records.meta })
   for (const outcome of first.apply({ index: 1, term: 1 }, setup)) assert.ok(outcome.ok)
-  facts.write(first.takeChanges())
+  records.write(first.takeChanges())
   const reader: RecordReader = {
-    readTask: (name) => facts.readTask(name),
-    readSchedule: (name) => facts.readSchedule(name),
-    readReservation: (name) => facts.readReservation(name),
+    readTask: (name) => records.readTask(name),
+    readSchedule: (name) => records.readSchedule(name),
+    readReservation: (name) => records.readReservation(name),
     ...rot,
   }
-  return createMachine({ facts: reader, meta: facts.meta })
+  return createMachine({ facts: reader, meta: records.meta })
 }
 
 function digestAfter(machine: Machine, command: Command): string {
@@ -98,25 +98,37 @@ const scheduleRot: readonly Partial<ScheduleRecord>[] = [
 ]
 
 test('a task that differs is seen as soon as an entry touches it', () => {
-  const sound = digestAfter(replica(), change)
+  const healthy = digestAfter(replica(), change)
   for (const rot of taskRot) {
     const record = { ...replica().readTask(key), ...rot } as TaskRecord
     const rotten = replica({ readTask: (name) => (name === key ? { ...record } : undefined) })
-    assert.notEqual(digestAfter(rotten, change), sound, Object.keys(rot)[0])
+    assert.notEqual(digestAfter(rotten, change), healthy, Object.keys(rot)[0])
   }
 })
 
 test('a schedule that differs is seen as soon as an entry touches it', () => {
-  const sound = digestAfter(replica(), pause)
+  const healthy = digestAfter(replica(), pause)
   for (const rot of scheduleRot) {
     const record = { ...replica().readSchedule(key), ...rot } as ScheduleRecord
     const rotten = replica({ readSchedule: () => ({ ...record }) })
-    assert.notEqual(digestAfter(rotten, pause), sound, Object.keys(rot)[0])
+    assert.notEqual(digestAfter(rotten, pause), healthy, Object.keys(rot)[0])
   }
 })
 
 test('a record that is gone already is seen when the others remove it', () => {
-  const sound = digestAfter(replica(), removal)
+  const healthy = digestAfter(replica(), removal)
   const rotten = replica({ readTask: () => undefined })
-  assert.notEqual(digestAfter(rotten, removal), sound)
+  assert.notEqual(digestAfter(rotten, removal), healthy)
+})
+
+test('a schedule stored without run-time state by an older build still steps', () => {
+  const old = { ...replica().readSchedule(key), life: undefined, firedCount: 3 } as ScheduleRecord
+  const machine = replica({ readSchedule: () => old })
+  const times = { nominalMs: 50_000, fireAtMs: 50_000, nextNominalMs: 60_000 }
+  digestAfter(machine, fireOccurrence({ key, expectedVersion: 1, ...times }))
+  const { nextNominalMs, life } = machine.readSchedule(key) as ScheduleRecord
+  assert.deepEqual(
+    [nextNominalMs, life?.counts.runs, life?.policy.overlap],
+    [60_000, 4, 'ALLOW_ALL'],
+  )
 })

@@ -1,6 +1,6 @@
-// A rolling digest of everything that happened to the facts: two 32-bit lanes.
-// Owns: the mixing.  Does not: decide what is mixed in (state.ts), detect tampering (it is no MAC).
-// Equal on all replicas at equal applied index, whatever their history: replayed or restored.
+// The rolling digest of all record changes, in two 32-bit lanes; state.ts chooses its inputs.
+// Replicas at the same applied index have the same digest, whether they replayed the log or were
+// restored. It detects divergence, not tampering: it is no MAC.
 
 export interface Digest {
   high: number

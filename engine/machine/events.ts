@@ -1,10 +1,10 @@
-// What happened, as others are told: one event per transition of a task or schedule.
-// Owns: which transition is which event.  Does not: keep events (the shell does), tell anybody.
-// Events are no facts: nothing in here depends on them. They are equal on all replicas, because
-// they follow from the entries alone: an event is named by its entry's index and its place in it.
+// Events: one per transition of a task or schedule. The shell stores and publishes them.
+// No state depends on them. They follow from the entries alone, so all replicas emit the same ones,
+// identified by the entry's index and their position in it.
 
-import type { TaskRecord, TaskState } from './records.ts'
+import type { TaskRecord } from './records.ts'
 import type { ScheduleRecord } from './schedule-records.ts'
+import type { TaskState } from './states.ts'
 
 export type MachineEventType =
   | 'TASK_CREATED'
@@ -35,7 +35,7 @@ export interface MachineEvent {
   readonly key: string
   /** '' for schedules. */
   readonly queue: string
-  /** After it; undefined for schedules. */
+  /** The state after the event; undefined for schedules. */
   readonly state: TaskState | undefined
   /** Attempts begun. */
   readonly attempt: number
@@ -58,37 +58,37 @@ export interface EventSink {
   readonly events: MachineEvent[]
 }
 
-export function noteCreated(sink: EventSink, task: TaskRecord): void {
-  note(sink, task, task.state === 'SKIPPED' ? 'TASK_SKIPPED' : 'TASK_CREATED')
+export function emitCreated(sink: EventSink, task: TaskRecord): void {
+  emit(sink, task, task.state === 'SKIPPED' ? 'TASK_SKIPPED' : 'TASK_CREATED')
 }
 
 /** `was`: the state before the change, and the attempts on record. */
-export function noteChanged(
+export function emitChanged(
   sink: EventSink,
   task: TaskRecord,
   was: { readonly state: TaskState; readonly attempts: TaskRecord['attempts'] },
 ): void {
   const { state } = task
   const last = task.attempts === was.attempts ? undefined : task.attempts.at(-1)
-  if (last?.outcome === 'LEASE_EXPIRED') note(sink, task, 'LEASE_LOST')
-  if (was.state === state) note(sink, task, 'TASK_UPDATED')
-  else if (was.state === 'FAILED') note(sink, task, 'TASK_REDRIVEN')
-  else note(sink, task, byState[state])
-  if (disablesTarget(last)) note(sink, task, 'TARGET_DISABLED')
+  if (last?.outcome === 'LEASE_EXPIRED') emit(sink, task, 'LEASE_LOST')
+  if (was.state === state) emit(sink, task, 'TASK_UPDATED')
+  else if (was.state === 'FAILED') emit(sink, task, 'TASK_REDRIVEN')
+  else emit(sink, task, byState[state])
+  if (disablesTarget(last)) emit(sink, task, 'TARGET_DISABLED')
 }
 
-/** An answer did; not one that found it disabled. */
+/** True if this attempt's response disabled the target; false if it was disabled before. */
 function disablesTarget(last: TaskRecord['attempts'][number] | undefined): boolean {
   return last?.outcome === 'TARGET_DISABLED' && last.details?.kind !== 'TARGET_DISABLED'
 }
 
-function note(sink: EventSink, task: TaskRecord, type: MachineEventType): void {
+function emit(sink: EventSink, task: TaskRecord, type: MachineEventType): void {
   const { key, state, attemptCount } = task
   const { queue } = task.definition
   sink.events.push({ type, atMs: sink.atMs, key, queue, state, attempt: attemptCount })
 }
 
-export function noteSchedule(
+export function emitSchedule(
   sink: EventSink,
   schedule: ScheduleRecord,
   type: Extract<MachineEventType, `SCHEDULE_${string}`>,
@@ -97,16 +97,16 @@ export function noteSchedule(
   sink.events.push({ type, atMs: sink.atMs, key, queue: '', state: undefined, attempt: 0 })
 }
 
-/** Runs change a schedule too; they are told as tasks. */
-export function noteScheduleChanged(
+/** Changes caused by runs emit nothing here: the runs have their own task events. */
+export function emitScheduleChanged(
   sink: EventSink,
   schedule: ScheduleRecord,
   was: { readonly version: number; readonly paused: boolean; readonly isExhausted: boolean },
 ): void {
   const { version, paused } = schedule
   const isExhausted = schedule.life?.isExhausted === true
-  if (isExhausted && !was.isExhausted) noteSchedule(sink, schedule, 'SCHEDULE_COMPLETED')
+  if (isExhausted && !was.isExhausted) emitSchedule(sink, schedule, 'SCHEDULE_COMPLETED')
   if (paused !== was.paused) {
-    noteSchedule(sink, schedule, paused ? 'SCHEDULE_PAUSED' : 'SCHEDULE_RESUMED')
-  } else if (version !== was.version) noteSchedule(sink, schedule, 'SCHEDULE_UPDATED')
+    emitSchedule(sink, schedule, paused ? 'SCHEDULE_PAUSED' : 'SCHEDULE_RESUMED')
+  } else if (version !== was.version) emitSchedule(sink, schedule, 'SCHEDULE_UPDATED')
 }

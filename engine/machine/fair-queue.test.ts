@@ -3,15 +3,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
-import { type Flow, Line, noShare, type Share } from './fair-queue.ts'
+import { FairQueue, type Flow, noShare, type Share } from './fair-queue.ts'
 
 /** A line and who waits in it, as its owner keeps it. */
 class Fixture {
   readonly where = new Map<string, Flow>()
-  readonly line: Line
+  readonly line: FairQueue
 
   constructor(weightOf: (among: string, key: string) => number = () => 0) {
-    this.line = new Line('', this.where, weightOf)
+    this.line = new FairQueue('', this.where, weightOf)
   }
 
   add(key: string, share: Share, isFirst = false): void {

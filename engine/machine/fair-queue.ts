@@ -1,18 +1,17 @@
-// One line of keys in which nobody's number keeps others waiting: queues take turns, and within a
-// queue its fairness keys, each as often in a row as its weight says (deficit round robin). The
-// keys of one flow come first in, first out.
-// Owns: whose turn it is.  Does not: know which keys wait; who owns the line says so by `where`.
-// What is not there any more is a dead entry that goes when it reaches the front, or when the dead
-// are more than the living.
-//   READY-5. While two keys of a queue have tasks waiting, they have turns by their weights.
-// Tasks that name no key share one flow, whatever their queue is: they cost nothing more.
+// Fair queue of task keys (deficit round robin), so that one large backlog cannot starve others.
+// Queues take turns, and within a queue its fairness keys, each `weight` times in a row. One flow
+// is first in, first out. Tasks without a fairness key share one flow, at no extra cost. Removal is
+// lazy: the owner's `where` map says which keys still wait. A dead entry is dropped when it reaches
+// the front, or when dead entries outnumber live ones.
+//   READY-5. While two fairness keys of a queue have waiting tasks, they are served in proportion
+//       to their weights.
 
 import { assert } from '#base/assert'
 import { Deque } from './deque.ts'
 
-/** Who shares the capacity of what with whom. */
+/** Identifies a flow and its share of a queue's capacity. */
 export interface Share {
-  /** These take turns one by one: `namespace/queue`. */
+  /** The group, `namespace/queue`. Groups take equal turns. */
   readonly among: string
   readonly key: string
   /** Turns in a row, at least 1. */
@@ -21,8 +20,8 @@ export interface Share {
 
 export const noShare: Share = { among: '', key: '', weight: 1 }
 
-/** Dead entries, or members without keys, that are not worth a walk over all of them. */
-export const deadKept = 16
+/** Up to this many dead entries or empty members are not worth a compaction. */
+export const deadEntriesMin = 16
 
 interface Member {
   /** Keys that wait. */
@@ -32,11 +31,11 @@ interface Member {
   weight: number
 }
 
-class Turns<M extends Member> {
+class RoundRobin<M extends Member> {
   readonly #ring = new Deque<M>()
   #live = 0
 
-  /** Whose turn it is; undefined: nobody waits. */
+  /** The member to serve next; undefined: none waits. */
   first(): M | undefined {
     for (;;) {
       const member = this.#ring.first()
@@ -45,10 +44,11 @@ class Turns<M extends Member> {
     }
   }
 
-  /** It waits now. Who had left is another member when it comes again. */
+  /** A member that has left never returns: its flow or group is created again. */
   enter(member: M, isFirst: boolean): void {
     this.#live += 1
-    if (this.#ring.length > 2 * this.#live + deadKept) this.#ring.keepOnly(({ live }) => live > 0)
+    if (this.#ring.length > 2 * this.#live + deadEntriesMin)
+      this.#ring.keepOnly(({ live }) => live > 0)
     member.credit = member.weight
     if (isFirst) this.#ring.unshift(member)
     else this.#ring.push(member)
@@ -58,9 +58,9 @@ class Turns<M extends Member> {
     this.#live -= 1
   }
 
-  /** The first one had a turn. */
+  /** Charges the first member for one turn. */
   spend(member: M): void {
-    assert(this.#ring.first() === member, 'only who is first has a turn')
+    assert(this.#ring.first() === member, 'only the first member is served')
     member.credit -= 1
     if (member.credit > 0) return
     member.credit = member.weight
@@ -70,54 +70,37 @@ class Turns<M extends Member> {
   }
 }
 
-/** Keys that wait under one fairness key, in one line. */
-export class Flow implements Member {
-  readonly keys = new Deque<string>()
+/** The waiting task keys of one fairness key. */
+export interface Flow extends Member {
+  readonly keys: Deque<string>
   readonly group: Group
   readonly name: string
-  live = 0
-  credit = 0
-  weight: number
-
-  constructor(group: Group, { key, weight }: Share) {
-    this.group = group
-    this.name = key
-    this.weight = weight
-  }
 }
 
-class Group implements Member {
-  readonly flows = new Map<string, Flow>()
-  readonly turns = new Turns<Flow>()
-  readonly line: Line
+interface Group extends Member {
+  readonly flows: Map<string, Flow>
+  readonly turns: RoundRobin<Flow>
+  readonly queue: FairQueue
   readonly name: string
-  readonly weight = 1
-  live = 0
-  credit = 0
-
-  constructor(line: Line, name: string) {
-    this.line = line
-    this.name = name
-  }
 }
 
-/** Says where a key waits now. */
-export type Whereabouts = ReadonlyMap<string, Flow>
+/** The flow in which each key waits now. */
+export type FlowsByKey = ReadonlyMap<string, Flow>
 
-/** An operator's word on a key's weight; 0: none, the tasks' own counts. */
+/** The operator's override of a fairness key's weight; 0: none, the task's own weight applies. */
 export type WeightOf = (among: string, key: string) => number
 
-export class Line {
-  /** Where it stands. */
-  readonly place: string
-  readonly #where: Whereabouts
+export class FairQueue {
+  /** The wait list that this queue belongs to; '' for the ready lanes. */
+  readonly waitList: string
+  readonly #where: FlowsByKey
   readonly #weightOf: WeightOf
   readonly #groups = new Map<string, Group>()
-  readonly #turns = new Turns<Group>()
+  readonly #turns = new RoundRobin<Group>()
   #live = 0
 
-  constructor(place: string, where: Whereabouts, weightOf: WeightOf) {
-    this.place = place
+  constructor(waitList: string, where: FlowsByKey, weightOf: WeightOf) {
+    this.waitList = waitList
     this.#where = where
     this.#weightOf = weightOf
   }
@@ -127,12 +110,12 @@ export class Line {
     return this.#live
   }
 
-  /** Of those that share `among`. */
+  /** Waiting keys of one group. */
   sizeOf(among: string): number {
     return this.#groups.get(among)?.live ?? 0
   }
 
-  /** The caller notes the flow as the whereabouts of the key. */
+  /** The caller must record the returned flow in `where`. */
   add(key: string, share: Share, isFirst = false): Flow {
     const flow = this.#flowOf(share)
     const { group } = flow
@@ -151,7 +134,7 @@ export class Line {
     return this.#firstFlow()?.keys.first()
   }
 
-  /** Takes the first key; the caller forgets its whereabouts and says that it has `left`. */
+  /** Takes the first key. The caller must delete it from `where`, then call `left`. */
   take(): string | undefined {
     const flow = this.#firstFlow()
     if (flow === undefined) return undefined
@@ -161,17 +144,17 @@ export class Line {
     return key
   }
 
-  /** A key does not wait here any more, taken or not; its whereabouts are forgotten already. */
+  /** Accounts for a key, taken or not, that the caller has deleted from `where`. */
   left(flow: Flow): void {
     const { group } = flow
-    assert(flow.live > 0, 'only who waited leaves', () => flow.name)
+    assert(flow.live > 0, 'only a waiting key leaves', () => flow.name)
     flow.live -= 1
     group.live -= 1
     this.#live -= 1
     if (flow.live === 0) {
       group.turns.leave()
       group.flows.delete(flow.name)
-    } else if (flow.keys.length > 2 * flow.live + deadKept) {
+    } else if (flow.keys.length > 2 * flow.live + deadEntriesMin) {
       this.#compact(flow)
     }
     if (group.live === 0) {
@@ -194,12 +177,21 @@ export class Line {
   #flowOf(share: Share): Flow {
     let group = this.#groups.get(share.among)
     if (group === undefined) {
-      group = new Group(this, share.among)
+      const turns = new RoundRobin<Flow>()
+      group = {
+        flows: new Map(),
+        turns,
+        queue: this,
+        name: share.among,
+        live: 0,
+        credit: 0,
+        weight: 1,
+      }
       this.#groups.set(share.among, group)
     }
     let flow = group.flows.get(share.key)
     if (flow === undefined) {
-      flow = new Flow(group, share)
+      flow = { keys: new Deque(), group, name: share.key, live: 0, credit: 0, weight: share.weight }
       group.flows.set(share.key, flow)
     }
     if (share !== noShare) {
@@ -210,10 +202,10 @@ export class Line {
 
   /** Keeps the first entry of each key that waits here. */
   #compact(flow: Flow): void {
-    const kept = new Set<string>()
+    const seen = new Set<string>()
     flow.keys.keepOnly((key) => {
-      if (this.#where.get(key) !== flow || kept.has(key)) return false
-      kept.add(key)
+      if (this.#where.get(key) !== flow || seen.has(key)) return false
+      seen.add(key)
       return true
     })
   }

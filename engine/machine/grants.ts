@@ -1,15 +1,13 @@
-// The beginning of an attempt: the leader's grants, each judged again by the record when applied.
-// Owns: grants, and the ends of tasks that waited for one too long.  Does not: choose tasks or
-// executors (the leader did), end attempts.
+// Lease grants, which begin attempts, and the expiry of tasks that waited too long for one.
+// The leader chooses tasks and executors; each choice is checked against the record when applied.
 //   ATTEMPT-1. No attempt begins before its task is due by the shard clock (never early).
-//   LEASE-2. A task's token only grows: it is the log index of the grant.
 
 import { assert } from '#base/assert'
 import { cutText } from './attempts.ts'
 import type { EndWaits, ExpireTasks, GrantLeases, Outcome } from './command.ts'
 import { limits } from './limits.ts'
 import { isOutOfTurn } from './order-view.ts'
-import { lineUpAgain } from './queue-assignment.ts'
+import { requeue } from './queue-assignment.ts'
 import type { SessionRecord, TaskRecord } from './records.ts'
 import { liveSession } from './sessions.ts'
 import { addExtra, changeTask, markEnded, ok, type State } from './state.ts'
@@ -96,11 +94,9 @@ function expireTask(state: State, task: TaskRecord): void {
   changeTask(state, task, 'EXPIRED', (t) => markEnded(state, t, 'START_DEADLINE'))
 }
 
-/** The entry that a handed-out key was for has come. What is still ready waits again. */
+/** The entry proposed for a taken key has been applied. A task that is still ready is requeued. */
 function settleTaken(state: State, key: string): void {
   if (!state.ready.settle(key)) return
   const task = state.tasks.read(key)
-  if (task !== undefined && isReady(task, state.clockMs)) {
-    lineUpAgain(state.ready, task)
-  }
+  if (task !== undefined && isReady(task, state.clockMs)) requeue(state.ready, task)
 }

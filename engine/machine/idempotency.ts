@@ -1,68 +1,91 @@
-// Names that are held in a shard: dedupe keys, and requests whose record is gone.
-// Owns: who holds a name, and until when.  Does not: decide what a second one gets
-// (task-commands.ts).
-//   DEDUPE-1. A name has one holder at a time; it is free when its time has passed by the shard
-//       clock, or its task has ended, whichever the claim says.
-//   TASK-4. What was made and removed is not made again by a late try of the same request.
-// A claim with a time is looked at when its name is asked for and removed by its timer, so that an
-// entry's bound of upkeep never keeps a name held too long.
+// Idempotency: recognises repeated requests, and reserves dedupe keys.
+// A record carries the idempotency records of its own requests. A reservation holds a dedupe key,
+// or remembers a request beyond the removal of its record.
+//   DEDUPE-1. A reserved key has one holder at a time. It is free once its window has passed by the
+//       shard clock or, without a window, once its task has ended.
+//   TASK-4. A record that was created and removed is not created again by a late retry of the same
+//       request.
+// Expiry is checked on each lookup as well as by a timer, so the bound on maintenance per entry
+// never keeps a key reserved too long.
 
-import type { CreationMemory } from './command.ts'
+import type { Outcome } from './command.ts'
 import { mix } from './digest.ts'
+import { limits } from './limits.ts'
 import type { IdempotencyRecord, Reservation, ReservationRecord, TaskRecord } from './records.ts'
-import { type State, takeNumber } from './state.ts'
+import { nowMs, type State, takeNumber } from './state.ts'
 import { timerOfReservation } from './tasks.ts'
 
-/** Who holds the name now. */
+/** A task or a schedule. */
+export type Versioned = Pick<TaskRecord, 'requests' | 'version'>
+
+/** A request hash modulo this identifies the request id; the higher bits identify the content. */
+export const requestSpan: number = 2 ** 32
+
+/** Hash 0 stands for no request id. */
+export function findRequest(record: Versioned, hash: number): IdempotencyRecord | undefined {
+  return hash === 0 ? undefined : record.requests.find((request) => request.hash === hash)
+}
+
+/** Refuses a request id that was used before with different content. */
+export function reuseRefusal(record: Versioned, hash: number): Outcome | undefined {
+  if (hash === 0) return undefined
+  const isReused = record.requests.some(
+    (request) => request.hash !== hash && request.hash % requestSpan === hash % requestSpan,
+  )
+  return isReused ? { ok: false, code: 'REQUEST_REUSED', version: record.version } : undefined
+}
+
+export function withRequest(
+  requests: readonly IdempotencyRecord[],
+  request: IdempotencyRecord,
+): readonly IdempotencyRecord[] {
+  if (request.hash === 0) return requests
+  return [...requests, request].slice(-limits.idempotencyRecordsMax)
+}
+
+/** The unexpired reservation of a key. */
 export function holderOf(state: State, key: string): ReservationRecord | undefined {
-  const claim = state.claims.read(key)
-  if (claim === undefined) return undefined
-  return claim.untilMs === 0 || claim.untilMs > state.clockMs ? claim : undefined
+  const reservation = state.reservations.read(key)
+  if (reservation === undefined) return undefined
+  return reservation.untilMs === 0 || reservation.untilMs > state.clockMs ? reservation : undefined
 }
 
-/** The task takes the name that it was made with. */
-export function holdClaim(state: State, claim: Reservation, task: string): void {
-  hold(state, { key: claim.key, task, windowMs: claim.windowMs })
+/** Reserves a dedupe key for a task. */
+export function reserve(state: State, reservation: Reservation, task: string): void {
+  hold(state, { key: reservation.key, task }, reservation.windowMs)
 }
 
-/** A request is remembered beyond the record that it removed, or the end of what it changed. */
+/** Remembers a request after the record that it changed has ended or was removed. */
 export function rememberRequest(
   state: State,
   request: {
-    /** Of the record or of the claim: one request id may serve for several. */
+    /** The record's key or the dedupe key: one request id may be used for several. */
     readonly key: string
-    /** What it changed; absent: what `key` names. */
+    /** The task that it changed; absent: `key`. */
     readonly task?: string
     readonly hash: number
     readonly memoryMs: number
-    /** It was under way when the record went; 0: none was. */
+    /** The attempt in flight when the record was removed; 0: none. */
     readonly attempt?: number
-    /** Tasks that went with it. */
+    /** Tasks cancelled by the request. */
     readonly cancelled?: number
   },
 ): void {
   const { key, hash, memoryMs, task = key, attempt = 0, cancelled = 0 } = request
   if (hash === 0 || memoryMs === 0) return
-  hold(state, { key: requestName(key, hash), task, windowMs: memoryMs, attempt, cancelled })
+  hold(state, { key: requestName(key, hash), task, attempt, cancelled }, memoryMs)
 }
 
-/** What a request before removed or changed, with the attempt of then; undefined: nothing. */
+/** The result that `rememberRequest` stored for this request. */
 export function remembered(state: State, key: string, hash: number): ReservationRecord | undefined {
   return hash === 0 ? undefined : holderOf(state, requestName(key, hash))
 }
 
-/**
- * What is removed may be asked for once more, by a try that stood still all the while (TASK-4).
- * `requests`: those that may have made it.
- */
+/** Guards against a delayed retry of any of the `requests` that created a record (TASK-4). */
 export function rememberCreation(
   state: State,
-  removed: {
-    readonly key: string
-    readonly createdAtMs: number
-    readonly requests: readonly IdempotencyRecord[]
-  },
-  memoryMs: CreationMemory = 0,
+  removed: Pick<TaskRecord, 'key' | 'createdAtMs' | 'requests'>,
+  memoryMs = 0,
 ): void {
   const { key, createdAtMs, requests } = removed
   const sinceMs = Math.max(0, nowMs(state) - createdAtMs)
@@ -72,52 +95,42 @@ export function rememberCreation(
   state.creationsUntilMs = Math.max(state.creationsUntilMs, nowMs(state) + leftMs)
 }
 
-/** The request made what `key` names, and it was removed since. No read where nothing was. */
-export function wasMade(state: State, key: string, hash: number): boolean {
+/** Whether this request created a record that is now removed. Reads only after recent removals. */
+export function wasCreated(state: State, key: string, hash: number): boolean {
   return state.creationsUntilMs > state.clockMs && remembered(state, key, hash) !== undefined
 }
 
-/** Its task has ended: a name without a time of its own is free. */
-export function releaseClaim(state: State, task: TaskRecord): void {
-  const claim = task.extra?.claim
-  if (claim === undefined) return
-  const held = state.claims.read(claim.key)
-  if (held?.task === task.key && held.untilMs === 0) removeClaim(state, held)
+/** Frees the dedupe key of an ended task, unless the reservation has a window. */
+export function releaseReservation(state: State, task: TaskRecord): void {
+  const reservation = task.extra?.claim
+  if (reservation === undefined) return
+  const held = state.reservations.read(reservation.key)
+  if (held?.task === task.key && held.untilMs === 0) removeReservation(state, held)
 }
 
-export function removeClaim(state: State, claim: ReservationRecord): void {
-  state.claims.remove(claim)
-  mix(state.digest, claim.number)
+export function removeReservation(state: State, reservation: ReservationRecord): void {
+  state.reservations.remove(reservation)
+  mix(state.digest, reservation.number)
   mix(state.digest, 0)
 }
 
 function hold(
   state: State,
-  name: {
-    readonly key: string
-    readonly task: string
-    readonly windowMs: number
-    readonly attempt?: number
-    readonly cancelled?: number
-  },
+  holder: Omit<ReservationRecord, 'number' | 'untilMs'>,
+  windowMs: number,
 ): void {
-  const { key, task, windowMs, attempt = 0, cancelled = 0 } = name
+  const { key, task, attempt = 0, cancelled = 0 } = holder
   const untilMs = windowMs === 0 ? 0 : nowMs(state) + windowMs
-  const old = state.claims.read(key)
-  if (old !== undefined) removeClaim(state, old)
+  const old = state.reservations.read(key)
+  if (old !== undefined) removeReservation(state, old)
   const plain: ReservationRecord = { key, number: takeNumber(state), task, untilMs }
-  const told = attempt === 0 ? plain : { ...plain, attempt }
-  const claim = cancelled === 0 ? told : { ...told, attempt, cancelled }
-  state.claims.insert(claim)
-  mix(state.digest, claim.number)
+  const withAttempt = attempt === 0 ? plain : { ...plain, attempt }
+  const reservation = cancelled === 0 ? withAttempt : { ...plain, attempt, cancelled }
+  state.reservations.insert(reservation)
+  mix(state.digest, reservation.number)
   mix(state.digest, untilMs)
-  const timer = timerOfReservation(claim)
+  const timer = timerOfReservation(reservation)
   if (timer !== undefined) state.timers.set(timer)
-}
-
-/** The shard clock may lag behind when nothing was due for long. */
-function nowMs({ clockMs, atMs }: State): number {
-  return Math.max(clockMs, atMs)
 }
 
 function requestName(key: string, hash: number): string {

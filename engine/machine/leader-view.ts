@@ -1,11 +1,11 @@
-// What the leader asks: what is due next, what is ready now. Hints, judged by the records when
-// taken and again when applied; asking changes no fact, so replicas may be asked differently.
-// Owns: the way from the fire wheel to the ready lanes.  Does not: grant.
+// The leader's view: moves due timers from the wheel into the ready lanes and hands out tasks.
+// These are hints, checked against the records when taken and again when applied. Reading them
+// changes no replicated state, so each replica may read them differently.
 
 import { isKnownStale } from './clock.ts'
 import type { DueRow } from './machine.ts'
-import { holdForTurn, isOutOfTurn, lineUpInTurn } from './order-view.ts'
-import { heldPosition, lineUpAgain, lineUpTask } from './queue-assignment.ts'
+import { enqueueInOrder, holdForTurn, isOutOfTurn } from './order-view.ts'
+import { enqueueTask, heldPosition, requeue } from './queue-assignment.ts'
 import type { DueSample } from './ready.ts'
 import type { TaskRecord } from './records.ts'
 import type { ScheduleRecord } from './schedule-records.ts'
@@ -22,23 +22,23 @@ import {
 } from './tasks.ts'
 import type { TimingWheel } from './timing-wheel.ts'
 
-/** Timers due within this are judged before they wake the leader: stale ones would for nothing. */
-const judgedAheadMs = 1_000
+/** Timers due within this time are checked first, so that stale ones do not wake the leader. */
+const checkAheadMs = 1_000
 
 export function nextDueMs(state: State): number | undefined {
   const first = nextOf(state, state.timers.fire)
-  // What the clock has passed is ready without another entry: it only has to be collected.
+  // A timer that the clock has passed needs no further entry, only `collectDue`.
   const fire = first > state.clockMs ? first : Infinity
-  const upkeep = nextOf(state, state.timers.upkeep)
-  // What waits for its turn is due all the same: the clock comes so far.
+  const expiry = nextOf(state, state.timers.expiry)
+  // A task blocked by its ordering key is still due, so the clock must reach its time.
   const aside = state.order.lastDueMs > state.clockMs ? state.order.lastDueMs : Infinity
-  const dueMs = Math.min(fire, upkeep, aside, state.sessions.earliestExpiryMs())
+  const dueMs = Math.min(fire, expiry, aside, state.sessions.earliestExpiryMs())
   return dueMs === Infinity ? undefined : dueMs
 }
 
 function nextOf(state: State, wheel: TimingWheel): number {
   for (;;) {
-    const row = wheel.peek(state.clockMs + judgedAheadMs)
+    const row = wheel.peek(state.clockMs + checkAheadMs)
     if (row === undefined) return wheel.nextDueMs() ?? Infinity
     if (!isKnownStale(state, row)) return row.dueMs
     wheel.pop(row.dueMs)
@@ -51,13 +51,13 @@ export function collectDue(state: State, limit: number, asOfMs = state.clockMs):
     if (row === undefined) return collected
     if (isKnownStale(state, row)) continue
     if (row.kind === 'SCHEDULE') state.dueSchedules.add(row.key, 0)
-    else lineUpInTurn(state, known(state, row), asOfMs)
+    else enqueueInOrder(state, withExtra(state, row), asOfMs)
   }
   return limit
 }
 
-/** An older build's row does not say how its task waits; a record in memory may. */
-function known(state: State, row: DueRow): DueRow {
+/** Rows written by older builds lack `extra`; a record in memory can supply it. */
+function withExtra(state: State, row: DueRow): DueRow {
   if (row.extra !== undefined) return row
   const task = state.tasks.readMemory(row.key)
   return task === undefined ? row : { ...row, extra: dueExtraOf(task) }
@@ -70,12 +70,12 @@ export function takeReady(
   agingMsOf?: (task: TaskRecord) => number,
 ): TaskRecord[] {
   const taken: TaskRecord[] = []
-  // When all of them are taken their order is of no consequence to anybody.
+  // If all ready tasks are taken, their order does not matter.
   const aging = state.ready.size > limit ? agingMsOf : undefined
   while (taken.length < limit) {
     const lanes = lanesInOrder(state, { asOfMs, agingMsOf: aging })
     if (lanes.length === 0) break
-    // Again for those that were found in another lane than theirs.
+    // The outer loop picks up tasks that were moved to their proper lane.
     for (const lane of lanes) takeFromLane(state, { lane, limit, asOfMs }, taken)
   }
   return taken
@@ -84,19 +84,19 @@ export function takeReady(
 interface Aging {
   readonly asOfMs: number
   readonly agingMsOf: ((task: TaskRecord) => number) | undefined
-  /** Of those that are held there; absent: of the ready ones. */
-  readonly place?: string
+  /** Absent: the ready lanes. */
+  readonly waitList?: string
 }
 
 /**
- * The most urgent first. What waits grows more urgent: a lane counts as its first task does, which
- * waits longest there, so that no lane is passed for ever.
+ * Most urgent first, with priority aging: a lane's urgency grows with the wait of its first and
+ * oldest task, so that no lane starves.
  */
-function lanesInOrder(state: State, { asOfMs, agingMsOf, place }: Aging): number[] {
-  const lanes = state.ready.lanes(place).filter((lane) => lane !== workLane)
+function lanesInOrder(state: State, { asOfMs, agingMsOf, waitList }: Aging): number[] {
+  const lanes = state.ready.lanes(waitList).filter((lane) => lane !== workLane)
   if (agingMsOf === undefined || lanes.length < 2) return lanes
   const urgencies = lanes.map((lane) => {
-    const key = state.ready.peek(lane, place)
+    const key = state.ready.peek(lane, waitList)
     const task = key === undefined ? undefined : state.tasks.read(key)
     if (task === undefined) return { lane, urgency: lane }
     const waitedMs = Math.max(0, asOfMs - task.nextAttemptAtMs)
@@ -122,7 +122,7 @@ function takeFromLane(
     } else if (isMisplaced(task, lane)) {
       // An old timer of its key brought it to this lane.
       state.ready.forget(key)
-      lineUpTask(state.ready, task)
+      enqueueTask(state.ready, task)
     } else if (isOutOfTurn(state, task, asOfMs)) {
       holdForTurn(state, task)
     } else {
@@ -136,14 +136,12 @@ function isMisplaced({ definition }: TaskRecord, lane: number): boolean {
   return own < lane || (own === workLane && lane !== workLane)
 }
 
-/** As takeReady, of what waits for workers: in the order in which it came. */
 export function takeWork(state: State, limit: number, asOfMs = state.clockMs): TaskRecord[] {
   const taken: TaskRecord[] = []
   takeFromLane(state, { lane: workLane, limit, asOfMs }, taken)
   return taken
 }
 
-/** Keys of tasks that may be due by the clock. */
 export function dueSample(state: State, limit: number): DueSample {
   collectDue(state, limit)
   return state.ready.sample(limit)
@@ -152,30 +150,29 @@ export function dueSample(state: State, limit: number): DueSample {
 export function putBackReady(state: State, key: string): void {
   const task = state.tasks.read(key)
   if (task !== undefined && isReady(task, state.clockMs)) {
-    lineUpAgain(state.ready, task)
+    requeue(state.ready, task)
   } else {
     state.ready.settle(key)
     if (task !== undefined) returnTimer(state, task)
   }
 }
 
-export function holdReady(state: State, key: string, place: string): void {
+export function holdReady(state: State, key: string, waitList: string): void {
   const task = state.tasks.read(key)
   if (task === undefined) state.ready.forget(key)
-  else state.ready.hold(key, place, heldPosition(task))
+  else state.ready.hold(key, waitList, heldPosition(task))
 }
 
-/** As takeReady, from a place: the most urgent first. */
 export function takeHeld(
   state: State,
-  place: string,
+  waitList: string,
   limit: number,
   asOfMs = state.clockMs,
 ): TaskRecord[] {
   const taken: TaskRecord[] = []
-  for (const lane of state.ready.lanes(place)) {
+  for (const lane of state.ready.lanes(waitList)) {
     while (taken.length < limit) {
-      const key = state.ready.takeHeld(place, lane)
+      const key = state.ready.takeHeld(waitList, lane)
       if (key === undefined) break
       const task = state.tasks.read(key)
       if (task !== undefined && isReady(task, asOfMs)) {
@@ -191,25 +188,22 @@ export function takeHeld(
   return taken
 }
 
-/** Puts what is held at a place back into the lanes; returns how many, at most `limit`. */
 export function releaseHeld(
   state: State,
-  {
-    place,
-    limit,
-    agingMsOf,
-  }: Pick<Aging, 'agingMsOf'> & { readonly place: string; readonly limit: number },
+  waitList: string,
+  limit: number,
+  agingMsOf: Aging['agingMsOf'],
 ): number {
   let released = 0
-  for (const lane of lanesInOrder(state, { asOfMs: state.clockMs, agingMsOf, place })) {
-    released += state.ready.release({ place, lane }, limit - released)
+  for (const lane of lanesInOrder(state, { asOfMs: state.clockMs, agingMsOf, waitList })) {
+    released += state.ready.release({ waitList, lane }, limit - released)
   }
   return released
 }
 
 /**
- * A timer that was collected ahead of the clock goes back into the wheel: the entry that was to
- * move the clock was dropped. One too many does no harm, timers are judged by their records.
+ * Returns a timer that was collected ahead of the clock, because the entry that should have moved
+ * the clock was dropped. A duplicate is harmless: timers are checked against their records.
  */
 function returnTimer(state: State, task: TaskRecord): void {
   if (isWaiting(task)) state.timers.set(timerOfTask(task))

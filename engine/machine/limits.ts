@@ -1,6 +1,5 @@
-// Every limit of the replicated machine: its unit and its reason. Part of the replicated
-// behaviour: a change is a new command or a gated version, never an edit (replicas of two builds
-// must agree).
+// Limits of the replicated state machine. Replicas of two builds must agree on them, so changing
+// one needs a new command or feature level, unless it is marked "memory only".
 
 import { assert } from '#base/assert'
 
@@ -11,16 +10,14 @@ export const limits = {
   idempotencyRecordsMax: 8,
   /** Characters of an attempt's error text that are kept. */
   errorCharsMax: 512,
-  /** Characters of what an executor says of its progress. */
+  /** Characters of an executor's progress text. */
   progressCharsMax: 1_024,
   /** Bytes of the last attempt's response that are kept, if the executor kept so many. */
   responseBytesMax: 64 * 1024,
   /** Bytes of the responses of the attempts before it. */
   olderResponseBytesMax: 1024,
-  /**
-   * LEASE, RETENTION and CLAIM timers that one AdvanceClock acts on; the rest stay due (WHEEL-4).
-   */
-  upkeepPerEntryMax: 1_000,
+  /** Lease, retention and reservation timers per AdvanceClock; the rest stay due (WHEEL-4). */
+  expiriesPerEntryMax: 1_000,
   /** Leases of expired sessions given back per AdvanceClock; the rest follow with the next. */
   leasesLostPerEntryMax: 1_000,
   /** Time beyond `attemptTimeoutMs` before a lease ends while its session lives. */
@@ -31,25 +28,25 @@ export const limits = {
   multiplierPercentMax: 100_000,
   /** A receiver may ask for a wait of up to this (`Retry-After`); more is cut to it. */
   retryAfterMaxMs: 7 * 24 * 60 * 60 * 1_000,
-  /** Runs that a schedule's record names; more are counted only, and no policy ends them. */
+  /** Active runs listed in a schedule's record; more are only counted, and no policy ends them. */
   runsListedMax: 1_000,
-  /** Payloads of waiting runs that have one of their own, by schedule. */
+  /** Bytes of the payload overrides of one schedule's buffered runs. */
   bufferedBytesMax: 1 << 20,
-  /** Pauses of a schedule whose occurrences are not settled yet; beyond it they are one. */
+  /** Unsettled pauses stored per schedule; beyond this the oldest two are merged. */
   pausesKeptMax: 16,
   /** Milliseconds that a manual run moves on when its time is taken. */
   nominalTriesMax: 1_000,
-  /** Tasks that stay in memory although they are clean (memory only). */
+  /** Unchanged tasks cached per shard (memory only). */
   cleanTasksMax: 4_096,
-  /** Schedules, and held names, that do (memory only). */
+  /** Unchanged schedules, and unchanged reservations, cached per shard (memory only). */
   cleanRecordsMax: 512,
-  /** Rough bytes of each kind of them: what is large is read again instead (memory only). */
+  /** Approximate bytes of each of these caches; large records are read again (memory only). */
   cleanBytesMax: 4 << 20,
-  /** Timers from which on a wheel that doubled is searched for stale ones (memory only). */
+  /** Size from which a wheel that has doubled is swept for stale timers (memory only). */
   sweepFromTimers: 65_536,
 } as const
 
-assert(limits.upkeepPerEntryMax > 0, 'an entry must make progress')
+assert(limits.expiriesPerEntryMax > 0, 'an entry must make progress')
 assert(limits.leasesLostPerEntryMax > 0, 'an entry must make progress')
 assert(
   limits.backoffMaxMs * Math.max(limits.multiplierPercentMax, 65_536) < Number.MAX_SAFE_INTEGER,

@@ -1,36 +1,33 @@
-// The face of the replicated scheduler of one shard, pure and synchronous.
+// The interface of a shard's replicated state machine, which is pure and synchronous.
 //
-// How it sits in its shell: `apply` runs on memory. Facts that are not in memory are read through
-// `RecordReader` (synchronously, from the state store). What changed since the last flush is the
-// overlay; the shell takes it (`takeChanges`), writes it in one atomic batch together with `meta`,
-// and reports back (`changesWritten`). Coarse timers live in the due index on disk;
-// `beginLoad/addLoaded/endLoad` move a window of it into the wheel, ahead of the clock.
+// `apply` runs on memory, and reads other records synchronously through `RecordReader`. Changes
+// since the last flush form the overlay: the shell takes them (`takeChanges`), writes them in one
+// atomic batch with `meta`, and confirms (`changesWritten`). Distant timers live in the due index
+// on disk; `beginLoad`, `addLoaded` and `endLoad` move a window of it into the timing wheel.
 
-import type { Command, CommandBatch, Outcome } from './command.ts'
+import type { CommandBatch, Outcome } from './command.ts'
 import type { MachineEvent } from './events.ts'
-import type { Turn } from './order.ts'
 import type { DueSample } from './ready.ts'
 import type {
   QueueCounts,
   ReservationRecord,
   SessionRecord,
   ShardMeta,
-  TaskDefinition,
   TaskRecord,
-  TaskState,
-  VisibleTaskState,
 } from './records.ts'
 import type { ScheduleRecord } from './schedule-records.ts'
+import type { VisibleTaskState } from './states.ts'
 
-/** The durable facts, without what the overlay holds. Absent: never existed or was removed. */
+/** Reads stored records, without the overlay. Undefined: never existed or was removed. */
 export interface RecordReader {
   readTask(key: string): TaskRecord | undefined
   readSchedule(key: string): ScheduleRecord | undefined
   readReservation(key: string): ReservationRecord | undefined
 }
 
-/** What a timer is for. FIRE and SCHEDULE are hints to the leader; the others act in apply. */
-export type TimerKind = 'FIRE' | 'LEASE' | 'RETENTION' | 'SCHEDULE' | 'CLAIM'
+/** In stored order. FIRE and SCHEDULE are hints to the leader; the others act in `apply`. */
+export const timerKinds = ['FIRE', 'LEASE', 'RETENTION', 'SCHEDULE', 'CLAIM'] as const
+export type TimerKind = (typeof timerKinds)[number]
 
 /** One row of the due index. A record has exactly one while it has a timer at all. */
 export interface DueRow {
@@ -40,27 +37,34 @@ export interface DueRow {
   /** Only meaningful for FIRE. */
   readonly priority: number
   readonly key: string
-  /** Of FIRE, what few tasks say. Absent also where an older build wrote the row. */
+  /** Only for FIRE with a fairness or ordering key, and not in rows written by older builds. */
   readonly extra?: DueExtra | undefined
 }
 
-/** What has to be known of a task before its record is read: where it waits when it is due. */
+/** Enough of a task to queue it without reading its record. */
 export interface DueExtra {
   readonly queue: string
-  /** Who shares the queue's capacity; '' : nobody is named. */
+  /** '': none. */
   readonly fairnessKey: string
   readonly weight: number
   /** Of a task with an ordering key. */
   readonly turn?: Turn | undefined
 }
 
-/** What a task was when it was last stored, as far as the shell's indexes need it. */
-export interface StoredTaskPart {
-  readonly number: number
-  readonly state: TaskState
-  readonly endedAtMs: number
-  readonly definition: TaskDefinition
+/** A task's position among the tasks with the same ordering key. */
+export interface Turn {
+  /** Namespace, queue and ordering key. */
+  readonly among: string
+  /** The sort key: the task's `fireAtMs`, which retries do not change. */
+  readonly atMs: number
+  /** The task is between two attempts: it blocks later tasks even while it is not due. */
+  readonly isBetween: boolean
 }
+
+/** The fields of a stored task that the shell's secondary indexes depend on. */
+export type StoredTaskPart = Readonly<
+  Pick<TaskRecord, 'number' | 'state' | 'endedAtMs' | 'definition'>
+>
 
 /** One row of the index of dead letters: a FAILED task has exactly one. */
 export interface DeadRow {
@@ -70,32 +74,28 @@ export interface DeadRow {
   readonly number: number
 }
 
+/** The writes that a flush owes for one key. */
+export interface Change<R, P, T extends string> {
+  readonly type: T
+  readonly key: string
+  /** Undefined: remove. Replaced by a copy if the live record changes meanwhile (OVERLAY-5). */
+  record: R | undefined
+  /** The indexed part of the record now on disk; undefined: there is none. */
+  readonly stored: P | undefined
+  /** The due row to delete; undefined: there is none, or it is unchanged. */
+  removeDue: DueRow | undefined
+  putDue: DueRow | undefined
+}
+
 export type RecordChange =
-  | {
-      readonly type: 'task'
-      readonly key: string
-      /** Undefined: remove. */
-      readonly record: TaskRecord | undefined
-      /** What is on disk now; undefined: nothing is. */
-      readonly stored: StoredTaskPart | undefined
-      /** The row that is on disk now and has to go; undefined: none, or it stays as it is. */
-      readonly removeDue: DueRow | undefined
-      readonly putDue: DueRow | undefined
-    }
-  | {
-      readonly type: 'claim'
-      readonly key: string
-      readonly record: ReservationRecord | undefined
-      readonly removeDue: DueRow | undefined
-      readonly putDue: DueRow | undefined
-    }
-  | {
-      readonly type: 'schedule'
-      readonly key: string
-      readonly record: ScheduleRecord | undefined
-      readonly removeDue: DueRow | undefined
-      readonly putDue: DueRow | undefined
-    }
+  | Readonly<Change<TaskRecord, StoredTaskPart, 'task'>>
+  | Readonly<Change<ReservationRecord, undefined, 'claim'>>
+  | Readonly<Change<ScheduleRecord, undefined, 'schedule'>>
+
+export interface EntryPosition {
+  readonly index: number
+  readonly term: number
+}
 
 /** A consistent cut: everything up to `meta.appliedIndex`, nothing after it. */
 export interface ChangeSet {
@@ -117,7 +117,7 @@ export interface RevokedLease {
   readonly task: number
   readonly sessionId: number
   readonly token: number
-  /** The lease stands: its executor is asked to end the attempt, and to tell how it ended. */
+  /** The lease stays valid: its executor is asked to stop the attempt and report the result. */
   readonly isAsked?: true
 }
 
@@ -125,28 +125,23 @@ export interface Machine {
   readonly appliedIndex: number
   readonly clockMs: number
   readonly taskCount: number
-  /** Of every transition so far: equal on all replicas at equal `appliedIndex`. It goes on. */
+  /** A live view of the rolling digest: equal on all replicas at equal `appliedIndex`. */
   readonly digest: { readonly high: number; readonly low: number }
   readonly sessions: ReadonlyMap<number, SessionRecord>
   /** Leases in force. */
   readonly leaseCount: number
-  /** Of those the ones whose session has to be kept alive (LEASE-6). */
+  /** Leases that depend on a live session (LEASE-6). */
   readonly sessionLeaseCount: number
   /** Records and bytes that wait to be flushed. */
   readonly dirtyCount: number
   readonly dirtyBytes: number
 
-  /**
-   * Time up to which the due index has to be loaded before `batch` can be applied; undefined: it
-   * can be applied now.
-   */
+  /** The time up to which the due index must be loaded before `batch` is applied, if any. */
   loadNeeded(batch: CommandBatch): number | undefined
-  /**
-   * Applies one entry. Entries are applied once, in order; `empty` entries come with no commands.
-   */
-  apply(entry: { index: number; term: number }, batch: CommandBatch): Outcome[]
+  /** Applies one entry (APPLY-1). Raft's empty entries come with no commands. */
+  apply(entry: EntryPosition, batch: CommandBatch): Outcome[]
 
-  /** What the last entry made happen, in order; to be asked for before the next one is applied. */
+  /** The events of the last entry, in order. Applying the next entry discards them. */
   takeEvents(): readonly MachineEvent[]
 
   readTask(key: string): TaskRecord | undefined
@@ -156,42 +151,34 @@ export interface Machine {
   leasesOf(sessionId: number): LeasedTask[]
   /** The token of the lease that a task has, by its number; undefined: it has none. */
   leaseTokenOf(task: number): number | undefined
-  /** Its lease is its receiver's own (LEASE-6). */
+  /** Whether the receiver has taken over the task's lease (LEASE-6). */
   isTakenOver(task: number): boolean
-  /** Leases of tasks of `namespace/queue`, or of a key of it, `namespace/queue/key`. */
-  leasesAt(place: string): number
-  /**
-   * Leases count at one more place each, as a leader says: until it is said again. It looks at the
-   * tasks of all leases.
-   */
-  placeLeases(placeOf: (task: TaskRecord) => string | undefined): void
-  /** What the last entry took from executors: they are to be told. */
+  /** Leases in a limit scope: `namespace/`, `namespace/queue` or `namespace/queue/key`. */
+  leasesAt(scope: string): number
+  /** Counts each lease in one more scope, until the next call. Reads every leased task. */
+  placeLeases(scopeOf: (task: TaskRecord) => string | undefined): void
+  /** Leases that the last entry revoked; their executors must be notified. */
   revoked(): readonly RevokedLease[]
   /** Tasks by namespace, queue and stored state, exact. */
   counts(): readonly QueueCounts[]
-  /** Of one queue, in the order of `countedStates`; undefined: it holds nothing. */
+  /** One queue's counts, in the order of `countedStates`; undefined: the queue is empty. */
   countsOf(namespace: string, queue: string): readonly number[] | undefined
-  /**
-   * Keys of tasks that are due by the clock, at most `limit`. Hints: some may not be due any more.
-   */
+  /** Up to `limit` keys of due tasks. They are hints: some may no longer be due. */
   dueSample(limit: number): DueSample
 
-  /** Tells of each change of the task, until it is unwatched. */
+  /** Reports the task's changes through `takeTouched`, on this node only. */
   watch(key: string): void
   unwatch(key: string): void
   /** Watched tasks that changed since the last call. */
   takeTouched(): readonly string[]
 
-  // ---- leader's view: hints, never facts; checked again when applied
+  // ---- the leader's view: hints that are checked again when applied
   /**
-   * Due time of the next thing that the clock has to reach, or of what an entry is to act on;
-   * undefined: nothing loaded. What fires and was reached already waits for `collectDue`.
+   * The next time that the clock must reach, or that an entry must act on; undefined: nothing is
+   * loaded. Tasks that are already due do not count: they wait for `collectDue`.
    */
   nextDueMs(): number | undefined
-  /**
-   * Moves what is due by `clockMs` from the wheel into the ready lanes, at most `limit`; returns
-   * how many.
-   */
+  /** Moves up to `limit` due timers from the wheel into the ready lanes; returns how many. */
   collectDue(limit: number, asOfMs?: number): number
   readonly readyCount: number
   /** Timers that are known to be due and were not collected yet; stale ones are among them. */
@@ -205,25 +192,25 @@ export interface Machine {
   /** The same for tasks that workers pull: `takeReady` gives none of them. */
   takeWork(limit: number, asOfMs?: number): TaskRecord[]
   putBackReady(key: string): void
-  /** A task that was taken stays out of the lanes until its place is released. */
-  holdReady(key: string, place: string): void
-  /** The place where a task is held; undefined: it is not. */
+  /** Moves a taken task to a wait list, until it is released from there. */
+  holdReady(key: string, waitList: string): void
+  /** The wait list that holds a task, if any. */
   heldAt(key: string): string | undefined
-  /** The key of the task that comes before it, of those with the same ordering key. */
+  /** The key of the task with the same ordering key that blocks this one. */
   aheadOf(task: TaskRecord): string | undefined
   waitLists(): string[]
-  /** `queue`: of those of `namespace/queue` only. */
-  heldCount(place: string, queue?: string): number
-  /** Of the tasks that were released from a place, those that still wait in the lanes. */
-  releasedCount(place: string): number
-  /** Of a task that was taken: it was released from a place. */
+  /** With `queue` (`namespace/queue`), counts only that queue's tasks. */
+  heldCount(waitList: string, queue?: string): number
+  /** Tasks released from the wait list that are still in the ready lanes. */
+  releasedCount(waitList: string): number
+  /** Whether a taken task had been released from a wait list. */
   cameBack(key: string): boolean
-  /** An operator's word on the weight of a fairness key in `namespace/queue`; 0: none. */
+  /** Sets the operator's weight overrides for fairness keys in `namespace/queue`; 0: none. */
   weighBy(weightOf: (queue: string, key: string) => number): void
-  /** Takes up to `limit` tasks that are held at a place and still ready, as `takeReady` does. */
-  takeHeld(place: string, limit: number, asOfMs?: number): TaskRecord[]
-  /** Puts up to `limit` tasks of a place back into the lanes; returns how many. */
-  releaseHeld(place: string, limit: number, agingMsOf?: (task: TaskRecord) => number): number
+  /** Like `takeReady`, from a wait list. */
+  takeHeld(waitList: string, limit: number, asOfMs?: number): TaskRecord[]
+  /** Moves up to `limit` tasks from a wait list back to the ready lanes; returns how many. */
+  releaseHeld(waitList: string, limit: number, agingMsOf?: (task: TaskRecord) => number): number
   /** Takes up to `limit` schedules whose next occurrence is due by `clockMs`. */
   takeDueSchedules(limit: number, asOfMs?: number): ScheduleRecord[]
   putBackSchedule(key: string): void
@@ -232,7 +219,7 @@ export interface Machine {
   takeChanges(): ChangeSet
   /** The last taken set is durable (flushes do not overlap). */
   changesWritten(): void
-  /** Tasks in the overlay whose key is at or after `from` in the namespace, for listing. */
+  /** Tasks that are newer than the store, for listing; undefined marks a removed one. */
   dirtyTasks(): ReadonlyMap<string, TaskRecord | undefined>
 
   // ---- window of the due index
@@ -242,15 +229,10 @@ export interface Machine {
   beginLoad(untilMs: number): void
   addLoaded(rows: readonly DueRow[]): void
   endLoad(): void
-  /**
-   * After a restart: tasks that hold something, a lease (its session comes with the meta) or,
-   * between two attempts, the turn of their ordering key.
-   */
+  /** After a restart: registers a task that holds a lease, or its ordering key between attempts. */
   restoreHolder(task: TaskRecord): void
 
   meta(): ShardMeta
-  /** For tests: rebuilds what is derived from the facts and compares; throws on a difference. */
+  /** For tests: compares the derived indexes with the records; throws on a difference. */
   checkInvariants(): void
 }
-
-export type { Command, CommandBatch, Outcome }

@@ -1,5 +1,5 @@
 // The name of an occurrence's task: `<schedule key>@20261123T220000.000Z`.
-// Owns: UTC calendar arithmetic in integers.  Does not: know time zones (the leader's cron does).
+// It uses integer UTC arithmetic, because `Date` is banned in the state machine.
 
 const dayMs = 86_400_000
 
@@ -23,8 +23,9 @@ function civilFromDays(days: number): { year: number; month: number; day: number
   const shifted = days + 719_468
   const era = quotient(shifted, 146_097)
   const dayOfEra = shifted - era * 146_097
-  const leaps = quotient(dayOfEra, 1_460) - quotient(dayOfEra, 36_524) + quotient(dayOfEra, 146_096)
-  const yearOfEra = quotient(dayOfEra - leaps, 365)
+  const leapDays =
+    quotient(dayOfEra, 1_460) - quotient(dayOfEra, 36_524) + quotient(dayOfEra, 146_096)
+  const yearOfEra = quotient(dayOfEra - leapDays, 365)
   const dayOfYear = dayOfEra - (365 * yearOfEra + quotient(yearOfEra, 4) - quotient(yearOfEra, 100))
   const fromMarch = quotient(5 * dayOfYear + 2, 153)
   const day = dayOfYear - quotient(153 * fromMarch + 2, 5) + 1

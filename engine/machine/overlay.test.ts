@@ -12,14 +12,14 @@ interface Note {
 }
 
 class Notes {
-  readonly #facts = new Map<string, Note>()
+  readonly #records = new Map<string, Note>()
   readonly overlay = new Overlay<Note, undefined, undefined, 'note'>(
     {
       type: 'note',
       timerOf: () => undefined,
       partOf: () => undefined,
       bytesOf: ({ bytes }) => bytes,
-      readFact: (key) => this.#facts.get(key),
+      readStored: (key) => this.#records.get(key),
       keep: ({ isSoon }) => isSoon,
     },
     { recordsMax: 100, bytesMax: 1_000 },
@@ -31,7 +31,7 @@ class Notes {
 
   flush(): void {
     for (const { key, record } of this.overlay.freeze()) {
-      if (record !== undefined) this.#facts.set(key, { ...record })
+      if (record !== undefined) this.#records.set(key, { ...record })
     }
     this.overlay.written()
     this.overlay.checkInvariants()

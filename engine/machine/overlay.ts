@@ -1,65 +1,45 @@
-// Records in memory above the facts on disk, for one kind of record.
-// Owns: what changed since the last flush (dirty), what a flush under way writes (frozen), and a
-// bounded cache of records that equal their facts (clean).  Does not: change records (state.ts) or
-// write them.
-//   OVERLAY-1. A read sees dirty, then frozen, then clean, then the facts; the newest wins.
+// Write-back cache over the stored records of one kind: changes since the last flush (dirty),
+// changes being flushed (frozen), and a bounded cache of unchanged records (clean).
+//   OVERLAY-1. A read sees dirty, then frozen, then clean, then stored records; the newest wins.
 //   OVERLAY-2. A record that was created and removed between two flushes is never written.
-//   OVERLAY-3. `storedDue` is the row that the index holds once the flush under way has been
-//       written.
+//   OVERLAY-3. A dirty change's `removeDue` is the row that the due index holds once the current
+//       flush has been written.
 //   OVERLAY-4. What the cache holds or forgets changes no outcome.
-//   OVERLAY-5. A flush writes records as they were when it began, however late it comes to them:
-//       one that changes meanwhile leaves a copy behind.
+//   OVERLAY-5. A flush writes records as they were when it began, however late it reaches them: a
+//       record that changes meanwhile leaves a copy behind.
 
 import { assert } from '#base/assert'
 import { SlotMap } from '#base/slot-map'
-import type { DueRow } from './machine.ts'
+import type { Change, DueRow } from './machine.ts'
 import { isSameRow } from './tasks.ts'
 
-/** What every record lets an overlay know. */
+/** How an overlay handles one kind of record. */
 export interface RecordKind<R, P, D extends DueRow | undefined, T extends string> {
   readonly type: T
   timerOf(record: R): D
-  /** What the shell has to know of a stored record when it changes; captured before it does. */
+  /** The fields that the shell's indexes need; captured before a stored record changes. */
   partOf(record: R): P
   /** Rough bytes of the record when it is written. */
   bytesOf(record: R): number
-  readFact(key: string): R | undefined
-  /**
-   * Prepares a record that was written for staying in memory: it lets go of the log entry that it
-   * came in. False: it is read again when it is needed.
-   */
+  readStored(key: string): R | undefined
+  /** Detaches a written record from its log entry so that it can be cached; false: do not cache. */
   keep(record: R): boolean
 }
 
-/** How many clean records of a kind stay in memory, and of how many bytes. */
+/** Bounds of the clean cache. */
 export interface CleanBounds {
   readonly recordsMax: number
   readonly bytesMax: number
 }
 
-/** What a flush has to do for one key. */
-export interface OverlayChange<R, P, T extends string> {
-  readonly type: T
-  readonly key: string
-  /** Undefined: remove. It is replaced by a copy when the live one changes (OVERLAY-5). */
-  record: R | undefined
-  /** `partOf` of the record that is stored now; undefined: none is. */
-  readonly stored: P | undefined
-  removeDue: DueRow | undefined
-  putDue: DueRow | undefined
-}
-
-/**
- * The same before it is flushed: `removeDue` is the row that the index holds (OVERLAY-3), `putDue`
- * the record's timer, the same or not.
- */
-interface Unwritten<R, P, T extends string> extends OverlayChange<R, P, T> {
-  /** Whether the facts hold a record under this key, the flush under way included. */
+/** Until the flush, `removeDue` (OVERLAY-3) and `putDue` are both set, even if they are equal. */
+interface Unwritten<R, P, T extends string> extends Change<R, P, T> {
+  /** Whether the store holds a record under this key, counting the current flush. */
   readonly isStored: boolean
   bytes: number
 }
 
-/** `P`: what the shell needs to know of a stored record that changes; `D`: the record's timer. */
+/** `R`: the record; `P`: its indexed part; `D`: its timer; `T`: the tag of its changes. */
 export class Overlay<
   R extends { readonly key: string },
   P,
@@ -95,17 +75,17 @@ export class Overlay<
     if (this.isChanged(key)) return this.#changed(key)
     const clean = this.#readClean(key)
     if (clean !== undefined) return clean
-    const fact = this.#kind.readFact(key)
-    if (fact !== undefined) this.#keepClean(fact)
-    return fact
+    const stored = this.#kind.readStored(key)
+    if (stored !== undefined) this.#keepClean(stored)
+    return stored
   }
 
-  /** What memory knows. `undefined`: it knows no record, but the facts may. */
+  /** Reads memory only. After `undefined` the store may still hold the record. */
   readMemory(key: string): R | undefined {
     return this.isChanged(key) ? this.#changed(key) : this.#readClean(key)
   }
 
-  /** The record, or its absence, is newer than the facts. */
+  /** Whether the record, or its removal, is newer than the store. */
   isChanged(key: string): boolean {
     return this.#dirty.has(key) || this.#frozen.has(key)
   }
@@ -142,7 +122,7 @@ export class Overlay<
     return due
   }
 
-  /** A stored record lies on disk as it is now, or is on its way there (OVERLAY-3). */
+  /** `isStored`: the record is on disk as it is now, or is being flushed so (OVERLAY-3). */
   #mark(record: R, { due, isStored }: { readonly due: D; readonly isStored: boolean }): void {
     const bytes = this.#kind.bytesOf(record)
     this.#dirty.set(record.key, {
@@ -181,8 +161,8 @@ export class Overlay<
     if (!change.isStored) this.#dirty.delete(record.key)
   }
 
-  /** Freezes what is dirty and says what a flush has to write; in no particular order. */
-  freeze(): OverlayChange<R, P, T>[] {
+  /** Freezes the dirty changes and returns them for a flush, in no particular order. */
+  freeze(): Change<R, P, T>[] {
     assert(!this.#isFlushing, 'flushes do not overlap')
     this.#isFlushing = true
     const changes = [...this.#dirty.values()]
@@ -198,7 +178,7 @@ export class Overlay<
     return changes
   }
 
-  /** The frozen generation is durable: what did not change since equals its fact. */
+  /** The frozen changes are durable: records that have not changed again are now clean. */
   written(): void {
     assert(this.#isFlushing, 'a flush is under way')
     this.#isFlushing = false
@@ -209,7 +189,7 @@ export class Overlay<
     this.#frozen.clear()
   }
 
-  /** Every record that is newer than its fact. */
+  /** Every record that is newer than the store. */
   *changedRecords(): Generator<R> {
     for (const { record } of this.#dirty.values()) if (record !== undefined) yield record
     for (const [key, { record }] of this.#frozen) {
@@ -217,7 +197,7 @@ export class Overlay<
     }
   }
 
-  /** All keys whose record, or absence, is newer than the facts. */
+  /** All keys whose record, or removal, is newer than the store. */
   changed(): Map<string, R | undefined> {
     const merged = new Map<string, R | undefined>()
     for (const [key, { record }] of this.#frozen) merged.set(key, record)

@@ -7,7 +7,7 @@ import { createPrng } from '#base/prng'
 import { noShare } from './fair-queue.ts'
 import { ReadyLanes, workerWaitList } from './ready.ts'
 
-const spot = { lane: 0, share: noShare }
+const position = { lane: 0, share: noShare }
 
 test('what was put back comes first again; what was settled does not come', () => {
   const lanes = new ReadyLanes(2)
@@ -31,9 +31,9 @@ test('what waits for a worker is no pause: counted as free, taken from its place
   const lanes = new ReadyLanes(1)
   for (const key of ['a', 'b', 'c']) lanes.add(key, 0)
   for (const key of ['a', 'b', 'c']) assert.equal(lanes.take(0), key)
-  lanes.hold('a', `${workerWaitList}n/q/`, spot)
-  lanes.hold('b', 'n/q', spot)
-  lanes.hold('c', `${workerWaitList}n/q/`, spot)
+  lanes.hold('a', `${workerWaitList}n/q/`, position)
+  lanes.hold('b', 'n/q', position)
+  lanes.hold('c', `${workerWaitList}n/q/`, position)
   const sample = lanes.sample(10)
   assert.deepEqual([sample.freeCount, sample.free], [2, ['a', 'c']])
   assert.deepEqual([sample.heldCount, sample.held], [1, ['b']])
@@ -103,9 +103,9 @@ test('lanes against a list: first in, first out, whatever was forgotten in betwe
 test('READY-4: what is held waits at its place until that is released, or its record changes', () => {
   const lanes = new ReadyLanes(2)
   for (const key of ['a', 'b', 'c', 'd']) lanes.add(key, 1)
-  const hold = (key: string, place: string): void => {
+  const hold = (key: string, waitList: string): void => {
     assert.equal(lanes.take(1), key)
-    lanes.hold(key, place, { ...spot, lane: 1 })
+    lanes.hold(key, waitList, { ...position, lane: 1 })
   }
   hold('a', 'x')
   hold('b', 'y')
@@ -115,7 +115,7 @@ test('READY-4: what is held waits at its place until that is released, or its re
   assert.deepEqual([lanes.size, lanes.waitLists(), lanes.heldCount('x')], [1, ['x', 'y'], 2])
   lanes.forget('b')
   assert.deepEqual(lanes.waitLists(), ['x'])
-  assert.equal(lanes.release({ place: 'x', lane: 1 }, 1), 1)
+  assert.equal(lanes.release({ waitList: 'x', lane: 1 }, 1), 1)
   assert.deepEqual([lanes.size, lanes.heldCount('x'), lanes.releasedCount('x')], [2, 1, 1])
   lanes.leave('c')
   assert.deepEqual(lanes.waitLists(), [])

@@ -1,16 +1,22 @@
-// What is due and waits to be handed out by the leader: lanes by urgency, each a line with turns.
-// Owns: hints.  Does not: know what is true; who takes a key judges it by the record.
-// A follower never takes: keys leave the set when their grant applies.
-//   READY-1. A key is ready, or taken, or held, or none of it; never two of them.
+// Ready lanes and wait lists: keys of due tasks for the leader, in one fair queue per priority.
+// They are hints: the caller checks each taken key against its record. A follower never takes keys;
+// they leave when their grant is applied.
+//   READY-1. A key is in at most one of the sets ready, taken and held.
 //   READY-2. Every ready or held key has an entry in a lane.
-//   READY-3. A flow has at most twice as many entries as keys that wait, and a constant.
-//   READY-4. A held key is at one place, and comes back when that is released or its record
-//       changes.
+//   READY-3. A flow has at most twice as many entries as waiting keys, plus a constant.
+//   READY-4. A held key is on one wait list, and returns when it is released or its record changes.
 
 import { assert } from '#base/assert'
-import { deadKept, type Flow, Line, noShare, type Share, type Whereabouts } from './fair-queue.ts'
+import {
+  deadEntriesMin,
+  FairQueue,
+  type Flow,
+  type FlowsByKey,
+  noShare,
+  type Share,
+} from './fair-queue.ts'
 
-/** Some of what is due, and how much there is of it. */
+/** A sample of the due keys, with their totals. */
 export interface DueSample {
   /** Ready or handed out. */
   readonly free: readonly string[]
@@ -21,41 +27,40 @@ export interface DueSample {
 }
 
 /**
- * Places that begin so hold nothing back: what is there waits for a worker that asks for it. No
- * namespace has such a character, and places of pauses begin with one.
+ * Prefix of the wait lists whose tasks are not held back, but wait for a worker to pull them. The
+ * wait lists of pauses begin with a namespace, which cannot contain this character.
  */
 export const workerWaitList = 'work|/'
 
-/** What comes back from a place takes turns with the rest as if it were a queue of its own. */
+/** Keys released from a wait list form their own group in the fair queue, under this prefix. */
 const backFrom = 'back|'
 
-/** Where a key stands in line. */
 export interface QueuePosition {
   readonly lane: number
   readonly share: Share
-  /** Held there, it comes back to this lane; absent: to the same one. */
+  /** The ready lane to which a held key returns; absent: `lane`. */
   readonly home?: number
 }
 
 export class ReadyLanes {
   readonly #laneCount: number
   readonly #ready = new Map<string, Flow>()
-  readonly #lanes: Place
-  /** Handed out, neither settled nor put back; and from which place it came back, '' from none. */
+  readonly #lanes: Lanes
+  /** Handed out and not yet settled, each with the wait list that it was released from, or ''. */
   readonly #taken = new Map<string, string>()
-  /** Kept out of the lanes, each at a place, until that is released. */
+  /** Keys on wait lists. */
   readonly #held = new Map<string, Flow>()
-  readonly #places = new Map<string, Place>()
-  /** Lanes that held keys come back to, of those for which it is another one. */
+  readonly #waitLists = new Map<string, Lanes>()
+  /** `home` of the held keys for which it differs from their lane. */
   readonly #homes = new Map<string, number>()
-  /** Of the held keys, those at places of work. */
+  /** How many held keys wait for a worker. */
   #atWork = 0
-  /** An operator's word on the weight of a key in its queue; 0: none. */
+  /** The operator's override of a fairness key's weight; 0: none. */
   weightOf: (among: string, key: string) => number = () => 0
 
   constructor(laneCount: number) {
     this.#laneCount = laneCount
-    this.#lanes = this.#newPlace('', this.#ready)
+    this.#lanes = this.#newLanes('', this.#ready)
   }
 
   /** Keys that wait. */
@@ -63,10 +68,7 @@ export class ReadyLanes {
     return this.#ready.size
   }
 
-  /**
-   * At most `limit` keys in all, those that wait longest first; each kind has half of them if there
-   * are so many.
-   */
+  /** Up to `limit` keys, oldest first. Free and held keys get half each, if there are enough. */
   sample(limit: number): DueSample {
     const half = Math.ceil(limit / 2)
     const freeCount = this.#ready.size + this.#taken.size + this.#atWork
@@ -86,28 +88,28 @@ export class ReadyLanes {
 
   /** Does nothing for a key that waits already or was taken and will be settled. */
   add(key: string, lane: number, share: Share = noShare): void {
-    if (!this.has(key)) this.#ready.set(key, this.#lanes.line(lane).add(key, share))
+    if (!this.has(key)) this.#ready.set(key, this.#lanes.queue(lane).add(key, share))
   }
 
-  /** Lanes in which keys wait, the most urgent first; `place`: those that are held there. */
-  lanes(place = ''): number[] {
-    return this.#placeOf(place)?.lanes() ?? []
+  /** The non-empty lanes, most urgent first, of a wait list or of the ready keys. */
+  lanes(waitList = ''): number[] {
+    return this.#lanesOf(waitList)?.lanes() ?? []
   }
 
   /** The key that is taken next from a lane; undefined: the lane is empty. */
-  peek(lane: number, place = ''): string | undefined {
-    return this.#placeOf(place)?.line(lane).first()
+  peek(lane: number, waitList = ''): string | undefined {
+    return this.#lanesOf(waitList)?.queue(lane).first()
   }
 
   /** Takes the first key of a lane; undefined: the lane is empty. */
   take(lane: number): string | undefined {
-    const key = this.#lanes.line(lane).take()
+    const key = this.#lanes.queue(lane).take()
     if (key === undefined) return undefined
     this.#taken.set(key, originOf(leave(this.#ready, key)))
     return key
   }
 
-  /** It is decided what becomes of a key; true if it was out. */
+  /** Ends the hand-out of a key; returns whether it was taken. */
   settle(key: string): boolean {
     return this.#taken.delete(key)
   }
@@ -115,78 +117,78 @@ export class ReadyLanes {
   /** Back to the front of its lane. */
   putBack(key: string, lane: number, share: Share = noShare): void {
     this.#taken.delete(key)
-    if (!this.#ready.has(key)) this.#ready.set(key, this.#lanes.line(lane).add(key, share, true))
+    if (!this.#ready.has(key)) this.#ready.set(key, this.#lanes.queue(lane).add(key, share, true))
   }
 
-  /** Of a key that was taken: it was held at a place, and released. */
+  /** Whether a taken key had been released from a wait list. */
   cameBack(key: string): boolean {
     return (this.#taken.get(key) ?? '') !== ''
   }
 
-  /** A key that was taken waits at `place` until that is released. */
+  /** Moves a taken key to the wait list `name`. */
   hold(key: string, name: string, { lane, share, home = lane }: QueuePosition): void {
     const origin = this.#taken.get(key)
-    assert(origin !== undefined, 'READY-1: what is held was taken', () => key)
+    assert(origin !== undefined, 'READY-1: only a taken key is held', () => key)
     this.#taken.delete(key)
-    let place = this.#places.get(name)
-    if (place === undefined) {
-      place = this.#newPlace(name, this.#held)
-      this.#places.set(name, place)
+    let waitList = this.#waitLists.get(name)
+    if (waitList === undefined) {
+      waitList = this.#newLanes(name, this.#held)
+      this.#waitLists.set(name, waitList)
     }
     const atWork = name.startsWith(workerWaitList)
     if (atWork) this.#atWork += 1
-    // A worker that asks for it later gets it as what it is: released already.
-    const kept = atWork && origin !== '' ? { ...share, among: backFrom + origin } : share
-    // What was there before has waited longer than the others.
-    this.#held.set(key, place.line(lane).add(key, kept, origin === name))
+    // Keep the origin, so that the key still counts as released when a worker pulls it.
+    const heldAs = atWork && origin !== '' ? { ...share, among: backFrom + origin } : share
+    // A key that returns to the same wait list has waited longest, so it goes first.
+    this.#held.set(key, waitList.queue(lane).add(key, heldAs, origin === name))
     if (home !== lane) this.#homes.set(key, home)
   }
 
-  /** A key that does not wait yet waits at a place from now on. */
-  park(key: string, name: string, spot: QueuePosition): void {
+  /** Puts a key that is not queued yet directly on a wait list. */
+  park(key: string, name: string, position: QueuePosition): void {
     if (this.has(key)) return
     this.#taken.set(key, '')
-    this.hold(key, name, spot)
+    this.hold(key, name, position)
   }
 
-  /** Where a key is held; undefined: it is not. */
-  placeOf(key: string): string | undefined {
-    return this.#held.get(key)?.group.line.place
+  /** The wait list that holds a key, if any. */
+  waitListOf(key: string): string | undefined {
+    return this.#held.get(key)?.group.queue.waitList
   }
 
-  /** Places at which keys are held. */
+  /** The non-empty wait lists. */
   waitLists(): string[] {
-    return [...this.#places.keys()]
+    return [...this.#waitLists.keys()]
   }
 
-  /** `among`: of those that share it only, as `namespace/queue`. */
-  heldCount(place: string, among?: string): number {
-    const held = this.#places.get(place)
+  /** With `among` (`namespace/queue`), counts only that group. */
+  heldCount(waitList: string, among?: string): number {
+    const held = this.#waitLists.get(waitList)
     return (among === undefined ? held?.size : held?.sizeOf(among)) ?? 0
   }
 
-  /** Keys of a place that were released and still wait in the lanes. */
-  releasedCount(place: string): number {
-    return this.#lanes.sizeOf(backFrom + place)
+  /** Keys released from a wait list that are still in the ready lanes. */
+  releasedCount(waitList: string): number {
+    return this.#lanes.sizeOf(backFrom + waitList)
   }
 
-  /** Puts up to `limit` keys of a lane of a place back among the ready ones; returns how many. */
-  release({ place, lane }: { place: string; lane: number }, limit: number): number {
+  /** Moves up to `limit` keys from one lane of a wait list to the ready lanes; returns how many. */
+  release({ waitList, lane }: { waitList: string; lane: number }, limit: number): number {
     for (let released = 0; released < limit; released += 1) {
-      const line = this.#places.get(place)?.line(lane)
-      const key = line?.take()
+      const queue = this.#waitLists.get(waitList)?.queue(lane)
+      const key = queue?.take()
       if (key === undefined) return released
       const { name, weight } = this.#held.get(key) as Flow
       const home = this.#homes.get(key) ?? lane
       this.unhold(key)
-      this.add(key, home, { among: backFrom + place, key: name, weight })
+      this.add(key, home, { among: backFrom + waitList, key: name, weight })
     }
     return limit
   }
 
-  /** Takes the first key of a lane of a place; undefined: none is held there. */
-  takeHeld(place: string, lane: number): string | undefined {
-    const key = this.#places.get(place)?.line(lane).take()
+  /** Takes the first key from one lane of a wait list. */
+  takeHeld(waitList: string, lane: number): string | undefined {
+    const key = this.#waitLists.get(waitList)?.queue(lane).take()
     if (key === undefined) return undefined
     const origin = originOf(this.#held.get(key))
     this.unhold(key)
@@ -194,24 +196,24 @@ export class ReadyLanes {
     return key
   }
 
-  /** Whether the key was held; it is not any more. */
+  /** Removes a key from its wait list; returns whether it was on one. */
   unhold(key: string): boolean {
     const flow = leave(this.#held, key)
     if (flow === undefined) return false
     this.#homes.delete(key)
-    const { place } = flow.group.line
-    if (place.startsWith(workerWaitList)) this.#atWork -= 1
-    if (this.heldCount(place) === 0) this.#places.delete(place)
+    const { waitList } = flow.group.queue
+    if (waitList.startsWith(workerWaitList)) this.#atWork -= 1
+    if (this.heldCount(waitList) === 0) this.#waitLists.delete(waitList)
     return true
   }
 
-  /** The key comes again, in another lane. If it is out, it stays so. */
+  /** Dequeues a key that will be added again, perhaps to another lane. A taken key stays taken. */
   leave(key: string): void {
     leave(this.#ready, key)
     this.unhold(key)
   }
 
-  /** The key is not to be handed out any more. */
+  /** Removes a key entirely. */
   forget(key: string): void {
     this.#taken.delete(key)
     this.leave(key)
@@ -222,101 +224,102 @@ export class ReadyLanes {
     checkFlows(this.#held)
     assert(this.#lanes.size === this.#ready.size, 'the lanes count their keys')
     for (const key of this.#ready.keys()) {
-      assert(
-        !this.#taken.has(key) && !this.#held.has(key),
-        'READY-1: ready and nothing else',
-        () => key,
-      )
+      assert(!this.#taken.has(key), 'READY-1: a ready key is not taken', () => key)
+      assert(!this.#held.has(key), 'READY-1: a ready key is not held', () => key)
     }
     let held = 0
     let atWork = 0
-    for (const [name, place] of this.#places) {
-      assert(place.size > 0, 'READY-4: a place is there while keys are', () => name)
-      held += place.size
-      if (name.startsWith(workerWaitList)) atWork += place.size
+    for (const [name, waitList] of this.#waitLists) {
+      assert(waitList.size > 0, 'READY-4: an empty wait list is removed', () => name)
+      held += waitList.size
+      if (name.startsWith(workerWaitList)) atWork += waitList.size
     }
     for (const key of this.#held.keys()) {
       assert(!this.#taken.has(key), 'READY-1: held and nothing else', () => key)
     }
-    assert(held === this.#held.size, 'READY-4: a held key is at one place')
+    assert(held === this.#held.size, 'READY-4: a held key is on one wait list')
     for (const key of this.#homes.keys()) {
-      assert(this.#held.has(key), 'only what is held comes back', () => key)
+      assert(this.#held.has(key), 'only a held key has a home lane', () => key)
     }
-    assert(atWork === this.#atWork, 'keys at places of work are counted')
+    assert(atWork === this.#atWork, 'keys that wait for workers are counted')
   }
 
-  #placeOf(name: string): Place | undefined {
-    return name === '' ? this.#lanes : this.#places.get(name)
+  #lanesOf(name: string): Lanes | undefined {
+    return name === '' ? this.#lanes : this.#waitLists.get(name)
   }
 
-  #newPlace(name: string, where: Whereabouts): Place {
+  #newLanes(name: string, where: FlowsByKey): Lanes {
     const weightOf = (among: string, key: string): number => this.weightOf(among, key)
-    return new Place(this.#laneCount, () => new Line(name, where, weightOf))
+    return new Lanes(this.#laneCount, () => new FairQueue(name, where, weightOf))
   }
 
   *#keysAt(work: boolean): Iterable<string> {
     for (const [key, flow] of this.#held) {
-      if (flow.group.line.place.startsWith(workerWaitList) === work) yield key
+      if (flow.group.queue.waitList.startsWith(workerWaitList) === work) yield key
     }
   }
 }
 
-/** One line for each lane, made when a first key comes. */
-class Place {
-  readonly #lines: (Line | undefined)[]
-  readonly #newLine: () => Line
+/** One fair queue per lane, created on first use. */
+class Lanes {
+  readonly #queues: (FairQueue | undefined)[]
+  readonly #newQueue: () => FairQueue
 
-  constructor(laneCount: number, newLine: () => Line) {
-    this.#lines = Array.from({ length: laneCount }, () => undefined)
-    this.#newLine = newLine
+  constructor(laneCount: number, newQueue: () => FairQueue) {
+    this.#queues = Array.from({ length: laneCount }, () => undefined)
+    this.#newQueue = newQueue
   }
 
   get size(): number {
-    return this.#lines.reduce((sum, line) => sum + (line?.size ?? 0), 0)
+    return this.#queues.reduce((sum, queue) => sum + (queue?.size ?? 0), 0)
   }
 
   sizeOf(among: string): number {
-    return this.#lines.reduce((sum, line) => sum + (line?.sizeOf(among) ?? 0), 0)
+    return this.#queues.reduce((sum, queue) => sum + (queue?.sizeOf(among) ?? 0), 0)
   }
 
   lanes(): number[] {
     const lanes: number[] = []
-    for (let lane = this.#lines.length - 1; lane >= 0; lane -= 1) {
-      if ((this.#lines[lane]?.size ?? 0) > 0) lanes.push(lane)
+    for (let lane = this.#queues.length - 1; lane >= 0; lane -= 1) {
+      if ((this.#queues[lane]?.size ?? 0) > 0) lanes.push(lane)
     }
     return lanes
   }
 
-  line(lane: number): Line {
-    assert(lane >= 0 && lane < this.#lines.length, 'there is such a lane', () => lane)
-    return (this.#lines[lane] ??= this.#newLine())
+  queue(lane: number): FairQueue {
+    assert(lane >= 0 && lane < this.#queues.length, 'there is such a lane', () => lane)
+    return (this.#queues[lane] ??= this.#newQueue())
   }
 }
 
-/** The place that a key of this flow was released from; '' : none. */
+/** The wait list that this flow's keys were released from; '': none. */
 function originOf(flow: Flow | undefined): string {
   const among = flow?.group.name ?? ''
   return among.startsWith(backFrom) ? among.slice(backFrom.length) : ''
 }
 
-function checkFlows(where: Whereabouts): void {
+function checkFlows(where: FlowsByKey): void {
   const live = new Map<Flow, number>()
   for (const flow of where.values()) live.set(flow, (live.get(flow) ?? 0) + 1)
   for (const [flow, count] of live) {
     assert(flow.live === count, 'a flow counts its keys', () => flow.name)
-    assert(flow.keys.length <= 2 * count + deadKept, 'READY-3: dead entries go', () => flow.name)
+    assert(
+      flow.keys.length <= 2 * count + deadEntriesMin,
+      'READY-3: dead entries go',
+      () => flow.name,
+    )
     let found = 0
     for (const key of new Set(flow.keys)) if (where.get(key) === flow) found += 1
     assert(found === count, 'READY-2: a waiting key has an entry', () => flow.name)
   }
 }
 
-/** Undefined: it did not wait there. */
+/** Returns the flow that the key waited in, if any. */
 function leave(where: Map<string, Flow>, key: string): Flow | undefined {
   const flow = where.get(key)
   if (flow === undefined) return undefined
   where.delete(key)
-  flow.group.line.left(flow)
+  flow.group.queue.left(flow)
   return flow
 }
 

@@ -1,25 +1,13 @@
-// The facts of one shard: tasks, sessions (schedules: schedule-records.ts). What is here is stored,
-// digested and part of a snapshot; everything else in this folder is derived from it.
+// The stored records of a shard: tasks, reservations, sessions and the meta row (for schedules see
+// schedule-records.ts). They make up a snapshot; everything else in this folder is derived. In the
+// lists of names, a name's position is its stored number: only append.
 
-/**
- * Stored states. READY is not among them: a task is ready when its next attempt is due (stateAt).
- */
-export type TaskState =
-  | 'PENDING'
-  | 'CLAIMED'
-  | 'RUNNING'
-  | 'RETRYING'
-  | 'COMPLETED'
-  | 'FAILED'
-  | 'CANCELLED'
-  | 'EXPIRED'
-  | 'SKIPPED'
+import type { AttemptOutcome, OutcomeIn, TaskState } from './states.ts'
 
-export type VisibleTaskState = TaskState | 'READY'
+export const deliveryGuarantees = ['AT_LEAST_ONCE', 'AT_MOST_ONCE'] as const
+export type DeliveryGuarantee = (typeof deliveryGuarantees)[number]
 
-export type DeliveryGuarantee = 'AT_LEAST_ONCE' | 'AT_MOST_ONCE'
-
-/** When an attempt failed, whether and when there is another. Integers only. */
+/** Whether and when a failed attempt is retried. Integers only. */
 export interface RetryPolicy {
   /** Attempts in all, the first included; 0: no bound but `maxAgeMs`. */
   readonly maxAttempts: number
@@ -48,26 +36,24 @@ export interface TaskDefinition {
   readonly retentionMs: number
   /** Target, payload, labels, metadata: opaque here, read by executors and queries only. */
   readonly spec: Uint8Array
-  /** What few tasks say. Absent: `plainDefinition`. */
+  /** Rarely used options. Absent: `plainDefinition`. */
   readonly extra?: DefinitionExtra | undefined
 }
 
 export interface DefinitionExtra {
-  /** Its place in its jitter window, drawn by the proposer: due this long after `fireAtMs`. */
+  /** Drawn by the proposer from the jitter window: the task is due this long after `fireAtMs`. */
   readonly jitterMs: number
   /** At most `callbacksMax`; checked at the edge. */
   readonly callbacks: readonly Callback[]
-  /** `spec` without payload and metadata, for callbacks that do not tell them. */
+  /** `spec` without payload and metadata, for callbacks that omit them. */
   readonly basicSpec: Uint8Array
-  /** Names tasks of the queue that are held back together. Absent: none. */
+  /** Tasks of the queue with the same key share a concurrency limit. */
   readonly concurrencyKey?: string | undefined
-  /** How long it stays readable after certain ends, instead of `retentionMs`. Absent: none. */
+  /** Overrides of `retentionMs` by terminal state. */
   readonly retentions?: readonly StateRetention[] | undefined
-  /**
-   * Workers pull it, those that have this handler; '' : any of them. Absent: a node pushes it.
-   */
+  /** Workers with this handler pull the task; '': any worker. Absent: a node pushes it. */
   readonly handler?: string | undefined
-  /** With whom it shares its queue. Absent: the concurrency key says it, with weight 1. */
+  /** The task's flow in the fair queue. Absent: its concurrency key, with weight 1. */
   readonly fairness?: Fairness | undefined
   /** Tasks of the queue with the same key run one after the other. Absent: no order. */
   readonly orderingKey?: string | undefined
@@ -80,61 +66,46 @@ export interface Fairness {
 }
 
 export interface StateRetention {
-  /** One of the ends of a task; each is named once. */
+  /** A terminal state; each occurs at most once. */
   readonly state: TaskState
   readonly ms: number
 }
 
-/** What is told of as a task of its own, inserted by the entry in which it happens. */
-export type CallbackEvent =
-  | 'SUCCESS'
-  | 'ATTEMPT_FAILURE'
-  | 'DEAD_LETTER'
-  | 'CANCELLED'
-  | 'MISSED'
-  /** Of a schedule: told with the run that made it so. */
-  | 'CONSECUTIVE_FAILURES'
-  | 'RECOVERY'
+/** The last two are events of a schedule, reported with the run that caused them. */
+export const callbackEvents = [
+  'SUCCESS',
+  'ATTEMPT_FAILURE',
+  'DEAD_LETTER',
+  'CANCELLED',
+  'MISSED',
+  'CONSECUTIVE_FAILURES',
+  'RECOVERY',
+] as const
+export type CallbackEvent = (typeof callbackEvents)[number]
 
 export interface Callback {
   readonly events: readonly CallbackEvent[]
-  /** Of the task that tells it; `fireAtMs` is replaced by the time of the event. */
+  /** The callback's own task; `fireAtMs` is replaced by the time of the event. */
   readonly definition: TaskDefinition
   readonly includesPayload: boolean
 }
 
-export type AttemptOutcome =
-  | 'SUCCEEDED'
-  | 'FAILED_RETRYABLE'
-  | 'FAILED_PERMANENT'
-  | 'TIMED_OUT'
-  | 'LEASE_EXPIRED'
-  | 'CANCELLED'
-  /** The executor never began: the attempt did not happen and does not count. */
-  | 'NOT_SENT'
-  /** It was sent and the connection ended before the answer: nobody knows what came of it. */
-  | 'BROKEN_OFF'
-  /** As FAILED_RETRYABLE; the target asked for less. */
-  | 'THROTTLED'
-  /** As FAILED_PERMANENT; the target said that it is no more. */
-  | 'TARGET_DISABLED'
-  /** The executor put it off: the attempt does not count. */
-  | 'SNOOZED'
-
-/** How an attempt went wrong; NONE: it did not, or its outcome says it all. */
-export type FailureKind =
-  | 'NONE'
-  | 'HTTP_STATUS'
-  | 'TIMEOUT'
-  | 'CONNECT'
-  | 'DNS'
-  | 'TLS'
-  | 'BLOCKED'
-  | 'BROKER'
-  | 'WORKER'
-  | 'LEASE_LOST'
-  | 'CONFIGURATION'
-  | 'TARGET_DISABLED'
+/** How an attempt failed; NONE: it did not, or its outcome says it all. */
+export const failureKinds = [
+  'NONE',
+  'HTTP_STATUS',
+  'TIMEOUT',
+  'CONNECT',
+  'DNS',
+  'TLS',
+  'BLOCKED',
+  'BROKER',
+  'WORKER',
+  'LEASE_LOST',
+  'CONFIGURATION',
+  'TARGET_DISABLED',
+] as const
+export type FailureKind = (typeof failureKinds)[number]
 
 export interface AttemptRecord {
   /** 1 for the first try. */
@@ -149,15 +120,15 @@ export interface AttemptRecord {
   readonly status: number
   /** Why it failed, in words; empty on success. Bounded by limits.ts. */
   readonly error: string
-  /** First bytes of the answer. Bounded by limits.ts. */
+  /** First bytes of the response. Bounded by limits.ts. */
   readonly response: Uint8Array
-  /** Absent for what needs no more words: most successes, and records of before. */
+  /** Absent for most successes, and in old records. */
   readonly details?: AttemptDetails | undefined
-  /** The worker that had it, by its own name. Absent: a node did. */
+  /** The name of the worker that ran it. Absent: a node did. */
   readonly worker?: string | undefined
 }
 
-/** What an executor tells beside the outcome. */
+/** Reported by the executor along with the outcome. */
 export interface ResultDetails {
   readonly kind: FailureKind
   /** As a worker names it; '' otherwise. */
@@ -180,46 +151,46 @@ export interface AttemptDetails extends ResultDetails {
 export interface Lease {
   readonly sessionId: number
   readonly nodeId: number
-  /**
-   * Fencing token: the log index of the entry that granted it. Grows with every grant (LEASE-2).
-   */
+  /** Fencing token: the log index of the grant (LEASE-2). */
   readonly token: number
   readonly attempt: number
   readonly grantedAtMs: number
   /** Shard time at which the lease ends even though its session lives. */
   readonly deadlineMs: number
-  /** The worker that holds it, by its own name. Absent: a node does. */
+  /** The name of the worker that holds it. Absent: a node does. */
   readonly worker?: string | undefined
-  /** When its executor said that it had started, if it was granted before that. */
+  /** When the executor reported the start, if that was after the grant. */
   readonly startedAtMs?: number | undefined
-  /** How far it is, in its executor's words. Absent: it said nothing. */
+  /** The executor's last progress text. */
   readonly progress?: string | undefined
-  /** When its session ends unless that is renewed. Only in answers: a record has none. */
+  /** When the session ends unless it is renewed. Only in responses; never stored. */
   readonly expiresAtMs?: number | undefined
 }
 
-export type EndReason =
-  | 'NONE'
-  | 'SUCCEEDED'
-  | 'MAX_ATTEMPTS'
-  | 'MAX_AGE'
-  | 'PERMANENT_ERROR'
-  | 'OUTCOME_UNKNOWN'
-  | 'CANCELLED_BY_CLIENT'
-  | 'START_DEADLINE'
-  | 'TARGET_DISABLED'
-  /** A later occurrence took its place. */
-  | 'REPLACED'
-  | 'SCHEDULE_DELETED'
-  | 'SKIPPED'
+export const endReasons = [
+  'NONE',
+  'SUCCEEDED',
+  'MAX_ATTEMPTS',
+  'MAX_AGE',
+  'PERMANENT_ERROR',
+  'OUTCOME_UNKNOWN',
+  'CANCELLED_BY_CLIENT',
+  'START_DEADLINE',
+  'TARGET_DISABLED',
+  // By a later occurrence, or a later edit of a debounced task.
+  'REPLACED',
+  'SCHEDULE_DELETED',
+  'SKIPPED',
+] as const
+export type EndReason = (typeof endReasons)[number]
 
-/** A write that was answered, so that its repetition gets the same answer. */
+/** Remembers an applied write, so that a repetition gets the same response. */
 export interface IdempotencyRecord {
   /** 53-bit hash of kind and `request_id`. */
   readonly hash: number
   /** The task's version after it. */
   readonly version: number
-  /** The attempt that was in flight then, with the definition of before; 0: none. */
+  /** The attempt that was in flight then, under the previous definition; 0: none. */
   readonly attempt: number
 }
 
@@ -231,34 +202,36 @@ export interface TaskOrigin {
   readonly run?: RunOrigin | undefined
 }
 
-export type RunSource = 'SCHEDULE' | 'MANUAL' | 'BACKFILL' | 'CATCHUP'
+export const runSources = ['SCHEDULE', 'MANUAL', 'BACKFILL', 'CATCHUP'] as const
+export type RunSource = (typeof runSources)[number]
 
 export interface RunOrigin {
-  /** Of the schedule that counts it: another one may have the name by now. */
+  /** Identifies the schedule that counts this run: its key may have been reused since. */
   readonly scheduleNumber: number
   readonly source: RunSource
-  /** Occurrences before it that it stands for. */
+  /** Earlier, missed occurrences that this run covers. */
   readonly missedCount: number
   /** The first of them; 0: there are none. */
   readonly firstMissedMs: number
   readonly skipReason: SkipReason
-  /** SKIPPED, for a range: what the times of the schedule were then, so that each can be named. */
+  /** For a SKIPPED range: the schedule's spec at that time, to list the occurrences from. */
   readonly times?: Uint8Array | undefined
 }
 
-/** Why an occurrence did not run; NONE: it did. */
-export type SkipReason =
-  | 'NONE'
-  | 'OVERLAP'
-  | 'PAUSED'
-  | 'CATCHUP_WINDOW'
-  | 'CATCHUP_LIMIT'
-  | 'CATCHUP_POLICY'
-  | 'BUFFER_FULL'
-  | 'CALENDAR'
-  | 'DST_GAP'
-  | 'QUOTA'
-  | 'SCHEDULE_ENDED'
+export const skipReasons = [
+  'OVERLAP',
+  'PAUSED',
+  'CATCHUP_WINDOW',
+  'CATCHUP_LIMIT',
+  'CATCHUP_POLICY',
+  'BUFFER_FULL',
+  'CALENDAR',
+  'DST_GAP',
+  'QUOTA',
+  'SCHEDULE_ENDED',
+] as const
+/** Why an occurrence did not run. NONE, stored as 0 ahead of the list: it did run. */
+export type SkipReason = 'NONE' | (typeof skipReasons)[number]
 
 export interface TaskRecord {
   /** `namespace/task_id`. */
@@ -283,49 +256,47 @@ export interface TaskRecord {
   endReason: EndReason
   requests: readonly IdempotencyRecord[]
   readonly origin: TaskOrigin | undefined
-  /** What few tasks have. Absent: `plainTask`. */
+  /** Rarely used fields. Absent: `plainTask`. */
   extra?: TaskExtra | undefined
 }
 
 export interface TaskExtra {
-  /** Why it ended, in words: its client's that cancelled it, or what it had waited for. */
+  /** The client's reason for cancelling, or what the task was waiting for when it expired. */
   readonly endNote: string
   readonly snoozeCount: number
-  /** How often it was started anew after it had failed. */
   readonly redriveCount: number
   /** Attempts up to the last redrive: they do not count for the retry policy. */
   readonly attemptsBefore: number
-  /** The dedupe key that it was made with. */
+  /** The dedupe key reservation that the task was created with. */
   readonly claim: Reservation | undefined
-  /** What it tells of; undefined: it is no callback. */
+  /** The event that this callback reports; undefined: the task is no callback. */
   readonly cause: CallbackCause | undefined
-  /** A later occurrence is to take its place: no attempt follows the one under way. */
+  /** A later task replaces this one: the attempt in flight is its last. */
   readonly isReplaced?: boolean | undefined
-  /**
-   * The last attempt that a worker put off or gave back: without a record, it may be told again.
-   */
+  /** The last attempt that a worker snoozed or released, to recognise a repeated report. */
   readonly undone?: ReleasedAttempt | undefined
-  /** When it was put off to at the last time; absent: never, or by who did not say how it ages. */
+  /** Restarts the maximum age: set by a snooze that asks for it, and by a debounced edit. */
   readonly agesFromMs?: number | undefined
 }
 
 export interface ReleasedAttempt {
   readonly token: number
-  readonly outcome: 'NOT_SENT' | 'SNOOZED'
+  readonly outcome: OutcomeIn<'released'>
 }
 
-export type DedupeConflict = 'REJECT' | 'RETURN_EXISTING' | 'REPLACE' | 'DEBOUNCE'
+export const dedupeConflicts = ['REJECT', 'RETURN_EXISTING', 'REPLACE', 'DEBOUNCE'] as const
+export type DedupeConflict = (typeof dedupeConflicts)[number]
 
-/** A dedupe key as a task asks for it. */
+/** A task's request to reserve a dedupe key. */
 export interface Reservation {
-  /** Names the claim in its shard: namespace, queue and dedupe key. */
+  /** Namespace, queue and dedupe key. */
   readonly key: string
   /** Held this long after the creation; 0: until the task has ended. */
   readonly windowMs: number
   readonly onConflict: DedupeConflict
   /**
-   * Of DEBOUNCE: edits put the task off until so long after its creation at most; 0: as long as
-   * they come. Absent in what 0.1.0 wrote: there an edit is refused once an attempt began.
+   * DEBOUNCE: edits postpone the task to at most this long after its creation; 0: no bound. Absent
+   * in downgraded commands and those of 0.1.0: then an edit is refused once an attempt has begun.
    */
   readonly maxWaitMs?: number | undefined
 }
@@ -334,14 +305,11 @@ export interface CallbackCause {
   readonly event: CallbackEvent
   readonly includesPayload: boolean
   readonly atMs: number
-  /** The task as it was then, without what the event must not tell. */
+  /** A snapshot of the task, without the parts that the callback must omit. */
   readonly task: TaskRecord
 }
 
-/**
- * A name that is held in the shard: a dedupe key by the task that was made with it, or the request
- * that deleted a task, so that its repetition is known.
- */
+/** A reserved dedupe key, or a request that is remembered beyond its record (idempotency.ts). */
 export interface ReservationRecord {
   readonly key: string
   readonly number: number
@@ -349,9 +317,9 @@ export interface ReservationRecord {
   readonly task: string
   /** Shard time at which it is free again; 0: when its task has ended. */
   readonly untilMs: number
-  /** Of a request that deleted something: the attempt that was under way then. Absent: none. */
+  /** For a delete request: the attempt that was in flight then. */
   readonly attempt?: number | undefined
-  /** Of a request that deleted a schedule: tasks that it cancelled. Absent: none. */
+  /** For a request that deleted a schedule: how many tasks it cancelled. */
   readonly cancelled?: number | undefined
 }
 
@@ -364,7 +332,7 @@ export interface SessionRecord {
   expiresAtMs: number
 }
 
-/** What a replica keeps beside its records; stored in the same batch as they are. */
+/** A shard's meta row, written in the same batch as its records. */
 export interface ShardMeta {
   readonly appliedIndex: number
   readonly appliedTerm: number
@@ -375,9 +343,9 @@ export interface ShardMeta {
   readonly digestLow: number
   readonly taskCount: number
   readonly sessions: readonly SessionRecord[]
-  /** Absent: written before tasks were counted; whoever opens the shard counts them once. */
+  /** Absent in rows written before tasks were counted. */
   readonly counts?: readonly QueueCounts[] | undefined
-  /** Shard time until which a request may be remembered that made what is gone. Absent: 0. */
+  /** Shard time until which create requests of removed records may be remembered. Absent: 0. */
   readonly creationsUntilMs?: number | undefined
 }
 

@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
-import { tellsOf } from './callbacks.ts'
+import { endEvents } from './callbacks.ts'
 import type { AttemptResult, CommandBatch, Outcome } from './command.ts'
-import { countTasks } from './counts.ts'
+import { TaskCounts } from './counts.ts'
 import { noSession } from './leases.ts'
 import { limits } from './limits.ts'
 import type { Machine } from './machine.ts'
@@ -23,13 +23,14 @@ import {
   timerOfSchedule,
   timerOfTask,
 } from './tasks.ts'
+import type { MemoryRecords } from './testing/memory-records.ts'
 import { ModelShell } from './testing/model-shell.ts'
 import { isItsTurn } from './testing/order-model.ts'
 import { randomBatch, taskKeys } from './testing/random-commands.ts'
 import { startMs } from './testing/random-definition.ts'
 
 const bounds = {
-  upkeepPerEntryMax: 3,
+  expiriesPerEntryMax: 3,
   leasesLostPerEntryMax: 2,
   cleanTasksMax: 6,
   cleanRecordsMax: 6,
@@ -134,7 +135,7 @@ test('replicas agree at every index, whatever their history (WHEEL-4, WHEEL-5, O
       shell.endLoad()
       shell.machine.checkInvariants()
       shell.flushAll()
-      assertFactsAreWhole(shell)
+      assertRecordsAreWhole(shell)
       assertAllReadyAreOffered(shell)
     }
     assert.deepEqual(world.replica.facts.meta, world.leader.facts.meta)
@@ -145,29 +146,29 @@ test('replicas agree at every index, whatever their history (WHEEL-4, WHEEL-5, O
 })
 
 /** What a flush left behind: each index has its row per record, the counters fit (COUNT-1). */
-function assertFactsAreWhole({ facts, machine }: ModelShell): void {
-  const tasks = facts.tasks()
+function assertRecordsAreWhole({ facts: records, machine }: ModelShell): void {
+  const tasks = records.tasks()
   const rows = [
     ...tasks.map(timerOfTask),
-    ...facts.schedules().flatMap((schedule) => timerOfSchedule(schedule) ?? []),
-    ...facts.claims().flatMap((claim) => timerOfReservation(claim) ?? []),
+    ...records.schedules().flatMap((schedule) => timerOfSchedule(schedule) ?? []),
+    ...records.claims().flatMap((claim) => timerOfReservation(claim) ?? []),
   ]
   rows.sort((a, b) => a.dueMs - b.dueMs || a.number - b.number)
-  assert.deepEqual(facts.dueRows(0, Infinity), rows, 'TASK-2: one row per record')
+  assert.deepEqual(records.dueRows(0, Infinity), rows, 'TASK-2: one row per record')
   const dead = tasks.flatMap((task) => deadRowOf(task.key, task) ?? [])
-  assert.deepEqual(facts.deadRows(), dead, 'one row per dead letter')
+  assert.deepEqual(records.deadRows(), dead, 'one row per dead letter')
   assert.deepEqual(machine.counts(), countTasks(tasks), 'COUNT-1: counted as they are')
-  assertClaimsHold(facts)
-  assertRunsAreCounted(facts)
+  assertReservationsHold(records)
+  assertRunsAreCounted(records)
   assert.equal(machine.taskCount, tasks.length)
   assert.equal(machine.dirtyCount, 0)
   assert.equal(machine.dirtyBytes, 0)
 }
 
 /** SCHEDULE-3, the slow way: what a schedule says of its runs is what their records say. */
-function assertRunsAreCounted(facts: ModelShell['facts']): void {
-  const tasks = facts.tasks()
-  for (const schedule of facts.schedules()) {
+function assertRunsAreCounted(records: MemoryRecords): void {
+  const tasks = records.tasks()
+  for (const schedule of records.schedules()) {
     const life = lifeOf(schedule)
     const running = tasks
       .filter(({ origin }) => origin?.run?.scheduleNumber === schedule.number)
@@ -185,29 +186,29 @@ function assertRunsAreCounted(facts: ModelShell['facts']): void {
 /**
  * DEDUPE-1, the slow way: what was made until its end holds its key, alone, as long as it lives.
  */
-function assertClaimsHold(facts: ModelShell['facts']): void {
+function assertReservationsHold(records: MemoryRecords): void {
   const holders = new Map<string, string>()
-  for (const task of facts.tasks()) {
+  for (const task of records.tasks()) {
     const claim = task.extra?.claim
     if (claim === undefined || claim.windowMs > 0 || hasEnded(task)) continue
     assert.equal(holders.get(claim.key), undefined, `DEDUPE-1: one holder of ${claim.key}`)
     holders.set(claim.key, task.key)
-    const held = facts.readReservation(claim.key)
+    const held = records.readReservation(claim.key)
     assert.equal(held?.task, task.key)
     assert.equal(held?.untilMs, 0)
   }
-  for (const { key, task, untilMs } of facts.claims()) {
+  for (const { key, task, untilMs } of records.claims()) {
     if (untilMs === 0) assert.equal(holders.get(key), task, 'DEDUPE-1: an end sets its key free')
   }
 }
 
 /** A ready task that the leader's view never offers would wait for ever. */
-function assertAllReadyAreOffered({ facts, machine }: ModelShell): void {
+function assertAllReadyAreOffered({ facts: records, machine }: ModelShell): void {
   if (machine.loadedUntilMs <= machine.clockMs) return
   // Whatever a leader took was settled by its entry.
   machine.collectDue(1_000_000)
   const { clockMs } = machine
-  const every = facts.tasks()
+  const every = records.tasks()
   const ready = every.filter((task) => isReady(task, clockMs) && isItsTurn(task, every, clockMs))
   const all = 1_000_000
   // What an old timer led astray comes with the second look.
@@ -216,7 +217,7 @@ function assertAllReadyAreOffered({ facts, machine }: ModelShell): void {
     offered.map((task) => task.key).sort(),
     ready.map((task) => task.key),
   )
-  const due = facts.schedules().filter((schedule) => {
+  const due = records.schedules().filter((schedule) => {
     const dueMs = scheduleDueMs(schedule)
     return dueMs > 0 && dueMs <= machine.clockMs
   })
@@ -305,7 +306,7 @@ function checkCallbacks(world: World, now: ReadonlyMap<string, TaskRecord>): voi
       return extra?.cause?.task.number === task.number && extra.cause.task.version === task.version
     })
     const expected = (task.definition.extra?.callbacks ?? []).filter((callback) => {
-      return callback.events.some((event) => tellsOf(task).includes(event))
+      return callback.events.some((event) => event === endEvents[task.state])
     })
     assert.ok(told.length >= expected.length, `CALLBACK-1: the end of ${key} is told`)
   }
@@ -484,4 +485,10 @@ function heal(world: World, shell: ModelShell): void {
     if (round > 20 && keys.length === 0 && machine.leaseCount === 0 && machine.readyCount === 0)
       return
   }
+}
+
+function countTasks(tasks: readonly TaskRecord[]): unknown {
+  const counts = new TaskCounts([])
+  for (const task of tasks) counts.add(task, task.definition.queue, task.state)
+  return counts.facts()
 }

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Slab } from '#base/slab'
 import type { TaskRecord } from './records.ts'
-import { keepNear } from './residency.ts'
+import { cacheIfNear } from './residency.ts'
 import { plainDefinition, taskAsMade } from './tasks.ts'
 
 const entry = Buffer.alloc(1 << 20, 7)
@@ -33,7 +33,7 @@ function taskDueAt(fireAtMs: number): TaskRecord {
 test('a task that is due soon is kept as it was, without its log entry', () => {
   const task = taskDueAt(99)
   const before = structuredClone(task)
-  assert.equal(keepNear(task, { untilMs: 100, slab }), true)
+  assert.equal(cacheIfNear(task, { untilMs: 100, slab }), true)
   assert.deepEqual(structuredClone(task), before)
   const { spec: own, extra } = task.definition
   assert.notEqual(own.buffer, entry.buffer)
@@ -42,6 +42,6 @@ test('a task that is due soon is kept as it was, without its log entry', () => {
 
 test('a task that is far away is not kept', () => {
   const task = taskDueAt(100)
-  assert.equal(keepNear(task, { untilMs: 100, slab }), false)
+  assert.equal(cacheIfNear(task, { untilMs: 100, slab }), false)
   assert.equal(task.definition.spec, spec)
 })

@@ -1,14 +1,12 @@
-// Which tasks stay in memory when they are written, and without what.
-// Owns: the choice.  Does not: bound how many there are (overlay.ts). It changes no outcome
-// (OVERLAY-4).
+// Cache admission: which tasks stay in memory after a flush. It changes no outcome (OVERLAY-4).
 
 import type { Slab } from '#base/slab'
 import type { TaskRecord } from './records.ts'
 import { isWaiting } from './tasks.ts'
 
 /**
- * Its first attempt is due before `untilMs`, or under way: it is read again soon. What is far away
- * costs no memory. Few tasks have attempts, callbacks or a cause, which are bytes as well.
+ * Whether the first attempt is in flight or due before `untilMs`, so that the task is read again
+ * soon. The few tasks with attempts, callbacks or a cause hold further bytes, and are not cached.
  */
 function isNearAndPlain(task: TaskRecord, untilMs: number): boolean {
   const { definition, attempts, lease, origin, extra } = task
@@ -18,11 +16,8 @@ function isNearAndPlain(task: TaskRecord, untilMs: number): boolean {
   return attempts.length === 0 && !hasMore
 }
 
-/**
- * Keeps a task that is read again soon. Its bytes are views of the log entry that it came in, and
- * would keep all of that in memory: it gets its own.
- */
-export function keepNear(
+/** Copies the bytes of a task worth caching: as views, they would pin the whole log entry. */
+export function cacheIfNear(
   task: TaskRecord,
   { untilMs, slab }: { readonly untilMs: number; readonly slab: Slab },
 ): boolean {

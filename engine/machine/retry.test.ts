@@ -1,4 +1,4 @@
-// If this breaks: replicas of two builds disagree about when a retry is due, or a herd retries as
+// If this breaks: replicas of two builds disagree about when a retry is due, or a burst retries as
 // one.
 
 import assert from 'node:assert/strict'

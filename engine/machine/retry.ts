@@ -1,6 +1,4 @@
-// When an attempt failed: is there another one, and when?
-// Owns: the backoff, in integers.  Does not: draw jitter (it arrives inside the command), read a
-// clock.
+// Retry decisions and exponential backoff, in integers. The jitter arrives inside the command.
 
 import { assert } from '#base/assert'
 import { limits } from './limits.ts'
@@ -13,13 +11,13 @@ export type RetryDecision =
   | { readonly again: true; readonly atMs: number }
   | { readonly again: false; readonly reason: EndReason }
 
-/** Decides about a task whose attempt ended without a result that counts. */
+/** Decides whether and when a task gets another attempt. */
 export function decideRetry(task: TaskRecord, notBeforeMs: number): RetryDecision {
   const { retry } = task.definition
   if (retry.maxAttempts > 0 && countedAttempts(task) >= retry.maxAttempts) {
     return { again: false, reason: 'MAX_ATTEMPTS' }
   }
-  // The due time may have moved while the attempt ran; never early holds for the next one, too.
+  // The due time may have moved while the attempt ran, and the retry must not be early either.
   const atMs = Math.max(notBeforeMs, dueAtMs(task.definition))
   if (retry.maxAgeMs > 0 && atMs > ageBeginsMs(task) + retry.maxAgeMs) {
     return { again: false, reason: 'MAX_AGE' }
@@ -37,7 +35,7 @@ export function backoffMs(
   const middleMs = growth(policy, maxMs, after.attempt)
   const spanMs = divFloor(middleMs * Math.min(policy.jitterPercent, 100), 100)
   // Spread over [middle - span, middle + span], but not above the maximum: at the plateau the whole
-  // spread lies below it, so that a herd does not meet again at the same millisecond.
+  // spread lies below it, so that a burst of retries does not meet again in one millisecond.
   const fromMs = middleMs - spanMs
   const untilMs = Math.min(middleMs + spanMs, maxMs)
   const policyMs = fromMs + divFloor((untilMs - fromMs) * after.jitter, jitterSteps)

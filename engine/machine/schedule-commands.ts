@@ -1,11 +1,12 @@
-// What is said about schedules: define, step, pause, resume, trigger, remove.
-// Owns: conditions and answers of these commands.  Does not: compute times (the leader does), know
-// what an overlap policy means (schedule-runs.ts).
-//   SCHEDULE-4. A step is taken once: only by the version, the next time and the last end that it
-//       was made for. So none is missed and none doubled, whoever leads.
-//   SCHEDULE-5. What was due by the old definition is done by the change that replaces it.
+// Schedule commands: define, step, pause, resume, trigger, remove. The leader computes the times;
+// schedule-runs.ts applies the overlap policies.
+//   SCHEDULE-4. A step applies only to the version, next time and last end that it was computed
+//       for. So no occurrence is missed or doubled, even across a change of leader.
+//   SCHEDULE-5. Occurrences due under the old definition are handled by the command that replaces
+//       it.
 
 import type {
+  ConditionalWrite,
   DefineSchedule,
   Outcome,
   PauseSchedule,
@@ -17,7 +18,14 @@ import type {
   TriggerSchedule,
 } from './command.ts'
 import { settleEnded } from './ended.ts'
-import { rememberCreation, remembered, rememberRequest, wasMade } from './idempotency.ts'
+import {
+  rememberCreation,
+  remembered,
+  rememberRequest,
+  wasCreated,
+  withRequest,
+} from './idempotency.ts'
+import { putBackSchedule } from './leader-view.ts'
 import { limits } from './limits.ts'
 import { occurrenceKey } from './occurrence-name.ts'
 import type { ReservationRecord, TaskDefinition, TaskRecord } from './records.ts'
@@ -34,25 +42,23 @@ import {
   isOwn,
   isUsedUp,
   offerRun,
+  reviseSchedule,
   settleEnd,
   skip,
   skipOffer,
 } from './schedule-runs.ts'
-import { settleSchedule } from './schedules.ts'
 import {
   assertDefinition,
   changeSchedule,
   changeTask,
-  findMark,
   insertSchedule,
+  nowMs,
   ok,
   removeSchedule,
-  reuseRefusal,
   type State,
   takeNumber,
-  withMark,
 } from './state.ts'
-import { cancelNow } from './task-commands.ts'
+import { cancelNow, previousOutcome, versionRefusal } from './task-commands.ts'
 import { hasEnded, isWaiting } from './tasks.ts'
 
 const notFound: Outcome = { ok: false, code: 'SCHEDULE_NOT_FOUND', version: 0 }
@@ -67,6 +73,11 @@ export function stepSchedule(state: State, { key, step }: StepSchedule): Outcome
   settleSchedule(state, key)
   const { version } = schedule
   return isTaken ? ok(version) : { ok: false, code: 'STALE_OCCURRENCE', version }
+}
+
+/** The entry proposed for a taken schedule has been applied. If it is still due, it is requeued. */
+function settleSchedule(state: State, key: string): void {
+  if (state.dueSchedules.settle(key)) putBackSchedule(state, key)
 }
 
 /** SCHEDULE-4. */
@@ -87,7 +98,7 @@ function takeStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): v
     lastNominalMs = item.type === 'run' ? item.nominalMs : item.lastMs
     if (item.type === 'skip') skip(state, schedule, item)
     else offerItem(state, schedule, item)
-    // As if each had come alone: what a step holds must not matter.
+    // The result must not depend on how the leader grouped occurrences into steps.
     settleEnded(state)
   }
   changeSchedule(state, schedule, (s) => {
@@ -115,7 +126,7 @@ function steppedLife(state: State, life: ScheduleLife, step: ScheduleStep): Part
   const { settledMs, nextNominalMs, awaitsEnd, backlog } = step
   const pauses = life.pauses.filter(({ untilMs }) => untilMs > settledMs)
   if (life.isExhausted) return { settledMs, pauses, backlog: undefined }
-  // Nothing runs whose end it could wait for: the leader counts from where it is now.
+  // No run is left whose end could wake the schedule, so the leader must look at it now.
   const isIdle = awaitsEnd && life.runningCount === 0 && life.buffer.length === 0
   const lookAtMs = isIdle ? Math.max(state.clockMs, 1) : step.lookAtMs
   const isExhausted = nextNominalMs === 0 && !awaitsEnd && lookAtMs === 0
@@ -126,21 +137,19 @@ function steppedLife(state: State, life: ScheduleLife, step: ScheduleStep): Part
 
 export function defineSchedule(state: State, command: DefineSchedule): Outcome {
   assertDefinition(command.template)
-  const { key, expectedVersion, requestHash } = command
+  const { key, expectedVersion } = command
   const existing = state.schedules.read(key)
   if (existing === undefined) return expectedVersion === 0 ? create(state, command) : notFound
-  const repeated = answerBefore(existing, requestHash)
-  if (repeated !== undefined) return repeated
-  const { version } = existing
-  if (expectedVersion === 0) return { ok: false, code: 'SCHEDULE_EXISTS', version }
-  if (expectedVersion !== version) return { ok: false, code: 'VERSION_MISMATCH', version }
-  return redefine(state, existing, command)
+  const refused = refusal(existing, command)
+  if (refused !== undefined) return refused
+  if (expectedVersion !== 0) return redefine(state, existing, command)
+  return { ok: false, code: 'SCHEDULE_EXISTS', version: existing.version }
 }
 
 function create(state: State, command: DefineSchedule): Outcome {
   const { key, spec, template, skippedSpec, policy, pause, nextNominalMs, awaitsEnd } = command
-  if (wasMade(state, key, command.requestHash)) return ok(0, true)
-  const atMs = Math.max(state.clockMs, state.atMs)
+  if (wasCreated(state, key, command.requestHash)) return ok(0, true)
+  const atMs = nowMs(state)
   const schedule: ScheduleRecord = {
     key,
     number: takeNumber(state),
@@ -153,7 +162,7 @@ function create(state: State, command: DefineSchedule): Outcome {
     firedCount: 0,
     createdAtMs: state.atMs,
     updatedAtMs: state.atMs,
-    requests: withMark([], { hash: command.requestHash, version: 1, attempt: 0 }),
+    requests: withRequest([], { hash: command.requestHash, version: 1, attempt: 0 }),
     life: {
       ...freshLife,
       policy,
@@ -177,15 +186,12 @@ function redefine(state: State, schedule: ScheduleRecord, command: DefineSchedul
     takeStep(state, schedule, step)
   }
   const { spec, template, skippedSpec, policy, requestHash: hash, settledMs } = command
-  changeSchedule(state, schedule, (s) => {
+  reviseSchedule(state, schedule, hash, (s) => {
     const life = { ...lifeOf(s), policy }
     const { nextNominalMs, awaitsEnd } = isUsedUp(life) ? noMore : command
     s.spec = spec
     s.template = template
-    s.version += 1
-    s.updatedAtMs = state.atMs
     s.nextNominalMs = nextNominalMs
-    s.requests = withMark(s.requests, { hash, version: s.version, attempt: 0 })
     s.life = {
       ...life,
       skippedSpec,
@@ -212,7 +218,7 @@ interface Changed {
   readonly inFlightTask?: string
 }
 
-/** Its own runs that wait take the new template; one that is under way can not. */
+/** Gives the new template to the schedule's own waiting runs; one in flight keeps the old one. */
 function updateRuns(state: State, schedule: ScheduleRecord, template: TaskDefinition): Changed {
   let changed: Changed = noRuns
   for (const task of runsOf(state, schedule)) {
@@ -253,14 +259,11 @@ export function pauseSchedule(state: State, command: PauseSchedule): Outcome {
   const refused = refusal(schedule, command)
   if (refused !== undefined) return refused
   const { reason, by, untilMs, requestHash: hash } = command
-  changeSchedule(state, schedule, (s) => {
+  reviseSchedule(state, schedule, hash, (s) => {
     const life = lifeOf(s)
-    // Paused already: it gets a new reason and end, and has been paused since before.
-    const atMs = life.pause?.atMs ?? Math.max(state.clockMs, state.atMs)
+    // Pausing again replaces the reason and the end, but keeps the start.
+    const atMs = life.pause?.atMs ?? nowMs(state)
     s.paused = true
-    s.version += 1
-    s.updatedAtMs = state.atMs
-    s.requests = withMark(s.requests, { hash, version: s.version, attempt: 0 })
     s.life = { ...life, pause: { reason, by, atMs, untilMs } }
   })
   return ok(schedule.version)
@@ -275,13 +278,10 @@ export function resumeSchedule(state: State, command: ResumeSchedule): Outcome {
     return refused ?? ok(schedule.version, true)
   }
   const { atMs, catchUp, isManual, requestHash: hash } = command
-  changeSchedule(state, schedule, (s) => {
+  reviseSchedule(state, schedule, hash, (s) => {
     const life = lifeOf(s)
     const span = { fromMs: life.pause?.atMs ?? atMs, untilMs: atMs }
     s.paused = false
-    s.version += 1
-    s.updatedAtMs = state.atMs
-    s.requests = withMark(s.requests, { hash, version: s.version, attempt: 0 })
     s.life = {
       ...life,
       pause: undefined,
@@ -303,7 +303,7 @@ function withSpan(spans: readonly TimeSpan[], span: TimeSpan): TimeSpan[] {
   return [{ fromMs: first.fromMs, untilMs: second.untilMs }, ...rest]
 }
 
-/** What of it waits does not run any more; its tasks stay, or are cancelled. */
+/** Buffered runs are skipped. Existing tasks stay, unless the command cancels them. */
 export function removeScheduleRecord(state: State, command: RemoveSchedule): Outcome {
   const { key, expectedVersion, cancelsRuns, requestHash: hash, memoryMs } = command
   const before = remembered(state, key, hash)
@@ -311,9 +311,10 @@ export function removeScheduleRecord(state: State, command: RemoveSchedule): Out
   const schedule = state.schedules.read(key)
   if (schedule === undefined) return notFound
   const { version } = schedule
-  if (expectedVersion !== 0 && expectedVersion !== version) {
+  const refused = versionRefusal(schedule, expectedVersion)
+  if (refused !== undefined) {
     settleSchedule(state, key)
-    return { ok: false, code: 'VERSION_MISMATCH', version }
+    return refused
   }
   const { buffer } = lifeOf(schedule)
   changeLife(state, schedule, { buffer: [] })
@@ -324,20 +325,16 @@ export function removeScheduleRecord(state: State, command: RemoveSchedule): Out
     cancelNow(state, task, { hash: 0, reason: '', end: 'SCHEDULE_DELETED' })
   }
   removeSchedule(state, schedule)
-  const {
-    changedCount: cancelled,
-    inFlightAttempt: attempt = 0,
-    inFlightTask: task = key,
-  } = changed
-  rememberRequest(state, { key, task, hash, memoryMs, attempt, cancelled })
-  // An update makes one where there is none, if it is to: however old the schedule was, the last of
-  // its requests may be on its way.
+  const { changedCount, inFlightAttempt: attempt = 0, inFlightTask: task = key } = changed
+  rememberRequest(state, { key, task, hash, memoryMs, attempt, cancelled: changedCount })
+  // An update can create a missing schedule. So however old this one is, a late retry of any of its
+  // requests could bring it back.
   const { requests } = schedule
   rememberCreation(state, { key, createdAtMs: state.atMs, requests }, command.creationMemoryMs)
   return { ...ok(version), ...changed }
 }
 
-/** What the request was told when it removed the schedule. */
+/** The response that the request got when it removed the schedule. */
 function repeatedRemoval({ task, attempt = 0, cancelled = 0 }: ReservationRecord): Outcome {
   const changed = { ...ok(0, true), changedCount: cancelled }
   return attempt === 0 ? changed : { ...changed, inFlightAttempt: attempt, inFlightTask: task }
@@ -351,14 +348,13 @@ export function triggerSchedule(state: State, command: TriggerSchedule): Outcome
   const { version } = schedule
   const { requestHash: hash, expectedVersion, isExact, source, definition } = command
   const life = lifeOf(schedule)
-  const marks = hash === 0 ? [] : life.triggers.filter((mark) => mark.hash === hash)
-  if (marks.length > 0) {
-    const runs = marks.map(({ nominalMs }) => ({ nominalMs, answer: 'EXISTS' as const }))
+  const previous = hash === 0 ? [] : life.triggers.filter((request) => request.hash === hash)
+  if (previous.length > 0) {
+    const runs = previous.map(({ nominalMs }) => ({ nominalMs, answer: 'EXISTS' as const }))
     return { ...ok(version, true), runs }
   }
-  if (expectedVersion !== 0 && expectedVersion !== version) {
-    return { ok: false, code: 'VERSION_MISMATCH', version }
-  }
+  const refused = versionRefusal(schedule, expectedVersion)
+  if (refused !== undefined) return refused
   if (definition !== undefined) assertDefinition(definition)
   const overlap = command.overlap ?? life.policy.overlap
   const runs = command.runs.map(({ nominalMs: wantedMs, fireAtMs }) => {
@@ -377,7 +373,7 @@ export function triggerSchedule(state: State, command: TriggerSchedule): Outcome
   return { ...ok(version), runs }
 }
 
-/** Nobody asked for this very millisecond; an occurrence may have it. */
+/** The first millisecond from `fromMs` on that no other run uses as its nominal time. */
 function freeTime(state: State, schedule: ScheduleRecord, fromMs: number): number {
   const { buffer } = lifeOf(schedule)
   for (let tries = 0; tries < limits.nominalTriesMax; tries += 1) {
@@ -389,20 +385,7 @@ function freeTime(state: State, schedule: ScheduleRecord, fromMs: number): numbe
   return fromMs
 }
 
-// ----------------------------------------------------------------------------------------- answers
-
-function refusal(
-  schedule: ScheduleRecord,
-  command: { readonly requestHash: number; readonly expectedVersion: number },
-): Outcome | undefined {
-  const repeated = answerBefore(schedule, command.requestHash)
-  if (repeated !== undefined) return repeated
-  const { version } = schedule
-  if (command.expectedVersion === 0 || command.expectedVersion === version) return undefined
-  return { ok: false, code: 'VERSION_MISMATCH', version }
-}
-
-function answerBefore(schedule: ScheduleRecord, hash: number): Outcome | undefined {
-  const mark = findMark(schedule, hash)
-  return mark === undefined ? reuseRefusal(schedule, hash) : ok(mark.version, true)
+function refusal(schedule: ScheduleRecord, command: ConditionalWrite): Outcome | undefined {
+  const { requestHash, expectedVersion } = command
+  return previousOutcome(schedule, requestHash) ?? versionRefusal(schedule, expectedVersion)
 }

@@ -1,49 +1,52 @@
-// The record of a schedule: its definition, how far it is, its runs, its counts.
-// Owns: the types.  Does not: change them (schedules.ts, schedule-runs.ts).
+// The stored record of a schedule: definition, policies, progress, active runs and counts.
+// In the lists of names, a name's position is its stored number: only append.
 
-import type {
-  Callback,
-  IdempotencyRecord,
-  RunSource,
-  SkipReason,
-  TaskDefinition,
+import {
+  type Callback,
+  type IdempotencyRecord,
+  type RunSource,
+  skipReasons,
+  type TaskDefinition,
 } from './records.ts'
 
-export type OverlapPolicy =
-  | 'SKIP'
-  | 'BUFFER_ONE'
-  | 'BUFFER_ALL'
-  | 'CANCEL_OTHER'
-  | 'TERMINATE_OTHER'
-  | 'ALLOW_ALL'
+export const overlapPolicies = [
+  'SKIP',
+  'BUFFER_ONE',
+  'BUFFER_ALL',
+  'CANCEL_OTHER',
+  'TERMINATE_OTHER',
+  'ALLOW_ALL',
+] as const
+export type OverlapPolicy = (typeof overlapPolicies)[number]
 
-export type CatchupMode = 'SKIP' | 'ONCE' | 'ALL'
+export const catchupModes = ['SKIP', 'ONCE', 'ALL'] as const
+export type CatchupMode = (typeof catchupModes)[number]
 
-/** What a schedule does beside making tasks at its times. Replaced as a whole. */
+/** An update replaces it as a whole. */
 export interface SchedulePolicy {
   readonly overlap: OverlapPolicy
   readonly concurrentRunsMax: number
   readonly bufferMax: number
   readonly catchup: CatchupMode
-  /** Missed longer ago than this is not caught up with. */
+  /** Occurrences missed longer ago than this are not caught up. */
   readonly catchupWindowMs: number
   readonly catchupRunsMax: number
-  /** Up to this it is late, beyond it is missed. */
+  /** An occurrence delayed by up to this is late; beyond it, missed. */
   readonly graceMs: number
-  /** Runs in its time or caught up with after which it ends; 0: no bound. */
+  /** The schedule ends after this many scheduled or catch-up runs; 0: no bound. */
   readonly runsMax: number
   /** Pauses after so many failures in a row; 0: never. */
   readonly pauseAfterFailures: number
-  /** And resumes so much later; 0: not by itself. */
+  /** Resumes this long after such a pause; 0: only manually. */
   readonly resumeAfterMs: number
-  /** Its record goes so long after its end; undefined: never. */
+  /** The record is removed this long after the schedule's end; undefined: never. */
   readonly deleteAfterMs: number | undefined
-  /** A time of it is counted from the end of the run before. */
+  /** Some of its times are counted from the end of the previous run. */
   readonly followsRuns: boolean
   readonly callbacks: readonly ScheduleCallback[]
 }
 
-/** Told when its runs failed so often in a row, or when they succeed again after that. */
+/** Fires after `failures` consecutive failed runs, or on the first success after them. */
 export interface ScheduleCallback extends Callback {
   readonly failures: number
 }
@@ -52,7 +55,7 @@ export interface SchedulePause {
   readonly reason: string
   readonly by: string
   readonly atMs: number
-  /** 0: not by itself. */
+  /** 0: until it is resumed. */
   readonly untilMs: number
 }
 
@@ -62,12 +65,12 @@ export interface TimeSpan {
   readonly untilMs: number
 }
 
-/** What was missed, and from where on it runs: fixed when the leader meets it. */
+/** The missed range and where catching up starts; fixed when the leader first finds it. */
 export interface Backlog {
   readonly runFromMs: number
-  /** The last time that belongs to it. */
+  /** Inclusive. */
   readonly untilMs: number
-  /** Later than this is not missed. */
+  /** Later occurrences do not count as missed. */
   readonly missedUntilMs: number
 }
 
@@ -78,14 +81,14 @@ export interface BufferedRun {
   readonly source: RunSource
   readonly missedCount: number
   readonly firstMissedMs: number
-  /** Absent: the template's, as it is when it starts. */
+  /** Absent: the template as of the start of the run. */
   readonly definition?: TaskDefinition | undefined
 }
 
 export interface ScheduleCounts {
   /** Runs started. */
   readonly runs: number
-  /** Of them those in their time, or caught up with: for `runsMax`. */
+  /** Scheduled and catch-up runs only, for `runsMax`. */
   readonly ownRuns: number
   readonly completed: number
   readonly failed: number
@@ -96,15 +99,16 @@ export interface ScheduleCounts {
   readonly skipped: readonly number[]
 }
 
-/** A manual run that a request asked for, so that its repetition finds it. */
-export interface TriggerMark {
+/** The idempotency record of a manual run. */
+export interface TriggerRequest {
   readonly hash: number
   readonly nominalMs: number
 }
 
+/** A schedule's policies and run-time state. */
 export interface ScheduleLife {
   readonly policy: SchedulePolicy
-  /** The template's opaque part without payload and metadata, for records of what did not run. */
+  /** The template's spec without payload and metadata, for SKIPPED records. */
   readonly skippedSpec: Uint8Array
   readonly pause: SchedulePause | undefined
   /** Pauses that are over and whose occurrences are not settled yet. Ascending. */
@@ -112,11 +116,11 @@ export interface ScheduleLife {
   readonly backlog: Backlog | undefined
   /** Every time up to this is decided. */
   readonly settledMs: number
-  /** It has no further time before a run of it has ended. */
+  /** The next time is unknown until a run ends. */
   readonly awaitsEnd: boolean
-  /** The leader is to look for the next time; 0: it need not. */
+  /** When the leader must search for the next time; 0: it need not. */
   readonly lookAtMs: number
-  /** When a run of it last ended; 0: none did. */
+  /** When the last run ended; 0: none has. */
   readonly lastEndMs: number
   /** No further time, or all runs used up. */
   readonly isExhausted: boolean
@@ -124,20 +128,20 @@ export interface ScheduleLife {
   readonly endedAtMs: number
   /** Nominal times of runs that are not over, the oldest first; at most `runsListedMax`. */
   readonly runs: readonly number[]
-  /** All of them, listed or not. */
+  /** All active runs, listed or not. */
   readonly runningCount: number
   readonly buffer: readonly BufferedRun[]
-  /** Missed occurrences that the next run stands for (ONCE). */
+  /** Missed occurrences that the next run covers (ONCE). */
   readonly missedCount: number
   readonly firstMissedMs: number
   readonly counts: ScheduleCounts
   readonly failuresInRow: number
-  /** Of them those before it was last resumed by hand: they do not pause it again. */
+  /** Those of `failuresInRow` before the last manual resume: they cause no further pause. */
   readonly failuresForgiven: number
-  /** The callbacks for failures in a row were told. */
+  /** A CONSECUTIVE_FAILURES callback has fired, so the next success fires RECOVERY. */
   readonly toldFailures: boolean
   readonly lastTaskMs: number
-  readonly triggers: readonly TriggerMark[]
+  readonly triggers: readonly TriggerRequest[]
 }
 
 /** A recurring definition. Its tasks are `<key>@<nominal time>` on the same shard. */
@@ -158,25 +162,12 @@ export interface ScheduleRecord {
   readonly createdAtMs: number
   updatedAtMs: number
   requests: readonly IdempotencyRecord[]
-  /** Absent: made by an older build, and not touched since: `oldLife`. */
+  /** Absent in a record that an older build wrote and nothing has changed since: use `lifeOf`. */
   life?: ScheduleLife | undefined
 }
 
-export const skipReasons: readonly Exclude<SkipReason, 'NONE'>[] = [
-  'OVERLAP',
-  'PAUSED',
-  'CATCHUP_WINDOW',
-  'CATCHUP_LIMIT',
-  'CATCHUP_POLICY',
-  'BUFFER_FULL',
-  'CALENDAR',
-  'DST_GAP',
-  'QUOTA',
-  'SCHEDULE_ENDED',
-]
-
-/** Of schedules that were made before there were policies: every occurrence runs. */
-export const oldPolicy: SchedulePolicy = {
+/** For schedules created before policies existed: every occurrence runs. */
+const oldPolicy: SchedulePolicy = {
   overlap: 'ALLOW_ALL',
   concurrentRunsMax: 1,
   bufferMax: 0,
@@ -192,7 +183,7 @@ export const oldPolicy: SchedulePolicy = {
   callbacks: [],
 }
 
-export const noCounts: ScheduleCounts = {
+const noCounts: ScheduleCounts = {
   runs: 0,
   ownRuns: 0,
   completed: 0,
@@ -202,7 +193,6 @@ export const noCounts: ScheduleCounts = {
   skipped: skipReasons.map(() => 0),
 }
 
-/** A life at its beginning. */
 export const freshLife: ScheduleLife = {
   policy: oldPolicy,
   skippedSpec: new Uint8Array(0),

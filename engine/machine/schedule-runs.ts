@@ -1,25 +1,30 @@
-// Runs of schedules: what becomes of an occurrence, and what follows when a run is over.
-// Owns: overlap policies, the buffer, the counts, pausing after failures.  Does not: know when an
-// occurrence is (the leader does), what clients say (schedule-commands.ts).
-//   SCHEDULE-1. An occurrence is one task, named for its schedule and its nominal time: decided
-//       twice, it is made once.
+// Runs of a schedule: overlap policies, the run buffer, skips, counts and the pause after failures.
+//   SCHEDULE-1. An occurrence is one task, named after its schedule and nominal time, so it is
+//       created once even if it is proposed twice.
 //   SCHEDULE-2. An occurrence that does not run is a SKIPPED record with its reason, or within the
 //       range of one.
-//   SCHEDULE-3. Each run is counted once when it starts and once when it is over; what is redriven
-//       later is not the schedule's any more.
+//   SCHEDULE-3. Each run is counted once when it starts and once when it ends; a redriven task no
+//       longer counts for its schedule.
 
 import { insertCallback } from './callbacks.ts'
 import type { RunAnswer, StepItem } from './command.ts'
+import { withRequest } from './idempotency.ts'
 import { limits } from './limits.ts'
 import { occurrenceKey } from './occurrence-name.ts'
-import type { RunOrigin, RunSource, SkipReason, TaskDefinition, TaskRecord } from './records.ts'
+import {
+  type RunOrigin,
+  type RunSource,
+  type SkipReason,
+  skipReasons,
+  type TaskDefinition,
+  type TaskRecord,
+} from './records.ts'
 import {
   type BufferedRun,
   lifeOf,
   type OverlapPolicy,
   type ScheduleLife,
   type ScheduleRecord,
-  skipReasons,
 } from './schedule-records.ts'
 import {
   addExtra,
@@ -34,14 +39,11 @@ import {
 import { cancelNow } from './task-commands.ts'
 import { hasEnded, isWaiting } from './tasks.ts'
 
-export interface Offer {
-  readonly nominalMs: number
-  readonly fireAtMs: number
-  readonly source: RunSource
+interface Offer extends Omit<BufferedRun, 'missedCount' | 'firstMissedMs'> {
   readonly overlap: OverlapPolicy
-  readonly definition?: TaskDefinition | undefined
 }
 
+type Occurrence = Pick<BufferedRun, 'nominalMs' | 'source'>
 type Skip = Extract<StepItem, { type: 'skip' }>
 
 export function changeLife(
@@ -54,7 +56,22 @@ export function changeLife(
   })
 }
 
-/** What the overlap policy makes of an occurrence. */
+/** A change of the definition or the pause: it raises the version and records the request. */
+export function reviseSchedule(
+  state: State,
+  schedule: ScheduleRecord,
+  hash: number,
+  change: (schedule: ScheduleRecord) => void,
+): void {
+  changeSchedule(state, schedule, (s) => {
+    change(s)
+    s.version += 1
+    s.updatedAtMs = state.atMs
+    s.requests = withRequest(s.requests, { hash, version: s.version, attempt: 0 })
+  })
+}
+
+/** Starts, buffers or skips an occurrence, as the overlap policy says. */
 export function offerRun(state: State, schedule: ScheduleRecord, offer: Offer): RunAnswer {
   const { nominalMs, fireAtMs, source, overlap, definition } = offer
   const life = lifeOf(schedule)
@@ -81,11 +98,7 @@ export function offerRun(state: State, schedule: ScheduleRecord, offer: Offer): 
     }
     case 'CANCEL_OTHER':
       replaceOldest(state, life, schedule)
-      return buffer(state, schedule, {
-        run,
-        max: life.policy.concurrentRunsMax,
-        reason: 'OVERLAP',
-      })
+      return buffer(state, schedule, { run, max: life.policy.concurrentRunsMax, reason: 'OVERLAP' })
     case 'TERMINATE_OTHER': {
       const oldest = oldestRun(state, life, schedule)
       if (oldest !== undefined) cancelNow(state, oldest, { hash: 0, reason: '', end: 'REPLACED' })
@@ -94,17 +107,13 @@ export function offerRun(state: State, schedule: ScheduleRecord, offer: Offer): 
   }
 }
 
-/** Nothing has its name; or what has did not run, and this is to make up for it. */
-function isOpen(
-  state: State,
-  schedule: ScheduleRecord,
-  run: { readonly nominalMs: number; readonly source: RunSource },
-): boolean {
+/** Whether the occurrence has no task yet, or a SKIPPED one that a backfill may replace. */
+function isOpen(state: State, schedule: ScheduleRecord, run: Occurrence): boolean {
   const existing = state.tasks.read(occurrenceKey(schedule.key, run.nominalMs))
   return existing === undefined || (run.source === 'BACKFILL' && existing.state === 'SKIPPED')
 }
 
-/** It waits; beyond `max` the oldest that wait give way. */
+/** Buffers a run. Beyond `max`, the oldest buffered runs are skipped. */
 function buffer(
   state: State,
   schedule: ScheduleRecord,
@@ -112,8 +121,7 @@ function buffer(
 ): RunAnswer {
   const waiting = [...lifeOf(schedule).buffer, of.run]
   const dropped = waiting.splice(0, Math.max(0, waiting.length - of.max))
-  const isOf = isOwn(of.run.source)
-  const noMissed = isOf ? { missedCount: 0, firstMissedMs: 0 } : {}
+  const noMissed = isOwn(of.run.source) ? { missedCount: 0, firstMissedMs: 0 } : {}
   changeLife(state, schedule, { buffer: waiting, ...noMissed })
   for (const run of dropped) skipOffer(state, schedule, run, of.reason)
   return 'BUFFERED'
@@ -155,14 +163,11 @@ function startRun(state: State, schedule: ScheduleRecord, run: BufferedRun): Run
 }
 
 /**
- * One that is late starts now, and its retries have their time from now on; unless its definition
- * says how late it may be. Now is what the clocks agree on: the proposer's own may lie.
+ * A late run is due now, so that it gets its whole retry window, unless it has a start deadline.
+ * "Now" is the shard clock, which a quorum agreed on; the proposer's own clock may be wrong.
  */
 function startTime(state: State, definition: TaskDefinition, run: BufferedRun): number {
-  if (definition.startDeadlineMs > 0) return run.fireAtMs
-  return run.source === 'SCHEDULE' && run.fireAtMs >= state.clockMs
-    ? run.fireAtMs
-    : Math.max(run.fireAtMs, state.clockMs)
+  return definition.startDeadlineMs > 0 ? run.fireAtMs : Math.max(run.fireAtMs, state.clockMs)
 }
 
 function originOf(
@@ -174,8 +179,10 @@ function originOf(
   return { scheduleKey, nominalMs, run: { skipReason: 'NONE', ...run, scheduleNumber } }
 }
 
-/** No further time, or all runs used up: what of it waits does not run any more. */
-export function exhaust(state: State, schedule: ScheduleRecord): void {
+/**
+ * `runsMax` is reached: the schedule gets no further time, and its own buffered runs are skipped.
+ */
+function exhaust(state: State, schedule: ScheduleRecord): void {
   const { buffer: waiting } = lifeOf(schedule)
   changeSchedule(state, schedule, (s) => {
     s.nextNominalMs = 0
@@ -198,18 +205,16 @@ export function exhaust(state: State, schedule: ScheduleRecord): void {
 export function skipOffer(
   state: State,
   schedule: ScheduleRecord,
-  { nominalMs, source }: { readonly nominalMs: number; readonly source: RunSource },
+  { nominalMs, source }: Occurrence,
   reason: SkipReason,
 ): RunAnswer {
   const span = { firstMs: nominalMs, lastMs: nominalMs, count: 1 }
-  // That it was missed was counted when it was offered.
+  // A missed occurrence was already counted when it was offered.
   skip(state, schedule, { type: 'skip', ...span, reason, isMissed: false }, source)
   return 'SKIPPED'
 }
 
-/**
- * SCHEDULE-2. One record for a range of more than one, named for its last; its times can be told.
- */
+/** SCHEDULE-2. A range gets one record, named after its last occurrence, that can list them all. */
 export function skip(
   state: State,
   schedule: ScheduleRecord,
@@ -262,7 +267,7 @@ function oldestRun(
   return undefined
 }
 
-/** The oldest run gets no further attempt; whoever runs it is asked to end it. */
+/** The oldest run gets no further attempt, and its executor is asked to stop the current one. */
 function replaceOldest(state: State, life: ScheduleLife, schedule: ScheduleRecord): void {
   const oldest = oldestRun(state, life, schedule)
   if (oldest === undefined) return
@@ -276,9 +281,8 @@ function replaceOldest(state: State, life: ScheduleLife, schedule: ScheduleRecor
   state.revoked.push({ task: oldest.number, sessionId, token, isAsked: true })
 }
 
-// -------------------------------------------------------------------------------------- their ends
+// ------------------------------------------------------------------------------------ ends of runs
 
-/** `task` is as it is at its end. */
 export function runEnded(state: State, task: TaskRecord, run: RunOrigin): void {
   const { origin } = task
   if (origin === undefined || task.state === 'SKIPPED') return
@@ -286,7 +290,7 @@ export function runEnded(state: State, task: TaskRecord, run: RunOrigin): void {
   const schedule = state.schedules.read(origin.scheduleKey)
   if (schedule?.number !== run.scheduleNumber) return
   changeLife(state, schedule, endedLife(state, lifeOf(schedule), task))
-  tellOfSchedule(state, schedule, task)
+  notifyScheduleEvents(state, schedule, task)
   pauseAfterFailures(state, schedule, task)
   drain(state, schedule)
   settleEnd(state, schedule)
@@ -321,35 +325,33 @@ function pauseAfterFailures(state: State, schedule: ScheduleRecord, task: TaskRe
   const atMs = state.clockMs
   const reason = `${failuresInRow} runs failed in a row`
   const untilMs = resumeAfterMs === 0 ? 0 : atMs + resumeAfterMs
-  changeSchedule(state, schedule, (s) => {
+  reviseSchedule(state, schedule, 0, (s) => {
     s.paused = true
-    s.version += 1
-    s.updatedAtMs = state.atMs
     s.life = { ...lifeOf(s), pause: { reason, by: 'auto', atMs, untilMs } }
   })
 }
 
-function tellOfSchedule(state: State, schedule: ScheduleRecord, task: TaskRecord): void {
+function notifyScheduleEvents(state: State, schedule: ScheduleRecord, task: TaskRecord): void {
   const { policy, failuresInRow, toldFailures } = lifeOf(schedule)
   const recovered = task.state === 'COMPLETED' && toldFailures
   for (const callback of policy.callbacks) {
     if (task.state === 'FAILED' && callback.failures === failuresInRow) {
       if (!callback.events.includes('CONSECUTIVE_FAILURES')) continue
-      insertCallback(state, task, { callback, event: 'CONSECUTIVE_FAILURES' })
+      insertCallback(state, task, callback, 'CONSECUTIVE_FAILURES')
       changeLife(state, schedule, { toldFailures: true })
     } else if (recovered && callback.events.includes('RECOVERY')) {
-      insertCallback(state, task, { callback, event: 'RECOVERY' })
+      insertCallback(state, task, callback, 'RECOVERY')
     }
   }
   if (recovered) changeLife(state, schedule, { toldFailures: false })
 }
 
-/** What waits starts as far as there is room. */
+/** Starts buffered runs while the concurrency limit allows. */
 export function drain(state: State, schedule: ScheduleRecord): void {
   for (;;) {
     const { buffer: waiting, runningCount, policy } = lifeOf(schedule)
     if (runningCount >= policy.concurrentRunsMax) return
-    // While it is paused only what somebody asked for starts.
+    // A paused schedule starts only manual and backfill runs.
     const at = waiting.findIndex((run) => !schedule.paused || !isOwn(run.source))
     const run = waiting[at]
     if (run === undefined) return
@@ -358,7 +360,7 @@ export function drain(state: State, schedule: ScheduleRecord): void {
   }
 }
 
-/** Nothing is left to come, or to end. */
+/** Sets or clears `endedAtMs`: a schedule has ended when it is exhausted and no run is left. */
 export function settleEnd(state: State, schedule: ScheduleRecord): void {
   const { isExhausted, endedAtMs, runningCount, buffer: waiting } = lifeOf(schedule)
   const isOver = isExhausted && runningCount === 0 && waiting.length === 0

@@ -1,11 +1,10 @@
-// The sessions of a shard, and when the next one expires.
-// Owns: the table.  Does not: give back leases (sessions.ts).
+// The session table of a shard, with a cached earliest expiry.
 
 import type { SessionRecord } from './records.ts'
 
 export class SessionTable {
   readonly #byId = new Map<number, SessionRecord>()
-  /** NaN: to be found again. */
+  /** NaN: must be recomputed. */
   #earliestMs: number = Infinity
 
   get byId(): ReadonlyMap<number, SessionRecord> {

@@ -1,8 +1,6 @@
-// Sessions: whether an executor is alive. One renewal keeps all of its leases on this shard.
-// Owns: opening, renewing, closing, expiring.  Does not: decide what a lost lease means
-// (attempts.ts). A session that expired or was closed may hold leases for some more entries,
-// because one entry gives back a bounded number of them. It is dead all the same: no grant, no
-// renewal, no way back.
+// Executor sessions: open, renew, close, expire. One renewal keeps all of an executor's leases on
+// this shard. An expired or closed session may hold leases for a few more entries, because an entry
+// releases only a bounded number. It is dead all the same: no grant, renewal or reopening.
 
 import { sortedNumberKeys } from '#base/order'
 import { loseLease } from './attempts.ts'
@@ -41,7 +39,7 @@ export function closeSession(state: State, command: CloseSession): Outcome {
   return ok(0)
 }
 
-/** The clock is about to jump: those that live now keep what they have left. */
+/** Before the clock jumps: live sessions keep their remaining time. */
 export function spareSessions(state: State, jumpMs: number): void {
   for (const id of sortedNumberKeys(state.sessions.byId)) {
     const session = liveSession(state, id)

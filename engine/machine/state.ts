@@ -1,94 +1,84 @@
-// One shard's state, and the only doors through which its records change.
-// Owns: facts (overlays, sessions, clock, numbers), what is derived from them, and that every
-// change marks its record dirty, is digested and moves its timer.  Does not: decide what changes.
+// A shard's in-memory state, and the only functions that change its tasks, schedules and sessions.
+// Every change marks the record dirty, enters the digest, and updates the timer and the indexes.
 
 import { assert } from '#base/assert'
 import { Slab } from '#base/slab'
+import type { Outcome } from './command.ts'
 import { TaskCounts } from './counts.ts'
 import { type Digest, mix } from './digest.ts'
 import {
+  emitChanged,
+  emitCreated,
+  emitSchedule,
+  emitScheduleChanged,
   type MachineEvent,
-  noteChanged,
-  noteCreated,
-  noteSchedule,
-  noteScheduleChanged,
 } from './events.ts'
 import { LeaseIndex } from './leases.ts'
-import { limits } from './limits.ts'
-import type { DueRow, Outcome, RecordReader, RevokedLease, StoredTaskPart } from './machine.ts'
-import { callNext, noteTurn } from './order-view.ts'
+import type { limits } from './limits.ts'
+import type { DueRow, RecordReader, RevokedLease, StoredTaskPart } from './machine.ts'
+import { type QueueState, registerOrder, wakeNext } from './order-view.ts'
 import { Order } from './order.ts'
 import { Overlay } from './overlay.ts'
-import { lineUpTask } from './queue-assignment.ts'
+import { enqueueTask } from './queue-assignment.ts'
 import { ReadyLanes } from './ready.ts'
 import type {
-  IdempotencyRecord,
   ReservationRecord,
   SessionRecord,
   ShardMeta,
   TaskDefinition,
   TaskExtra,
   TaskRecord,
-  TaskState,
 } from './records.ts'
-import { keepNear } from './residency.ts'
+import { cacheIfNear } from './residency.ts'
 import type { BufferedRun, ScheduleRecord } from './schedule-records.ts'
 import { SessionTable } from './session-table.ts'
+import { type TaskState, taskStates } from './states.ts'
 import * as tasks from './tasks.ts'
 import { Timers } from './timers.ts'
 
 const recordBytes = 200
-const claimBytes = 100
+const reservationBytes = 100
 const bufferedRunBytes = 30
 const numberBytes = 9
 
-/** Bounds that tests narrow; everything else runs with `limits`. */
-export interface Bounds {
-  readonly upkeepPerEntryMax: number
-  readonly leasesLostPerEntryMax: number
-  readonly cleanTasksMax: number
-  readonly cleanRecordsMax: number
-  readonly cleanBytesMax: number
-  readonly sweepFromTimers: number
-}
+/** Tests narrow the limits on work per entry and on memory; everything else runs with `limits`. */
+export type Bounds = Record<
+  Extract<keyof typeof limits, `${string}PerEntryMax` | `clean${string}` | 'sweepFromTimers'>,
+  number
+>
 
-export interface State {
+export interface State extends QueueState {
   appliedIndex: number
   appliedTerm: number
-  clockMs: number
   nextNumber: number
   taskCount: number
-  /** Until then requests are remembered that made what is gone; 0: none ever was. */
+  /** Until then, create requests of removed records may be remembered; 0: none ever was. */
   creationsUntilMs: number
   readonly digest: Digest
   readonly tasks: Overlay<TaskRecord, StoredTaskPart, DueRow, 'task'>
   readonly schedules: Overlay<ScheduleRecord, undefined, DueRow | undefined, 'schedule'>
-  readonly claims: Overlay<ReservationRecord, undefined, DueRow | undefined, 'claim'>
+  readonly reservations: Overlay<ReservationRecord, undefined, DueRow | undefined, 'claim'>
   readonly counts: TaskCounts
   readonly sessions: SessionTable
-  readonly leases: LeaseIndex
-  readonly timers: Timers
-  readonly ready: ReadyLanes
-  readonly order: Order
   /** One lane. */
   readonly dueSchedules: ReadyLanes
   readonly bounds: Bounds
-  /** What happened since it was last asked for; no facts. */
+  /** Events of the last entry. Not stored. */
   events: MachineEvent[]
   /** The entry being applied: the proposer's wall clock, and the work it may still do. */
   atMs: number
-  upkeepLeft: number
+  expiriesLeft: number
   leasesLostLeft: number
   /** Tasks that the command being applied has ended (TASK-3). */
   readonly ended: TaskRecord[]
   /** Leases that the entry has taken from their executors. */
   revoked: RevokedLease[]
-  /** Keys of tasks that somebody of this node waits for, and which of them changed. No facts. */
+  /** Keys of tasks that callers on this node watch, and those that changed. Not replicated. */
   readonly watched: Set<string>
   touched: string[]
 }
 
-export function createState(facts: RecordReader, meta: ShardMeta, bounds: Bounds): State {
+export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bounds): State {
   const sessions = new SessionTable()
   for (const session of meta.sessions) sessions.put({ ...session })
   const timers = new Timers(bounds.sweepFromTimers)
@@ -108,8 +98,8 @@ export function createState(facts: RecordReader, meta: ShardMeta, bounds: Bounds
         timerOf: tasks.timerOfTask,
         partOf: tasks.storedPartOf,
         bytesOf: bytesOfTask,
-        readFact: (key) => facts.readTask(key),
-        keep: (task) => keepNear(task, { untilMs: timers.boundMs, slab }),
+        readStored: (key) => reader.readTask(key),
+        keep: (task) => cacheIfNear(task, { untilMs: timers.boundMs, slab }),
       },
       { recordsMax: bounds.cleanTasksMax, bytesMax },
     ),
@@ -119,18 +109,18 @@ export function createState(facts: RecordReader, meta: ShardMeta, bounds: Bounds
         timerOf: tasks.timerOfSchedule,
         partOf: () => undefined,
         bytesOf: bytesOfSchedule,
-        readFact: (key) => facts.readSchedule(key),
+        readStored: (key) => reader.readSchedule(key),
         keep: () => true,
       },
       { recordsMax: bounds.cleanRecordsMax, bytesMax },
     ),
-    claims: new Overlay<ReservationRecord, undefined, DueRow | undefined, 'claim'>(
+    reservations: new Overlay<ReservationRecord, undefined, DueRow | undefined, 'claim'>(
       {
         type: 'claim',
         timerOf: tasks.timerOfReservation,
         partOf: () => undefined,
-        bytesOf: () => claimBytes,
-        readFact: (key) => facts.readReservation(key),
+        bytesOf: () => reservationBytes,
+        readStored: (key) => reader.readReservation(key),
         keep: () => true,
       },
       { recordsMax: bounds.cleanRecordsMax, bytesMax },
@@ -145,7 +135,7 @@ export function createState(facts: RecordReader, meta: ShardMeta, bounds: Bounds
     bounds,
     events: [],
     atMs: 0,
-    upkeepLeft: 0,
+    expiriesLeft: 0,
     leasesLostLeft: 0,
     ended: [],
     revoked: [],
@@ -161,7 +151,7 @@ function bytesOfSchedule({ spec, template, life }: ScheduleRecord): number {
   return bytes + life.skippedSpec.length + life.runs.length * numberBytes + waiting
 }
 
-/** Of runs that wait with words of their own. */
+/** Bytes of the buffered runs that override the template. */
 export function bufferedBytes(buffer: readonly BufferedRun[]): number {
   let bytes = 0
   for (const { definition } of buffer) bytes += definition?.spec.length ?? 0
@@ -209,27 +199,27 @@ export function changeTask(
   const timer = state.tasks.afterChange(task)
   digestTask(state, task)
   touch(state, task.key)
-  noteChanged(state, task, { state: wasState, attempts: wasAttempts })
+  emitChanged(state, task, { state: wasState, attempts: wasAttempts })
   if (tasks.hasEnded(task)) state.ended.push(task)
   if (timer.kind !== 'FIRE') state.ready.forget(task.key)
-  // Held back for what it was: whoever takes it next judges it as it is now.
-  if (state.ready.unhold(task.key)) lineUpTask(state.ready, task)
+  // The reason to hold it back may be gone: requeue it, so that the leader decides again.
+  if (state.ready.unhold(task.key)) enqueueTask(state.ready, task)
   if (timer !== was) {
-    // A new timer leads to the lanes anew, perhaps to a more urgent one.
+    // The new timer will enqueue the task again, perhaps in a more urgent lane.
     state.ready.leave(task.key)
     state.order.remove(was)
     setTimer(state, timer)
   }
-  callNext(state, wasOrder)
-  if (order !== wasOrder) callNext(state, order)
+  wakeNext(state, wasOrder)
+  if (order !== wasOrder) wakeNext(state, order)
 }
 
 function setTimer(state: State, timer: DueRow): void {
   state.timers.set(timer)
-  noteTurn(state, timer)
+  registerOrder(state, timer)
 }
 
-export interface NewTask extends tasks.MadeTask {
+export interface NewTask extends tasks.InitialFields {
   readonly extra?: TaskExtra | undefined
 }
 
@@ -241,27 +231,15 @@ export function insertTask(state: State, fresh: NewTask): TaskRecord {
   return task
 }
 
-/** The record of an occurrence that does not run: it is made at its end. */
+/** Inserts the record of a skipped occurrence, which is terminal from the start. */
 export function insertSkipped(
   state: State,
   fresh: Pick<TaskRecord, 'key' | 'definition' | 'origin'>,
 ): void {
   assertDefinition(fresh.definition)
-  const task: TaskRecord = {
-    ...fresh,
-    number: takeNumber(state),
-    state: 'SKIPPED',
-    version: 1,
-    createdAtMs: state.atMs,
-    updatedAtMs: state.atMs,
-    nextAttemptAtMs: 0,
-    attemptCount: 0,
-    lease: undefined,
-    attempts: [],
-    endedAtMs: 0,
-    endReason: 'NONE',
-    requests: [],
-  }
+  const stamp = { number: takeNumber(state), atMs: state.atMs }
+  const task = tasks.taskAsMade({ ...fresh, requests: [] }, stamp)
+  task.state = 'SKIPPED'
   markEnded(state, task, 'SKIPPED')
   addTask(state, task)
   state.ended.push(task)
@@ -273,13 +251,13 @@ function addTask(state: State, task: TaskRecord): void {
   state.counts.add(task, task.definition.queue, task.state)
   digestTask(state, task)
   touch(state, task.key)
-  noteCreated(state, task)
+  emitCreated(state, task)
   setTimer(state, timer)
 }
 
 export function removeTask(state: State, task: TaskRecord): void {
-  assert(tasks.hasEnded(task), 'only what ended is removed', () => task.key)
-  // A replica that does not lead may have lined it up after its end, by an old timer.
+  assert(tasks.hasEnded(task), 'only an ended task is removed', () => task.key)
+  // A stale timer may have enqueued the task on a follower after its end.
   state.ready.forget(task.key)
   state.tasks.remove(task)
   state.taskCount -= 1
@@ -293,7 +271,7 @@ function touch(state: State, key: string): void {
   if (state.watched.size > 0 && state.watched.has(key)) state.touched.push(key)
 }
 
-/** What most tasks do not have is added to what it has; called inside `changeTask`. */
+/** Sets rarely used fields; called inside `changeTask`. */
 export function addExtra(task: TaskRecord, more: Partial<TaskExtra>): void {
   task.extra = { ...(task.extra ?? tasks.plainTask), ...more }
 }
@@ -301,12 +279,11 @@ export function addExtra(task: TaskRecord, more: Partial<TaskExtra>): void {
 /** Ends a task for good (TASK-1); called inside `changeTask`. */
 export function markEnded(state: State, task: TaskRecord, reason: TaskRecord['endReason']): void {
   task.nextAttemptAtMs = 0
-  // The shard clock may lag behind when nothing was due for long; retention counts from the later.
-  task.endedAtMs = Math.max(state.clockMs, state.atMs)
+  task.endedAtMs = nowMs(state)
   task.endReason = reason
 }
 
-/** Checked at the edge; here it is our bug. A fraction would end the order of timers. */
+/** The API has validated it, so a failure is our bug. A fraction would break the timer order. */
 export function assertDefinition(definition: TaskDefinition): void {
   const { fireAtMs, priority, attemptTimeoutMs, startDeadlineMs, retentionMs, retry } = definition
   assertCount(fireAtMs)
@@ -343,8 +320,8 @@ export function changeSchedule(
   change(schedule)
   const timer = state.schedules.afterChange(schedule)
   digestSchedule(state, schedule)
-  noteScheduleChanged(state, schedule, { version, paused, isExhausted })
-  // What is handed out for the same time stays so: nothing else would bring it back.
+  emitScheduleChanged(state, schedule, { version, paused, isExhausted })
+  // With an unchanged timer the schedule must stay queued or taken: nothing would bring it back.
   if (timer === was) return
   state.dueSchedules.forget(schedule.key)
   if (timer !== undefined) state.timers.set(timer)
@@ -354,12 +331,12 @@ export function insertSchedule(state: State, schedule: ScheduleRecord): void {
   assertDefinition(schedule.template)
   const timer = state.schedules.insert(schedule)
   digestSchedule(state, schedule)
-  noteSchedule(state, schedule, 'SCHEDULE_CREATED')
+  emitSchedule(state, schedule, 'SCHEDULE_CREATED')
   if (timer !== undefined) state.timers.set(timer)
 }
 
 export function removeSchedule(state: State, schedule: ScheduleRecord): void {
-  noteSchedule(state, schedule, 'SCHEDULE_DELETED')
+  emitSchedule(state, schedule, 'SCHEDULE_DELETED')
   state.schedules.remove(schedule)
   state.dueSchedules.forget(schedule.key)
   mix(state.digest, schedule.number)
@@ -395,41 +372,15 @@ export function ok(version: number, repeated = false): Done {
   return { ok: true, version, repeated }
 }
 
-/** The mark of a request that was answered before; hash 0 stands for no request id. */
-export function findMark(
-  record: { readonly requests: readonly IdempotencyRecord[] },
-  hash: number,
-): IdempotencyRecord | undefined {
-  return hash === 0 ? undefined : record.requests.find((mark) => mark.hash === hash)
-}
-
-/** Of a request's hash so much says who asks; the rest says what is asked. */
-export const requestSpan: number = 2 ** 32
-
-/** The same request id as one that was answered before, and other content: nobody meant that. */
-export function reuseRefusal(
-  record: { readonly requests: readonly IdempotencyRecord[]; readonly version: number },
-  hash: number,
-): Outcome | undefined {
-  if (hash === 0) return undefined
-  const isReused = record.requests.some(
-    (mark) => mark.hash !== hash && mark.hash % requestSpan === hash % requestSpan,
-  )
-  return isReused ? { ok: false, code: 'REQUEST_REUSED', version: record.version } : undefined
-}
-
-export function withMark(
-  marks: readonly IdempotencyRecord[],
-  mark: IdempotencyRecord,
-): readonly IdempotencyRecord[] {
-  if (mark.hash === 0) return marks
-  return [...marks, mark].slice(-limits.idempotencyRecordsMax)
+/** The start of retentions and windows. The shard clock alone lags while nothing is due. */
+export function nowMs({ clockMs, atMs }: State): number {
+  return Math.max(clockMs, atMs)
 }
 
 function digestTask(state: State, task: TaskRecord): void {
   const { digest } = state
   mix(digest, task.number)
-  mix(digest, tasks.stateCode[task.state])
+  mix(digest, taskStates[task.state].digest)
   mix(digest, task.version)
   mix(digest, task.attemptCount)
   mix(digest, task.nextAttemptAtMs)

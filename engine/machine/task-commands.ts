@@ -1,18 +1,30 @@
-// What clients say about tasks: create, update, reschedule, run now, cancel.
-// Owns: conditions and answers of these commands.  Does not: attempts (grants.ts, attempts.ts),
-// what comes after the end (task-endings.ts).
-// A request that was answered before gets the same answer, whatever became of the task since.
+// Client commands on tasks: create (with dedupe and debounce), update, reschedule, run now, cancel,
+// redrive and delete. A repeated request gets its first response, whatever happened since.
 
 import { attemptEnded, withAttempt } from './attempts.ts'
 import type {
   CancelTask,
+  ConditionalWrite,
   CreateTask,
+  DeleteTask,
   Outcome,
   RescheduleTask,
+  RetryTask,
   RunTask,
   UpdateTask,
 } from './command.ts'
-import { holdClaim, holderOf, remembered, rememberRequest, wasMade } from './idempotency.ts'
+import {
+  findRequest,
+  holderOf,
+  rememberCreation,
+  remembered,
+  rememberRequest,
+  reserve,
+  reuseRefusal,
+  type Versioned,
+  wasCreated,
+  withRequest,
+} from './idempotency.ts'
 import type {
   EndReason,
   Reservation,
@@ -25,70 +37,71 @@ import {
   assertDefinition,
   changeTask,
   type Done,
-  findMark,
   insertTask,
   markEnded,
+  nowMs,
   ok,
-  reuseRefusal,
+  removeTask,
   type State,
-  withMark,
 } from './state.ts'
 import { dueAtMs, hasEnded, isWaiting, plainTask } from './tasks.ts'
 
 export function createTask(state: State, command: CreateTask): Outcome {
-  const { key, definition, requestHash, claim } = command
+  const { key, requestHash, claim } = command
   const existing = state.tasks.read(key)
   if (existing !== undefined) {
-    const mark = findMark(existing, requestHash)
-    if (mark !== undefined) return ok(mark.version, true)
+    const previous = findRequest(existing, requestHash)
+    if (previous !== undefined) return ok(previous.version, true)
     const taken = { ok: false, code: 'TASK_EXISTS', version: existing.version } as const
     return reuseRefusal(existing, requestHash) ?? taken
   }
-  if (wasMade(state, key, requestHash)) return ok(0, true)
-  const requests = withMark([], { hash: requestHash, version: 1, attempt: 0 })
-  if (claim === undefined) {
-    return ok(insertTask(state, { key, definition, requests, origin: undefined }).version)
-  }
-  // The holder that it changed may have ended since, and set the key free: a repetition must not
-  // make a second task of one request.
+  if (wasCreated(state, key, requestHash)) return ok(0, true)
+  if (claim === undefined) return insertNew(state, command)
+  // The holder that this request changed may have ended and freed the key since. A repetition must
+  // still not create a second task.
   const before = remembered(state, claim.key, requestHash)
   if (before !== undefined) {
     const version = state.tasks.read(before.task)?.version ?? 0
     return { ...ok(version, true), existingTask: before.task }
   }
   const holder = holderOf(state, claim.key)
-  if (holder !== undefined) return meetHolder(state, { command, claim, holder })
-  const extra = { ...plainTask, claim }
+  if (holder !== undefined) return resolveConflict(state, command, claim, holder)
+  return insertNew(state, command)
+}
+
+/** Inserts the task, which takes over its dedupe key from any previous holder. */
+function insertNew(state: State, { key, definition, requestHash, claim }: CreateTask): Outcome {
+  const requests = withRequest([], { hash: requestHash, version: 1, attempt: 0 })
+  const extra = claim === undefined ? undefined : { ...plainTask, claim }
   const task = insertTask(state, { key, definition, requests, origin: undefined, extra })
-  holdClaim(state, claim, key)
+  if (claim !== undefined) reserve(state, claim, key)
   return ok(task.version)
 }
 
 /** Another task holds the dedupe key. */
-function meetHolder(
+function resolveConflict(
   state: State,
-  met: {
-    readonly command: CreateTask
-    readonly claim: Reservation
-    readonly holder: ReservationRecord
-  },
+  command: CreateTask,
+  claim: Reservation,
+  holder: ReservationRecord,
 ): Outcome {
-  const { command, claim, holder } = met
   const task = state.tasks.read(holder.task)
   const version = task?.version ?? 0
   const refused: Outcome = { ok: false, code: 'DEDUPE_KEY_HELD', version, heldBy: holder.task }
-  // Its record has gone before the window has passed: there is nothing to answer with. Another task
-  // of its name does not hold the key, and must not be changed for it (found by seed 118).
+  // The holder's record was removed within the window, so there is no task to return. A new task
+  // with the same id does not hold the key and must not be changed (found by seed 118).
   const isLost = task?.extra?.claim?.key !== claim.key
-  if (isLost && isFollowed(claim)) return follow(state, command, claim)
+  if (isLost && isFollowed(claim)) return insertNew(state, command)
   if (isLost) return refused
-  const mark = findMark(task, command.requestHash)
+  const previous = findRequest(task, command.requestHash)
+  // Every repetition gets this holder, even after it has ended (DEDUPE-1).
+  const { requestHash: hash, memoryMs = 0 } = command
+  const answered = { key: claim.key, task: task.key, hash, memoryMs }
   const returned = (version: number): Outcome => {
-    // Absent in what older versions wrote: a late try made a task once the holder had ended.
-    if (claim.onConflict === 'RETURN_EXISTING') rememberAnswer(state, command, claim, task.key)
+    if (claim.onConflict === 'RETURN_EXISTING') rememberRequest(state, answered)
     return { ...ok(version, true), existingTask: task.key }
   }
-  if (mark !== undefined) return returned(mark.version)
+  if (previous !== undefined) return returned(previous.version)
   const reused = reuseRefusal(task, command.requestHash)
   if (reused !== undefined) return reused
   switch (claim.onConflict) {
@@ -97,47 +110,33 @@ function meetHolder(
     case 'RETURN_EXISTING':
       return returned(version)
     case 'REPLACE':
-    case 'DEBOUNCE':
+    case 'DEBOUNCE': {
       if (isFollowed(claim) && !isWaiting(task)) {
-        // A retry of the state before must not come after the new one, which takes the key.
+        // A retry of the old content must not arrive after the new task, which takes the key.
         if (task.lease !== undefined) {
           changeTask(state, task, task.state, (t) =>
             addExtra(t, { isReplaced: true, claim: undefined }),
           )
         }
-        return follow(state, command, claim)
+        return insertNew(state, command)
       }
       if (!isWaiting(task) || (task.attemptCount > 0 && !isFollowed(claim))) return refused
-      redefine(state, task, {
-        ...{ ...command, definition: bounded(command, task), attempt: 0 },
-        beginsAnew: task.attemptCount > 0,
-      })
-      rememberAnswer(state, command, claim, task.key)
-      // Its own window: a dedupe key is not changed by what it keeps away.
-      if (claim.onConflict === 'DEBOUNCE') holdClaim(state, task.extra?.claim ?? claim, task.key)
+      const definition = bounded(command, task)
+      redefine(state, task, { definition, hash, resetsRetries: task.attemptCount > 0 })
+      rememberRequest(state, answered)
+      // Renew with the holder's own window: a duplicate does not change the reservation's terms.
+      if (claim.onConflict === 'DEBOUNCE') reserve(state, task.extra?.claim ?? claim, task.key)
       return { ...ok(task.version), existingTask: task.key }
+    }
   }
 }
 
-/** The last edit of a debounced task is delivered, whatever became of the tasks before. */
+/** Whether an edit that is too late for the holder becomes a new task, so that it is delivered. */
 function isFollowed({ onConflict, maxWaitMs }: Reservation): boolean {
   return onConflict === 'DEBOUNCE' && maxWaitMs !== undefined
 }
 
-/** What came too late for the holder of the key is a task of its own, and holds it from now on. */
-function follow(
-  state: State,
-  { key, definition, requestHash }: CreateTask,
-  claim: Reservation,
-): Outcome {
-  const requests = withMark([], { hash: requestHash, version: 1, attempt: 0 })
-  const extra = { ...plainTask, claim }
-  const task = insertTask(state, { key, definition, requests, origin: undefined, extra })
-  holdClaim(state, claim, key)
-  return ok(task.version)
-}
-
-/** Edits that never cease put a debounced task off for so long at most; a retry keeps its wait. */
+/** Continuous edits postpone a debounced task by at most `maxWaitMs`; a retry keeps its wait. */
 function bounded(
   { definition, claim }: CreateTask,
   { createdAtMs, nextAttemptAtMs }: TaskRecord,
@@ -148,35 +147,25 @@ function bounded(
   return { ...definition, fireAtMs: latestMs }
 }
 
-/** The holder of the dedupe key was the answer, and is for every repetition (DEDUPE-1). */
-function rememberAnswer(
-  state: State,
-  { requestHash: hash, memoryMs = 0 }: CreateTask,
-  { key }: Reservation,
-  task: string,
-): void {
-  rememberRequest(state, { key, task, hash, memoryMs })
-}
-
 /** The task takes a new definition, its time included. */
 function redefine(
   state: State,
   task: TaskRecord,
   to: {
     readonly definition: TaskDefinition
-    readonly requestHash: number
-    readonly attempt: number
-    /** New content has its own tries and age, however often the one before failed. */
-    readonly beginsAnew?: boolean
+    readonly hash: number
+    /** New content gets its own attempts and age, however often the old content failed. */
+    readonly resetsRetries?: boolean
   },
 ): void {
-  const { definition, requestHash: hash, attempt, beginsAnew = false } = to
+  const { definition, hash, resetsRetries = false } = to
+  const attempt = task.lease?.attempt ?? 0
   assertDefinition(definition)
-  const agesFromMs = Math.max(state.clockMs, state.atMs)
+  const agesFromMs = nowMs(state)
   changeTask(state, task, task.state, (t) => {
     t.definition = definition
-    t.requests = withMark(t.requests, { hash, version: t.version + 1, attempt })
-    if (beginsAnew) addExtra(t, { attemptsBefore: t.attemptCount, agesFromMs })
+    t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt })
+    if (resetsRetries) addExtra(t, { attemptsBefore: t.attemptCount, agesFromMs })
     if (isWaiting(t)) t.nextAttemptAtMs = dueAtMs(definition)
   })
 }
@@ -192,7 +181,7 @@ export function updateTask(state: State, command: UpdateTask): Outcome {
   const moved = dueAtMs(definition) !== dueAtMs(task.definition)
   changeTask(state, task, task.state, (t) => {
     t.definition = definition
-    t.requests = withMark(t.requests, { hash, version: t.version + 1, attempt })
+    t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt })
     // A retry keeps its time unless the client names a new one. While an attempt runs the new time
     // counts for the next.
     if (t.state === 'PENDING' || (t.state === 'RETRYING' && moved)) {
@@ -209,12 +198,12 @@ export function rescheduleTask(state: State, command: RescheduleTask): Outcome {
   const refused = refusal(task, command)
   if (refused !== undefined) return refused
   const attempt = task.lease?.attempt ?? 0
-  const { fireAtMs, requestHash } = command
-  redefine(state, task, { definition: { ...task.definition, fireAtMs }, requestHash, attempt })
+  const { fireAtMs, requestHash: hash } = command
+  redefine(state, task, { definition: { ...task.definition, fireAtMs }, hash })
   return inFlight(ok(task.version), attempt)
 }
 
-/** Of a task that is due already only the request is noted. */
+/** A task that is already due keeps its time; only the request is recorded. */
 export function runTask(state: State, command: RunTask): Outcome {
   const task = state.tasks.read(command.key)
   if (task === undefined) return notFound
@@ -223,17 +212,16 @@ export function runTask(state: State, command: RunTask): Outcome {
   if (!isWaiting(task)) return { ok: false, code: 'TASK_IN_FLIGHT', version: task.version }
   const { requestHash: hash, atMs } = command
   changeTask(state, task, task.state, (t) => {
-    // Never early, for this task, from now on means from this moment; its place in a jitter window
-    // is given up with the rest of the wait.
+    // "Never early" now refers to this moment. The jitter is dropped with the rest of the wait.
     const fireAtMs = Math.min(t.definition.fireAtMs, atMs)
-    t.definition = unspread({ ...t.definition, fireAtMs })
+    t.definition = withoutJitter({ ...t.definition, fireAtMs })
     t.nextAttemptAtMs = Math.min(t.nextAttemptAtMs, Math.max(atMs, fireAtMs))
-    t.requests = withMark(t.requests, { hash, version: t.version + 1, attempt: 0 })
+    t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt: 0 })
   })
   return ok(task.version)
 }
 
-function unspread(definition: TaskDefinition): TaskDefinition {
+function withoutJitter(definition: TaskDefinition): TaskDefinition {
   const { extra } = definition
   return extra === undefined ? definition : { ...definition, extra: { ...extra, jitterMs: 0 } }
 }
@@ -242,8 +230,8 @@ export function cancelTask(state: State, command: CancelTask): Outcome {
   const task = state.tasks.read(command.key)
   if (task === undefined) return notFound
   if (task.state === 'CANCELLED') {
-    const mark = findMark(task, command.requestHash)
-    return inFlight(ok(mark?.version ?? task.version, true), cutAttempt(task))
+    const previous = findRequest(task, command.requestHash)
+    return inFlight(ok(previous?.version ?? task.version, true), cutAttempt(task))
   }
   const refused = refusal(task, command)
   if (refused !== undefined) return refused
@@ -265,7 +253,7 @@ export function cancelNow(
       t.lease = undefined
     }
     if (by.reason !== '') addExtra(t, { endNote: by.reason })
-    t.requests = withMark(t.requests, { hash: by.hash, version: t.version + 1, attempt })
+    t.requests = withRequest(t.requests, { hash: by.hash, version: t.version + 1, attempt })
     markEnded(state, t, by.end ?? 'CANCELLED_BY_CLIENT')
   })
   if (lease !== undefined) {
@@ -276,36 +264,93 @@ export function cancelNow(
 }
 
 /** The attempt that a cancel cut off, by its record; 0: none was under way. */
-export function cutAttempt(task: TaskRecord): number {
+function cutAttempt(task: TaskRecord): number {
   const last = task.attempts.at(-1)
   return last?.outcome === 'CANCELLED' ? last.attempt : 0
 }
 
-/** Why a change of a task is refused or already done. Version 0 accepts every version. */
-export function refusal(
-  task: TaskRecord,
-  command: { readonly requestHash: number; readonly expectedVersion: number },
-): Outcome | undefined {
-  const repeated = answerBefore(task, command.requestHash)
+/** FAILED → PENDING, the only way back from an end (TASK-1). Its attempts stay on record. */
+export function retryTask(state: State, command: RetryTask): Outcome {
+  const task = state.tasks.read(command.key)
+  if (task === undefined) return notFound
+  const { requestHash: hash, fireAtMs } = command
+  const repeated = previousOutcome(task, hash)
+  if (repeated !== undefined) return repeated
+  if (task.state !== 'FAILED') return { ok: false, code: 'TASK_NOT_FAILED', version: task.version }
+  const refused = versionRefusal(task, command.expectedVersion) ?? dedupeRefusal(state, task)
+  if (refused !== undefined) return refused
+  const definition = { ...(command.definition ?? task.definition), fireAtMs }
+  assertDefinition(definition)
+  changeTask(state, task, 'PENDING', (t) => {
+    t.definition = definition
+    t.nextAttemptAtMs = dueAtMs(definition)
+    t.endedAtMs = 0
+    t.endReason = 'NONE'
+    const redriveCount = (t.extra?.redriveCount ?? 0) + 1
+    addExtra(t, { redriveCount, attemptsBefore: t.attemptCount, endNote: '' })
+    t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt: 0 })
+  })
+  const claim = task.extra?.claim
+  if (claim?.windowMs === 0) reserve(state, claim, task.key)
+  return ok(task.version)
+}
+
+/** The task's end freed its dedupe key, and another task may hold it by now. */
+function dedupeRefusal(state: State, task: TaskRecord): Outcome | undefined {
+  const claim = task.extra?.claim
+  const holder = claim === undefined ? undefined : holderOf(state, claim.key)
+  if (holder === undefined || holder.task === task.key) return undefined
+  return { ok: false, code: 'DEDUPE_KEY_HELD', version: task.version, heldBy: holder.task }
+}
+
+export function deleteTask(state: State, command: DeleteTask): Outcome {
+  const { key, requestHash: hash, expectedVersion, force, memoryMs } = command
+  // First of all: a late repetition must not delete a new task of the same name.
+  const before = remembered(state, key, hash)
+  if (before !== undefined) return inFlight(ok(0, true), before.attempt ?? 0)
+  const task = state.tasks.read(key)
+  if (task === undefined) return notFound
+  const refused = versionRefusal(task, expectedVersion)
+  if (refused !== undefined) return refused
+  let attempt = 0
+  if (!hasEnded(task)) {
+    if (!force) return { ok: false, code: 'TASK_NOT_ENDED', version: task.version }
+    attempt = cancelNow(state, task, { hash: 0, reason: '' })
+  } else if (task.state === 'CANCELLED') {
+    attempt = cutAttempt(task)
+  }
+  const { version } = task
+  removeTask(state, task)
+  rememberRequest(state, { key, hash, memoryMs, attempt })
+  // The create request is unknown once `idempotencyRecordsMax` later ones have displaced it.
+  const requests = task.requests.filter(({ version: made }) => made === 1)
+  const { createdAtMs } = task
+  rememberCreation(state, { key, createdAtMs, requests }, command.creationMemoryMs)
+  return inFlight(ok(version), attempt)
+}
+
+/** The outcome of a write that is refused or was already applied; undefined: it may proceed. */
+function refusal(task: TaskRecord, command: ConditionalWrite): Outcome | undefined {
+  const repeated = previousOutcome(task, command.requestHash)
   if (repeated !== undefined) return repeated
   if (hasEnded(task)) return { ok: false, code: 'TASK_ENDED', version: task.version }
   return versionRefusal(task, command.expectedVersion)
 }
 
-export function answerBefore(task: TaskRecord, hash: number): Outcome | undefined {
-  const mark = findMark(task, hash)
-  if (mark === undefined) return reuseRefusal(task, hash)
-  return inFlight(ok(mark.version, true), mark.attempt)
+export function previousOutcome(record: Versioned, hash: number): Outcome | undefined {
+  const previous = findRequest(record, hash)
+  if (previous === undefined) return reuseRefusal(record, hash)
+  return inFlight(ok(previous.version, true), previous.attempt)
 }
 
-export function versionRefusal(task: TaskRecord, expectedVersion: number): Outcome | undefined {
-  if (expectedVersion === 0 || expectedVersion === task.version) return undefined
-  return { ok: false, code: 'VERSION_MISMATCH', version: task.version }
+export function versionRefusal({ version }: Versioned, expected: number): Outcome | undefined {
+  if (expected === 0 || expected === version) return undefined
+  return { ok: false, code: 'VERSION_MISMATCH', version }
 }
 
-export const notFound: Outcome = { ok: false, code: 'TASK_NOT_FOUND', version: 0 }
+const notFound: Outcome = { ok: false, code: 'TASK_NOT_FOUND', version: 0 }
 
 /** Names the attempt that may still reach its target with the old definition. */
-export function inFlight(outcome: Done, attempt: number): Outcome {
+function inFlight(outcome: Done, attempt: number): Outcome {
   return attempt !== 0 ? { ...outcome, inFlightAttempt: attempt } : outcome
 }

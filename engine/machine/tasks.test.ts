@@ -1,4 +1,4 @@
-// If this breaks: a record can go where no command may take it, or a change escapes its one door.
+// If this breaks: a record can go where no command may take it, or a change bypasses changeTask.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -6,17 +6,18 @@ import { AssertionFailure } from '#base/assert'
 import { createPrng } from '#base/prng'
 import type { Command, ScheduleStep } from './command.ts'
 import { createMachine } from './create-machine.ts'
-import { emptyShardMeta, type TaskState } from './records.ts'
-import { oldPolicy } from './schedule-records.ts'
-import { isLegal, stateCode } from './tasks.ts'
-import { MemoryRecords } from './testing/memory-facts.ts'
+import { emptyShardMeta } from './records.ts'
+import { freshLife } from './schedule-records.ts'
+import { type TaskState, taskStates } from './states.ts'
+import { isLegal } from './tasks.ts'
+import { MemoryRecords } from './testing/memory-records.ts'
 import { ModelShell } from './testing/model-shell.ts'
 import { anyDefinition as definition } from './testing/plain-definition.ts'
 
 const waiting: readonly TaskState[] = ['PENDING', 'RETRYING']
 const leased: readonly TaskState[] = ['CLAIMED', 'RUNNING']
 const ended: readonly TaskState[] = ['COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED', 'SKIPPED']
-const states = Object.keys(stateCode) as TaskState[]
+const states = Object.keys(taskStates) as TaskState[]
 
 test('only FAILED leaves its end (TASK-1); leases lead to results, only the untried expire', () => {
   assert.equal(states.length, waiting.length + leased.length + ended.length)
@@ -37,7 +38,7 @@ test('only FAILED leaves its end (TASK-1); leases lead to results, only the untr
   }
 })
 
-// If these break: an entry is applied twice or skipped after a restart, or upkeep acts on half its
+// If these break: an entry is applied twice or skipped after a restart, or expiry acts on half its
 // timers.
 test('entries are applied once, in order, with the due index loaded ahead (APPLY-1)', () => {
   const machine = createMachine({ facts: new MemoryRecords(), meta: emptyShardMeta })
@@ -62,16 +63,16 @@ test('entries are applied once, in order, with the due index loaded ahead (APPLY
 
 // If this breaks: an upgrade loses what waits for workers, or leaves it behind webhooks for ever.
 test('a row from before there was a lane of work leads there', () => {
-  const facts = new MemoryRecords()
-  const machine = createMachine({ facts, meta: emptyShardMeta })
+  const records = new MemoryRecords()
+  const machine = createMachine({ facts: records, meta: emptyShardMeta })
   const extra = { jitterMs: 0, callbacks: [], basicSpec: new Uint8Array(0), handler: 'mail' }
   const create = { type: 'CreateTask', key: 'n/a', requestHash: 1 } as const
   const commands = [{ ...create, definition: { ...definition, extra } }]
   machine.apply({ index: 1, term: 1 }, { atMs: 0, commands })
-  facts.write(machine.takeChanges())
-  const [row] = facts.dueRows(0, Infinity)
+  records.write(machine.takeChanges())
+  const [row] = records.dueRows(0, Infinity)
   assert.ok(row !== undefined)
-  const later = createMachine({ facts, meta: facts.meta })
+  const later = createMachine({ facts: records, meta: records.meta })
   later.beginLoad(10_000)
   later.addLoaded([{ ...row, priority: definition.priority }])
   later.endLoad()
@@ -84,7 +85,7 @@ test('a row from before there was a lane of work leads there', () => {
 })
 
 // If this breaks: what is kept of attempts and requests grows without bound.
-test('a record keeps the last attempts, texts and request marks only', () => {
+test('a record keeps the last attempts, texts and idempotency records only', () => {
   const machine = createMachine({ facts: new MemoryRecords(), meta: emptyShardMeta })
   machine.beginLoad(10 ** 9)
   machine.endLoad()
@@ -168,7 +169,7 @@ test('a late run starts by the agreed clock, whatever the proposer shows', () =>
     spec: new Uint8Array(1),
     template: definition,
     skippedSpec: new Uint8Array(1),
-    policy: oldPolicy,
+    policy: freshLife.policy,
     settledMs: 0,
     nextNominalMs: 1_000,
     awaitsEnd: false,
@@ -231,7 +232,7 @@ function followerWith(keys: readonly string[]) {
   const flushAndForget = (): void => {
     shell.flushAll()
     // So few are kept in memory that these take the place of all others.
-    for (const key of [...keys].reverse().slice(0, 2)) machine.readTask(key)
+    for (const key of [...keys].toReversed().slice(0, 2)) machine.readTask(key)
   }
   return { machine, apply, flushAndForget }
 }

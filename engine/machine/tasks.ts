@@ -1,24 +1,23 @@
-// What a task record means: its legal transitions, its visible state, its one timer.
-// Owns: the table and the pure functions over one record.  Does not: change records (state.ts).
-//   TASK-1. One terminal result, recorded once, never changed: but for a FAILED task that a client
-//       starts anew, which the record counts (`redriveCount`) and which goes on with higher attempt
-//       numbers and tokens. Every other end is for ever.
+// Pure functions of one record: a task's legal transitions, its visible state, and its timer.
+//   TASK-1. A task has one terminal result, which never changes. The only exception is the redrive
+//       of a FAILED task, which is counted (`redriveCount`) and continues with higher attempt
+//       numbers and tokens.
 //   TASK-2. A record has exactly one timer, a pure function of the record.
 
 import type { DeadRow, DueExtra, DueRow, StoredTaskPart, TimerKind } from './machine.ts'
+import { namespaceOf, siblingKey } from './qualified-name.ts'
 import type {
   DefinitionExtra,
   ReservationRecord,
   TaskDefinition,
   TaskExtra,
   TaskRecord,
-  TaskState,
-  VisibleTaskState,
 } from './records.ts'
 import type { ScheduleRecord } from './schedule-records.ts'
+import { type TaskState, taskStates, type VisibleTaskState } from './states.ts'
 
 export const priorityMax = 9
-/** The lane of what workers pull, whatever its priority: the desk at which it waits heeds that. */
+/** The lane of all tasks that workers pull. The worker matcher applies their priorities. */
 export const workLane = 10
 
 /** From each state, the states a change may lead to. All else is our bug and asserts. */
@@ -34,24 +33,11 @@ const transitions: Readonly<Record<TaskState, readonly TaskState[]>> = {
   SKIPPED: [],
 }
 
-/** Numbers of the states in the digest: for ever. */
-export const stateCode: Readonly<Record<TaskState, number>> = {
-  PENDING: 1,
-  CLAIMED: 2,
-  RUNNING: 3,
-  RETRYING: 4,
-  COMPLETED: 5,
-  FAILED: 6,
-  CANCELLED: 7,
-  EXPIRED: 8,
-  SKIPPED: 9,
-}
-
-export type MadeTask = Pick<TaskRecord, 'key' | 'definition' | 'requests' | 'origin'>
+export type InitialFields = Pick<TaskRecord, 'key' | 'definition' | 'requests' | 'origin'>
 
 /** A task's first record. */
 export function taskAsMade(
-  { key, definition, requests, origin }: MadeTask,
+  { key, definition, requests, origin }: InitialFields,
   { number, atMs }: { readonly number: number; readonly atMs: number },
 ): TaskRecord {
   return {
@@ -78,11 +64,10 @@ export function isLegal(from: TaskState, to: TaskState): boolean {
 }
 
 export function hasEnded(task: { readonly state: TaskState }): boolean {
-  const { state } = task
-  return state === 'COMPLETED' || transitions[state].length === 0 || state === 'FAILED'
+  return taskStates[task.state].isTerminal
 }
 
-/** What a task has of which its record says nothing. */
+/** The defaults of a task without `extra`. */
 export const plainTask: TaskExtra = {
   endNote: '',
   snoozeCount: 0,
@@ -98,17 +83,17 @@ export const plainDefinition: DefinitionExtra = {
   basicSpec: new Uint8Array(0),
 }
 
-/** When its first attempt is due: its time and its place in the jitter window. */
+/** When the first attempt is due, jitter included. */
 export function dueAtMs(definition: TaskDefinition): number {
   return definition.fireAtMs + (definition.extra?.jitterMs ?? 0)
 }
 
-/** Since when its retry policy counts its age: when it was due, or was put off to. */
+/** The time from which `maxAgeMs` counts: the due time, or the end of the last snooze. */
 export function ageBeginsMs({ definition, extra }: TaskRecord): number {
   return Math.max(dueAtMs(definition), extra?.agesFromMs ?? 0)
 }
 
-/** Its worker or receiver has put it off, and it waits for that time. */
+/** Whether the task is waiting out a snooze by its worker or receiver. */
 export function isPutOff({ state, nextAttemptAtMs, extra }: TaskRecord): boolean {
   return state === 'RETRYING' && extra?.agesFromMs === nextAttemptAtMs
 }
@@ -144,7 +129,7 @@ export function stateAt(task: TaskRecord, clockMs: number): VisibleTaskState {
   return isReady(task, clockMs) ? 'READY' : task.state
 }
 
-export function timerKind(task: TaskRecord): TimerKind {
+function timerKind(task: TaskRecord): TimerKind {
   if (isWaiting(task)) return 'FIRE'
   return task.lease === undefined ? 'RETENTION' : 'LEASE'
 }
@@ -154,16 +139,13 @@ export function timerDueMs(task: TaskRecord): number {
   return task.lease === undefined ? task.endedAtMs + retentionMsOf(task) : task.lease.deadlineMs
 }
 
-/** How long it stays readable when it is over, by the state that it is in. */
+/** How long the task stays readable in its terminal state. */
 export function retentionMsOf({ definition, state }: TaskRecord): number {
   const own = definition.extra?.retentions?.find((retention) => retention.state === state)
   return own?.ms ?? definition.retentionMs
 }
 
-/**
- * Where it waits when it is due: by its priority, and apart if workers pull it, so that what nodes
- * push is not in front of it.
- */
+/** Tasks for workers have their own lane, so that they never wait behind pushed tasks. */
 export function laneOf({ priority, extra }: TaskDefinition): number {
   return extra?.handler === undefined ? priority : workLane
 }
@@ -194,14 +176,14 @@ export function dueExtraOf(task: TaskRecord): DueExtra | undefined {
   return { queue, fairnessKey, weight, turn }
 }
 
-/** Names the tasks that it runs in order with; undefined: it has no ordering key. */
+/** The ordering key, qualified by namespace and queue. */
 export function orderOf({ key, definition }: TaskRecord): string | undefined {
   const orderingKey = definition.extra?.orderingKey
   if (orderingKey === undefined) return undefined
-  return `${key.slice(0, key.indexOf('/') + 1)}${definition.queue}\n${orderingKey}`
+  return `${siblingKey(key, definition.queue)}\n${orderingKey}`
 }
 
-/** Whether a row's task holds something that others wait for: a lease, or the turn of its key. */
+/** Whether the row's task holds a lease, or blocks its ordering key between attempts. */
 export function isHolder({ kind, extra }: DueRow): boolean {
   return kind === 'LEASE' || extra?.turn?.isBetween === true
 }
@@ -226,16 +208,10 @@ export function timerOfSchedule(schedule: ScheduleRecord): DueRow | undefined {
   return { dueMs, number, kind: 'SCHEDULE', priority: 0, key }
 }
 
-/** A claim that its task's end sets free has no timer. */
-export function timerOfReservation(claim: ReservationRecord): DueRow | undefined {
-  if (claim.untilMs === 0) return undefined
-  return {
-    dueMs: claim.untilMs,
-    number: claim.number,
-    kind: 'CLAIM',
-    priority: 0,
-    key: claim.key,
-  }
+/** A reservation that lasts until its task ends has no timer. */
+export function timerOfReservation(reservation: ReservationRecord): DueRow | undefined {
+  const { untilMs: dueMs, number, key } = reservation
+  return dueMs === 0 ? undefined : { dueMs, number, kind: 'CLAIM', priority: 0, key }
 }
 
 export function storedPartOf(task: TaskRecord): StoredTaskPart {
@@ -243,12 +219,11 @@ export function storedPartOf(task: TaskRecord): StoredTaskPart {
   return { number, state, endedAtMs, definition }
 }
 
-/** A task's row in the index of dead letters; undefined: it is none. */
+/** A task's row in the dead-letter index; undefined: it is no dead letter. */
 export function deadRowOf(key: string, task: StoredTaskPart | undefined): DeadRow | undefined {
   if (task?.state !== 'FAILED') return undefined
   const { number, endedAtMs, definition } = task
-  const namespace = key.slice(0, Math.max(0, key.indexOf('/')))
-  return { namespace, queue: definition.queue, endedAtMs, number }
+  return { namespace: namespaceOf(key), queue: definition.queue, endedAtMs, number }
 }
 
 export function isSameRow(a: DueRow | undefined, b: DueRow | undefined): boolean {
@@ -261,10 +236,7 @@ function isSameTime(a: DueRow, b: DueRow): boolean {
   return a.kind === b.kind && a.priority === b.priority && a.key === b.key
 }
 
-/**
- * Whether a row stands for the task: one from before there was a lane of work does, and one from
- * before rows said with whom their tasks share a queue.
- */
+/** Whether the row is the task's timer. Rows of older builds lack the work lane and `extra`. */
 export function isTimerOf(task: TaskRecord, row: DueRow): boolean {
   const own = timerOfTask(task)
   const found = own.priority === workLane ? { ...row, priority: workLane } : row

@@ -1,5 +1,4 @@
-// A binary heap of timers by their place in the wheel's storage.
-// Owns: the heap order.  Does not: know what a timer is; `isBefore` compares two.
+// A binary min-heap of timers, each given by its index in the timing wheel's storage.
 
 import { assert } from '#base/assert'
 

@@ -1,10 +1,8 @@
-// The timers in memory: two wheels over one window of the due index.
-// Owns: which part of the index is loaded, and where a timer goes.  Does not: read the index (the
-// shell hands its rows in), judge whether a timer still means something (its record does).
-// `fire` holds FIRE and SCHEDULE, hints for the leader; popping them changes no fact. `upkeep`
-// holds LEASE, RETENTION and CLAIM, which act in apply.
-//   WHEEL-6. Every timer of a record that is due before `boundMs` is in a wheel, or was popped;
-//       while a load is under way the rows it has not brought yet are the exception.
+// The timers in memory: two timing wheels over the loaded window of the due index.
+// `fire` holds FIRE and SCHEDULE timers, hints for the leader whose removal changes no record.
+// `expiry` holds LEASE, RETENTION and CLAIM timers, which act in `apply`.
+//   WHEEL-6. Every record's timer that is due before `boundMs` is in a wheel or was popped, except
+//       for rows that a load in progress has not delivered yet.
 
 import { assert } from '#base/assert'
 import type { DueRow } from './machine.ts'
@@ -12,17 +10,17 @@ import { TimingWheel } from './timing-wheel.ts'
 
 export class Timers {
   readonly fire: TimingWheel = new TimingWheel()
-  readonly upkeep: TimingWheel = new TimingWheel()
+  readonly expiry: TimingWheel = new TimingWheel()
   #loadedUntilMs = 0
   #boundMs = 0
   readonly #sweepFrom: number
   #sweepFireAt: number
-  #sweepUpkeepAt: number
+  #sweepExpiryAt: number
 
   constructor(sweepFromTimers: number) {
     this.#sweepFrom = sweepFromTimers
     this.#sweepFireAt = sweepFromTimers
-    this.#sweepUpkeepAt = sweepFromTimers
+    this.#sweepExpiryAt = sweepFromTimers
   }
 
   /** Everything due before this is in the wheels. */
@@ -30,13 +28,9 @@ export class Timers {
     return this.#loadedUntilMs
   }
 
-  /** What is set and due before this goes into a wheel at once. */
+  /** A new timer that is due before this goes straight into a wheel. */
   get boundMs(): number {
     return this.#boundMs
-  }
-
-  get isLoading(): boolean {
-    return this.#boundMs !== this.#loadedUntilMs
   }
 
   /** A record got this timer. */
@@ -45,7 +39,7 @@ export class Timers {
   }
 
   beginLoad(untilMs: number): void {
-    assert(!this.isLoading, 'loads do not overlap')
+    assert(this.#boundMs === this.#loadedUntilMs, 'loads do not overlap')
     assert(untilMs >= this.#loadedUntilMs, 'the window only grows')
     this.#boundMs = untilMs
   }
@@ -66,13 +60,13 @@ export class Timers {
       this.fire.sweep(isStale)
       this.#sweepFireAt = Math.max(2 * this.fire.size, this.#sweepFrom)
     }
-    if (this.upkeep.size > this.#sweepUpkeepAt) {
-      this.upkeep.sweep(isStale)
-      this.#sweepUpkeepAt = Math.max(2 * this.upkeep.size, this.#sweepFrom)
+    if (this.expiry.size > this.#sweepExpiryAt) {
+      this.expiry.sweep(isStale)
+      this.#sweepExpiryAt = Math.max(2 * this.expiry.size, this.#sweepFrom)
     }
   }
 
   #wheelOf(row: DueRow): TimingWheel {
-    return row.kind === 'FIRE' || row.kind === 'SCHEDULE' ? this.fire : this.upkeep
+    return row.kind === 'FIRE' || row.kind === 'SCHEDULE' ? this.fire : this.expiry
   }
 }

@@ -63,15 +63,15 @@ interface Play {
 
 function insertSome(play: Play): void {
   const { prng, wheel, model } = play
-  const herd = prng.chance({ numerator: 1, denominator: 20 })
+  const burst = prng.chance({ numerator: 1, denominator: 20 })
   const dueMs = someTime(prng, play.clockMs)
-  for (let left = herd ? prng.range(2, 300) : 1; left > 0; left -= 1) {
+  for (let left = burst ? prng.range(2, 300) : 1; left > 0; left -= 1) {
     // Numbers come in order, but rows that are loaded late bring lower ones.
     play.number += 1
     const number = prng.chance({ numerator: 1, denominator: 5 })
       ? 2 ** 40 - play.number
       : play.number
-    const timer = row(herd ? dueMs : someTime(prng, play.clockMs), number)
+    const timer = row(burst ? dueMs : someTime(prng, play.clockMs), number)
     wheel.insert(timer)
     model.insert(timer)
   }
@@ -82,7 +82,7 @@ function popSome(play: Play): void {
   if (prng.chance({ numerator: 2, denominator: 3 })) play.clockMs += someDelay(prng)
   const limit = prng.pick([1, 3, 100, 1_000])
   const popped: DueRow[] = []
-  const count = wheel.popDue(play.clockMs, limit, popped)
+  const count = popInto(wheel, play.clockMs, limit, popped)
   assert.equal(count, popped.length)
   assert.deepEqual(popped, model.popDue(play.clockMs, limit))
 }
@@ -134,12 +134,12 @@ function playStep(play: Play): void {
 
 function drain(play: Play): DueRow[] {
   const popped: DueRow[] = []
-  while (play.wheel.popDue(play.clockMs, 7, popped) > 0) continue
+  while (popInto(play.wheel, play.clockMs, 7, popped) > 0) continue
   return popped
 }
 
-// If this breaks: a herd of tasks at midnight stalls the event loop once per slice.
-test('a herd in one millisecond is sorted once, whatever the slices (WHEEL-5)', () => {
+// If this breaks: a burst of tasks at midnight stalls the event loop once per slice.
+test('a burst in one millisecond is sorted once, whatever the slices (WHEEL-5)', () => {
   const wheel = new TimingWheel()
   const count = 20_000
   for (let number = count; number > 0; number -= 1) wheel.insert(row(startMs, number))
@@ -160,7 +160,7 @@ test('what is inserted behind the clock is due at once, in its order (WHEEL-5)',
   wheel.insert(row(startMs - 10, 9))
   wheel.insert(row(startMs + 1, 2))
   const popped: DueRow[] = []
-  wheel.popDue(startMs + 1, 10, popped)
+  popInto(wheel, startMs + 1, 10, popped)
   assert.deepEqual(
     popped.map((timer) => timer.number),
     [9, 3, 4, 5, 2],
@@ -173,8 +173,17 @@ test('timers that were popped leave their place to others (WHEEL-2)', () => {
   for (let round = 0; round < 50; round += 1) {
     for (let number = 0; number < 1_000; number += 1) wheel.insert(row(round, number))
     const popped: DueRow[] = []
-    assert.equal(wheel.popDue(round, 2_000, popped), 1_000)
+    assert.equal(popInto(wheel, round, 2_000, popped), 1_000)
   }
   wheel.checkInvariants()
   assert.equal(wheel.size, 0)
 })
+
+function popInto(wheel: TimingWheel, clockMs: number, limit: number, out: DueRow[]): number {
+  for (let popped = 0; popped < limit; popped += 1) {
+    const row = wheel.pop(clockMs)
+    if (row === undefined) return popped
+    out.push(row)
+  }
+  return limit
+}

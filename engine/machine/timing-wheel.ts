@@ -1,7 +1,6 @@
-// Timers of the near future, in the order in which they are due.
-// Owns: a hierarchy of slots over timers in one flat array; 24 bytes and a key reference each.
-// Does not: know records. A timer that means nothing any more stays until it is popped or swept;
-// who pops judges it by the record (lazy cancel).
+// Hierarchical timing wheel for the timers of the near future, stored in one flat array at 24 bytes
+// and a key reference each. Cancellation is lazy: a stale timer stays until it is popped or swept,
+// and the caller checks each popped timer against its record.
 //
 //   level 0    256 slots of     1 ms     A timer sits on the level of the highest digit in
 //   level 1     64 slots of   256 ms     which its due time differs from `base`; so level 0 comes
@@ -14,7 +13,7 @@
 //   WHEEL-5. Timers are popped in the order (dueMs, number), whatever the order of insertion.
 
 import { assert } from '#base/assert'
-import type { DueExtra, DueRow, TimerKind } from './machine.ts'
+import { type DueExtra, type DueRow, type TimerKind, timerKinds } from './machine.ts'
 import { TimerHeap } from './timer-heap.ts'
 
 /** Timers one wheel holds at most: 16 M, 400 MB. The loading window keeps it far below. */
@@ -28,14 +27,6 @@ const slotCount = 449
 const wordCount = 14
 
 const none = -1
-const kinds: readonly TimerKind[] = ['FIRE', 'LEASE', 'RETENTION', 'SCHEDULE', 'CLAIM']
-const kindCode: Readonly<Record<TimerKind, number>> = {
-  FIRE: 0,
-  LEASE: 1,
-  RETENTION: 2,
-  SCHEDULE: 3,
-  CLAIM: 4,
-}
 
 export class TimingWheel {
   /** 24 bytes a timer, side by side, because they are used together: due time and number, … */
@@ -43,13 +34,13 @@ export class TimingWheel {
   /** … the next free one, and kind (three low bits) with priority. The same buffer. */
   #links = new Int32Array(this.#times.buffer)
   #key: string[] = []
-  /** Of few timers. */
+  /** Sparse: few timers have one. */
   readonly #extra = new Map<number, DueExtra>()
   #free: number = none
   #used = 0
   #count = 0
 
-  /** No linked lists: of an array the processor fetches ahead (measured: 1.4 times as fast). */
+  /** Arrays, not linked lists, so that the processor can prefetch (measured: 1.4 times as fast). */
   readonly #slots: number[][] = Array.from({ length: slotCount }, () => [])
   readonly #earliest = new Float64Array(slotCount).fill(Infinity)
   readonly #latest = new Float64Array(slotCount)
@@ -67,21 +58,18 @@ export class TimingWheel {
     return this.#count
   }
 
-  /** Timers that were due when the wheel was last asked, and are still in it: a herd shows here. */
+  /** Timers that were due at the last peek or pop and are still here: the size of a burst. */
   get dueCount(): number {
     return this.#run.length - this.#runHead + this.#late.all().length
   }
 
   insert(row: DueRow): void {
-    assert(
-      Number.isSafeInteger(row.dueMs) && row.dueMs >= 0,
-      'a due time is a timestamp',
-      () => row,
-    )
+    const { dueMs } = row
+    assert(Number.isSafeInteger(dueMs) && dueMs >= 0, 'a due time is a timestamp', () => row)
     const timer = this.#allocate()
-    this.#times[timer * 3] = row.dueMs
+    this.#times[timer * 3] = dueMs
     this.#times[timer * 3 + 1] = row.number
-    this.#links[timer * 6 + 5] = (row.priority << 3) | kindCode[row.kind]
+    this.#links[timer * 6 + 5] = (row.priority << 3) | timerKinds.indexOf(row.kind)
     this.#key[timer] = row.key
     if (row.extra !== undefined) this.#extra.set(timer, row.extra)
     this.#place(timer)
@@ -112,16 +100,6 @@ export class TimingWheel {
     return row
   }
 
-  /** Appends up to `limit` timers due by `clockMs` to `out`; returns how many. */
-  popDue(clockMs: number, limit: number, out: DueRow[]): number {
-    for (let popped = 0; popped < limit; popped += 1) {
-      const row = this.pop(clockMs)
-      if (row === undefined) return popped
-      out.push(row)
-    }
-    return limit
-  }
-
   /** Drops every timer that `isStale` names. Costs a walk over all of them. */
   sweep(isStale: (row: DueRow) => boolean): void {
     const all = this.#everywhere()
@@ -150,10 +128,7 @@ export class TimingWheel {
       for (const timer of this.#slots[slot] as number[]) {
         const due = this.#dueOf(timer)
         assert(due >= this.#base, 'slots hold nothing behind the base')
-        assert(this.#slotFor(due) === slot, 'WHEEL-2: a timer is in its slot', () => ({
-          slot,
-          due,
-        }))
+        assert(this.#slotFor(due) === slot, 'WHEEL-2: a timer is in its slot', () => [slot, due])
         earliest = Math.min(earliest, due)
         latest = Math.max(latest, due)
       }
@@ -189,7 +164,7 @@ export class TimingWheel {
     this.#note(slot, due)
   }
 
-  /** A slot has a timer that is due then. */
+  /** Updates a slot's time range and bitmap for a new timer. */
   #note(slot: number, due: number): void {
     if (due < (this.#earliest[slot] as number)) this.#earliest[slot] = due
     if (due > (this.#latest[slot] as number)) this.#latest[slot] = due
@@ -233,13 +208,13 @@ export class TimingWheel {
     else if (differs >= 2 ** 8) this.#scatter(levelStart[1] + ((offset >> 8) & 63))
   }
 
-  /** The base reached this slot: its timers go to finer ones; a herd of one millisecond at once. */
+  /** Cascades a slot's timers to finer slots. A burst within one millisecond moves as a whole. */
   #scatter(slot: number): void {
     const due = this.#earliest[slot] as number
-    const isHerd = due === this.#latest[slot]
+    const isBurst = due === this.#latest[slot]
     const timers = this.#detach(slot)
-    const finer = isHerd ? this.#slotFor(due) : none
-    if (isHerd && this.#slots[finer]?.length === 0) {
+    const finer = isBurst ? this.#slotFor(due) : none
+    if (isBurst && this.#slots[finer]?.length === 0) {
       this.#slots[finer] = timers
       this.#note(finer, due)
     } else for (const timer of timers) this.#place(timer)
@@ -266,8 +241,7 @@ export class TimingWheel {
 
   /** Makes the run out of one millisecond. Sorted once, whatever slices it is popped in. */
   #fillRun(slot: number): void {
-    const timers = this.#slots[slot] as number[]
-    this.#detach(slot)
+    const timers = this.#detach(slot)
     this.#run = timers
     this.#runHead = 0
     // Timers mostly come in the order of their numbers.
@@ -318,7 +292,7 @@ export class TimingWheel {
     const row = {
       dueMs: this.#dueOf(timer),
       number: this.#numberOf(timer),
-      kind: kinds[meta & 7] as TimerKind,
+      kind: timerKinds[meta & 7] as TimerKind,
       priority: meta >> 3,
       key: this.#key[timer] as string,
     }
@@ -356,10 +330,6 @@ export class TimingWheel {
   }
 
   #everywhere(): number[] {
-    const timers = [...this.#run.slice(this.#runHead), ...this.#late.all()]
-    for (let slot = 0; slot < slotCount; slot += 1) {
-      for (const timer of this.#slots[slot] as number[]) timers.push(timer)
-    }
-    return timers
+    return this.#run.slice(this.#runHead).concat(this.#late.all(), ...this.#slots)
   }
 }

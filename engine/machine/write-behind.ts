@@ -1,20 +1,16 @@
-// How the shell flushes what changed and moves the due index into memory.
-// Owns: change sets and the loading window over a State.  Does not: touch a disk.
+// Write-behind: change sets for the shell to flush, and loading the due index into the wheels.
 //   WHEEL-7. A row of the index that a newer record contradicts is not loaded: the overlay wins.
 
-import { compareText, sortedNumberKeys } from '#base/order'
+import { compareText } from '#base/order'
+import { differsFromRecord } from './clock.ts'
 import type { ChangeSet, DueRow, RecordChange } from './machine.ts'
-import { noteTurn } from './order-view.ts'
-import type { SessionRecord, ShardMeta } from './records.ts'
+import { registerOrder } from './order-view.ts'
+import type { ShardMeta } from './records.ts'
 import type { State } from './state.ts'
-import { isSameRow, isTimerOf, timerOfReservation, timerOfSchedule, timerOfTask } from './tasks.ts'
+import { isTimerOf, timerOfReservation, timerOfSchedule, timerOfTask } from './tasks.ts'
 
 export function metaOf(state: State): ShardMeta {
-  const sessions: SessionRecord[] = []
-  for (const id of sortedNumberKeys(state.sessions.byId)) {
-    const session = state.sessions.byId.get(id)
-    if (session !== undefined) sessions.push({ ...session })
-  }
+  const sessions = Array.from(state.sessions.byId.values(), (session) => ({ ...session }))
   return {
     appliedIndex: state.appliedIndex,
     appliedTerm: state.appliedTerm,
@@ -23,7 +19,7 @@ export function metaOf(state: State): ShardMeta {
     digestHigh: state.digest.high,
     digestLow: state.digest.low,
     taskCount: state.taskCount,
-    sessions,
+    sessions: sessions.sort((a, b) => a.id - b.id),
     counts: state.counts.facts(),
     ...(state.creationsUntilMs === 0 ? {} : { creationsUntilMs: state.creationsUntilMs }),
   }
@@ -33,7 +29,7 @@ export function takeChanges(state: State): ChangeSet {
   const changes: RecordChange[] = [
     ...state.tasks.freeze(),
     ...state.schedules.freeze(),
-    ...state.claims.freeze(),
+    ...state.reservations.freeze(),
   ]
   // A stable sort: where records of several kinds share a key, the task comes first.
   changes.sort((a, b) => compareText(a.key, b.key))
@@ -43,7 +39,7 @@ export function takeChanges(state: State): ChangeSet {
 export function changesWritten(state: State): void {
   state.tasks.written()
   state.schedules.written()
-  state.claims.written()
+  state.reservations.written()
 }
 
 export function beginLoad(state: State, untilMs: number): void {
@@ -51,14 +47,14 @@ export function beginLoad(state: State, untilMs: number): void {
   for (const task of state.tasks.changedRecords()) {
     const timer = timerOfTask(task)
     state.timers.load(timer)
-    noteTurn(state, timer)
+    registerOrder(state, timer)
   }
   for (const schedule of state.schedules.changedRecords()) {
     const timer = timerOfSchedule(schedule)
     if (timer !== undefined) state.timers.load(timer)
   }
-  for (const claim of state.claims.changedRecords()) {
-    const timer = timerOfReservation(claim)
+  for (const reservation of state.reservations.changedRecords()) {
+    const timer = timerOfReservation(reservation)
     if (timer !== undefined) state.timers.load(timer)
   }
 }
@@ -68,29 +64,19 @@ export function addLoaded(state: State, rows: readonly DueRow[]): void {
     if (isContradicted(state, row)) continue
     state.timers.load(row)
     if (row.extra?.turn === undefined) continue
-    // The row may be older than what was written since the load began: its task must not hold up
-    // others for ever.
+    // A flush since the load began may have outdated the row, which must not block others for ever.
     const task = state.tasks.read(row.key)
-    if (task !== undefined && isTimerOf(task, row)) noteTurn(state, row)
+    if (task !== undefined && isTimerOf(task, row)) registerOrder(state, row)
   }
 }
 
 /**
- * A newer record says otherwise. One that changed since the load began but kept its timer says the
- * same: its row must be loaded, or its timer is lost.
+ * Whether a newer record has another timer. If a record changed during the load but kept its timer,
+ * the row must be loaded, or the timer is lost.
  */
 function isContradicted(state: State, row: DueRow): boolean {
-  if (row.kind === 'SCHEDULE') {
-    if (!state.schedules.isChanged(row.key)) return false
-    const schedule = state.schedules.readMemory(row.key)
-    return schedule === undefined || !isSameRow(timerOfSchedule(schedule), row)
-  }
-  if (row.kind === 'CLAIM') {
-    if (!state.claims.isChanged(row.key)) return false
-    const claim = state.claims.readMemory(row.key)
-    return claim === undefined || !isSameRow(timerOfReservation(claim), row)
-  }
-  if (!state.tasks.isChanged(row.key)) return false
-  const task = state.tasks.readMemory(row.key)
-  return task === undefined || !isTimerOf(task, row)
+  const { kind, key } = row
+  const { tasks, schedules, reservations } = state
+  const overlay = kind === 'SCHEDULE' ? schedules : kind === 'CLAIM' ? reservations : tasks
+  return overlay.isChanged(key) && differsFromRecord(state, row)
 }

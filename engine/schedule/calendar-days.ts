@@ -1,15 +1,12 @@
-// Calendars as sets of days, and what they do to the times of a schedule.
-// Owns: which days are in a calendar; which days are left out, and where the times of a closed day
-// go.  Does not: know times of a day (evaluator.ts), keep calendars (resources/).
-//   CALENDAR-1. A closed day's times go to the next day that is not closed; what is left out is
-//       left out after that.
+// Calendars as sets of days: which days are excluded, and where a closed day's times move to.
+//   CALENDAR-1. A closed day's times move to the next day that is not closed; exclusions apply
+//       after that move.
 
 import { daySeconds, firstDayOf, monthIndexOf, monthOf, weekdayOf } from './months.ts'
 import type { Zone } from './zone.ts'
 
 export type CalendarMode = 'EXCLUDE' | 'ONLY' | 'NEXT_DAY'
 
-/** As the API has them. */
 export interface PlainCalendar {
   /** `2027-12-25`. */
   readonly days: readonly string[]
@@ -27,26 +24,26 @@ export interface CalendarUse {
 /** A day number: days since 1970-01-01. */
 type DayTest = (day: number) => boolean
 
-/** Closed days in a row after which the times of a closed day are given up. */
-export const closedDaysMax = 400
+/** A time is dropped if more consecutive days than this are closed. */
+const closedDaysMax = 400
 
 export class DayRules {
   private readonly zone: Zone
-  private readonly left: readonly DayTest[]
-  private readonly kept: readonly DayTest[]
+  private readonly excluded: readonly DayTest[]
+  private readonly required: readonly DayTest[]
   private readonly closed: readonly DayTest[]
 
   constructor(zone: Zone, uses: readonly CalendarUse[]) {
     const testsOf = (mode: CalendarMode): DayTest[] =>
       uses.filter((use) => use.mode === mode).map(({ calendar }) => dayTest(calendar))
     this.zone = zone
-    this.left = testsOf('EXCLUDE')
-    this.kept = testsOf('ONLY')
+    this.excluded = testsOf('EXCLUDE')
+    this.required = testsOf('ONLY')
     this.closed = testsOf('NEXT_DAY')
   }
 
   get leavesOut(): boolean {
-    return this.left.length + this.kept.length > 0
+    return this.excluded.length + this.required.length > 0
   }
 
   get moves(): boolean {
@@ -54,7 +51,7 @@ export class DayRules {
   }
 
   isLeftOut(day: number): boolean {
-    return this.left.some((has) => has(day)) || this.kept.some((has) => !has(day))
+    return this.excluded.some((has) => has(day)) || this.required.some((has) => !has(day))
   }
 
   isClosed(day: number): boolean {
@@ -82,18 +79,18 @@ export class DayRules {
     return Math.floor(this.wallOf(timeMs) / daySeconds)
   }
 
-  /** Wall seconds, with the part of a second that the time has. */
+  /** Wall time in seconds, including the fraction. */
   wallOf(timeMs: number): number {
     return timeMs / 1000 + this.zone.at(Math.floor(timeMs / 1000)).offset
   }
 
-  /** When a wall clock shows this: the first of two times, or as much later as a gap is long. */
+  /** The instant of a wall time: the first in a DST overlap, shifted forward in a DST gap. */
   timeOf(wall: number): number {
     return timesOfWall(this.zone, wall)[0] as number
   }
 }
 
-/** The times at which a wall clock shows this, ascending; for a gap the one it is shifted to. */
+/** The instants of a wall time, ascending; in a DST gap, the one that it is shifted to. */
 export function timesOfWall(zone: Zone, wall: number): number[] {
   const second = Math.floor(wall)
   const offsetBefore = zone.at(second - daySeconds).offset
@@ -102,12 +99,6 @@ export function timesOfWall(zone: Zone, wall: number): number[] {
   const shown = [...candidates].filter((time) => time + zone.at(time).offset === second)
   const times = shown.length === 0 ? [second - offsetBefore] : shown.sort((a, b) => a - b)
   return times.map((time) => Math.round((time + wall - second) * 1000))
-}
-
-/** Whether a wall clock never shows this. */
-export function isInGap(zone: Zone, wall: number): boolean {
-  const time = Math.floor((timesOfWall(zone, wall)[0] as number) / 1000)
-  return time + zone.at(time).offset !== Math.floor(wall)
 }
 
 function dayTest({ days, annualDays, weekdays }: PlainCalendar): DayTest {

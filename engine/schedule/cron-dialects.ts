@@ -1,11 +1,10 @@
-// Cron expressions of other schedulers: which one it is, and how it is written here.
-// Owns: what tells them apart, the translations.  Does not: know our own grammar (cron-syntax.ts).
+// Recognises cron dialects of other schedulers (EventBridge, systemd, Quartz) and suggests ours.
 
 const dayNames = ['SUN', 'MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT']
 
 /**
- * What is wrong with a text that is no expression of ours but one of another scheduler, with its
- * translation; undefined: it is none that is known. `text` is trimmed and in capitals.
+ * The error message, with a translation, for an expression of another scheduler; undefined if none
+ * is recognised. `text` is trimmed and in upper case.
  */
 export function foreignFault(text: string): string | undefined {
   const rate = /^RATE\(\s*(\d+)\s+(MINUTE|HOUR|DAY)S?\s*\)$/.exec(text)
@@ -15,7 +14,7 @@ export function foreignFault(text: string): string | undefined {
   }
   const wrapped = /^CRON\((.*)\)$/.exec(text)
   const fields = (wrapped?.[1] ?? text).trim().split(/\s+/)
-  // Its "?" stands for a day; in its places Quartz and we have hours and months.
+  // EventBridge has "?" in a day field; at those positions we and Quartz have hours and months.
   const isEventBridge = fields.length === 6 && (fields[2] === '?' || fields[4] === '?')
   if (isEventBridge || (wrapped !== null && fields.length === 6)) {
     const translated = fromEventBridge(fields)
@@ -36,16 +35,15 @@ function fromEventBridge(fields: readonly string[]): string {
 }
 
 /**
- * Why the weekdays of an expression can be read in two ways; undefined: they can not. Quartz counts
- * from 1 for Sunday, everybody else from 0, and what has a "?" or a year mostly comes from there.
- * A schedule that was taken before goes on as it did: only new definitions are asked.
+ * The error message if the weekday numbers are ambiguous. Quartz counts Sunday as 1, others as 0,
+ * and an expression with "?" or a year mostly comes from Quartz. Only new definitions are checked.
  */
 export function ambiguousWeekdays(text: string): string | undefined {
   const fields = text.trim().toUpperCase().split(/\s+/)
   const looksLikeQuartz = fields.length === 7 || fields.includes('?')
   const weekday = fields[fields.length === 5 ? 4 : 5] ?? ''
   const numbers = numbersOf(weekday)
-  // Quartz has no day 0: then it can only be meant as it is taken.
+  // Quartz has no day 0, so an expression with one is unambiguous.
   if (!looksLikeQuartz || numbers.length === 0 || numbers.includes(0)) return undefined
   const [there, here] = [namedDays(weekday, 1), namedDays(weekday, 0)]
   return (

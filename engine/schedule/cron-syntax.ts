@@ -1,6 +1,4 @@
-// What a cron expression may look like, and what is said about one that may not.
-// Owns: grammar, ranges, aliases, error texts.  Does not: compute times; turn text into sets of
-// values (cron.ts, by cron-parser).
+// Cron syntax: grammar, ranges, aliases and error messages. cron.ts then expands the fields.
 //   CRON-1. What passes here means to cron-parser what it means to the person who wrote it.
 //       cron-parser itself takes '' for every minute, '0' for every minute on Sundays and '*/90'
 //       for every hour.
@@ -10,12 +8,12 @@ import { yearMax, yearMin } from './months.ts'
 
 export const cronTextMax = 256
 
-/** A cron expression that was refused. The message names the field, the fault and the mending. */
+/** An invalid cron expression. The message names the field, the fault and the fix. */
 export class CronError extends Error {
   override readonly name = 'CronError'
 }
 
-/** An expression that passed: fields for cron-parser, and what only the text knows. */
+/** A valid expression: the fields for cron-parser, and the properties that parsing would lose. */
 export interface CronSyntax {
   /** Second, minute, hour, day of month, month, day of week. */
   readonly fields: readonly string[]
@@ -85,7 +83,7 @@ export function checkCron(text: string): CronSyntax {
   const atoms = splitFields(text)
   if (atoms.length === 5) atoms.unshift('0')
   const checked = atoms.slice(0, 6).map((atom, at) => checkField(allFields[at] as Field, atom))
-  const years = atoms[6] === undefined ? undefined : checkYears(atoms[6])
+  const years = atoms[6] === undefined ? undefined : checkField(year, atoms[6]).values
   const fields = checked.map((field) => field.text)
   checkDaysExist(checked[3]?.values, checked[4]?.values)
   return {
@@ -122,17 +120,19 @@ function expandAlias(alias: string): string {
   const expanded = aliases.get(alias)
   if (expanded !== undefined) return expanded
   const known = [...aliases.keys()].join(' ').toLowerCase()
-  throw new CronError(`does not know ${quote(alias.toLowerCase())}; write one of ${known}`)
+  const quoted = JSON.stringify(alias.toLowerCase())
+  throw new CronError(`does not know ${quoted}; write one of ${known}`)
 }
 
-/** One field that passed: what cron-parser gets, and its values where the text alone tells them. */
+/** A valid field: its text for cron-parser, and its values if the text alone determines them. */
 interface CheckedField {
   readonly text: string
   readonly values: readonly number[] | undefined
 }
 
 function checkField(field: Field, atom: string): CheckedField {
-  if (atom === '*' || (atom === '?' && isDayField(field))) return { text: '*', values: undefined }
+  const isDay = field === dayOfMonth || field === dayOfWeek
+  if (atom === '*' || (atom === '?' && isDay)) return { text: '*', values: undefined }
   const items = atom.split(',')
   if (items.some((item) => item.startsWith('H'))) return checkHash(field, atom)
   if (atom.includes('#')) return checkNth(field, atom)
@@ -159,7 +159,7 @@ function itemValues(field: Field, item: string): number[] {
   const by = step === undefined ? 1 : stepOf(field, item, step, [from, until])
   const values = []
   for (let value = from; value <= until; value += by)
-    values.push(isSunday(field, value) ? 0 : value)
+    values.push(field === dayOfWeek ? value % 7 : value)
   return values
 }
 
@@ -173,7 +173,7 @@ function rangeOf(field: Field, item: string, base: string, stepped: boolean): [n
   if (ends.length === 1) return [from, stepped ? Math.max(max, from) : from]
   let until = valueOf(field, item, ends[1] ?? '')
   // "FRI-SUN": Sunday ends the week when it ends a range.
-  if (isSunday(field, 7) && until === 0 && from > 0) until = 7
+  if (field === dayOfWeek && until === 0 && from > 0) until = 7
   if (from <= until) return [from, until]
   const mended = `${ends[0]}-${max},${field.min}-${ends[1]}`
   return refuse(field, item, 'runs backwards', `write "${mended}"`)
@@ -232,7 +232,7 @@ function checkNth(field: Field, atom: string): CheckedField {
   return { text: `${value % 7}#${nth}`, values: undefined }
 }
 
-/** `H`, `H(0-29)`, `H/15`, `H(0-29)/10`: a place that depends on the schedule's id. */
+/** `H`, `H(0-29)`, `H/15`, `H(0-29)/10`: a value hashed from the schedule's id. */
 function checkHash(field: Field, atom: string): CheckedField {
   const match = /^H(?:\(([^()]*)\))?(?:\/(.*))?$/.exec(atom)
   if (match === null || field === year) {
@@ -250,11 +250,6 @@ function checkHash(field: Field, atom: string): CheckedField {
   return { text, values: undefined }
 }
 
-function checkYears(atom: string): readonly number[] | undefined {
-  const { text, values } = checkField(year, atom)
-  return text === '*' ? undefined : values
-}
-
 /** "30 2" would wait for the 30th of February for ever. */
 function checkDaysExist(
   days: readonly number[] | undefined,
@@ -269,18 +264,6 @@ function checkDaysExist(
   refuse(dayOfMonth, String(first), 'never comes in these months', 'write "L" for the last day')
 }
 
-function isDayField(field: Field): boolean {
-  return field === dayOfMonth || field === dayOfWeek
-}
-
-function isSunday(field: Field, value: number): boolean {
-  return field === dayOfWeek && value === 7
-}
-
 function refuse(field: Field, item: string, fault: string, advice: string): never {
-  throw new CronError(`${field.name} ${quote(item)}: ${fault}; ${advice}`)
-}
-
-function quote(text: string): string {
-  return JSON.stringify(text)
+  throw new CronError(`${field.name} ${JSON.stringify(item)}: ${fault}; ${advice}`)
 }

@@ -1,7 +1,5 @@
-// A cron expression as sets of values.
-// Owns: the meaning of each field.  Does not: say what is wrong with a text (cron-syntax.ts),
-// compute times (wall-times.ts). cron-parser turns fields into values here and is used for
-// nothing else: its next() repeats and misses times around clock changes.
+// Parses a cron expression into sets of values. This is our only use of cron-parser: its next()
+// repeats and misses times around DST changes, so wall-times.ts computes the times.
 
 import { CronExpressionParser } from 'cron-parser'
 import { checkCron, CronError, type CronSyntax } from './cron-syntax.ts'
@@ -30,7 +28,7 @@ export interface CronFields {
   readonly hourIsWild: boolean
 }
 
-/** `seed` places what is written with `H`: the schedule's id. Throws {@link CronError}. */
+/** `seed`, the schedule's id, determines the values of `H`. Throws {@link CronError}. */
 export function parseCron(text: string, seed = ''): CronFields {
   const syntax = checkCron(text)
   if (syntax.hashed && seed === '') {

@@ -1,6 +1,5 @@
 // Which days of a month match a cron expression, as a mask of 31 bits.
-// Owns: day of month, day of week, L, #, month and year.  Does not: know hours or zones.
-//   A month is told by its first weekday and its length: 28 kinds. All masks are made once.
+// A month's first weekday and length determine its mask, so all 28 masks are computed up front.
 
 import type { CronFields } from './cron.ts'
 import { firstDayOf, monthCount, monthLengthOf, monthOf, weekdayOf, yearOf } from './months.ts'
@@ -16,7 +15,7 @@ export interface DayTable {
 const shortestMonth = 28
 
 export const everyDay: DayTable = {
-  maskOf: (monthIndex) => allDays(monthLengthOf(monthIndex)),
+  maskOf: (monthIndex) => 2 ** monthLengthOf(monthIndex) - 1,
   monthFrom: 0,
   monthUntil: monthCount,
 }
@@ -82,8 +81,4 @@ function bitsOf(values: readonly number[]): number {
   let bits = 0
   for (const value of values) bits |= 1 << value
   return bits
-}
-
-function allDays(length: number): number {
-  return 2 ** length - 1
 }

@@ -1,5 +1,4 @@
-// Which seconds of a day match, and the next one of them.
-// Owns: products of hours, minutes and seconds, and sets of seconds.  Does not: know days.
+// Sets of seconds of a day (cron products, residue classes, bitsets), searchable in order.
 
 import { daySeconds } from './months.ts'
 
@@ -8,18 +7,19 @@ export interface DayTimes {
   has(second: number): boolean
   /** The first one at or after `second`; -1 when there is none that day. */
   next(second: number): number
-  /** All of them. */
   toSet(): SecondSet
 }
 
 const none = -1
 
-/** The times of a cron expression: every combination of its hours, minutes and seconds. */
-export function createProduct(fields: {
+export interface TimesOfDay {
   readonly hours: readonly number[]
   readonly minutes: readonly number[]
   readonly seconds: readonly number[]
-}): DayTimes {
+}
+
+/** The times of a cron expression: every combination of its hours, minutes and seconds. */
+export function createProduct(fields: TimesOfDay): DayTimes {
   const hours = atOrAfter(fields.hours, 24)
   const minutes = atOrAfter(fields.minutes, 60)
   const seconds = atOrAfter(fields.seconds, 60)

@@ -1,6 +1,4 @@
-// What is asked of a new definition and not of one that was taken before: a schedule that runs must
-// not stop because its words are read more strictly.
-// Owns: the list of such checks.  Does not: know them (cron-dialects.ts, rrule-syntax.ts).
+// Checks for new definitions only: a running schedule must not stop when parsing gets stricter.
 
 import { ambiguousWeekdays } from './cron-dialects.ts'
 import { untilFault } from './rrule-syntax.ts'
@@ -19,7 +17,7 @@ const checks = [
   { name: 'rrules', field: 'rrules', faultOf: untilFault },
 ] as const
 
-/** `known`: the definition that this one replaces; what it has already is not asked again. */
+/** `known`: the definition being replaced; expressions that it already has are not checked. */
 export function definitionFaults(spec: SpecTexts, known?: SpecTexts): SpecViolation[] {
   return checks.flatMap(({ name, field, faultOf }) =>
     spec[name].flatMap((text, at) => {

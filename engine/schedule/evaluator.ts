@@ -1,12 +1,9 @@
-// When a schedule is due: the union of its rules, less what is excluded.
-// Owns: `next`.  Does not: read a clock, add jitter, know what happens at an occurrence. It uses
-// the zone data of this process, so the leader computes and writes the result into the log; it
-// never runs inside apply.
-//   EVALUATOR-1. next(a) is the first time after a, whatever was asked before: for any b in [a,
-//       next(a)), next(b) is next(a). A new leader goes on where the old one was.
-//   EVALUATOR-2. next(a) > a, and its work is bounded: a search that gives up says so, and the next
-//       one goes on from where it was.
-//   EVALUATOR-3. At most one time in a second: of several the first.
+// Computes a schedule's next occurrence: the union of its rules, less exclusions, without jitter.
+//   EVALUATOR-1. next(a) is the first time after a, regardless of earlier calls: for any b in [a,
+//       next(a)), next(b) is next(a). So a new leader continues where the old one was.
+//   EVALUATOR-2. next(a) > a, and its work is bounded: a search that gives up reports that, and the
+//       next search continues from there.
+//   EVALUATOR-3. At most one occurrence per second: the earliest wins.
 
 import { DayRules } from './calendar-days.ts'
 import { daySeconds, timeMaxSeconds } from './months.ts'
@@ -15,65 +12,52 @@ import { type Rule, rulesOf, type WallRule } from './spec-rules.ts'
 import { checkSpec, type PlainSpec, SpecError } from './spec.ts'
 import { type Budget, createWallPattern, Exclusions, searchBudget } from './wall-times.ts'
 
-/** Of looking at a day of a calendar. */
+/** Budget units for checking one day against the calendars. */
 const dayCost = 5
 
 /** The most times that one call returns. */
 export const previewMax = 10_000
 
 /**
- * A search looks at a year first, which is enough for most, and at twice as much after each: a rule
- * that never fires must not use up the budget before another one, which fires tomorrow, is asked.
+ * A search covers one year first, which is usually enough, and then doubles the window. A rule that
+ * never fires must not use up the budget before a rule that fires tomorrow is consulted.
  */
 const firstWindowMs = 366 * 86_400_000
-/** Where a rule had not enough for a window, one that is so much smaller comes next. */
+/** If a rule runs out of budget, the window shrinks by this factor. */
 const windowShrink = 8
 const windowMinMs = 1_000
-/** What each rule may spend in a window. */
+/** Each rule's budget per window. */
 const ruleBudget = 10_000
 
-/** A time that is listed and does not run. */
+/** A time that a rule names but that does not run. */
 export interface SkippedTime {
   readonly timeMs: number
   readonly reason: 'CALENDAR' | 'DST_GAP'
 }
 
-/** What a bounded search has found. */
+/** The result of a bounded search. */
 export interface Search {
   readonly timeMs: number | undefined
-  /**
-   * False: nothing was found within the budget, which does not say that there is nothing
-   * (WALLTIME-2).
-   */
+  /** False: the budget ran out, so an occurrence may still exist (WALLTIME-2). */
   readonly isComplete: boolean
-  /** There is no time between the one it began at and this one. */
+  /** No occurrence lies between the start of the search and this time. */
   readonly searchedMs: number
 }
 
-/** What may be spent in a window of time: a rule that uses up its own harms no other. */
-interface Look {
+/** A search window. Each rule has its own budget, so that it cannot starve the others. */
+interface SearchWindow {
   readonly untilMs: number
   readonly days: Budget
   readonly ofRules: readonly Budget[]
 }
 
-interface Span {
-  readonly fromMs: number
-  readonly untilMs: number
-}
-
-interface Completion {
-  readonly everyMs: number
-  readonly phaseMs: number
-}
-
-/** Times counted from an end that are tried when exclusions hit them. */
+/** Steps that a COMPLETION interval takes to get past excluded times. */
 const completionTriesMax = 1_000
 
 export class Evaluator {
   private readonly rules: readonly Rule[]
   private readonly wallRules: readonly WallRule[]
-  private readonly completions: readonly Completion[]
+  private readonly completions: PlainSpec['intervals']
   private readonly excludedMs: ReadonlySet<number>
   private readonly exclusions: Exclusions
   private readonly days: DayRules
@@ -81,8 +65,8 @@ export class Evaluator {
   private readonly startMs: number
   private readonly untilMs: number
   private readonly anchorMs: number
-  /** Searched, and found empty: where a search that has given up goes on. */
-  private empty: Span = { fromMs: Infinity, untilMs: Infinity }
+  /** A range known to be empty, so that a search that gave up can continue after it. */
+  private empty = { fromMs: Infinity, untilMs: Infinity }
 
   /** Use {@link compileSpec}. */
   constructor(spec: PlainSpec, seed: string) {
@@ -118,13 +102,12 @@ export class Evaluator {
     return this.days.moves
   }
 
-  /** The first time after `afterMs`, or undefined when there is none until the year 2200, or
-   * none that a bounded search finds: exclusions can be made to hide times well (WALLTIME-2). */
+  /** The first time after `afterMs`; undefined: none before 2200, or none within the budget. */
   next(afterMs: number): number | undefined {
     return this.search(afterMs).timeMs
   }
 
-  /** Window after window, each only when every rule has seen the one before as a whole. */
+  /** Moves to the next window only after every rule has searched the current one completely. */
   search(afterMs: number): Search {
     const askedMs = Math.max(Math.floor(afterMs) + 1, this.startMs)
     const beganMs = this.pastEmpty(askedMs)
@@ -155,7 +138,7 @@ export class Evaluator {
     return fromMs >= empty.fromMs && fromMs < empty.untilMs ? empty.untilMs : fromMs
   }
 
-  private look(untilMs: number, budget: number): Look {
+  private look(untilMs: number, budget: number): SearchWindow {
     const ofRules = this.rules.map(() => ({ left: budget }))
     return { untilMs, days: { left: budget }, ofRules }
   }
@@ -192,8 +175,8 @@ export class Evaluator {
 
   /**
    * Occurrences in [fromMs, untilMs) that the gap policy SKIP has dropped, at the times they would
-   * have been shifted to: each is owed a record with the reason DST_GAP. A time that another rule
-   * fires at, or that is excluded, is none. Looks ahead some fifty years, no further.
+   * have been shifted to: each needs a record with the reason DST_GAP. Times that are excluded, or
+   * at which another rule fires, do not count. Looks ahead about fifty years at most.
    */
   skippedInGaps(fromMs: number, untilMs: number): number[] {
     const from = Math.max(fromMs, this.startMs)
@@ -225,14 +208,14 @@ export class Evaluator {
     return skipped.sort((a, b) => a.timeMs - b.timeMs)
   }
 
-  /** What is to be known of a time that runs; empty: nothing. */
+  /** Explains why an occurrence was moved; empty if it was not. */
   noteOf(timeMs: number): string {
     if (this.wallRules.some((rule) => rule.isShifted(timeMs))) return 'moved out of the DST gap'
     if (!this.days.moves || this.isListed(timeMs)) return ''
     return 'moved by a calendar from a day before'
   }
 
-  /** Whether its rules name this time, whatever calendars make of it. */
+  /** Whether a rule names this time, ignoring calendars. */
   isListed(timeMs: number): boolean {
     return this.listed(timeMs - 1, this.look(timeMs + 1, ruleBudget)) === timeMs
   }
@@ -240,7 +223,7 @@ export class Evaluator {
   // ------------------------------------------------------------------------------ with calendars
 
   /** The first time after `afterMs` that runs. */
-  private open(afterMs: number, look: Look): number | undefined {
+  private open(afterMs: number, look: SearchWindow): number | undefined {
     const { days } = this
     let timeMs = this.placed(afterMs, look)
     while (timeMs !== undefined && days.leavesOut) {
@@ -248,7 +231,7 @@ export class Evaluator {
       if (!days.isLeftOut(day)) return timeMs
       look.days.left -= dayCost
       if (look.days.left <= 0) return undefined
-      // Past the rest of the day; where that day is strange, time by time.
+      // Skip the rest of the day; if a clock change distorts its end, step time by time.
       const endMs = days.timeOf((day + 1) * daySeconds)
       const isPlain = days.dayOf(endMs) === day + 1 && endMs > timeMs
       timeMs = this.placed(isPlain ? endMs - 1 : timeMs, look)
@@ -257,7 +240,7 @@ export class Evaluator {
   }
 
   /** The first listed time after `afterMs`, where the times of closed days have moved. */
-  private placed(afterMs: number, look: Look): number | undefined {
+  private placed(afterMs: number, look: SearchWindow): number | undefined {
     if (!this.days.moves) return this.listed(afterMs, look)
     const { days } = this
     const today = days.dayOf(afterMs + 1)
@@ -277,7 +260,7 @@ export class Evaluator {
   /** The first time of an open day, its own or one of the closed days before it. */
   private firstOn(
     day: number,
-    of: { readonly afterMs: number; readonly isToday: boolean; readonly look: Look },
+    of: { readonly afterMs: number; readonly isToday: boolean; readonly look: SearchWindow },
   ): number | undefined {
     const { days } = this
     const { afterMs, isToday, look } = of
@@ -303,7 +286,7 @@ export class Evaluator {
   // ---------------------------------------------------------------------------- without calendars
 
   /** The first listed time after `afterMs` that is not excluded. */
-  private listed(afterMs: number, look: Look): number | undefined {
+  private listed(afterMs: number, look: SearchWindow): number | undefined {
     let fromMs = Math.max(Math.floor(afterMs) + 1, this.startMs)
     // Each turn passes one excluded time, so there are at most as many as those.
     for (;;) {
@@ -315,7 +298,7 @@ export class Evaluator {
   }
 
   /** EVALUATOR-3. */
-  private isFirstOfSecond(timeMs: number, look: Look): boolean {
+  private isFirstOfSecond(timeMs: number, look: SearchWindow): boolean {
     const secondMs = timeMs - (timeMs % 1000)
     if (secondMs === timeMs) return true
     let fromMs = Math.max(secondMs, this.startMs)
@@ -327,7 +310,7 @@ export class Evaluator {
     }
   }
 
-  private nextOfRules(fromMs: number, look: Look): number | undefined {
+  private nextOfRules(fromMs: number, look: SearchWindow): number | undefined {
     let untilMs = Math.min(this.untilMs, look.untilMs)
     let earliestMs: number | undefined
     for (const [at, rule] of this.rules.entries()) {
@@ -347,7 +330,7 @@ export class Evaluator {
   }
 }
 
-/** Throws SpecError (spec.ts). `seed` is the schedule's id: it places what is written with `H`. */
+/** Throws {@link SpecError}. `seed`, the schedule's id, determines the values of `H`. */
 export function compileSpec(spec: PlainSpec, seed: string): Evaluator {
   try {
     return new Evaluator(spec, seed)
@@ -357,10 +340,10 @@ export function compileSpec(spec: PlainSpec, seed: string): Evaluator {
   }
 }
 
-function isWhole({ days, ofRules }: Look): boolean {
+function isWhole({ days, ofRules }: SearchWindow): boolean {
   return days.left > 0 && ofRules.every(({ left }) => left > 0)
 }
 
-function spentOf({ days, ofRules }: Look): number {
+function spentOf({ days, ofRules }: SearchWindow): number {
   return [days, ...ofRules].reduce((spent, { left }) => spent + ruleBudget - left, 0)
 }

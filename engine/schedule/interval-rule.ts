@@ -1,7 +1,5 @@
-// A fixed distance, and a list of single times: rules that do not look at the wall clock, except
-// for what is excluded; and whole days, which do.
-// Owns: the arithmetic of them.  Does not: know patterns of wall times (wall-times.ts), or what a
-// clock change does to a day (zoned-rule.ts).
+// Interval rules and lists of single times, which use the wall clock only for exclusions; and
+// intervals of whole days, which follow the wall clock.
 
 import { everyDay } from './day-table.ts'
 import { createResidue } from './day-times.ts'
@@ -15,7 +13,7 @@ import {
 } from './wall-times.ts'
 import { offsetMaxSeconds, type Zone } from './zone.ts'
 
-/** Of asking the exclusions about one time. */
+/** Budget units for checking one time against the exclusions. */
 const dayCost = 5
 
 /** Milliseconds everywhere: intervals and single times may lie between seconds. */
@@ -31,9 +29,9 @@ export class IntervalRule {
   private readonly exclusions: Exclusions
   /** While no clock changes, wall times of this rule are the same modulo this many seconds. */
   private readonly stepSeconds: number
-  /** What exclusions leave of those, by remainder; few, as a zone has few offsets. */
+  /** Those wall times less the exclusions, by remainder; few, as a zone has few offsets. */
   private readonly openTimes = new Map<number, WallTimes>()
-  /** What exclusions leave of all wall times. */
+  /** All wall times less the exclusions. */
   private readonly openAlways: WallTimes
 
   constructor(
@@ -86,26 +84,20 @@ export class IntervalRule {
   }
 }
 
-/** One wall time on every so-many-th day. */
-export class WholeDays implements WallSource {
-  private readonly every: number
-  private readonly from: number
-  private readonly exclusions: Exclusions
-
-  /** Both in seconds; `from` is one of its wall times. */
-  constructor(days: { readonly every: number; readonly from: number }, exclusions: Exclusions) {
-    this.every = days.every
-    this.from = days.from
-    this.exclusions = exclusions
-  }
-
-  next(from: number, until: number, budget: Budget): number | undefined {
-    let wall = this.from + Math.ceil((from - this.from) / this.every) * this.every
-    for (; wall < until && budget.left > 0; wall += this.every) {
-      if (!this.exclusions.covers(wall)) return wall
-      budget.left -= dayCost
-    }
-    return undefined
+/** The wall times `origin + n * every`, in seconds, where `every` is a whole number of days. */
+export function wholeDays(
+  { every, origin }: { readonly every: number; readonly origin: number },
+  exclusions: Exclusions,
+): WallSource {
+  return {
+    next(from, until, budget) {
+      let wall = origin + Math.ceil((from - origin) / every) * every
+      for (; wall < until && budget.left > 0; wall += every) {
+        if (!exclusions.covers(wall)) return wall
+        budget.left -= dayCost
+      }
+      return undefined
+    },
   }
 }
 

@@ -1,21 +1,17 @@
-// Jitter: where in its window an occurrence lies.
-// Owns: the hash. It is the same on every node and in every version: a format, never changed.
+// Deterministic jitter, which only ever delays an occurrence. The hash is a format: it must be the
+// same on every node and in every version.
 
-/**
- * A place in [0, maxMs) that depends on the schedule and the occurrence: computed twice it is the
- * same, for another occurrence it is another one. Jitter moves an occurrence later only.
- */
+/** An offset in [0, maxMs) that is different for each occurrence of a schedule. */
 export function jitterMs(seed: string, nominalMs: number, maxMs: number): number {
-  return placeOf(hashText(`${seed}@${nominalMs}`), maxMs)
+  return offsetOf(hashText(`${seed}@${nominalMs}`), maxMs)
 }
 
-/** A place in [0, maxMs) that is the same for all occurrences of a schedule, so that their distance
- * stays what it is. */
+/** An offset in [0, maxMs) shared by all occurrences of a schedule, which keeps their spacing. */
 export function stableJitterMs(seed: string, maxMs: number): number {
-  return placeOf(hashText(seed), maxMs)
+  return offsetOf(hashText(seed), maxMs)
 }
 
-function placeOf(hash: number, maxMs: number): number {
+function offsetOf(hash: number, maxMs: number): number {
   return maxMs <= 0 ? 0 : Math.floor((hash / 2 ** 32) * maxMs)
 }
 

@@ -1,15 +1,13 @@
 // The calendar as a table: every month from 1969 to 2200, by the number of its first day.
-// Owns: day number <-> month.  Does not: know zones; a day number counts days since 1970-01-01.
-//   Wall times are numbers too: seconds since 1970-01-01T00:00:00 as a wall clock counts them. They
-//   may lie a day outside the time range below, hence the months around it.
+// A day number counts days since 1970-01-01; a wall time counts wall-clock seconds since then. Wall
+// times may lie a day outside the supported range, hence the extra months around it.
 
 export const daySeconds = 86_400
 
 const firstYear = 1969
 const lastYear = 2200
 
-/** The times that exist for schedules: [1970, 2200). A rule of later times never fires. */
-export const timeMinSeconds = 0
+/** Schedules support the years [1970, 2200). A rule for later times never fires. */
 export const timeMaxSeconds: number = Date.UTC(lastYear, 0, 1) / 1000
 export const yearMin = 1970
 export const yearMax: number = lastYear - 1

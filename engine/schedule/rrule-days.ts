@@ -1,6 +1,4 @@
-// The days of a recurrence rule: its periods, and which days of one it has.
-// Owns: FREQ, INTERVAL, and the BY parts that name days.  Does not: know times of a day
-// (rrule-rule.ts).
+// The periods and days of a recurrence rule: FREQ, INTERVAL, and the BY parts that select days.
 
 import {
   daySeconds,
@@ -16,7 +14,7 @@ import type { Rrule } from './rrule-syntax.ts'
 
 const dayMax = timeMaxSeconds / daySeconds
 
-/** Of finding the days of a period, in units of a budget. */
+/** Budget units for listing the days of one period. */
 const costs = { DAILY: 1, WEEKLY: 10, MONTHLY: 50, YEARLY: 500 } as const
 
 /** A day number counts days since 1970-01-01; a period is a day, week, month or year. */

@@ -1,35 +1,28 @@
-// A recurrence rule in a time zone: when it fires.
-// Owns: the times of its days, BYSETPOS, COUNT and UNTIL.  Does not: know the grammar
-// (rrule-syntax.ts), its days (rrule-days.ts), what clock changes mean (zoned-rule.ts).
+// Evaluates a recurrence rule (RRULE) in a time zone: times of day, BYSETPOS, COUNT and UNTIL.
 //   RRULE-1. Periods are counted from the anchor (RFC 5545's DTSTART), so the next time never
-//       depends on the time before. What a rule leaves open is as the anchor's wall time has it.
-//   RRULE-2. Clock changes mean what they mean for a cron expression with fixed hours (DST-3).
+//       depends on the previous one. Parts that a rule omits come from the anchor's wall time.
+//   RRULE-2. DST changes are handled as for a cron expression with fixed hours (DST-3).
 
 import { timesOfWall } from './calendar-days.ts'
 import { everyDay } from './day-table.ts'
-import { createProduct } from './day-times.ts'
+import { createProduct, type TimesOfDay } from './day-times.ts'
 import { daySeconds, timeMaxSeconds } from './months.ts'
 import { RruleDays } from './rrule-days.ts'
 import { type Rrule, RruleError, rruleTimesMax } from './rrule-syntax.ts'
 import { type Budget, Exclusions, type WallSource, WallTimes } from './wall-times.ts'
-import type { Zone } from './zone.ts'
-import { type GapPolicy, type OverlapPolicy, ZonedRule } from './zoned-rule.ts'
+import { ZonedRule, type ZonePolicies } from './zoned-rule.ts'
 
-export interface RruleOptions {
+interface RruleOptions extends ZonePolicies {
   readonly rule: Rrule
   readonly anchorMs: number
-  readonly zone: Zone
-  readonly gap: GapPolicy
-  readonly overlap: OverlapPolicy
-  readonly exclusions: Exclusions
 }
 
-/** In seconds, as a cron expression. */
+/** Works in seconds, like ZonedRule. */
 export class RruleRule {
   private readonly o: RruleOptions
   private readonly anchor: number
   private readonly zoned: ZonedRule
-  /** After this there is none, as COUNT or UNTIL says; undefined: not counted yet. */
+  /** The last second allowed by COUNT or UNTIL; undefined: not counted yet. */
   private last: number | undefined
 
   constructor(options: RruleOptions) {
@@ -73,7 +66,7 @@ export class RruleRule {
     return Math.floor(ms / 1000)
   }
 
-  /** Counted once, from the beginning: what is excluded counts as well. */
+  /** Counts once, from the anchor. Excluded times count too. */
   private countedLast(): number {
     const all = this.rule(new Exclusions([]))
     // Each search ends with a time or with the last year: COUNT bounds them all.
@@ -94,7 +87,7 @@ class RruleWalls implements WallSource {
   private readonly days: RruleDays
   private readonly exclusions: Exclusions
   private readonly seconds: readonly number[]
-  /** What exclusions leave of them on any day. */
+  /** `seconds` less the exclusions, on any day. */
   private readonly open: WallTimes
 
   constructor(rule: Rrule, anchorWall: number, exclusions: Exclusions) {
@@ -131,7 +124,7 @@ class RruleWalls implements WallSource {
     return undefined
   }
 
-  /** BYSETPOS chooses among all times of the period, by number: they are never listed. */
+  /** BYSETPOS indexes into all times of the period, without ever listing them. */
   private chosenIn(period: number, from: number): number | undefined {
     const { seconds } = this
     const days = this.days.daysOf(period)
@@ -147,12 +140,6 @@ class RruleWalls implements WallSource {
     }
     return first
   }
-}
-
-interface TimesOfDay {
-  readonly hours: readonly number[]
-  readonly minutes: readonly number[]
-  readonly seconds: readonly number[]
 }
 
 function timesOfDay(rule: Rrule, anchorSecond: number): TimesOfDay {

@@ -1,7 +1,6 @@
-// What a recurrence rule (RFC 5545) may say, and what is said about one that may not.
-// Owns: grammar, ranges, error texts.  Does not: compute times (rrule-rule.ts).
+// Recurrence rule (RRULE, RFC 5545) syntax: grammar, ranges and error messages.
 
-/** A recurrence rule that was refused. The message names the part, the fault and the mending. */
+/** An invalid recurrence rule. The message names the part, the fault and the fix. */
 export class RruleError extends Error {
   override readonly name = 'RruleError'
 }
@@ -166,9 +165,8 @@ function untilOf(parts: Map<string, string>): Rrule['until'] {
 }
 
 /**
- * Why the end of a rule is not what was meant; undefined: it is. Date.parse takes the 30th of
- * February for the 2nd of March. A schedule that was taken with it goes on: only new definitions
- * are asked.
+ * The error message if UNTIL names a day that does not exist: Date.parse reads 30 February as 2
+ * March. Only new definitions are checked.
  */
 export function untilFault(rule: string): string | undefined {
   const text = /UNTIL=(\d{8})/i.exec(rule)?.[1]

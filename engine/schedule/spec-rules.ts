@@ -1,29 +1,22 @@
-// The rules of a spec, all in milliseconds, so that the evaluator need not know their kinds.
-// Owns: which kind of rule stands for which part of a spec.  Does not: join them (evaluator.ts).
+// Builds the rules of a spec behind one interface in milliseconds, for the evaluator to merge.
 
-import { IntervalRule, ListRule, WholeDays } from './interval-rule.ts'
+import { IntervalRule, ListRule, wholeDays } from './interval-rule.ts'
 import { daySeconds } from './months.ts'
 import { RruleRule } from './rrule-rule.ts'
 import type { CheckedSpec, PlainInterval, PlainSpec } from './spec.ts'
 import { type Budget, createWallPattern, type Exclusions, WallTimes } from './wall-times.ts'
 import { ZonedRule } from './zoned-rule.ts'
 
-/** A rule of any kind. */
 export interface Rule {
-  /** The first time in [fromMs, untilMs), or undefined; nothing is said when no budget is left. */
+  /** The first time in [fromMs, untilMs), or undefined. Meaningless once the budget is used up. */
   next(fromMs: number, untilMs: number, budget: Budget): number | undefined
 }
 
-/** A rule that feels clock changes. */
+/** A rule that DST changes affect. */
 export interface WallRule extends Rule {
   skippedInGaps(fromMs: number, untilMs: number, budget: Budget): number[]
   /** It fires at this time only because a gap has moved a wall time there. */
   isShifted(timeMs: number): boolean
-}
-
-export interface SpecRules {
-  readonly walls: readonly WallRule[]
-  readonly others: readonly Rule[]
 }
 
 const dayMs = daySeconds * 1000
@@ -32,7 +25,7 @@ export function rulesOf(
   spec: PlainSpec,
   { cron, rrules, zone }: CheckedSpec,
   exclusions: Exclusions,
-): SpecRules {
+): { readonly walls: readonly WallRule[]; readonly others: readonly Rule[] } {
   const { gap, overlap } = spec
   const anchorMs = spec.anchorMs ?? spec.startMs ?? 0
   const policies = { zone, gap, overlap, exclusions }
@@ -52,7 +45,7 @@ export function rulesOf(
     const firstMs = originMs + Math.ceil((anchorMs - originMs) / everyMs) * everyMs
     const first = Math.floor(firstMs / 1000)
     const wall = first + zone.at(first).offset
-    const walls = new WholeDays({ every: everyMs / 1000, from: wall }, exclusions)
+    const walls = wholeDays({ every: everyMs / 1000, origin: wall }, exclusions)
     const rule = new ZonedRule({ ...policies, walls, isFixed: true })
     return inMilliseconds(rule, firstMs - first * 1000)
   })
@@ -72,7 +65,7 @@ function originOf({ anchor, phaseMs }: PlainInterval, anchorMs: number): number 
   return (anchor === 'START' ? anchorMs : 0) + phaseMs
 }
 
-/** Of a rule in seconds, so much later than they say. */
+/** Adapts a rule that works in seconds, adding `laterMs` to each of its times. */
 function inMilliseconds(rule: ZonedRule | RruleRule, laterMs: number): WallRule {
   const secondOf = (timeMs: number): number => Math.ceil((timeMs - laterMs) / 1000)
   const timeOf = (second: number): number => second * 1000 + laterMs

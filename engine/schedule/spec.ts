@@ -1,5 +1,4 @@
-// What a schedule's times are made of, as plain values, and what is wrong with such a description.
-// Owns: the type, its limits, the error texts.  Does not: compute times (evaluator.ts).
+// A schedule's time specification as plain values, with its limits and validation.
 
 import type { CalendarUse } from './calendar-days.ts'
 import { CronError } from './cron-syntax.ts'
@@ -36,7 +35,7 @@ export interface PlainSpec {
   readonly calendars?: readonly CalendarUse[]
   /** What START, COMPLETION and recurrence rules are counted from. Undefined: `startMs`. */
   readonly anchorMs?: number | undefined
-  /** A day of an interval is as long as the wall clock says. Absent: 24 hours, as it once was. */
+  /** Intervals of whole days follow the wall clock. Absent: a day is 24 hours. */
   readonly localDays?: boolean
 }
 
@@ -76,20 +75,20 @@ export interface CheckedSpec {
   readonly zone: Zone
 }
 
-/** Throws {@link SpecError}. `seed` places what is written with `H`: the schedule's id. */
+/** Throws {@link SpecError}. `seed`, the schedule's id, determines the values of `H`. */
 export function checkSpec(spec: PlainSpec, seed: string): CheckedSpec {
   const violations: SpecViolation[] = []
   const report = (field: string, description: string): void => {
     violations.push({ field, description })
   }
   checkCounts(spec, report)
-  const cron = spec.cron.map((text, at) => tryCron(text, seed, `cron[${at}]`, report))
-  const excludeCron = spec.excludeCron.map((text, at) =>
-    tryCron(text, seed, `exclude_cron[${at}]`, report),
-  )
-  const rrules = (spec.rrules ?? []).map((text, at) => tryRrule(text, `rrules[${at}]`, report))
+  const parseAll = <T>(field: string, texts: readonly string[], parse: (text: string) => T): T[] =>
+    texts.flatMap((text, at) => tryParse(() => parse(text), `${field}[${at}]`, report) ?? [])
+  const cron = parseAll('cron', spec.cron, (text) => parseCron(text, seed))
+  const excludeCron = parseAll('exclude_cron', spec.excludeCron, (text) => parseCron(text, seed))
+  const rrules = parseAll('rrules', spec.rrules ?? [], parseRrule)
   const isUnanchored = spec.anchorMs === undefined && spec.startMs === undefined
-  if (rrules.length > 0 && isUnanchored) {
+  if ((spec.rrules ?? []).length > 0 && isUnanchored) {
     report('start_time', 'is what recurrence rules are counted from; set it')
   }
   spec.intervals.forEach((interval, at) =>
@@ -102,14 +101,9 @@ export function checkSpec(spec: PlainSpec, seed: string): CheckedSpec {
   if (spec.endMs !== undefined && spec.endMs < (spec.startMs ?? 0)) {
     report('end_time', 'lies before start_time; let it be the same or later, or leave it unset')
   }
-  const zone = tryZone(spec.timeZone, report)
+  const zone = tryParse(() => zoneOf(spec.timeZone || 'UTC'), 'time_zone', report)
   if (violations.length > 0 || zone === undefined) throw new SpecError(violations)
-  return {
-    cron: cron.filter(isDefined),
-    excludeCron: excludeCron.filter(isDefined),
-    rrules: rrules.filter(isDefined),
-    zone,
-  }
+  return { cron, excludeCron, rrules, zone }
 }
 
 type Report = (field: string, description: string) => void
@@ -135,37 +129,14 @@ function checkCounts(spec: PlainSpec, report: Report): void {
   }
 }
 
-function tryCron(
-  text: string,
-  seed: string,
-  field: string,
-  report: Report,
-): CronFields | undefined {
+function tryParse<T>(parse: () => T, field: string, report: Report): T | undefined {
   try {
-    return parseCron(text, seed)
+    return parse()
   } catch (error) {
-    if (!(error instanceof CronError)) throw error
+    const isInvalid =
+      error instanceof CronError || error instanceof RruleError || error instanceof ZoneError
+    if (!isInvalid) throw error
     report(field, error.message)
-    return undefined
-  }
-}
-
-function tryRrule(text: string, field: string, report: Report): Rrule | undefined {
-  try {
-    return parseRrule(text)
-  } catch (error) {
-    if (!(error instanceof RruleError)) throw error
-    report(field, error.message)
-    return undefined
-  }
-}
-
-function tryZone(name: string, report: Report): Zone | undefined {
-  try {
-    return zoneOf(name === '' ? 'UTC' : name)
-  } catch (error) {
-    if (!(error instanceof ZoneError)) throw error
-    report('time_zone', error.message)
     return undefined
   }
 }
@@ -193,8 +164,4 @@ function checkInterval(
 function checkTime(timeMs: number, field: string, report: Report): void {
   if (Number.isSafeInteger(timeMs) && timeMs >= 0 && timeMs < timeMaxSeconds * 1000) return
   report(field, `is out of range; give a time from 1970 to ${yearMax}`)
-}
-
-function isDefined<T>(value: T | undefined): value is T {
-  return value !== undefined
 }

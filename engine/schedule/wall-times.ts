@@ -1,10 +1,9 @@
-// The wall times that match a rule and no exclusion, in order.
-// Owns: the search over months, days and seconds; exclusions.  Does not: know zones: a wall time
-// is a number here, and whether it exists is for zoned-rule.ts to say.
+// Searches the wall times that match a rule and no exclusion, by month, day and second. A wall time
+// is only a number here; zoned-rule.ts decides whether it exists in a zone.
 //   WALLTIME-1. An exclusion is a pattern of wall times, without policies for clock changes: "never
 //       between one and two" holds for both passes of that hour.
-//   WALLTIME-2. Work is bounded: days are skipped by what is excluded on them as a whole, and a
-//       search that has used up its budget finds nothing.
+//   WALLTIME-2. Work is bounded: exclusions are subtracted from a whole day at once, and a search
+//       that has used up its budget finds nothing.
 
 import type { CronFields } from './cron.ts'
 import { createDayTable, type DayTable } from './day-table.ts'
@@ -12,8 +11,8 @@ import { createProduct, type DayTimes, type SecondSet } from './day-times.ts'
 import { daySeconds, firstDayOf, monthIndexOf } from './months.ts'
 
 /**
- * What a search may still spend; about 0.1 microseconds a unit. When none is left its answer says
- * nothing: there may be an earlier time.
+ * The work that a search may still do, at about 0.1 microseconds a unit. Once it is used up, the
+ * result is meaningless: there may be an earlier time.
  */
 export interface Budget {
   left: number
@@ -26,12 +25,12 @@ export interface WallSource {
 }
 
 export const searchBudget = 200_000
-/** Of going on to a zone's next segment: it may have to be asked for, day by day. */
+/** The cost of moving to a zone's next segment, which may have to be probed day by day. */
 export const segmentCost = 500
 const dayCost = 1
-/** Of the times of a day less what is excluded: 2,700 words for each exclusion. */
+/** The cost of subtracting one exclusion from a day's times: 2,700 words. */
 const setCost = 40
-/** Sets kept for a rule: 11 kB each. */
+/** Sets cached per rule: 11 kB each. */
 const setsMax = 8
 const emptySetsMax = 4_096
 
@@ -78,7 +77,7 @@ export class Exclusions {
     )
   }
 
-  /** What is left of `times` on a day with these exclusions. */
+  /** `times` less the exclusions in the mask `active`. */
   subtract(times: SecondSet, active: number): SecondSet {
     const others: SecondSet[] = []
     for (let at = 0; at < this.patterns.length; at += 1) {
@@ -88,9 +87,7 @@ export class Exclusions {
   }
 
   private setOf(at: number): SecondSet {
-    const set = this.sets[at] ?? (this.patterns[at] as WallPattern).times.toSet()
-    this.sets[at] = set
-    return set
+    return (this.sets[at] ??= (this.patterns[at] as WallPattern).times.toSet())
   }
 }
 
@@ -144,7 +141,7 @@ export class WallTimes implements WallSource {
     return undefined
   }
 
-  /** What is left of the times on a day; undefined when nothing is. */
+  /** A day's times less the exclusions; undefined if none remain. */
   private timesOn(monthIndex: number, dayBit: number, budget: Budget): DayTimes | undefined {
     if (this.exclusions.count === 0) return this.pattern.times
     budget.left -= dayCost

@@ -1,9 +1,7 @@
-// Time zones: what a wall clock shows, as runs of constant offset.
-// Owns: offsets from Intl and their cache.  Does not: decide what a clock change means
-// (zoned-rule.ts).
-//   ZONE-1. Answers depend on the zone and the time alone, never on what was asked before.
-//   ZONE-2. A segment knows the clock changes within two days of it. One further away cannot be
-//       felt: the longest known moved the clock by 24 hours (Samoa, 2011).
+// Time zones as cached segments of constant UTC offset, read from Intl.
+//   ZONE-1. Results depend only on the zone and the time, never on earlier calls.
+//   ZONE-2. A segment knows the clock changes within two days of it. More distant ones have no
+//       effect: the largest known change was 24 hours (Samoa, 2011).
 //   ZONE-3. Clock changes of one zone are at least a day apart; within a day only one would be
 //       seen.
 
@@ -37,7 +35,7 @@ export class ZoneError extends Error {
 /** No offset is larger than this: Kiribati has +14, the local mean times of 1970 none above 12. */
 export const offsetMaxSeconds: number = 16 * 3600
 
-/** Of the zone data in this process. Nodes may differ: what the leader has computed counts. */
+/** The zone data of this process. Nodes may differ; the leader's result counts. */
 export const tzdataVersion: string = process.versions['tz'] ?? 'unknown'
 
 const chunkSeconds = 48 * daySeconds
@@ -50,7 +48,7 @@ const zonesByName = new Map<string, Zone>()
 const namesMax = 2_000
 const zones = new Map<string, Zone>()
 
-/** Throws {@link ZoneError}. Zones are kept, as their offsets are. */
+/** Throws {@link ZoneError}. Zones are cached, with their offsets. */
 export function zoneOf(name: string): Zone {
   const known = zonesByName.get(name)
   if (known !== undefined) return known

@@ -1,6 +1,5 @@
-// A rule of wall times in a time zone: when it fires, with a clock that goes forward and back.
-// Owns: the meaning of clock changes, for cron, recurrence rules and whole days alike.  Does not:
-// search wall times (wall-times.ts, rrule-rule.ts, interval-rule.ts).
+// Daylight saving time (DST): maps a rule's wall times to instants across gaps and overlaps, for
+// cron, recurrence rules and whole-day intervals alike.
 //   DST-1. Whether a second fires is a property of that second: of its segment, the clock changes
 //       at the segment's ends and the policies. So the next firing never depends on the firing
 //       before.
@@ -15,10 +14,7 @@ import { offsetMaxSeconds, type Segment, type Zone } from './zone.ts'
 export type GapPolicy = 'SHIFT_FORWARD' | 'SKIP'
 export type OverlapPolicy = 'FIRST' | 'LAST' | 'BOTH'
 
-export interface ZonedRuleOptions {
-  readonly walls: WallSource
-  /** Its hours are fixed: DST-3 holds for it, not DST-2. */
-  readonly isFixed: boolean
+export interface ZonePolicies {
   readonly zone: Zone
   readonly gap: GapPolicy
   readonly overlap: OverlapPolicy
@@ -40,7 +36,8 @@ export class ZonedRule {
   private readonly dropsFirst: boolean
   private readonly dropsLast: boolean
 
-  constructor(options: ZonedRuleOptions) {
+  /** `isFixed`: the rule has fixed hours, so DST-3 applies instead of DST-2. */
+  constructor(options: ZonePolicies & { readonly walls: WallSource; readonly isFixed: boolean }) {
     const { isFixed } = options
     this.zone = options.zone
     this.exclusions = options.exclusions
@@ -127,7 +124,7 @@ export class ZonedRule {
       const wall = this.walls.next(from + before, until + before, budget)
       if (wall === undefined) return undefined
       const time = wall - before
-      // Excluded by the time that was meant: not found. By the time it would fire: checked here.
+      // `walls` applied the exclusions to the intended time; the shifted time is checked here.
       if (!this.exclusions.covers(time + offset)) return time
       from = time + 1
     }

@@ -10,6 +10,7 @@ import { catalogMutants } from './catalog-mutants.ts'
 import { clusterMutants } from './cluster-mutants.ts'
 import { codecMutants } from './codec-mutants.ts'
 import { deliveryMutants } from './delivery-mutants.ts'
+import { machineCommandMutants } from './machine-command-mutants.ts'
 import { machineMutants } from './machine-mutants.ts'
 import { machineTimeMutants } from './machine-time-mutants.ts'
 import type { Mutant } from './mutant.ts'
@@ -29,6 +30,7 @@ export const mutants: readonly Mutant[] = [
   ...clusterMutants,
   ...codecMutants,
   ...deliveryMutants,
+  ...machineCommandMutants,
   ...machineMutants,
   ...machineTimeMutants,
   ...nodeMutants,

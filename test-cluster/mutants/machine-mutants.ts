@@ -9,7 +9,7 @@ export const machineMutants: readonly Mutant[] = [
     file: 'engine/machine/deque.ts',
     find: 'if (this.length === 0) return undefined',
     replace: 'if (this.#items.slice(this.#head).length === 0) return undefined',
-    harm: 'a herd drains the slower the larger it is',
+    harm: 'a burst drains the slower the larger it is',
     noticedBy: 'bench/counting/costs.test.ts',
   },
   {
@@ -35,16 +35,16 @@ export const machineMutants: readonly Mutant[] = [
     id: 'stale-token-accepted',
     rule: 'LEASE-4, S-07',
     file: 'engine/machine/attempts.ts',
-    find: 'held?.sessionId === command.sessionId && held.token === result.token',
-    replace: 'held?.sessionId === command.sessionId',
+    find: 'held?.sessionId === sessionId && held.token === report.token',
+    replace: 'held?.sessionId === sessionId',
     harm: 'the late result of a lost attempt is recorded as that of the new one',
   },
   {
     id: 'foreign-session-accepted',
     rule: 'LEASE-4, S-07',
     file: 'engine/machine/attempts.ts',
-    find: 'held?.sessionId === command.sessionId && held.token === result.token',
-    replace: 'held?.token === result.token',
+    find: 'held?.sessionId === sessionId && held.token === report.token',
+    replace: 'held?.token === report.token',
     harm: 'an executor ends the attempt of another one',
   },
   {
@@ -143,41 +143,6 @@ export const machineMutants: readonly Mutant[] = [
     harm: 'two attempts have the same token',
   },
   {
-    id: 'repeated-create-refused',
-    rule: 'request ids',
-    file: 'engine/machine/task-commands.ts',
-    find: `    if (mark !== undefined) return ok(mark.version, true)
-    const taken =`,
-    replace: `    if (mark !== undefined && mark.hash < 0) return ok(mark.version, true)
-    const taken =`,
-    harm: 'a client that repeats a call is told that its task is not its own',
-  },
-  {
-    id: 'reused-request-id-accepted',
-    rule: 'request ids',
-    file: 'engine/machine/state.ts',
-    find: '(mark) => mark.hash !== hash && mark.hash % requestSpan === hash % requestSpan',
-    replace: '(mark) => mark.hash !== hash && mark.hash === hash % requestSpan',
-    harm: 'a second change under the request id of the first is made, and nobody meant it',
-  },
-  {
-    id: 'repeated-change-done-again',
-    rule: 'request ids',
-    file: 'engine/machine/task-commands.ts',
-    find: `  if (repeated !== undefined) return repeated
-  if (hasEnded(task)) return`,
-    replace: '  if (hasEnded(task)) return',
-    harm: 'a change is done twice',
-  },
-  {
-    id: 'version-ignored',
-    rule: 'S-06',
-    file: 'engine/machine/task-commands.ts',
-    find: 'if (expectedVersion === 0 || expectedVersion === task.version) return undefined',
-    replace: 'if (expectedVersion >= 0) return undefined',
-    harm: 'a change that was based on an old state overwrites a newer one (ABA)',
-  },
-  {
     id: 'change-not-digested',
     rule: 'I12',
     file: 'engine/machine/state.ts',
@@ -217,14 +182,6 @@ export const machineMutants: readonly Mutant[] = [
     harm: 'a restored replica numbers tasks otherwise: replicas diverge',
   },
   {
-    id: 'update-keeps-old-time',
-    rule: 'S-09',
-    file: 'engine/machine/task-commands.ts',
-    find: "    if (t.state === 'PENDING' || (t.state === 'RETRYING' && moved)) {",
-    replace: "    if (t.state === 'RETRYING' && moved) {",
-    harm: 'a task that was moved fires at its old time',
-  },
-  {
     id: 'update-keeps-old-timer',
     rule: 'S-09',
     file: 'engine/machine/state.ts',
@@ -233,30 +190,10 @@ export const machineMutants: readonly Mutant[] = [
     harm: 'a task that was moved never fires',
   },
   {
-    id: 'cancel-keeps-lease',
-    rule: 'I7',
-    file: 'engine/machine/task-commands.ts',
-    find: `  if (lease !== undefined) {
-    const { sessionId, token } = lease
-    state.revoked.push({ task: task.number, sessionId, token })
-  }
-`,
-    replace: '',
-    harm: 'what a cancel cut off goes on running',
-  },
-  {
-    id: 'cancelled-attempt-not-named',
-    rule: 'I7',
-    file: 'engine/machine/task-commands.ts',
-    find: 'inFlight(ok(task.version + 1), cancelNow(state, task, { hash, reason }))',
-    replace: 'inFlight(ok(task.version + 1), cancelNow(state, task, { hash, reason }) * 0)',
-    harm: 'a cancel says that nothing runs, and something does',
-  },
-  {
     id: 'retention-by-lagging-clock',
     rule: 'TASK-1',
     file: 'engine/machine/state.ts',
-    find: 'task.endedAtMs = Math.max(state.clockMs, state.atMs)',
+    find: 'task.endedAtMs = nowMs(state)',
     replace: 'task.endedAtMs = state.clockMs',
     harm: 'a result is gone before its retention has passed',
   },
@@ -264,9 +201,8 @@ export const machineMutants: readonly Mutant[] = [
     id: 'loaded-row-lost',
     rule: 'S-12, WHEEL-7',
     file: 'engine/machine/write-behind.ts',
-    find: `  const task = state.tasks.readMemory(row.key)
-  return task === undefined || !isTimerOf(task, row)`,
-    replace: '  return true',
+    find: '&& differsFromRecord(state, row)',
+    replace: '&& (overlay === tasks || differsFromRecord(state, row))',
     harm: 'a task that changed during a load of the due index never fires',
   },
   {
@@ -290,14 +226,6 @@ export const machineMutants: readonly Mutant[] = [
     harm: 'a callback is sent again with every command',
   },
   {
-    id: 'dedupe-key-free-too-soon',
-    rule: 'DEDUPE-1',
-    file: 'engine/machine/idempotency.ts',
-    find: 'return claim.untilMs === 0 || claim.untilMs > state.clockMs ? claim : undefined',
-    replace: 'return claim.untilMs > state.clockMs ? claim : undefined',
-    harm: 'two tasks hold the same dedupe key',
-  },
-  {
     id: 'begins-out-of-turn',
     rule: 'ORDER-7',
     file: 'engine/machine/grants.ts',
@@ -319,19 +247,10 @@ export const machineMutants: readonly Mutant[] = [
     id: 'next-in-order-not-called',
     rule: 'ORDER-7',
     file: 'engine/machine/state.ts',
-    find: '  callNext(state, wasOrder)\n',
+    find: '  wakeNext(state, wasOrder)\n',
     replace: '',
     harm: 'of the tasks of an ordering key only the first is ever sent',
     noticedBy: 'engine/machine/order.test.ts',
-  },
-  {
-    id: 'debounced-state-retried',
-    rule: 'DEDUPE-1',
-    file: 'engine/machine/task-commands.ts',
-    find: 'addExtra(t, { isReplaced: true, claim: undefined })',
-    replace: 'addExtra(t, { claim: undefined })',
-    harm: 'a retry brings the receiver the state before the last one, after the last one',
-    noticedBy: 'engine/machine/scenarios.test.ts',
   },
   {
     id: 'receiver-dies-with-sender',
@@ -346,8 +265,8 @@ export const machineMutants: readonly Mutant[] = [
     id: 'dead-letter-untold',
     rule: 'CALLBACK-1',
     file: 'engine/machine/callbacks.ts',
-    find: 'if (event !== undefined && task.definition.extra !== undefined) tell(',
-    replace: "if (event === 'SUCCESS' && task.definition.extra !== undefined) tell(",
+    find: 'if (event !== undefined && task.definition.extra !== undefined) notify(',
+    replace: "if (event === 'SUCCESS' && task.definition.extra !== undefined) notify(",
     harm: 'a callback for a task that failed is never made',
   },
   {
@@ -367,86 +286,12 @@ export const machineMutants: readonly Mutant[] = [
     harm: 'a schedule waits for ever for a run that has ended',
   },
   {
-    id: 'dedupe-window-by-lagging-clock',
-    rule: 'DEDUPE-1',
-    file: 'engine/machine/idempotency.ts',
-    find: 'nowMs(state) + windowMs',
-    replace: 'state.clockMs + windowMs',
-    harm: 'a dedupe key is free before its window has passed: a duplicate',
-  },
-  {
-    id: 'deleted-made-again',
-    rule: 'TASK-4',
-    file: 'engine/machine/task-commands.ts',
-    find: '  if (wasMade(state, key, requestHash)) return ok(0, true)\n',
-    replace: '',
-    harm: 'a task that was done and deleted runs again, also one that is to run at most once',
-  },
-  {
     id: 'creations-forgotten',
     rule: 'TASK-4',
     file: 'engine/machine/state.ts',
     find: 'creationsUntilMs: meta.creationsUntilMs ?? 0',
     replace: 'creationsUntilMs: 0',
     harm: 'the same, after a restart; and replicas that did not restart make something else of it',
-  },
-  {
-    id: 'end-frees-window',
-    rule: 'DEDUPE-1',
-    file: 'engine/machine/idempotency.ts',
-    find: 'if (held?.task === task.key && held.untilMs === 0) removeClaim',
-    replace: 'if (held?.task === task.key) removeClaim',
-    harm: 'a dedupe window ends with its task: a duplicate',
-  },
-  {
-    id: 'end-frees-foreign-key',
-    rule: 'DEDUPE-1',
-    file: 'engine/machine/idempotency.ts',
-    find: 'if (held?.task === task.key && held.untilMs === 0) removeClaim',
-    replace: 'if (held?.untilMs === 0) removeClaim',
-    harm: 'the end of a task frees a dedupe key that another one holds',
-  },
-  {
-    id: 'redriven-onto-held-key',
-    rule: 'DEDUPE-1',
-    file: 'engine/machine/task-endings.ts',
-    find: ' ?? claimRefusal(state, task)',
-    replace: '',
-    harm: 'a redrive gives a dedupe key a second holder',
-  },
-  {
-    id: 'deletion-forgotten',
-    rule: 'request ids',
-    file: 'engine/machine/task-endings.ts',
-    find: '  if (before !== undefined) return inFlight(ok(0, true), before.attempt ?? 0)\n',
-    replace: '',
-    harm: 'a late repetition of a deletion deletes a new task of the same name',
-  },
-  {
-    id: 'newest-request-forgotten',
-    rule: 'request ids',
-    file: 'engine/machine/state.ts',
-    find: 'return [...marks, mark].slice(-limits.idempotencyRecordsMax)',
-    replace: 'return [...marks, mark].slice(0, limits.idempotencyRecordsMax)',
-    harm: 'on a task that was changed often a repeated change is done twice',
-  },
-  {
-    id: 'reused-create-taken-for-another',
-    rule: 'request ids',
-    file: 'engine/machine/task-commands.ts',
-    find: `  const reused = reuseRefusal(task, command.requestHash)
-  if (reused !== undefined) return reused
-  switch`,
-    replace: '  switch',
-    harm: 'a request id that comes again with other content replaces a task',
-  },
-  {
-    id: 'redrive-without-attempts',
-    rule: 'TASK-1',
-    file: 'engine/machine/task-endings.ts',
-    find: 'attemptsBefore: t.attemptCount',
-    replace: 'attemptsBefore: 0',
-    harm: 'a dead letter that is put back to work has no attempts left',
   },
   {
     id: 'expired-in-time',
@@ -468,7 +313,7 @@ export const machineMutants: readonly Mutant[] = [
     id: 'held-task-lost',
     rule: 'S-12',
     file: 'engine/machine/ready.ts',
-    find: 'this.add(key, home, { among: backFrom + place, key: name, weight })',
+    find: 'this.add(key, home, { among: backFrom + waitList, key: name, weight })',
     replace: '',
     harm: 'what waited in a queue that was paused never fires',
   },
@@ -509,41 +354,6 @@ export const machineMutants: readonly Mutant[] = [
       'if (!isSameRow(change.removeDue, change.putDue)) {\n' +
       '  if (change.removeDue !== undefined) change.putDue = undefined\n  continue\n}',
     harm: 'a task that changed has no timer after a restart: it never fires',
-  },
-  {
-    id: 'cancel-of-running-ignored',
-    rule: 'TASK-1',
-    file: 'engine/machine/task-commands.ts',
-    find: "  const { requestHash: hash, reason = '' } = command\n  return inFlight",
-    replace: `  const { requestHash: hash, reason = '' } = command
-  if (task.lease !== undefined) return inFlight(ok(task.version), task.lease.attempt)
-  return inFlight`,
-    harm: 'what is cancelled while it runs is tried again',
-    noticedBy: 'simulate clusters, seeds 1 to 40',
-  },
-  {
-    id: 'redrive-of-before',
-    rule: 'TASK-1',
-    file: 'engine/machine/task-endings.ts',
-    find: '{ ...(command.definition ?? task.definition), fireAtMs }',
-    replace: '{ ...task.definition, fireAtMs }',
-    harm: 'a dead letter is sent again with the payload that was to be mended',
-    noticedBy: 'simulate clusters, seeds 1 to 40',
-  },
-  {
-    id: 'update-of-retry-lost',
-    rule: 'updated means updated',
-    file: 'engine/machine/task-commands.ts',
-    find: `  changeTask(state, task, task.state, (t) => {
-    t.definition = definition
-    t.requests = withMark(t.requests, { hash, version: t.version + 1, attempt })
-    // A retry keeps`,
-    replace: `  changeTask(state, task, task.state, (t) => {
-    if (t.attemptCount === 0) t.definition = definition
-    t.requests = withMark(t.requests, { hash, version: t.version + 1, attempt })
-    // A retry keeps`,
-    harm: 'a task that was tried before is sent with its old definition after an update',
-    noticedBy: 'simulate clusters, seeds 1 to 40',
   },
   {
     id: 'callback-by-shard-clock',

@@ -30,17 +30,16 @@ export const machineTimeMutants: readonly Mutant[] = [
   {
     id: 'occurrence-without-step',
     rule: 'S-16',
-    file: 'engine/machine/schedules.ts',
-    find: `    s.nextNominalMs = nextNominalMs
-`,
+    file: 'engine/machine/schedule-commands.ts',
+    find: 's.nextNominalMs = life.isExhausted ? 0 : step.nextNominalMs',
     replace: '',
     harm: 'a schedule stands still after its first occurrence',
   },
   {
-    id: 'upkeep-unbounded',
+    id: 'expiry-unbounded',
     rule: 'WHEEL-4',
     file: 'engine/machine/clock.ts',
-    find: 'if (actOn(state, row)) state.upkeepLeft -= 1',
+    find: 'if (actOn(state, row)) state.expiriesLeft -= 1',
     replace: 'actOn(state, row)',
     harm: 'a million leases that end at once stall the shard (R33)',
   },

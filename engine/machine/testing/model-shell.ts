@@ -1,6 +1,6 @@
 // A replica's shell in miniature, for tests: flushes, loading windows and restarts at any moment
 // that the real one could choose, drawn from a seed.
-// Owns: one machine on facts in memory.  Does not: choose commands (random-commands.ts).
+// Owns: one machine on records in memory.  Does not: choose commands (random-commands.ts).
 
 import { assert } from '#base/assert'
 import type { Prng } from '#base/prng'
@@ -9,7 +9,7 @@ import { createMachine } from '../create-machine.ts'
 import type { ChangeSet, DueRow, Machine } from '../machine.ts'
 import type { Bounds } from '../state.ts'
 import { isHolder, timerOfTask } from '../tasks.ts'
-import { MemoryRecords } from './memory-facts.ts'
+import { MemoryRecords } from './memory-records.ts'
 
 export class ModelShell {
   readonly facts = new MemoryRecords()

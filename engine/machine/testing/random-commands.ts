@@ -8,6 +8,7 @@ import type { Machine } from '../machine.ts'
 import { occurrenceKey } from '../occurrence-name.ts'
 import type { Reservation, ResultDetails } from '../records.ts'
 import { lifeOf } from '../schedule-records.ts'
+import { createPlainSchedule, fireOccurrence } from './plain-schedule.ts'
 import { randomDefinition, startMs } from './random-definition.ts'
 import { randomScheduleCommand, randomStep } from './random-schedules.ts'
 
@@ -250,16 +251,23 @@ function randomSession(prng: Prng): Command {
 function randomSchedule(prng: Prng, leader: Machine): Command {
   const key = prng.pick(scheduleKeys)
   const kind = prng.range(0, 16)
-  if (kind === 0) return { type: 'DeleteSchedule', key, requestHash: 0 }
-  if (kind < 3) {
+  if (kind === 0)
     return {
-      type: 'CreateSchedule',
+      type: 'RemoveSchedule',
+      expectedVersion: 0,
+      cancelsRuns: false,
+      memoryMs: 0,
+      key,
+      requestHash: 0,
+    }
+  if (kind < 3) {
+    return createPlainSchedule({
       key,
       spec: new Uint8Array(3),
       template: randomDefinition(prng, leader.clockMs),
       nextNominalMs: Math.max(leader.clockMs, startMs) + prng.pick([-50, 10, 4_000]),
       requestHash: prng.range(0, 3),
-    }
+    })
   }
   if (kind < 9) return randomScheduleCommand(prng, leader, key)
   leader.collectDue(5)
@@ -268,12 +276,11 @@ function randomSchedule(prng: Prng, leader: Machine): Command {
     return { type: 'StepSchedule', key: schedule.key, step: randomStep(prng, leader, schedule) }
   }
   const nominalMs = schedule?.nextNominalMs ?? startMs + prng.range(1, 9)
-  return {
-    type: 'FireSchedule',
+  return fireOccurrence({
     key: schedule?.key ?? key,
     expectedVersion: schedule?.version ?? 1,
     nominalMs: nominalMs - (prng.chance({ numerator: 1, denominator: 8 }) ? 1 : 0),
     fireAtMs: nominalMs + prng.range(0, 100),
     nextNominalMs: prng.pick([0, nominalMs + 7, nominalMs + 5_000, nominalMs + 5_000]),
-  }
+  })
 }

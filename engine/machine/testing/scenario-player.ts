@@ -3,7 +3,6 @@
 
 import { assert, defined } from '#base/assert'
 import type { AttemptResult, Command, Outcome } from '../command.ts'
-import { countedStates } from '../counts.ts'
 import { createMachine } from '../create-machine.ts'
 import type { Machine } from '../machine.ts'
 import type {
@@ -15,8 +14,10 @@ import type {
   TaskRecord,
 } from '../records.ts'
 import type { Bounds } from '../state.ts'
+import { countedStates } from '../states.ts'
 import { isHolder, timerOfTask } from '../tasks.ts'
-import { MemoryRecords } from './memory-facts.ts'
+import { MemoryRecords } from './memory-records.ts'
+import { createPlainSchedule, fireOccurrence } from './plain-schedule.ts'
 import { describeSchedule, type Line, numberOf, scheduleVerbs, word } from './scenario-schedules.ts'
 
 /** Scenarios happen within it, so the whole due index is loaded. */
@@ -25,7 +26,7 @@ const foreverMs = 10_000_000_000_000
 type Verb = (line: Line) => Command
 
 export class ScenarioPlayer {
-  #facts = new MemoryRecords()
+  #records = new MemoryRecords()
   #bounds: Partial<Bounds> = {}
   #machine: Machine
   #atMs = 0
@@ -57,14 +58,14 @@ export class ScenarioPlayer {
 
   #open(): Machine {
     const machine = createMachine({
-      facts: this.#facts,
-      meta: this.#facts.meta,
+      facts: this.#records,
+      meta: this.#records.meta,
       bounds: this.#bounds,
     })
-    for (const task of this.#facts.tasks())
+    for (const task of this.#records.tasks())
       if (isHolder(timerOfTask(task))) machine.restoreHolder(task)
     machine.beginLoad(foreverMs)
-    machine.addLoaded(this.#facts.dueRows(0, foreverMs))
+    machine.addLoaded(this.#records.dueRows(0, foreverMs))
     machine.endLoad()
     return machine
   }
@@ -92,7 +93,7 @@ export class ScenarioPlayer {
     /** Narrows the bounds of an entry; the first line of a scenario. */
     limits: ({ options }) => {
       this.#bounds = {
-        upkeepPerEntryMax: numberOf(options, 'upkeep', 1_000),
+        expiriesPerEntryMax: numberOf(options, 'expiry', 1_000),
         leasesLostPerEntryMax: numberOf(options, 'leases', 1_000),
       }
       this.#machine = this.#open()
@@ -100,7 +101,7 @@ export class ScenarioPlayer {
     },
     flush: () => {
       const set = this.#machine.takeChanges()
-      this.#facts.write(set)
+      this.#records.write(set)
       this.#machine.changesWritten()
       return [`${set.changes.length} written`]
     },
@@ -293,23 +294,30 @@ export class ScenarioPlayer {
     snooze: (line) => this.#report(line, 'SNOOZED'),
     /** `accept s1 t1 wait=500`: the receiver has it from now on; its session is s0. */
     accept: (line) => this.#report(line, 'ACCEPTED'),
-    schedule: (line) => ({
-      type: 'CreateSchedule',
+    schedule: (line) =>
+      createPlainSchedule({
+        key: word(line, 0),
+        spec: new Uint8Array(0),
+        template: definitionOf(line),
+        nextNominalMs: numberOf(line.options, 'next', 0),
+        requestHash: numberOf(line.options, 'request', 0),
+      }),
+    unschedule: (line) => ({
+      type: 'RemoveSchedule',
+      expectedVersion: 0,
+      cancelsRuns: false,
+      memoryMs: 0,
       key: word(line, 0),
-      spec: new Uint8Array(0),
-      template: definitionOf(line),
-      nextNominalMs: numberOf(line.options, 'next', 0),
-      requestHash: numberOf(line.options, 'request', 0),
+      requestHash: 0,
     }),
-    unschedule: (line) => ({ type: 'DeleteSchedule', key: word(line, 0), requestHash: 0 }),
-    fire: (line) => ({
-      type: 'FireSchedule',
-      key: word(line, 0),
-      expectedVersion: numberOf(line.options, 'version', 1),
-      nominalMs: numberOf(line.options, 'nominal', 0),
-      fireAtMs: numberOf(line.options, 'fire-at', numberOf(line.options, 'nominal', 0)),
-      nextNominalMs: numberOf(line.options, 'next', 0),
-    }),
+    fire: (line) =>
+      fireOccurrence({
+        key: word(line, 0),
+        expectedVersion: numberOf(line.options, 'version', 1),
+        nominalMs: numberOf(line.options, 'nominal', 0),
+        fireAtMs: numberOf(line.options, 'fire-at', numberOf(line.options, 'nominal', 0)),
+        nextNominalMs: numberOf(line.options, 'next', 0),
+      }),
   }
 
   /** `<verb> s1 t1 token=4`: the token is the one in force unless it is named. */

@@ -4,14 +4,13 @@
 import { assert, defined } from '#base/assert'
 import type { Command, StepItem } from '../command.ts'
 import type { Machine } from '../machine.ts'
-import type { RunSource, SkipReason, TaskDefinition } from '../records.ts'
+import { type RunSource, type SkipReason, skipReasons, type TaskDefinition } from '../records.ts'
 import {
   lifeOf,
   type OverlapPolicy,
   type ScheduleCallback,
   type SchedulePolicy,
   type ScheduleRecord,
-  skipReasons,
 } from '../schedule-records.ts'
 import { scheduleDueMs } from '../tasks.ts'
 

@@ -13,11 +13,9 @@ import {
   commandFromFields,
   commandToFields,
   decodeBatch,
-  decodeCommands,
   encodeBatch,
-  encodeCommands,
 } from './command-codec.ts'
-import { definitionFromFields, definitionToFields, firstRetryPolicy } from './definition-codec.ts'
+import { definition as layout, firstRetryPolicy } from './definition-codec.ts'
 
 const packr = new Packr({ useRecords: false, mapsAsObjects: false })
 
@@ -34,7 +32,7 @@ test('a batch is read as it was written', () => {
 test('commands on their way to the leader are the commands of the entry', () => {
   fc.assert(
     fc.property(fc.array(command, { maxLength: 6 }), (commands) => {
-      const sent = decodeCommands(encodeCommands(commands.map(commandToFields)))
+      const sent = packr.unpack(packr.pack(commands.map(commandToFields))) as CommandFields[]
       assert.deepEqual(sent.map(commandFromFields), commands)
       assert.deepEqual(decodeBatch(encodeBatch(1, sent)).commands, commands)
     }),
@@ -70,17 +68,17 @@ test('what a newer build wrote is refused by name, never guessed', () => {
 test('a definition is read as it was written; the first retry policy is one byte for ever', () => {
   fc.assert(
     fc.property(definition, (drawn) => {
-      const fields = packr.unpack(packr.pack(definitionToFields(drawn))) as never
-      assert.deepEqual(definitionFromFields(fields), drawn)
+      const fields = packr.unpack(packr.pack(layout.encode(drawn))) as never
+      assert.deepEqual(layout.decode(fields), drawn)
     }),
   )
   const equal = { ...firstRetryPolicy }
   const drawn = fc.sample(definition, { numRuns: 1, seed: 1 })[0]
   assert.ok(drawn !== undefined)
-  assert.equal(definitionToFields({ ...drawn, retry: equal })[3], 0)
+  assert.equal(layout.encode({ ...drawn, retry: equal })[3], 0)
   for (const name of Object.keys(equal) as (keyof typeof equal)[]) {
     const other = { ...equal, [name]: equal[name] + 1 }
-    const fields = definitionToFields({ ...drawn, retry: other })
-    assert.deepEqual(definitionFromFields(fields).retry, other, `${name} is not dropped`)
+    const fields = layout.encode({ ...drawn, retry: other })
+    assert.deepEqual(layout.decode(fields).retry, other, `${name} is not dropped`)
   }
 })

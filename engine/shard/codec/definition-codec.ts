@@ -1,28 +1,41 @@
-// Task definitions as msgpack arrays: the part that commands and stored records share.
-// A field's place is for ever; new fields go to the end and older readers ignore them.
+// Layouts that commands and stored records share: task definitions, reservations, result details.
 
-import { assert } from '#base/assert'
 import {
   type Callback,
-  type CallbackEvent,
+  callbackEvents,
   countedStates,
+  dedupeConflicts,
   type DefinitionExtra,
-  type DeliveryGuarantee,
-  type Fairness,
+  deliveryGuarantees,
+  failureKinds,
+  type Reservation,
+  type ResultDetails,
   type RetryPolicy,
   type TaskDefinition,
-  type TaskState,
 } from '#machine'
+import {
+  bytes,
+  type Codec,
+  type Fields,
+  flag,
+  type Layout,
+  listOf,
+  number,
+  oneOf,
+  optional,
+  recordLayout,
+  text,
+} from './layout.ts'
 
 /**
- * Of tasks that say nothing of retries. Only their age ends them: a receiver that is away for an
- * hour, a deploy that goes wrong on a Friday evening or a credential that ran out must not cost
- * work, and three days reach over a weekend. Waits grow from a second to ten minutes, so that work
- * goes on soon after the receiver does: a task that fails to its end is tried about 450 times, a
- * cost that a counted number of attempts would save by giving up what could still be done.
+ * The policy of tasks that set none. Only their age ends them: a receiver that is down for an hour,
+ * a bad deploy on a Friday evening or an expired credential must not lose work, and three days span
+ * a weekend. Waits grow from a second to ten minutes, so that work resumes soon after the receiver
+ * does. A task that never succeeds is tried about 450 times; a bound on attempts would save that
+ * cost by giving up work that could still be done.
  *
- * A definition carries it in full from the moment that its node takes it in, so replicas of every
- * version read the same policy from the same entry.
+ * The receiving node writes it into the definition in full, so replicas of every version read the
+ * same policy from the same entry.
  */
 export const defaultRetryPolicy: RetryPolicy = {
   maxAttempts: 0,
@@ -34,8 +47,8 @@ export const defaultRetryPolicy: RetryPolicy = {
 }
 
 /**
- * What 0 stands for in a stored definition, for ever: the default of the first release. Its ten
- * attempts were over after eight minutes. Tasks and schedules that were made with it keep it.
+ * The default of the first release, permanently stored as 0. Its ten attempts last eight minutes.
+ * Tasks and schedules that were created with it keep it.
  */
 export const firstRetryPolicy: RetryPolicy = {
   maxAttempts: 10,
@@ -46,138 +59,23 @@ export const firstRetryPolicy: RetryPolicy = {
   maxAgeMs: 3 * 86_400_000,
 }
 
-type RetryFields = [number, number, number, number, number, number]
+const retryFields = recordLayout<RetryPolicy>(6, {
+  maxAttempts: number,
+  minBackoffMs: number,
+  maxBackoffMs: number,
+  multiplierPercent: number,
+  jitterPercent: number,
+  maxAgeMs: number,
+})
 
-/** [events by code, includesPayload, definition] */
-export type CallbackFields = [number[], number, DefinitionFields]
-
-/**
- * [jitterMs, basicSpec, callbacks, concurrencyKey?, [[state, ms], …]?, handler?, fairness?,
- * orderingKey?]; '' is no key, no retentions before a handler are none, and 0 is no handler and no
- * fairness = [key, weight].
- */
-type ExtraFields = [
-  number,
-  Uint8Array,
-  CallbackFields[],
-  string?,
-  [number, number][]?,
-  (string | 0)?,
-  ([string, number] | 0)?,
-  string?,
-]
-
-/** [fireAtMs, queue, priority, retry, timeout, startDeadline, guarantee, retention, spec, more?] */
-export type DefinitionFields = [
-  number,
-  string,
-  number,
-  RetryFields | 0,
-  number,
-  number,
-  number,
-  number,
-  Uint8Array,
-  ExtraFields?,
-]
-
-/** Codes of the events of callbacks: their places, for ever. */
-export const callbackEvents: readonly CallbackEvent[] = [
-  'SUCCESS',
-  'ATTEMPT_FAILURE',
-  'DEAD_LETTER',
-  'CANCELLED',
-  'MISSED',
-  'CONSECUTIVE_FAILURES',
-  'RECOVERY',
-]
-
-export function callbackToFields(callback: Callback): CallbackFields {
-  const events = callback.events.map((event) => callbackEvents.indexOf(event))
-  return [events, callback.includesPayload ? 1 : 0, definitionToFields(callback.definition)]
-}
-
-export function callbackFromFields([events, includesPayload, f]: CallbackFields): Callback {
-  const named = events.map((code) => {
-    const event = callbackEvents[code]
-    assert(event !== undefined, 'a stored event of a callback is known')
-    return event
-  })
-  return {
-    events: named,
-    includesPayload: includesPayload === 1,
-    definition: definitionFromFields(f),
-  }
-}
-
-function extraToFields(extra: DefinitionExtra): ExtraFields {
-  const { jitterMs, basicSpec, callbacks, concurrencyKey, retentions } = extra
-  const { handler, fairness, orderingKey } = extra
-  const fields: ExtraFields = [jitterMs, basicSpec, callbacks.map(callbackToFields)]
-  const saysFairness = fairness !== undefined || orderingKey !== undefined
-  const saysHandler = handler !== undefined || saysFairness
-  const saysMore = retentions !== undefined || saysHandler
-  if (concurrencyKey !== undefined || saysMore) fields.push(concurrencyKey ?? '')
-  if (saysMore) {
-    const kept = retentions ?? []
-    fields.push(kept.map(({ state, ms }): [number, number] => [countedStates.indexOf(state), ms]))
-  }
-  if (saysHandler) fields.push(handler ?? 0)
-  if (saysFairness) fields.push(fairness === undefined ? 0 : [fairness.key, fairness.weight])
-  if (orderingKey !== undefined) fields.push(orderingKey)
-  return fields
-}
-
-function extraFromFields(fields: ExtraFields): DefinitionExtra {
-  const [jitterMs, basicSpec, callbacks, concurrencyKey = '', kept = [], ...few] = fields
-  const [handler = 0, fairness = 0, orderingKey] = few
-  const plain = { jitterMs, basicSpec, callbacks: callbacks.map(callbackFromFields) }
-  const retentions = kept.map(([code, ms]) => ({ state: stateOfCode(code), ms }))
-  const saysKept = fields[4] !== undefined && (fields[5] === undefined || kept.length > 0)
-  return {
-    ...plain,
-    ...(handler === 0 ? {} : { handler }),
-    ...(fairness === 0 ? {} : { fairness: fairnessOf(fairness) }),
-    ...(orderingKey === undefined ? {} : { orderingKey }),
-    ...(concurrencyKey === '' ? {} : { concurrencyKey }),
-    ...(saysKept ? { retentions } : {}),
-  }
-}
-
-const fairnessOf = ([key, weight]: readonly [string, number]): Fairness => ({ key, weight })
-
-function stateOfCode(code: number): TaskState {
-  const state = countedStates[code]
-  assert(state !== undefined, 'a stored state is known')
-  return state
-}
-
-const guarantees: readonly DeliveryGuarantee[] = ['AT_LEAST_ONCE', 'AT_MOST_ONCE']
-
-function retryToFields(retry: RetryPolicy): RetryFields | 0 {
-  if (isSame(retry, firstRetryPolicy)) return 0
-  return [
-    retry.maxAttempts,
-    retry.minBackoffMs,
-    retry.maxBackoffMs,
-    retry.multiplierPercent,
-    retry.jitterPercent,
-    retry.maxAgeMs,
-  ]
-}
-
-function retryFromFields(fields: RetryFields | 0): RetryPolicy {
-  if (fields === 0) return firstRetryPolicy
-  const retry = {
-    maxAttempts: fields[0],
-    minBackoffMs: fields[1],
-    maxBackoffMs: fields[2],
-    multiplierPercent: fields[3],
-    jitterPercent: fields[4],
-    maxAgeMs: fields[5],
-  }
-  // Most tasks have this one: a million of them need not hold it a million times.
-  return isSame(retry, defaultRetryPolicy) ? defaultRetryPolicy : retry
+const retry: Codec<RetryPolicy> = {
+  encode: (policy) => (isSame(policy, firstRetryPolicy) ? 0 : retryFields.encode(policy)),
+  decode: (stored) => {
+    if (stored === 0) return firstRetryPolicy
+    const policy = retryFields.decode(stored)
+    // Most tasks have the default: a million of them should share one object.
+    return isSame(policy, defaultRetryPolicy) ? defaultRetryPolicy : policy
+  },
 }
 
 function isSame(one: RetryPolicy, other: RetryPolicy): boolean {
@@ -192,37 +90,54 @@ function isSame(one: RetryPolicy, other: RetryPolicy): boolean {
   )
 }
 
-export function definitionToFields(definition: TaskDefinition): DefinitionFields {
-  const { retry, extra } = definition
-  const fields: DefinitionFields = [
-    definition.fireAtMs,
-    definition.queue,
-    definition.priority,
-    retryToFields(retry),
-    definition.attemptTimeoutMs,
-    definition.startDeadlineMs,
-    guarantees.indexOf(definition.guarantee),
-    definition.retentionMs,
-    definition.spec,
-  ]
-  if (extra !== undefined) fields.push(extraToFields(extra))
-  return fields
-}
+export const taskState = oneOf(countedStates, 'state')
+export const callbackEvent = oneOf(callbackEvents, 'callback event')
 
-export function definitionFromFields(fields: DefinitionFields): TaskDefinition {
-  const guarantee = guarantees[fields[6]]
-  assert(guarantee !== undefined, 'a stored delivery guarantee is known')
-  const definition: TaskDefinition = {
-    fireAtMs: fields[0],
-    queue: fields[1],
-    priority: fields[2],
-    retry: retryFromFields(fields[3]),
-    attemptTimeoutMs: fields[4],
-    startDeadlineMs: fields[5],
-    guarantee,
-    retentionMs: fields[7],
-    spec: fields[8],
-  }
-  const extra = fields[9]
-  return extra === undefined ? definition : { ...definition, extra: extraFromFields(extra) }
+export const callback = recordLayout<Callback>(3, {
+  events: listOf(callbackEvent),
+  includesPayload: flag,
+  // Recursive: `definition` is declared below.
+  definition: { encode: (own) => definition.encode(own), decode: (own) => definition.decode(own) },
+})
+
+const extra = recordLayout<DefinitionExtra>(8, {
+  jitterMs: number,
+  basicSpec: bytes,
+  callbacks: listOf(callback),
+  concurrencyKey: optional(text, ''),
+  retentions: optional(
+    listOf(recordLayout(2, { state: taskState, ms: number })),
+    [],
+    (list: unknown[], fields) => list.length === 0 && list !== fields.at(-1),
+  ),
+  handler: optional(text, 0),
+  fairness: optional(recordLayout(2, { key: text, weight: number }), 0),
+  orderingKey: optional(text),
+})
+
+export const definition: Layout<TaskDefinition> = recordLayout<TaskDefinition>(10, {
+  fireAtMs: number,
+  queue: text,
+  priority: number,
+  retry,
+  attemptTimeoutMs: number,
+  startDeadlineMs: number,
+  guarantee: oneOf(deliveryGuarantees, 'delivery guarantee'),
+  retentionMs: number,
+  spec: bytes,
+  extra: optional(extra),
+})
+
+export const reservation = recordLayout<Reservation>(4, {
+  key: text,
+  windowMs: number,
+  onConflict: oneOf(dedupeConflicts, 'dedupe conflict policy'),
+  maxWaitMs: optional(number),
+})
+
+export const resultDetailFields: Fields<ResultDetails> = {
+  kind: oneOf(failureKinds, 'failure kind'),
+  errorType: text,
+  contentType: text,
+  truncated: flag,
 }

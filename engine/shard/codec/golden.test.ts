@@ -237,27 +237,6 @@ const commands: { readonly [T in Command['type']]: readonly Extract<Command, { t
     },
     ...workers.laterResults(result),
   ],
-  CreateSchedule: [
-    {
-      type: 'CreateSchedule',
-      key: 'default/nightly',
-      spec: bytesOf('times'),
-      template: definition,
-      nextNominalMs: 1_800_003_600_000,
-      requestHash: hash,
-    },
-  ],
-  DeleteSchedule: [{ type: 'DeleteSchedule', key: 'default/nightly', requestHash: 0 }],
-  FireSchedule: [
-    {
-      type: 'FireSchedule',
-      key: 'default/nightly',
-      expectedVersion: 2,
-      nominalMs: 1_800_003_600_000,
-      fireAtMs: 1_800_003_600_250,
-      nextNominalMs: 1_800_007_200_000,
-    },
-  ],
   ...scheduleCommands(definition),
 }
 
@@ -489,7 +468,16 @@ test('what was ever written is read as what it meant', () => {
   }
 })
 
+const retired = ['entry.CreateSchedule.1', 'entry.DeleteSchedule.1', 'entry.FireSchedule.1']
+
+test('an entry with a retired command is refused with the remedy', () => {
+  for (const name of retired) {
+    const bytes = Buffer.from(golden.get(name) ?? '', 'hex')
+    assert.throws(() => decodeBatch(bytes), /code 1[123].*older than 0\.1\.0; run 0\.1\.0 until/)
+  }
+})
+
 test('every line has its case: an old form is never forgotten', () => {
-  const known = new Set(cases.map(({ name }) => name))
+  const known = new Set([...cases.map(({ name }) => name), ...retired])
   for (const name of golden.keys()) assert.ok(known.has(name), name)
 })

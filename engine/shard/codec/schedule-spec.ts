@@ -1,6 +1,5 @@
-// What a schedule's record holds beside the machine's fields: the words of the client.
-// Owns: the bytes of ScheduleRecord.spec, and what its times are as plain values.  Does not:
-// compute times (schedule/), check what clients send (schedule-input.ts).
+// The bytes of `ScheduleRecord.spec`: the client's Schedule message, which is opaque to the state
+// machine, and its conversion to the plain values that the evaluator takes.
 
 import { Packr } from 'msgpackr'
 import { durationMs, timestampMs, toDuration, toTimestamp } from '#engine/kernel/wire-time'
@@ -21,8 +20,8 @@ export interface StoredSchedule {
   /** Its own, or its queue's when it was defined. */
   readonly jitter: { readonly maxMs: number; readonly isRandom: boolean }
   /**
-   * Whole days follow the wall clock. Absent: they are 24 hours, as version 0.1.0 counts them, and
-   * as they stay where it defined them: a time that moves with the leader's version runs twice.
+   * Intervals of whole days follow the wall clock. Absent: a day is 24 hours, as in 0.1.0. Its
+   * schedules keep that, because a time that depends on the leader's version could run twice.
    */
   readonly localDays?: boolean
 }
@@ -50,7 +49,7 @@ export function decodeSchedule(bytes: Uint8Array): StoredSchedule {
 /** [format, Schedule, anchorMs, jitterMaxMs, isRandom, localDays]; version 0.1.0 reads five. */
 type NewFields = [number, Uint8Array, number, number, number, number?]
 
-/** What days were, where a change leaves intervals alone; undefined: it defines them anew. */
+/** The `localDays` to keep if an update leaves the intervals unchanged; otherwise undefined. */
 export function keptDays(stored: StoredSchedule, changed: SpecMessage | null): boolean | undefined {
   const { spec } = stored.message
   if (spec === null || changed === null) return undefined
@@ -89,7 +88,7 @@ const overlaps = {
   DST_OVERLAP_POLICY_BOTH: 'BOTH',
 } as const
 
-/** A calendar that is not there has no days. */
+/** A missing calendar counts as empty. */
 export function plainSpecOf(
   spec: SpecMessage,
   { anchorMs, localDays = false }: Partial<StoredSchedule>,
@@ -130,15 +129,9 @@ type OldFields = [
   Readonly<Record<string, string>>,
 ]
 
-/** Every occurrence ran then, whatever else ran, and every missed one was caught up with. */
-function oldSchedule([
-  ,
-  times,
-  jitterMs,
-  description,
-  labels,
-  metadata,
-]: OldFields): StoredSchedule {
+/** Upgrades never rewrite a spec. This format had no policies: every occurrence ran. */
+function oldSchedule(fields: OldFields): StoredSchedule {
+  const [, times, jitterMs, description, labels, metadata] = fields
   const intervals = times[1] as [number, 'EPOCH' | 'START', number][]
   const startMs = (times[5] as number | null) ?? 0
   const endMs = (times[6] as number | null) ?? 0

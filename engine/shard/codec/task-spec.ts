@@ -1,5 +1,5 @@
-// The part of a task that the machine does not look into: target, payload, labels, metadata.
-// Owns: TaskSpec bytes, made by the API and read by executors and queries.
+// The bytes of `TaskDefinition.spec`: target, payload, labels and metadata. The API writes them,
+// executors and queries read them, and the state machine never looks inside.
 
 import type { WireTask } from '#engine/kernel/wire-types'
 import type { TaskDefinition } from '#machine'
@@ -7,10 +7,10 @@ import { apiCodec, type Codec, internalCodec, type MessageOutputs } from '#proto
 
 export const httpMethods = ['', 'POST', 'PUT', 'PATCH', 'GET', 'DELETE', 'HEAD'] as const
 
-/** One of these. */
+/** Exactly one is set. */
 export interface SpecTarget {
   readonly webhook?: SpecWebhook | null | undefined
-  /** A broker takes it. */
+  /** Published to a message broker. */
   readonly queue?: SpecMessage | null | undefined
   /** Workers pull it. */
   readonly worker?: { readonly handler: string } | null | undefined
@@ -21,18 +21,18 @@ export interface SpecWebhook {
   /** Index in httpMethods. */
   readonly method: number
   readonly headers: Readonly<Record<string, string>>
-  /** Of the answer; 0 or absent: the default, -1: none. */
+  /** Response bytes to store; 0 or absent: the default, -1: none. */
   readonly responseBytesMax?: number
   /** Name of a secret; '' or absent: `default`, if there is one. */
   readonly signingSecret?: string
   readonly unsigned?: boolean
   /** Name of a credential; '' or absent: none. */
   readonly credential?: string
-  /** What of an attempt is named in the payload is filled in. */
+  /** Placeholders in the payload are filled in for each attempt. */
   readonly templatePayload?: boolean
 }
 
-/** One of the destinations; as sched.v1.QueueTarget has them. */
+/** Exactly one destination is set, as in sched.v1.QueueTarget. */
 export interface SpecMessage {
   /** A connection of the namespace. */
   readonly connection: string
@@ -54,7 +54,7 @@ export interface Spec {
   readonly contentType: string
   readonly labels: Readonly<Record<string, string>>
   readonly metadata: Readonly<Record<string, string>>
-  /** Only what the machine's own policy has no place for; enums by number. */
+  /** The parts that the state machine's `RetryPolicy` lacks; enums are numbers. */
   readonly retryPolicy?: SpecRetry | null
   readonly traceContext?: { readonly traceparent: string; readonly tracestate: string } | null
 }
@@ -78,10 +78,10 @@ export interface SpecRetry {
 
 const codec = internalCodec('TaskSpec') as unknown as Codec<Spec, Spec>
 
-/** `more`: what few tasks say, as it was sent; the fields of a Task are a TaskSpec's (PAUSE-1). */
+/** `more`: rarely used fields, appended as sent. Task and TaskSpec share their field numbers. */
 export function encodeSpec(spec: Spec, more?: WireTask): Uint8Array {
-  const words = codec.encode(spec)
-  if (more === undefined) return words
+  const common = codec.encode(spec)
+  if (more === undefined) return common
   const { jitter, callbacks, traceContext, retryPolicy } = more
   const { concurrencyKey, fairness, orderingKey } = more
   const { rules = [], ignoreRetryAfter = false, maxRetryAfter = null } = retryPolicy ?? {}
@@ -92,12 +92,12 @@ export function encodeSpec(spec: Spec, more?: WireTask): Uint8Array {
     concurrencyKey,
     fairness,
     orderingKey,
-    retryPolicy: saysMoreOfRetries(more) ? { rules, ignoreRetryAfter, maxRetryAfter } : null,
+    retryPolicy: hasRetryRules(more) ? { rules, ignoreRetryAfter, maxRetryAfter } : null,
   }
-  return Buffer.concat([words, apiCodec('Task').encode(rest)])
+  return Buffer.concat([common, apiCodec('Task').encode(rest)])
 }
 
-/** A definition in other words; what its callbacks tell of it follows. */
+/** Replaces a definition's spec, and the reduced copy that its callbacks report. */
 export function withWords(definition: TaskDefinition, spec: Spec): TaskDefinition {
   const { extra } = definition
   const changed = { ...definition, spec: encodeSpec(spec) }
@@ -108,15 +108,15 @@ export function withWords(definition: TaskDefinition, spec: Spec): TaskDefinitio
 
 const noPayload = new Uint8Array(0)
 
-/** Whether a task says what most do not. */
+/** Whether a task sets any of the rarely used fields. */
 export function saysMore(task: WireTask): boolean {
   const { jitter, callbacks, traceContext, concurrencyKey, fairness, orderingKey } = task
   if (concurrencyKey || fairness || orderingKey) return true
   if (jitter || callbacks?.length || traceContext) return true
-  return saysMoreOfRetries(task)
+  return hasRetryRules(task)
 }
 
-function saysMoreOfRetries({ retryPolicy }: WireTask): boolean {
+function hasRetryRules({ retryPolicy }: WireTask): boolean {
   const { rules, ignoreRetryAfter, maxRetryAfter } = retryPolicy ?? {}
   return Boolean(rules?.length || ignoreRetryAfter === true || maxRetryAfter)
 }
@@ -125,7 +125,7 @@ export function decodeSpec(bytes: Uint8Array): Spec {
   return codec.decode(bytes)
 }
 
-/** As the public API tells it: the fields of a Task that the client gave (PAUSE-1). */
+/** The client's fields as a Task message of the public API. */
 export function specToWire(bytes: Uint8Array): MessageOutputs['Task'] {
   return apiCodec('Task').decode(bytes)
 }

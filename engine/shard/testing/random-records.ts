@@ -294,23 +294,6 @@ const commands: Commands = {
     sessionId: natural,
     results: list(result),
   }),
-  CreateSchedule: record({
-    type: typed('CreateSchedule'),
-    key: text,
-    spec: bytes,
-    template: definition,
-    nextNominalMs: natural,
-    requestHash: natural,
-  }),
-  DeleteSchedule: record({ type: typed('DeleteSchedule'), key: text, requestHash: natural }),
-  FireSchedule: record({
-    type: typed('FireSchedule'),
-    key: text,
-    expectedVersion: natural,
-    nominalMs: natural,
-    fireAtMs: natural,
-    nextNominalMs: natural,
-  }),
   ...scheduleCommandsOf(definition),
 }
 

@@ -1,0 +1,195 @@
+// Mutants of engine/machine: client commands on tasks, and idempotency.
+
+import type { Mutant } from './mutant.ts'
+
+export const machineCommandMutants: readonly Mutant[] = [
+  {
+    id: 'repeated-create-refused',
+    rule: 'request ids',
+    file: 'engine/machine/task-commands.ts',
+    find: `    if (previous !== undefined) return ok(previous.version, true)
+    const taken =`,
+    replace: `    if (previous !== undefined && previous.hash < 0) return ok(previous.version, true)
+    const taken =`,
+    harm: 'a client that repeats a call is told that its task is not its own',
+  },
+  {
+    id: 'reused-request-id-accepted',
+    rule: 'request ids',
+    file: 'engine/machine/idempotency.ts',
+    find: 'request.hash % requestSpan === hash % requestSpan',
+    replace: 'request.hash === hash % requestSpan',
+    harm: 'a second change under the request id of the first is made, and nobody meant it',
+  },
+  {
+    id: 'repeated-change-done-again',
+    rule: 'request ids',
+    file: 'engine/machine/task-commands.ts',
+    find: `  if (repeated !== undefined) return repeated
+  if (hasEnded(task)) return`,
+    replace: '  if (hasEnded(task)) return',
+    harm: 'a change is done twice',
+  },
+  {
+    id: 'version-ignored',
+    rule: 'S-06',
+    file: 'engine/machine/task-commands.ts',
+    find: 'if (expected === 0 || expected === version) return undefined',
+    replace: 'if (expected >= 0) return undefined',
+    harm: 'a change that was based on an old state overwrites a newer one (ABA)',
+  },
+  {
+    id: 'update-keeps-old-time',
+    rule: 'S-09',
+    file: 'engine/machine/task-commands.ts',
+    find: "    if (t.state === 'PENDING' || (t.state === 'RETRYING' && moved)) {",
+    replace: "    if (t.state === 'RETRYING' && moved) {",
+    harm: 'a task that was moved fires at its old time',
+  },
+  {
+    id: 'cancel-keeps-lease',
+    rule: 'I7',
+    file: 'engine/machine/task-commands.ts',
+    find: `  if (lease !== undefined) {
+    const { sessionId, token } = lease
+    state.revoked.push({ task: task.number, sessionId, token })
+  }
+`,
+    replace: '',
+    harm: 'what a cancel cut off goes on running',
+  },
+  {
+    id: 'cancelled-attempt-not-named',
+    rule: 'I7',
+    file: 'engine/machine/task-commands.ts',
+    find: 'inFlight(ok(task.version + 1), cancelNow(state, task, { hash, reason }))',
+    replace: 'inFlight(ok(task.version + 1), cancelNow(state, task, { hash, reason }) * 0)',
+    harm: 'a cancel says that nothing runs, and something does',
+  },
+  {
+    id: 'dedupe-key-free-too-soon',
+    rule: 'DEDUPE-1',
+    file: 'engine/machine/idempotency.ts',
+    find: 'reservation.untilMs === 0 || reservation.untilMs > state.clockMs',
+    replace: 'reservation.untilMs > state.clockMs',
+    harm: 'two tasks hold the same dedupe key',
+  },
+  {
+    id: 'debounced-state-retried',
+    rule: 'DEDUPE-1',
+    file: 'engine/machine/task-commands.ts',
+    find: 'addExtra(t, { isReplaced: true, claim: undefined })',
+    replace: 'addExtra(t, { claim: undefined })',
+    harm: 'a retry brings the receiver the state before the last one, after the last one',
+    noticedBy: 'engine/machine/scenarios.test.ts',
+  },
+  {
+    id: 'dedupe-window-by-lagging-clock',
+    rule: 'DEDUPE-1',
+    file: 'engine/machine/idempotency.ts',
+    find: 'nowMs(state) + windowMs',
+    replace: 'state.clockMs + windowMs',
+    harm: 'a dedupe key is free before its window has passed: a duplicate',
+  },
+  {
+    id: 'deleted-made-again',
+    rule: 'TASK-4',
+    file: 'engine/machine/task-commands.ts',
+    find: '  if (wasCreated(state, key, requestHash)) return ok(0, true)\n',
+    replace: '',
+    harm: 'a task that was done and deleted runs again, also one that is to run at most once',
+  },
+  {
+    id: 'end-frees-window',
+    rule: 'DEDUPE-1',
+    file: 'engine/machine/idempotency.ts',
+    find: 'if (held?.task === task.key && held.untilMs === 0) removeReservation',
+    replace: 'if (held?.task === task.key) removeReservation',
+    harm: 'a dedupe window ends with its task: a duplicate',
+  },
+  {
+    id: 'end-frees-foreign-key',
+    rule: 'DEDUPE-1',
+    file: 'engine/machine/idempotency.ts',
+    find: 'if (held?.task === task.key && held.untilMs === 0) removeReservation',
+    replace: 'if (held?.untilMs === 0) removeReservation',
+    harm: 'the end of a task frees a dedupe key that another one holds',
+  },
+  {
+    id: 'redriven-onto-held-key',
+    rule: 'DEDUPE-1',
+    file: 'engine/machine/task-commands.ts',
+    find: ' ?? dedupeRefusal(state, task)',
+    replace: '',
+    harm: 'a redrive gives a dedupe key a second holder',
+  },
+  {
+    id: 'deletion-forgotten',
+    rule: 'request ids',
+    file: 'engine/machine/task-commands.ts',
+    find: '  if (before !== undefined) return inFlight(ok(0, true), before.attempt ?? 0)\n',
+    replace: '',
+    harm: 'a late repetition of a deletion deletes a new task of the same name',
+  },
+  {
+    id: 'newest-request-forgotten',
+    rule: 'request ids',
+    file: 'engine/machine/idempotency.ts',
+    find: '.slice(-limits.idempotencyRecordsMax)',
+    replace: '.slice(0, limits.idempotencyRecordsMax)',
+    harm: 'on a task that was changed often a repeated change is done twice',
+  },
+  {
+    id: 'reused-create-taken-for-another',
+    rule: 'request ids',
+    file: 'engine/machine/task-commands.ts',
+    find: `  const reused = reuseRefusal(task, command.requestHash)
+  if (reused !== undefined) return reused
+  switch`,
+    replace: '  switch',
+    harm: 'a request id that comes again with other content replaces a task',
+  },
+  {
+    id: 'redrive-without-attempts',
+    rule: 'TASK-1',
+    file: 'engine/machine/task-commands.ts',
+    find: 'redriveCount, attemptsBefore: t.attemptCount',
+    replace: 'redriveCount, attemptsBefore: 0',
+    harm: 'a dead letter that is put back to work has no attempts left',
+  },
+  {
+    id: 'cancel-of-running-ignored',
+    rule: 'TASK-1',
+    file: 'engine/machine/task-commands.ts',
+    find: "  const { requestHash: hash, reason = '' } = command\n  return inFlight",
+    replace: `  const { requestHash: hash, reason = '' } = command
+  if (task.lease !== undefined) return inFlight(ok(task.version), task.lease.attempt)
+  return inFlight`,
+    harm: 'what is cancelled while it runs is tried again',
+    noticedBy: 'simulate clusters, seeds 1 to 40',
+  },
+  {
+    id: 'redrive-of-before',
+    rule: 'TASK-1',
+    file: 'engine/machine/task-commands.ts',
+    find: '{ ...(command.definition ?? task.definition), fireAtMs }',
+    replace: '{ ...task.definition, fireAtMs }',
+    harm: 'a dead letter is sent again with the payload that was to be mended',
+    noticedBy: 'simulate clusters, seeds 1 to 40',
+  },
+  {
+    id: 'update-of-retry-lost',
+    rule: 'updated means updated',
+    file: 'engine/machine/task-commands.ts',
+    find: `  changeTask(state, task, task.state, (t) => {
+    t.definition = definition
+    t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt })
+    // A retry keeps`,
+    replace: `  changeTask(state, task, task.state, (t) => {
+    if (t.attemptCount === 0) t.definition = definition
+    t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt })
+    // A retry keeps`,
+    harm: 'a task that was tried before is sent with its old definition after an update',
+    noticedBy: 'simulate clusters, seeds 1 to 40',
+  },
+]
