@@ -1,27 +1,24 @@
-// The text of codec functions, made from reflected types. See fast-codec.ts for what they promise.
-// Owns: the mapping of each kind of field to code. Does not: run anything.
+// Generates the source code of codec functions from reflected types. fast-codec.ts compiles it.
 
 import protobuf from 'protobufjs'
-import type { CodecMode } from './fast-codec.ts'
 
-/** Fields of 64 bits. */
+/** How 64-bit integers and enums appear in objects. An unknown enum value is always a number. */
+export type CodecMode = 'string' | 'number'
+
 const longTypes: ReadonlySet<string> = new Set(['int64', 'uint64'])
-const packable: ReadonlySet<string> = new Set(['int32', 'uint32', 'bool', 'double', 'fixed32'])
 
-/** `type` first, then every message type that it contains, once. */
-function messageTypes(type: protobuf.Type): readonly protobuf.Type[] {
-  const found = [type]
-  for (let at = 0; at < found.length; at += 1) {
-    for (const field of (found[at] as protobuf.Type).fieldsArray) {
-      const { resolvedType } = field.resolve()
-      if (!(resolvedType instanceof protobuf.Type)) continue
-      if (!found.includes(resolvedType)) found.push(resolvedType)
-    }
-  }
-  return found
+/** The other scalar types of our schema, each with the code that coerces a value to it. */
+const coercions: Readonly<Record<string, (name: string) => string>> = {
+  string: (name) => `String(${name})`,
+  bytes: (name) => `R.bytes(${name})`,
+  bool: (name) => `Boolean(${name})`,
+  double: (name) => `Number(${name})`,
+  int32: (name) => `${name} | 0`,
+  uint32: (name) => `${name} >>> 0`,
+  fixed32: (name) => `${name} >>> 0`,
 }
 
-/** What the functions of one codec share. A type's place in the list names its function. */
+/** Shared by the functions of one codec. A type's index in the list names its function. */
 export interface Context {
   readonly types: readonly protobuf.Type[]
   readonly enums: readonly protobuf.Enum[]
@@ -29,14 +26,16 @@ export interface Context {
 }
 
 export function codecContext(type: protobuf.Type, mode: CodecMode): Context {
-  const types = messageTypes(type)
+  const types = new Set([type])
   const enums = new Set<protobuf.Enum>()
+  // The loop also visits the types that it adds.
   for (const each of types) {
     for (const { resolvedType } of each.fieldsArray) {
+      if (resolvedType instanceof protobuf.Type) types.add(resolvedType)
       if (resolvedType instanceof protobuf.Enum) enums.add(resolvedType)
     }
   }
-  return { types, enums: [...enums], mode }
+  return { types: [...types], enums: [...enums], mode }
 }
 
 /** The names and numbers of enums, made once per codec. */
@@ -68,11 +67,11 @@ return m
 }`
 }
 
-/** What is there without being sent: everything but members of oneofs. */
+/** Every field has a default value, except the members of a oneof. */
 function initialFields(type: protobuf.Type, mode: CodecMode): string {
   return type.fieldsArray
     .filter((field) => field.partOf === null)
-    .map((field) => `${key(field.name)}: ${initialValue(field, mode)}`)
+    .map((field) => `${JSON.stringify(field.name)}: ${initialValue(field, mode)}`)
     .join(', ')
 }
 
@@ -84,15 +83,15 @@ function initialValue(field: protobuf.Field, mode: CodecMode): string {
   if (field.type === 'string') return "''"
   if (field.type === 'bytes') return 'R.noBytes'
   if (field.type === 'bool') return 'false'
-  return longTypes.has(field.type) && mode.longs === 'string' ? "'0'" : '0'
+  return longTypes.has(field.type) && mode === 'string' ? "'0'" : '0'
 }
 
 function enumZero(type: protobuf.Enum, mode: CodecMode): string {
-  return mode.enums === 'string' ? JSON.stringify(type.valuesById[0]) : '0'
+  return mode === 'string' ? JSON.stringify(type.valuesById[0]) : '0'
 }
 
 function decodeCases(field: protobuf.Field, context: Context): string {
-  if (field instanceof protobuf.MapField) return decodeMap(field, context)
+  if (field instanceof protobuf.MapField) return decodeMap(field)
   const value = readValue(field, context)
   const target = `m.${field.name}`
   if (!field.repeated) {
@@ -105,9 +104,7 @@ function decodeCases(field: protobuf.Field, context: Context): string {
 case ${packed}: { const e = R.end(r); while (r.pos < e) ${target}.push(${value}); break }`
 }
 
-/**
- * Of a oneof the last one sent counts; its name is kept under the oneof's, as proto-loader does.
- */
+/** The last member received wins. As in proto-loader, the oneof's own property names it. */
 function oneofLine(field: protobuf.Field): string {
   if (field.partOf === null) return ''
   const { name } = field.partOf
@@ -116,16 +113,17 @@ function oneofLine(field: protobuf.Field): string {
 m.${name} = ${text}; `
 }
 
-function decodeMap(field: protobuf.MapField, context: Context): string {
-  const value = readValue(field, context)
-  const valueTag = (2 << 3) | wireType(field)
+function decodeMap(field: protobuf.MapField): string {
+  if (field.keyType !== 'string' || field.type !== 'string') {
+    throw new TypeError(`map ${field.fullName}: only map<string, string> is supported`)
+  }
   return `case ${(field.id << 3) | 2}: {
 const e = R.end(r)
-let k = '', v = ${initialMapValue(field)}
+    let k = '', v = ''
 while (r.pos < e) {
 const t = r.uint32()
 if (t === 10) k = r.string()
-else if (t === ${valueTag}) v = ${value}
+      else if (t === 18) v = r.string()
 else R.skip(r, t, e)
 }
 R.finished(r, e)
@@ -134,25 +132,18 @@ break
 }`
 }
 
-function initialMapValue(field: protobuf.MapField): string {
-  if (field.keyType !== 'string' || field.type !== 'string') {
-    throw new TypeError(`map ${field.fullName}: only map<string, string> is supported`)
-  }
-  return "''"
-}
-
 function readValue(field: protobuf.FieldBase, { types, enums, mode }: Context): string {
   const { resolvedType } = field
   if (resolvedType instanceof protobuf.Type) return `f${types.indexOf(resolvedType)}(r, R.end(r))`
   if (resolvedType instanceof protobuf.Enum) {
-    if (mode.enums === 'number') return 'r.int32()'
+    if (mode === 'number') return 'r.int32()'
     return `R.enumName(names${enums.indexOf(resolvedType)}, r.int32())`
   }
   if (longTypes.has(field.type)) {
     const signed = field.type === 'int64'
-    return mode.longs === 'string' ? `R.longString(r, ${signed})` : `R.longNumber(r, ${signed})`
+    return mode === 'string' ? `R.longString(r, ${signed})` : `R.longNumber(r, ${signed})`
   }
-  return `r.${scalar(field)}()`
+  return `r.${field.type}()`
 }
 
 // --------------------------------------------------------------------------------------- encoding
@@ -185,7 +176,7 @@ function encodeRepeated(field: protobuf.Field, context: Context): string {
   return `w.uint32(${(field.id << 3) | 2}).fork(); for (const x of v) { ${each} } w.ldelim()`
 }
 
-/** Zero is not sent, but in a oneof, where presence counts. */
+/** Zero values are not sent, except in a oneof, where presence matters. */
 function zeroTest(field: protobuf.Field): string {
   if (field.resolvedType instanceof protobuf.Enum) {
     return ` && v !== 0 && v !== ${JSON.stringify(field.resolvedType.valuesById[0])}`
@@ -206,46 +197,13 @@ function writeValue(field: protobuf.Field, name: string, { types, enums }: Conte
     return `w.int32(R.enumNumber(numbers${enums.indexOf(resolvedType)}, ${name}))`
   }
   if (longTypes.has(field.type)) return `R.writeLong(w, ${field.type === 'int64'}, ${name})`
-  return `w.${scalar(field)}(${coerced(field, name)})`
+  const coerce = coercions[field.type]
+  if (coerce !== undefined) return `w.${field.type}(${coerce(name)})`
+  throw new TypeError(`field ${field.fullName}: type ${field.type} is not supported`)
 }
 
-function coerced(field: protobuf.Field, name: string): string {
-  switch (field.type) {
-    case 'string':
-      return `String(${name})`
-    case 'bytes':
-      return `R.bytes(${name})`
-    case 'bool':
-      return `Boolean(${name})`
-    case 'double':
-      return `Number(${name})`
-    case 'int32':
-      return `${name} | 0`
-    default:
-      return `${name} >>> 0`
-  }
-}
-
-// ----------------------------------------------------------------------------------------- shared
-
-/**
- * The name of the reader's and writer's method. Other types are not in our schema: refused early.
- */
-function scalar(field: protobuf.FieldBase): string {
-  const known = ['string', 'bytes', 'bool', 'double', 'int32', 'uint32', 'fixed32']
-  if (!known.includes(field.type)) {
-    throw new TypeError(`field ${field.fullName}: type ${field.type} is not supported`)
-  }
-  return field.type
-}
-
-function isPackable(field: protobuf.Field): boolean {
-  return (
-    field.resolvedType instanceof protobuf.Enum ||
-    packable.has(field.type) ||
-    longTypes.has(field.type)
-  )
-}
+/** Everything can be packed that is not length-delimited. */
+const isPackable = (field: protobuf.Field): boolean => wireType(field) !== 2
 
 function tagOf(field: protobuf.Field): number {
   return (field.id << 3) | wireType(field)
@@ -254,19 +212,5 @@ function tagOf(field: protobuf.Field): number {
 function wireType(field: protobuf.FieldBase): number {
   if (field.resolvedType instanceof protobuf.Enum) return 0
   if (field.resolvedType !== null) return 2
-  switch (field.type) {
-    case 'string':
-    case 'bytes':
-      return 2
-    case 'double':
-      return 1
-    case 'fixed32':
-      return 5
-    default:
-      return 0
-  }
-}
-
-function key(name: string): string {
-  return JSON.stringify(name)
+  return protobuf.types.basic[field.type as keyof typeof protobuf.types.basic]
 }

@@ -6,7 +6,7 @@ import { describe, test } from 'node:test'
 import type { MessageTypeDefinition } from '@grpc/proto-loader'
 import * as fc from 'fast-check'
 import protobuf from 'protobufjs'
-import { internalCodec, internalType } from './index.ts'
+import { internalCodec } from './index.ts'
 import { hotMethods, loadPlain, loadSchedV1, serviceDefinition } from './sched-v1.ts'
 import { apiCodecByFullName, schemaRoot } from './schema.ts'
 import { messageArbitrary } from './testing/random-messages.ts'
@@ -184,11 +184,4 @@ describe('internal messages', () => {
     if (value === null || typeof value !== 'object' || ArrayBuffer.isView(value)) return true
     return Object.values(value).every(longsAreSafe)
   }
-
-  test('a reflected type decodes to plain numbers too', () => {
-    const type = internalType('HardState')
-    const state = { term: 7, vote: 2, commit: 2 ** 40 }
-    const decoded: unknown = type.decode(type.encode(state).finish())
-    assert.deepStrictEqual(decoded, state)
-  })
 })

@@ -1,10 +1,7 @@
 // Codecs for hot methods and for node-to-node frames: one pass between bytes and plain objects.
-// Owns: compiling a protobufjs Type into such a codec. Does not: know any message by name.
-//   PROTO-2. In the API mode the decoded object is deep-equal to what proto-loader gives with our
-//       options (longs and enums as strings, defaults, oneofs); what it encodes, proto-loader
-//       decodes to the same.
-//   PROTO-3. In the internal mode longs and enums are numbers; a long beyond 2^53 is an error,
-//       never a rounding.
+//   PROTO-2. In 'string' mode (the API) a decoded object is deep-equal to proto-loader's with our
+//       options, and proto-loader decodes the encoded bytes to the same object.
+//   PROTO-3. In 'number' mode (internal) a long beyond 2^53 is an error; it is never rounded.
 //   PROTO-4. Malformed bytes throw; they never read past the message or loop.
 // Why: proto-loader builds a message, then an object from it; measured 2.6 µs to decode a task of
 // 265 bytes against 1.2 µs here, 2.4 µs to encode one against 0.7 µs.
@@ -12,28 +9,17 @@
 import protobuf from 'protobufjs'
 import {
   codecContext,
+  type CodecMode,
   type Context,
   decoderSource,
   encoderSource,
   enumTables,
 } from './codec-source.ts'
 
-export type LongMode = 'string' | 'number'
-
-export interface CodecMode {
-  /** What 64-bit integers are in objects. */
-  readonly longs: LongMode
-  /** What enums are in objects. Unknown values are numbers in both. */
-  readonly enums: 'string' | 'number'
-}
-
-export const apiMode: CodecMode = { longs: 'string', enums: 'string' }
-export const internalMode: CodecMode = { longs: 'number', enums: 'number' }
-
 export interface Codec<Input extends object = object, Output extends object = object> {
   /** The bytes of a message; fields that are absent, null or zero cost nothing. */
   readonly encode: (message: Input) => Buffer
-  /** Fields of type `bytes` are views of `bytes`: who keeps them copies them. */
+  /** Fields of type `bytes` are views of the input: copy them before retaining them. */
   readonly decode: (bytes: Uint8Array) => Output
 }
 
@@ -61,7 +47,7 @@ export function compileCodec<Input extends object, Output extends object>(
   }
 }
 
-/** Turns the sources of all types into one closure and gives back the function of the first. */
+/** Compiles the sources of all types into one closure and returns the root type's function. */
 function link(
   context: Context,
   source: (type: protobuf.Type, context: Context) => string,
@@ -76,7 +62,7 @@ function link(
   return make(codecRuntime)
 }
 
-/** What the generated functions call. */
+/** The run-time support that generated functions call as `R`. */
 const codecRuntime = {
   noBytes: Buffer.alloc(0),
 
@@ -93,7 +79,7 @@ const codecRuntime = {
     throw new RangeError(`64-bit value ${value} is not a safe integer`)
   },
 
-  /** Where a nested message ends. Beyond the bytes: its last field, or `finished`, will throw. */
+  /** The end of a nested message. If that is past the input, a read or `finished` throws. */
   end: (reader: protobuf.Reader): number => reader.uint32() + reader.pos,
 
   finished(reader: protobuf.Reader, end: number): void {
@@ -142,9 +128,7 @@ const codecRuntime = {
     value instanceof Uint8Array ? value : Buffer.from(String(value), 'base64'),
 }
 
-/**
- * Text of small integers without going through the number formatter: nanos and seconds dominate.
- */
+/** Zero, the most common value, skips the number formatter. */
 function numberText(value: number): string {
   return value === 0 ? '0' : `${value}`
 }
@@ -178,10 +162,7 @@ function joinLong(low: number, high: number, signed: boolean): number | bigint {
   return signed ? BigInt.asIntN(64, value) : value
 }
 
-/**
- * Numbers stay numbers, so that the writer takes its fast path; texts beyond 2^53 go through
- * bigint.
- */
+/** Safe integers stay numbers, which is the writer's fast path; others go through bigint. */
 function longBits(value: unknown): number | protobuf.Long {
   if (typeof value === 'number') return checkedNumber(value)
   if (typeof value === 'string' && value.length <= 15) return checkedNumber(Number(value))

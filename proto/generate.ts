@@ -115,7 +115,7 @@ if (!fs.existsSync(index) || !fs.readFileSync(index, 'utf8').startsWith(stamp)) 
   write('schema.json', `${JSON.stringify(root.toJSON())}\n`)
   if (fs.existsSync(buf)) {
     const args = ['build', '--path', 'proto/sched/v1', '--exclude-source-info', '-o', '-']
-    write('descriptors.binpb', execFileSync(buf, args, { cwd: projectRoot }))
+    write('descriptors.binpb', execFileSync(process.execPath, [buf, ...args], { cwd: projectRoot }))
   }
   // Last, so that an interrupted run is repeated.
   write('types.ts', `${stamp}\n${typesIndex(root)}\n`)

@@ -1,5 +1,4 @@
-// Times and durations of JSON as the messages google.protobuf.Timestamp and Duration.
-// Owns: nanoseconds.  Does not: know the spellings (read/).
+// Parses JSON times and durations to google.protobuf.Timestamp and Duration, to the nanosecond.
 
 import { readDuration, type Reading, readTime } from './read/index.ts'
 

@@ -183,8 +183,3 @@ test('an update mask leaves the keys of maps as they are', () => {
   const header = 'target.webhook.headers.X-Key'
   assert.deepEqual(pathsOf(header), [header])
 })
-
-test('what nobody knows can be left out', () => {
-  const options = { ignoreUnknownFields: true }
-  assert.equal(fromJson('Task', { nope: 1, taskId: 'a' }, options).taskId, 'a')
-})

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { apiLimits, namePatterns, protoDirectory } from './index.ts'
+import { apiLimits, namePatterns } from './index.ts'
 
 const limits: Readonly<Record<string, number>> = apiLimits
 
@@ -75,7 +75,7 @@ const quoted: readonly [file: string, sentence: string, value: number, unit: num
 
 test('the comments of the API say the same numbers', () => {
   for (const [file, sentence, value, unit] of quoted) {
-    const text = readFileSync(join(protoDirectory, 'sched/v1', file), 'utf8')
+    const text = readFileSync(join(import.meta.dirname, 'sched/v1', file), 'utf8')
     const found = new RegExp(sentence).exec(text)
     assert.ok(found !== null, `${file}: ${sentence}`)
     assert.equal(Number(found[1]) * unit, value, `${file}: ${sentence}`)

@@ -1,5 +1,4 @@
-// Every limit of the public API: its unit and its reason. The server checks by these, clients
-// may, and docs/limits.md is made of them. Owns: the numbers.  Does not: check (engine/services).
+// The limits of the public API. The server enforces them; docs/limits.md is generated from them.
 // A limit may be raised by a release; lowering one is a breaking change.
 
 const secondMs = 1_000
@@ -7,14 +6,11 @@ const minuteMs = 60 * secondMs
 const hourMs = 60 * minuteMs
 const dayMs = 24 * hourMs
 
-/**
- * What names may look like. `@` and `/` are left to the server: routes, occurrences, resource
- * paths.
- */
+/** Valid names. `@` and `/` are reserved for the server: routes, occurrences, resource paths. */
 export const namePatterns = {
   namespace: /^[a-z0-9-]{1,63}$/,
   taskId: /^[A-Za-z0-9_.:~-]{1,200}$/,
-  /** As it may stand in requests that name an existing task: the server's ids have an `@`. */
+  /** Ids that the server generates may contain an `@`. */
   existingTaskId: /^[A-Za-z0-9_.:~-]{1,200}(?:@[A-Za-z0-9_.:~-]{1,100})?$/,
   scheduleId: /^[A-Za-z0-9_.:~-]{1,160}$/,
   queueId: /^[A-Za-z0-9_.-]{1,100}$/,
@@ -38,15 +34,13 @@ export const apiLimits = {
   resourceIdCharsMax: 100,
   workerIdCharsMax: 128,
   handlerCharsMax: 128,
-  /** What a caller makes up to be safe to repeat: a UUID fits three times. */
+  /** The caller's idempotency key: a UUID fits three times. */
   requestIdCharsMax: 128,
 
   // ---------------------------------------------------------------------------------------- tasks
-  /**
-   * Unless the operator allows more: what is bigger belongs into a store, with a reference here.
-   */
+  /** The operator may raise it. Larger data belongs in a store, with a reference here. */
   payloadBytesDefaultMax: 256 * 1024,
-  /** Never more: it is in the log of every replica and in memory while it is due. */
+  /** The hard limit: a payload is in every replica's log, and in memory while it is due. */
   payloadBytesMax: 1024 * 1024,
   contentTypeCharsMax: 255,
   priorityMax: 9,
@@ -76,7 +70,7 @@ export const apiLimits = {
   retentionMsMin: minuteMs,
   retentionMsDefault: 7 * dayMs,
   retentionMsMax: 366 * dayMs,
-  /** Finished tasks that a queue or a schedule may bound itself to. */
+  /** The highest retention count of finished tasks for a queue or a schedule. */
   keptCountMax: 10_000_000,
   jitterMsMax: dayMs,
   reasonCharsMax: 256,
@@ -86,7 +80,7 @@ export const apiLimits = {
   headerCountMax: 64,
   headerNameCharsMax: 128,
   headerValueCharsMax: 4_096,
-  /** Kept of a response, unless the task says otherwise. */
+  /** Stored bytes of a response, unless the task overrides it. */
   responseBytesDefault: 4 * 1024,
   responseBytesMax: 64 * 1024,
   routingKeyBytesMax: 255,
@@ -99,16 +93,16 @@ export const apiLimits = {
   /** As `max_attempts`: no bound but `max_age`. */
   attemptsUnlimited: -1,
   retryAgeMsDefault: 3 * dayMs,
-  /** Of runs that hold up later ones, however soon those are due. */
+  /** For runs that block later ones, however soon those are due. */
   retryAgeOfRunsMsMin: 10 * minuteMs,
   retryAgeMsMin: secondMs,
   retryAgeMsMax: 366 * dayMs,
   minBackoffMsDefault: secondMs,
   minBackoffMsMin: 100,
   minBackoffMsMax: dayMs,
-  /** Where `max_age` alone ends the attempts. */
+  /** Applies when only `max_age` bounds the attempts. */
   maxBackoffMsDefault: 10 * minuteMs,
-  /** Where they are counted: farther apart they last longer. */
+  /** Applies when attempts are counted: longer gaps make them cover a longer outage. */
   maxBackoffCountedMsDefault: hourMs,
   maxBackoffMsMax: 7 * dayMs,
   backoffMultiplierDefault: 2,
@@ -160,26 +154,26 @@ export const apiLimits = {
   bufferLimitDefault: 1_000,
   bufferLimitMax: 10_000,
   /**
-   * A run that was missed yesterday is still of use, one of last week mostly not. Of a schedule
-   * that runs more seldom it is as long as it is to the next time: none of its runs is lost.
+   * Yesterday's missed run is still useful; last week's rarely is. For a less frequent schedule the
+   * window extends to its next time, so that no run is lost.
    */
   catchupWindowMsDefault: dayMs,
   catchupWindowMsMin: 10 * secondMs,
   catchupWindowMsMax: 366 * dayMs,
-  /** Enough for a day of quarter hours; a herd of more would delay what is due now. */
+  /** Enough for a day of quarter hours; a larger burst would delay tasks that are due now. */
   catchupRunsDefault: 100,
   catchupRunsMax: 10_000,
-  /** A change of the leader and a restart take less: what they delay is late, not missed. */
+  /** A failover or a restart takes less: the runs it delays are late, not missed. */
   misfireGraceMsDefault: minuteMs,
   misfireGraceMsMin: secondMs,
   misfireGraceMsMax: hourMs,
   nextTimesCount: 10,
   matchingTimesDefault: 10,
   matchingTimesMax: 1_000,
-  /** Slow enough to be stopped by who sees that it was a mistake. */
+  /** Slow enough for an operator to notice a mistake and stop it. */
   backfillPerSecondDefault: 10,
   backfillPerSecondMax: 1_000,
-  /** A week of minutes; who wants more has to say so. */
+  /** A week of minutes; more must be requested explicitly. */
   backfillCountDefault: 10_000,
   backfillCountMax: 1_000_000,
   calendarDayCountMax: 3_660,
@@ -214,10 +208,7 @@ export const apiLimits = {
   waitMsMax: 5 * minuteMs,
   /** How long an answered `request_id` is remembered. */
   requestIdMemoryMs: dayMs,
-  /**
-   * How long after its creation a deleted task or schedule is not made again by a late try of the
-   * same request: no call lasts longer.
-   */
+  /** For this long a late retry cannot recreate a deleted task or schedule; no call is longer. */
   creationMemoryMs: 10 * minuteMs,
   applyResourceCountMax: 1_000,
   applyDeletionsDefault: 10,

@@ -1,51 +1,44 @@
-// Query parameters of REST calls as ProtoJSON of their request.
-// Owns: `a.b=1&c=x&c=y` → `{ a: { b: 1 }, c: ['x', 'y'] }`, by the types of the fields.
-// Does not: read a body or a path, judge values (json.ts).
+// Converts REST query parameters to ProtoJSON: `a.b=1&c=x&c=y` → `{ a: { b: 1 }, c: ['x', 'y'] }`.
 
 import type protobuf from 'protobufjs'
-import type { JsonValue } from './json.ts'
-import { type MessageName, schemaRoot } from './schema.ts'
+import { camelCase } from './field-path.ts'
+import { isObject, type JsonValue } from './json-input.ts'
+import { type MessageName, messageType } from './schema.ts'
 
 type Target = Record<string, JsonValue>
 
-/** Throws, naming the parameter, when no field of the message is meant. */
+/** Throws an error that names the parameter if it matches no field. */
 export function fromQuery(name: MessageName, query: URLSearchParams): Target {
-  const type = schemaRoot().lookupType(`sched.v1.${name}`)
+  const type = messageType(name)
   const json: Target = {}
-  for (const key of new Set(query.keys())) put(json, { type, key }, query.getAll(key))
+  for (const key of new Set(query.keys())) putAt(json, key, parameter(type, key, query.getAll(key)))
   return json
 }
 
-/** What stands at a path, in whichever spelling; undefined: nothing. */
+/** The value at a path in either spelling, if any. */
 export function valueAt(json: Target, path: string): JsonValue | undefined {
   let within: JsonValue | undefined = json
   for (const part of path.split('.')) {
-    if (typeof within !== 'object' || within === null || Array.isArray(within)) return undefined
-    const members = within as Readonly<Record<string, JsonValue>>
-    within = members[part] ?? members[camelCase(part)]
+    if (!isObject(within)) return undefined
+    within = within[part] ?? within[camelCase(part)]
   }
   return within
 }
 
-/** Writes a value at a path of either spelling; what lies between is made. */
+/** Writes a value at a path in either spelling, creating the objects on the way. */
 export function putAt(json: Target, path: string, value: JsonValue): void {
   const parts = path.split('.').map(camelCase)
   let within = json
   for (const part of parts.slice(0, -1)) {
     const next: JsonValue | undefined = within[part]
-    const isMessage = typeof next === 'object' && next !== null && !Array.isArray(next)
-    const inner: Target = isMessage ? { ...(next as Target) } : {}
+    const inner: Target = isObject(next) ? { ...next } : {}
     within[part] = inner
     within = inner
   }
   within[parts.at(-1) as string] = value
 }
 
-function put(
-  json: Target,
-  { type, key }: { readonly type: protobuf.Type; readonly key: string },
-  values: readonly string[],
-): void {
+function parameter(type: protobuf.Type, key: string, values: readonly string[]): JsonValue {
   const field = fieldAt(type, key)
   if (field === undefined) throw new Error(`there is no parameter "${key}"`)
   const isMessage = field.resolvedType !== null && 'fields' in field.resolvedType
@@ -54,10 +47,10 @@ function put(
   }
   if (!field.repeated && values.length > 1) throw new Error(`"${key}" is given more than once`)
   const read = values.map((text) => (field.type === 'bool' ? asBoolean(key, text) : text))
-  putAt(json, key, field.repeated ? read : (read[0] as JsonValue))
+  return field.repeated ? read : (read[0] as JsonValue)
 }
 
-/** Messages that are a text in ProtoJSON. */
+/** Messages that ProtoJSON writes as a string. */
 function isText({ fullName }: protobuf.Type): boolean {
   return /^\.google\.protobuf\.(?:Timestamp|Duration|FieldMask|\w+Value)$/.test(fullName)
 }
@@ -77,6 +70,3 @@ function fieldAt(type: protobuf.Type, path: string): protobuf.Field | undefined 
   }
   return field
 }
-
-const camelCase = (name: string): string =>
-  name.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase())

@@ -20,12 +20,7 @@ const failure: RichStatus = {
   code: grpc.status.NOT_FOUND,
   message: 'no such task',
   details: [
-    {
-      type: 'ResourceInfo',
-      resourceType: 'task',
-      resourceName: 'default/gone',
-      description: 'its record has expired',
-    },
+    { type: 'RetryInfo', retryDelayMs: 250 },
     { type: 'ErrorInfo', reason: 'TASK_NOT_FOUND', domain: 'schedd', metadata: { shard: '3' } },
   ],
 }

@@ -1,42 +1,14 @@
-// The gRPC services of sched.v1.
-// Owns: the package definition of this process, loaded on first use (about 100 ms with the
-// modules). Does not: implement or call any service.
+// The gRPC service definitions of sched.v1, loaded on first use (about 100 ms with the modules).
 
+import { readdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { loadSync, type PackageDefinition, type ServiceDefinition } from '@grpc/proto-loader'
 import type { ServiceDefinitions } from './gen/types.ts'
 import { apiCodecByFullName } from './schema.ts'
 
-/** Where the .proto files are. */
-export const protoDirectory: string = fileURLToPath(new URL('.', import.meta.url))
+const protoDirectory = fileURLToPath(new URL('.', import.meta.url))
 
-/** How objects of the public API look: what gen/ is generated for. */
-export const loaderOptions = {
-  longs: String,
-  enums: String,
-  defaults: true,
-  oneofs: true,
-} as const
-
-const serviceFiles = [
-  'access_service',
-  'calendar_service',
-  'cluster_service',
-  'config_service',
-  'event_service',
-  'operation_service',
-  'queue_service',
-  'schedule_service',
-  'secret_service',
-  'target_service',
-  'task_service',
-  'worker_service',
-] as const
-
-/**
- * Methods whose messages go through fast codecs. The rest of the API is called by people, and
- * stays on proto-loader's own.
- */
+/** These use the fast codecs. The other methods are called rarely, and use proto-loader's. */
 export const hotMethods: ReadonlySet<string> = new Set([
   '/sched.v1.TaskService/CreateTask',
   '/sched.v1.TaskService/BatchCreateTasks',
@@ -68,10 +40,13 @@ export function loadSchedV1(): PackageDefinition {
 
 /** The same without fast codecs: the reference that these are compared to. */
 export function loadPlain(): PackageDefinition {
-  return loadSync(
-    serviceFiles.map((name) => `sched/v1/${name}.proto`),
-    { ...loaderOptions, includeDirs: [protoDirectory] },
+  const files = readdirSync(`${protoDirectory}sched/v1`).filter((name) =>
+    name.endsWith('_service.proto'),
   )
+  const paths = files.sort().map((name) => `sched/v1/${name}`)
+  // generate.ts makes the types for the same options.
+  const options = { longs: String, enums: String, defaults: true, oneofs: true }
+  return loadSync(paths, { ...options, includeDirs: [protoDirectory] })
 }
 
 type Method = ServiceDefinition[string]
@@ -84,22 +59,12 @@ function withFastCodecs(service: ServiceDefinition): ServiceDefinition {
   return Object.fromEntries(methods)
 }
 
+/** A codec is compiled for its first message, not when the definition is loaded. */
 function fastMethod(method: Method): Method {
-  return { ...method, ...fastCodec(method) }
-}
-
-export type MethodCodec = Pick<
-  Method,
-  'requestSerialize' | 'requestDeserialize' | 'responseSerialize' | 'responseDeserialize'
->
-
-/**
- * The four codec functions of a method. Compiled with the first message, not with the definition.
- */
-export function fastCodec(method: Method): MethodCodec {
   const request = messageName(method.requestType)
   const response = messageName(method.responseType)
   return {
+    ...method,
     requestSerialize: (message) => apiCodecByFullName(request).encode(message),
     requestDeserialize: (bytes) => apiCodecByFullName(request).decode(bytes),
     responseSerialize: (message) => apiCodecByFullName(response).encode(message),
@@ -120,10 +85,7 @@ export function serviceDefinition<Name extends ServiceName>(name: Name): Service
   return service as ServiceDefinitions[Name]
 }
 
-/**
- * What a method says about itself beside its types: its REST binding and whether it may be
- * repeated.
- */
+/** A method's REST binding, and whether it is safe to retry. */
 export interface MethodOptions {
   readonly idempotency_level?: 'IDEMPOTENCY_UNKNOWN' | 'NO_SIDE_EFFECTS' | 'IDEMPOTENT'
   readonly '(google.api.http)'?: HttpBinding

@@ -9,14 +9,7 @@ import { dirname, join } from 'node:path'
 import { describe, test } from 'node:test'
 import * as fc from 'fast-check'
 import protobuf from 'protobufjs'
-import {
-  apiCodec,
-  enumNames,
-  type HttpBinding,
-  loadSchedV1,
-  type MethodOptions,
-  protoDirectory,
-} from './index.ts'
+import { apiCodec, type HttpBinding, loadSchedV1, type MethodOptions } from './index.ts'
 import { schemaRoot } from './schema.ts'
 import { messageArbitrary } from './testing/random-messages.ts'
 
@@ -173,7 +166,8 @@ describe('every call', () => {
 
 describe('tasks', () => {
   test('the states are those of the design, in its order', () => {
-    const states = enumNames('TaskState').map((name) => name.replace('TASK_STATE_', ''))
+    const { valuesById } = schemaRoot().lookupEnum('sched.v1.TaskState')
+    const states = Object.values(valuesById).map((name) => name.replace('TASK_STATE_', ''))
     const alive = ['PENDING', 'READY', 'CLAIMED', 'RUNNING', 'RETRYING']
     const terminal = ['COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED', 'SKIPPED']
     assert.deepEqual(states, ['UNSPECIFIED', ...alive, ...terminal])
@@ -182,7 +176,7 @@ describe('tasks', () => {
   const task = schemaRoot().lookupType('sched.v1.Task')
   const spec = schemaRoot().lookupType('sched.internal.v1.TaskSpec')
 
-  test("a TaskSpec has the caller's fields of a Task, by number and type (P1)", () => {
+  test("a TaskSpec has the caller's fields of a Task, by number and type (PROTO-1)", () => {
     const callers = task.fieldsArray.filter(({ id, name }) => id < 40 && name !== 'delay')
     const shape = ({ id, name, type, repeated, resolvedType }: protobuf.Field): unknown[] => [
       id,
@@ -193,7 +187,7 @@ describe('tasks', () => {
     assert.deepEqual(spec.fieldsArray.map(shape), callers.map(shape))
   })
 
-  test("its bytes, followed by the server's fields, are the Task (P1)", () => {
+  test("its bytes, followed by the server's fields, are the Task (PROTO-1)", () => {
     const codec = apiCodec('Task')
     const ofServer = { state: 'TASK_STATE_READY' as const, version: '3', attemptCount: 1 }
     fc.assert(
@@ -208,7 +202,7 @@ describe('tasks', () => {
 })
 
 describe('buf', () => {
-  const projectRoot = dirname(join(protoDirectory, '.'))
+  const projectRoot = dirname(join(import.meta.dirname, '.'))
   const buf = join(projectRoot, 'node_modules/.bin/buf')
   const baseline = join(projectRoot, 'proto/baseline.binpb')
 

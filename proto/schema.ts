@@ -1,11 +1,12 @@
-// The schema by reflection, and codecs made of it.
-// Owns: the one protobufjs root of this process, read from gen/schema.json on first use.  Does
-// not: know gRPC (sched-v1.ts) or JSON (json.ts). The root inside proto-loader is another copy of
-// protobufjs: its Types must not be mixed with these.
+// The reflected schema, loaded from gen/schema.json on first use, and the codecs compiled from it.
+// proto-loader has its own copy of protobufjs: its Types must not be mixed with these.
+//   PROTO-1. TaskSpec has the numbers and types of the caller's fields of Task: its stored bytes,
+//       followed by the server's fields, are the whole Task.
 
 import { readFileSync } from 'node:fs'
 import protobuf from 'protobufjs'
-import { apiMode, type Codec, compileCodec, internalMode } from './fast-codec.ts'
+import type { CodecMode } from './codec-source.ts'
+import { type Codec, compileCodec } from './fast-codec.ts'
 import type { MessageInputs, MessageOutputs } from './gen/types.ts'
 
 const publicPackage = 'sched.v1'
@@ -23,15 +24,14 @@ export function schemaRoot(): protobuf.Root {
   return loaded
 }
 
-/** The schema, under the name that node-to-node code knows it by. */
-export function internalRoot(): protobuf.Root {
-  return schemaRoot()
+export function messageType(name: MessageName): protobuf.Type {
+  return schemaRoot().lookupType(`${publicPackage}.${name}`)
 }
 
 const codecs = new Map<string, Codec>()
 
-function codecOf(fullName: string, mode: typeof apiMode): Codec {
-  const key = `${mode.longs} ${fullName}`
+function codecOf(fullName: string, mode: CodecMode): Codec {
+  const key = `${mode} ${fullName}`
   const known = codecs.get(key)
   if (known !== undefined) return known
   const codec = compileCodec(schemaRoot().lookupType(fullName), mode)
@@ -41,7 +41,7 @@ function codecOf(fullName: string, mode: typeof apiMode): Codec {
 
 /** A fast codec for any message by its full name: objects as proto-loader gives them (PROTO-2). */
 export function apiCodecByFullName(fullName: string): Codec {
-  return codecOf(fullName, apiMode)
+  return codecOf(fullName, 'string')
 }
 
 export type MessageName = keyof MessageInputs
@@ -50,48 +50,14 @@ export type MessageName = keyof MessageInputs
 export function apiCodec<Name extends MessageName>(
   name: Name,
 ): Codec<MessageInputs[Name], MessageOutputs[Name]> {
-  const codec: unknown = codecOf(`${publicPackage}.${name}`, apiMode)
+  const codec: unknown = codecOf(`${publicPackage}.${name}`, 'string')
   return codec as Codec<MessageInputs[Name], MessageOutputs[Name]>
 }
 
-/**
- * A fast codec for a message of sched.internal.v1. 64-bit integers and enums are numbers (PROTO-3),
- * absent scalars have their zero, absent messages are null, absent members of oneofs are not
- * there.
- */
+/** A fast codec for a message of sched.internal.v1; longs and enums are numbers (PROTO-3). */
 export function internalCodec<T extends object = Record<string, unknown>>(
   name: string,
 ): Codec<T, T> {
-  const codec: unknown = codecOf(`${internalPackage}.${name}`, internalMode)
+  const codec: unknown = codecOf(`${internalPackage}.${name}`, 'number')
   return codec as Codec<T, T>
-}
-
-const internalTypes = new Map<string, protobuf.Type>()
-
-/**
- * The reflected type of a message of sched.internal.v1. Its `decode` is that of {@link
- * internalCodec}: protobufjs alone would give Long objects for 64-bit integers.
- */
-export function internalType(name: string): protobuf.Type {
-  const known = internalTypes.get(name)
-  if (known !== undefined) return known
-  const type = schemaRoot().lookupType(`${internalPackage}.${name}`)
-  const { decode } = internalCodec(name)
-  type.decode = (source) =>
-    decode(source instanceof protobuf.Reader ? rest(source) : source) as never
-  internalTypes.set(name, type)
-  return type
-}
-
-function rest(reader: protobuf.Reader): Uint8Array {
-  return reader.buf.subarray(reader.pos, reader.len)
-}
-
-/**
- * The names of an enum of sched.v1, in the order of their numbers; the unspecified one is first.
- */
-export function enumNames(name: string): readonly string[] {
-  const { valuesById } = schemaRoot().lookupEnum(`${publicPackage}.${name}`)
-  const numbers = Object.keys(valuesById).map(Number)
-  return numbers.sort((a, b) => a - b).map((number) => String(valuesById[number]))
 }

@@ -1,5 +1,5 @@
-// Which shard keeps a task or a schedule. Part of the wire contract: clients route by it, and
-// what is on disk was placed by it, so no release changes it. shard-of.test.ts has golden values.
+// Sharding: maps a task or schedule id to its shard. Clients route by this hash and stored data was
+// placed by it, so no release may change it. shard-of.test.ts has golden values.
 //
 //     route = the part of the id before the first '@' (all of it if there is none)
 //     hash  = FNV-1a, 32 bits, over the UTF-8 bytes of namespace, '/', route
@@ -28,13 +28,13 @@ export function shardOf(namespace: string, id: string, shardCount: number): numb
 export interface IdSearch {
   readonly shard: number
   readonly shardCount: number
-  /** Of what ids end with; ASCII. */
+  /** The ASCII characters that the suffix is drawn from. */
   readonly alphabet: string
 }
 
 /**
- * Makes an id of a shard: `head`, which has no `@`, and two characters more. Undefined: none of
- * them is on this shard. It tries about as many ends as there are shards, some nanoseconds each.
+ * Appends two characters to `head` (which has no `@`) so that the id hashes to the shard; undefined
+ * if no pair does. It tries about `shardCount` pairs, a few nanoseconds each.
  */
 export function idOnShard(namespace: string, head: string, search: IdSearch): string | undefined {
   const { shard, shardCount, alphabet } = search

@@ -12,7 +12,7 @@ const rich: RichStatus = {
       type: 'BadRequest',
       fieldViolations: [
         { field: 'task.queue', description: 'too long' },
-        { field: 'task.priority', description: 'must be 0 to 9', reason: 'OUT_OF_RANGE' },
+        { field: 'task.priority', description: 'must be 0 to 9' },
       ],
     },
     {
@@ -22,23 +22,6 @@ const rich: RichStatus = {
       metadata: { leader_addr: 'n2.example:7400', limit: 'queue.max_tasks' },
     },
     { type: 'RetryInfo', retryDelayMs: 1_500 },
-    {
-      type: 'ResourceInfo',
-      resourceType: 'queue',
-      resourceName: 'default/mail',
-      description: 'has 1000000 tasks',
-    },
-    {
-      type: 'QuotaFailure',
-      violations: [
-        { subject: 'queue:mail', description: 'at most 1000000 tasks', quotaId: 'max_tasks' },
-        { subject: 'namespace:default', description: 'at most 50 queues' },
-      ],
-    },
-    {
-      type: 'PreconditionFailure',
-      violations: [{ type: 'ETAG', subject: 'task', description: 'is 7 now' }],
-    },
     { type: 'Unknown', typeUrl: 'type.googleapis.com/acme.Other', value: Uint8Array.of(1, 2) },
   ],
 }

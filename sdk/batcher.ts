@@ -1,16 +1,15 @@
-// Single calls of createTask that become batches: those of one turn, and those that wait behind a
-// batch on its way to the same node.
-// Owns: what waits to be sent.  Does not: send or repeat (task-batch.ts).
-//   CLIENT-8. What waits or is in flight is bounded; the next call is refused with OVERLOADED.
+// Automatic batching: combines the createTask calls of one event-loop turn, and those that queue up
+// behind a batch in flight to the same node. task-batch.ts sends and retries the batches.
+//   CLIENT-8. Queued and in-flight tasks are bounded; the next call is refused with OVERLOADED.
 //   CLIENT-9. A call is settled by its own deadline or signal, whatever its batch is waiting for.
 
 import { randomUUID } from 'node:crypto'
-import { monotonicMs } from './clock.ts'
+import { monotonicMs } from './base/clock.ts'
 import type { Cluster } from './cluster.ts'
 import type { Connection } from './connection.ts'
 import { cancelled, SchedulerError } from './errors.ts'
-import { type BatchLimits, type CallOptions, checkedDeadlineMs } from './options.ts'
-import { type Created, type Entry, notSent, type TaskBatches } from './task-batch.ts'
+import { type CallOptions, checkedDeadlineMs, type ClientSettings } from './options.ts'
+import { type Created, type Entry, notSent, settleWith, type TaskBatches } from './task-batch.ts'
 import { roughBytesOf } from './task-codec.ts'
 
 interface Waiting extends Entry {
@@ -19,32 +18,26 @@ interface Waiting extends Entry {
   wasSent: boolean
 }
 
-/** What waits for one node. */
+/** The tasks queued for one node. */
 interface Lane {
   readonly connection: Connection
   waiting: Waiting[]
   bytes: number
-  /** When the first of `waiting` came. */
+  /** When the first of `waiting` arrived. */
   sinceMs: number
   timer: NodeJS.Timeout | undefined
   inFlight: number
 }
 
-export interface BatcherOptions {
-  readonly limits: BatchLimits
-  readonly namespace: string
-  readonly deadlineMs: number
-}
-
 export class Batcher {
   private readonly cluster: Cluster
   private readonly batches: TaskBatches
-  private readonly options: BatcherOptions
+  private readonly options: ClientSettings
   private readonly lanes = new Map<Connection, Lane>()
   private openCount = 0
   private isPlanned = false
 
-  constructor(cluster: Cluster, batches: TaskBatches, options: BatcherOptions) {
+  constructor(cluster: Cluster, batches: TaskBatches, options: ClientSettings) {
     this.cluster = cluster
     this.batches = batches
     this.options = options
@@ -52,7 +45,7 @@ export class Batcher {
 
   add(
     wire: Entry['wire'],
-    asked: Pick<Waiting, 'requestId' | 'returnTask'>,
+    { requestId, returnTask }: Pick<Waiting, 'requestId' | 'returnTask'>,
     callOptions: CallOptions | undefined,
   ): Promise<Created> {
     const { queuedTasksMax } = this.options.limits
@@ -61,64 +54,44 @@ export class Batcher {
     return new Promise((resolve, reject) => {
       // Throws when the client is closed, and so rejects.
       const lane = this.laneOf(this.cluster.nodeFor(namespace, wire.taskId))
-      const call = { ...asked, namespace, callOptions, resolve, reject }
-      const entry = this.open(wire, call)
-      if (entry === undefined) return
+      const deadlineMs = checkedDeadlineMs(callOptions?.deadlineMs ?? this.options.deadlineMs)
+      const signal = callOptions?.signal
+      if (signal?.aborted === true) throw cancelled(signal, {})
+      const finish = (): void => {
+        clearTimeout(timer)
+        signal?.removeEventListener('abort', abort)
+        this.openCount -= 1
+      }
+      const entry: Waiting = {
+        wire,
+        namespace,
+        bytes: roughBytesOf(wire),
+        path: 'task.',
+        isSettled: false,
+        maybeDone: undefined,
+        endsMs: monotonicMs() + deadlineMs,
+        returnTask,
+        requestId,
+        wasSent: false,
+        succeed: (created) => {
+          finish()
+          resolve(created)
+        },
+        fail: (error) => {
+          finish()
+          reject(error)
+        },
+      }
+      const timer = setTimeout(() => settleWith(entry, lateError(entry)), deadlineMs)
+      const abort = (): void =>
+        settleWith(entry, cancelled(signal as AbortSignal, entry.wasSent ? { requestId } : {}))
+      signal?.addEventListener('abort', abort, { once: true })
+      this.openCount += 1
       if (lane.waiting.length === 0) lane.sinceMs = monotonicMs()
       lane.waiting.push(entry)
       lane.bytes += entry.bytes
       this.plan()
     })
-  }
-
-  /** With its deadline and signal armed; undefined if the signal has fired already. */
-  private open(
-    wire: Entry['wire'],
-    call: {
-      readonly namespace: string
-      readonly requestId: string
-      readonly returnTask: boolean
-      readonly callOptions: CallOptions | undefined
-      readonly resolve: (created: Created) => void
-      readonly reject: (error: SchedulerError) => void
-    },
-  ): Waiting | undefined {
-    const deadlineMs = checkedDeadlineMs(call.callOptions?.deadlineMs ?? this.options.deadlineMs)
-    const signal = call.callOptions?.signal
-    if (signal?.aborted === true) {
-      call.reject(cancelled(signal, { requestId: undefined }))
-      return undefined
-    }
-    const finish = (): void => {
-      clearTimeout(timer)
-      signal?.removeEventListener('abort', abort)
-      this.openCount -= 1
-    }
-    const entry: Waiting = {
-      wire,
-      namespace: call.namespace,
-      bytes: roughBytesOf(wire),
-      path: 'task.',
-      isSettled: false,
-      maybeDone: undefined,
-      endsMs: monotonicMs() + deadlineMs,
-      returnTask: call.returnTask,
-      requestId: call.requestId,
-      wasSent: false,
-      succeed: (created) => {
-        finish()
-        call.resolve(created)
-      },
-      fail: (error) => {
-        finish()
-        call.reject(error)
-      },
-    }
-    const timer = setTimeout(() => end(entry, () => lateError(entry)), deadlineMs)
-    const abort = (): void => end(entry, () => cancelled(signal as AbortSignal, askedOf(entry)))
-    signal?.addEventListener('abort', abort, { once: true })
-    this.openCount += 1
-    return entry
   }
 
   private laneOf(connection: Connection): Lane {
@@ -136,7 +109,7 @@ export class Batcher {
     return lane
   }
 
-  /** All calls of this turn are in when it runs. */
+  /** Flushes once all calls of this event-loop turn have been added. */
   private plan(): void {
     if (this.isPlanned) return
     this.isPlanned = true
@@ -158,7 +131,7 @@ export class Batcher {
     }
   }
 
-  /** Alone it leaves at once; behind another it grows, until it is full or has waited enough. */
+  /** On an idle lane a batch leaves at once; otherwise it grows until it is full or old enough. */
   private isTime(lane: Lane): boolean {
     const { tasksMax, bytesMax, inFlightMax, growMsMax } = this.options.limits
     if (lane.inFlight === 0) return true
@@ -180,16 +153,15 @@ export class Batcher {
     }
     lane.inFlight += 1
     const budget = { endsMs, signal: undefined, requestId }
-    const { namespace } = this.options
     const onFirstTried = (): void => {
       lane.inFlight -= 1
       this.pump(lane)
     }
-    // Never rejects: what fails is told to the entries.
-    void this.batches.write(entries, { budget, returnTasks, namespace, onFirstTried })
+    // Never rejects: failures settle the entries.
+    void this.batches.write(entries, { budget, returnTasks, onFirstTried })
   }
 
-  /** The oldest, as many as fit into one batch; what was settled meanwhile is left out. */
+  /** Takes the oldest entries that fit one batch, dropping those that were settled meanwhile. */
   private take(lane: Lane): Waiting[] {
     const { tasksMax, bytesMax } = this.options.limits
     const taken: Waiting[] = []
@@ -208,16 +180,6 @@ export class Batcher {
     return taken
   }
 }
-
-function end(entry: Waiting, error: () => SchedulerError): void {
-  if (entry.isSettled) return
-  entry.isSettled = true
-  entry.fail(error())
-}
-
-const askedOf = (entry: Waiting): { readonly requestId: string | undefined } => ({
-  requestId: entry.wasSent ? entry.requestId : undefined,
-})
 
 function lateError(entry: Waiting): SchedulerError {
   if (!entry.wasSent) return notSent()

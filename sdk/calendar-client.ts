@@ -1,18 +1,16 @@
-// Calendars through the client: `client.calendars`. Schedules run on their days, or leave them out.
-// Owns: their form in the SDK, one method per call.  Does not: route or repeat calls (calls.ts).
+// `client.calendars`: sets of days that schedules run on or skip.
 
 import type { MessageInputs, MessageOutputs } from '../proto/index.ts'
 import type { Calls } from './calls.ts'
-import type { NamespaceOptions } from './client-types.ts'
-import { answered, invalidArgument } from './errors.ts'
-import { snakeCase } from './queue-codec.ts'
-import { dateOf } from './wire-values.ts'
+import type { ChangeOptions, NamespaceOptions } from './client-types.ts'
+import { answered } from './errors.ts'
+import { dateOf, maskOf, pick, type ResourceFields, resourceOf } from './wire-values.ts'
 
 export interface CalendarDay {
   /** `2026-12-25`. */
   readonly date: string
   readonly name?: string
-  /** It was read from `icsUrl`, and goes with it: given to an update it changes nothing. */
+  /** The day was imported from `icsUrl` and is removed with it. Updates ignore such days. */
   readonly fromIcsUrl?: boolean
 }
 
@@ -25,7 +23,7 @@ export interface CalendarSettings {
   readonly weekdays?: readonly number[]
   /** The text of an iCalendar file: its all-day events are added; an update replaces all days. */
   readonly ics?: string
-  /** Where an iCalendar file is: the cluster adds its all-day events, and reads it every day. */
+  /** The URL of an iCalendar file. The cluster imports its all-day events daily. */
   readonly icsUrl?: string
 }
 
@@ -35,89 +33,65 @@ export interface CalendarInput extends CalendarSettings {
   readonly namespace?: string
 }
 
-export interface Calendar {
+export interface Calendar extends ResourceFields {
   readonly calendarId: string
-  readonly namespace: string
-  readonly description: string
   readonly days: readonly (CalendarDay & { readonly name: string })[]
   readonly annualDays: readonly string[]
   readonly weekdays: readonly number[]
   readonly icsUrl: string
   /** When the file at `icsUrl` was read last. */
   readonly lastReadTime: Date | undefined
-  /** Why it could not be read since; '' : it could. Its days stay meanwhile. */
+  /** Why the latest read failed; empty if it succeeded. The imported days stay meanwhile. */
   readonly lastError: string
-  readonly etag: string
-  readonly createTime: Date | undefined
-  readonly updateTime: Date | undefined
-  /** So many schedules use it. */
+  /** The number of schedules that use the calendar. */
   readonly scheduleCount: number
 }
 
-interface ChangeOptions extends NamespaceOptions {
-  /** Only if it is still as it was when this was its etag. */
-  readonly etag?: string
-}
-
-const changeable: ReadonlySet<string> = new Set([
-  'description',
-  'days',
-  'annualDays',
-  'weekdays',
-  'ics',
-  'icsUrl',
-] satisfies (keyof CalendarSettings)[])
+const fields = ['description', 'days', 'annualDays', 'weekdays', 'ics', 'icsUrl'] as const
 
 export class CalendarClient {
   private readonly calls: Calls
-  private readonly namespace: string
 
-  constructor(calls: Calls, namespace: string) {
+  constructor(calls: Calls) {
     this.calls = calls
-    this.namespace = namespace
   }
 
-  /** `options.ics`: as that of the calendar. */
+  /** `options.ics` has the same meaning as `input.ics`. */
   async create(
     input: CalendarInput,
     options: NamespaceOptions & { readonly ics?: string } = {},
   ): Promise<Calendar> {
-    const { calendarId, namespace = options.namespace ?? this.namespace, ...settings } = input
+    const { calendarId, namespace = options.namespace ?? this.calls.namespace, ...settings } = input
     const calendar = { ...wireCalendarOf(settings).calendar, calendarId, namespace }
     const request = { calendar, ics: options.ics ?? '' }
-    const answer = await this.calls.call('CreateCalendar', request, options)
-    return calendarOf(answered(answer.calendar, 'CreateCalendar'))
+    return calendarOf(await this.calls.fetch('CreateCalendar', 'calendar', request, options))
   }
 
   async get(calendarId: string, options: NamespaceOptions = {}): Promise<Calendar> {
-    const namespace = options.namespace ?? this.namespace
+    const namespace = options.namespace ?? this.calls.namespace
     const { calendar } = await this.calls.call('GetCalendar', { namespace, calendarId }, options)
     return calendarOf(answered(calendar, 'GetCalendar'))
   }
 
-  /** In the order of their ids, page by page as they are taken. */
+  /** Iterates in id order, fetching pages on demand. */
   async *all(options: NamespaceOptions = {}): AsyncGenerator<Calendar, void, undefined> {
-    const namespace = options.namespace ?? this.namespace
-    let pageToken = ''
-    do {
-      const page = await this.calls.call('ListCalendars', { namespace, pageToken }, options)
-      yield* page.calendars.map(calendarOf)
-      pageToken = page.nextPageToken
-    } while (pageToken !== '')
+    const request = this.calls.scope(options)
+    yield* this.calls.list('ListCalendars', request, options, (page) =>
+      page.calendars.map(calendarOf),
+    )
   }
 
-  /** Changes what is given, and nothing else. Schedules that use it follow. */
+  /** Changes only the given fields. Schedules that use the calendar follow the change. */
   async update(
     calendarId: string,
     changes: CalendarSettings,
     options: ChangeOptions = {},
   ): Promise<Calendar> {
     const { calendar: wire, paths } = wireCalendarOf(changes)
-    const namespace = options.namespace ?? this.namespace
+    const namespace = options.namespace ?? this.calls.namespace
     const calendar = { ...wire, calendarId, namespace, etag: options.etag ?? '' }
     const request = { calendar, updateMask: { paths } }
-    const answer = await this.calls.call('UpdateCalendar', request, options)
-    return calendarOf(answered(answer.calendar, 'UpdateCalendar'))
+    return calendarOf(await this.calls.fetch('UpdateCalendar', 'calendar', request, options))
   }
 
   /** Refused while schedules use it. */
@@ -125,25 +99,18 @@ export class CalendarClient {
     calendarId: string,
     options: ChangeOptions & { readonly allowMissing?: boolean } = {},
   ): Promise<void> {
-    const { etag = '', allowMissing = false } = options
-    const namespace = options.namespace ?? this.namespace
+    const { namespace = this.calls.namespace, etag = '', allowMissing = false } = options
     const request = { namespace, calendarId, etag, allowMissing }
     await this.calls.call('DeleteCalendar', request, options)
   }
 }
 
-/** What is given, and the paths that it is about. */
+/** The message and its update mask. */
 export function wireCalendarOf(settings: CalendarSettings): {
   readonly calendar: MessageInputs['Calendar']
   readonly paths: string[]
 } {
-  const names = Object.keys(settings).filter(
-    (name) => settings[name as keyof CalendarSettings] !== undefined,
-  )
-  const unknown = names.find((name) => !changeable.has(name))
-  if (unknown !== undefined) {
-    throw invalidArgument(unknown, `is not a field; these are: ${[...changeable].join(', ')}`)
-  }
+  const paths = maskOf(settings, fields)
   const { description = '', days = [], annualDays = [], weekdays = [] } = settings
   const { ics = '', icsUrl = '' } = settings
   const calendar = {
@@ -153,21 +120,18 @@ export function wireCalendarOf(settings: CalendarSettings): {
     weekdays: [...weekdays],
     ...{ ics, icsUrl },
   }
-  return { calendar, paths: names.map(snakeCase) }
+  return { calendar, paths }
 }
 
 function calendarOf(wire: MessageOutputs['Calendar']): Calendar {
-  const { calendarId, namespace, description, days, annualDays, weekdays, etag } = wire
-  const { icsUrl, lastError } = wire
   return {
-    ...{ calendarId, namespace, description, annualDays, weekdays, icsUrl, lastError, etag },
-    days: days.map(({ date, name, fromIcsUrl }) => ({
-      ...{ date, name },
-      ...(fromIcsUrl ? { fromIcsUrl } : {}),
+    ...resourceOf(wire),
+    ...pick(wire, 'calendarId', 'annualDays', 'weekdays', 'icsUrl', 'lastError', 'scheduleCount'),
+    days: wire.days.map(({ date, name, fromIcsUrl }) => ({
+      date,
+      name,
+      ...(fromIcsUrl && { fromIcsUrl }),
     })),
     lastReadTime: dateOf(wire.lastReadTime),
-    createTime: dateOf(wire.createTime),
-    updateTime: dateOf(wire.updateTime),
-    scheduleCount: wire.scheduleCount,
   }
 }

@@ -1,30 +1,37 @@
-// One call: to the right node, under its request id, again while that is safe, within its deadline.
-// Owns: the loop around retry.ts.  Does not: batch (task-batch.ts).
+// Unary calls: routes each to its shard's leader, and retries it under one request id until its
+// deadline. Also pagination and long polling.
 
 import { randomUUID } from 'node:crypto'
-import { monotonicMs } from './clock.ts'
+import { monotonicMs } from './base/clock.ts'
+import type { NamespaceOptions, ReadOptions } from './client-types.ts'
 import type { Cluster } from './cluster.ts'
 import type { Connection } from './connection.ts'
-import { SchedulerError } from './errors.ts'
+import { answered, SchedulerError } from './errors.ts'
 import { type MethodName, methodOf, type RequestOf, type ResponseOf } from './methods.ts'
-import { type CallOptions, checkedDeadlineMs } from './options.ts'
+import { type CallOptions, checkedDeadlineMs, type ClientSettings } from './options.ts'
 import { type Budget, leftMs, pause, Retries } from './retries.ts'
-import type { RetryPolicy } from './retry.ts'
-
-export interface CallDefaults {
-  readonly namespace: string
-  readonly deadlineMs: number
-  readonly attemptTimeoutMs: number
-  readonly retry: RetryPolicy
-}
+import { type Span, wireDuration } from './wire-values.ts'
 
 export class Calls {
-  readonly defaults: CallDefaults
+  readonly defaults: ClientSettings
+  readonly namespace: string
   private readonly cluster: Cluster
 
-  constructor(cluster: Cluster, defaults: CallDefaults) {
+  constructor(cluster: Cluster, defaults: ClientSettings) {
     this.cluster = cluster
     this.defaults = defaults
+    this.namespace = defaults.namespace
+  }
+
+  /** The namespace of a request: the caller's choice, or the client's default. */
+  scope(options: NamespaceOptions): { readonly namespace: string } {
+    return { namespace: options.namespace ?? this.namespace }
+  }
+
+  /** The namespace and the consistency of a read. */
+  readScope(options: ReadOptions) {
+    const level = options.stale === true ? 'STALE' : 'LINEARIZABLE'
+    return { ...this.scope(options), consistency: `READ_CONSISTENCY_${level}` } as const
   }
 
   budget(options: CallOptions = {}): Budget {
@@ -42,14 +49,17 @@ export class Calls {
     options: CallOptions = {},
   ): Promise<ResponseOf<M>> {
     const method = methodOf(name)
-    const { namespace, id } = placeOf(request, this.defaults.namespace)
+    const { namespace, id } = routeOf(request, this.namespace)
     const budget = this.budget(options)
     const requestId = method.isWrite ? requestIdOf(request) || budget.requestId : undefined
     const named: object = method.hasRequestId ? { ...request, requestId } : request
     const retries = new Retries(this.defaults.retry, !method.isWrite || method.hasRequestId)
     for (;;) {
       const connection = this.nodeFor({ namespace, id }, retries)
-      const timeoutMs = Math.min(leftMs(budget), retries.patienceMs(this.defaults.attemptTimeoutMs))
+      const timeoutMs = Math.min(
+        leftMs(budget),
+        retries.attemptTimeoutMs(this.defaults.attemptTimeoutMs),
+      )
       try {
         const { signal } = budget
         const answer = await connection.unary(method, named, { timeoutMs, signal, requestId })
@@ -66,7 +76,31 @@ export class Calls {
     }
   }
 
-  private nodeFor({ namespace, id }: Place, retries: Retries): Connection {
+  /** Calls a method and returns one required field of its response. */
+  async fetch<M extends MethodName, Field extends keyof ResponseOf<M>>(
+    name: M,
+    field: Field,
+    request: RequestOf<M>,
+    options: CallOptions,
+  ): Promise<NonNullable<ResponseOf<M>[Field]>> {
+    return await this.call(name, request, options).then((reply) => answered(reply[field], name))
+  }
+
+  /** Iterates over the items of a list method, fetching pages on demand. */
+  async *list<M extends MethodName, Item>(
+    name: M,
+    request: RequestOf<M>,
+    options: CallOptions,
+    itemsOf: (page: ResponseOf<M>) => readonly Item[],
+  ): AsyncGenerator<Item, void, undefined> {
+    // The compiler cannot follow the message types of a generic method through a spread.
+    const all = pages<object>((next) =>
+      this.call(name, { ...(request as object), ...next } as never, options),
+    )
+    for await (const page of all) yield* itemsOf(page as never)
+  }
+
+  private nodeFor({ namespace, id }: Route, retries: Retries): Connection {
     try {
       return id === '' ? this.cluster.anyNode() : this.cluster.nodeFor(namespace, id)
     } catch (error) {
@@ -76,29 +110,61 @@ export class Calls {
   }
 }
 
-interface Place {
+/** Yields every page. `next` is empty for the first page, and holds the token for later ones. */
+export async function* pages<Page>(fetch: (next: { pageToken?: string }) => Promise<Page>) {
+  let pageToken = ''
+  do {
+    const page = await fetch(pageToken === '' ? {} : { pageToken })
+    yield page
+    pageToken = (page as { nextPageToken: string }).nextPageToken
+  } while (pageToken !== '')
+}
+
+/** One long poll stays well within the timeout of an attempt. */
+const pollMsMax = 3_000
+
+/** Polls until the resource is ready, or rejects with DEADLINE_EXCEEDED after `timeoutMs`. */
+export async function longPoll<T extends { readonly state: string }>(
+  name: string,
+  timeoutMs: number,
+  poll: (timeout: Span | null) => Promise<[resource: T, isReady: boolean]>,
+): Promise<T> {
+  const untilMs = monotonicMs() + timeoutMs
+  for (;;) {
+    const waitMs = Math.min(Math.max(0, untilMs - monotonicMs()), pollMsMax)
+    const [resource, isReady] = await poll(wireDuration(waitMs, 'timeoutMs'))
+    if (isReady) return resource
+    if (monotonicMs() < untilMs) continue
+    const message = `${name} is still ${resource.state}`
+    throw new SchedulerError('DEADLINE_EXCEEDED', message, { tryAgain: 'yes', answered: true })
+  }
+}
+
+interface Route {
   readonly namespace: string
   /** Empty: any node will do. */
   readonly id: string
 }
 
-interface Placed {
+interface Routable {
   readonly namespace?: string | object
   readonly taskId?: string
   readonly scheduleId?: string
   readonly requestId?: string
-  readonly task?: Placed | null
-  readonly schedule?: Placed | null
+  readonly task?: Routable | null
+  readonly schedule?: Routable | null
 }
 
-const requestIdOf = (request: object): string => (request as Placed).requestId ?? ''
+const requestIdOf = (request: object): string => (request as Routable).requestId ?? ''
 
-/** What a request is about, if that is one task or one schedule. */
-function placeOf(request: object, namespace: string): Place {
-  const placed = request as Placed
-  const about = placed.task ?? placed.schedule ?? placed
+/** The task or schedule that a request addresses, if it addresses exactly one. */
+function routeOf(request: object, namespace: string): Route {
+  const routable = request as Routable
+  const about = routable.task ?? routable.schedule ?? routable
   const id = about.taskId || about.scheduleId || ''
-  // Where a namespace is made or changed, the field holds the whole of it.
-  const named = [about.namespace, placed.namespace].find((name) => typeof name === 'string' && name)
+  // In CreateNamespace and UpdateNamespace the field holds a message instead of a name.
+  const named = [about.namespace, routable.namespace].find(
+    (name) => typeof name === 'string' && name,
+  )
   return { namespace: typeof named === 'string' ? named : namespace, id }
 }

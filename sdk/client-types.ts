@@ -1,19 +1,18 @@
-// What the calls of the client take and give, beside tasks and schedules themselves.
+// Options and results of the client's calls.
 
 import type { SchedulerError } from './errors.ts'
-import type { SchedulerEvent } from './event-codec.ts'
 import type { MessageInput } from './message-target.ts'
 import type { CallOptions } from './options.ts'
 import type { TaskFilterOptions } from './task-filter.ts'
-import type { InFlightAttempt, Payload, Task, TaskState, Webhook } from './task-types.ts'
+import type { Attempt, InFlightAttempt, Payload, Task, TaskState, Webhook } from './task-types.ts'
 import type { TimeInput } from './wire-values.ts'
 
-/** What became of one task of a batch. `error` tells whether it was created. */
+/** The result for one task of a batch. It was created unless `error` is set. */
 export type BatchResult =
   | {
       readonly taskId: string
       readonly error: undefined
-      /** It was there already, made by an earlier try under the same request id. */
+      /** An earlier attempt with the same request id had already created the task. */
       readonly existing: boolean
       /** Only with `returnTasks`. */
       readonly task: Task | undefined
@@ -26,13 +25,13 @@ export type BatchResult =
     }
 
 export interface BatchCreateOptions extends CallOptions {
-  /** Default false: the ids are enough for most, and half the work. */
+  /** Returns whole tasks instead of ids, at twice the cost. Default false. */
   readonly returnTasks?: boolean
 }
 
 export interface SubmittedTask {
   readonly taskId: string
-  /** It was there already, made by an earlier try under the same request id. */
+  /** An earlier attempt with the same request id had already created the task. */
   readonly existing: boolean
 }
 
@@ -42,14 +41,14 @@ export interface NamespaceOptions extends CallOptions {
 }
 
 export interface ReadOptions extends NamespaceOptions {
-  /** A replica may answer with what it knows. Default false: linearizable. */
+  /** Allows a possibly outdated response from any replica. Default false: linearizable. */
   readonly stale?: boolean
 }
 
 export interface PageOptions extends ReadOptions {
   /** 1 to 1,000. Default 100. */
   readonly pageSize?: number
-  /** From the page before. */
+  /** The `nextPageToken` of the previous page. */
   readonly pageToken?: string
 }
 
@@ -65,7 +64,7 @@ export interface TaskPage {
 }
 
 export interface ChangeOptions extends NamespaceOptions {
-  /** Only if the task is still as it was when this was its etag. */
+  /** Applies the change only if the resource still has this etag. */
   readonly etag?: string
 }
 
@@ -73,14 +72,14 @@ export interface CancelOptions extends ChangeOptions {
   readonly reason?: string
 }
 
-/** A changed task. An attempt that was under way is named. */
+/** A changed task, and the attempt that was in flight at the time, if any. */
 export interface ChangedTask {
   readonly task: Task
   readonly inFlightAttempt: InFlightAttempt | undefined
 }
 
 export interface DeleteScheduleOptions extends NamespaceOptions {
-  /** It is no error if there is none. Default false. */
+  /** Succeeds even if the schedule does not exist. Default false. */
   readonly allowMissing?: boolean
 }
 
@@ -98,12 +97,12 @@ export interface RetryOptions extends ChangeOptions {
   readonly at?: TimeInput
 }
 
-/** What is changed before a dead letter runs again. */
+/** Changes to apply before a dead letter runs again. */
 export interface RedriveOptions extends RetryOptions {
   readonly payload?: Payload
-  /** Added; these win. */
+  /** Merged into the task's labels, overwriting equal keys. */
   readonly labels?: Readonly<Record<string, string>>
-  /** Added; these win. */
+  /** Merged into the task's metadata, overwriting equal keys. */
   readonly metadata?: Readonly<Record<string, string>>
   readonly queue?: string
   readonly priority?: number
@@ -114,19 +113,19 @@ export interface RedriveOptions extends RetryOptions {
 export interface DeleteTaskOptions extends ChangeOptions {
   /** Cancels the task first if it has not ended. Default false. */
   readonly force?: boolean
-  /** It is no error if there is none. Default false. */
+  /** Succeeds even if the task does not exist. Default false. */
   readonly allowMissing?: boolean
 }
 
 export interface WaitOptions extends NamespaceOptions {
-  /** Default: any end. */
+  /** Default: any terminal state. */
   readonly states?: readonly TaskState[]
   /** Default 30,000. */
   readonly timeoutMs?: number
 }
 
 export interface DeadLetterOptions extends PageOptions {
-  /** Default: of all queues. */
+  /** Default: all queues. */
   readonly queue?: string
   readonly labelSelector?: string
   readonly errorContains?: string
@@ -135,7 +134,7 @@ export interface DeadLetterOptions extends PageOptions {
 export interface TaskCount {
   readonly count: number
   readonly byState: Readonly<Partial<Record<TaskState, number>>>
-  /** There are at least so many: counting stopped at a limit. */
+  /** Counting stopped at a limit, so the real count may be higher. */
   readonly lowerBound: boolean
 }
 
@@ -144,20 +143,44 @@ export interface WatchOptions {
   readonly namespace?: string
   /** Only these, such as `TASK_FAILED`. Default: all. */
   readonly types?: readonly string[]
-  /** Only of tasks with these labels, such as `tenant=a`. */
+  /** Only events of tasks with these labels, such as `tenant=a`. */
   readonly labelSelector?: string
-  /** Only of tasks of these queues. */
+  /** Only events of tasks in these queues. */
   readonly queues?: readonly string[]
-  /** Events bring their task along, as it is when they are sent. Default false. */
+  /** Attaches the task, in its state when the event is sent. Default false. */
   readonly includeTask?: boolean
-  /** Goes on behind what was taken under this token. Default: from now on. */
+  /** Resumes after the batch that carried this token. Default: starts now. */
   readonly resumeToken?: string
   readonly signal?: AbortSignal
 }
 
-/** What one message of a watch brought; without events it is a sign of life. */
+/** One message of a watch. A batch without events is a heartbeat. */
 export interface EventBatch {
   readonly events: readonly SchedulerEvent[]
-  /** Keep it where you keep what you did with the events: a watch goes on behind it. */
+  /** Store it together with the effects of the events, to resume the watch after them. */
   readonly resumeToken: string
+}
+
+/** Something that happened to a task, a schedule, a queue or the cluster. */
+export interface SchedulerEvent {
+  /** Unique per event; a redelivery has the same id. */
+  readonly eventId: string
+  /** `TASK_COMPLETED`, `SCHEDULE_PAUSED`, … */
+  readonly type: string
+  readonly at: Date | undefined
+  readonly namespace: string
+  /** Human-readable detail; may be empty. */
+  readonly message: string
+  /** Empty unless the event concerns a task. */
+  readonly taskId: string
+  /** The schedule, or the one that made the task. */
+  readonly scheduleId: string
+  readonly queueId: string
+  readonly shard: number
+  /** The task's state after the event. */
+  readonly taskState: TaskState | undefined
+  /** The attempt concerned, while it is retained. */
+  readonly attempt: Attempt | undefined
+  /** The task as it is now; only with `includeTask`. */
+  readonly task: Task | undefined
 }

@@ -1,10 +1,9 @@
-// SchedulerClient: the face of the SDK.
-// Owns: one method per call, in the SDK's own types.  Does not: route, repeat or batch.
+// SchedulerClient, the entry point of the SDK: task methods, and a sub-client per other resource.
 
 import type { ListTasksRequest } from '../proto/index.ts'
 import { Batcher } from './batcher.ts'
 import { CalendarClient } from './calendar-client.ts'
-import { Calls } from './calls.ts'
+import { Calls, longPoll, pages } from './calls.ts'
 import type {
   BatchCreateOptions,
   BatchResult,
@@ -28,32 +27,18 @@ import type {
   WaitOptions,
   WatchOptions,
 } from './client-types.ts'
-import { monotonicMs } from './clock.ts'
 import { type ClusterStatus, clusterStatusOf, type ShardMap, shardMapOf } from './cluster-status.ts'
 import { Cluster } from './cluster.ts'
 import { ConfigClient } from './config-client.ts'
 import { ConnectionClient } from './connection-client.ts'
 import { answered, SchedulerError } from './errors.ts'
-import { eventOf } from './event-codec.ts'
-import { eventMessages } from './event-stream.ts'
+import { watchEvents } from './event-stream.ts'
 import type { MethodName, RequestOf, ResponseOf } from './methods.ts'
 import { NamespaceClient } from './namespace-client.ts'
 import { OperationClient } from './operation-client.ts'
-import { checkClientOptions } from './option-shapes.ts'
-import {
-  type CallOptions,
-  checkedDeadlineMs,
-  defaultAttemptTimeoutMs,
-  defaultBatchLimits,
-  defaultDeadlineMs,
-  defaultNamespace,
-  type SchedulerClientOptions,
-} from './options.ts'
-import { failedResult, PlacedEntry } from './placed-entry.ts'
-import { Places } from './places.ts'
+import { type CallOptions, type SchedulerClientOptions, settingsOf } from './options.ts'
 import { QueueClient } from './queue-client.ts'
 import { ReportClient } from './report-client.ts'
-import { policyOf } from './retry.ts'
 import { ScheduleClient } from './schedule-client.ts'
 import type {
   MatchingTime,
@@ -64,10 +49,19 @@ import type {
 } from './schedule-types.ts'
 import { CredentialClient, SecretClient } from './secret-client.ts'
 import { securityOf } from './security.ts'
-import { type Created, type Entry, TaskBatches } from './task-batch.ts'
-import { attemptOf, inFlightOf, resultOf, taskOf, wireChangesOf, wireTaskOf } from './task-codec.ts'
+import { StickyShard } from './sticky-shard.ts'
+import { BatchEntry, type Created, type Entry, failedResult, TaskBatches } from './task-batch.ts'
+import { overridesOf, wireChangesOf, wireTaskOf } from './task-codec.ts'
 import { filterOf } from './task-filter.ts'
-import { countOf, deadLetterOf, explanationOf, overridesOf } from './task-life-codec.ts'
+import {
+  attemptOf,
+  countOf,
+  deadLetterOf,
+  explanationOf,
+  inFlightOf,
+  resultOf,
+  taskOf,
+} from './task-responses.ts'
 import type {
   Attempt,
   DeadLetter,
@@ -77,32 +71,32 @@ import type {
   TaskInput,
   TaskResult,
 } from './task-types.ts'
-import { type TimeInput, wireDuration, wireTime } from './wire-values.ts'
+import { pageOf, type TimeInput, wireDuration, wireEnums, wireTime } from './wire-values.ts'
 
 /**
  * Talks to a schedd cluster. One is enough for a process; it keeps one connection per node. Every
  * call has a deadline, takes an AbortSignal, and rejects with a {@link SchedulerError}.
  */
 export class SchedulerClient {
-  /** Recurring tasks: made, changed, driven, and told of. */
+  /** Recurring tasks. */
   readonly schedules: ScheduleClient
-  /** Where tasks wait: limits, pauses, keys, dead letters. */
+  /** Queues with their limits, pauses, keys and dead letters. */
   readonly queues: QueueClient
   /** Tenants and their quotas. */
   readonly namespaces: NamespaceClient
   /** Special days for schedules. */
   readonly calendars: CalendarClient
-  /** Resources declared as a whole: what would change, and changing it. */
+  /** Declarative configuration: export, diff and apply. */
   readonly config: ConfigClient
-  /** Work on many at once: how far it is, and its end. */
+  /** Long-running bulk operations. */
   readonly operations: OperationClient
-  /** What receivers of webhooks report later. */
+  /** Asynchronous completion of webhooks. */
   readonly reports: ReportClient
-  /** What signs webhooks. */
+  /** Secrets that sign webhooks. */
   readonly secrets: SecretClient
-  /** What webhooks and connections prove themselves with. */
+  /** Credentials that authenticate webhooks and broker connections. */
   readonly credentials: CredentialClient
-  /** Brokers that messages go to. */
+  /** Connections to message brokers. */
   readonly connections: ConnectionClient
   private readonly namespace: string
   private readonly autoBatch: boolean
@@ -110,35 +104,30 @@ export class SchedulerClient {
   private readonly calls: Calls
   private readonly batches: TaskBatches
   private readonly batcher: Batcher
-  private readonly places: Places
+  private readonly stickyShard: StickyShard
 
   constructor(options: SchedulerClientOptions) {
-    checkClientOptions(options)
-    const limits = { ...defaultBatchLimits, ...options.batch }
-    const deadlineMs = checkedDeadlineMs(options.deadlineMs ?? defaultDeadlineMs)
-    const attemptTimeoutMs = options.attemptTimeoutMs ?? defaultAttemptTimeoutMs
-    const retry = policyOf(options.retry)
+    const settings = settingsOf(options)
     this.autoBatch = options.autoBatch !== false
-    this.namespace = options.namespace || defaultNamespace
+    this.namespace = settings.namespace
     this.cluster = new Cluster(options.endpoints, {
       security: securityOf(options),
-      batchesInFlightMax: limits.inFlightMax,
+      batchesInFlightMax: settings.limits.inFlightMax,
     })
-    const { namespace } = this
-    this.calls = new Calls(this.cluster, { namespace, deadlineMs, attemptTimeoutMs, retry })
-    this.schedules = new ScheduleClient(this.calls, namespace)
-    this.queues = new QueueClient(this.calls, namespace)
+    this.calls = new Calls(this.cluster, settings)
+    this.schedules = new ScheduleClient(this.calls)
+    this.queues = new QueueClient(this.calls)
     this.namespaces = new NamespaceClient(this.calls)
-    this.calendars = new CalendarClient(this.calls, namespace)
-    this.config = new ConfigClient(this.calls, namespace)
-    this.operations = new OperationClient(this.calls, namespace)
+    this.calendars = new CalendarClient(this.calls)
+    this.config = new ConfigClient(this.calls)
+    this.operations = new OperationClient(this.calls)
     this.reports = new ReportClient(this.calls)
-    this.secrets = new SecretClient(this.calls, namespace)
-    this.credentials = new CredentialClient(this.calls, namespace)
-    this.connections = new ConnectionClient(this.calls, namespace)
-    this.places = new Places(this.cluster, namespace)
-    this.batches = new TaskBatches(this.cluster, { limits, retry, attemptTimeoutMs })
-    this.batcher = new Batcher(this.cluster, this.batches, { limits, namespace, deadlineMs })
+    this.secrets = new SecretClient(this.calls)
+    this.credentials = new CredentialClient(this.calls)
+    this.connections = new ConnectionClient(this.calls)
+    this.stickyShard = new StickyShard(this.cluster, this.namespace)
+    this.batches = new TaskBatches(this.cluster, settings)
+    this.batcher = new Batcher(this.cluster, this.batches, settings)
   }
 
   /** Learns the shard map now, so that the first calls go straight to the leaders. Optional. */
@@ -147,24 +136,21 @@ export class SchedulerClient {
   }
 
   /**
-   * Creates a task; when this resolves, it is on the disks of a majority. Calls made in the same
-   * turn travel together, unless `autoBatch` is off or the call names its request id.
+   * Creates a task, and resolves once a majority of replicas has it on disk. Calls in the same
+   * event-loop turn share a batch, unless `autoBatch` is off or the call has a `requestId`.
    */
   async createTask(input: TaskInput, options?: CallOptions): Promise<Task> {
     const { task } = await this.create(input, true, options)
     return taskOf(answered(task, 'CreateTask'))
   }
 
-  /** The same without sending the task back: the cheapest way to create one. */
+  /** Like `createTask`, but does not return the task: the cheapest way to create one. */
   async submitTask(input: TaskInput, options?: CallOptions): Promise<SubmittedTask> {
     const { taskId, existing } = await this.create(input, false, options)
     return { taskId, existing }
   }
 
-  /**
-   * Creates any number of tasks; each has its own result, at its place. Rejects only if the options
-   * make no sense.
-   */
+  /** Creates any number of tasks, with one result each, in order. Only invalid options reject. */
   async batchCreateTasks(
     inputs: readonly TaskInput[],
     options: BatchCreateOptions = {},
@@ -176,31 +162,28 @@ export class SchedulerClient {
     for (let position = 0; position < inputs.length; position += 1) {
       const input = inputs[position] as TaskInput
       try {
-        const place = { results, position }
-        const requestId = this.places.requestIdOf(input, position, options.requestId)
+        const requestId = this.stickyShard.requestIdOf(input, position, options.requestId)
         const of = { namespace: this.namespace, requestId }
-        entries.push(new PlacedEntry(wireTaskOf(input, requestId), of, place))
+        entries.push(new BatchEntry(wireTaskOf(input, requestId), of, results, position))
       } catch (error) {
         if (!(error instanceof SchedulerError)) throw error
         results[position] = failedResult(input.taskId ?? '', error)
       }
     }
-    await this.batches.write(entries, { budget, returnTasks, namespace: this.namespace })
+    await this.batches.write(entries, { budget, returnTasks })
     return results
   }
 
   async getTask(taskId: string, options: ReadOptions = {}): Promise<Task> {
-    const request = { ...this.reading(options), taskId }
-    const { task } = await this.calls.call('GetTask', request, options)
-    return taskOf(answered(task, 'GetTask'))
+    const request = { ...this.calls.readScope(options), taskId }
+    return taskOf(await this.calls.fetch('GetTask', 'task', request, options))
   }
 
   /** One page. {@link tasks} goes through all of them. */
   async listTasks(options: ListTasksOptions = {}): Promise<TaskPage> {
     const request: ListTasksRequest = {
-      ...this.reading(options),
-      pageSize: options.pageSize ?? 0,
-      pageToken: options.pageToken ?? '',
+      ...this.calls.readScope(options),
+      ...pageOf(options),
       view: options.full === true ? 'VIEW_FULL' : 'VIEW_BASIC',
       filter: filterOf(options),
     }
@@ -208,95 +191,68 @@ export class SchedulerClient {
     return { tasks: answer.tasks.map(taskOf), nextPageToken: answer.nextPageToken }
   }
 
-  /**
-   * All tasks that fit, page by page as they are taken: `for await (const task of client.tasks())`.
-   */
+  /** Iterates over all matching tasks, fetching pages on demand. */
   async *tasks(options: ListTasksOptions = {}): AsyncGenerator<Task, void, undefined> {
-    let pageToken = options.pageToken ?? ''
-    do {
-      const page = await this.listTasks({ ...options, pageToken })
+    for await (const page of pages((next) => this.listTasks({ ...options, ...next }))) {
       yield* page.tasks
-      pageToken = page.nextPageToken
-    } while (pageToken !== '')
+    }
   }
 
-  /** Changes what is given, and nothing else. */
+  /** Changes only the given fields. */
   async updateTask(
     taskId: string,
     changes: TaskChanges,
     options: ChangeOptions = {},
   ): Promise<ChangedTask> {
     const { task, paths } = wireChangesOf(changes)
-    const namespace = options.namespace ?? this.namespace
-    const named = { ...task, namespace, taskId, etag: options.etag ?? '' }
-    const request = { task: named, updateMask: { paths } }
+    const request = { task: { ...task, ...this.named(taskId, options) }, updateMask: { paths } }
     return changedOf(await this.calls.call('UpdateTask', request, options), 'UpdateTask')
   }
 
-  /** Moves a task in time, between attempts as well. */
+  /** Changes when a task is due; also works between attempts. */
   async rescheduleTask(
     taskId: string,
     when: { readonly at: TimeInput } | { readonly delayMs: number },
     options: ChangeOptions = {},
   ): Promise<ChangedTask> {
-    const at = 'at' in when ? wireTime(when.at, 'at') : undefined
-    const delay = 'delayMs' in when ? wireDuration(when.delayMs, 'delayMs') : undefined
-    const request = {
-      ...this.named(taskId, options),
-      scheduleTime: at ?? null,
-      delay: delay ?? null,
-    }
+    const scheduleTime = 'at' in when ? wireTime(when.at, 'at') : null
+    const delay = 'delayMs' in when ? wireDuration(when.delayMs, 'delayMs') : null
+    const request = { ...this.named(taskId, options), scheduleTime, delay }
     return changedOf(await this.calls.call('RescheduleTask', request, options), 'RescheduleTask')
   }
 
-  /** Makes a task due now that waits for its time or for its next attempt. */
+  /** Makes a pending or retrying task due now. */
   async runTask(taskId: string, options: ChangeOptions = {}): Promise<Task> {
-    const { task } = await this.calls.call('RunTask', this.named(taskId, options), options)
-    return taskOf(answered(task, 'RunTask'))
+    return taskOf(await this.calls.fetch('RunTask', 'task', this.named(taskId, options), options))
   }
 
-  /** Starts a FAILED task anew, now or at a time; its id stays, its attempts are fresh. */
+  /** Restarts a FAILED task, now or at a given time, with the same id and a fresh retry budget. */
   async retryTask(taskId: string, options: RetryOptions = {}): Promise<Task> {
-    const scheduleTime = wireTime(options.at, 'at') ?? null
-    const request = { ...this.named(taskId, options), scheduleTime }
-    const { task } = await this.calls.call('RetryTask', request, options)
-    return taskOf(answered(task, 'RetryTask'))
+    const request = { ...this.named(taskId, options), scheduleTime: wireTime(options.at, 'at') }
+    return taskOf(await this.calls.fetch('RetryTask', 'task', request, options))
   }
 
-  /** Deletes the record of a task that has ended; with `force` of any other, cancelled first. */
+  /** Deletes a finished task. With `force`, an unfinished task is cancelled and deleted. */
   async deleteTask(taskId: string, options: DeleteTaskOptions = {}): Promise<void> {
     const { force = false, allowMissing = false } = options
     const request = { ...this.named(taskId, options), force, allowMissing }
     await this.calls.call('DeleteTask', request, options)
   }
 
-  /**
-   * Resolves when the task is at its end, or in one of `states`; rejects with DEADLINE_EXCEEDED
-   * when `timeoutMs` (default 30 s) has passed first.
-   */
+  /** Waits until the task ends or reaches one of `states`. Times out with DEADLINE_EXCEEDED. */
   async waitTask(taskId: string, options: WaitOptions = {}): Promise<Task> {
-    const untilMs = monotonicMs() + (options.timeoutMs ?? waitMsDefault)
-    const states = (options.states ?? []).map((state) => `TASK_STATE_${state}` as const)
-    for (;;) {
-      const leftMs = Math.max(0, untilMs - monotonicMs())
-      const timeout = wireDuration(Math.min(leftMs, waitLookMs), 'timeoutMs') ?? null
-      const namespace = options.namespace ?? this.namespace
-      const request = { namespace, taskId, timeout, states }
-      const answer = await this.calls.call('WaitTask', request, options)
-      const task = taskOf(answered(answer.task, 'WaitTask'))
-      if (!answer.timedOut) return task
-      if (monotonicMs() >= untilMs) {
-        const message = `task ${taskId} is still ${task.state}`
-        throw new SchedulerError('DEADLINE_EXCEEDED', message, { tryAgain: 'yes', answered: true })
-      }
-    }
+    const states = wireEnums('TASK_STATE_', options.states)
+    const request = { ...this.calls.scope(options), taskId, states }
+    return await longPoll(`task ${taskId}`, options.timeoutMs ?? waitMsDefault, async (timeout) => {
+      const { task, timedOut } = await this.calls.call('WaitTask', { ...request, timeout }, options)
+      return [taskOf(answered(task, 'WaitTask')), !timedOut]
+    })
   }
 
-  /** What a COMPLETED task gave back. */
+  /** The result of a COMPLETED task. */
   async getTaskResult(taskId: string, options: ReadOptions = {}): Promise<TaskResult> {
-    const request = { ...this.reading(options), taskId }
-    const { result } = await this.calls.call('GetTaskResult', request, options)
-    return resultOf(answered(result, 'GetTaskResult'))
+    const request = { ...this.calls.readScope(options), taskId }
+    return resultOf(await this.calls.fetch('GetTaskResult', 'result', request, options))
   }
 
   /** Why the task has or has not run, and what has to happen for it to run. */
@@ -306,71 +262,50 @@ export class SchedulerClient {
     return answer.explanations.map(explanationOf)
   }
 
-  /** How many tasks there are, by state; by states and queues alone it costs next to nothing. */
+  /** Counts tasks by state. Very cheap if the filter has only states and queues. */
   async countTasks(options: ListTasksOptions = {}): Promise<TaskCount> {
-    const request = { ...this.reading(options), filter: filterOf(options) }
+    const request = { ...this.calls.readScope(options), filter: filterOf(options) }
     return countOf(await this.calls.call('CountTasks', request, options))
   }
 
   /** The FAILED tasks of a queue, or of all of them: the newest first, page by page. */
   async *deadLetters(options: DeadLetterOptions = {}): AsyncGenerator<DeadLetter, void, undefined> {
-    let pageToken = options.pageToken ?? ''
-    do {
-      const answer = await this.calls.call(
-        'ListDeadLetters',
-        {
-          ...this.reading(options),
-          queueId: options.queue ?? '',
-          pageSize: options.pageSize ?? 0,
-          pageToken,
-          filter: {
-            labelSelector: options.labelSelector ?? '',
-            errorContains: options.errorContains ?? '',
-          },
-        },
-        options,
-      )
-      for (const letter of answer.deadLetters) yield deadLetterOf(letter)
-      pageToken = answer.nextPageToken
-    } while (pageToken !== '')
+    const { queue: queueId = '', labelSelector = '', errorContains = '' } = options
+    const filter = { labelSelector, errorContains }
+    const request = { ...this.calls.readScope(options), ...pageOf(options), queueId, filter }
+    yield* this.calls.list('ListDeadLetters', request, options, (page) =>
+      page.deadLetters.map(deadLetterOf),
+    )
   }
 
   /** A dead letter with its last attempts. */
   async getDeadLetter(taskId: string, options: ReadOptions = {}): Promise<DeadLetter> {
-    const request = { ...this.reading(options), taskId }
-    const { deadLetter } = await this.calls.call('GetDeadLetter', request, options)
-    return deadLetterOf(answered(deadLetter, 'GetDeadLetter'))
+    const request = { ...this.calls.readScope(options), taskId }
+    return deadLetterOf(await this.calls.fetch('GetDeadLetter', 'deadLetter', request, options))
   }
 
-  /** Puts a dead letter back to work, changed or not. */
+  /** Runs a dead letter again, optionally with changes. */
   async redriveDeadLetter(taskId: string, options: RedriveOptions = {}): Promise<Task> {
     const request = {
       ...this.named(taskId, options),
-      scheduleTime: wireTime(options.at, 'at') ?? null,
+      scheduleTime: wireTime(options.at, 'at'),
       overrides: overridesOf(options),
     }
-    const { task } = await this.calls.call('RedriveDeadLetter', request, options)
-    return taskOf(answered(task, 'RedriveDeadLetter'))
+    return taskOf(await this.calls.fetch('RedriveDeadLetter', 'task', request, options))
   }
 
-  /** No attempt starts any more. One that was under way is cut off, and named in the answer. */
+  /** Prevents further attempts. An attempt in flight is aborted, and named in the result. */
   async cancelTask(taskId: string, options: CancelOptions = {}): Promise<ChangedTask> {
-    const namespace = options.namespace ?? this.namespace
-    const { etag = '', reason = '' } = options
-    const request = { namespace, taskId, etag, reason }
+    const request = { ...this.named(taskId, options), reason: options.reason ?? '' }
     return changedOf(await this.calls.call('CancelTask', request, options), 'CancelTask')
   }
 
-  /** The attempts that are kept, the oldest first. */
+  /** The retained attempts, oldest first. */
   async listAttempts(taskId: string, options: ReadOptions = {}): Promise<Attempt[]> {
     const attempts: Attempt[] = []
-    let pageToken = ''
-    do {
-      const request = { ...this.reading(options), taskId, pageToken, view: 'VIEW_FULL' as const }
-      const answer = await this.calls.call('ListAttempts', request, options)
-      attempts.push(...answer.attempts.map(attemptOf))
-      pageToken = answer.nextPageToken
-    } while (pageToken !== '')
+    const request = { ...this.calls.readScope(options), taskId, view: 'VIEW_FULL' as const }
+    const all = this.calls.list('ListAttempts', request, options, (page) => page.attempts)
+    for await (const attempt of all) attempts.push(attemptOf(attempt))
     return attempts.toReversed()
   }
 
@@ -403,24 +338,11 @@ export class SchedulerClient {
   }
 
   /**
-   * What happens, as it is committed, over failovers and restarts of nodes: at least once, in order
-   * within a task. Ends by its signal, or with EVENTS_GONE if the token is older than what is kept.
+   * Streams committed events across failovers and restarts: at least once, in order per task. Ends
+   * when the signal aborts, or with EVENTS_GONE if the token is older than the retained events.
    */
   async *watchEvents(options: WatchOptions = {}): AsyncGenerator<EventBatch, void, undefined> {
-    const { types = [], queues = [], labelSelector = '', includeTask = false, signal } = options
-    const request = {
-      namespace: options.namespace ?? this.namespace,
-      types: types.map((type) => `EVENT_TYPE_${type}` as 'EVENT_TYPE_UNSPECIFIED'),
-      taskFilter: { queues: [...queues], labelSelector },
-      includeTask,
-      resumeToken: options.resumeToken ?? '',
-    }
-    const { cluster } = this
-    const { retry } = this.calls.defaults
-    for await (const message of eventMessages(cluster, request, { retry, signal })) {
-      const { events, resumeToken } = message
-      yield { events: events.map(eventOf), resumeToken }
-    }
+    yield* watchEvents(this.cluster, this.calls.defaults, options)
   }
 
   async clusterStatus(options: CallOptions = {}): Promise<ClusterStatus> {
@@ -431,7 +353,7 @@ export class SchedulerClient {
     return shardMapOf(await this.calls.call('GetShardMap', {}, options))
   }
 
-  /** Any method of the API, in its own messages: routed and repeated like the rest. */
+  /** Calls any API method with raw messages, with the usual routing and retries. */
   call<M extends MethodName>(
     method: M,
     request: RequestOf<M>,
@@ -440,7 +362,7 @@ export class SchedulerClient {
     return this.calls.call(method, request, options)
   }
 
-  /** Closes the connections. Calls that wait for their answer still get it, or their deadline. */
+  /** Closes the connections. Calls in flight still complete or time out. */
   close(): void {
     this.cluster.close()
   }
@@ -454,7 +376,7 @@ export class SchedulerClient {
     returnTask: boolean,
     options: CallOptions | undefined,
   ): Promise<Created> {
-    const requestId = options?.requestId ?? this.places.newRequestId(input)
+    const requestId = options?.requestId ?? this.stickyShard.newRequestId(input)
     const wire = wireTaskOf(input, requestId)
     if (this.autoBatch && options?.requestId === undefined) {
       return this.batcher.add(wire, { requestId, returnTask }, options)
@@ -466,30 +388,14 @@ export class SchedulerClient {
       .then(({ task, existing }) => ({ taskId: wire.taskId || task?.taskId || '', existing, task }))
   }
 
-  private named(taskId: string, { namespace = this.namespace, etag = '' }: ChangeOptions) {
-    return { namespace, taskId, etag }
-  }
-
-  private reading(options: ReadOptions): {
-    readonly namespace: string
-    readonly consistency: 'READ_CONSISTENCY_STALE' | 'READ_CONSISTENCY_LINEARIZABLE'
-  } {
-    return {
-      namespace: options.namespace ?? this.namespace,
-      consistency:
-        options.stale === true ? 'READ_CONSISTENCY_STALE' : 'READ_CONSISTENCY_LINEARIZABLE',
-    }
+  private named(taskId: string, options: ChangeOptions) {
+    return { ...this.calls.scope(options), taskId, etag: options.etag ?? '' }
   }
 }
 
-/** Of one call of a wait, well within what a call may take. */
-const waitLookMs = 3_000
 const waitMsDefault = 30_000
 
-function changedOf(
-  answer: ResponseOf<'UpdateTask'> | ResponseOf<'RescheduleTask'> | ResponseOf<'CancelTask'>,
-  method: MethodName,
-): ChangedTask {
+function changedOf(answer: ResponseOf<'UpdateTask'>, method: MethodName): ChangedTask {
   const task = taskOf(answered(answer.task, method))
   return { task, inFlightAttempt: inFlightOf(answer.inFlightAttempt) }
 }

@@ -1,7 +1,7 @@
-// The cluster as the SDK shows it: nodes, shards, who leads.
+// Cluster status and shard map in the SDK's types.
 
 import type { ResponseOf } from './methods.ts'
-import { dateOf, msOf, shortName } from './wire-values.ts'
+import { counts, dateOf, msOf, pick, shortName } from './wire-values.ts'
 
 export interface ClusterStatus {
   readonly clusterId: string
@@ -13,7 +13,7 @@ export interface ClusterStatus {
   readonly replicationFactor: number
   readonly nodes: readonly NodeStatus[]
   readonly shards: readonly ShardStatus[]
-  /** Who answered: what it does not lead, it knows by hearsay. */
+  /** The node that responded. Its view of shards that it does not lead may be outdated. */
   readonly answeringNodeId: number
   readonly answerTime: Date | undefined
 }
@@ -27,7 +27,7 @@ export interface NodeStatus {
   readonly version: string
   readonly alive: boolean
   readonly state: string
-  /** Against the node that answered; undefined if not measured. */
+  /** Relative to the node that responded; undefined if not measured. */
   readonly clockOffsetMs: number | undefined
   readonly lastSeenTime: Date | undefined
   readonly startTime: Date | undefined
@@ -44,7 +44,7 @@ export interface ShardStatus {
   readonly appliedIndex: number
   readonly clockTime: Date | undefined
   readonly available: boolean
-  /** As long as it is true a majority of its former members is needed as well. */
+  /** Joint consensus: a majority of the former members is needed as well. */
   readonly membershipChanging: boolean
   readonly liveTaskCount: number
   readonly readyCount: number
@@ -79,28 +79,18 @@ type WireStatus = ResponseOf<'GetClusterStatus'>
 
 export function clusterStatusOf(wire: WireStatus): ClusterStatus {
   return {
-    clusterId: wire.clusterId,
+    ...pick(wire, 'clusterId', 'warnings', 'shardCount', 'replicationFactor', 'answeringNodeId'),
     version: wire.clusterVersion,
-    health: shortName('CLUSTER_HEALTH_', wire.health) as ClusterStatus['health'],
-    warnings: wire.warnings,
-    shardCount: wire.shardCount,
-    replicationFactor: wire.replicationFactor,
+    health: shortName('CLUSTER_HEALTH_', wire.health),
     nodes: wire.nodes.map(nodeOf),
     shards: wire.shards.map(shardStatusOf),
-    answeringNodeId: wire.answeringNodeId,
     answerTime: dateOf(wire.answerTime),
   }
 }
 
 function nodeOf(wire: WireStatus['nodes'][number]): NodeStatus {
   return {
-    nodeId: wire.nodeId,
-    zone: wire.zone,
-    host: wire.host,
-    clientAddress: wire.clientAddress,
-    adminAddress: wire.adminAddress,
-    version: wire.version,
-    alive: wire.alive,
+    ...pick(wire, 'nodeId', 'zone', 'host', 'clientAddress', 'adminAddress', 'version', 'alive'),
     state: shortName('NODE_STATE_', wire.state),
     clockOffsetMs: msOf(wire.clockOffset),
     lastSeenTime: dateOf(wire.lastSeenTime),
@@ -112,17 +102,10 @@ function nodeOf(wire: WireStatus['nodes'][number]): NodeStatus {
 
 function shardStatusOf(wire: WireStatus['shards'][number]): ShardStatus {
   return {
-    shardId: wire.shardId,
-    leaderNodeId: wire.leaderNodeId,
-    term: Number(wire.term),
-    commitIndex: Number(wire.commitIndex),
-    appliedIndex: Number(wire.appliedIndex),
+    ...pick(wire, 'shardId', 'leaderNodeId', 'available', 'membershipChanging'),
+    ...counts(wire, 'term', 'commitIndex', 'appliedIndex'),
     clockTime: dateOf(wire.clockTime),
-    available: wire.available,
-    membershipChanging: wire.membershipChanging,
-    liveTaskCount: Number(wire.liveTaskCount),
-    readyCount: Number(wire.readyCount),
-    leaseCount: Number(wire.leaseCount),
+    ...counts(wire, 'liveTaskCount', 'readyCount', 'leaseCount'),
     replicas: wire.replicas.map((replica) => ({
       nodeId: replica.nodeId,
       role: shortName('REPLICA_ROLE_', replica.role),
@@ -133,19 +116,13 @@ function shardStatusOf(wire: WireStatus['shards'][number]): ShardStatus {
 }
 
 export function shardMapOf(wire: ResponseOf<'GetShardMap'>): ShardMap {
-  const map = wire.shardMap
+  const { shardCount = 0, routes = [], nodes = [] } = wire.shardMap ?? {}
   return {
-    shardCount: map?.shardCount ?? 0,
-    shards: (map?.routes ?? []).map(({ shardId, leaderNodeId, replicaNodeIds }) => ({
-      shardId,
-      leaderNodeId,
-      replicaNodeIds,
-    })),
-    nodes: (map?.nodes ?? []).map(({ nodeId, clientAddress, zone, alive }) => ({
-      nodeId,
-      address: clientAddress,
-      zone,
-      alive,
+    shardCount,
+    shards: routes.map((route) => pick(route, 'shardId', 'leaderNodeId', 'replicaNodeIds')),
+    nodes: nodes.map((node) => ({
+      ...pick(node, 'nodeId', 'zone', 'alive'),
+      address: node.clientAddress,
     })),
   }
 }

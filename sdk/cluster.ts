@@ -1,14 +1,13 @@
-// Which node to ask: the shard map as last heard, the connections, round robin where nothing is
-// known. Owns: connections and the map.  Does not: repeat calls; trust the map, which is a hint:
-// any node takes any call and passes it on.
+// Client-side routing: the cached shard map, the connection pool, and round robin as the fallback.
+// The map is only a hint, since any node accepts any call and forwards it.
 
 import { shardOf } from '../proto/index.ts'
-import { monotonicMs } from './clock.ts'
+import { monotonicMs } from './base/clock.ts'
 import { Connection, type ConnectionOptions } from './connection.ts'
 import { SchedulerError } from './errors.ts'
 import { methodOf, type ResponseOf } from './methods.ts'
 
-/** The map is asked for again after this, and after a node or leader was not where it said. */
+/** The map is refreshed at this age, and after a call finds it outdated. */
 const mapAgeMsMax = 30_000
 const refreshGapMs = 200
 const refreshTimeoutMs = 2_000
@@ -40,16 +39,19 @@ export class Cluster {
     this.options = options
   }
 
-  /** The leader of the shard that keeps `id`, or any node if it is not known or not answering. */
+  /** The leader of the shard of `id`, or any node if the leader is unknown or unresponsive. */
   nodeFor(namespace: string, id: string): Connection {
     this.refreshIfOld()
     return this.leaderFor(namespace, id) ?? this.anyNode()
   }
 
-  /** Undefined if it is not known or not answering. */
+  /** Undefined if the leader is unknown or unresponsive. */
   leaderFor(namespace: string, id: string): Connection | undefined {
-    const leader = this.leaderOf(namespace, id)
-    return leader === undefined || leader.isAvoided ? undefined : leader
+    const nodeId = this.map?.routes.get(this.shardOf(namespace, id))?.leader ?? 0
+    const address = this.map?.addresses.get(nodeId)
+    if (address === undefined) return undefined
+    const leader = this.connection(address)
+    return leader.isAvoided ? undefined : leader
   }
 
   /** Round robin over nodes that answer. */
@@ -73,20 +75,20 @@ export class Cluster {
     return this.map === undefined ? 0 : shardOf(namespace, id, this.map.shardCount)
   }
 
-  /** Learns from a failure. True: it named another leader, which may be asked at once. */
-  learn(error: SchedulerError, asked: Connection, shard: number): boolean {
-    if (error.answered) asked.trust()
-    else asked.avoid()
-    if (error.tryAgain !== 'no') this.refreshSoon()
+  /** Updates routes from a failure. True if it named another leader, which may be tried at once. */
+  learn(error: SchedulerError, tried: Connection, shard: number): boolean {
+    if (error.answered) tried.trust()
+    else tried.avoid()
+    if (error.tryAgain !== 'no') this.refreshIfOld(refreshGapMs)
     const leader = Number(error.metadata['leader'] ?? 0)
     if (shard === 0 || !(leader > 0) || this.map === undefined) return false
     const known = this.map.routes.get(shard)
     this.map.routes.set(shard, { leader, term: known?.term ?? 0 })
     const address = this.map.addresses.get(leader)
-    return address !== undefined && address !== asked.address
+    return address !== undefined && address !== tried.address
   }
 
-  /** Asks for the map now, or waits for the answer that is on its way. Never rejects. */
+  /** Fetches the map, or joins the fetch in flight. Never rejects. */
   refresh(): Promise<void> {
     if (this.closed) return Promise.resolve()
     this.refreshing ??= this.fetchMap().finally(() => {
@@ -101,25 +103,16 @@ export class Cluster {
     this.connections.clear()
   }
 
-  private leaderOf(namespace: string, id: string): Connection | undefined {
-    const shard = this.shardOf(namespace, id)
-    const leader = this.map?.routes.get(shard)?.leader ?? 0
-    const address = this.map?.addresses.get(leader)
-    return address === undefined ? undefined : this.connection(address)
-  }
-
   private connection(address: string): Connection {
     const known = this.connections.get(address)
     if (known !== undefined) return known
-    if (this.closed) throw closedError()
+    if (this.closed) throw new SchedulerError('CLOSED', 'the client is closed', { tryAgain: 'yes' })
     const connection = new Connection(address, this.options)
     this.connections.set(address, connection)
     return connection
   }
 
-  /**
-   * What the caller named comes first; the others may be behind an address that we can not reach.
-   */
+  /** Prefers the configured endpoints: advertised addresses may be unreachable from here. */
   private candidates(): readonly string[] {
     const down = this.endpoints.every(
       (address) => this.connections.get(address)?.isAvoided === true,
@@ -128,27 +121,21 @@ export class Cluster {
     return [...new Set([...this.endpoints, ...this.map.addresses.values()])]
   }
 
-  /** Asks for the map in the background when it is time to. */
-  refreshIfOld(): void {
-    const age = monotonicMs() - this.refreshedMs
-    if (age < (this.map === undefined ? refreshGapMs : mapAgeMsMax)) return
-    void this.refresh()
-  }
-
-  private refreshSoon(): void {
-    if (monotonicMs() - this.refreshedMs >= refreshGapMs) void this.refresh()
+  /** Fetches the map in the background. */
+  refreshIfOld(ageMsMax = this.map === undefined ? refreshGapMs : mapAgeMsMax): void {
+    if (monotonicMs() - this.refreshedMs >= ageMsMax) void this.refresh()
   }
 
   private async fetchMap(): Promise<void> {
     this.refreshedMs = monotonicMs()
     const connection = this.anyNode()
-    const options = { timeoutMs: refreshTimeoutMs, signal: undefined, requestId: undefined }
+    const options = { timeoutMs: refreshTimeoutMs }
     try {
       const answer = await connection.unary(methodOf('GetShardMap'), {}, options)
       connection.trust()
       this.adopt((answer as ResponseOf<'GetShardMap'>).shardMap)
     } catch {
-      // A map is a hint: without it calls go to any node. The next call asks another one.
+      // Without a map, calls go to any node. The next refresh tries another node.
       connection.avoid()
     }
   }
@@ -157,11 +144,12 @@ export class Cluster {
     if (map === null || map.shardCount < 1 || this.closed) return
     const routes = new Map<number, Route>()
     for (const route of map.routes) {
-      const heard = { leader: route.leaderNodeId, term: Number(route.term) }
+      const reported = { leader: route.leaderNodeId, term: Number(route.term) }
       const known = this.map?.routes.get(route.shardId)
       // A node that holds no replica of the shard knows nothing of its leader.
-      const isHearsay = heard.leader === 0 && known !== undefined && known.term >= heard.term
-      routes.set(route.shardId, isHearsay ? known : heard)
+      const isUninformed =
+        reported.leader === 0 && known !== undefined && known.term >= reported.term
+      routes.set(route.shardId, isUninformed ? known : reported)
     }
     const addresses = new Map(
       map.nodes
@@ -169,20 +157,13 @@ export class Cluster {
         .map((node) => [node.nodeId, node.clientAddress]),
     )
     this.map = { shardCount: map.shardCount, routes, addresses }
-    this.closeForgotten(new Set([...this.endpoints, ...addresses.values()]))
-  }
-
-  private closeForgotten(used: ReadonlySet<string>): void {
+    const used = new Set([...this.endpoints, ...addresses.values()])
     for (const [address, connection] of this.connections) {
       if (used.has(address)) continue
       this.connections.delete(address)
       connection.close()
     }
   }
-}
-
-function closedError(): SchedulerError {
-  return new SchedulerError('CLOSED', 'the client is closed', { tryAgain: 'yes' })
 }
 
 function checkedEndpoint(endpoint: string): string {

@@ -1,6 +1,4 @@
-// Resources as a whole through the client: `client.config`.
-// Owns: what a program declares, as resources; what an apply would change or has changed.
-// Does not: compare (the server does), read files (schedctl does).
+// `client.config`: declarative export, diff and apply of resources. The server computes the diff.
 
 import type { MessageOutputs } from '../proto/index.ts'
 import { type CalendarInput, wireCalendarOf } from './calendar-client.ts'
@@ -14,30 +12,25 @@ import { applyResources } from './resource-apply.ts'
 import type { Resource } from './resource-parts.ts'
 import { wireScheduleOf } from './schedule-codec.ts'
 import type { ScheduleInput } from './schedule-types.ts'
-import { shortName } from './wire-values.ts'
+import { shortName, wireEnums } from './wire-values.ts'
 
 export type ResourceKind = 'QUEUE' | 'SCHEDULE' | 'CALENDAR' | 'CONNECTION' | 'NAMESPACE'
 
-export type { Resource }
-
-/** What there shall be. */
+/** The desired state. */
 export interface Declared {
   readonly namespaces?: readonly (NamespaceSettings & { readonly namespace: string })[]
   readonly queues?: readonly QueueInput[]
   readonly calendars?: readonly CalendarInput[]
   readonly connections?: readonly ConnectionInput[]
   readonly schedules?: readonly ScheduleInput[]
-  /** As `export` gave them. */
+  /** Resources as `export` returns them. */
   readonly resources?: readonly Resource[]
 }
 
 export interface ApplyOptions extends NamespaceOptions {
-  /**
-   * What has these labels, such as `owner=checkout`, and is not declared is deleted: of the kinds
-   * that are declared.
-   */
+  /** A label selector: undeclared resources of the declared kinds that match it are deleted. */
   readonly prune?: string
-  /** More deletions than this: nothing is changed. Default 10. */
+  /** If more would be deleted, nothing is changed. Default 10. */
   readonly maxDeletions?: number
 }
 
@@ -47,48 +40,37 @@ export interface ResourceChange {
   readonly action: 'NONE' | 'CREATE' | 'UPDATE' | 'DELETE'
   /** Values as JSON. */
   readonly fields: readonly { readonly path: string; readonly from: string; readonly to: string }[]
-  /** Why it was not done. */
+  /** Why the change failed. */
   readonly error: string | undefined
-  /** What its owner should know though nothing failed, such as a credential that is missing. */
+  /** Problems that did not fail the change, such as a missing credential. */
   readonly warnings: readonly string[]
 }
 
 export class ConfigClient {
   private readonly calls: Calls
-  private readonly namespace: string
 
-  constructor(calls: Calls, namespace: string) {
+  constructor(calls: Calls) {
     this.calls = calls
-    this.namespace = namespace
   }
 
-  /** All resources of the namespace that fit, without what only the server sets. */
+  /** All matching resources of the namespace, without their server-set fields. */
   async *export(
     options: NamespaceOptions & {
       readonly kinds?: readonly ResourceKind[]
       readonly labelSelector?: string
     } = {},
   ): AsyncGenerator<MessageOutputs['Resource'], void, undefined> {
-    const { kinds = [], labelSelector = '', namespace = this.namespace } = options
-    const asked = {
-      namespace,
-      labelSelector,
-      kinds: kinds.map((k) => `RESOURCE_KIND_${k}` as const),
-    }
-    let pageToken = ''
-    do {
-      const page = await this.calls.call('ExportResources', { ...asked, pageToken }, options)
-      yield* page.resources
-      pageToken = page.nextPageToken
-    } while (pageToken !== '')
+    const { labelSelector = '', namespace = this.calls.namespace } = options
+    const request = { namespace, labelSelector, kinds: wireEnums('RESOURCE_KIND_', options.kinds) }
+    yield* this.calls.list('ExportResources', request, options, (page) => page.resources)
   }
 
-  /** What `apply` would change; nothing is. */
+  /** A dry run of `apply`. */
   diff(declared: Declared, options: ApplyOptions = {}): Promise<ResourceChange[]> {
     return this.send(declared, options, true)
   }
 
-  /** Makes and changes what differs from what is declared, and leaves the rest alone. */
+  /** Creates or updates the resources that differ from the declaration. */
   apply(declared: Declared, options: ApplyOptions = {}): Promise<ResourceChange[]> {
     return this.send(declared, options, false)
   }
@@ -98,17 +80,23 @@ export class ConfigClient {
     options: ApplyOptions,
     dryRun: boolean,
   ): Promise<ResourceChange[]> {
-    const { namespace = this.namespace, prune = '', maxDeletions = 0, requestId, ...rest } = options
+    const {
+      namespace = this.calls.namespace,
+      prune = '',
+      maxDeletions = 0,
+      requestId,
+      ...rest
+    } = options
     const resources = resourcesOf(declared, namespace)
     const request = { namespace, resources, dryRun, prune, maxDeletions }
     const changes = await applyResources(
-      (method, asked, named) => this.calls.call(method, asked, { ...rest, ...named }),
+      (method, message, named) => this.calls.call(method, message, { ...rest, ...named }),
       requestId === undefined ? request : { ...request, requestId },
     )
     return changes.map((change) => ({
-      kind: shortName('RESOURCE_KIND_', change.kind) as ResourceKind,
+      kind: shortName('RESOURCE_KIND_', change.kind),
       id: change.resourceId,
-      action: shortName('CHANGE_ACTION_', change.action) as ResourceChange['action'],
+      action: shortName('CHANGE_ACTION_', change.action),
       fields: change.fields.map(({ path, oldValue: from, newValue: to }) => ({ path, from, to })),
       error: change.error?.message,
       warnings: change.warnings,
@@ -116,7 +104,7 @@ export class ConfigClient {
   }
 }
 
-/** In the order in which they need each other. */
+/** In dependency order. */
 function resourcesOf(declared: Declared, home: string): Resource[] {
   const { namespaces = [], queues = [], calendars = [], schedules = [], resources = [] } = declared
   const { connections = [] } = declared
@@ -130,10 +118,7 @@ function resourcesOf(declared: Declared, home: string): Resource[] {
     ...calendars.map(({ calendarId, namespace = home, ...settings }) => ({
       calendar: { ...wireCalendarOf(settings).calendar, calendarId, namespace },
     })),
-    ...connections.map((input) => {
-      const { connectionId } = input
-      return { connection: wireConnectionOf(input, { connectionId, namespace: home }) }
-    }),
+    ...connections.map((input) => ({ connection: wireConnectionOf(input, home) })),
     ...schedules.map((input) => {
       const schedule = wireScheduleOf(input)
       return { schedule: { ...schedule, namespace: schedule.namespace || home } }

@@ -1,11 +1,18 @@
-// Connections to brokers through the client: `client.connections`.
-// Owns: their form in the SDK.  Does not: connect (the nodes do), route or repeat calls (calls.ts).
+// `client.connections`: the message brokers that nodes publish to.
 
 import type { Connection, Connection__Output } from '../proto/index.ts'
 import type { Calls } from './calls.ts'
-import { invalidArgument, SchedulerError } from './errors.ts'
+import { invalidArgument } from './errors.ts'
 import type { CallOptions } from './options.ts'
-import { dateOf, msOf, shortName } from './wire-values.ts'
+import {
+  definedKeys,
+  msOf,
+  pick,
+  type ResourceFields,
+  resourceOf,
+  shortName,
+  wireEnum,
+} from './wire-values.ts'
 
 export type BrokerKind = 'RABBITMQ' | 'NATS' | 'REDIS' | 'KAFKA' | 'SQS'
 
@@ -19,137 +26,95 @@ export interface ConnectionInput {
   readonly credential?: string
   /** Default false. */
   readonly tls?: boolean
-  /** As `vhost` of RabbitMQ; docs/queue-targets.md has all. */
+  /** For example RabbitMQ's `vhost`; docs/queue-targets.md lists all. */
   readonly options?: Readonly<Record<string, string>>
   readonly description?: string
 }
 
-export interface BrokerConnection extends Required<ConnectionInput> {
-  readonly namespace: string
-  readonly etag: string
-  readonly createTime: Date | undefined
-  readonly updateTime: Date | undefined
-}
+export interface BrokerConnection extends Required<ConnectionInput>, ResourceFields {}
 
 export interface ConnectionTest {
-  /** Why it failed; undefined: it did not. */
+  /** Undefined if the test succeeded. */
   readonly error: string | undefined
   readonly durationMs: number
-  /** '' : the broker does not say. */
+  /** Empty if the broker does not report it. */
   readonly serverVersion: string
 }
 
 type Changes = Partial<Omit<ConnectionInput, 'connectionId' | 'kind'>>
 
-const changeable: ReadonlySet<string> = new Set([
-  'addresses',
-  'credential',
-  'tls',
-  'options',
-  'description',
-] satisfies (keyof Changes)[])
+const changeable = ['addresses', 'credential', 'tls', 'options', 'description']
 
 export class ConnectionClient {
   private readonly calls: Calls
-  private readonly namespace: string
 
-  constructor(calls: Calls, namespace: string) {
+  constructor(calls: Calls) {
     this.calls = calls
-    this.namespace = namespace
   }
 
   async create(input: ConnectionInput, options: CallOptions = {}): Promise<BrokerConnection> {
-    const connection = wireConnectionOf(input, { connectionId: input.connectionId, ...this.place })
-    const answer = await this.calls.call('CreateConnection', { connection }, options)
-    return connectionOf(answer.connection)
+    const request = { connection: wireConnectionOf(input, this.calls.namespace) }
+    return connectionOf(await this.calls.fetch('CreateConnection', 'connection', request, options))
   }
 
   async get(connectionId: string, options: CallOptions = {}): Promise<BrokerConnection> {
-    const request = { ...this.place, connectionId }
-    const { connection } = await this.calls.call('GetConnection', request, options)
-    return connectionOf(connection)
+    const request = { namespace: this.calls.namespace, connectionId }
+    return connectionOf(await this.calls.fetch('GetConnection', 'connection', request, options))
   }
 
-  /** Page by page as they are taken. */
+  /** Iterates over all connections, fetching pages on demand. */
   async *all(options: CallOptions = {}): AsyncGenerator<BrokerConnection, void, undefined> {
-    let pageToken = ''
-    do {
-      const page = await this.calls.call('ListConnections', { ...this.place, pageToken }, options)
-      for (const connection of page.connections) yield connectionOf(connection)
-      pageToken = page.nextPageToken
-    } while (pageToken !== '')
+    yield* this.calls.list(
+      'ListConnections',
+      { namespace: this.calls.namespace },
+      options,
+      (page) => page.connections.map(connectionOf),
+    )
   }
 
-  /** Changes what is given, and nothing else. With an etag: only if it is as it was then. */
+  /** Changes only the given fields; with `etag`, only if the connection still has that etag. */
   async update(
     connectionId: string,
     changes: Changes,
     options: CallOptions & { readonly etag?: string } = {},
   ): Promise<BrokerConnection> {
-    const paths = Object.keys(changes).filter(
-      (name) => changes[name as keyof Changes] !== undefined,
-    )
-    const unknown = paths.find((name) => !changeable.has(name))
+    const paths = definedKeys(changes)
+    const unknown = paths.find((name) => !changeable.includes(name))
     if (unknown !== undefined) throw invalidArgument(unknown, 'can not be changed')
-    const { etag = '', ...callOptions } = options
-    const connection = { ...wireConnectionOf(changes, { connectionId, ...this.place }), etag }
-    const request = { connection, updateMask: { paths } }
-    const answer = await this.calls.call('UpdateConnection', request, callOptions)
-    return connectionOf(answer.connection)
+    const wire = wireConnectionOf({ ...changes, connectionId }, this.calls.namespace)
+    const request = { connection: { ...wire, etag: options.etag ?? '' }, updateMask: { paths } }
+    return connectionOf(await this.calls.fetch('UpdateConnection', 'connection', request, options))
   }
 
   /** Refused while a task or a schedule uses it. */
   async delete(connectionId: string, options: CallOptions = {}): Promise<void> {
-    await this.calls.call('DeleteConnection', { ...this.place, connectionId }, options)
+    await this.calls.call(
+      'DeleteConnection',
+      { namespace: this.calls.namespace, connectionId },
+      options,
+    )
   }
 
   /** Connects to the broker from the node that answers, and publishes nothing. */
   async test(connectionId: string, options: CallOptions = {}): Promise<ConnectionTest> {
-    const request = { ...this.place, connectionId }
+    const request = { namespace: this.calls.namespace, connectionId }
     const answer = await this.calls.call('TestConnection', request, options)
     const { error, duration, serverVersion } = answer
     return { error: error?.message, durationMs: msOf(duration) ?? 0, serverVersion }
   }
-
-  private get place(): { readonly namespace: string } {
-    return { namespace: this.namespace }
-  }
 }
 
-/** Only what is given. */
-export function wireConnectionOf(
-  input: Partial<ConnectionInput>,
-  name: { readonly namespace: string; readonly connectionId: string },
-): Connection {
-  const { kind, addresses = [], credential = '', tls = false, options = {} } = input
-  return {
-    ...name,
-    ...(kind === undefined ? {} : { kind: `CONNECTION_KIND_${kind}` as const }),
-    addresses: [...addresses],
-    credential,
-    tls,
-    options,
-    description: input.description ?? '',
-  }
+export function wireConnectionOf(input: Partial<ConnectionInput>, namespace: string): Connection {
+  const { connectionId = '', credential = '', tls = false, options = {}, description = '' } = input
+  const kind = wireEnum('CONNECTION_KIND_', input.kind)
+  const addresses = [...(input.addresses ?? [])]
+  return { namespace, connectionId, kind, addresses, credential, tls, options, description }
 }
 
-function connectionOf(wire: Connection__Output | null): BrokerConnection {
-  if (wire === null) {
-    const details = { tryAgain: 'no', answered: true } as const
-    throw new SchedulerError('INTERNAL', 'the answer has no connection', details)
-  }
-  const { namespace, connectionId, addresses, credential, tls, options, description, etag } = wire
+function connectionOf(wire: Connection__Output): BrokerConnection {
   return {
-    namespace,
-    connectionId,
-    kind: shortName('CONNECTION_KIND_', wire.kind) as BrokerKind,
-    addresses,
-    credential,
-    tls,
-    options,
-    description,
-    etag,
-    createTime: dateOf(wire.createTime),
-    updateTime: dateOf(wire.updateTime),
+    ...resourceOf(wire),
+    ...pick(wire, 'connectionId', 'addresses', 'credential', 'tls', 'options'),
+    kind: shortName('CONNECTION_KIND_', wire.kind),
   }
 }

@@ -1,17 +1,15 @@
-// One gRPC client of one node.
-// Owns: the connection, how many batches are in flight on it, and whether it seems to be down.
-// Does not: choose nodes (cluster.ts) or repeat calls (calls.ts).
+// The gRPC connection to one node, with its in-flight batch limit and whether it seems to be down.
 //   CLIENT-5. Every call has a deadline.
 
 import { type ChannelOptions, Client, type ClientDuplexStream, type Metadata } from '@grpc/grpc-js'
-import { monotonicMs, wallMs } from './clock.ts'
-import { type Asked, cancelled, errorOfCall } from './errors.ts'
+import { monotonicMs, wallMs } from './base/clock.ts'
+import { type CallInfo, cancelled, errorOfCall } from './errors.ts'
 import type { Method } from './methods.ts'
 import type { ClientSecurity } from './security.ts'
 import { Slots } from './slots.ts'
 
 const channelOptions: ChannelOptions = {
-  // Repeating is our business: gRPC knows neither request ids nor leaders.
+  // The SDK does its own retries: gRPC knows neither request ids nor leaders.
   'grpc.enable_retries': 0,
   'grpc.use_local_subchannel_pool': 1,
   'grpc.keepalive_time_ms': 20_000,
@@ -27,9 +25,9 @@ const channelOptions: ChannelOptions = {
 /** How long a node that did not answer is avoided while others do. */
 const avoidMs = 1_000
 
-export interface UnaryOptions extends Pick<Asked, 'requestId'> {
+export interface UnaryOptions extends Pick<CallInfo, 'requestId'> {
   readonly timeoutMs: number
-  readonly signal: AbortSignal | undefined
+  readonly signal?: AbortSignal | undefined
 }
 
 export interface ConnectionOptions {
@@ -55,12 +53,9 @@ export class Connection {
   /** Resolves with the answer, or rejects with a SchedulerError. */
   unary(method: Method, request: object, options: UnaryOptions): Promise<object> {
     const { signal } = options
-    const asked: Asked = { requestId: options.requestId, endpoint: this.address }
+    const callInfo: CallInfo = { requestId: options.requestId, endpoint: this.address }
     return new Promise((resolve, reject) => {
-      if (signal?.aborted === true) {
-        reject(cancelled(signal, { endpoint: this.address, requestId: undefined }))
-        return
-      }
+      if (signal?.aborted === true) throw cancelled(signal, { endpoint: this.address })
       const call = this.client.makeUnaryRequest(
         method.path,
         method.serialize,
@@ -71,8 +66,8 @@ export class Connection {
         (error, answer) => {
           signal?.removeEventListener('abort', abort)
           if (error === null && answer !== undefined) resolve(answer)
-          else if (signal?.aborted === true) reject(cancelled(signal, asked))
-          else reject(errorOfCall(error ?? { code: 13, details: 'no answer' }, asked))
+          else if (signal?.aborted === true) reject(cancelled(signal, callInfo))
+          else reject(errorOfCall(error ?? { code: 13, details: 'no answer' }, callInfo))
         },
       )
       const abort = (): void => call.cancel()
@@ -80,24 +75,23 @@ export class Connection {
     })
   }
 
-  /**
-   * The answers of a stream as they come. Ends when the server ends it; throws a SchedulerError
-   * when it breaks, or says nothing for `silentMs`.
-   */
+  /** Yields a server stream. Throws a SchedulerError if it breaks or is idle for `silentMs`. */
   async *stream(
     method: Method,
     request: object,
     options: { readonly silentMs: number; readonly signal: AbortSignal },
   ): AsyncGenerator<object, void, undefined> {
     const { signal, silentMs } = options
-    const asked: Asked = { requestId: undefined, endpoint: this.address }
-    if (signal.aborted) throw cancelled(signal, asked)
+    const callInfo: CallInfo = { endpoint: this.address }
+    if (signal.aborted) throw cancelled(signal, callInfo)
+    const { path, serialize, deserialize } = method
+    const metadata = this.metadata()
     const call = this.client.makeServerStreamRequest(
-      method.path,
-      method.serialize,
-      method.deserialize,
+      path,
+      serialize,
+      deserialize,
       request,
-      this.metadata(),
+      metadata,
     )
     const abort = (): void => call.cancel()
     let wasSilent = false
@@ -110,13 +104,13 @@ export class Connection {
       for await (const answer of call as AsyncIterable<object>) {
         silence.refresh()
         yield answer
-        // The reader took its time: that is not the server's silence.
+        // Time spent in the consumer does not count as idle.
         silence.refresh()
       }
     } catch (error) {
-      if (signal.aborted) throw cancelled(signal, asked)
-      if (wasSilent) throw errorOfCall({ code: 14, details: 'the stream went silent' }, asked)
-      throw errorOfCall(error as { code: number; details: string }, asked)
+      if (signal.aborted) throw cancelled(signal, callInfo)
+      if (wasSilent) throw errorOfCall({ code: 14, details: 'the stream went silent' }, callInfo)
+      throw errorOfCall(error as { code: number; details: string }, callInfo)
     } finally {
       clearTimeout(silence)
       signal.removeEventListener('abort', abort)
@@ -124,24 +118,24 @@ export class Connection {
     }
   }
 
-  /** A stream in both directions. Whoever opens it hears its errors and ends it. */
+  /** Opens a bidirectional stream. The caller handles its errors and ends it. */
   duplex(method: Method): ClientDuplexStream<object, object> {
     const { path, serialize, deserialize } = method
     return this.client.makeBidiStreamRequest(path, serialize, deserialize, this.metadata())
   }
 
-  /** It did not answer: prefer others for a while. */
+  /** The node did not respond: prefer others for a while. */
   avoid(): void {
     this.avoidUntilMs = monotonicMs() + avoidMs
   }
 
-  /** It answered, whatever it said. */
+  /** The node responded, even if with an error. */
   trust(): void {
     this.avoidUntilMs = -Infinity
   }
 
   get isAvoided(): boolean {
-    // Nearly always it is not, and the clock need not be read.
+    // The common case avoids reading the clock.
     return this.avoidUntilMs !== -Infinity && this.avoidUntilMs > monotonicMs()
   }
 

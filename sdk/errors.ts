@@ -1,12 +1,17 @@
-// Errors as callers of the SDK see them: a stable code, and whether to try again.
-// Owns: gRPC failures and the errors inside batch answers → SchedulerError.  Does not: retry.
-//   CLIENT-2. `tryAgain` is 'no' only if it is certain that a repetition would not help or was not
-//       done: a write whose answer is missing says 'sameRequestId'.
+// SchedulerError, and its construction from gRPC failures and from errors inside batch responses.
+//   CLIENT-2. `tryAgain` is 'no' only if it is certain that a retry would not help: a write whose
+//       response is missing has 'sameRequestId'.
 
 import { type Metadata, status } from '@grpc/grpc-js'
-import { decodeStatus, richStatus, type RichStatus, statusDetailsKey } from '../proto/index.ts'
+import {
+  decodeStatus,
+  richStatus,
+  type RichStatus,
+  type Status,
+  statusDetailsKey,
+} from '../proto/index.ts'
 
-/** `sameRequestId`: it was maybe done; repeat it under the same request id to find out. */
+/** `sameRequestId`: the write may have been applied; retry with the same request id to find out. */
 export type TryAgain = 'yes' | 'no' | 'sameRequestId'
 
 export interface FieldViolation {
@@ -18,14 +23,14 @@ export interface SchedulerErrorDetails {
   readonly tryAgain: TryAgain
   readonly violations?: readonly FieldViolation[]
   readonly metadata?: Readonly<Record<string, string>>
-  readonly requestId?: string
-  readonly endpoint?: string
+  readonly requestId?: string | undefined
+  readonly endpoint?: string | undefined
   readonly retryAfterMs?: number
   readonly answered?: boolean
   readonly cause?: unknown
 }
 
-/** What every call of the SDK rejects with. */
+/** The error that every SDK call rejects with. */
 export class SchedulerError extends Error {
   override readonly name = 'SchedulerError'
   /**
@@ -35,17 +40,17 @@ export class SchedulerError extends Error {
    */
   readonly code: string
   readonly tryAgain: TryAgain
-  /** Which fields are wrong and how to mend them, with `INVALID_ARGUMENT`. */
+  /** With `INVALID_ARGUMENT`: the invalid fields and how to fix them. */
   readonly violations: readonly FieldViolation[]
-  /** Facts from the server: the leader, the current etag, the limit's name. */
+  /** Details from the server, such as the leader, the current etag or the name of a limit. */
   readonly metadata: Readonly<Record<string, string>>
-  /** Of a write; give it again as `requestId` to repeat the write safely. */
+  /** Set for writes; pass it as `requestId` to retry the write safely. */
   readonly requestId: string | undefined
-  /** The node that was asked last. */
+  /** The last node that was tried. */
   readonly endpoint: string | undefined
-  /** The server asks not to come back earlier. 0: it did not say. */
+  /** The minimum wait that the server requests before a retry, or 0. */
   readonly retryAfterMs: number
-  /** A node said so. False: the client did, because none answered, or before it asked. */
+  /** True if a node returned the error, false if the client raised it. */
   readonly answered: boolean
 
   constructor(code: string, message: string, details: SchedulerErrorDetails) {
@@ -61,12 +66,8 @@ export class SchedulerError extends Error {
   }
 }
 
-/** What was asked, for the words of its error. */
-export interface Asked {
-  /** Undefined: a read, which changes nothing. */
-  readonly requestId: string | undefined
-  readonly endpoint?: string | undefined
-}
+/** Identifies the failed call. A read has no request id. */
+export type CallInfo = Pick<SchedulerErrorDetails, 'requestId' | 'endpoint'>
 
 /** A refusal by the client itself; nothing was sent. */
 export function invalidArgument(field: string, description: string): SchedulerError {
@@ -83,40 +84,28 @@ interface GrpcFailure {
 }
 
 /** The error of a call that failed as a whole. */
-export function errorOfCall(failure: GrpcFailure, asked: Asked): SchedulerError {
+export function errorOfCall(failure: GrpcFailure, callInfo: CallInfo): SchedulerError {
   const bytes = failure.metadata?.get(statusDetailsKey)[0]
   const rich = Buffer.isBuffer(bytes) ? decodeStatus(bytes) : undefined
-  if (rich !== undefined) return errorOfStatus(rich, asked)
-  return errorOfTransport(failure, asked)
+  if (rich !== undefined) return errorOfStatus(rich, callInfo)
+  return errorOfTransport(failure, callInfo)
 }
 
-/**
- * The error of one item of a batch. Fields are named as the caller knows them: `path` is where the
- * item was in the caller's request, whichever batch it travelled in.
- */
-export function errorOfItem(
-  object: Parameters<typeof richStatus>[0],
-  asked: Asked,
-  path: string,
-): SchedulerError {
+/** The error of one batch item, with field names rebased to its `path` in the caller's request. */
+export function errorOfItem(object: Status, callInfo: CallInfo, path: string): SchedulerError {
   const rename = (text: string): string => text.replace(/^tasks\[\d+\]\./, path)
-  const rich = richStatus(object)
-  const details = rich.details.map((detail) => {
-    if (detail.type !== 'BadRequest') return detail
-    const fieldViolations = detail.fieldViolations.map((violation) => ({
-      ...violation,
-      field: rename(violation.field),
-    }))
-    return { ...detail, fieldViolations }
-  })
-  return errorOfStatus({ ...rich, message: rename(rich.message), details }, asked)
+  return errorOfStatus(richStatus(object), callInfo, rename)
 }
 
-function errorOfStatus(rich: RichStatus, asked: Asked): SchedulerError {
+function errorOfStatus(
+  rich: RichStatus,
+  callInfo: CallInfo,
+  rename = (text: string) => text,
+): SchedulerError {
   const details: { -readonly [K in keyof SchedulerErrorDetails]: SchedulerErrorDetails[K] } = {
     tryAgain: 'no',
     answered: true,
-    ...askedDetails(asked),
+    ...callInfo,
   }
   let code: string = status[rich.code] ?? 'UNKNOWN'
   for (const detail of rich.details) {
@@ -128,55 +117,54 @@ function errorOfStatus(rich: RichStatus, asked: Asked): SchedulerError {
     } else if (detail.type === 'RetryInfo') {
       details.retryAfterMs = detail.retryDelayMs
     } else if (detail.type === 'BadRequest') {
-      details.violations = detail.fieldViolations
+      details.violations = detail.fieldViolations.map((one) => ({
+        ...one,
+        field: rename(one.field),
+      }))
     }
   }
-  return new SchedulerError(code, rich.message, details)
+  return new SchedulerError(code, rename(rich.message), details)
 }
 
 const isTryAgain = (text: string | undefined): text is TryAgain =>
   text === 'yes' || text === 'no' || text === 'sameRequestId'
 
-/** The server said nothing of its own: the connection, or gRPC, did. */
-function errorOfTransport(failure: GrpcFailure, asked: Asked): SchedulerError {
+/** A failure of the connection or of gRPC, without a status from the server. */
+function errorOfTransport(failure: GrpcFailure, callInfo: CallInfo): SchedulerError {
   const isNeverSent = neverSent.test(failure.details)
-  const maybeDone = asked.requestId === undefined || isNeverSent ? 'yes' : 'sameRequestId'
-  const details = askedDetails(asked)
-  const node = asked.endpoint ?? 'the node'
+  const maybeDone = callInfo.requestId === undefined || isNeverSent ? 'yes' : 'sameRequestId'
+  const node = callInfo.endpoint ?? 'the node'
   const { code } = failure
-  // Such as a state that there is not: the request never left.
+  // For example an unknown enum value: the request was never sent.
   const [, unwritten] = /^Request message serialization failure: (.*)$/s.exec(failure.details) ?? []
   if (unwritten !== undefined) return invalidArgument('request', unwritten)
   if (code === deadlineExceeded && isNeverSent) {
     const message = `no connection to ${node} in time`
-    return new SchedulerError('UNAVAILABLE', message, { ...details, tryAgain: 'yes' })
+    return new SchedulerError('UNAVAILABLE', message, { ...callInfo, tryAgain: 'yes' })
   }
   if (code === deadlineExceeded) {
-    const name = asked.requestId === undefined ? 'DEADLINE_EXCEEDED' : 'OUTCOME_UNKNOWN'
+    const name = callInfo.requestId === undefined ? 'DEADLINE_EXCEEDED' : 'OUTCOME_UNKNOWN'
     const message = `no answer from ${node} in time`
-    return new SchedulerError(name, message, { ...details, tryAgain: maybeDone })
+    return new SchedulerError(name, message, { ...callInfo, tryAgain: maybeDone })
   }
   if (isLostConnection(failure)) {
     const message = `no answer from ${node}: ${reasonOf(failure.details)}`
-    return new SchedulerError('UNAVAILABLE', message, { ...details, tryAgain: maybeDone })
+    return new SchedulerError('UNAVAILABLE', message, { ...callInfo, tryAgain: maybeDone })
   }
   const name = status[code] ?? 'UNKNOWN'
-  return new SchedulerError(name, failure.details, { ...details, tryAgain: 'no', answered: true })
+  return new SchedulerError(name, failure.details, { ...callInfo, tryAgain: 'no', answered: true })
 }
 
-/**
- * gRPC's words for a call that waited for a connection and got none: nothing left this process. A
- * test holds them against the library.
- */
+/** gRPC's messages for a call that never got a connection. A test checks them against gRPC. */
 const neverSent = /No connection established|Name resolution failed|Waiting for LB pick/
 
-/** The system's words without gRPC's around them. */
+/** Extracts the system error from gRPC's message. */
 function reasonOf(details: string): string {
   return /\b(?:connect|read|write|getaddrinfo) E[A-Z_]+\b/.exec(details)?.[0] ?? details
 }
 
-/** Asked, and not answered in time. */
-export function isSilence({ answered, code }: SchedulerError): boolean {
+/** Whether a request was sent and timed out. */
+export function isTimeout({ answered, code }: SchedulerError): boolean {
   return !answered && (code === 'OUTCOME_UNKNOWN' || code === 'DEADLINE_EXCEEDED')
 }
 
@@ -191,17 +179,17 @@ function isLostConnection(failure: GrpcFailure): boolean {
 }
 
 /** The caller's signal ended the call. */
-export function cancelled(signal: AbortSignal, asked: Asked): SchedulerError {
+export function cancelled(signal: AbortSignal, callInfo: CallInfo): SchedulerError {
   return new SchedulerError('CANCELLED', 'the call was cancelled by its caller', {
-    ...askedDetails(asked),
-    tryAgain: asked.requestId === undefined ? 'yes' : 'sameRequestId',
+    ...callInfo,
+    tryAgain: callInfo.requestId === undefined ? 'yes' : 'sameRequestId',
     cause: signal.reason,
   })
 }
 
 /**
- * The error to give up with. If an earlier try of a write was maybe done, then so is the write,
- * whatever the last try came to: a refusal that says "not now" says nothing of the earlier one.
+ * The error to give up with. If an earlier attempt of a write may have been applied, the outcome
+ * stays unknown: a later transient refusal proves nothing about that attempt.
  */
 export function finalError(
   last: SchedulerError,
@@ -213,39 +201,25 @@ export function finalError(
   return new SchedulerError('OUTCOME_UNKNOWN', message, {
     tryAgain: 'sameRequestId',
     metadata: last.metadata,
-    ...askedDetails({
-      requestId: last.requestId ?? maybeDone.requestId,
-      endpoint: last.endpoint ?? maybeDone.endpoint,
-    }),
+    requestId: last.requestId ?? maybeDone.requestId,
+    endpoint: last.endpoint ?? maybeDone.endpoint,
     retryAfterMs: last.retryAfterMs,
     answered: last.answered,
     cause: last,
   })
 }
 
-/** As the caller of one task of a batch has to know it: by the request id of that task. */
-export function ofRequest(error: SchedulerError, requestId: string): SchedulerError {
+/** Replaces the batch's request id by the task's own, which its caller needs for a retry. */
+export function withRequestId(error: SchedulerError, requestId: string): SchedulerError {
   if (error.requestId === undefined || error.requestId === requestId) return error
   const { tryAgain, violations, metadata, endpoint, retryAfterMs, answered, cause } = error
-  return new SchedulerError(error.code, error.message, {
-    ...{ tryAgain, violations, metadata, requestId, retryAfterMs, answered },
-    ...(endpoint === undefined ? {} : { endpoint }),
-    ...(cause === undefined ? {} : { cause }),
-  })
+  const details = { tryAgain, violations, metadata, endpoint, retryAfterMs, answered, cause }
+  return new SchedulerError(error.code, error.message, { ...details, requestId })
 }
 
-function askedDetails(asked: Asked): Pick<SchedulerErrorDetails, 'requestId' | 'endpoint'> {
-  return {
-    ...(asked.requestId === undefined ? {} : { requestId: asked.requestId }),
-    ...(asked.endpoint === undefined ? {} : { endpoint: asked.endpoint }),
-  }
-}
-
-/** A server that leaves out what it promises is broken, and says so here rather than far away. */
-export function answered<T>(part: T | null, method: string): T {
-  if (part !== null) return part
-  throw new SchedulerError('INTERNAL', `the answer to ${method} is empty`, {
-    tryAgain: 'no',
-    answered: true,
-  })
+/** Fails early if a broken server omits a required field of its response. */
+export function answered<T>(part: T, method: string): NonNullable<T> {
+  if (part !== null && part !== undefined) return part
+  const message = `the answer to ${method} is empty`
+  throw new SchedulerError('INTERNAL', message, { tryAgain: 'no', answered: true })
 }

@@ -1,39 +1,51 @@
-// The events of a cluster as one stream that outlives the nodes that send it.
-// Owns: going on behind the last token, with another node.  Does not: read events (event-codec.ts).
-//   CLIENT-6. What was yielded is behind the token that the next node is asked with: no event is
-//       left out, and one may come twice only if its message did not arrive whole.
+// The event watch: one stream that resumes on another node after a failure.
+//   CLIENT-15. A reconnect resumes after the last yielded batch: no event is skipped, and an event
+//       repeats only if its message did not arrive whole.
 
-import type { WatchEventsRequest, WatchEventsResponse__Output } from '../proto/index.ts'
+import type {
+  Event__Output,
+  WatchEventsRequest,
+  WatchEventsResponse__Output,
+} from '../proto/index.ts'
+import type { EventBatch, SchedulerEvent, WatchOptions } from './client-types.ts'
 import type { Cluster } from './cluster.ts'
 import { SchedulerError } from './errors.ts'
 import { methodOf } from './methods.ts'
+import type { ClientSettings } from './options.ts'
 import { type Budget, pause, Retries } from './retries.ts'
-import type { RetryPolicy } from './retry.ts'
+import { attemptOf, taskOf } from './task-responses.ts'
+import { dateOf, optionalName, shortName } from './wire-values.ts'
 
-/** The server says something every 10 seconds. */
+/** The server sends a heartbeat every 10 seconds. */
 const silentMs = 30_000
 
-export async function* eventMessages(
+export async function* watchEvents(
   cluster: Cluster,
-  request: WatchEventsRequest,
-  options: { readonly retry: RetryPolicy; readonly signal: AbortSignal | undefined },
-): AsyncGenerator<WatchEventsResponse__Output, void, undefined> {
+  { namespace, retry }: ClientSettings,
+  options: WatchOptions,
+): AsyncGenerator<EventBatch, void, undefined> {
+  const { types = [], queues = [], labelSelector = '', includeTask = false } = options
+  const request: WatchEventsRequest = {
+    namespace: options.namespace ?? namespace,
+    types: types.map((type) => `EVENT_TYPE_${type}` as 'EVENT_TYPE_UNSPECIFIED'),
+    taskFilter: { queues: [...queues], labelSelector },
+    includeTask,
+    resumeToken: options.resumeToken ?? '',
+  }
   const method = methodOf('WatchEvents')
   const signal = options.signal ?? new AbortController().signal
-  // A watch has no end of its own: each outage has its tries.
+  // A watch has no deadline; each outage gets a fresh retry count.
   const budget: Budget = { endsMs: Number.POSITIVE_INFINITY, signal, requestId: '' }
-  let retries = new Retries(options.retry, true)
-  let resumeToken = request.resumeToken ?? ''
+  let retries = new Retries(retry, true)
   for (;;) {
     const connection = cluster.anyNode()
     try {
-      const asked = { ...request, resumeToken }
-      for await (const answer of connection.stream(method, asked, { silentMs, signal })) {
-        const message = answer as WatchEventsResponse__Output
+      for await (const answer of connection.stream(method, request, { silentMs, signal })) {
+        const { events, resumeToken } = answer as WatchEventsResponse__Output
         connection.trust()
-        retries = new Retries(options.retry, true)
-        yield message
-        resumeToken = message.resumeToken
+        retries = new Retries(retry, true)
+        yield { events: events.map(eventOf), resumeToken }
+        request.resumeToken = resumeToken
       }
     } catch (error) {
       const isNew = error instanceof SchedulerError && cluster.learn(error, connection, 0)
@@ -41,5 +53,22 @@ export async function* eventMessages(
       if (typeof after !== 'number') throw after
       await pause(after, budget, false)
     }
+  }
+}
+
+function eventOf(wire: Event__Output): SchedulerEvent {
+  return {
+    eventId: wire.eventId,
+    type: shortName('EVENT_TYPE_', wire.type),
+    at: dateOf(wire.time),
+    namespace: wire.namespace,
+    message: wire.message,
+    taskId: wire.taskId,
+    scheduleId: wire.scheduleId,
+    queueId: wire.queueId,
+    shard: wire.shard,
+    taskState: optionalName('TASK_STATE_', wire.taskState),
+    attempt: wire.attempt === null ? undefined : attemptOf(wire.attempt),
+    task: wire.task === null ? undefined : taskOf(wire.task),
   }
 }

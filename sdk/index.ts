@@ -1,29 +1,7 @@
-// The client of schedd: SchedulerClient, its types and its errors.
+// The public exports of `@schedd/client`; exports.test.ts pins their names.
 
 export { SchedulerClient } from './client.ts'
-export type {
-  BatchCreateOptions,
-  BatchResult,
-  CancelOptions,
-  ChangedTask,
-  ChangeOptions,
-  DeadLetterOptions,
-  DeleteScheduleOptions,
-  EventBatch,
-  DeleteTaskOptions,
-  ListTasksOptions,
-  NamespaceOptions,
-  PageOptions,
-  PreviewOptions,
-  ReadOptions,
-  RedriveOptions,
-  RetryOptions,
-  SubmittedTask,
-  TaskCount,
-  TaskPage,
-  WatchOptions,
-  WaitOptions,
-} from './client-types.ts'
+export type * from './client-types.ts'
 export type {
   ClusterStatus,
   NodeStatus,
@@ -37,7 +15,6 @@ export {
   type SchedulerErrorDetails,
   type TryAgain,
 } from './errors.ts'
-export type { SchedulerEvent } from './event-codec.ts'
 export type { MethodName, RequestOf, ResponseOf } from './methods.ts'
 export {
   type BatchLimits,
@@ -56,12 +33,7 @@ export {
 } from './connection-client.ts'
 export type { MessageInput, MessageOfTask } from './message-target.ts'
 export { enqueueTasks, outboxSchema } from './outbox.ts'
-export {
-  createOutboxRelay,
-  type Forwarded,
-  type OutboxRelay,
-  type OutboxRelayOptions,
-} from './outbox-relay.ts'
+export * from './outbox-relay.ts'
 export {
   type Calendar,
   CalendarClient,
@@ -73,12 +45,11 @@ export {
   type ApplyOptions,
   ConfigClient,
   type Declared,
-  type Resource,
   type ResourceChange,
   type ResourceKind,
 } from './config-client.ts'
-export { applyResources } from './resource-apply.ts'
-export type { ApplyRequest, Change } from './resource-changes.ts'
+export { type ApplyRequest, applyResources, type Change } from './resource-apply.ts'
+export type { Resource } from './resource-parts.ts'
 export {
   type Namespace,
   NamespaceClient,
@@ -87,73 +58,13 @@ export {
   type Quotas,
 } from './namespace-client.ts'
 export { QueueClient } from './queue-client.ts'
-export type {
-  DeadLetterFilter,
-  DeadLetterSettings,
-  Limit,
-  ListQueuesOptions,
-  DrainedQueue,
-  DrainQueueOptions,
-  PauseQueueOptions,
-  Queue,
-  QueueChangeOptions,
-  QueueInput,
-  QueueKey,
-  QueueSettings,
-  QueueStats,
-  Retention,
-} from './queue-types.ts'
+export type * from './queue-types.ts'
 export { OperationClient } from './operation-client.ts'
 export { ReportClient, type ReportedFailure } from './report-client.ts'
 export { ScheduleClient } from './schedule-client.ts'
 export { wireScheduleChangesOf, wireScheduleOf, wireTimesOf } from './schedule-codec.ts'
-export type {
-  BackfillOptions,
-  BegunOperation,
-  BulkScheduleOptions,
-  CalendarUse,
-  Catchup,
-  Interval,
-  ListSchedulesOptions,
-  MatchingTime,
-  Occurrence,
-  OccurrenceOptions,
-  OverlapPolicy,
-  PauseOptions,
-  ResumeOptions,
-  Resumed,
-  RunOverrides,
-  Schedule,
-  ScheduleCallback,
-  ScheduleCount,
-  ScheduleExplanation,
-  ScheduleFilterOptions,
-  ScheduleInput,
-  SchedulePage,
-  SchedulePause,
-  ScheduleSettings,
-  ScheduleState,
-  ScheduleStats,
-  ScheduleTimes,
-  SkipReason,
-  TaskTemplate,
-  TriggerOptions,
-  UpdateScheduleOptions,
-} from './schedule-types.ts'
-export { CredentialClient, SecretClient } from './secret-client.ts'
-export type {
-  Credential,
-  CredentialInput,
-  CredentialKind,
-  CredentialMaterial,
-  DeleteSecretOptions,
-  MadeSecret,
-  RotateOptions,
-  SecretOptions,
-  SigningAlgorithm,
-  WebhookSecret,
-  WebhookSecretInput,
-} from './secret-types.ts'
+export type * from './schedule-types.ts'
+export * from './secret-client.ts'
 export { wireChangesOf, wireTaskOf } from './task-codec.ts'
 export {
   type DeadLetterReason,
@@ -164,31 +75,7 @@ export {
 } from './task-filter.ts'
 export { dedupe, type DedupeOptions } from './worker-dedupe.ts'
 export { newTaskId } from './task-id.ts'
-export type {
-  Attempt,
-  AttemptError,
-  CallbackEvent,
-  CallbackInput,
-  DeadLetter,
-  DedupeInput,
-  DeliveryGuarantee,
-  Explanation,
-  FailureKind,
-  HttpMethod,
-  InFlightAttempt,
-  JitterInput,
-  Payload,
-  RetryInput,
-  RetryPolicyOfTask,
-  RetryRule,
-  Task,
-  TaskChanges,
-  TaskInput,
-  TaskResult,
-  TaskState,
-  Webhook,
-  WebhookOfTask,
-} from './task-types.ts'
+export type * from './task-types.ts'
 export { Worker } from './worker.ts'
 export {
   type AbortCause,
@@ -198,11 +85,4 @@ export {
   Snooze,
   type SnoozeOptions,
 } from './worker-outcomes.ts'
-export type {
-  StopOptions,
-  WorkerContext,
-  WorkerHandler,
-  WorkerHandlers,
-  WorkerOptions,
-  WorkerTask,
-} from './worker-types.ts'
+export type * from './worker-types.ts'

@@ -1,16 +1,15 @@
-// Until when a worker may trust what it holds.
-// Owns: that time, on the clock that never jumps.  Does not: renew (worker-stream.ts).
-//   CLIENT-10. Trust counts from when a renewal was SENT, and ends before the lease can be
-//       another's.
+// The worker's own conservative deadline for its leases, on the monotonic clock.
+//   CLIENT-10. The deadline counts from when a renewal was SENT, and passes before the lease can be
+//       granted to another worker.
 
-/** Of the lease time: what a handler has to stop in. */
+/** The share of the lease time that is reserved for a handler to stop. */
 const marginShare = 0.1
 const marginMsMin = 500
 
 export class LeaseDeadline {
   private endsMs = Number.NEGATIVE_INFINITY
 
-  /** The server has answered what was sent at `sentMs`. */
+  /** The server has confirmed the renewal that was sent at `sentMs`. */
   renewed(sentMs: number, ttlMs: number): void {
     const marginMs = Math.max(marginMsMin, ttlMs * marginShare)
     this.endsMs = Math.max(this.endsMs, sentMs + ttlMs - marginMs)

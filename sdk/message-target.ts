@@ -1,27 +1,26 @@
-// Messages for brokers as targets: their form in the SDK, and as messages of the API.
-// Owns: names and defaults.  Does not: check what the server checks.
+// Broker messages as task targets: their SDK types and wire conversion.
 
 import type { QueueTarget, Task__Output } from '../proto/index.ts'
 import { invalidArgument } from './errors.ts'
 
-/** Goes through a connection of the namespace (`client.connections`), to one destination. */
+/** A message to one destination, published through one of `client.connections`. */
 export interface MessageInput {
   readonly connection: string
   readonly headers?: Readonly<Record<string, string>>
-  /** Without an exchange the routing key names a queue. What no queue takes has failed. */
+  /** Without an exchange the routing key names a queue. An unroutable message is a failure. */
   readonly rabbitmq?: {
     readonly exchange?: string
     readonly routingKey?: string
     /** The broker need not write it to disk. */
     readonly transient?: boolean
   }
-  /** A subject that a stream of JetStream takes. */
+  /** A subject that a JetStream stream captures. */
   readonly nats?: { readonly subject: string }
   /** Trimmed to about `maxLength` entries; default: never. */
   readonly redisStream?: { readonly key: string; readonly maxLength?: number }
-  /** `key`: of the record; default: the task id. */
+  /** `key` is the record key; default: the task id. */
   readonly kafka?: { readonly topic: string; readonly key?: string }
-  /** `messageGroupId`: of FIFO queues; default: the task id. */
+  /** `messageGroupId` is for FIFO queues; default: the task id. */
   readonly sqs?: { readonly queueUrl: string; readonly messageGroupId?: string }
 }
 

@@ -1,5 +1,4 @@
-// The methods of sched.v1 by name, with the types of their messages.
-// Owns: name → gRPC definition, and what may be repeated.  Does not: call anything.
+// The methods of sched.v1 by name: their message types, codecs, and whether retries are safe.
 
 import {
   loadSchedV1,
@@ -10,9 +9,6 @@ import {
 
 type Streaming = 'WatchShardMap' | 'WatchEvents' | 'PollTasks'
 
-/** Methods that send answers until they are told to stop. */
-export type StreamName = 'WatchEvents'
-
 type Named = {
   [Request in keyof MessageInputs]: Request extends `${infer Name}Request`
     ? `${Name}Response` extends keyof MessageOutputs
@@ -21,15 +17,10 @@ type Named = {
     : never
 }[keyof MessageInputs]
 
-/** Methods with streams in both directions. */
-export type DuplexName = 'PollTasks'
-
-/** Every unary method, whichever service it is of: names are unique. */
+/** Every unary method. Names are unique across services. */
 export type MethodName = Exclude<Named, Streaming>
 export type RequestOf<M extends MethodName> = MessageInputs[`${M}Request` & keyof MessageInputs]
 export type ResponseOf<M extends MethodName> = MessageOutputs[`${M}Response` & keyof MessageOutputs]
-
-export type StreamedBy<M extends StreamName> = MessageOutputs[`${M}Response`]
 
 export interface Method {
   readonly path: string
@@ -41,7 +32,7 @@ export interface Method {
 
 let methods: Map<string, Method> | undefined
 
-export function methodOf(name: MethodName | StreamName | DuplexName): Method {
+export function methodOf(name: Named): Method {
   methods ??= loadMethods()
   const method = methods.get(name)
   if (method === undefined) throw new RangeError(`no method of sched.v1 is named ${name}`)

@@ -1,15 +1,14 @@
-// Namespaces through the client: `client.namespaces`.
-// Owns: their form in the SDK, one method per call.  Does not: route or repeat calls (calls.ts).
+// `client.namespaces`: tenants and their quotas.
 
 import type { MessageInputs, MessageOutputs } from '../proto/index.ts'
 import type { Calls } from './calls.ts'
-import { answered, invalidArgument } from './errors.ts'
+import { answered } from './errors.ts'
 import type { CallOptions } from './options.ts'
-import { retentionOf, snakeCase, wireRetentionOf } from './queue-codec.ts'
+import { retentionOf, wireRetentionOf } from './queue-codec.ts'
 import type { Retention } from './queue-types.ts'
-import { dateOf } from './wire-values.ts'
+import { maskOf, pick, type ResourceFields, resourceOf, unset } from './wire-values.ts'
 
-/** What is left out or 0 has no bound but the operator's. */
+/** A quota that is omitted or 0 is bounded only by the operator's settings. */
 export interface Quotas {
   /** Tasks that have not ended. */
   readonly maxLiveTasks?: number
@@ -25,23 +24,19 @@ export interface NamespaceSettings {
   readonly description?: string
   readonly labels?: Readonly<Record<string, string>>
   readonly quotas?: Quotas
-  /** What its queues leave out. */
+  /** The default for queues without a retention of their own. */
   readonly retention?: Retention
-  /** A task for a queue that does not exist makes it. */
+  /** Creates a missing queue when a task names it. */
   readonly createQueuesOnUse?: boolean
   /** Hosts that webhooks may go to, such as `*.example.com`. Default: all that are allowed. */
   readonly allowedHosts?: readonly string[]
-  /** No task of it starts; tasks are taken in and wait. */
+  /** New tasks are accepted, but no task starts. */
   readonly paused?: boolean
 }
 
-export interface Namespace extends Required<Omit<NamespaceSettings, 'retention'>> {
-  readonly namespace: string
+export interface Namespace extends Required<Omit<NamespaceSettings, 'retention'>>, ResourceFields {
   readonly quotas: Required<Quotas>
   readonly retention: Retention | undefined
-  readonly etag: string
-  readonly createTime: Date | undefined
-  readonly updateTime: Date | undefined
 }
 
 export interface NamespaceUsage {
@@ -55,11 +50,11 @@ export interface NamespaceUsage {
 }
 
 interface ChangeOptions extends CallOptions {
-  /** Only if it is still as it was when this was its etag. */
+  /** Applies the change only if the namespace still has this etag. */
   readonly etag?: string
 }
 
-const changeable: ReadonlySet<string> = new Set([
+const fields = [
   'description',
   'labels',
   'quotas',
@@ -67,7 +62,7 @@ const changeable: ReadonlySet<string> = new Set([
   'createQueuesOnUse',
   'allowedHosts',
   'paused',
-] satisfies (keyof NamespaceSettings)[])
+] as const
 
 export class NamespaceClient {
   private readonly calls: Calls
@@ -81,27 +76,22 @@ export class NamespaceClient {
     settings: NamespaceSettings = {},
     options: CallOptions = {},
   ): Promise<Namespace> {
-    const namespace = { ...wireNamespaceOf(settings).namespace, namespace: name }
-    const answer = await this.calls.call('CreateNamespace', { namespace }, options)
-    return namespaceOf(answered(answer.namespace, 'CreateNamespace'))
+    const request = { namespace: { ...wireNamespaceOf(settings).namespace, namespace: name } }
+    return namespaceOf(await this.calls.fetch('CreateNamespace', 'namespace', request, options))
   }
 
   async get(namespace: string, options: CallOptions = {}): Promise<Namespace> {
-    const answer = await this.calls.call('GetNamespace', { namespace }, options)
-    return namespaceOf(answered(answer.namespace, 'GetNamespace'))
+    return namespaceOf(await this.calls.fetch('GetNamespace', 'namespace', { namespace }, options))
   }
 
-  /** In the order of their names, page by page as they are taken. */
+  /** Iterates in name order, fetching pages on demand. */
   async *all(options: CallOptions = {}): AsyncGenerator<Namespace, void, undefined> {
-    let pageToken = ''
-    do {
-      const page = await this.calls.call('ListNamespaces', { pageToken }, options)
-      yield* page.namespaces.map(namespaceOf)
-      pageToken = page.nextPageToken
-    } while (pageToken !== '')
+    yield* this.calls.list('ListNamespaces', {}, options, (page) =>
+      page.namespaces.map(namespaceOf),
+    )
   }
 
-  /** Changes what is given, and nothing else; quotas as a whole. */
+  /** Changes only the given fields; `quotas` is replaced as a whole. */
   async update(
     name: string,
     changes: NamespaceSettings,
@@ -110,8 +100,7 @@ export class NamespaceClient {
     const { namespace: wire, paths } = wireNamespaceOf(changes)
     const namespace = { ...wire, namespace: name, etag: options.etag ?? '' }
     const request = { namespace, updateMask: { paths } }
-    const answer = await this.calls.call('UpdateNamespace', request, options)
-    return namespaceOf(answered(answer.namespace, 'UpdateNamespace'))
+    return namespaceOf(await this.calls.fetch('UpdateNamespace', 'namespace', request, options))
   }
 
   /** Refused if it is not empty. */
@@ -123,7 +112,7 @@ export class NamespaceClient {
     await this.calls.call('DeleteNamespace', { namespace, etag, allowMissing }, options)
   }
 
-  /** How much of its quotas it uses. */
+  /** The current usage, beside the quotas. */
   async usage(
     namespace: string,
     options: CallOptions = {},
@@ -134,52 +123,35 @@ export class NamespaceClient {
   }
 }
 
-/** What is given, and the paths that it is about. */
+/** The message and its update mask. */
 export function wireNamespaceOf(settings: NamespaceSettings): {
   readonly namespace: MessageInputs['Namespace']
   readonly paths: string[]
 } {
-  const names = Object.keys(settings).filter(
-    (name) => settings[name as keyof NamespaceSettings] !== undefined,
-  )
-  const unknown = names.find((name) => !changeable.has(name))
-  if (unknown !== undefined) {
-    throw invalidArgument(unknown, `is not a field; these are: ${[...changeable].join(', ')}`)
-  }
+  const paths = maskOf(settings, fields)
   const { retention, allowedHosts, ...others } = settings
   const namespace = {
     ...others,
     ...(allowedHosts === undefined ? {} : { allowedHosts: [...allowedHosts] }),
     ...(retention === undefined ? {} : { retention: wireRetentionOf(retention) }),
   }
-  return { namespace, paths: names.map(snakeCase) }
+  return { namespace, paths }
 }
 
 function namespaceOf(wire: MessageOutputs['Namespace']): Namespace {
-  const { namespace, description, labels, createQueuesOnUse, allowedHosts, paused, etag } = wire
   return {
-    ...{ namespace, description, labels, createQueuesOnUse, allowedHosts, paused, etag },
+    ...resourceOf(wire),
+    ...pick(wire, 'labels', 'createQueuesOnUse', 'allowedHosts', 'paused'),
     quotas: quotasOf(wire.quotas),
     retention: retentionOf(wire.retention),
-    createTime: dateOf(wire.createTime),
-    updateTime: dateOf(wire.updateTime),
   }
 }
 
-const noQuotas: Required<Quotas> = {
-  maxLiveTasks: 0,
-  maxSchedules: 0,
-  maxQueues: 0,
-  maxWritesPerSecond: 0,
-  maxDispatchesPerSecond: 0,
-  maxConcurrentDispatches: 0,
-  maxPayloadBytes: 0,
+function quotasOf(wire: MessageOutputs['NamespaceQuotas'] | null): Required<Quotas> {
+  return numbersOf(wire ?? unset('NamespaceQuotas')) as Required<Quotas>
 }
 
-const quotasOf = (wire: MessageOutputs['NamespaceQuotas'] | null): Required<Quotas> =>
-  wire === null ? noQuotas : (numbersOf(wire) as Required<Quotas>)
-
-/** Large ones travel as text. */
+/** 64-bit integers arrive as strings. */
 function numbersOf(wire: object): object {
   return Object.fromEntries(Object.entries(wire).map(([name, value]) => [name, Number(value)]))
 }

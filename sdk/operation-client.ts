@@ -1,71 +1,73 @@
-// Operations through the client: `client.operations`.
-// Owns: reading, waiting for and cancelling work that goes on after its call was answered.
-// Does not: begin it (schedule-client.ts, or `call`), route or repeat calls (calls.ts).
+// `client.operations`: long-running operations, which continue after the call that started them.
 
-import type { Calls } from './calls.ts'
-import { monotonicMs } from './clock.ts'
-import { answered, SchedulerError } from './errors.ts'
+import { randomUUID } from 'node:crypto'
+import type { Operation__Output } from '../proto/index.ts'
+import { type Calls, longPoll } from './calls.ts'
+import type { NamespaceOptions } from './client-types.ts'
+import { answered } from './errors.ts'
 import type { CallOptions } from './options.ts'
-import { operationOf } from './schedule-answers.ts'
-import type { BegunOperation } from './schedule-types.ts'
-import { wireDuration } from './wire-values.ts'
+import type { BegunOperation, BulkScheduleOptions } from './schedule-types.ts'
+import { counts, pick, shortName } from './wire-values.ts'
 
-/** Of one call of a wait, well within what a call may take. */
-const waitLookMs = 3_000
 const waitMsDefault = 300_000
 
 export class OperationClient {
   private readonly calls: Calls
-  private readonly namespace: string
 
-  constructor(calls: Calls, namespace: string) {
+  constructor(calls: Calls) {
     this.calls = calls
-    this.namespace = namespace
   }
 
-  /** How far it is. */
+  /** The operation's state and progress. */
   async get(operationId: string, options: CallOptions = {}): Promise<BegunOperation> {
     const { operation } = await this.calls.call('GetOperation', { operationId }, options)
     return operationOf(answered(operation, 'GetOperation'))
   }
 
-  /** Those of the client's namespace, or of another; page by page as they are taken. */
-  async *all(
-    options: CallOptions & { readonly namespace?: string } = {},
-  ): AsyncGenerator<BegunOperation, void, undefined> {
-    const namespace = options.namespace ?? this.namespace
-    let pageToken = ''
-    do {
-      const page = await this.calls.call('ListOperations', { namespace, pageToken }, options)
-      for (const operation of page.operations) yield operationOf(operation)
-      pageToken = page.nextPageToken
-    } while (pageToken !== '')
+  /** Iterates over the operations of a namespace, fetching pages on demand. */
+  async *all(options: NamespaceOptions = {}): AsyncGenerator<BegunOperation, void, undefined> {
+    yield* this.calls.list('ListOperations', this.calls.scope(options), options, (page) =>
+      page.operations.map(operationOf),
+    )
   }
 
   /**
-   * Resolves when it has ended, well or not: its `state` says how. Rejects with DEADLINE_EXCEEDED
-   * when `timeoutMs` (default five minutes) has passed first; it goes on.
+   * Resolves when the operation has ended; check its `state`. Rejects with DEADLINE_EXCEEDED after
+   * `timeoutMs` (default five minutes), in which case the operation continues.
    */
   async wait(
     operationId: string,
     options: CallOptions & { readonly timeoutMs?: number } = {},
   ): Promise<BegunOperation> {
-    const untilMs = monotonicMs() + (options.timeoutMs ?? waitMsDefault)
-    for (;;) {
-      const leftMs = Math.max(0, untilMs - monotonicMs())
-      const timeout = wireDuration(Math.min(leftMs, waitLookMs), 'timeoutMs') ?? null
-      const answer = await this.calls.call('WaitOperation', { operationId, timeout }, options)
-      const operation = operationOf(answered(answer.operation, 'WaitOperation'))
-      if (operation.state !== 'PENDING' && operation.state !== 'RUNNING') return operation
-      if (monotonicMs() < untilMs) continue
-      const message = `operation ${operationId} is still ${operation.state}`
-      throw new SchedulerError('DEADLINE_EXCEEDED', message, { tryAgain: 'yes', answered: true })
-    }
+    const timeoutMs = options.timeoutMs ?? waitMsDefault
+    return await longPoll(`operation ${operationId}`, timeoutMs, async (timeout) => {
+      const request = { operationId, timeout }
+      const now = operationOf(
+        await this.calls.fetch('WaitOperation', 'operation', request, options),
+      )
+      return [now, now.state !== 'PENDING' && now.state !== 'RUNNING']
+    })
   }
 
-  /** It goes no further; what it has done stays done. */
+  /** Stops the operation without undoing its changes. */
   async cancel(operationId: string, options: CallOptions = {}): Promise<BegunOperation> {
-    const { operation } = await this.calls.call('CancelOperation', { operationId }, options)
-    return operationOf(answered(operation, 'CancelOperation'))
+    const request = { operationId }
+    return operationOf(await this.calls.fetch('CancelOperation', 'operation', request, options))
+  }
+}
+
+export function bulkOf(options: BulkScheduleOptions) {
+  const { dryRun = false, maxAffected = 0, perSecond = 0, reason = '' } = options
+  // Bulk requests nest their request id, so `Calls` does not fill it in.
+  const requestId = options.requestId ?? randomUUID()
+  return { dryRun, maxAffected, maxPerSecond: perSecond, reason, requestId }
+}
+
+export function operationOf(wire: Operation__Output): BegunOperation {
+  return {
+    ...pick(wire, 'operationId', 'detail'),
+    ...counts(wire, 'succeededCount', 'totalCount', 'unchangedCount', 'failedCount'),
+    state: shortName('OPERATION_STATE_', wire.state),
+    error: wire.error?.message,
   }
 }

@@ -1,22 +1,20 @@
-// What a client and a call can be told, with units and defaults.
+// Options of a client and of a call, with their defaults.
 
 import { invalidArgument } from './errors.ts'
-import type { RetryPolicy } from './retry.ts'
+import { policyOf, type RetryPolicy } from './retry.ts'
 import type { SecurityOptions } from './security.ts'
+import { elsewhere, shape } from './shape.ts'
 
 export interface SchedulerClientOptions extends SecurityOptions {
   /** `host:port` of some nodes; one is enough to find the others, two survive its loss. */
   readonly endpoints: readonly string[]
-  /** For calls that name none. Default `default`. */
+  /** Used by calls that give none. Default `default`. */
   readonly namespace?: string
-  /** For calls that name none, tries and waits included. Default 10,000. */
+  /** Used by calls that give none; includes retries and backoff. Default 10,000. */
   readonly deadlineMs?: number
-  /**
-   * A node that says nothing for so long is asked elsewhere, and the next one has twice the time.
-   * Default 4,000.
-   */
+  /** After this long without a response, retries elsewhere with twice the time. Default 4,000. */
   readonly attemptTimeoutMs?: number
-  /** Puts `createTask` calls of the same turn into one batch. Default true. */
+  /** Batches the `createTask` calls of one event-loop turn. Default true. */
   readonly autoBatch?: boolean
   readonly batch?: Partial<BatchLimits>
   readonly retry?: Partial<RetryPolicy>
@@ -27,7 +25,7 @@ export interface CallOptions {
   readonly deadlineMs?: number
   /** Ends the call; it rejects with the code `CANCELLED`. */
   readonly signal?: AbortSignal
-  /** Names a write, so that repeating the call repeats nothing. Default: a new UUID. */
+  /** The idempotency key of a write: a repeated call has no second effect. Default: a new one. */
   readonly requestId?: string
 }
 
@@ -36,13 +34,11 @@ export interface BatchLimits {
   readonly tasksMax: number
   /** Rough bytes of one batch. Default 2 MiB. */
   readonly bytesMax: number
-  /** Full batches to one node that wait for their answer; small ones count less. Default 4. */
+  /** Full batches in flight per node; small batches count as a fraction. Default 4. */
   readonly inFlightMax: number
-  /** A batch behind another one in flight leaves after this at the latest. Default 5. */
+  /** The longest time that a batch keeps growing behind one in flight. Default 5. */
   readonly growMsMax: number
-  /**
-   * Tasks of `createTask` without an answer; more are refused with `OVERLOADED`. Default 10,000.
-   */
+  /** Pending `createTask` calls; more are refused with `OVERLOADED`. Default 10,000. */
   readonly queuedTasksMax: number
 }
 
@@ -60,12 +56,34 @@ export const defaultBatchLimits: BatchLimits = {
  */
 export const deadlineMsMax = 24 * 3_600_000
 
-/** Throws for a deadline that is none. */
 export function checkedDeadlineMs(deadlineMs: number): number {
   if (deadlineMs > 0 && deadlineMs <= deadlineMsMax) return deadlineMs
   throw invalidArgument('deadlineMs', `must be above 0 and at most ${deadlineMsMax}`)
 }
 
-export const defaultNamespace = 'default'
-export const defaultDeadlineMs = 10_000
-export const defaultAttemptTimeoutMs = 4_000
+/** The client's options with the defaults filled in. */
+export type ClientSettings = Readonly<ReturnType<typeof settingsOf>>
+
+export function settingsOf(options: SchedulerClientOptions) {
+  checkNames(options, '')
+  return {
+    namespace: options.namespace || 'default',
+    deadlineMs: checkedDeadlineMs(options.deadlineMs ?? 10_000),
+    attemptTimeoutMs: options.attemptTimeoutMs ?? 4_000,
+    limits: { ...defaultBatchLimits, ...options.batch },
+    retry: policyOf(options.retry),
+  }
+}
+
+export const securityFields = { tls: elsewhere, apiKey: elsewhere, credentials: elsewhere }
+
+const checkNames = shape<SchedulerClientOptions>({
+  ...securityFields,
+  endpoints: elsewhere,
+  namespace: elsewhere,
+  deadlineMs: elsewhere,
+  attemptTimeoutMs: elsewhere,
+  autoBatch: elsewhere,
+  batch: elsewhere,
+  retry: elsewhere,
+})

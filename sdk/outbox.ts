@@ -1,7 +1,6 @@
-// Tasks made in a transaction of PostgreSQL: with the data that they belong to, or not at all.
-// Owns: the outbox table and what is written into it.  Does not: forward it (outbox-relay.ts).
+// The transactional outbox: creates tasks atomically with other writes to PostgreSQL.
 
-import { checkedTable, oneAtATime, type PostgresClient } from './receiver/postgres-client.ts'
+import { checkedTable, migrationLock, type PostgresClient } from './receiver/postgres-client.ts'
 import { wireTaskOf } from './task-codec.ts'
 import type { TaskInput } from './task-types.ts'
 
@@ -10,7 +9,7 @@ export const outboxTableDefault = 'schedd_outbox'
 /** The table and its index; run it once, or as one of your migrations. */
 export function outboxSchema(table: string = outboxTableDefault): string {
   const name = checkedTable(table)
-  return `${oneAtATime(name)}
+  return `${migrationLock(name)}
 create table if not exists ${name} (
   id bigint generated always as identity primary key,
   request_id uuid not null default gen_random_uuid(),
@@ -26,8 +25,8 @@ create index if not exists ${name.replaceAll('.', '_')}_waiting on ${name} (id)
 }
 
 /**
- * Writes tasks into the outbox, in the transaction of whoever asks: they exist if it commits.
- * Resolves with their ids. A field that is wrong in itself is refused here, not in the relay.
+ * Writes tasks to the outbox in the caller's transaction, and resolves with their ids. Malformed
+ * fields are refused here, not later in the relay.
  */
 export async function enqueueTasks(
   transaction: Pick<PostgresClient, 'query'>,

@@ -1,11 +1,9 @@
-// Queues through the client: `client.queues`.
-// Owns: one method per call, of queues, their keys and their dead letters.  Does not: route or
-// repeat calls (calls.ts).
+// `client.queues`: queues, their concurrency keys and their dead letters.
 
-import { randomUUID } from 'node:crypto'
 import type { Calls } from './calls.ts'
 import type { NamespaceOptions, ReadOptions } from './client-types.ts'
 import { answered } from './errors.ts'
+import { bulkOf, operationOf } from './operation-client.ts'
 import type { CallOptions } from './options.ts'
 import { keyOf, queueOf, queueStatsOf, wireLimitOf, wireQueueOf } from './queue-codec.ts'
 import type {
@@ -22,55 +20,39 @@ import type {
   QueueSettings,
   QueueStats,
 } from './queue-types.ts'
-import { operationOf } from './schedule-answers.ts'
 import type { BegunOperation, BulkScheduleOptions } from './schedule-types.ts'
-import { assertMeans, filterOf } from './task-filter.ts'
-import { wireTime } from './wire-values.ts'
+import { checkBulkFilter, filterOf } from './task-filter.ts'
+import { pageOf, wireEnums, wireTime } from './wire-values.ts'
 
 export type BulkOptions = BulkScheduleOptions
 
 export class QueueClient {
   private readonly calls: Calls
-  private readonly namespace: string
 
-  constructor(calls: Calls, namespace: string) {
+  constructor(calls: Calls) {
     this.calls = calls
-    this.namespace = namespace
   }
 
   async create(input: QueueInput, options: CallOptions = {}): Promise<Queue> {
-    const { queueId, namespace = this.namespace, ...settings } = input
+    const { queueId, namespace = this.calls.namespace, ...settings } = input
     const queue = { ...wireQueueOf(settings).queue, queueId, namespace }
-    const answer = await this.calls.call('CreateQueue', { queue }, options)
-    return queueOf(answered(answer.queue, 'CreateQueue'))
+    return queueOf(await this.calls.fetch('CreateQueue', 'queue', { queue }, options))
   }
 
   async get(queueId: string, options: ReadOptions = {}): Promise<Queue> {
-    const consistency = options.stale === true ? 'READ_CONSISTENCY_STALE' : 0
-    const request = { ...this.named(queueId, options), consistency } as const
-    const { queue } = await this.calls.call('GetQueue', request, options)
-    return queueOf(answered(queue, 'GetQueue'))
+    const request = { ...this.calls.readScope(options), queueId }
+    return queueOf(await this.calls.fetch('GetQueue', 'queue', request, options))
   }
 
-  /** In the order of their ids, page by page as they are taken. */
+  /** Iterates in id order, fetching pages on demand. */
   async *all(options: ListQueuesOptions = {}): AsyncGenerator<Queue, void, undefined> {
-    const { states = [], labelSelector = '', prefix = '', pageSize = 0 } = options
-    const filter = {
-      states: states.map((state) => `QUEUE_STATE_${state}` as const),
-      labelSelector,
-      queueIdPrefix: prefix,
-    }
-    const namespace = options.namespace ?? this.namespace
-    let pageToken = options.pageToken ?? ''
-    do {
-      const request = { namespace, filter, pageSize, pageToken }
-      const page = await this.calls.call('ListQueues', request, options)
-      yield* page.queues.map(queueOf)
-      pageToken = page.nextPageToken
-    } while (pageToken !== '')
+    const { states, labelSelector = '', prefix: queueIdPrefix = '' } = options
+    const filter = { states: wireEnums('QUEUE_STATE_', states), labelSelector, queueIdPrefix }
+    const request = { ...this.calls.scope(options), ...pageOf(options), filter }
+    yield* this.calls.list('ListQueues', request, options, (page) => page.queues.map(queueOf))
   }
 
-  /** Changes what is given, and nothing else. With `allowMissing` it is made if there is none. */
+  /** Changes only the given fields. With `allowMissing`, creates the queue if it does not exist. */
   async update(
     queueId: string,
     changes: QueueSettings,
@@ -80,14 +62,10 @@ export class QueueClient {
     const { etag = '', allowMissing = false } = options
     const named = { ...queue, ...this.named(queueId, options), etag }
     const request = { queue: named, updateMask: { paths }, allowMissing }
-    const answer = await this.calls.call('UpdateQueue', request, options)
-    return queueOf(answered(answer.queue, 'UpdateQueue'))
+    return queueOf(await this.calls.fetch('UpdateQueue', 'queue', request, options))
   }
 
-  /**
-   * Only if it is empty; with `force` its tasks are cancelled and deleted first, as the operation
-   * that is the answer.
-   */
+  /** Deletes an empty queue. `force` returns an operation that cancels and deletes its tasks. */
   async delete(
     queueId: string,
     options: QueueChangeOptions & {
@@ -104,19 +82,17 @@ export class QueueClient {
   /** None of its tasks starts until it is resumed, or until `until`. */
   async pause(queueId: string, options: PauseQueueOptions = {}): Promise<Queue> {
     const { reason = '', etag = '' } = options
-    const until = wireTime(options.until, 'until') ?? null
+    const until = wireTime(options.until, 'until')
     const request = { ...this.named(queueId, options), reason, until, etag }
-    const { queue } = await this.calls.call('PauseQueue', request, options)
-    return queueOf(answered(queue, 'PauseQueue'))
+    return queueOf(await this.calls.fetch('PauseQueue', 'queue', request, options))
   }
 
   async resume(queueId: string, options: QueueChangeOptions = {}): Promise<Queue> {
     const request = { ...this.named(queueId, options), etag: options.etag ?? '' }
-    const { queue } = await this.calls.call('ResumeQueue', request, options)
-    return queueOf(answered(queue, 'ResumeQueue'))
+    return queueOf(await this.calls.fetch('ResumeQueue', 'queue', request, options))
   }
 
-  /** It takes no new tasks; those there run. Creating one is refused as QUEUE_DRAINING. */
+  /** Refuses new tasks with QUEUE_DRAINING, while the existing ones still run. */
   async drain(queueId: string, options: DrainQueueOptions = {}): Promise<DrainedQueue> {
     const { reason = '', etag = '' } = options
     const request = { ...this.named(queueId, options), reason, etag }
@@ -124,42 +100,34 @@ export class QueueClient {
     return { queue: queueOf(answered(queue, 'DrainQueue')), scheduleIds }
   }
 
-  /** It takes tasks again. */
+  /** Accepts new tasks again. */
   async undrain(queueId: string, options: QueueChangeOptions = {}): Promise<Queue> {
     const request = { ...this.named(queueId, options), etag: options.etag ?? '' }
-    const { queue } = await this.calls.call('UndrainQueue', request, options)
-    return queueOf(answered(queue, 'UndrainQueue'))
+    return queueOf(await this.calls.fetch('UndrainQueue', 'queue', request, options))
   }
 
-  /** Cancels all its tasks that wait, as an operation: `client.operations` follows it. */
+  /** Starts an operation (see `client.operations`) that cancels all waiting tasks. */
   async purge(queueId: string, options: BulkOptions = {}): Promise<BegunOperation> {
     const request = { ...this.named(queueId, options), options: bulkOf(options) }
-    const { operation } = await this.calls.call('PurgeQueue', request, options)
-    return operationOf(answered(operation, 'PurgeQueue'))
+    return operationOf(await this.calls.fetch('PurgeQueue', 'operation', request, options))
   }
 
   async stats(queueId: string, options: NamespaceOptions = {}): Promise<QueueStats> {
     const request = this.named(queueId, options)
-    const { stats } = await this.calls.call('GetQueueStats', request, options)
-    return queueStatsOf(answered(stats, 'GetQueueStats'))
+    return queueStatsOf(await this.calls.fetch('GetQueueStats', 'stats', request, options))
   }
 
-  /** Keys that have a limit, a pause or tasks; page by page as they are taken. */
+  /** Iterates over the keys that have a limit, a pause or tasks. */
   async *keys(
     queueId: string,
     options: NamespaceOptions & { readonly prefix?: string; readonly onlyHeld?: boolean } = {},
   ): AsyncGenerator<QueueKey, void, undefined> {
     const { prefix = '', onlyHeld = false } = options
-    const asked = { ...this.named(queueId, options), keyPrefix: prefix, onlyHeld }
-    let pageToken = ''
-    do {
-      const page = await this.calls.call('ListKeys', { ...asked, pageToken }, options)
-      yield* page.keys.map(keyOf)
-      pageToken = page.nextPageToken
-    } while (pageToken !== '')
+    const request = { ...this.named(queueId, options), keyPrefix: prefix, onlyHeld }
+    yield* this.calls.list('ListKeys', request, options, (page) => page.keys.map(keyOf))
   }
 
-  /** Instead of the queue's `keyLimit`; without a limit that one holds again. */
+  /** Overrides the queue's `keyLimit` for one key; undefined removes the override. */
   async limitKey(
     queueId: string,
     key: string,
@@ -168,8 +136,7 @@ export class QueueClient {
   ): Promise<QueueKey> {
     const wire = limit === undefined ? null : wireLimitOf(limit)
     const request = { ...this.named(queueId, options), key, limit: wire }
-    const answer = await this.calls.call('SetKeyLimit', request, options)
-    return keyOf(answered(answer.key, 'SetKeyLimit'))
+    return keyOf(await this.calls.fetch('SetKeyLimit', 'key', request, options))
   }
 
   async pauseKey(
@@ -177,53 +144,39 @@ export class QueueClient {
     key: string,
     options: Omit<PauseQueueOptions, 'etag'> = {},
   ): Promise<QueueKey> {
-    const until = wireTime(options.until, 'until') ?? null
+    const until = wireTime(options.until, 'until')
     const request = { ...this.named(queueId, options), key, reason: options.reason ?? '', until }
-    const answer = await this.calls.call('PauseKey', request, options)
-    return keyOf(answered(answer.key, 'PauseKey'))
+    return keyOf(await this.calls.fetch('PauseKey', 'key', request, options))
   }
 
   async resumeKey(queueId: string, key: string, options: NamespaceOptions = {}): Promise<QueueKey> {
     const request = { ...this.named(queueId, options), key }
-    const answer = await this.calls.call('ResumeKey', request, options)
-    return keyOf(answered(answer.key, 'ResumeKey'))
+    return keyOf(await this.calls.fetch('ResumeKey', 'key', request, options))
   }
 
-  /** Puts all dead letters that fit back to work, as an operation. */
+  /** Starts an operation that redrives all matching dead letters. */
   async redriveAll(filter: DeadLetterFilter, options: BulkOptions = {}): Promise<BegunOperation> {
     const request = this.deadLetters(filter, options)
-    const { operation } = await this.calls.call('RedriveDeadLetters', request, options)
-    return operationOf(answered(operation, 'RedriveDeadLetters'))
+    return operationOf(await this.calls.fetch('RedriveDeadLetters', 'operation', request, options))
   }
 
-  /** Deletes all dead letters that fit, as an operation. */
+  /** Starts an operation that deletes all matching dead letters. */
   async purgeDeadLetters(
     filter: DeadLetterFilter,
     options: BulkOptions = {},
   ): Promise<BegunOperation> {
     const request = this.deadLetters(filter, options)
-    const { operation } = await this.calls.call('PurgeDeadLetters', request, options)
-    return operationOf(answered(operation, 'PurgeDeadLetters'))
+    return operationOf(await this.calls.fetch('PurgeDeadLetters', 'operation', request, options))
   }
 
   private deadLetters(of: DeadLetterFilter, options: BulkOptions) {
-    assertMeans(of)
+    checkBulkFilter(of)
     const { queue = '', ...filter } = of
-    const namespace = options.namespace ?? this.namespace
+    const namespace = options.namespace ?? this.calls.namespace
     return { namespace, queueId: queue, filter: filterOf(filter), options: bulkOf(options) }
   }
 
-  private named(
-    queueId: string,
-    options: NamespaceOptions,
-  ): { readonly namespace: string; readonly queueId: string } {
-    return { namespace: options.namespace ?? this.namespace, queueId }
+  private named(queueId: string, options: NamespaceOptions) {
+    return { ...this.calls.scope(options), queueId }
   }
-}
-
-function bulkOf(options: BulkOptions) {
-  const { dryRun = false, maxAffected = 0, perSecond = 0, reason = '' } = options
-  // These requests carry the id inside, where the client does not put it by itself.
-  const requestId = options.requestId ?? randomUUID()
-  return { dryRun, maxAffected, maxPerSecond: perSecond, reason, requestId }
 }

@@ -1,7 +1,7 @@
-// Queues and keys between the SDK's form and messages.
-// Owns: names and units.  Does not: check what the server checks.
+// Converts queues and keys between the SDK's types and wire messages.
 
-import type { MessageInputs, MessageOutputs } from '../proto/index.ts'
+import { type MessageInputs, type MessageOutputs, snakeCase } from '../proto/index.ts'
+import { checkQueueSettings } from './input-checks.ts'
 import type {
   DeadLetterSettings,
   Limit,
@@ -11,37 +11,45 @@ import type {
   QueueStats,
   Retention,
 } from './queue-types.ts'
-import { pauseOf } from './schedule-answers.ts'
-import { checkQueueSettings } from './schedule-shape.ts'
-import { retryOf, wireRetryOf } from './task-codec.ts'
-import { wireJitterOf } from './task-extras.ts'
+import { pauseOf } from './schedule-responses.ts'
+import { wireJitterOf, wireRetryOf } from './task-codec.ts'
+import { retryOf } from './task-responses.ts'
 import type { JitterInput, TaskState } from './task-types.ts'
-import { dateOf, msOf, shortName, wireDuration } from './wire-values.ts'
+import {
+  counts,
+  dateOf,
+  msOf,
+  pick,
+  resourceOf,
+  shortName,
+  wireDuration,
+  wireEnum,
+} from './wire-values.ts'
 
 type WireQueue = MessageInputs['Queue']
 type QueueOutput = MessageOutputs['Queue']
 
 type Write<K extends keyof QueueSettings> = (value: NonNullable<QueueSettings[K]>) => WireQueue
 
-/** Field of the SDK → what it is in the message; the name of that is the path of a mask. */
+/** Converts each SDK field. The wire field's name is also its path in the update mask. */
 const fields: { readonly [K in keyof Required<QueueSettings>]: Write<K> } = {
   description: (description) => ({ description }),
   labels: (labels) => ({ labels }),
   limit: (limit) => ({ rateLimit: wireLimitOf(limit) }),
   keyLimit: (limit) => ({ defaultKeyLimit: wireLimitOf(limit) }),
   retry: (retry) => ({ retryPolicy: wireRetryOf(retry) }),
-  attemptTimeoutMs: (ms) => ({ attemptTimeout: wireDuration(ms, 'attemptTimeoutMs') ?? null }),
-  startDeadlineMs: (ms) => ({ startDeadline: wireDuration(ms, 'startDeadlineMs') ?? null }),
+  attemptTimeoutMs: (ms) => ({ attemptTimeout: wireDuration(ms, 'attemptTimeoutMs') }),
+  startDeadlineMs: (ms) => ({ startDeadline: wireDuration(ms, 'startDeadlineMs') }),
   jitter: (jitter) => ({ jitter: wireJitterOf(jitter) }),
   retention: (retention) => ({ retention: wireRetentionOf(retention) }),
   deadLetters: (settings) => ({ deadLetterPolicy: wireDeadLettersOf(settings) }),
-  slowStartMs: (ms) => ({ slowStart: wireDuration(ms, 'slowStartMs') ?? null }),
+  slowStartMs: (ms) => ({ slowStart: wireDuration(ms, 'slowStartMs') }),
   maxTasks: (maxTasks) => ({ maxTasks }),
-  overdueAfterMs: (ms) => ({ overdueAfter: wireDuration(ms, 'overdueAfterMs') ?? null }),
-  priorityAgingMs: (ms) => ({ priorityAging: wireDuration(ms, 'priorityAgingMs') ?? null }),
+  overdueAfterMs: (ms) => ({ overdueAfter: wireDuration(ms, 'overdueAfterMs') }),
+  priorityAgingMs: (ms) => ({ priorityAging: wireDuration(ms, 'priorityAgingMs') }),
 }
 
-/** What is given, and the paths that it is about. */
+/** The message and its update mask. */
 export function wireQueueOf(settings: QueueSettings): { queue: WireQueue; paths: string[] } {
   checkQueueSettings(settings, '')
   const queue: WireQueue = {}
@@ -51,9 +59,6 @@ export function wireQueueOf(settings: QueueSettings): { queue: WireQueue; paths:
   }
   return { queue, paths: Object.keys(queue).map(snakeCase) }
 }
-
-export const snakeCase = (name: string): string =>
-  name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
 
 export function wireLimitOf({ perSecond = 0, burst = 0, concurrency = 0 }: Limit) {
   return {
@@ -65,11 +70,11 @@ export function wireLimitOf({ perSecond = 0, burst = 0, concurrency = 0 }: Limit
 
 export function wireRetentionOf({ maxAgeMs, maxCount = 0, maxAgeMsByState = {} }: Retention) {
   return {
-    maxAge: wireDuration(maxAgeMs, 'retention.maxAgeMs') ?? null,
+    maxAge: wireDuration(maxAgeMs, 'retention.maxAgeMs'),
     maxCount,
     byState: Object.entries(maxAgeMsByState).map(([state, ms]) => ({
       state: `TASK_STATE_${state as TaskState}` as const,
-      maxAge: wireDuration(ms, `retention.maxAgeMsByState.${state}`) ?? null,
+      maxAge: wireDuration(ms, `retention.maxAgeMsByState.${state}`),
     })),
   }
 }
@@ -79,23 +84,23 @@ function wireDeadLettersOf(
 ): NonNullable<WireQueue['deadLetterPolicy']> {
   const { retentionMs, maxCount = 0, onFull, disabled = false } = settings
   return {
-    retention: wireDuration(retentionMs, 'deadLetters.retentionMs') ?? null,
+    retention: wireDuration(retentionMs, 'deadLetters.retentionMs'),
     maxCount,
-    onFull: onFull === undefined ? 0 : `DEAD_LETTER_OVERFLOW_${onFull}`,
+    onFull: wireEnum('DEAD_LETTER_OVERFLOW_', onFull),
     disabled,
   }
 }
 
 export function queueOf(wire: QueueOutput): Queue {
-  const { queueId, namespace, description, labels, etag } = wire
   return {
-    ...{ queueId, namespace, description, labels, etag },
-    state: shortName('QUEUE_STATE_', wire.state) as Queue['state'],
+    ...resourceOf(wire),
+    ...pick(wire, 'queueId', 'labels'),
+    state: shortName('QUEUE_STATE_', wire.state),
     pause: pauseOf(wire.pause),
     drain: pauseOf(wire.drain),
     limit: limitOf(wire.rateLimit),
     keyLimit: limitOf(wire.defaultKeyLimit),
-    retry: wire.retryPolicy === null ? undefined : retryOf(wire.retryPolicy),
+    retry: retryOf(wire.retryPolicy),
     attemptTimeoutMs: msOf(wire.attemptTimeout),
     startDeadlineMs: msOf(wire.startDeadline),
     jitter: jitterOf(wire.jitter),
@@ -105,8 +110,6 @@ export function queueOf(wire: QueueOutput): Queue {
     maxTasks: Number(wire.maxTasks),
     priorityAgingMs: msOf(wire.priorityAging),
     overdueAfterMs: msOf(wire.overdueAfter),
-    createTime: dateOf(wire.createTime),
-    updateTime: dateOf(wire.updateTime),
   }
 }
 
@@ -152,19 +155,13 @@ function deadLettersOf(wire: QueueOutput['deadLetterPolicy']): DeadLetterSetting
 
 export function queueStatsOf(stats: MessageOutputs['QueueStats']): QueueStats {
   return {
-    pendingCount: Number(stats.pendingCount),
-    readyCount: Number(stats.readyCount),
-    inFlightCount: Number(stats.inFlightCount),
-    retryingCount: Number(stats.retryingCount),
+    ...counts(stats, 'pendingCount', 'readyCount', 'inFlightCount', 'retryingCount'),
     deadLetterCount: Number(stats.deadLetterCount),
     oldestReadyTime: dateOf(stats.oldestReadyTime),
-    dispatchRate: stats.dispatchRate,
-    failureRate: stats.failureRate,
+    ...pick(stats, 'dispatchRate', 'failureRate', 'workerCount', 'workerCredits'),
     latencyMsP50: msOf(stats.latencyP50),
     latencyMsP99: msOf(stats.latencyP99),
     blockedBy: stats.blockedBy.map((reason) => shortName('BLOCK_REASON_', reason)),
-    workerCount: stats.workerCount,
-    workerCredits: stats.workerCredits,
   }
 }
 
@@ -174,9 +171,7 @@ export function keyOf(wire: MessageOutputs['Key']): QueueKey {
     limit: limitOf(wire.limit),
     weight: wire.weight,
     pause: pauseOf(wire.pause),
-    readyCount: Number(wire.readyCount),
-    inFlightCount: Number(wire.inFlightCount),
-    pendingCount: Number(wire.pendingCount),
+    ...counts(wire, 'readyCount', 'inFlightCount', 'pendingCount'),
     throttledUntil: dateOf(wire.throttledUntil),
   }
 }

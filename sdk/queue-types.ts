@@ -1,43 +1,43 @@
-// Queues and their keys as the SDK takes and gives them: Date for times, durations in milliseconds.
+// The SDK's types for queues and their keys. Times are Dates, durations are milliseconds.
 
-import type { NamespaceOptions, PageOptions } from './client-types.ts'
-import type { SchedulePause } from './schedule-types.ts'
+import type { ChangeOptions, PageOptions } from './client-types.ts'
+import type { PauseOptions, SchedulePause } from './schedule-types.ts'
 import type { TaskFilterOptions } from './task-filter.ts'
 import type { JitterInput, RetryInput, RetryPolicyOfTask, TaskState } from './task-types.ts'
-import type { TimeInput } from './wire-values.ts'
+import type { ResourceFields } from './wire-values.ts'
 
-/** Over the whole cluster. What is left out or 0 has no bound. */
+/** A cluster-wide limit. A field that is omitted or 0 is unlimited. */
 export interface Limit {
   /** Attempts; 0.5 is one every two seconds. */
   readonly perSecond?: number
-  /** So many at once after a quiet time. Default: those of one second. */
+  /** Attempts that may start at once after an idle period. Default: one second's worth. */
   readonly burst?: number
-  /** Attempts at the same time. */
+  /** Concurrent attempts. */
   readonly concurrency?: number
 }
 
 export interface Retention {
   readonly maxAgeMs?: number
   readonly maxCount?: number
-  /** Other ages for some states, in milliseconds. */
+  /** Overrides `maxAgeMs` for some states. */
   readonly maxAgeMsByState?: Readonly<Partial<Record<TaskState, number>>>
 }
 
 export interface DeadLetterSettings {
   readonly retentionMs?: number
   readonly maxCount?: number
-  /** What happens when there are `maxCount`. Default DROP_OLDEST. */
+  /** The behaviour once `maxCount` is reached. Default DROP_OLDEST. */
   readonly onFull?: 'DROP_OLDEST' | 'STOP_DISPATCH'
   /** FAILED tasks are kept like others, and are not listed as dead letters. */
   readonly disabled?: boolean
 }
 
-/** What tasks leave out, and what holds all of them back together. */
+/** Defaults for the queue's tasks, and the limits that they share. */
 export interface QueueSettings {
   readonly description?: string
   readonly labels?: Readonly<Record<string, string>>
   readonly limit?: Limit
-  /** Of each concurrency key that has none of its own. */
+  /** The limit of each concurrency key that has no override. */
   readonly keyLimit?: Limit
   readonly retry?: RetryInput
   readonly attemptTimeoutMs?: number
@@ -45,13 +45,13 @@ export interface QueueSettings {
   readonly jitter?: JitterInput
   readonly retention?: Retention
   readonly deadLetters?: DeadLetterSettings
-  /** How long the rate grows after a quiet time until it is the full one. */
+  /** The time to ramp up to the full rate after an idle period. */
   readonly slowStartMs?: number
-  /** More that have not ended are refused. */
+  /** The maximum of unfinished tasks; more are refused. */
   readonly maxTasks?: number
-  /** After so long a task is one priority higher. */
+  /** A waiting task gains one priority level after this time. */
   readonly priorityAgingMs?: number
-  /** A task that has been due for longer is told as the event TASK_OVERDUE. */
+  /** A task that has been due for longer raises the event TASK_OVERDUE. */
   readonly overdueAfterMs?: number
 }
 
@@ -61,14 +61,12 @@ export interface QueueInput extends QueueSettings {
   readonly namespace?: string
 }
 
-export interface Queue {
+export interface Queue extends ResourceFields {
   readonly queueId: string
-  readonly namespace: string
-  readonly description: string
   readonly labels: Readonly<Record<string, string>>
   readonly state: 'RUNNING' | 'PAUSED' | 'DRAINING'
   readonly pause: SchedulePause | undefined
-  /** It takes no new tasks: why and since when. */
+  /** Set while the queue refuses new tasks: why and since when. */
   readonly drain: SchedulePause | undefined
   readonly limit: Limit | undefined
   readonly keyLimit: Limit | undefined
@@ -83,9 +81,6 @@ export interface Queue {
   readonly maxTasks: number
   readonly priorityAgingMs: number | undefined
   readonly overdueAfterMs: number | undefined
-  readonly etag: string
-  readonly createTime: Date | undefined
-  readonly updateTime: Date | undefined
 }
 
 export interface QueueStats {
@@ -106,7 +101,7 @@ export interface QueueStats {
   readonly workerCredits: number
 }
 
-/** A concurrency key: tasks that name it are held back together. */
+/** A concurrency key: its tasks are limited and paused together. */
 export interface QueueKey {
   readonly key: string
   readonly limit: Limit | undefined
@@ -124,10 +119,7 @@ export interface ListQueuesOptions extends PageOptions {
   readonly states?: readonly Queue['state'][]
 }
 
-export interface QueueChangeOptions extends NamespaceOptions {
-  /** Only if it is still as it was when this was its etag. */
-  readonly etag?: string
-}
+export interface QueueChangeOptions extends ChangeOptions {}
 
 export interface DrainQueueOptions extends QueueChangeOptions {
   readonly reason?: string
@@ -135,17 +127,13 @@ export interface DrainQueueOptions extends QueueChangeOptions {
 
 export interface DrainedQueue {
   readonly queue: Queue
-  /** Schedules whose runs still come to it, at most 5 of them. */
+  /** Up to 5 of the schedules that still send runs to the queue. */
   readonly scheduleIds: readonly string[]
 }
 
-export interface PauseQueueOptions extends QueueChangeOptions {
-  readonly reason?: string
-  /** Resumes by itself then. */
-  readonly until?: TimeInput
-}
+export interface PauseQueueOptions extends PauseOptions {}
 
-/** Which dead letters: of one queue or of all, with what a task filter can say. */
+/** Selects dead letters, of one queue or of all. */
 export interface DeadLetterFilter extends TaskFilterOptions {
   readonly queue?: string
 }

@@ -1,20 +1,19 @@
-// What receivers of webhooks report later: `client.reports`.
-// Owns: one method per call.  Does not: receive webhooks, route or repeat calls (calls.ts).
+// `client.reports`: asynchronous completion, for webhook receivers that finish their work later.
 
+import { encodeResult } from './base/handler-result.ts'
 import type { Calls } from './calls.ts'
-import { keptResultOf } from './kept-result.ts'
 import type { CallOptions } from './options.ts'
 import type { Payload } from './task-types.ts'
 import { msOf, wireDuration } from './wire-values.ts'
 
 export interface ReportedFailure {
-  /** For people. */
+  /** Human-readable. */
   readonly message?: string
   /** For the retry rules of the task. */
   readonly errorType?: string
-  /** No retry makes sense. */
+  /** The task must not be retried. */
   readonly permanent?: boolean
-  /** No attempt follows before. */
+  /** The minimum delay before the next attempt. */
   readonly retryAfterMs?: number
 }
 
@@ -30,37 +29,34 @@ export class ReportClient {
     this.calls = calls
   }
 
-  /** The work is done; `result` is kept with the task, and cut at 64 KiB. */
+  /** Reports success. `result` is stored with the task, truncated to 64 KiB. */
   async complete(token: string, result?: Payload, options: CallOptions = {}): Promise<void> {
-    const request = { report: { reportToken: token }, completed: await keptResultOf(result) }
+    const request = { report: { reportToken: token }, completed: await encodeResult(result) }
     await this.calls.call('CompleteTask', request, options)
   }
 
-  /** It went wrong; the retry policy of the task decides what follows. */
+  /** Reports a failure; the task's retry policy applies. */
   async fail(
     token: string,
     failure: ReportedFailure = {},
     options: CallOptions = {},
   ): Promise<void> {
     const { message = '', errorType = '', permanent = false } = failure
-    const retryAfter = wireDuration(failure.retryAfterMs, 'retryAfterMs') ?? null
-    const request = {
-      report: { reportToken: token },
-      failed: { message, errorType, permanent, retryAfter },
-    }
-    await this.calls.call('FailTask', request, options)
+    const retryAfter = wireDuration(failure.retryAfterMs, 'retryAfterMs')
+    const failed = { message, errorType, permanent, retryAfter }
+    await this.calls.call('FailTask', { report: { reportToken: token }, failed }, options)
   }
 
-  /** The work goes on, for up to `withinMs` from now, or as long as was said before. */
+  /** A heartbeat: extends the deadline by `withinMs` from now, or by the previous duration. */
   async goesOn(
     token: string,
-    told: { readonly withinMs?: number; readonly progress?: string } = {},
+    heartbeat: { readonly withinMs?: number; readonly progress?: string } = {},
     options: CallOptions = {},
   ): Promise<{ readonly isCancelled: boolean; readonly withinMs: number }> {
     const request = {
       report: { reportToken: token },
-      progress: told.progress === undefined ? null : { progress: told.progress },
-      leaseTtl: wireDuration(told.withinMs, 'withinMs') ?? null,
+      progress: heartbeat.progress === undefined ? null : { progress: heartbeat.progress },
+      leaseTtl: wireDuration(heartbeat.withinMs, 'withinMs'),
     }
     const answer = await this.calls.call('HeartbeatTask', request, options)
     return { isCancelled: answer.cancelRequested, withinMs: msOf(answer.leaseTtl) ?? 0 }

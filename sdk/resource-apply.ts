@@ -1,19 +1,38 @@
-// Any number of resources made to be as they are given: all are checked first, then made.
-// Owns: the calls, their order, and one answer for all of them.  Does not: split
-// (resource-parts.ts), compare (the server does).
-//   CLIENT-7. Nothing is changed before everything was found right. What came of a resource is told
-//       by that check: a call that had to be repeated would not know what its first try did.
+// Declarative apply of any number of resources: validates all, then applies and prunes in parts.
+//   CLIENT-16. Nothing changes until everything has passed a dry run. The reported changes come
+//       from that dry run, because a retried call cannot know what its first attempt did.
 
+import { apiLimits, type MessageOutputs } from '../proto/index.ts'
+import { pages } from './calls.ts'
 import { invalidArgument, SchedulerError } from './errors.ts'
-import type { ApplyRequest, Ask, Change } from './resource-changes.ts'
+import type { MethodName, RequestOf, ResponseOf } from './methods.ts'
 import { nameOf, type Part, partsOf, type Resource } from './resource-parts.ts'
-import { deleteSurplus, surplusOf } from './resource-surplus.ts'
+
+export type Change = MessageOutputs['ResourceChange']
+
+/** Any way to call a cluster. */
+type Call = <M extends MethodName>(
+  method: M,
+  request: RequestOf<M>,
+  options?: { readonly requestId?: string },
+) => Promise<ResponseOf<M>>
+
+export interface ApplyRequest {
+  readonly namespace: string
+  readonly resources: readonly Resource[]
+  readonly dryRun: boolean
+  /** A label selector: undeclared resources of the declared kinds that match it are deleted. */
+  readonly prune: string
+  /** 0 means the default, 10. */
+  readonly maxDeletions: number
+  readonly requestId?: string
+}
 
 /** One change for each resource, in their order, then the deletions. */
-export async function applyResources(ask: Ask, all: ApplyRequest): Promise<Change[]> {
+export async function applyResources(call: Call, all: ApplyRequest): Promise<Change[]> {
   refuseTwice(all.resources)
   const parts = partsOf(all.resources)
-  return parts.length === 1 ? await inOneCall(ask, all) : await inParts(ask, all, parts)
+  return parts.length === 1 ? await inOneCall(call, all) : await inParts(call, all, parts)
 }
 
 function refuseTwice(resources: readonly Resource[]): void {
@@ -31,13 +50,13 @@ function refuseTwice(resources: readonly Resource[]): void {
 
 const isNone = (change: Change | undefined): boolean => change?.action === 'CHANGE_ACTION_NONE'
 
-async function inOneCall(ask: Ask, all: ApplyRequest): Promise<Change[]> {
+async function inOneCall(call: Call, all: ApplyRequest): Promise<Change[]> {
   const { namespace, prune: pruneLabelSelector, maxDeletions, dryRun, requestId } = all
   const resources = [...all.resources]
   const request = { namespace, resources, pruneLabelSelector, maxDeletions }
-  const { changes: planned } = await ask('ApplyResources', { ...request, dryRun: true })
+  const { changes: planned } = await call('ApplyResources', { ...request, dryRun: true })
   if (dryRun || planned.every(isNone)) return planned
-  const { changes: made } = await ask('ApplyResources', request, requestId ? { requestId } : {})
+  const { changes: made } = await call('ApplyResources', request, requestId ? { requestId } : {})
   const nameOfChange = ({ kind, resourceId }: Change): string => `${kind} ${resourceId}`
   const errors = new Map(made.map((change) => [nameOfChange(change), change.error]))
   const known = new Set(planned.map(nameOfChange))
@@ -50,17 +69,21 @@ async function inOneCall(ask: Ask, all: ApplyRequest): Promise<Change[]> {
 
 // ---------------------------------------------------------------------------------------- in parts
 
-async function inParts(ask: Ask, all: ApplyRequest, parts: readonly Part[]): Promise<Change[]> {
-  const planned = await checked(ask, all, parts)
-  const surplus = all.prune === '' ? [] : await surplusOf(ask, all)
-  if (all.dryRun) return [...planned, ...surplus.map(({ change }) => change)]
-  const made = await makeParts(ask, all, { parts, planned })
-  const isWhole = made.every(({ error }) => error === null)
-  return [...made, ...(await deleteSurplus(ask, { all, surplus, isWhole }))]
+async function inParts(call: Call, all: ApplyRequest, parts: readonly Part[]): Promise<Change[]> {
+  const planned = await checked(call, all, parts)
+  const prunable = all.prune === '' ? [] : await findPrunable(call, all)
+  if (all.dryRun) return [...planned, ...prunable.map(({ change }) => change)]
+  const changes = await makeParts(call, all, { parts, planned })
+  // Nothing is deleted while its possible replacement has not been applied.
+  const isWhole = changes.every(({ error }) => error === null)
+  for (const one of prunable) {
+    changes.push({ ...one.change, error: isWhole ? await prune(call, all, one) : notPruned })
+  }
+  return changes
 }
 
-/** Throws everything that is wrong in any part, at once. */
-async function checked(ask: Ask, all: ApplyRequest, parts: readonly Part[]): Promise<Change[]> {
+/** Dry-runs every part, and throws the violations of all parts at once. */
+async function checked(call: Call, all: ApplyRequest, parts: readonly Part[]): Promise<Change[]> {
   const { namespace } = all
   const planned: Change[] = []
   const wrong = new Map<string, SchedulerError['violations'][number]>()
@@ -68,14 +91,14 @@ async function checked(ask: Ask, all: ApplyRequest, parts: readonly Part[]): Pro
     const sent = [...own, ...used]
     const request = { namespace, resources: resourcesAt(all, sent), dryRun: true }
     try {
-      const { changes } = await ask('ApplyResources', request)
+      const { changes } = await call('ApplyResources', request)
       for (const [position, at] of own.entries()) planned[at] = changes[position] as Change
     } catch (error) {
       const violations = error instanceof SchedulerError ? error.violations : []
       if (violations.length === 0) throw error
       for (const { field, description } of violations) {
-        const place = inAll(field, sent)
-        wrong.set(`${place} ${description}`, { field: place, description })
+        const path = inAll(field, sent)
+        wrong.set(`${path} ${description}`, { field: path, description })
       }
     }
   }
@@ -85,9 +108,9 @@ async function checked(ask: Ask, all: ApplyRequest, parts: readonly Part[]): Pro
   throw new SchedulerError('INVALID_ARGUMENT', message, { tryAgain: 'no', violations })
 }
 
-/** A call that fails after others have made something is told of each resource that it was for. */
+/** Once a part has been applied, a failed call is reported per resource instead of thrown. */
 async function makeParts(
-  ask: Ask,
+  call: Call,
   all: ApplyRequest,
   { parts, planned }: { readonly parts: readonly Part[]; readonly planned: readonly Change[] },
 ): Promise<Change[]> {
@@ -97,7 +120,7 @@ async function makeParts(
   for (const { own } of parts) {
     const sent = own.filter((at) => !isNone(planned[at]))
     if (sent.length === 0) continue
-    const made = failure ?? (await makePart(ask, all, sent))
+    const made = failure ?? (await makePart(call, all, sent))
     if (made instanceof SchedulerError) {
       if (!hasMade) throw made
       failure = made
@@ -112,14 +135,14 @@ async function makeParts(
 }
 
 async function makePart(
-  ask: Ask,
+  call: Call,
   all: ApplyRequest,
   sent: readonly number[],
 ): Promise<readonly Change[] | SchedulerError> {
   const { namespace, requestId } = all
   const request = { namespace, resources: resourcesAt(all, sent) }
   try {
-    return (await ask('ApplyResources', request, requestId ? { requestId } : {})).changes
+    return (await call('ApplyResources', request, requestId ? { requestId } : {})).changes
   } catch (error) {
     if (error instanceof SchedulerError) return error
     throw error
@@ -133,10 +156,64 @@ function notMade({ message }: SchedulerError, sent: readonly number[]): Change['
 const resourcesAt = ({ resources }: ApplyRequest, at: readonly number[]): Resource[] =>
   at.map((each) => resources[each] as Resource)
 
-/** Places in a part as places among all. */
+/** Rewrites indexes within a part to indexes within the whole request. */
 function inAll(text: string, sent: readonly number[]): string {
   return text.replaceAll(
     /\bresources\[(\d+)\]/g,
     (_, at: string) => `resources[${sent[Number(at)]}]`,
   )
+}
+
+// Pruning. When one call holds all resources, the server prunes instead.
+
+interface Prunable {
+  readonly change: Change
+  readonly etag: string
+}
+
+/** Lists dependents first. Throws if there are more than `maxDeletions`. */
+async function findPrunable(call: Call, all: ApplyRequest): Promise<Prunable[]> {
+  const { namespace, prune: labelSelector, resources } = all
+  const given = new Set(resources.map(nameOf))
+  const isGiven = (kind: string): boolean => [...given].some((name) => name?.startsWith(`${kind}/`))
+  const found: Prunable[] = []
+  const add = (kind: 'QUEUE' | 'SCHEDULE', resourceId: string, etag: string): void => {
+    // The implicit queue `default` has no etag.
+    if (etag === '' || given.has(`${kind.toLowerCase() as 'queue'}/${resourceId}`)) return
+    const change = { kind: `RESOURCE_KIND_${kind}`, action: 'CHANGE_ACTION_DELETE' } as const
+    found.push({ change: { ...change, resourceId, fields: [], error: null, warnings: [] }, etag })
+  }
+  const request = { namespace, pageSize: apiLimits.pageSizeMax, filter: { labelSelector } }
+  if (isGiven('schedule')) {
+    for await (const page of pages((next) => call('ListSchedules', { ...request, ...next }))) {
+      for (const { scheduleId, etag } of page.schedules) add('SCHEDULE', scheduleId, etag)
+    }
+  }
+  if (isGiven('queue')) {
+    for await (const page of pages((next) => call('ListQueues', { ...request, ...next }))) {
+      for (const { queueId, etag } of page.queues) add('QUEUE', queueId, etag)
+    }
+  }
+  const max = all.maxDeletions || apiLimits.applyDeletionsDefault
+  if (all.dryRun || found.length <= max) return found
+  const message =
+    `${found.length} resources would be deleted, more than max_deletions (${max}): nothing was ` +
+    'changed; narrow the selector or raise the bound'
+  throw new SchedulerError('RESOURCE_BUSY', message, { tryAgain: 'no' })
+}
+
+const notPruned = { code: 9, message: 'it stays, since not everything was made', details: [] }
+
+async function prune(call: Call, all: ApplyRequest, one: Prunable): Promise<Change['error']> {
+  const { kind, resourceId } = one.change
+  const request = { namespace: all.namespace, etag: one.etag, allowMissing: true }
+  try {
+    if (kind === 'RESOURCE_KIND_QUEUE')
+      await call('DeleteQueue', { ...request, queueId: resourceId })
+    else await call('DeleteSchedule', { ...request, scheduleId: resourceId })
+    return null
+  } catch (error) {
+    if (!(error instanceof SchedulerError)) throw error
+    return { code: 2, message: error.message, details: [] }
+  }
 }

@@ -1,23 +1,21 @@
-// Any number of resources as parts that one call takes.
-// Owns: what is sent together, in the order in which resources need each other.  Does not: send
-// (resource-apply.ts).
+// Splits resources into parts that fit one ApplyResources call, in dependency order.
 
 import type { MessageInputs } from '../proto/index.ts'
 
-/** One as `export` gives it, in the messages of the API. */
+/** A resource as a raw API message, as `export` returns it. */
 export type Resource = MessageInputs['Resource']
 
 export interface Part {
   /** Positions among the resources that were given. */
   readonly own: readonly number[]
-  /** What these use and other parts make: given along where they are only checked. */
+  /** Dependencies that other parts apply; they are included in this part's dry run. */
   readonly used: readonly number[]
 }
 
 export const partLimits = {
-  /** Resources that are made by one call: it should end before its caller asks another node. */
+  /** Resources applied per call, so that it ends before the attempt times out. */
   ownMax: 100,
-  /** With those that they use: the server takes 1,000. */
+  /** Including dependencies; the server accepts 1,000. */
   allMax: 900,
   /** Rough bytes of one call; the server takes 4 MiB. */
   bytesMax: 1 << 20,
@@ -26,28 +24,20 @@ export const partLimits = {
 const kinds = ['namespace', 'calendar', 'connection', 'queue', 'schedule'] as const
 export type KindField = (typeof kinds)[number]
 
-const idFields: Readonly<Record<KindField, string>> = {
-  namespace: 'namespace',
-  calendar: 'calendarId',
-  connection: 'connectionId',
-  queue: 'queueId',
-  schedule: 'scheduleId',
-}
-
 type Message = Readonly<Record<string, unknown>>
 
-/** `queue/mail`; undefined: it is of no kind that is known here. */
+/** For example `queue/mail`; undefined for an unknown kind. */
 export function nameOf(resource: Resource): `${KindField}/${string}` | undefined {
   const kind = kinds.find((field) => (resource[field] ?? null) !== null)
   if (kind === undefined) return undefined
-  const id = (resource[kind] as Message)[idFields[kind]]
+  const id = (resource[kind] as Message)[kind === 'namespace' ? kind : `${kind}Id`]
   return `${kind}/${typeof id === 'string' ? id : ''}`
 }
 
-/** What is used stands in an earlier part than what uses it, or in the same. */
+/** A dependency is in the same part as its dependent, or in an earlier one. */
 export function partsOf(resources: readonly Resource[]): Part[] {
   const names = resources.map(nameOf)
-  const places = new Map(names.map((name, at) => [name as string | undefined, at]))
+  const positions = new Map(names.map((name, at) => [name as string | undefined, at]))
   const rank = (at: number): number => kinds.findIndex((kind) => names[at]?.startsWith(`${kind}/`))
   const order = resources.map((_, at) => at).sort((a, b) => rank(a) - rank(b) || a - b)
   const namespaces = order.filter((at) => rank(at) === 0)
@@ -57,7 +47,7 @@ export function partsOf(resources: readonly Resource[]): Part[] {
   let bytes = 0
   for (const at of order) {
     const resource = resources[at] as Resource
-    const uses = usedBy(resource).flatMap((name) => places.get(name) ?? [])
+    const uses = usedBy(resource).flatMap((name) => positions.get(name) ?? [])
     const size = sizeOf(resource) + uses.reduce((sum, each) => sum + sizeOf(resources[each]), 0)
     const isFull =
       own.length >= partLimits.ownMax ||
@@ -95,7 +85,7 @@ function usedBy({ schedule }: Resource): string[] {
   return [...found]
 }
 
-/** Rough: texts count a byte for each character, all else little. */
+/** An estimate: one byte per character, and a few for any other value. */
 function sizeOf(value: unknown): number {
   if (typeof value === 'string') return value.length + 4
   if (value instanceof Uint8Array) return value.length + 4

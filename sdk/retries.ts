@@ -1,9 +1,9 @@
-// The tries of one call so far: how many, and whether one of them was maybe done.
-// Owns: that memory, and waiting.  Does not: decide (retry.ts) or send.
+// The retry state of one call: its attempts so far, and whether one of them may have been applied.
 
-import { monotonicMs } from './clock.ts'
-import { cancelled, finalError, isSilence, SchedulerError } from './errors.ts'
-import { decide, patienceMs, type RetryPolicy } from './retry.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { monotonicMs } from './base/clock.ts'
+import { cancelled, finalError, isTimeout, SchedulerError } from './errors.ts'
+import { attemptTimeoutMs, decide, type RetryPolicy } from './retry.ts'
 
 /** The whole budget of a call, fixed when it starts. */
 export interface Budget {
@@ -19,7 +19,7 @@ export class Retries {
   private readonly policy: RetryPolicy
   private readonly repeatable: boolean
   private failedCount = 0
-  private silentCount = 0
+  private timeoutCount = 0
   private maybeDone: SchedulerError | undefined
 
   constructor(policy: RetryPolicy, repeatable: boolean) {
@@ -27,35 +27,23 @@ export class Retries {
     this.repeatable = repeatable
   }
 
-  /**
-   * Milliseconds to wait before the next try, or the error to give up with. `newLeader`: the
-   * failure named a node that was not asked yet.
-   */
+  /** Milliseconds to wait before the next attempt, or the error to give up with. */
   after(error: unknown, budget: Budget, newLeader: boolean): number | Error {
     if (!(error instanceof SchedulerError)) return asError(error)
     this.failedCount += 1
-    if (isSilence(error)) this.silentCount += 1
+    if (isTimeout(error)) this.timeoutCount += 1
     if (error.tryAgain === 'sameRequestId') this.maybeDone ??= error
     const { tryAgain, retryAfterMs } = error
-    const decision =
-      error.code === 'CANCELLED'
-        ? giveUp
-        : decide(
-            this.policy,
-            { tryAgain, retryAfterMs, newLeader },
-            {
-              count: this.failedCount,
-              repeatable: this.repeatable,
-              leftMs: leftMs(budget),
-              random: Math.random(),
-            },
-          )
+    if (error.code === 'CANCELLED') return this.givenUp(error)
+    const { failedCount: count, repeatable } = this
+    const attempts = { count, repeatable, leftMs: leftMs(budget), random: Math.random() }
+    const decision = decide(this.policy, { tryAgain, retryAfterMs, newLeader }, attempts)
     return decision.type === 'giveUp' ? this.givenUp(error) : decision.afterMs
   }
 
-  /** For the next try, if the first one had `firstMs`. */
-  patienceMs(firstMs: number): number {
-    return patienceMs(firstMs, this.silentCount)
+  /** The timeout of the next attempt, given that of the first. */
+  attemptTimeoutMs(firstMs: number): number {
+    return attemptTimeoutMs(firstMs, this.timeoutCount)
   }
 
   /** The error to give up with, in the light of earlier tries. */
@@ -64,24 +52,11 @@ export class Retries {
   }
 }
 
-const giveUp = { type: 'giveUp' } as const
-
 /** Resolves after `ms`; rejects when the caller's signal ends the call. */
-export function pause(ms: number, budget: Budget, wasSent: boolean): Promise<void> {
+export async function pause(ms: number, budget: Budget, wasSent: boolean): Promise<void> {
   const { signal, requestId } = budget
-  return new Promise((resolve, reject) => {
-    const abort = (): void => {
-      clearTimeout(timer)
-      if (signal !== undefined) {
-        reject(cancelled(signal, { requestId: wasSent ? requestId : undefined }))
-      }
-    }
-    const timer = setTimeout(() => {
-      signal?.removeEventListener('abort', abort)
-      resolve()
-    }, ms)
-    if (signal?.aborted === true) abort()
-    else signal?.addEventListener('abort', abort, { once: true })
+  await sleep(ms, undefined, { signal }).catch(() => {
+    throw cancelled(signal as AbortSignal, wasSent ? { requestId } : {})
   })
 }
 

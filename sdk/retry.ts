@@ -1,12 +1,10 @@
-// Whether and when to try again, and for how long: pure functions.
-// Owns: the decision.  Does not: wait, read a clock, or make a random number.
-//   CLIENT-3. A write is repeated only under its request id, so a repetition never does anything
-//       twice.
-//   CLIENT-4. No wait reaches beyond the deadline: what can not succeed any more fails at once.
+// The client's retry policy: pure functions that decide on backoff and timeouts.
+//   CLIENT-3. A write is retried only under its request id, so it is never applied twice.
+//   CLIENT-4. No backoff extends past the deadline: a call that cannot succeed fails at once.
 
 import type { TryAgain } from './errors.ts'
 
-/** A try with less time than this would mostly end as unknown. */
+/** An attempt with less time than this would usually end with an unknown outcome. */
 export const attemptMsMin = 20
 
 export interface RetryPolicy {
@@ -25,7 +23,7 @@ export const defaultRetryPolicy: RetryPolicy = {
   attemptsMax: 50,
 }
 
-/** The defaults, with what the caller changed. Throws RangeError for what makes no sense. */
+/** Merges the caller's changes into the defaults. Throws RangeError for invalid values. */
 export function policyOf(changes: Partial<RetryPolicy> = {}): RetryPolicy {
   const policy = { ...defaultRetryPolicy, ...changes }
   if (!(policy.delayMsFirst >= 0)) throw new RangeError('retry.delayMsFirst must be 0 or more')
@@ -40,14 +38,14 @@ export function policyOf(changes: Partial<RetryPolicy> = {}): RetryPolicy {
 export interface Failure {
   readonly tryAgain: TryAgain
   readonly retryAfterMs: number
-  /** The refusal named a node that was not asked yet: it may be asked at once. */
+  /** The error named a node that has not been tried yet, which may be tried at once. */
   readonly newLeader: boolean
 }
 
 export interface Attempts {
   /** Failed so far, at least 1. */
   readonly count: number
-  /** Undefined for a write that can not be repeated safely. */
+  /** False for a write that cannot be retried safely. */
   readonly repeatable: boolean
   readonly leftMs: number
   /** In [0, 1). */
@@ -79,10 +77,9 @@ export function delayMs(policy: RetryPolicy, failedCount: number, random: number
 }
 
 /**
- * How long a try waits for its answer, after `silentCount` tries that got none in time. A node that
- * is only slow drops what nobody waits for any more: if all tries were as short as the first one,
- * none of them would ever be answered.
+ * The timeout doubles with each attempt that timed out. A slow node drops requests whose deadline
+ * has passed, so with a fixed timeout it might never answer any.
  */
-export function patienceMs(firstMs: number, silentCount: number): number {
-  return firstMs * 2 ** Math.min(silentCount, 16)
+export function attemptTimeoutMs(firstMs: number, timeoutCount: number): number {
+  return firstMs * 2 ** Math.min(timeoutCount, 16)
 }

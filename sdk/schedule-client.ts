@@ -1,8 +1,6 @@
-// Schedules through the client: `client.schedules`.
-// Owns: one method for each of ScheduleService.  Does not: route or repeat calls (calls.ts).
+// `client.schedules`: one method for each call of ScheduleService.
 
-import { randomUUID } from 'node:crypto'
-import type { Calls } from './calls.ts'
+import { type Calls, pages } from './calls.ts'
 import type {
   ChangeOptions,
   DeleteScheduleOptions,
@@ -11,20 +9,20 @@ import type {
   ReadOptions,
 } from './client-types.ts'
 import { answered } from './errors.ts'
+import { bulkOf, operationOf } from './operation-client.ts'
 import type { CallOptions } from './options.ts'
-import {
-  matchingTimesOf,
-  occurrenceOf,
-  operationOf,
-  scheduleExplanationOf,
-  scheduleOf,
-} from './schedule-answers.ts'
 import {
   scheduleFilterOf,
   wireScheduleChangesOf,
   wireScheduleOf,
   wireTimesOf,
 } from './schedule-codec.ts'
+import {
+  matchingTimesOf,
+  occurrenceOf,
+  scheduleExplanationOf,
+  scheduleOf,
+} from './schedule-responses.ts'
 import type {
   BackfillOptions,
   BegunOperation,
@@ -33,7 +31,6 @@ import type {
   MatchingTime,
   Occurrence,
   OccurrenceOptions,
-  OverlapPolicy,
   PauseOptions,
   Resumed,
   ResumeOptions,
@@ -48,26 +45,32 @@ import type {
   TriggerOptions,
   UpdateScheduleOptions,
 } from './schedule-types.ts'
-import { taskOf } from './task-codec.ts'
-import { assertMeans } from './task-filter.ts'
+import { overridesOf } from './task-codec.ts'
+import { checkBulkFilter } from './task-filter.ts'
 import { newRequestId } from './task-id.ts'
-import { overridesOf } from './task-life-codec.ts'
+import { taskOf } from './task-responses.ts'
 import type { Task } from './task-types.ts'
-import { type TimeInput, wireDuration, wireTime } from './wire-values.ts'
+import {
+  counts,
+  pageOf,
+  type TimeInput,
+  wireDuration,
+  wireEnum,
+  wireEnums,
+  wireTime,
+} from './wire-values.ts'
 
 export class ScheduleClient {
   private readonly calls: Calls
-  private readonly namespace: string
 
-  constructor(calls: Calls, namespace: string) {
+  constructor(calls: Calls) {
     this.calls = calls
-    this.namespace = namespace
   }
 
   /**
-   * Every time that matches becomes a task, `schedule@time`, made once whatever fails meanwhile.
-   * With `allowExisting` the same definition under the same id is the answer, not an error: what
-   * an application that makes its schedules when it starts wants.
+   * Creates a schedule. Each matching time becomes exactly one task, `schedule@time`. With
+   * `allowExisting` an identical schedule is returned instead of an error, which suits start-up
+   * code.
    */
   async create(
     input: ScheduleInput,
@@ -75,96 +78,70 @@ export class ScheduleClient {
   ): Promise<Schedule> {
     const requestId = options.requestId ?? newRequestId()
     const wire = wireScheduleOf(input, requestId)
-    const schedule = { ...wire, namespace: wire.namespace || this.namespace }
+    const schedule = { ...wire, namespace: wire.namespace || this.calls.namespace }
     const request = { schedule, allowExisting: options.allowExisting === true }
     const named = { ...options, requestId }
-    const answer = await this.calls.call('CreateSchedule', request, named)
-    return scheduleOf(answered(answer.schedule, 'CreateSchedule'))
+    return scheduleOf(await this.calls.fetch('CreateSchedule', 'schedule', request, named))
   }
 
   async get(scheduleId: string, options: ReadOptions = {}): Promise<Schedule> {
-    const consistency = options.stale === true ? 'READ_CONSISTENCY_STALE' : 0
-    const request = { ...this.named(scheduleId, options), consistency } as const
-    const { schedule } = await this.calls.call('GetSchedule', request, options)
-    return scheduleOf(answered(schedule, 'GetSchedule'))
+    const request = { ...this.calls.readScope(options), scheduleId }
+    return scheduleOf(await this.calls.fetch('GetSchedule', 'schedule', request, options))
   }
 
-  /** One page; `all` goes on by itself. */
+  /** One page. {@link all} iterates over all of them. */
   async list(options: ListSchedulesOptions = {}): Promise<SchedulePage> {
-    const { pageSize = 0, pageToken = '', orderBy = '' } = options
-    const request = {
-      namespace: options.namespace ?? this.namespace,
-      pageSize,
-      pageToken,
-      orderBy,
-      filter: scheduleFilterOf(options),
-    }
+    const query = { orderBy: options.orderBy ?? '', filter: scheduleFilterOf(options) }
+    const request = { ...this.calls.scope(options), ...pageOf(options), ...query }
     const answer = await this.calls.call('ListSchedules', request, options)
     return { schedules: answer.schedules.map(scheduleOf), nextPageToken: answer.nextPageToken }
   }
 
-  /** All that fit, page by page as they are taken. */
+  /** Iterates over all matching schedules, fetching pages on demand. */
   async *all(options: ListSchedulesOptions = {}): AsyncGenerator<Schedule, void, undefined> {
-    let pageToken = options.pageToken ?? ''
-    do {
-      const page = await this.list({ ...options, pageToken })
+    for await (const page of pages((next) => this.list({ ...options, ...next }))) {
       yield* page.schedules
-      pageToken = page.nextPageToken
-    } while (pageToken !== '')
+    }
   }
 
-  /** How many there are, and how many of them are active or paused. */
+  /** Counts the matching schedules: all, active and paused. */
   async count(
     filter: ScheduleFilterOptions = {},
     options: ReadOptions = {},
   ): Promise<ScheduleCount> {
-    const consistency = options.stale === true ? 'READ_CONSISTENCY_STALE' : 0
-    const namespace = options.namespace ?? this.namespace
-    const request = { namespace, filter: scheduleFilterOf(filter), consistency } as const
-    const { count, activeCount, pausedCount } = await this.calls.call(
-      'CountSchedules',
-      request,
-      options,
-    )
-    return {
-      count: Number(count),
-      activeCount: Number(activeCount),
-      pausedCount: Number(pausedCount),
-    }
+    const request = { ...this.calls.readScope(options), filter: scheduleFilterOf(filter) }
+    const answer = await this.calls.call('CountSchedules', request, options)
+    return counts(answer, 'count', 'activeCount', 'pausedCount')
   }
 
-  /** Pauses all that the filter means, as an operation: `client.operations` follows it. */
+  /** Starts an operation (see `client.operations`) that pauses all matching schedules. */
   async pauseAll(
     filter: ScheduleFilterOptions,
     options: BulkScheduleOptions & { readonly until?: TimeInput } = {},
   ): Promise<BegunOperation> {
-    const until = wireTime(options.until, 'until') ?? null
-    const request = { ...this.bulk(filter, options), until }
-    const { operation } = await this.calls.call('BulkPauseSchedules', request, options)
-    return operationOf(answered(operation, 'BulkPauseSchedules'))
+    const request = { ...this.bulk(filter, options), until: wireTime(options.until, 'until') }
+    return operationOf(await this.calls.fetch('BulkPauseSchedules', 'operation', request, options))
   }
 
-  /** Resumes all that the filter means, as an operation. */
+  /** Starts an operation that resumes all matching schedules. */
   async resumeAll(
     filter: ScheduleFilterOptions,
     options: BulkScheduleOptions & { readonly catchUp?: boolean } = {},
   ): Promise<BegunOperation> {
     const request = { ...this.bulk(filter, options), catchUp: options.catchUp === true }
-    const { operation } = await this.calls.call('BulkResumeSchedules', request, options)
-    return operationOf(answered(operation, 'BulkResumeSchedules'))
+    return operationOf(await this.calls.fetch('BulkResumeSchedules', 'operation', request, options))
   }
 
-  /** Deletes all that the filter means, as an operation; their tasks stay, unless `cancelTasks`. */
+  /** Starts an operation that deletes all matching schedules. Tasks stay, unless `cancelTasks`. */
   async deleteAll(
     filter: ScheduleFilterOptions,
     options: BulkScheduleOptions & { readonly cancelTasks?: boolean } = {},
   ): Promise<BegunOperation> {
     const request = { ...this.bulk(filter, options), cancelTasks: options.cancelTasks === true }
-    const { operation } = await this.calls.call('BulkDeleteSchedules', request, options)
-    return operationOf(answered(operation, 'BulkDeleteSchedules'))
+    return operationOf(await this.calls.fetch('BulkDeleteSchedules', 'operation', request, options))
   }
 
-  /** Changes what is given, and nothing else. What was due before runs as it was. */
+  /** Changes only the given fields. Occurrences that were already due run unchanged. */
   async update(
     scheduleId: string,
     changes: ScheduleSettings,
@@ -174,11 +151,10 @@ export class ScheduleClient {
     const named = { ...schedule, ...this.named(scheduleId, options), etag: options.etag ?? '' }
     const { allowMissing = false, updatePendingTasks = false } = options
     const request = { schedule: named, updateMask: { paths }, allowMissing, updatePendingTasks }
-    const answer = await this.calls.call('UpdateSchedule', request, options)
-    return scheduleOf(answered(answer.schedule, 'UpdateSchedule'))
+    return scheduleOf(await this.calls.fetch('UpdateSchedule', 'schedule', request, options))
   }
 
-  /** It makes no more tasks. Those it has made stay, unless `cancelTasks`. */
+  /** Deletes the schedule. Its existing tasks stay, unless `cancelTasks`. */
   async delete(
     scheduleId: string,
     options: DeleteScheduleOptions & ChangeOptions & { readonly cancelTasks?: boolean } = {},
@@ -191,13 +167,12 @@ export class ScheduleClient {
   /** Each occurrence is SKIPPED until it is resumed, or until `until`. */
   async pause(scheduleId: string, options: PauseOptions = {}): Promise<Schedule> {
     const { reason = '', etag = '' } = options
-    const until = wireTime(options.until, 'until') ?? null
+    const until = wireTime(options.until, 'until')
     const request = { ...this.named(scheduleId, options), reason, until, etag }
-    const { schedule } = await this.calls.call('PauseSchedule', request, options)
-    return scheduleOf(answered(schedule, 'PauseSchedule'))
+    return scheduleOf(await this.calls.fetch('PauseSchedule', 'schedule', request, options))
   }
 
-  /** Occurrences of the pause do not run, unless `catchUp`. */
+  /** Occurrences that fell into the pause do not run, unless `catchUp`. */
   async resume(scheduleId: string, options: ResumeOptions = {}): Promise<Resumed> {
     const { catchUp = false, validateOnly = false, etag = '' } = options
     const request = { ...this.named(scheduleId, options), catchUp, validateOnly, etag }
@@ -206,63 +181,51 @@ export class ScheduleClient {
     return { schedule, releasedCount: answer.releasedCount }
   }
 
-  /** Runs now, also if it is paused. The task is SKIPPED if the overlap policy says so. */
+  /** Starts a run now, even while paused. The overlap policy may make the task SKIPPED. */
   async trigger(scheduleId: string, options: TriggerOptions = {}): Promise<Task> {
     const request = {
       ...this.named(scheduleId, options),
-      overlapPolicy: overlapOf(options.overlap),
+      overlapPolicy: wireEnum('OVERLAP_POLICY_', options.overlap),
       overrides: overridesOf(options),
-      nominalTime: wireTime(options.nominalTime, 'nominalTime') ?? null,
+      nominalTime: wireTime(options.nominalTime, 'nominalTime'),
     }
-    const { task } = await this.calls.call('TriggerSchedule', request, options)
-    return taskOf(answered(task, 'TriggerSchedule'))
+    return taskOf(await this.calls.fetch('TriggerSchedule', 'task', request, options))
   }
 
   /** Runs the occurrences of a range of the past; those that have run do not run again. */
   async backfill(scheduleId: string, options: BackfillOptions): Promise<BegunOperation> {
     const request = {
       ...this.named(scheduleId, options),
-      startTime: wireTime(options.from, 'from') ?? null,
-      endTime: wireTime(options.until, 'until') ?? null,
-      overlapPolicy: overlapOf(options.overlap),
+      startTime: wireTime(options.from, 'from'),
+      endTime: wireTime(options.until, 'until'),
+      overlapPolicy: wireEnum('OVERLAP_POLICY_', options.overlap),
       overrides: overridesOf(options),
       maxPerSecond: options.perSecond ?? 0,
       dryRun: options.dryRun === true,
       maxAffected: options.maxAffected ?? 0,
       newestFirst: options.newestFirst === true,
     }
-    const { operation } = await this.calls.call('BackfillSchedule', request, options)
-    return operationOf(answered(operation, 'BackfillSchedule'))
+    return operationOf(await this.calls.fetch('BackfillSchedule', 'operation', request, options))
   }
 
-  /** What ran and what did not, and why: the newest first, page by page as they are taken. */
+  /** Iterates over past occurrences, including skipped ones, newest first. */
   async *occurrences(
     scheduleId: string,
     options: OccurrenceOptions = {},
   ): AsyncGenerator<Occurrence, void, undefined> {
-    const { states = [], pageSize = 0 } = options
-    let pageToken = ''
-    do {
-      const request = {
-        ...this.named(scheduleId, options),
-        pageSize,
-        pageToken,
-        states: states.map((state) => `TASK_STATE_${state}` as const),
-        nominalTime: {
-          from: wireTime(options.from, 'from') ?? null,
-          until: wireTime(options.until, 'until') ?? null,
-        },
-      }
-      const page = await this.calls.call('ListOccurrences', request, options)
-      for (const task of page.tasks) {
-        const occurrence = occurrenceOf(task)
-        if (occurrence !== undefined) yield occurrence
-      }
-      pageToken = page.nextPageToken
-    } while (pageToken !== '')
+    const { states, pageSize = 0, from, until } = options
+    const request = {
+      ...this.named(scheduleId, options),
+      pageSize,
+      states: wireEnums('TASK_STATE_', states),
+      nominalTime: { from: wireTime(from, 'from'), until: wireTime(until, 'until') },
+    }
+    yield* this.calls.list('ListOccurrences', request, options, (page) =>
+      page.tasks.flatMap((task) => occurrenceOf(task) ?? []),
+    )
   }
 
-  /** The next times of a schedule that is saved (its id), or of one that is not. */
+  /** The next times of a saved schedule (by id) or of an unsaved definition. */
   async preview(
     schedule: string | ScheduleTimes,
     options: PreviewOptions = {},
@@ -271,28 +234,25 @@ export class ScheduleClient {
       typeof schedule === 'string' ? { scheduleId: schedule } : { spec: wireTimesOf(schedule) }
     const request = {
       ...named,
-      namespace: options.namespace ?? this.namespace,
+      ...this.calls.scope(options),
       count: options.count ?? 0,
-      startTime: wireTime(options.from, 'from') ?? null,
-      endTime: wireTime(options.until, 'until') ?? null,
+      startTime: wireTime(options.from, 'from'),
+      endTime: wireTime(options.until, 'until'),
     }
     const answer = await this.calls.call('ListScheduleMatchingTimes', request, options)
     return matchingTimesOf(answer.times)
   }
 
-  /**
-   * What it means and when it runs; with `at` why it ran at that time, or did not. Of one that is
-   * saved (its id), or of times that are not.
-   */
+  /** Describes a saved or unsaved schedule in words; with `at`, why it did or did not run then. */
   async explain(
     schedule: string | ScheduleTimes,
     options: NamespaceOptions & {
       readonly at?: TimeInput
-      /** How far ahead special days are told. Default 366 days. */
+      /** How far ahead to report special days. Default 366 days. */
       readonly horizonMs?: number
     } = {},
   ): Promise<ScheduleExplanation> {
-    const namespace = options.namespace ?? this.namespace
+    const namespace = options.namespace ?? this.calls.namespace
     const named =
       typeof schedule === 'string'
         ? { scheduleId: schedule }
@@ -300,39 +260,19 @@ export class ScheduleClient {
     const request = {
       ...named,
       namespace,
-      atTime: wireTime(options.at, 'at') ?? null,
-      horizon: wireDuration(options.horizonMs, 'horizonMs') ?? null,
+      atTime: wireTime(options.at, 'at'),
+      horizon: wireDuration(options.horizonMs, 'horizonMs'),
     }
     return scheduleExplanationOf(await this.calls.call('ExplainSchedule', request, options))
   }
 
   private bulk(filter: ScheduleFilterOptions, options: BulkScheduleOptions) {
-    assertMeans(filter)
-    const { dryRun = false, maxAffected = 0, perSecond = 0, reason = '' } = options
-    return {
-      namespace: options.namespace ?? this.namespace,
-      filter: scheduleFilterOf(filter),
-      options: {
-        dryRun,
-        maxAffected,
-        maxPerSecond: perSecond,
-        reason,
-        // These requests carry it inside, where the client does not put it by itself.
-        requestId: options.requestId ?? randomUUID(),
-      },
-    }
+    checkBulkFilter(filter)
+    const { namespace } = this.calls.scope(options)
+    return { namespace, filter: scheduleFilterOf(filter), options: bulkOf(options) }
   }
 
-  private named(
-    scheduleId: string,
-    options: NamespaceOptions,
-  ): { readonly namespace: string; readonly scheduleId: string } {
-    return { namespace: options.namespace ?? this.namespace, scheduleId }
+  private named(scheduleId: string, options: NamespaceOptions) {
+    return { ...this.calls.scope(options), scheduleId }
   }
-}
-
-type WireOverlap = 0 | `OVERLAP_POLICY_${OverlapPolicy}`
-
-function overlapOf(overlap: OverlapPolicy | undefined): WireOverlap {
-  return overlap === undefined ? 0 : `OVERLAP_POLICY_${overlap}`
 }

@@ -1,16 +1,13 @@
-// Schedules as the SDK takes and gives them: Date for times, milliseconds for durations.
+// The SDK's types for schedules. Times are Dates, durations are milliseconds.
 
 import type { ChangeOptions, NamespaceOptions, RedriveOptions } from './client-types.ts'
-import type { Explanation, Task, TaskChanges, Webhook } from './task-types.ts'
-import type { TimeInput } from './wire-values.ts'
+import type { Explanation, SkipReason, Task, TaskChanges, Webhook } from './task-types.ts'
+import type { ResourceFields, TimeInput } from './wire-values.ts'
 
-/** Every so often. */
+/** A fixed period. */
 export interface Interval {
   readonly everyMs: number
-  /**
-   * What is counted from: 1970-01-01T00:00Z, the schedule's start, or the end of the run before.
-   * Default `EPOCH`.
-   */
+  /** Counts from 1970 (`EPOCH`, the default), the schedule's start, or the previous run's end. */
   readonly anchor?: 'EPOCH' | 'START' | 'COMPLETION'
   /** Added to every time; less than `everyMs`. */
   readonly phaseMs?: number
@@ -20,13 +17,13 @@ export interface Interval {
 export interface CalendarUse {
   readonly calendarId: string
   /**
-   * `EXCLUDE`: times on its days do not count. `ONLY`: no others do. `NEXT_DAY`: they move to the
-   * same time on the next day that is not in it. Default `EXCLUDE`.
+   * `EXCLUDE` (the default) skips the calendar's days, `ONLY` skips all others, and `NEXT_DAY`
+   * moves a run to the same time on the next day outside the calendar.
    */
   readonly mode?: 'EXCLUDE' | 'ONLY' | 'NEXT_DAY'
 }
 
-/** When: the union of what is listed, minus what is excluded. */
+/** When a schedule runs: the union of all listed times, minus the exclusions. */
 export interface ScheduleTimes {
   /** 5 fields, 6 with seconds first, 7 with the year last, or an alias such as `@hourly`. */
   readonly cron?: string | readonly string[]
@@ -49,39 +46,39 @@ export interface ScheduleTimes {
   readonly dstOverlapPolicy?: 'FIRST' | 'LAST' | 'BOTH'
 }
 
-/** What its tasks are like: a task without a time of its own, with its target. */
+/** The definition of a schedule's tasks: a task with a target but no time. */
 export type TaskTemplate = Omit<TaskChanges, 'at' | 'delayMs' | 'retentionMs'>
 
-/** What happens at an occurrence while runs are not over. */
+/** How an occurrence is handled while earlier runs are unfinished. */
 export type OverlapPolicy =
-  /** It is SKIPPED. */
+  /** The occurrence is SKIPPED. */
   | 'SKIP'
   /** The newest one waits, others are SKIPPED. */
   | 'BUFFER_ONE'
   /** All wait, up to `bufferLimit`. */
   | 'BUFFER_ALL'
-  /** The oldest run gets no further attempt; it starts when that is over. */
+  /** The oldest run gets no further attempt; the occurrence starts when that run ends. */
   | 'CANCEL_OTHER'
   /** The oldest run is ended at once. */
   | 'TERMINATE_OTHER'
-  /** It starts beside them. */
+  /** The occurrence runs concurrently. */
   | 'ALLOW_ALL'
 
-/** What happens to occurrences that were missed: downtime, overload. */
+/** How occurrences are handled that were missed through downtime or overload. */
 export interface Catchup {
-  /** Which of them run: none, the newest for all, or all. Default `ONCE`. */
+  /** Runs none of them, only the newest, or all. Default `ONCE`. */
   readonly mode?: 'SKIP' | 'ONCE' | 'ALL'
   /** Missed longer ago than this: SKIPPED. Default one day. */
   readonly windowMs?: number
-  /** With `ALL`: the newest so many. Default 100. */
+  /** With `ALL`, at most this many of the newest run. Default 100. */
   readonly maxRuns?: number
-  /** Up to this late is not missed. Default one minute. */
+  /** A delay up to this does not count as a miss. Default one minute. */
   readonly graceMs?: number
 }
 
-/** What became of a schedule's runs, told to a webhook as a task of its own. */
+/** Notifies a webhook about a schedule's runs. The notification is a task of its own. */
 export interface ScheduleCallback {
-  /** Runs that FAILED in a row, as many as `consecutiveFailures`; a success after them. */
+  /** Fires after `consecutiveFailures` FAILED runs in a row, or on the next success. */
   readonly events: readonly ('CONSECUTIVE_FAILURES' | 'RECOVERY')[]
   /** 2 to 1,000. */
   readonly consecutiveFailures: number
@@ -90,34 +87,34 @@ export interface ScheduleCallback {
   readonly includePayload?: boolean
 }
 
-/** What a schedule is like beside its times; all of it can be changed. */
+/** The settings of a schedule; all can be updated. */
 export interface ScheduleSettings extends ScheduleTimes {
   readonly description?: string
-  /** Its tasks get them too. */
+  /** Inherited by the schedule's tasks. */
   readonly labels?: Readonly<Record<string, string>>
   readonly metadata?: Readonly<Record<string, string>>
   readonly task?: TaskTemplate
   /** Default `SKIP`. */
   readonly overlap?: OverlapPolicy
-  /** Runs at the same time; the overlap policy holds from this many on. Default 1. */
+  /** The overlap policy applies once this many runs are active. Default 1. */
   readonly maxConcurrentRuns?: number
   /** Occurrences that `BUFFER_ALL` keeps waiting. Default 1000. */
   readonly bufferLimit?: number
   readonly catchup?: Catchup
   /** Moves each run later within a window of this length; the nominal time stays. */
   readonly jitterMs?: number
-  /** `STABLE`: the same place every time. Default `STABLE`. */
+  /** `STABLE`, the default, uses the same offset every time. */
   readonly jitterMode?: 'STABLE' | 'RANDOM'
-  /** It ends after so many runs; manual ones do not count. */
+  /** The schedule ends after this many runs; manual runs do not count. */
   readonly maxRuns?: number
-  /** Pauses by itself after so many failures in a row, and tries again `resumeAfterMs` later. */
+  /** Pauses after this many consecutive failures, and tries again `resumeAfterMs` later. */
   readonly pauseAfterFailures?: number
   readonly resumeAfterMs?: number
-  /** Deleted so long after its end and the end of its last run. */
+  /** Deletes the schedule this long after it and its last run have ended. */
   readonly deleteAfterMs?: number
-  /** How long records of its tasks stay. */
+  /** How long its finished tasks are retained. */
   readonly retentionMs?: number
-  /** At most 8. What is told of its tasks one by one is among the `callbacks` of `task`. */
+  /** At most 8. Callbacks for individual runs belong in `task.callbacks`. */
   readonly callbacks?: readonly ScheduleCallback[]
 }
 
@@ -127,16 +124,14 @@ export interface ScheduleInput extends ScheduleSettings {
   /** Default: the client's. */
   readonly namespace?: string
   readonly task: TaskTemplate
-  /** It starts PAUSED, for this reason. */
+  /** Creates the schedule PAUSED, with this reason. */
   readonly pausedFor?: string
 }
 
 export type ScheduleState = 'ACTIVE' | 'PAUSED' | 'COMPLETED'
 
-export interface Schedule {
-  readonly namespace: string
+export interface Schedule extends ResourceFields {
   readonly scheduleId: string
-  readonly description: string
   readonly labels: Readonly<Record<string, string>>
   readonly metadata: Readonly<Record<string, string>>
   readonly cron: readonly string[]
@@ -159,10 +154,7 @@ export interface Schedule {
   readonly state: ScheduleState
   /** PAUSED: why, by whom, since when and until when. */
   readonly pause: SchedulePause | undefined
-  readonly etag: string
   readonly version: number
-  readonly createTime: Date | undefined
-  readonly updateTime: Date | undefined
   /** The next nominal times, jitter not included. */
   readonly nextTimes: readonly Date[]
   readonly nextRunTime: Date | undefined
@@ -170,7 +162,7 @@ export interface Schedule {
   /** The newest occurrence's task. */
   readonly lastTaskId: string | undefined
   readonly lastTaskState: Task['state'] | undefined
-  /** Tasks that are not over, at most 100. */
+  /** Unfinished tasks, at most 100. */
   readonly runningTaskIds: readonly string[]
   /** Runs since the creation, of any source. */
   readonly runCount: number
@@ -180,25 +172,12 @@ export interface Schedule {
 
 export interface SchedulePause {
   readonly reason: string
-  /** `auto`: by itself. */
+  /** The caller that paused it, or `auto`. */
   readonly by: string
   readonly since: Date | undefined
   /** Undefined: it does not resume by itself. */
   readonly until: Date | undefined
 }
-
-/** Why an occurrence did not run. */
-export type SkipReason =
-  | 'OVERLAP'
-  | 'PAUSED'
-  | 'CATCHUP_WINDOW'
-  | 'CATCHUP_LIMIT'
-  | 'CATCHUP_POLICY'
-  | 'BUFFER_FULL'
-  | 'CALENDAR'
-  | 'DST_GAP'
-  | 'QUOTA'
-  | 'SCHEDULE_ENDED'
 
 /** Counters since the creation. */
 export interface ScheduleStats {
@@ -213,7 +192,7 @@ export interface ScheduleStats {
   readonly runningCount: number
 }
 
-/** What a manual or backfilled run does otherwise than the template. */
+/** Overrides of the task template for a manual or backfilled run. */
 export type RunOverrides = Pick<
   RedriveOptions,
   'payload' | 'labels' | 'metadata' | 'queue' | 'priority' | 'webhook' | 'message'
@@ -249,7 +228,7 @@ export interface MatchingTime {
   readonly note: string
 }
 
-/** What a schedule means and when it runs, in sentences. */
+/** A description of a schedule in sentences. */
 export interface ScheduleExplanation {
   readonly summary: string
   readonly explanations: readonly Explanation[]
@@ -258,20 +237,20 @@ export interface ScheduleExplanation {
 
 export interface PauseOptions extends ChangeOptions {
   readonly reason?: string
-  /** Resumes by itself then. Default: not by itself. */
+  /** Resumes automatically at this time. Default: never. */
   readonly until?: TimeInput
 }
 
 export interface ResumeOptions extends ChangeOptions {
-  /** Occurrences of the pause are taken as missed, and the catch-up policy holds. */
+  /** Treats the occurrences during the pause as missed, so that the catch-up policy applies. */
   readonly catchUp?: boolean
-  /** Says what would be released, and changes nothing. */
+  /** A dry run: only counts the occurrences that would be released. */
   readonly validateOnly?: boolean
 }
 
 export interface Resumed {
   readonly schedule: Schedule
-  /** Occurrences that run because of it. */
+  /** Occurrences that run as a result of resuming. */
   readonly releasedCount: number
 }
 
@@ -291,14 +270,14 @@ export interface BackfillOptions extends NamespaceOptions, RunOverrides {
   readonly overlap?: OverlapPolicy
   /** Tasks made per second. Default 10. */
   readonly perSecond?: number
-  /** Counts and makes nothing. */
+  /** Only counts. */
   readonly dryRun?: boolean
-  /** More than this many: nothing is made. Default 10,000. */
+  /** If more occurrences match, none is created. Default 10,000. */
   readonly maxAffected?: number
   readonly newestFirst?: boolean
 }
 
-/** Which schedules an operation changes; nothing at all: every one of the namespace. */
+/** Selects schedules. An empty filter selects all in the namespace. */
 export interface ScheduleFilterOptions {
   readonly states?: readonly ScheduleState[]
   readonly labelSelector?: string
@@ -311,18 +290,18 @@ export interface ScheduleFilterOptions {
   readonly nextRunFrom?: TimeInput
   /** The next run is before this time. */
   readonly nextRunUntil?: TimeInput
-  /** The next run should have been longer ago than this. */
+  /** The next run is overdue by more than this. */
   readonly overdueByMs?: number
 }
 
 export interface BulkScheduleOptions extends NamespaceOptions {
-  /** Counts and changes nothing; the answer has the count. */
+  /** Only counts; the returned operation has the count. */
   readonly dryRun?: boolean
-  /** More than this many: nothing is changed. Default: no bound. */
+  /** If more match, nothing is changed. Default: unlimited. */
   readonly maxAffected?: number
-  /** Changes per second. Default: as fast as it goes. */
+  /** Changes per second. Default: unlimited. */
   readonly perSecond?: number
-  /** Kept with what is changed, for people. */
+  /** A human-readable reason, stored with each changed resource. */
   readonly reason?: string
 }
 
@@ -332,15 +311,15 @@ export interface ScheduleCount {
   readonly pausedCount: number
 }
 
-/** Work that goes on after its call was answered. */
+/** A long-running operation, which continues after its call has returned. */
 export interface BegunOperation {
   readonly operationId: string
   readonly state: 'PENDING' | 'RUNNING' | 'SUCCEEDED' | 'FAILED' | 'CANCELLED'
-  /** What it does, for people. */
+  /** A human-readable description. */
   readonly detail: string
   /** Counted, or changed. */
   readonly succeededCount: number
-  /** Known once it was counted: with a dry run or a bound. */
+  /** Known only with `dryRun` or `maxAffected`, which count first. */
   readonly totalCount: number
   readonly unchangedCount: number
   readonly failedCount: number
@@ -349,9 +328,9 @@ export interface BegunOperation {
 }
 
 export interface UpdateScheduleOptions extends ChangeOptions {
-  /** Makes the schedule if there is none; then `task` has to be among the changes. */
+  /** Creates the schedule if it does not exist; the changes must then include `task`. */
   readonly allowMissing?: boolean
-  /** Its tasks that wait take the new template, too. */
+  /** Also applies the new template to the schedule's pending tasks. */
   readonly updatePendingTasks?: boolean
 }
 
@@ -365,7 +344,7 @@ export interface OccurrenceOptions extends NamespaceOptions {
 }
 
 export interface ListSchedulesOptions extends NamespaceOptions, ScheduleFilterOptions {
-  /** `schedule_id`, `create_time`, `update_time`, `next_run_time`; with ` desc` turned round. */
+  /** `schedule_id`, `create_time`, `update_time` or `next_run_time`; append ` desc` to reverse. */
   readonly orderBy?: string
   readonly pageSize?: number
   readonly pageToken?: string

@@ -1,168 +1,214 @@
-// Secrets through the client: `client.secrets` sign webhooks, `client.credentials` prove who sends.
-// Owns: one method per call.  Does not: verify signatures, route or repeat calls (calls.ts).
+// `client.secrets` (webhook signing secrets) and `client.credentials` (outbound authentication).
 
-import type { MessageOutputs } from '../proto/index.ts'
+import { type MessageOutputs, snakeCase } from '../proto/index.ts'
 import type { Calls } from './calls.ts'
-import { SchedulerError } from './errors.ts'
-import type {
-  Credential,
-  CredentialInput,
-  DeleteSecretOptions,
-  MadeSecret,
-  RotateOptions,
-  SecretOptions,
-  SigningAlgorithm,
-  WebhookSecret,
-  WebhookSecretInput,
-} from './secret-types.ts'
-import { dateOf, shortName, wireDuration } from './wire-values.ts'
+import type { NamespaceOptions } from './client-types.ts'
+import { answered } from './errors.ts'
+import {
+  dateOf,
+  definedKeys,
+  pick,
+  type ResourceFields,
+  resourceOf,
+  shortName,
+  wireDuration,
+  wireEnum,
+} from './wire-values.ts'
+
+export type SigningAlgorithm = 'HMAC_SHA256' | 'ED25519'
+
+export interface WebhookSecretInput {
+  /** Default `default`: it signs all webhooks of the namespace that name no other. */
+  readonly secretId?: string
+  /** Default HMAC_SHA256. */
+  readonly algorithm?: SigningAlgorithm
+  /** `whsec_…` or `whsk_…`. Default: the server makes one. */
+  readonly secret?: string
+}
+
+/** The metadata of a secret, without the secret itself. */
+export interface WebhookSecret {
+  readonly namespace: string
+  readonly secretId: string
+  readonly algorithm: SigningAlgorithm
+  readonly createTime: Date | undefined
+  /** The first 8 hexadecimal digits of the SHA-256 of the receiver's key. */
+  readonly fingerprint: string
+  /** `whpk_…`; only for ED25519. */
+  readonly publicKey: string | undefined
+  /** Set while the previous secret still signs. */
+  readonly previousFingerprint: string | undefined
+  readonly previousExpireTime: Date | undefined
+}
+
+export interface MadeSecret {
+  readonly webhookSecret: WebhookSecret
+  /** The receiver's verification key, `whsec_…` or `whpk_…`. It is shown only once. */
+  readonly secret: string
+}
+
+export interface RotateOptions extends SecretOptions {
+  /** The new secret. Default: the server makes one. */
+  readonly secret?: string
+  /** How long the old secret keeps signing. Default: a day; 0 ends it at once. */
+  readonly overlapMs?: number
+}
+
+export interface SecretOptions extends NamespaceOptions {}
+
+export interface DeleteSecretOptions extends SecretOptions {
+  /** Succeeds even if it does not exist. */
+  readonly allowMissing?: boolean
+}
+
+/** Set exactly one of these. */
+export interface CredentialMaterial {
+  readonly bearer?: { readonly token: string }
+  readonly basic?: { readonly username: string; readonly password: string }
+  readonly oauth?: {
+    readonly tokenUrl: string
+    readonly clientId: string
+    readonly clientSecret: string
+    readonly scopes?: string[]
+    readonly audience?: string
+  }
+  readonly tls?: {
+    readonly certificatePem: string
+    readonly privateKeyPem: string
+    readonly caPem?: string
+  }
+  readonly aws?: {
+    readonly accessKeyId: string
+    readonly secretAccessKey: string
+    readonly region: string
+  }
+  readonly header?: { readonly name: string; readonly value: string }
+}
+
+export type CredentialKind = keyof CredentialMaterial
+
+export interface CredentialInput extends CredentialMaterial {
+  readonly credentialId: string
+  readonly description?: string
+  /** Hosts it may be sent to; `*.example.com` is allowed. Default: any. */
+  readonly allowedHosts?: string[]
+}
+
+/** The metadata of a credential, without its secret part. */
+export interface Credential extends ResourceFields {
+  readonly credentialId: string
+  readonly kind: CredentialKind | undefined
+  readonly allowedHosts: readonly string[]
+  /** When a client certificate expires. */
+  readonly expireTime: Date | undefined
+}
 
 export class SecretClient {
   private readonly calls: Calls
-  private readonly namespace: string
 
-  constructor(calls: Calls, namespace: string) {
+  constructor(calls: Calls) {
     this.calls = calls
-    this.namespace = namespace
   }
 
-  /** The answer shows the secret. A repetition under the same `requestId` shows it again. */
+  /** Returns the secret. A retry with the same `requestId` returns it again. */
   async create(input: WebhookSecretInput = {}, options: SecretOptions = {}): Promise<MadeSecret> {
-    const { secretId = '', secret = '', algorithm } = input
-    const wired =
-      algorithm === undefined ? (0 as const) : (`SIGNING_ALGORITHM_${algorithm}` as const)
-    const namespace = options.namespace ?? this.namespace
-    const request = { namespace, secretId, secret, algorithm: wired }
-    return madeOf(await this.calls.call('CreateWebhookSecret', request, options))
+    const { secretId = '', secret = '' } = input
+    const algorithm = wireEnum('SIGNING_ALGORITHM_', input.algorithm)
+    const request = { ...this.calls.scope(options), secretId, secret, algorithm }
+    return madeOf(await this.calls.call('CreateWebhookSecret', request, options), 'Create')
   }
 
   async get(secretId: string, options: SecretOptions = {}): Promise<WebhookSecret> {
-    const namespace = options.namespace ?? this.namespace
-    const answer = await this.calls.call('GetWebhookSecret', { namespace, secretId }, options)
-    return secretOf(answer.webhookSecret)
+    const request = { ...this.calls.scope(options), secretId }
+    return secretOf(await this.calls.fetch('GetWebhookSecret', 'webhookSecret', request, options))
   }
 
-  /** In the order of their ids, page by page as they are taken. */
+  /** Iterates in id order, fetching pages on demand. */
   async *all(options: SecretOptions = {}): AsyncGenerator<WebhookSecret, void, undefined> {
-    const namespace = options.namespace ?? this.namespace
-    let pageToken = ''
-    do {
-      const page = await this.calls.call('ListWebhookSecrets', { namespace, pageToken }, options)
-      for (const secret of page.webhookSecrets) yield secretOf(secret)
-      pageToken = page.nextPageToken
-    } while (pageToken !== '')
+    yield* this.calls.list('ListWebhookSecrets', this.calls.scope(options), options, (page) =>
+      page.webhookSecrets.map(secretOf),
+    )
   }
 
-  /** Both sign until the old one ends, so that receivers can change over. */
+  /** The old and the new secret both sign until the old one expires, so receivers can switch. */
   async rotate(secretId: string, options: RotateOptions = {}): Promise<MadeSecret> {
-    const namespace = options.namespace ?? this.namespace
-    const overlap = wireDuration(options.overlapMs, 'overlapMs') ?? null
+    const namespace = options.namespace ?? this.calls.namespace
+    const overlap = wireDuration(options.overlapMs, 'overlapMs')
     const request = { namespace, secretId, secret: options.secret ?? '', overlap }
-    return madeOf(await this.calls.call('RotateWebhookSecret', request, options))
+    return madeOf(await this.calls.call('RotateWebhookSecret', request, options), 'Rotate')
   }
 
-  /** At once: webhooks that name it fail until it is made again. */
+  /** Takes effect at once: webhooks that use the secret fail until it is recreated. */
   async delete(secretId: string, options: DeleteSecretOptions = {}): Promise<void> {
-    const { namespace = this.namespace, allowMissing = false } = options
+    const { namespace = this.calls.namespace, allowMissing = false } = options
     await this.calls.call('DeleteWebhookSecret', { namespace, secretId, allowMissing }, options)
   }
 }
 
 export class CredentialClient {
   private readonly calls: Calls
-  private readonly namespace: string
 
-  constructor(calls: Calls, namespace: string) {
+  constructor(calls: Calls) {
     this.calls = calls
-    this.namespace = namespace
   }
 
   async create(input: CredentialInput, options: SecretOptions = {}): Promise<Credential> {
-    const credential = { ...input, namespace: options.namespace ?? this.namespace }
-    return credentialOf(await this.calls.call('CreateCredential', { credential }, options))
+    const request = { credential: { ...input, ...this.calls.scope(options) } }
+    return credentialOf(await this.calls.fetch('CreateCredential', 'credential', request, options))
   }
 
   async get(credentialId: string, options: SecretOptions = {}): Promise<Credential> {
-    const namespace = options.namespace ?? this.namespace
-    return credentialOf(
-      await this.calls.call('GetCredential', { namespace, credentialId }, options),
+    const request = { ...this.calls.scope(options), credentialId }
+    return credentialOf(await this.calls.fetch('GetCredential', 'credential', request, options))
+  }
+
+  /** Iterates in id order, fetching pages on demand. */
+  async *all(options: SecretOptions = {}): AsyncGenerator<Credential, void, undefined> {
+    yield* this.calls.list('ListCredentials', this.calls.scope(options), options, (page) =>
+      page.credentials.map(credentialOf),
     )
   }
 
-  /** In the order of their ids, page by page as they are taken. */
-  async *all(options: SecretOptions = {}): AsyncGenerator<Credential, void, undefined> {
-    const namespace = options.namespace ?? this.namespace
-    let pageToken = ''
-    do {
-      const page = await this.calls.call('ListCredentials', { namespace, pageToken }, options)
-      for (const credential of page.credentials) yield credentialOf({ credential })
-      pageToken = page.nextPageToken
-    } while (pageToken !== '')
-  }
-
-  /** Changes what is given; a kind that is given takes the place of the one before, as a whole. */
+  /** Changes only the given fields. New secret material replaces the old as a whole. */
   async update(
     credentialId: string,
     changes: Omit<CredentialInput, 'credentialId'>,
     options: SecretOptions & { readonly etag?: string } = {},
   ): Promise<Credential> {
-    const { namespace = this.namespace, etag = '' } = options
+    const { namespace = this.calls.namespace, etag = '' } = options
     const credential = { ...changes, namespace, credentialId, etag }
-    const paths = Object.entries(changes)
-      .filter(([, value]) => value !== undefined)
-      .map(([name]) => (name === 'allowedHosts' ? 'allowed_hosts' : name))
-    const request = { credential, updateMask: { paths } }
-    return credentialOf(await this.calls.call('UpdateCredential', request, options))
+    const request = { credential, updateMask: { paths: definedKeys(changes).map(snakeCase) } }
+    return credentialOf(await this.calls.fetch('UpdateCredential', 'credential', request, options))
   }
 
-  /** At once: what names it fails until it is made again. */
+  /** Takes effect at once: deliveries that use the credential fail until it is recreated. */
   async delete(
     credentialId: string,
     options: DeleteSecretOptions & { readonly etag?: string } = {},
   ): Promise<void> {
-    const { namespace = this.namespace, allowMissing = false, etag = '' } = options
+    const { namespace = this.calls.namespace, allowMissing = false, etag = '' } = options
     const request = { namespace, credentialId, allowMissing, etag }
     await this.calls.call('DeleteCredential', request, options)
   }
 }
 
-function madeOf(answer: MessageOutputs['CreateWebhookSecretResponse']): MadeSecret {
-  return { webhookSecret: secretOf(answer.webhookSecret), secret: answer.secret }
+function madeOf(answer: MessageOutputs['CreateWebhookSecretResponse'], verb: string): MadeSecret {
+  const webhookSecret = secretOf(answered(answer.webhookSecret, `${verb}WebhookSecret`))
+  return { webhookSecret, secret: answer.secret }
 }
 
-function secretOf(wire: MessageOutputs['WebhookSecret'] | null): WebhookSecret {
-  if (wire === null) throw emptyAnswer()
+function secretOf(wire: MessageOutputs['WebhookSecret']): WebhookSecret {
   return {
-    namespace: wire.namespace,
-    secretId: wire.secretId,
-    algorithm: shortName('SIGNING_ALGORITHM_', wire.algorithm) as SigningAlgorithm,
+    ...pick(wire, 'namespace', 'secretId', 'fingerprint'),
+    algorithm: shortName('SIGNING_ALGORITHM_', wire.algorithm),
     createTime: dateOf(wire.createTime),
-    fingerprint: wire.fingerprint,
     publicKey: wire.publicKey || undefined,
     previousFingerprint: wire.previousFingerprint || undefined,
     previousExpireTime: dateOf(wire.previousExpireTime),
   }
 }
 
-function credentialOf({
-  credential: wire,
-}: {
-  readonly credential: MessageOutputs['Credential'] | null
-}): Credential {
-  if (wire === null) throw emptyAnswer()
-  return {
-    namespace: wire.namespace,
-    credentialId: wire.credentialId,
-    kind: wire.kind,
-    description: wire.description,
-    allowedHosts: wire.allowedHosts,
-    etag: wire.etag,
-    createTime: dateOf(wire.createTime),
-    updateTime: dateOf(wire.updateTime),
-    expireTime: dateOf(wire.expireTime),
-  }
-}
-
-function emptyAnswer(): SchedulerError {
-  return new SchedulerError('INTERNAL', 'the answer is empty', { tryAgain: 'no', answered: true })
+function credentialOf(wire: MessageOutputs['Credential']): Credential {
+  const { credentialId, kind, allowedHosts, expireTime } = wire
+  return { ...resourceOf(wire), credentialId, kind, allowedHosts, expireTime: dateOf(expireTime) }
 }

@@ -1,33 +1,32 @@
-// How a client proves who it is, and that it talks to the right cluster.
-// Owns: TLS and API keys as gRPC takes them.  Does not: decide what a caller may do.
+// Client authentication and transport security: TLS, API keys and JWTs for gRPC.
 
 import { isIP } from 'node:net'
 import { checkServerIdentity, createSecureContext, type PeerCertificate } from 'node:tls'
 import { type ChannelCredentials, type ChannelOptions, credentials, Metadata } from '@grpc/grpc-js'
 
 export interface SecurityOptions {
-  /** With the authority that signed the nodes' certificates; `true`: with any that Node trusts. */
+  /** Enables TLS. `true` trusts Node's default CAs. */
   readonly tls?: true | TlsOptions | undefined
   /**
-   * Says who asks, where the cluster wants to know: an API key, or a JWT. A function is asked with
-   * each call, for tokens that end. Without TLS whoever listens learns it.
+   * An API key or a JWT. A function is called for each request, which suits expiring tokens.
+   * Without TLS the key is sent in the clear.
    */
   readonly apiKey?: string | (() => string) | undefined
   /** Instead of `tls`. */
   readonly credentials?: ChannelCredentials | undefined
 }
 
-/** All of it PEM, the text itself. */
+/** All values are PEM contents, not file names. */
 export interface TlsOptions {
-  /** Default: the authorities that Node trusts. */
+  /** The CA that signed the nodes' certificates. Default: Node's CAs. */
   readonly authority?: string | Uint8Array | undefined
-  /** A certificate that proves who the client is, with its key. */
+  /** The client certificate for mutual TLS; needs `key`. */
   readonly certificate?: string | Uint8Array | undefined
   readonly key?: string | Uint8Array | undefined
 }
 
 export interface ClientSecurity {
-  /** Goes with every call. */
+  /** Sent with every call. */
   metadata(): Metadata
   channelTo(address: string): {
     readonly credentials: ChannelCredentials
@@ -35,7 +34,7 @@ export interface ClientSecurity {
   }
 }
 
-/** A name that is sent where a node is known by its address, which TLS can not send. */
+/** The SNI name for a node that is addressed by IP, which SNI does not allow. */
 const unnamed = 'schedd'
 
 export function securityOf({ tls, apiKey, credentials: given }: SecurityOptions): ClientSecurity {

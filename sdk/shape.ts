@@ -1,7 +1,5 @@
-// What an argument may look like, for callers without a type checker.
-// Owns: names and kinds of fields. What is misspelt or of another kind is refused by its path: it
-// would vanish, or be turned into something else on the way.
-// Does not: check what the server checks (lengths, patterns, ranges).
+// Combinators that check field names and types for callers without a type checker: a misspelt field
+// would otherwise vanish, and a wrong type be coerced. The server checks lengths and ranges.
 
 import { readChoice, shown } from '../proto/index.ts'
 import { invalidArgument } from './errors.ts'
@@ -9,27 +7,23 @@ import { invalidArgument } from './errors.ts'
 /** Throws an error that names the field. */
 export type Check = (value: unknown, field: string) => void
 
+/** A check for every field of T. */
+export type Fields<T> = { readonly [K in keyof Required<T>]: Check }
+
+function scalar(isValid: (value: unknown) => boolean, problem: string): Check {
+  return (value, field) => {
+    if (!isValid(value)) throw invalidArgument(field, `${shown(value)} ${problem}`)
+  }
+}
+
 export const text: Check = (value, field) => {
   if (typeof value !== 'string') throw invalidArgument(field, `${shown(value)} is not a text`)
 }
+export const whole = scalar(Number.isSafeInteger, 'is not a whole number')
+export const number = scalar(Number.isFinite, 'is not a number')
+export const flag = scalar((value) => typeof value === 'boolean', 'is neither true nor false')
 
-export const whole: Check = (value, field) => {
-  if (!Number.isSafeInteger(value)) {
-    throw invalidArgument(field, `${shown(value)} is not a whole number`)
-  }
-}
-
-export const number: Check = (value, field) => {
-  if (!Number.isFinite(value)) throw invalidArgument(field, `${shown(value)} is not a number`)
-}
-
-export const flag: Check = (value, field) => {
-  if (typeof value !== 'boolean') {
-    throw invalidArgument(field, `${shown(value)} is neither true nor false`)
-  }
-}
-
-/** Looked at where it is used: times and durations by wire-values.ts, payloads by task-codec.ts. */
+/** Checked where it is used: times and durations by wire-values.ts, payloads by task-codec.ts. */
 export const elsewhere: Check = () => {}
 
 export const texts: Check = (value, field) => {
@@ -60,10 +54,8 @@ export function listOf(check: Check): Check {
   }
 }
 
-/** What is undefined counts as left out. `field`: empty for the argument itself. */
-export function shape<T extends object>(
-  fields: { readonly [K in keyof Required<T>]: Check },
-): Check {
+/** Undefined fields count as omitted. `field` is empty for the argument itself. */
+export function shape<T extends object>(fields: Fields<T>): Check {
   const checks = new Map<string, Check>(Object.entries(fields))
   return (value, field) => {
     const names = (): string => [...checks.keys()].join(', ')
@@ -81,7 +73,7 @@ export function shape<T extends object>(
   }
 }
 
-/** Either of both: `webhook` is an address or an object. */
+/** Also accepts a string: `webhook` is a URL or an object. */
 export function textOr(other: Check): Check {
   return (value, field) => {
     if (typeof value !== 'string') other(value, field)

@@ -1,6 +1,4 @@
-// Tasks written in batches: split by leader, sent under one request id, the rest of a batch again.
-// Owns: the split, the limits of a batch, repeating what failed for now.  Does not: gather calls
-// (batcher.ts).
+// Sends tasks in batches: splits them by leader and size, and retries the transient failures.
 //   CLIENT-6. Every entry is settled exactly once, by its own result.
 //   CLIENT-7. An entry keeps its request id and its task id over all its tries.
 
@@ -9,34 +7,36 @@ import type {
   Task as WireTask,
   Task__Output,
 } from '../proto/index.ts'
+import type { BatchResult } from './client-types.ts'
 import type { Cluster } from './cluster.ts'
 import type { Connection } from './connection.ts'
-import { errorOfItem, finalError, isSilence, ofRequest, SchedulerError } from './errors.ts'
+import { errorOfItem, finalError, isTimeout, SchedulerError, withRequestId } from './errors.ts'
 import { methodOf } from './methods.ts'
-import type { BatchLimits } from './options.ts'
+import type { ClientSettings } from './options.ts'
 import { type Budget, leftMs, pause } from './retries.ts'
-import { decide, patienceMs, type RetryPolicy } from './retry.ts'
+import { attemptTimeoutMs, decide } from './retry.ts'
 import { partsPerSlot } from './slots.ts'
+import { roughBytesOf } from './task-codec.ts'
+import { taskOf } from './task-responses.ts'
 
 export interface Created {
   readonly taskId: string
-  /** It was there already, made by an earlier try under the same request id. */
+  /** An earlier attempt with the same request id had already created the task. */
   readonly existing: boolean
-  /** Only if it was asked for. */
+  /** Null unless requested. */
   readonly task: Task__Output | null
 }
 
 export interface Entry {
   readonly wire: WireTask & { readonly taskId: string }
   readonly namespace: string
-  /** Its own: it may come again in another batch (CLIENT-7). */
+  /** Per entry, because a retry may put it in another batch (CLIENT-7). */
   readonly requestId: string
   readonly bytes: number
-  /** Where it is in the caller's request, for the names of its fields: `task.`, `tasks[3].`. */
+  /** The prefix of its fields in the caller's request: `task.`, `tasks[3].`. */
   readonly path: string
-  /** Set by whoever settles it. */
   isSettled: boolean
-  /** An earlier try that was maybe done. */
+  /** The error of an earlier attempt that may have been applied. */
   maybeDone: SchedulerError | undefined
   succeed(created: Created): void
   fail(error: SchedulerError): void
@@ -49,10 +49,10 @@ interface Group {
 }
 
 interface Tries {
-  /** Failed before this one. */
+  /** Attempts that have failed so far. */
   readonly failed: number
-  /** Of them, those that got no answer in time. */
-  readonly silent: number
+  /** How many of them timed out. */
+  readonly timedOut: number
   readonly onTried?: () => void
 }
 
@@ -64,28 +64,20 @@ interface Failed {
 export interface BatchOptions {
   readonly budget: Budget
   readonly returnTasks: boolean
-  /** The request's namespace; entries of others carry their own. */
-  readonly namespace: string
-  /** Called once, when every first try was answered or lost; repetitions may still go on. */
+  /** Called once, when all first attempts have ended; retries may still be running. */
   readonly onFirstTried?: () => void
-}
-
-export interface TaskBatchSettings {
-  readonly limits: BatchLimits
-  readonly retry: RetryPolicy
-  readonly attemptTimeoutMs: number
 }
 
 export class TaskBatches {
   private readonly cluster: Cluster
-  private readonly settings: TaskBatchSettings
+  private readonly settings: ClientSettings
 
-  constructor(cluster: Cluster, settings: TaskBatchSettings) {
+  constructor(cluster: Cluster, settings: ClientSettings) {
     this.cluster = cluster
     this.settings = settings
   }
 
-  /** Never rejects: each entry is told. Resolves when all are. */
+  /** Resolves when every entry is settled. Never rejects. */
   async write(entries: readonly Entry[], options: BatchOptions): Promise<void> {
     const { onFirstTried } = options
     const groups = this.split(entries, false)
@@ -95,7 +87,7 @@ export class TaskBatches {
       openCount -= 1
       if (openCount === 0) onFirstTried?.()
     }
-    const tries = { failed: 0, silent: 0, onTried }
+    const tries = { failed: 0, timedOut: 0, onTried }
     await Promise.all(groups.map((group) => this.writeGroup(group, options, tries)))
   }
 
@@ -112,7 +104,7 @@ export class TaskBatches {
         return
       }
     }
-    const failures = await this.send(group, options, tries.silent)
+    const failures = await this.send(group, options, tries.timedOut)
     connection.batchSlots.release(parts)
     tries.onTried?.()
     if (failures.length === 0) return
@@ -126,8 +118,8 @@ export class TaskBatches {
   ): Promise<void> {
     const { budget } = before.options
     const failed = before.tries.failed + 1
-    const isSilent = failures.some(({ error }) => isSilence(error))
-    const tries = { failed, silent: before.tries.silent + (isSilent ? 1 : 0) }
+    const hasTimedOut = failures.some(({ error }) => isTimeout(error))
+    const tries = { failed, timedOut: before.tries.timedOut + (hasTimedOut ? 1 : 0) }
     let newLeader = false
     let retryAfterMs = 0
     const rest: Failed[] = []
@@ -163,40 +155,38 @@ export class TaskBatches {
   private async writeAgain(
     entries: readonly Entry[],
     options: BatchOptions,
-    { failed, silent }: Tries,
+    { failed, timedOut }: Tries,
   ): Promise<void> {
     const open = entries.filter((entry) => !entry.isSettled)
     // After a failure shards travel alone: one without a leader must not hold up the others.
     const groups = this.split(open, failed > 0)
-    await Promise.all(groups.map((group) => this.writeGroup(group, options, { failed, silent })))
+    await Promise.all(groups.map((group) => this.writeGroup(group, options, { failed, timedOut })))
   }
 
-  /** Of a slot, by tasks or bytes, whichever is more. */
+  /** The batch's weight in parts of a slot, by tasks or bytes, whichever is more. */
   private partsOf({ entries, bytes }: Group): number {
     const { tasksMax, bytesMax } = this.settings.limits
     const share = Math.max(entries.length / tasksMax, bytes / bytesMax)
     return Math.min(partsPerSlot, Math.max(1, Math.ceil(share * partsPerSlot)))
   }
 
-  /**
-   * While it waited in line its node fell silent, or another one took over: what is sent there now
-   * would wait once more, each batch for as long as the first.
-   */
+  /** Whether the node failed or lost the lead while the batch queued: each would time out there. */
   private hasMoved({ connection, entries }: Group): boolean {
     const [{ namespace, wire }] = entries as [Entry]
     const leader = this.cluster.leaderFor(namespace, wire.taskId)
     if (leader !== undefined) return leader !== connection
-    // Only to one that answers: else all in line would go around for ever.
+    // Move only to a responsive node, or the queued batches would circle forever.
     return connection.isAvoided && !this.cluster.anyNode().isAvoided
   }
 
-  private async send(group: Group, options: BatchOptions, silentCount: number): Promise<Failed[]> {
-    const { budget, returnTasks, namespace } = options
+  private async send(group: Group, options: BatchOptions, timeoutCount: number): Promise<Failed[]> {
+    const { budget, returnTasks } = options
+    const { namespace } = this.settings
     const { requestId, signal } = budget
     const { connection, entries } = group
     const left = leftMs(budget)
     if (left <= 0) return entries.map((entry) => ({ entry, error: notSent() }))
-    const timeoutMs = Math.min(left, patienceMs(this.settings.attemptTimeoutMs, silentCount))
+    const timeoutMs = Math.min(left, attemptTimeoutMs(this.settings.attemptTimeoutMs, timeoutCount))
     const tasks = entries.map((entry) => entry.wire)
     const requestIds = entries.map((entry) => entry.requestId)
     const request = { namespace, tasks, requestId, requestIds, returnTasks }
@@ -206,7 +196,7 @@ export class TaskBatches {
       connection.trust()
       return settleResults(group, answer as BatchCreateTasksResponse__Output, requestId)
     } catch (error) {
-      const known = error instanceof SchedulerError ? error : ownError(error)
+      const known = ownError(error)
       return entries.map((entry) => ({ entry, error: known }))
     }
   }
@@ -217,7 +207,7 @@ export class TaskBatches {
       return this.groupsOf(entries, byShard)
     } catch (error) {
       // The client was closed meanwhile.
-      const closed = error instanceof SchedulerError ? error : ownError(error)
+      const closed = ownError(error)
       for (const entry of entries) settleFailed({ entry, error: closed })
       return []
     }
@@ -226,10 +216,10 @@ export class TaskBatches {
   private groupsOf(entries: readonly Entry[], byShard: boolean): Group[] {
     this.cluster.refreshIfOld()
     const groups: Group[] = []
-    // A batch is of one namespace: what is refused in one of them does not concern the others.
+    // One namespace per batch, so that a refusal in one does not affect the others.
     const openIn = new Map<string, Map<Connection | number, Group>>()
     const { tasksMax, bytesMax } = this.settings.limits
-    // With nothing known, one node for all: it splits them itself.
+    // Entries without a known leader share one node, which forwards them.
     let fallback: Connection | undefined
     for (const entry of entries) {
       const { taskId } = entry.wire
@@ -254,33 +244,28 @@ export class TaskBatches {
   }
 }
 
-/** Settles what succeeded, or failed for good; gives back the rest. */
+/** Settles the entries that succeeded, and returns the failures. */
 function settleResults(
   { entries, connection }: Group,
   { results }: BatchCreateTasksResponse__Output,
   requestId: string,
 ): Failed[] {
   const failures: Failed[] = []
-  const asked = { requestId, endpoint: connection.address }
+  const callInfo = { requestId, endpoint: connection.address }
   for (const [i, entry] of entries.entries()) {
     const result = results[i]
     if (result === undefined) {
       const message = `the answer has ${results.length} results for ${entries.length} tasks`
-      failures.push({
-        entry,
-        error: new SchedulerError('INTERNAL', message, unknownDetails(asked)),
-      })
+      const details = { ...callInfo, tryAgain: 'sameRequestId', answered: true } as const
+      failures.push({ entry, error: new SchedulerError('INTERNAL', message, details) })
     } else if (result.error === null) {
       settle(entry, result)
     } else {
-      failures.push({ entry, error: errorOfItem(result.error, asked, entry.path) })
+      failures.push({ entry, error: errorOfItem(result.error, callInfo, entry.path) })
     }
   }
   return failures
 }
-
-const unknownDetails = (asked: { readonly requestId: string; readonly endpoint: string }) =>
-  ({ ...asked, tryAgain: 'sameRequestId', answered: true }) as const
 
 function settle(entry: Entry, created: Created): void {
   if (entry.isSettled) return
@@ -292,10 +277,10 @@ function settleFailed({ entry, error }: Failed): void {
   settleWith(entry, finalError(error, entry.maybeDone))
 }
 
-function settleWith(entry: Entry, error: SchedulerError): void {
+export function settleWith(entry: Entry, error: SchedulerError): void {
   if (entry.isSettled) return
   entry.isSettled = true
-  entry.fail(ofRequest(error, entry.requestId))
+  entry.fail(withRequestId(error, entry.requestId))
 }
 
 /** The deadline came while the batch waited behind others. */
@@ -304,8 +289,52 @@ export function notSent(): SchedulerError {
   return new SchedulerError('DEADLINE_EXCEEDED', message, { tryAgain: 'yes', answered: true })
 }
 
-/** Not of the network: a value that can not be encoded, a closed client. Nothing was sent. */
+/** Any other exception is local, such as a value that cannot be encoded: nothing was sent. */
 function ownError(error: unknown): SchedulerError {
+  if (error instanceof SchedulerError) return error
   const message = error instanceof Error ? error.message : String(error)
   return new SchedulerError('INVALID_ARGUMENT', message, { tryAgain: 'no', cause: error })
+}
+
+/** One task of batchCreateTasks. A class, so that 100,000 tasks do not need closures each. */
+export class BatchEntry implements Entry {
+  readonly wire: Entry['wire']
+  readonly namespace: string
+  readonly requestId: string
+  readonly bytes: number
+  isSettled = false
+  maybeDone: SchedulerError | undefined = undefined
+  private readonly results: BatchResult[]
+  private readonly position: number
+
+  constructor(
+    wire: Entry['wire'],
+    of: { readonly namespace: string; readonly requestId: string },
+    results: BatchResult[],
+    position: number,
+  ) {
+    this.wire = wire
+    this.bytes = roughBytesOf(wire)
+    this.results = results
+    this.position = position
+    this.namespace = wire.namespace || of.namespace
+    this.requestId = of.requestId
+  }
+
+  get path(): string {
+    return `tasks[${this.position}].`
+  }
+
+  succeed({ taskId, existing, task: wireTask }: Created): void {
+    const task = wireTask === null ? undefined : taskOf(wireTask)
+    this.results[this.position] = { taskId, error: undefined, existing, task }
+  }
+
+  fail(error: SchedulerError): void {
+    this.results[this.position] = failedResult(this.wire.taskId, error)
+  }
+}
+
+export function failedResult(taskId: string, error: SchedulerError): BatchResult {
+  return { taskId, error, existing: false, task: undefined }
 }

@@ -6,9 +6,10 @@ import * as fc from 'fast-check'
 import { apiCodec, namePatterns } from '../proto/index.ts'
 import { SchedulerError } from './errors.ts'
 import { wireScheduleOf } from './schedule-codec.ts'
-import { roughBytesOf, taskOf, wireChangesOf, wireTaskOf } from './task-codec.ts'
-import { assertMeans } from './task-filter.ts'
+import { roughBytesOf, wireChangesOf, wireTaskOf } from './task-codec.ts'
+import { checkBulkFilter } from './task-filter.ts'
 import { newTaskId } from './task-id.ts'
+import { taskOf } from './task-responses.ts'
 import type { TaskChanges, TaskInput } from './task-types.ts'
 import { wireDuration, wireTime } from './wire-values.ts'
 
@@ -176,9 +177,9 @@ test('a change of a target leaves the rest of it as it is', () => {
 test('a filter whose parts are all empty does not mean everything', () => {
   // `purgeDeadLetters({ queue: process.env.QUEUE })` would delete those of all queues.
   const wrong = [{ queue: undefined }, { queues: [] }, { labelSelector: '', queues: [''] }]
-  for (const filter of wrong) refuses(() => assertMeans(filter), /says nothing/)
+  for (const filter of wrong) refuses(() => checkBulkFilter(filter), /says nothing/)
   for (const filter of [{}, { queue: 'mail' }, { queue: '', errorContains: 'x' }]) {
-    assertMeans(filter)
+    checkBulkFilter(filter)
   }
 })
 

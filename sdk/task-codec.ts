@@ -1,36 +1,27 @@
-// Tasks between the SDK's form and messages.
-// Owns: names, units and payloads.  Does not: check what the server checks; only what would be lost
-// on the way (a misspelt name, a time that is none) is refused here.
+// Converts tasks from the SDK's types to wire messages. It refuses only input that encoding would
+// lose, such as a misspelt field or an invalid time; the server validates the rest.
 
-import type { Attempt__Output, Task as WireTask, Task__Output } from '../proto/index.ts'
+import { snakeCase, type Task as WireTask, type TaskOverrides } from '../proto/index.ts'
 import { invalidArgument } from './errors.ts'
-import { messageOf } from './message-target.ts'
-import {
-  noLabels,
-  retryPaths,
-  saysMore,
-  targetOfTask,
-  targetPaths,
-  wireExtrasOf,
-  wireRulesOf,
-} from './task-extras.ts'
-import { idUnder, newRequestId } from './task-id.ts'
-import { checkRetry, checkTask } from './task-shape.ts'
+import { checkRetry, checkTask } from './input-checks.ts'
+import { wireMessageOf } from './message-target.ts'
+import { idFromRequestId, newRequestId } from './task-id.ts'
 import type {
-  Attempt,
-  AttemptError,
-  DeliveryGuarantee,
-  HttpMethod,
-  InFlightAttempt,
+  JitterInput,
   RetryInput,
-  Task,
+  RetryRule,
   TaskChanges,
   TaskInput,
-  TaskResult,
-  TaskState,
-  WebhookOfTask,
+  Webhook,
 } from './task-types.ts'
-import { dateOf, msOf, optionalName, shortName, wireDuration, wireTime } from './wire-values.ts'
+import {
+  definedKeys,
+  wireDuration,
+  wireEnum,
+  wireEnums,
+  wireStatusRange,
+  wireTime,
+} from './wire-values.ts'
 
 /** Field of the SDK → path of the update mask. */
 const paths: Readonly<Record<keyof TaskChanges, string>> = {
@@ -61,12 +52,12 @@ export function wireTaskOf(
   input: TaskInput,
   requestId: string = newRequestId(),
 ): WireTask & { readonly taskId: string } {
-  checkTask(input)
+  checkTask(input, '')
   const { payload, contentType } = payloadOf(input)
   const task: WireTask & { readonly taskId: string } = {
     namespace: input.namespace ?? '',
-    // The server's id carries the place of the key.
-    taskId: input.taskId || (input.dedupe || input.orderingKey ? '' : idUnder(requestId)),
+    // With a key the server picks the id, so that the task lands on the key's shard.
+    taskId: input.taskId || (input.dedupe || input.orderingKey ? '' : idFromRequestId(requestId)),
     queue: input.queue ?? '',
     concurrencyKey: input.concurrencyKey ?? '',
     fairness: input.fairness ?? null,
@@ -74,39 +65,40 @@ export function wireTaskOf(
     target: targetOfTask(input),
     payload,
     contentType,
-    scheduleTime: wireTime(input.at, 'at') ?? null,
-    delay: wireDuration(input.delayMs, 'delayMs') ?? null,
+    scheduleTime: wireTime(input.at, 'at'),
+    delay: wireDuration(input.delayMs, 'delayMs'),
     priority: input.priority ?? 0,
     labels: input.labels ?? noLabels,
     metadata: input.metadata ?? noLabels,
     retryPolicy: input.retry === undefined ? null : wireRetryOf(input.retry),
-    startDeadline: wireDuration(input.startDeadlineMs, 'startDeadlineMs') ?? null,
-    attemptTimeout: wireDuration(input.attemptTimeoutMs, 'attemptTimeoutMs') ?? null,
-    deliveryGuarantee:
-      input.deliveryGuarantee === undefined ? 0 : `DELIVERY_GUARANTEE_${input.deliveryGuarantee}`,
-    retention: wireDuration(input.retentionMs, 'retentionMs') ?? null,
+    startDeadline: wireDuration(input.startDeadlineMs, 'startDeadlineMs'),
+    attemptTimeout: wireDuration(input.attemptTimeoutMs, 'attemptTimeoutMs'),
+    deliveryGuarantee: wireEnum('DELIVERY_GUARANTEE_', input.deliveryGuarantee),
+    retention: wireDuration(input.retentionMs, 'retentionMs'),
   }
-  return saysMore(input) ? { ...task, ...wireExtrasOf(input) } : task
+  const hasExtras =
+    (input.dedupe ?? input.jitter ?? input.callbacks ?? input.traceContext) !== undefined
+  return hasExtras ? { ...task, ...wireExtrasOf(input) } : task
 }
 
 const noBytes = new Uint8Array(0)
 
-/** The changes of a task, and the paths that they are about: those whose value is not undefined. */
+/** The message and its update mask, which lists the fields that are not undefined. */
 export function wireChangesOf(changes: TaskChanges): { task: WireTask; paths: string[] } {
-  const named = Object.entries(changes).filter(([, value]) => value !== undefined)
-  const unknown = named.find(([name]) => paths[name as keyof typeof paths] === undefined)
+  const named = definedKeys(changes)
+  const unknown = named.find((name) => paths[name as keyof typeof paths] === undefined)
   if (unknown !== undefined) {
     const known = Object.keys(paths).join(', ')
-    throw invalidArgument(unknown[0], `is not a field that can be changed; these are: ${known}`)
+    throw invalidArgument(unknown, `is not a field that can be changed; these are: ${known}`)
   }
-  const mask = named.flatMap(([name]) => {
+  const mask = named.flatMap((name) => {
     const path = paths[name as keyof typeof paths]
     if (path === 'target') return targetPaths(changes)
     return path === 'retry_policy' ? retryPaths(changes.retry) : path
   })
   if (mask.length === 0) throw invalidArgument('changes', 'are empty: say what to change')
   const { webhook, message, worker } = changes
-  // The form of a task to create needs a target; without one in the mask the server keeps its own.
+  // wireTaskOf requires a target. The placeholder is not in the mask, so the server ignores it.
   const hasTarget = (webhook ?? message ?? worker) !== undefined
   const target = hasTarget ? {} : { webhook: '' }
   const task: WireTask = wireTaskOf({ ...changes, ...target, taskId: '-' })
@@ -127,14 +119,13 @@ export function payloadOf(input: Pick<TaskChanges, 'payload' | 'contentType'>): 
     const contentType = given ?? (payload === '' ? '' : 'text/plain; charset=utf-8')
     return { payload: Buffer.from(payload), contentType }
   }
-  // `payload instanceof Uint8Array` knows neither buffers nor their other views.
   if (payload instanceof ArrayBuffer) {
     return { payload: new Uint8Array(payload), contentType: given ?? '' }
   }
   return { payload: Buffer.from(jsonOf(payload)), contentType: given ?? 'application/json' }
 }
 
-/** A promise, a Map or a Blob would be `{}` in JSON: what it holds would be lost without a word. */
+/** Refuses a promise, a Map or a Blob, which JSON would silently turn into `{}`. */
 function jsonOf(payload: unknown): string {
   let text: string | undefined
   try {
@@ -153,18 +144,22 @@ function jsonOf(payload: unknown): string {
 
 export function wireRetryOf(retry: RetryInput): NonNullable<WireTask['retryPolicy']> {
   checkRetry(retry, 'retry')
+  const { rules, ignoreRetryAfter } = retry
+  const maxRetryAfter = wireDuration(retry.maxRetryAfterMs, 'retry.maxRetryAfterMs')
   return {
     maxAttempts: retry.maxAttempts ?? 0,
-    maxAge: wireDuration(retry.maxAgeMs, 'retry.maxAgeMs') ?? null,
-    minBackoff: wireDuration(retry.minBackoffMs, 'retry.minBackoffMs') ?? null,
-    maxBackoff: wireDuration(retry.maxBackoffMs, 'retry.maxBackoffMs') ?? null,
+    maxAge: wireDuration(retry.maxAgeMs, 'retry.maxAgeMs'),
+    minBackoff: wireDuration(retry.minBackoffMs, 'retry.minBackoffMs'),
+    maxBackoff: wireDuration(retry.maxBackoffMs, 'retry.maxBackoffMs'),
     backoffMultiplier: retry.backoffMultiplier ?? 0,
     ...(retry.jitter === undefined ? {} : { jitter: retry.jitter }),
-    ...wireRulesOf(retry),
+    ...(rules && { rules: rules.map(wireRuleOf) }),
+    ...(ignoreRetryAfter === undefined ? {} : { ignoreRetryAfter }),
+    ...(maxRetryAfter && { maxRetryAfter }),
   }
 }
 
-/** Rough bytes on the wire, for the limit of a batch; never far below the truth. */
+/** Estimates the encoded size for the batch limit; never much too low. */
 export function roughBytesOf(task: WireTask): number {
   const { payload, target, labels, metadata } = task
   let bytes = 256 + (payload?.length ?? 0) + 3 * (target?.webhook?.url?.length ?? 0)
@@ -181,130 +176,113 @@ function mapBytes(map: Readonly<Record<string, string>> | undefined): number {
   return bytes
 }
 
-function fairnessOf(wire: Task__Output['fairness']): Task['fairness'] {
-  return wire === null ? undefined : { key: wire.key, weight: wire.weight || 1 }
-}
-
-/** Bytes are copied: views into a frame would keep all of it in memory. */
-export function taskOf(wire: Task__Output): Task {
+/** Null if nothing is overridden. */
+export function overridesOf(options: TaskChanges): TaskOverrides | null {
+  const { payload, labels, metadata, queue, priority, webhook, message } = options
+  const target = webhook ?? message
+  if ((payload ?? labels ?? metadata ?? queue ?? priority ?? target) === undefined) return null
+  const given = payload === undefined ? undefined : payloadOf({ payload })
   return {
-    namespace: wire.namespace,
-    taskId: wire.taskId,
-    queue: wire.queue,
-    concurrencyKey: wire.concurrencyKey,
-    fairness: fairnessOf(wire.fairness),
-    orderingKey: wire.orderingKey,
-    webhook: webhookOf(wire.target),
-    message: messageOf(wire.target),
-    worker: workerOf(wire.target),
-    payload: Uint8Array.from(wire.payload),
-    contentType: wire.contentType,
-    scheduleTime: dateOf(wire.scheduleTime),
-    priority: wire.priority,
-    labels: wire.labels,
-    metadata: wire.metadata,
-    retry: retryOf(wire.retryPolicy),
-    startDeadlineMs: msOf(wire.startDeadline),
-    attemptTimeoutMs: msOf(wire.attemptTimeout),
-    deliveryGuarantee: guaranteeOf(wire.deliveryGuarantee),
-    retentionMs: msOf(wire.retention),
-    state: shortName('TASK_STATE_', wire.state) as TaskState,
-    etag: wire.etag,
-    version: Number(wire.version),
-    createTime: dateOf(wire.createTime),
-    updateTime: dateOf(wire.updateTime),
-    nextAttemptTime: dateOf(wire.nextAttemptTime),
-    attemptCount: wire.attemptCount,
-    inFlightAttempt: inFlightOf(wire.inFlightAttempt),
-    lastError: attemptErrorOf(wire.lastError),
-    startTime: dateOf(wire.startTime),
-    endTime: dateOf(wire.endTime),
-    endReason: optionalName('END_REASON_', wire.endReason),
-    scheduleId: wire.scheduleId === '' ? undefined : wire.scheduleId,
-    nominalTime: dateOf(wire.nominalTime),
-    skipReason: optionalName('SKIP_REASON_', wire.skipReason),
-    deadLetterReason: optionalName('DEAD_LETTER_REASON_', wire.deadLetterReason),
-    result: wire.result === null ? undefined : resultOf(wire.result),
-    expireTime: dateOf(wire.expireTime),
-    redriveCount: wire.redriveCount,
-    triggerSource: shortName('TRIGGER_SOURCE_', wire.triggerSource),
-    shard: wire.shard,
+    payload: given?.payload ?? new Uint8Array(0),
+    overridePayload: given !== undefined,
+    labels: labels ?? {},
+    metadata: metadata ?? {},
+    queue: queue ?? '',
+    target: target === undefined ? null : targetOfTask(options),
+    ...(priority === undefined ? {} : { priority }),
   }
 }
 
-export function workerOf(target: Task__Output['target'] | undefined): Task['worker'] {
-  const worker = target?.worker
-  return worker === null || worker === undefined ? undefined : { handler: worker.handler }
+type Extras = Pick<WireTask, 'dedupe' | 'jitter' | 'callbacks' | 'traceContext'>
+
+/** The fields that few tasks set. */
+function wireExtrasOf(input: TaskInput): Extras {
+  const { dedupe, jitter, callbacks, traceContext } = input
+  const extras: Extras = {}
+  if (dedupe !== undefined) {
+    const maxWait = wireDuration(dedupe.maxWaitMs, 'dedupe.maxWaitMs')
+    extras.dedupe = {
+      key: dedupe.key,
+      window: wireDuration(dedupe.windowMs, 'dedupe.windowMs'),
+      onConflict: `DEDUPE_CONFLICT_${dedupe.onConflict ?? 'REJECT'}`,
+      ...(maxWait && { maxWait }),
+    }
+  }
+  if (jitter !== undefined) extras.jitter = wireJitterOf(jitter)
+  if (callbacks !== undefined) {
+    extras.callbacks = callbacks.map(({ events, includePayload = false, ...to }) => ({
+      events: wireEnums('CALLBACK_EVENT_', events),
+      target: targetOfTask(to),
+      includePayload,
+    }))
+  }
+  if (traceContext !== undefined) {
+    const { traceparent, tracestate = '' } = traceContext
+    extras.traceContext = { traceparent, tracestate }
+  }
+  return extras
 }
 
-export function webhookOf(target: Task__Output['target'] | undefined): WebhookOfTask | undefined {
-  const webhook = target?.webhook
-  if (webhook === null || webhook === undefined) return undefined
-  const method = optionalName('HTTP_METHOD_', webhook.method) ?? 'POST'
-  return { url: webhook.url, method: method as HttpMethod, headers: webhook.headers }
+export function wireJitterOf({ maxMs, mode = 'STABLE' }: JitterInput) {
+  const max = wireDuration(maxMs, 'jitter.maxMs')
+  return { max, mode: `JITTER_MODE_${mode}` as const }
 }
 
-function guaranteeOf(value: string): DeliveryGuarantee {
-  return value === 'DELIVERY_GUARANTEE_AT_MOST_ONCE' ? 'AT_MOST_ONCE' : 'AT_LEAST_ONCE'
-}
+type WireRetry = NonNullable<WireTask['retryPolicy']>
 
-export function retryOf(wire: Task__Output['retryPolicy']): Task['retry'] {
-  if (wire === null) return undefined
+function wireRuleOf(rule: RetryRule): NonNullable<WireRetry['rules']>[number] {
+  const { statuses = [], kinds = [], errorTypes = [], action, backoffMs } = rule
   return {
-    maxAttempts: wire.maxAttempts,
-    maxAgeMs: msOf(wire.maxAge),
-    minBackoffMs: msOf(wire.minBackoff),
-    maxBackoffMs: msOf(wire.maxBackoff),
-    backoffMultiplier: wire.backoffMultiplier,
-    jitter: wire.jitter,
+    httpStatuses: statuses.map(wireStatusRange),
+    kinds: wireEnums('FAILURE_KIND_', kinds),
+    errorTypes: [...errorTypes],
+    action: `RETRY_ACTION_${action}`,
+    backoff: wireDuration(backoffMs, 'retry.rules.backoffMs'),
   }
 }
 
-export function inFlightOf(wire: Task__Output['inFlightAttempt']): InFlightAttempt | undefined {
-  if (wire === null) return undefined
-  return {
-    attemptNumber: wire.attemptNumber,
-    executor: wire.executor,
-    leaseToken: wire.leaseToken,
-    startTime: dateOf(wire.startTime),
-    deadlineTime: dateOf(wire.deadlineTime),
-    cancelRequested: wire.cancelRequested,
-  }
+const noLabels: Record<string, string> = {}
+
+/** A task has exactly one target. */
+function targetOfTask({ webhook, message, worker }: TaskChanges): NonNullable<WireTask['target']> {
+  if (worker === undefined && message === undefined) return targetOf(webhook)
+  if (webhook !== undefined)
+    throw invalidArgument(message ? 'message' : 'worker', 'and webhook are two targets: give one')
+  if (message === undefined) return { worker: { handler: worker?.handler ?? '' } }
+  if (worker !== undefined) throw invalidArgument('message', 'and worker are two targets: give one')
+  return { queue: wireMessageOf(message) }
 }
 
-function attemptErrorOf(wire: Task__Output['lastError']): AttemptError | undefined {
-  if (wire === null) return undefined
-  return {
-    kind: shortName('FAILURE_KIND_', wire.kind),
-    message: wire.message,
-    httpStatus: wire.httpStatus,
-    attemptNumber: wire.attemptNumber,
-    time: dateOf(wire.time),
-  }
+/** The mask paths of the given fields of a webhook or message; its other fields stay. */
+function targetPaths({ webhook, message }: TaskChanges): string[] {
+  if (typeof webhook === 'string') return ['target.webhook.url']
+  // These two are mutually exclusive, so setting one clears the other.
+  const { signingSecret, unsigned } = webhook ?? {}
+  const both = signingSecret === undefined && unsigned !== true ? {} : { signingSecret, unsigned }
+  const parts = webhook === undefined ? message : { ...webhook, ...both }
+  if (parts === undefined) return ['target']
+  const kind = webhook === undefined ? 'queue' : 'webhook'
+  return Object.entries(parts)
+    .filter(([name, value]) => value !== undefined || name in both)
+    .map(([name]) => `target.${kind}.${snakeCase(name)}`)
 }
 
-export function resultOf(wire: NonNullable<Task__Output['result']>): TaskResult {
-  return {
-    data: Uint8Array.from(wire.data),
-    contentType: wire.contentType,
-    httpStatus: wire.httpStatus,
-    truncated: wire.truncated,
-    attemptNumber: wire.attemptNumber,
-    time: dateOf(wire.time),
-  }
+/** An empty policy resets the task to its queue's policy. */
+function retryPaths(retry: RetryInput = {}): string[] {
+  const names = definedKeys(retry).map((name) => snakeCase(name.replace(/Ms$/, '')))
+  return names.length === 0 ? ['retry_policy'] : names.map((name) => `retry_policy.${name}`)
 }
 
-export function attemptOf(wire: Attempt__Output): Attempt {
-  return {
-    taskId: wire.taskId,
-    attemptNumber: wire.attemptNumber,
-    executor: wire.executor,
-    leaseToken: wire.leaseToken,
-    dueTime: dateOf(wire.dueTime),
-    startTime: dateOf(wire.startTime),
-    endTime: dateOf(wire.endTime),
-    outcome: optionalName('ATTEMPT_OUTCOME_', wire.outcome),
-    error: attemptErrorOf(wire.error),
-    result: wire.result === null ? undefined : resultOf(wire.result),
+export function targetOf(webhook: Webhook | string | undefined): NonNullable<WireTask['target']> {
+  if (typeof webhook === 'string') {
+    return { webhook: { url: webhook, method: 0, headers: noLabels } }
   }
+  if (typeof webhook !== 'object' || webhook === null) {
+    throw invalidArgument(
+      'webhook',
+      'is required, or message, or worker: give a URL, or an object with "url"',
+    )
+  }
+  const { url, method, headers = noLabels, ...more } = webhook
+  return { webhook: { ...more, url, method: wireEnum('HTTP_METHOD_', method), headers } }
 }

@@ -1,14 +1,17 @@
-// Which tasks a list, a count or a bulk operation is about.
-// Owns: the options and their message.  Does not: check what only the server can (it names the
-// field).
+// Task filters of lists, counts and bulk operations.
 
 import type { TaskFilter } from '../proto/index.ts'
 import { invalidArgument } from './errors.ts'
-import type { SkipReason } from './schedule-types.ts'
-import type { FailureKind, TaskState } from './task-types.ts'
-import { type TimeInput, wireDuration, wireTime } from './wire-values.ts'
+import type { FailureKind, SkipReason, TaskState } from './task-types.ts'
+import {
+  type TimeInput,
+  wireDuration,
+  wireEnums,
+  wireStatusRange,
+  wireTime,
+} from './wire-values.ts'
 
-/** From `from` on, up to and without `until`; what is left out is no bound. */
+/** The half-open range `[from, until)`. An omitted end is unbounded. */
 export interface TimeRange {
   readonly from?: TimeInput
   readonly until?: TimeInput
@@ -31,7 +34,7 @@ export type DeadLetterReason =
   | 'LEASE_LOST'
   | 'OUTCOME_UNKNOWN'
 
-/** The tasks for which everything holds that is given; of a list, any one will do. */
+/** A task must match every given field, and any one value of a list. */
 export interface TaskFilterOptions {
   readonly states?: readonly TaskState[]
   /** At most 100. */
@@ -42,7 +45,7 @@ export interface TaskFilterOptions {
   readonly scheduleId?: string
   readonly taskIdPrefix?: string
   readonly triggerSources?: readonly TriggerSource[]
-  /** When it was due at first. */
+  /** The original due time. */
   readonly scheduleTime?: TimeRange
   readonly createTime?: TimeRange
   readonly endTime?: TimeRange
@@ -50,16 +53,16 @@ export interface TaskFilterOptions {
   readonly nextAttemptTime?: TimeRange
   /** A webhook's host, with its port if that is not the usual one. */
   readonly target?: string
-  /** Part of the last error's message; upper and lower case are the same. */
+  /** A case-insensitive substring of the last error's message. */
   readonly errorContains?: string
-  /** Of the last failure. */
+  /** The kind of the last failure. */
   readonly failureKinds?: readonly FailureKind[]
-  /** Of the last answer: a status, or both ends of a range. */
+  /** The status of the last response: a single value or an inclusive range. */
   readonly httpStatuses?: readonly (number | readonly [first: number, last: number])[]
   readonly deadLetterReasons?: readonly DeadLetterReason[]
   readonly skipReasons?: readonly SkipReason[]
   readonly attemptCountMin?: number
-  /** Due for longer than this, and not over. */
+  /** Unfinished, and due for longer than this. */
   readonly overdueByMs?: number
 }
 
@@ -68,32 +71,26 @@ export function filterOf(options: TaskFilterOptions): TaskFilter {
   const { failureKinds = [], deadLetterReasons = [], skipReasons = [] } = options
   const overdueBy = wireDuration(options.overdueByMs, 'overdueByMs')
   return {
-    states: states.map((state) => `TASK_STATE_${state}` as const),
+    states: wireEnums('TASK_STATE_', states),
     queues: [...queues],
     labelSelector: options.labelSelector ?? '',
     scheduleId: options.scheduleId ?? '',
     taskIdPrefix: options.taskIdPrefix ?? '',
-    triggerSources: triggerSources.map((source) => `TRIGGER_SOURCE_${source}` as const),
+    triggerSources: wireEnums('TRIGGER_SOURCE_', triggerSources),
     target: options.target ?? '',
     errorContains: options.errorContains ?? '',
-    failureKinds: failureKinds.map((kind) => `FAILURE_KIND_${kind}` as const),
-    httpStatuses: httpStatuses.map((status) => {
-      const [first, last] = typeof status === 'number' ? [status, status] : status
-      return { first, last }
-    }),
-    deadLetterReasons: deadLetterReasons.map((reason) => `DEAD_LETTER_REASON_${reason}` as const),
-    skipReasons: skipReasons.map((reason) => `SKIP_REASON_${reason}` as const),
+    failureKinds: wireEnums('FAILURE_KIND_', failureKinds),
+    httpStatuses: httpStatuses.map(wireStatusRange),
+    deadLetterReasons: wireEnums('DEAD_LETTER_REASON_', deadLetterReasons),
+    skipReasons: wireEnums('SKIP_REASON_', skipReasons),
     minAttemptCount: options.attemptCountMin ?? 0,
     ...rangesOf(options),
-    ...(overdueBy === undefined ? {} : { overdueBy }),
+    ...(overdueBy && { overdueBy }),
   }
 }
 
-/**
- * The filter of work on many. `{}` means all; one whose parts are all empty came from variables
- * without a value, and is refused.
- */
-export function assertMeans(filter: object): void {
+/** Refuses a bulk filter with only empty values, likely from unset variables. `{}` means all. */
+export function checkBulkFilter(filter: object): void {
   const parts = Object.entries(filter)
   const isEmpty = (value: unknown): boolean =>
     value === undefined || value === null || value === 0 || String(value as string).trim() === ''

@@ -1,19 +1,17 @@
-// Ids that the client makes, so that a repeated call names the same task.
-// Owns: their form: 26 characters of Crockford's base32, 48 bits of milliseconds, 80 random bits.
+// Client-generated ids: 48 bits of milliseconds and 80 random bits, in Crockford's base32.
 //   CLIENT-1. Ids sort by the millisecond in which they were made.
-//   CLIENT-14. What is made without an id has one that follows from its request id: whoever repeats
-//       the
-//        request names the same task, also after the death of the first process.
+//   CLIENT-14. A missing task id is derived from the request id, so a repeated request names the
+//       same task, even from another process.
 
 import { randomFillSync } from 'node:crypto'
 import { idOnShard } from '../proto/index.ts'
-import { wallMs } from './clock.ts'
+import { wallMs } from './base/clock.ts'
 
 const alphabet = '0123456789ABCDEFGHJKMNPQRSTVWXYZ'
 const timeChars = 10
 const randomBytesPerId = 10
 
-// Filled at once: a call into the generator costs more than the bytes.
+// Filled in bulk: a call to the generator costs more than the bytes.
 const pool = Buffer.alloc(randomBytesPerId * 256)
 let poolAt = pool.length
 
@@ -38,27 +36,22 @@ export function newTaskId(nowMs: number = wallMs()): string {
 const ownPrefix = 'sdk-'
 const ownRequestId = /^sdk-([0-9A-Z]{26})$/
 
-export interface Place {
+export interface Location {
   readonly namespace: string
   readonly shard: number
   readonly shardCount: number
 }
 
-/** Names a write of this client; with a place, one that makes a task there if it can be had. */
-export function newRequestId(place?: Place): string {
+/** A new request id. With a location, its last two characters steer the task to that shard. */
+export function newRequestId(location?: Location): string {
   const id = newTaskId()
-  return ownPrefix + (place === undefined ? id : (placed(id, place) ?? id))
+  if (location === undefined) return ownPrefix + id
+  const { namespace, shard, shardCount } = location
+  return ownPrefix + (idOnShard(namespace, id.slice(0, -2), { shard, shardCount, alphabet }) ?? id)
 }
 
-/** So many of the characters are chosen. */
-const chosenChars = 2
-
-function placed(id: string, { namespace, shard, shardCount }: Place): string | undefined {
-  return idOnShard(namespace, id.slice(0, -chosenChars), { shard, shardCount, alphabet })
-}
-
-/** The id of what is made under a request id (CLIENT-14); '' : the server derives it. */
-export function idUnder(requestId: string): string {
+/** The id that a request id implies (CLIENT-14); empty if the server has to derive it. */
+export function idFromRequestId(requestId: string): string {
   return ownRequestId.exec(requestId)?.[1] ?? ''
 }
 

@@ -1,4 +1,4 @@
-// Tasks as the SDK takes and gives them: Date for times, milliseconds for durations.
+// The SDK's types for tasks. Times are Dates, durations are milliseconds.
 
 import type { MessageInput, MessageOfTask } from './message-target.ts'
 import type { TimeInput } from './wire-values.ts'
@@ -15,6 +15,19 @@ export type TaskState =
   | 'EXPIRED'
   | 'SKIPPED'
 
+/** Why an occurrence of a schedule did not run. */
+export type SkipReason =
+  | 'OVERLAP'
+  | 'PAUSED'
+  | 'CATCHUP_WINDOW'
+  | 'CATCHUP_LIMIT'
+  | 'CATCHUP_POLICY'
+  | 'BUFFER_FULL'
+  | 'CALENDAR'
+  | 'DST_GAP'
+  | 'QUOTA'
+  | 'SCHEDULE_ENDED'
+
 export type DeliveryGuarantee = 'AT_LEAST_ONCE' | 'AT_MOST_ONCE'
 export type HttpMethod = 'POST' | 'PUT' | 'PATCH' | 'GET' | 'DELETE' | 'HEAD'
 
@@ -23,13 +36,13 @@ export interface Webhook {
   /** Default POST. */
   readonly method?: HttpMethod
   readonly headers?: Readonly<Record<string, string>>
-  /** Bytes of the answer that are kept, up to 64 KiB. Default 4 KiB; -1: none. */
+  /** Response bytes to store, up to 64 KiB. Default 4 KiB; -1 stores none. */
   readonly responseBytesMax?: number
   /** Name of the secret that signs it. Default: `default`, if the namespace has one. */
   readonly signingSecret?: string
-  /** Not signed, whatever secrets there are. */
+  /** Sends the request unsigned, even if the namespace has a secret. */
   readonly unsigned?: boolean
-  /** Name of the credential that proves who sends it. */
+  /** Name of the credential that authenticates the request. */
   readonly credential?: string
   /** Fills in `{{task_id}}`, `{{attempt}}`, `{{schedule_id}}` and `{{scheduled_time}}`. */
   readonly templatePayload?: boolean
@@ -38,15 +51,12 @@ export interface Webhook {
 /** A webhook as the server keeps it. */
 export type WebhookOfTask = Required<Pick<Webhook, 'url' | 'method' | 'headers'>>
 
-/**
- * Bytes as they are; text as UTF-8 (`text/plain`, unless `contentType` says otherwise); anything
- * else as JSON (`application/json`).
- */
+/** Bytes are sent unchanged, strings as UTF-8 (by default `text/plain`), anything else as JSON. */
 export type Payload = Uint8Array | string | number | boolean | object | null
 
-/** What is left out, the queue or the server decides; docs/sdk.md has the defaults. */
+/** Omitted fields take the queue's or the server's defaults; see docs/sdk.md. */
 export interface RetryInput {
-  /** The first try counts; -1: no bound but `maxAgeMs`. */
+  /** Includes the first attempt. With -1 only `maxAgeMs` limits the attempts. */
   readonly maxAttempts?: number
   /** No attempt begins later than this after the first. */
   readonly maxAgeMs?: number
@@ -57,9 +67,9 @@ export interface RetryInput {
   readonly jitter?: number
   /** The longest wait that the receiver may ask for (`Retry-After`). Default 1 hour. */
   readonly maxRetryAfterMs?: number
-  /** The receiver's `Retry-After` is not heeded. */
+  /** Ignores the receiver's `Retry-After`. */
   readonly ignoreRetryAfter?: boolean
-  /** Looked at in order, before the default rules; the first that matches decides. */
+  /** Evaluated in order, before the default rules; the first match wins. */
   readonly rules?: readonly RetryRule[]
 }
 
@@ -76,42 +86,42 @@ export type FailureKind =
   | 'CONFIGURATION'
   | 'TARGET_DISABLED'
 
-/** What to do about one kind of outcome: any of the statuses, kinds or error types. */
+/** The action for an outcome that matches any of the statuses, kinds or error types. */
 export interface RetryRule {
   /** A status, or both ends of a range. */
   readonly statuses?: readonly (number | readonly [first: number, last: number])[]
   readonly kinds?: readonly FailureKind[]
   readonly errorTypes?: readonly string[]
   readonly action: 'RETRY' | 'FAIL' | 'THROTTLE' | 'DISABLE_TARGET' | 'SUCCEED'
-  /** Instead of the computed wait. */
+  /** Replaces the computed backoff. */
   readonly backoffMs?: number
 }
 
-/** Keeps a second task with the same key from being made, in its namespace and queue. */
+/** Prevents a second task with the same key in the same namespace and queue. */
 export interface DedupeInput {
   readonly key: string
-  /** Held this long after the creation. Default: until the task has ended. */
+  /** The key is reserved this long after the creation. Default: until the task has ended. */
   readonly windowMs?: number
   /**
-   * What the second one gets: ALREADY_EXISTS, the first as it is, or the first with the new
-   * definition if no attempt has started. With DEBOUNCE the window begins anew, and what comes
-   * after the start of a run is a task of its own: the last one is delivered. Default REJECT.
+   * REJECT (the default) fails with ALREADY_EXISTS. RETURN_EXISTING returns the first task. REPLACE
+   * updates it if no attempt has started. DEBOUNCE also restarts the window, and creates a new task
+   * once a run has started, so that the last definition is always delivered.
    */
   readonly onConflict?: 'REJECT' | 'RETURN_EXISTING' | 'REPLACE' | 'DEBOUNCE'
-  /** Of DEBOUNCE: it runs so long after the first one at the latest. Default: no bound. */
+  /** With DEBOUNCE: the longest delay after the first call. Default: unlimited. */
   readonly maxWaitMs?: number
 }
 
-/** Moves a task later by less than `maxMs`, to spread what is due at the same time. */
+/** Delays a task by less than `maxMs`, to spread out tasks that are due together. */
 export interface JitterInput {
   readonly maxMs: number
-  /** By a hash of the id, or by chance. Default STABLE. */
+  /** The delay is a hash of the id (STABLE, the default) or random. */
   readonly mode?: 'STABLE' | 'RANDOM'
 }
 
 export type CallbackEvent = 'SUCCESS' | 'ATTEMPT_FAILURE' | 'DEAD_LETTER' | 'CANCELLED' | 'MISSED'
 
-/** What became of the task: the JSON of an Event, delivered as a task of its own. */
+/** Reports the task's outcome as a JSON Event, delivered as a task of its own. */
 export interface CallbackInput {
   readonly events: readonly CallbackEvent[]
   /** Either this or `message`. */
@@ -121,27 +131,27 @@ export interface CallbackInput {
   readonly includePayload?: boolean
 }
 
-/** What may change while a task is not over. */
+/** The fields that can be updated until a task ends. */
 export interface TaskChanges {
-  /** When it is due. Neither this nor `delayMs`: at once. */
+  /** The due time. Without this or `delayMs`, the task is due at once. */
   readonly at?: TimeInput
-  /** When it is due, from the moment the server takes it in. */
+  /** The due time, relative to when the server accepts the task. */
   readonly delayMs?: number
-  /** A URL, or more. Either this, `message` or `worker`. */
+  /** A URL or a full request. Give one of `webhook`, `message` and `worker`. */
   readonly webhook?: Webhook | string
-  /** A broker takes it. */
+  /** Publishes the payload to a broker. */
   readonly message?: MessageInput
-  /** A worker that pulls from the queue of the task runs it. */
+  /** Runs the task on a worker that pulls from its queue. */
   readonly worker?: WorkerInput
   readonly payload?: Payload
   readonly contentType?: string
   /** Default `default`. */
   readonly queue?: string
-  /** Tasks of the queue with the same key are held back together (PauseKey). At most 128 bytes. */
+  /** Tasks of a queue with the same key are limited and paused together. At most 128 bytes. */
   readonly concurrencyKey?: string
   /**
-   * Who shares the queue with whom: keys get turns in proportion to their weights, however many
-   * tasks each has. Default: the concurrency key, with weight 1.
+   * Fair queuing: keys share the queue in proportion to their weights, however many tasks each has.
+   * Default: the concurrency key, with weight 1.
    */
   readonly fairness?: { readonly key: string /** 1 to 100; default 1. */; readonly weight?: number }
   /** 0 to 9; 9 is the most urgent. */
@@ -155,16 +165,16 @@ export interface TaskChanges {
   readonly startDeadlineMs?: number
   readonly attemptTimeoutMs?: number
   readonly deliveryGuarantee?: DeliveryGuarantee
-  /** How long it is kept after its end. */
+  /** How long the task is retained after it ends. */
   readonly retentionMs?: number
   readonly jitter?: JitterInput
   /** At most 8. */
   readonly callbacks?: readonly CallbackInput[]
 }
 
-/** Which of the workers of a queue. */
+/** Selects among the workers of a queue. */
 export interface WorkerInput {
-  /** The function of the worker: 1 to 128 of `[A-Za-z0-9_.:~-]`. Default: its only one. */
+  /** The handler's name: 1 to 128 of `[A-Za-z0-9_.:~-]`. Default: the worker's only handler. */
   readonly handler?: string
 }
 
@@ -174,11 +184,11 @@ export interface TaskInput extends TaskChanges {
   readonly taskId?: string
   /** Default: the client's. */
   readonly namespace?: string
-  /** With it `taskId` is the server's. */
+  /** If set, the server chooses `taskId`. */
   readonly dedupe?: DedupeInput
   /**
-   * Tasks of a queue with the same key run one after the other, in the order of their times, then
-   * of creation; one that retries holds up the rest. With it `taskId` is the server's.
+   * Tasks of a queue with the same key run one at a time, ordered by due time, then by creation. A
+   * retrying task blocks the rest. If set, the server chooses `taskId`.
    */
   readonly orderingKey?: string
   /** W3C trace context, sent with every attempt. */
@@ -196,9 +206,9 @@ export interface RetryPolicyOfTask {
 
 export interface InFlightAttempt {
   readonly attemptNumber: number
-  /** Who runs it. */
+  /** The node or worker that runs the attempt. */
   readonly executor: string
-  /** The fencing token. Beyond 2^53 in theory, so a text. */
+  /** The fencing token; a string because it could exceed 2^53. */
   readonly leaseToken: string
   readonly startTime: Date | undefined
   readonly deadlineTime: Date | undefined
@@ -230,10 +240,10 @@ export interface Task {
   readonly namespace: string
   readonly taskId: string
   readonly queue: string
-  /** '' : none. */
+  /** Empty if unset. */
   readonly concurrencyKey: string
   readonly fairness: { readonly key: string; readonly weight: number } | undefined
-  /** '' : none. */
+  /** Empty if unset. */
   readonly orderingKey: string
   readonly webhook: WebhookOfTask | undefined
   readonly message: MessageOfTask | undefined
@@ -251,9 +261,7 @@ export interface Task {
   readonly retentionMs: number | undefined
 
   readonly state: TaskState
-  /**
-   * For `updateTask` and `cancelTask`: changes with every change of the definition or the state.
-   */
+  /** For conditional updates; changes whenever the definition or the state does. */
   readonly etag: string
   readonly version: number
   readonly createTime: Date | undefined
@@ -264,9 +272,9 @@ export interface Task {
   readonly lastError: AttemptError | undefined
   readonly startTime: Date | undefined
   readonly endTime: Date | undefined
-  /** `SUCCEEDED`, `MAX_ATTEMPTS`, …; undefined while it is not over. */
+  /** `SUCCEEDED`, `MAX_ATTEMPTS`, …; undefined until the task ends. */
   readonly endReason: string | undefined
-  /** The schedule that made it, and for which time; undefined for others. */
+  /** Set, with `nominalTime`, if a schedule created the task. */
   readonly scheduleId: string | undefined
   readonly nominalTime: Date | undefined
   readonly skipReason: string | undefined
@@ -274,20 +282,20 @@ export interface Task {
   readonly result: TaskResult | undefined
   /** When the record will be deleted. */
   readonly expireTime: Date | undefined
-  /** How often it was put back to work after it had failed. */
+  /** How often the task was redriven after failing. */
   readonly redriveCount: number
-  /** `API`, `SCHEDULE`, `REDRIVE`, `CALLBACK`, …: what made it. */
+  /** The task's origin: `API`, `SCHEDULE`, `REDRIVE`, `CALLBACK`, … */
   readonly triggerSource: string
   readonly shard: number
 }
 
-/** A FAILED task of a queue, with what is needed to judge it. */
+/** A FAILED task with the details of its failure. */
 export interface DeadLetter {
   readonly task: Task
   /** `MAX_ATTEMPTS`, `PERMANENT_ERROR`, … */
   readonly reason: string
   readonly since: Date | undefined
-  /** The last ones, the newest first; only of a single dead letter. */
+  /** The last attempts, newest first. Only `getDeadLetter` fills them in. */
   readonly attempts: readonly Attempt[]
   readonly expireTime: Date | undefined
 }
@@ -300,7 +308,7 @@ export interface Explanation {
   readonly time: Date | undefined
 }
 
-/** One try to deliver. */
+/** One delivery attempt. */
 export interface Attempt {
   readonly taskId: string
   readonly attemptNumber: number

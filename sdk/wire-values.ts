@@ -1,26 +1,28 @@
-// Times, durations and enums between the SDK's values and messages.
-// Owns: rounding. A time never comes out earlier than it was meant.
+// Conversions that all codecs share: times, durations, enums, counts and update masks.
+// Times are rounded up, so that a task is never due earlier than requested.
 
-import { readTime } from '../proto/index.ts'
+import {
+  apiCodec,
+  type MessageName,
+  type MessageOutputs,
+  readTime,
+  snakeCase,
+} from '../proto/index.ts'
 import { invalidArgument } from './errors.ts'
 
-export interface WireTime {
-  readonly seconds?: unknown
-  readonly nanos?: number
-}
+/** A Timestamp or Duration to encode. */
+export type Span = { seconds: number; nanos: number }
+/** A decoded Timestamp or Duration. */
+type WireTime = { readonly seconds?: unknown; readonly nanos?: number }
 
 /** 10,000 years: what google.protobuf.Timestamp and Duration can hold. */
 const msMax = 253_402_300_799_999
 
-/** A time as the SDK takes it: a text is RFC 3339, a number milliseconds since 1970. */
+/** A Date, an RFC 3339 string, or milliseconds since 1970. */
 export type TimeInput = Date | number | string
 
-/** Undefined stays undefined. Fractions of a millisecond are rounded up. */
-export function wireTime(
-  value: TimeInput | undefined,
-  field: string,
-): { seconds: number; nanos: number } | undefined {
-  if (value === undefined) return undefined
+export function wireTime(value: TimeInput | undefined, field: string): Span | null {
+  if (value === undefined) return null
   const ms = Math.ceil(typeof value === 'string' ? msIn(value, field) : Number(value))
   if (!(Math.abs(ms) <= msMax) || value === null || typeof value === 'boolean') {
     throw invalidArgument(field, 'is no time: give a Date, or milliseconds since 1970')
@@ -34,10 +36,7 @@ export function wireTime(
   return { seconds, nanos: (ms - seconds * 1_000) * 1_000_000 }
 }
 
-/**
- * As milliseconds these lie between January 1970 and March 1973, as seconds after 2001: nobody
- * schedules for then, and a task of the past would run at once.
- */
+/** Such numbers were meant as seconds: as ms they are before 1974, and would run at once. */
 const [secondsMin, secondsMax] = [1e9, 1e11]
 
 function msIn(text: string, field: string): number {
@@ -46,11 +45,8 @@ function msIn(text: string, field: string): number {
   throw invalidArgument(field, `${read.wrong}: ${read.mend}`)
 }
 
-export function wireDuration(
-  ms: number | undefined,
-  field: string,
-): { seconds: number; nanos: number } | undefined {
-  if (ms === undefined) return undefined
+export function wireDuration(ms: number | undefined, field: string): Span | null {
+  if (ms === undefined) return null
   if (!(Math.abs(ms) <= msMax)) throw invalidArgument(field, 'must be a number of milliseconds')
   const whole = Math.ceil(ms)
   const seconds = Math.trunc(whole / 1_000)
@@ -67,16 +63,77 @@ export function msOf(value: WireTime | null | undefined): number | undefined {
   return Number(value.seconds ?? 0) * 1_000 + Math.ceil((value.nanos ?? 0) / 1_000_000)
 }
 
-/**
- * `TASK_STATE_PENDING` → `PENDING`. A value that this client is too old for comes as its number.
- */
-export function shortName(prefix: string, value: string | number): string {
-  const text = String(value)
-  return text.startsWith(prefix) ? text.slice(prefix.length) : text
+/** The names of a wire enum without their prefix. */
+type Short<P extends string, V> = V extends `${P}${infer N}` ? Exclude<N, 'UNSPECIFIED'> : never
+
+/** `TASK_STATE_PENDING` → `PENDING`. A value newer than this client is returned as its number. */
+export function shortName<P extends string, V extends string>(prefix: P, value: V): Short<P, V> {
+  const text = String(value as string | number)
+  return (text.startsWith(prefix) ? text.slice(prefix.length) : text) as Short<P, V>
 }
 
-/** The same, undefined if it is the unspecified value. */
-export function optionalName(prefix: string, value: string | number): string | undefined {
+/** Like {@link shortName}, but undefined for the unspecified value. */
+export function optionalName<P extends string, V extends string>(prefix: P, value: V) {
   const name = shortName(prefix, value)
   return name === 'UNSPECIFIED' ? undefined : name
+}
+
+/** `PENDING` → `TASK_STATE_PENDING`; undefined becomes the unspecified value. */
+export function wireEnum<P extends string, N extends string>(prefix: P, name: N | undefined) {
+  return name === undefined ? (0 as const) : (`${prefix}${name}` as const)
+}
+
+export function wireEnums<P extends string, N extends string>(prefix: P, names: readonly N[] = []) {
+  return names.map((name) => `${prefix}${name}` as const)
+}
+
+/** The fields that need no conversion. Not for hot paths. */
+export function pick<T, K extends keyof T>(wire: T, ...keys: K[]): Pick<T, K> {
+  return Object.fromEntries(keys.map((key) => [key, wire[key]])) as Pick<T, K>
+}
+
+/** The given 64-bit fields, which arrive as strings, as numbers. */
+export function counts<T, K extends keyof T>(wire: T, ...keys: K[]): Record<K, number> {
+  return Object.fromEntries(keys.map((key) => [key, Number(wire[key])])) as Record<K, number>
+}
+
+/** A message whose fields all have their default values. */
+export const unset = <N extends MessageName>(name: N): MessageOutputs[N] =>
+  apiCodec(name).decode(new Uint8Array(0))
+
+/** The fields that every configurable resource has. */
+export interface ResourceFields {
+  readonly namespace: string
+  readonly description: string
+  readonly etag: string
+  readonly createTime: Date | undefined
+  readonly updateTime: Date | undefined
+}
+
+export function resourceOf(
+  wire: Pick<MessageOutputs['Queue'], keyof ResourceFields>,
+): ResourceFields {
+  const times = { createTime: dateOf(wire.createTime), updateTime: dateOf(wire.updateTime) }
+  return { ...pick(wire, 'namespace', 'description', 'etag'), ...times }
+}
+
+export function pageOf(options: { readonly pageSize?: number; readonly pageToken?: string }) {
+  return { pageSize: options.pageSize ?? 0, pageToken: options.pageToken ?? '' }
+}
+
+export function definedKeys(object: object): string[] {
+  return Object.entries(object).flatMap(([key, value]) => (value === undefined ? [] : key))
+}
+
+/** The update mask of the defined settings. Throws for a name that is not among `fields`. */
+export function maskOf<T extends object>(settings: T, fields: readonly (keyof T)[]): string[] {
+  const names = definedKeys(settings)
+  const unknown = names.find((name) => !fields.includes(name as keyof T))
+  if (unknown === undefined) return names.map(snakeCase)
+  throw invalidArgument(unknown, `is not a field; these are: ${fields.join(', ')}`)
+}
+
+export function wireStatusRange(status: number | readonly [number, number]) {
+  const [first, last] = typeof status === 'number' ? [status, status] : status
+  return { first, last }
 }

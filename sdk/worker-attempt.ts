@@ -1,38 +1,38 @@
-// One attempt at a worker: from its assignment until the server has taken what became of it.
-// Owns: the handler's run, its signal and context.  Does not: talk to nodes (worker.ts).
+// One attempt on a worker: runs its handler, and holds the outcome until a node has accepted it.
 
 import type { MessageOutputs } from '../proto/index.ts'
-import { cutText } from './kept-result.ts'
-import { taskOf } from './task-codec.ts'
+import { cutText, encodeResult } from './base/handler-result.ts'
+import { taskOf } from './task-responses.ts'
 import {
   type AbortCause,
   AttemptAborted,
   decodedPayload,
   NonRetryableError,
   outcomeOfError,
-  outcomeOfResult,
   type ReportedOutcome,
 } from './worker-outcomes.ts'
 import type { WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
 
-/** What runs longer is shown as RUNNING; for less it is not worth a write. */
+/** Longer attempts are reported as RUNNING; for shorter ones that is not worth a write. */
 const shownAfterMs = 1_000
 const progressBytesMax = 1_024
+
+export type Handlers = Readonly<Record<string, WorkerHandler<never>>>
 
 export class WorkerAttempt {
   readonly taskId: string
   readonly leaseToken: string
-  /** Undefined: the handler runs. */
+  /** Undefined while the handler runs. */
   outcome: ReportedOutcome | undefined
-  /** Its end was refused as it was, and is told in another form. */
-  isToldPlainly = false
+  /** The server refused the outcome as invalid, so a fallback has replaced it. */
+  hasFallbackOutcome = false
   private readonly assignment: MessageOutputs['WorkerAssignment']
-  private readonly abortion = new AbortController()
-  /** The server ended it: what the handler makes of it is of no consequence. */
+  private readonly controller = new AbortController()
+  /** The server has ended the attempt, so the handler's outcome is discarded. */
   isRevoked = false
-  /** Progress that is to be told; undefined: it is told. */
+  /** The newest progress that has not been sent yet. */
   progress: string | undefined
-  isTelling = false
+  isReportingProgress = false
 
   constructor(assignment: MessageOutputs['WorkerAssignment']) {
     this.assignment = assignment
@@ -45,19 +45,20 @@ export class WorkerAttempt {
   }
 
   abort(cause: AbortCause): void {
-    if (!this.abortion.signal.aborted) this.abortion.abort(new AttemptAborted(cause))
+    if (!this.controller.signal.aborted) this.controller.abort(new AttemptAborted(cause))
   }
 
-  /** Resolves with what became of it; never rejects. */
+  /** Resolves with the outcome; never rejects. */
   async run(
-    handlers: Readonly<Record<string, WorkerHandler<never>>>,
-    tell: { readonly started: () => void; readonly progress: () => void },
+    handlers: Handlers,
+    report: { readonly started: () => void; readonly progress: () => void },
   ): Promise<ReportedOutcome> {
-    const shown = setTimeout(tell.started, shownAfterMs)
+    const shown = setTimeout(report.started, shownAfterMs)
     try {
       const task = workerTaskOf(this.assignment)
       const handler = handlerOf(handlers, task.worker?.handler ?? '')
-      return await outcomeOfResult(await handler(task, this.context(tell.progress)))
+      const result = await handler(task, this.context(report.progress))
+      return { completed: await encodeResult(result) }
     } catch (error) {
       return outcomeOfError(error)
     } finally {
@@ -65,17 +66,17 @@ export class WorkerAttempt {
     }
   }
 
-  private context(tellProgress: () => void): WorkerContext {
+  private context(reportProgress: () => void): WorkerContext {
     const { attempt, lastAttempt, idempotencyKey } = this.assignment
     return {
-      signal: this.abortion.signal,
+      signal: this.controller.signal,
       attemptNumber: attempt?.attemptNumber ?? 1,
       lastAttempt,
       idempotencyKey,
       fencingToken: Number(this.leaseToken),
       heartbeat: (progress) => {
         this.progress = cutText(progress, progressBytesMax)
-        tellProgress()
+        reportProgress()
       },
     }
   }
@@ -88,14 +89,11 @@ function workerTaskOf(assignment: MessageOutputs['WorkerAssignment']): WorkerTas
   return { ...task, payload: payload as never, payloadBytes: task.payload }
 }
 
-function handlerOf(
-  handlers: Readonly<Record<string, WorkerHandler<never>>>,
-  name: string,
-): WorkerHandler<never> {
+function handlerOf(handlers: Handlers, name: string): WorkerHandler<never> {
   const handler = Object.hasOwn(handlers, name) ? handlers[name] : handlers['*']
   if (handler !== undefined) return handler
   const [only, ...others] = Object.keys(handlers)
-  // What names none means the worker's only one.
+  // A task without a handler name goes to the worker's only handler.
   if (name === '' && only !== undefined && others.length === 0) return handlerOf(handlers, only)
   const named = name === '' ? 'a task that names no handler' : `tasks of the handler "${name}"`
   throw new Error(`this worker has nothing for ${named}: add it, or "*" for all others`)

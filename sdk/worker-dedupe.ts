@@ -1,29 +1,27 @@
-// Handlers of a worker that do each task once: what the receiver is to webhooks.
-// Owns: results as text that can be stored.  Does not: remember (receiver/store.ts).
+// Idempotent worker handlers, built on the dedupe stores of the webhook receiver.
 
-import { isUnread, keptResultOf, leftOut } from './kept-result.ts'
+import { binaryOf, encodeResult, isUnread, omissionNote } from './base/handler-result.ts'
+import { runOnce } from './receiver/run-once.ts'
 import type { DedupeStore } from './receiver/store.ts'
-import { takeTurn } from './receiver/turn.ts'
 import { RetryAfter } from './worker-outcomes.ts'
 import type { WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
 
 export interface DedupeOptions {
-  /** Put before the ids, where task ids of several namespaces or clusters meet in one store. */
+  /** A key prefix, for when several namespaces or clusters share one store. */
   readonly scope?: string
-  /** For the work on one attempt; its signal may end it earlier. Default an hour. */
+  /** The handler's timeout; the attempt's signal may abort it earlier. Default an hour. */
   readonly workMsMax?: number
-  /** How long an attempt waits for another one that is still at work. Default 10,000. */
+  /** How long an attempt waits for another that is still running. Default 10,000. */
   readonly waitMsMax?: number
 }
 
 const workMsDefault = 3_600_000
 const waitMsDefault = 10_000
-const comeBackMs = 1_000
+const retryAfterMs = 1_000
 
 /**
- * A handler that runs until it has succeeded once, and whose result is that of all later attempts.
- * `transaction` is what the store gives: that of `postgresStore` is the client of the transaction
- * in which the result is remembered. What the handler throws means what it always does.
+ * Wraps a handler so that it succeeds at most once per task; later attempts get the stored result.
+ * With `postgresStore`, `transaction` is the one that stores the result. Errors work as usual.
  */
 export function dedupe<Context, Payload = unknown, Result = unknown>(
   handler: (
@@ -36,7 +34,7 @@ export function dedupe<Context, Payload = unknown, Result = unknown>(
 ): WorkerHandler<Payload, Result> {
   const { scope = '', workMsMax = workMsDefault, waitMsMax = waitMsDefault } = options
   return async (task, context) => {
-    const result = await takeTurn({
+    const result = await runOnce({
       ...{ store, workMsMax, waitMsMax },
       key: `${scope}${context.idempotencyKey}`,
       token: context.fencingToken,
@@ -51,7 +49,7 @@ export function dedupe<Context, Payload = unknown, Result = unknown>(
       case 'REPEATED':
         return resultOf(result.answer) as Result
       case 'BUSY':
-        throw new RetryAfter(comeBackMs, 'another attempt is still at work')
+        throw new RetryAfter(retryAfterMs, 'another attempt is still at work')
       case 'STALE':
         throw new Error(`a later attempt has come, with fencing token ${result.token}`)
     }
@@ -59,30 +57,22 @@ export function dedupe<Context, Payload = unknown, Result = unknown>(
 }
 
 interface Stored {
-  /** Left out: the handler returned nothing. */
+  /** Omitted if the handler returned nothing. */
   readonly value?: unknown
   readonly base64?: string
 }
 
-/** Never rejects: the work is done, and would be undone with its transaction (CLIENT-13). */
+/** Never rejects, because that would roll back completed work (CLIENT-13). */
 async function textOf(result: unknown): Promise<string> {
-  const bytes = isUnread(result) ? (await keptResultOf(result)).data : bytesOf(result)
-  const stored: Stored =
-    bytes instanceof Uint8Array
-      ? { base64: Buffer.from(bytes).toString('base64') }
-      : { value: bytes }
+  const bytes = isUnread(result) ? (await encodeResult(result)).data : binaryOf(result)
+  const stored: Stored = bytes
+    ? { base64: Buffer.from(bytes).toString('base64') }
+    : { value: result }
   try {
     return JSON.stringify(stored)
   } catch (error) {
-    return JSON.stringify({ value: leftOut(error) })
+    return JSON.stringify({ value: omissionNote(error) })
   }
-}
-
-/** JSON would make `{}` of a buffer, and an object of any other view than bytes. */
-function bytesOf(result: unknown): unknown {
-  if (result instanceof ArrayBuffer) return new Uint8Array(result)
-  if (!ArrayBuffer.isView(result)) return result
-  return new Uint8Array(result.buffer, result.byteOffset, result.byteLength)
 }
 
 function resultOf(text: string): unknown {

@@ -1,11 +1,10 @@
-// How a handler ends, as the server is told.
-// Owns: what may be thrown, payloads and results.  Does not: run handlers (worker-attempt.ts).
+// The errors that a worker's handler may throw, and their conversion to reported outcomes.
 
 import type { MessageInputs } from '../proto/index.ts'
-import { keptResultOf, leftOut, noteOf } from './kept-result.ts'
+import { noteOf, omissionNote } from './base/handler-result.ts'
 import { wireDuration, wireTime } from './wire-values.ts'
 
-/** The task failed and is tried again, but not before `delayMs`. */
+/** Fails the attempt; the retry waits at least `delayMs`. */
 export class RetryAfter extends Error {
   override readonly name: string = 'RetryAfter'
   readonly delayMs: number
@@ -16,17 +15,17 @@ export class RetryAfter extends Error {
   }
 }
 
-/** The task failed, and trying again makes no sense: it goes to the dead letters. */
+/** Fails the task permanently: it becomes a dead letter. */
 export class NonRetryableError extends Error {
   override readonly name: string = 'NonRetryableError'
 }
 
 export interface SnoozeOptions {
-  /** The retry policy counts attempts from 1 again; their numbers go on. Default false. */
+  /** Resets the retry policy's attempt count; attempt numbers keep rising. Default false. */
   readonly resetAttempts?: boolean
 }
 
-/** No failure: the task is to be run again later. This attempt does not count. */
+/** Postpones the task without a failure. This attempt does not count. */
 export class Snooze extends Error {
   override readonly name: string = 'Snooze'
   /** Milliseconds from now, or a time: 1 second to 366 days from now. */
@@ -44,11 +43,11 @@ export class Snooze extends Error {
 export type AbortCause =
   | 'CANCELLED'
   | 'TIMED_OUT'
-  /** It is another worker's, or may soon be. */
+  /** Another worker holds the lease, or may soon. */
   | 'LEASE_LOST'
   /** The overlap policy of its schedule ended it. */
   | 'TERMINATED'
-  /** A later occurrence waits: end soon; what the handler makes of it is reported. */
+  /** A later occurrence is waiting. The handler should end soon; its outcome is still reported. */
   | 'REPLACED'
   /** `stop()` was called, and its deadline has passed. */
   | 'WORKER_STOPPED'
@@ -78,33 +77,24 @@ export type ReportedOutcome = Pick<
   'completed' | 'failed' | 'snoozed' | 'released'
 >
 
-/** Of a stack, what is sent: the server keeps no more. */
+/** The server stores no more than this. */
 const stackCharsMax = 8 * 1024
 const messageCharsMax = 4 * 1024
 const errorTypeCharsMax = 128
 
-/** What a handler returned: the work is done, whatever that is (CLIENT-13). */
-export async function outcomeOfResult(result: unknown): Promise<ReportedOutcome> {
-  return { completed: await keptResultOf(result) }
-}
-
-/**
- * What is told instead of an end that the cluster can not take, so that the task does not wait for
- * one: done stays done, and what failed stays a failure.
- */
-export function toldPlainly(outcome: ReportedOutcome, why: string): ReportedOutcome {
+/** Replaces an outcome that the server refused as invalid, keeping its success or failure. */
+export function fallbackOutcome(outcome: ReportedOutcome, why: string): ReportedOutcome {
   const { completed, failed } = outcome
-  if (completed) return { completed: noteOf(leftOut(why)) }
+  if (completed) return { completed: noteOf(omissionNote(why)) }
   if (failed) return { failed: { ...failed, errorType: '', retryAfter: null } }
   return outcomeOfError(new Error(`what became of the attempt was refused: ${why}`))
 }
 
-/** What a handler threw. */
 export function outcomeOfError(thrown: unknown): ReportedOutcome {
   try {
     return thrownOutcome(thrown)
   } catch (error) {
-    // A delay that is none.
+    // The thrown error had an invalid delay.
     return thrownOutcome(error)
   }
 }
@@ -119,23 +109,17 @@ function thrownOutcome(thrown: unknown): ReportedOutcome {
       errorType: error.name.slice(0, errorTypeCharsMax),
       stack: (error.stack ?? '').slice(0, stackCharsMax),
       permanent: thrown instanceof NonRetryableError,
-      retryAfter: wireDuration(retryAfterMs, 'delayMs') ?? null,
+      retryAfter: wireDuration(retryAfterMs, 'delayMs'),
     },
   }
 }
 
 function snoozed({ until, resetAttempts }: Snooze): ReportedOutcome {
-  const isTime = until instanceof Date
-  return {
-    snoozed: {
-      delay: isTime ? null : (wireDuration(until, 'until') ?? null),
-      until: isTime ? (wireTime(until, 'until') ?? null) : null,
-      resetAttempts,
-    },
-  }
+  if (until instanceof Date) return { snoozed: { until: wireTime(until, 'until'), resetAttempts } }
+  return { snoozed: { delay: wireDuration(until, 'until'), resetAttempts } }
 }
 
-/** As the content type says. Throws what no repetition mends. */
+/** Decodes by content type. A malformed payload fails permanently. */
 export function decodedPayload(bytes: Uint8Array, contentType: string): unknown {
   const type = contentType.split(';')[0]?.trim().toLowerCase() ?? ''
   if (type.startsWith('text/')) return Buffer.from(bytes).toString()

@@ -1,72 +1,66 @@
-// One worker's stream to one node.
-// Owns: its messages, keepalives and its end.  Does not: run handlers, choose nodes (worker.ts).
+// A worker's PollTasks stream to one node: handshake, keepalives and message dispatch.
 
 import type { ClientDuplexStream } from '@grpc/grpc-js'
 import type { MessageInputs, MessageOutputs } from '../proto/index.ts'
-import { monotonicMs } from './clock.ts'
+import { monotonicMs } from './base/clock.ts'
 import type { Connection } from './connection.ts'
-import { errorOfCall, SchedulerError } from './errors.ts'
+import { type CallInfo, errorOfCall, type SchedulerError } from './errors.ts'
 import { methodOf } from './methods.ts'
 import { msOf } from './wire-values.ts'
 
 export type Hello = MessageInputs['WorkerHello']
-export type Report = MessageInputs['WorkerReport']
 export type Assignment = MessageOutputs['WorkerAssignment']
 export type Revocation = MessageOutputs['WorkerRevocation']
 export type ReportResult = MessageOutputs['WorkerReportResult']
 export type HeldLease = MessageOutputs['HeldLease']
 
-/** A node that has not answered the hello by then is asked no longer. */
+/** The timeout of the handshake. */
 const welcomeMsMax = 10_000
-/** Of the lease time: without an answer to a keepalive for so long, another node is tried. */
+/** If no keepalive is answered for this share of the lease time, the worker tries another node. */
 const silentShare = 0.6
 
 export interface StreamEvents {
-  /** The leases that the worker named are renewed, but for these. */
+  /** The leases in the hello have been renewed, except for `lost`. */
   readonly onWelcome: (lost: readonly HeldLease[]) => void
-  /** All leases are good for `ttlMs` from when this was sent. */
+  /** All leases are valid for `ttlMs` from `sentMs`. */
   readonly onRenewed: (sentMs: number, ttlMs: number) => void
   readonly onAssignment: (assignment: Assignment) => void
   readonly onRevocation: (revocation: Revocation) => void
   readonly onReportResult: (result: ReportResult) => void
-  /** Once; nothing comes after it. */
+  /** Called once, as the last event. */
   readonly onEnd: (error: SchedulerError) => void
 }
 
 export class WorkerStream {
-  private readonly connection: Connection
+  private readonly callInfo: CallInfo
   private readonly events: StreamEvents
   private readonly call: ClientDuplexStream<object, object>
   private readonly helloSentMs = monotonicMs()
-  /** When the keepalives were sent that are not answered. */
+  /** The send times of unanswered keepalives. */
   private readonly sentMs = new Map<string, number>()
   private keepalives: NodeJS.Timeout | undefined
   private silence: NodeJS.Timeout
   private sequence = 0
   private isOver = false
-  /** Waits for the answer to a keepalive: what the node had sent before it is here then. */
+  /** Waits for a keepalive's response, which follows everything the node sent earlier. */
   private barrier: { readonly sequence: number; readonly pass: () => void } | undefined
 
   constructor(connection: Connection, hello: Hello, events: StreamEvents) {
-    this.connection = connection
+    this.callInfo = { endpoint: connection.address }
     this.events = events
     this.call = connection.duplex(methodOf('PollTasks'))
-    this.call.on('data', (message: MessageOutputs['PollTasksResponse']) => this.hear(message))
-    this.call.on('error', (error) => this.end(errorOfCall(error as never, this.asked)))
+    this.call.on('data', (message: MessageOutputs['PollTasksResponse']) => this.dispatch(message))
+    this.call.on('error', (error) => this.end(errorOfCall(error as never, this.callInfo)))
     this.call.on('end', () => this.end(this.lost('the stream ended')))
     this.silence = setTimeout(() => this.end(this.lost('no welcome in time')), welcomeMsMax)
     this.call.write({ hello })
   }
 
-  private get asked(): { readonly requestId: undefined; readonly endpoint: string } {
-    return { requestId: undefined, endpoint: this.connection.address }
-  }
-
   private lost(details: string): SchedulerError {
-    return errorOfCall({ code: 14, details }, this.asked)
+    return errorOfCall({ code: 14, details }, this.callInfo)
   }
 
-  /** What is written to a stream that has ended is written again to the next one, if it matters. */
+  /** Drops the message if the stream has ended; the worker resends reports on the next stream. */
   write(message: MessageInputs['PollTasksRequest']): void {
     if (!this.isOver) this.call.write(message)
   }
@@ -75,13 +69,10 @@ export class WorkerStream {
     this.end(this.lost('closed'))
   }
 
-  /** Resolves when all has arrived that the node had sent until now, or the stream has ended. */
+  /** Resolves when everything the node has sent so far has arrived, or the stream has ended. */
   caughtUp(): Promise<void> {
+    if (this.isOver) return Promise.resolve()
     return new Promise((pass) => {
-      if (this.isOver) {
-        pass()
-        return
-      }
       this.keepalive()
       this.barrier = { sequence: this.sequence, pass }
     })
@@ -93,12 +84,12 @@ export class WorkerStream {
     clearTimeout(this.keepalives)
     clearTimeout(this.silence)
     this.barrier?.pass()
-    // An error of a call that nobody listens to would end the process.
+    // The error listener stays: cancelling emits an error, which would otherwise end the process.
     this.call.cancel()
     this.events.onEnd(error)
   }
 
-  private hear(message: MessageOutputs['PollTasksResponse']): void {
+  private dispatch(message: MessageOutputs['PollTasksResponse']): void {
     if (this.isOver) return
     const { events } = this
     if (message.assignment) events.onAssignment(message.assignment)

@@ -1,4 +1,4 @@
-// What a worker's handlers are given and may answer, and what a worker can be told.
+// The types of a worker's handlers and options.
 
 import type { SchedulerClient } from './client.ts'
 import type { SchedulerError } from './errors.ts'
@@ -9,11 +9,11 @@ import type { Task } from './task-types.ts'
 export interface WorkerTask<Payload = unknown> extends Omit<Task, 'payload'> {
   /** JSON as its value, `text/…` as a string, anything else as bytes, by `contentType`. */
   readonly payload: Payload
-  /** As it travelled. */
+  /** The undecoded payload. */
   readonly payloadBytes: Uint8Array
 }
 
-/** What belongs to this attempt alone. */
+/** The context of one attempt. */
 export interface WorkerContext {
   /**
    * Stop when it fires: the task was cancelled, took too long, or may soon be another worker's. Its
@@ -22,66 +22,53 @@ export interface WorkerContext {
   readonly signal: AbortSignal
   /** From 1. */
   readonly attemptNumber: number
-  /** The policy allows no other one after it. */
+  /** The retry policy allows no further attempt. */
   readonly lastAttempt: boolean
-  /** The same for all attempts of a task: what was done under it need not be done again. */
+  /** The same for all attempts of a task; use it to deduplicate side effects. */
   readonly idempotencyKey: string
   /**
-   * Grows with every attempt of the task. Who keeps the highest one that it has seen can refuse the
-   * late writes of an attempt that was thought dead.
+   * Rises with every attempt. A store that remembers the highest token it has seen can refuse late
+   * writes from an attempt that was presumed dead.
    */
   readonly fencingToken: number
-  /** Shows how far it is, up to 1 KiB of text. Leases are kept without it. */
+  /** Reports progress, up to 1 KiB of text. Leases are renewed without it. */
   readonly heartbeat: (progress: string) => void
 }
 
 /**
- * Runs one attempt of a task. What it returns is the task's result: text, bytes, JSON, or an answer
- * of `fetch`. It is cut at 64 KiB, and what can not be kept leaves a note: the task is done all the
- * same. What it throws is a failure, after which the task's retry policy decides. See
- * {@link RetryAfter}, {@link NonRetryableError} and {@link Snooze}.
+ * Runs one attempt. The return value (text, bytes, JSON or a `fetch` response) is the task's
+ * result, truncated to 64 KiB; if it cannot be encoded, the task completes with a note. A thrown
+ * error fails the attempt: see {@link RetryAfter}, {@link NonRetryableError} and {@link Snooze}.
  */
 export type WorkerHandler<Payload = unknown, Result = unknown> = (
   task: WorkerTask<Payload>,
   context: WorkerContext,
 ) => Promise<Result> | Result
 
-/**
- * By the handler that a task names; `*` takes all others, and those that name none. These are also
- * run by a worker's only handler.
- */
+/** Handlers by name; `*` is the fallback. A sole handler also runs tasks that name none. */
 export type WorkerHandlers<Payloads extends object> = {
   readonly [Name in keyof Payloads]: WorkerHandler<Payloads[Name]>
 }
 
 export interface WorkerSettings<Payloads extends object> {
-  /** Which queues, up to 100. Default: `default`. */
+  /** The queues to pull from, up to 100. Default: `default`. */
   readonly queues?: readonly string[]
   readonly handlers: WorkerHandlers<Payloads>
   /** Attempts at the same time, up to 10,000. Default 10. */
   readonly concurrency?: number
   /** Default: `default`. */
   readonly namespace?: string
-  /**
-   * Unique among those alive; who comes back under it keeps its leases. Default: host, process and
-   * a random part.
-   */
+  /** Unique among live workers; leases survive a reconnect under it. Default: host:pid:random. */
   readonly workerId?: string
-  /**
-   * How long the cluster may hear nothing of this process until others get its tasks. 5 seconds to
-   * 10 minutes. Default 15,000.
-   */
+  /** Tasks are reassigned after this long without contact: 5 s to 10 min. Default 15,000. */
   readonly leaseTtlMs?: number
   /** For people and filters. */
   readonly labels?: Readonly<Record<string, string>>
-  /**
-   * What went wrong beside the handlers: a node was lost, a result came too late. The worker goes
-   * on.
-   */
+  /** Called for errors outside handlers (a lost node, a late result). The worker continues. */
   readonly onError?: (error: SchedulerError) => void
 }
 
-/** Where: a client that is there already, or some nodes. */
+/** A worker connects through an existing client, or to its own endpoints. */
 export type WorkerOptions<Payloads extends object = Record<string, unknown>> =
   WorkerSettings<Payloads> &
     (
@@ -93,6 +80,6 @@ export type WorkerOptions<Payloads extends object = Record<string, unknown>> =
     )
 
 export interface StopOptions {
-  /** Handlers that run longer are aborted; what they had is tried again. Default 30,000. */
+  /** Handlers that run longer are aborted, and their tasks are retried. Default 30,000. */
   readonly deadlineMs?: number
 }

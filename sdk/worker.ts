@@ -1,27 +1,24 @@
 // Worker: pulls tasks from a schedd cluster and runs them with your handlers.
-// Owns: what it holds, how much it asks for, the way from node to node.  Does not: speak the
-// protocol (worker-stream.ts), run a handler (worker-attempt.ts).
-//   CLIENT-11. It never runs more than `concurrency` attempts, and holds at most so many results
-//       that no
-//        node has taken.
-//   CLIENT-12. What became of an attempt is told until a node has taken it or refused it for good,
-//       over
-//        any number of connections: its token makes that the same report.
+// Owns: the held leases, credit-based flow control, and failover between nodes.
+//   CLIENT-11. A worker runs at most `concurrency` attempts, and holds at most as many results that
+//       no node has accepted.
+//   CLIENT-12. An outcome is resent, across connections, until a node accepts it or refuses it
+//       permanently. The lease token makes the report idempotent.
 
 import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
-import { monotonicMs } from './clock.ts'
+import { isInTime, monotonicMs } from './base/clock.ts'
 import { Cluster } from './cluster.ts'
 import type { Connection } from './connection.ts'
 import { errorOfItem, invalidArgument, SchedulerError } from './errors.ts'
 import { LeaseDeadline } from './lease-deadline.ts'
-import { checkWorkerOptions } from './option-shapes.ts'
-import { defaultBatchLimits } from './options.ts'
+import { defaultBatchLimits, securityFields } from './options.ts'
 import { defaultRetryPolicy, delayMs } from './retry.ts'
-import { securityOf } from './security.ts'
+import { securityOf, type SecurityOptions } from './security.ts'
+import { elsewhere, shape } from './shape.ts'
 import { wireDuration } from './wire-values.ts'
-import { WorkerAttempt } from './worker-attempt.ts'
-import { type AbortCause, toldPlainly } from './worker-outcomes.ts'
+import { type Handlers, WorkerAttempt } from './worker-attempt.ts'
+import { type AbortCause, fallbackOutcome } from './worker-outcomes.ts'
 import {
   type Assignment,
   type HeldLease,
@@ -30,64 +27,73 @@ import {
   type Revocation,
   WorkerStream,
 } from './worker-stream.ts'
-import type { StopOptions, WorkerHandler, WorkerOptions } from './worker-types.ts'
+import type { StopOptions, WorkerOptions } from './worker-types.ts'
 
 const concurrencyDefault = 10
 const concurrencyMax = 10_000
 const stopMsDefault = 30_000
-/** Handlers that were told to stop have this long until nobody waits for them any more. */
+/** How long `stop` still waits for handlers after aborting them. */
 const abortedMsMax = 1_000
 const clientVersion = '@schedd/client 0.1.0'
 
-/**
- * What a cluster says of a report; all other refusals are of the node or the connection, and pass.
- */
-const answersOfReports: ReadonlySet<string> = new Set([
-  'STALE_LEASE',
-  'TASK_NOT_FOUND',
-  'INVALID_ARGUMENT',
-])
+/** These refuse the report itself; other errors concern the node or connection, and are retried. */
+const reportRefusals = new Set(['STALE_LEASE', 'TASK_NOT_FOUND', 'INVALID_ARGUMENT'])
 
-/** After a stream that lasted so long the next one is tried at once. */
+/** A worker that is given `queue` instead of `queues` would take another queue's tasks. */
+const checkNames = shape<Record<keyof WorkerOptions | keyof SecurityOptions, unknown>>({
+  ...securityFields,
+  client: elsewhere,
+  endpoints: elsewhere,
+  handlers: elsewhere,
+  queues: elsewhere,
+  concurrency: elsewhere,
+  leaseTtlMs: elsewhere,
+  workerId: elsewhere,
+  namespace: elsewhere,
+  labels: elsewhere,
+  onError: elsewhere,
+})
+
+/** A stream that lasted this long resets the reconnect backoff. */
 const steadyMs = 5_000
 
 type State = 'new' | 'running' | 'draining' | 'stopped'
 
 /**
- * Runs tasks that have `worker` as their target. `start()` it; it looks for other nodes by itself
- * when one goes, and keeps the leases of what it runs. `stop()` it before the process ends.
+ * Runs tasks whose target is `worker`. After `start()` it fails over between nodes by itself, and
+ * keeps its leases. Call `stop()` before the process exits.
  */
 export class Worker<Payloads extends object = Record<string, unknown>> {
-  /** By which the cluster knows it. */
+  /** Identifies the worker to the cluster. */
   readonly workerId: string
-  private readonly o: WorkerOptions<Payloads>
+  private readonly options: WorkerOptions<Payloads>
   private readonly concurrency: number
   private readonly cluster: Cluster
-  private readonly trust = new LeaseDeadline()
-  /** By task and token: those that run, and those of which no node has taken the end. */
+  private readonly leaseDeadline = new LeaseDeadline()
+  /** By task and token: running attempts, and finished ones that no node has acknowledged. */
   private readonly attempts = new Map<string, WorkerAttempt>()
-  /** Attempts by the number of the report that is on its way in the stream of now. */
+  /** Unacknowledged reports on the current stream, by sequence number. */
   private readonly reports = new Map<string, { readonly attempt: WorkerAttempt; isEnd: boolean }>()
   private state: State = 'new'
   private stream: WorkerStream | undefined
   private running = 0
-  /** Room that the node of now has been told of and not filled. */
+  /** Credits granted to the current node that it has not used. */
   private credits = 0
   private sequence = 0
   private failures = 0
-  /** By the node of now; infinite: not yet. */
+  /** When the current node accepted the stream; infinite until then. */
   private welcomedMs = Number.POSITIVE_INFINITY
   private wasWelcomed = false
   private timer: NodeJS.Timeout | undefined
-  private trustTimer: NodeJS.Timeout | undefined
+  private leaseTimer: NodeJS.Timeout | undefined
   private stopping: Promise<void> | undefined
   private starting: Promise<void> | undefined
-  /** Settles what `start` gave. */
+  /** Settles the promise that `start` returned. */
   private started: { resolve: () => void; reject: (error: Error) => void } | undefined
   private idle: (() => void) | undefined
 
   constructor(options: WorkerOptions<Payloads>) {
-    checkWorkerOptions(options)
+    checkNames(options, '')
     const { concurrency = concurrencyDefault, handlers } = options
     if (!(Number.isInteger(concurrency) && concurrency >= 1 && concurrency <= concurrencyMax)) {
       throw invalidArgument('concurrency', `must be 1 to ${concurrencyMax}`)
@@ -95,7 +101,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     if (Object.keys(handlers).length === 0) {
       throw invalidArgument('handlers', 'are needed: one for each name, or "*" for all')
     }
-    this.o = options
+    this.options = options
     this.concurrency = concurrency
     this.workerId = options.workerId ?? newWorkerId()
     this.cluster =
@@ -107,17 +113,14 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
         : options.client['cluster']
   }
 
-  /**
-   * Resolves when a node has taken it in; until then it tries one after the other. Rejects if the
-   * options are refused.
-   */
+  /** Tries nodes in turn, and resolves when one accepts the worker. Rejects on invalid options. */
   start(): Promise<void> {
     if (this.starting === undefined) {
       // Node 20 has no Promise.withResolvers.
       this.starting = new Promise((resolve, reject) => {
         this.started = { resolve, reject }
       })
-      // Who does not wait for it hears of it by `onError`.
+      // A caller that does not await the promise gets the error through `onError`.
       this.starting.catch(() => {})
       this.state = 'running'
       this.connect()
@@ -125,10 +128,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     return this.starting
   }
 
-  /**
-   * Takes no more tasks, waits for those that run, and ends. What runs longer than the deadline is
-   * aborted, and tried again elsewhere.
-   */
+  /** Shuts down gracefully: takes no new tasks, and waits for running ones until the deadline. */
   stop(options: StopOptions = {}): Promise<void> {
     this.stopping ??= this.drain(options.deadlineMs ?? stopMsDefault)
     return this.stopping
@@ -138,18 +138,18 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     await this.stop()
   }
 
-  // ---- the way to a node
+  // ---- connecting
 
   private connect(): void {
     let connection: Connection
     try {
       connection = this.cluster.anyNode()
     } catch (error) {
-      // The client was closed under it.
+      // The shared client has been closed.
       this.fail(error as SchedulerError)
       return
     }
-    const stream = new WorkerStream(connection, this.hello(), {
+    this.stream = new WorkerStream(connection, this.hello(), {
       onWelcome: (lost) => this.welcomed(connection, lost),
       onRenewed: (sentMs, ttlMs) => this.renewed(sentMs, ttlMs),
       onAssignment: (assignment) => this.assigned(assignment),
@@ -157,16 +157,15 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       onReportResult: (result) => this.reported(result),
       onEnd: (error) => this.ended(connection, error),
     })
-    this.stream = stream
   }
 
   private hello(): Hello {
-    const { namespace = '', queues = ['default'], handlers, labels = {}, leaseTtlMs } = this.o
+    const { namespace = '', queues = ['default'], handlers, labels = {}, leaseTtlMs } = this.options
     const names = Object.keys(handlers)
     return {
       ...{ namespace, workerId: this.workerId, queues: [...queues], clientVersion, labels },
       handlers: names.includes('*') ? [] : names,
-      leaseTtl: wireDuration(leaseTtlMs, 'leaseTtlMs') ?? null,
+      leaseTtl: wireDuration(leaseTtlMs, 'leaseTtlMs'),
       capacity: this.concurrency,
       heldLeases: [...this.attempts.values()]
         .filter(({ isRevoked }) => !isRevoked)
@@ -181,10 +180,10 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.started?.resolve()
     for (const { taskId, leaseToken } of lost) {
       const attempt = this.attempts.get(`${taskId} ${leaseToken}`)
-      // One that has ended is told all the same: its lease is gone if the end was recorded.
+      // A finished attempt is still reported: its lease is also gone if the outcome was recorded.
       if (attempt?.outcome === undefined) attempt?.abort('LEASE_LOST')
     }
-    for (const attempt of this.attempts.values()) this.tell(attempt)
+    for (const attempt of this.attempts.values()) this.reportOutcome(attempt)
     if (this.state === 'draining') this.stream?.write({ drain: {} })
     this.giveCredit()
   }
@@ -193,15 +192,15 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.stream = undefined
     this.credits = 0
     this.reports.clear()
-    for (const attempt of this.attempts.values()) attempt.isTelling = false
+    for (const attempt of this.attempts.values()) attempt.isReportingProgress = false
     if (this.state === 'stopped') return
-    // It goes, or did not answer: others first.
+    // The node is shutting down or unresponsive.
     connection.avoid()
     if (error.tryAgain === 'no' && !this.wasWelcomed) {
       this.fail(error)
       return
     }
-    this.o.onError?.(error)
+    this.options.onError?.(error)
     if (monotonicMs() - this.welcomedMs >= steadyMs) this.failures = 0
     this.welcomedMs = Number.POSITIVE_INFINITY
     this.failures += 1
@@ -210,23 +209,23 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   }
 
   private fail(error: SchedulerError): void {
-    this.o.onError?.(error)
+    this.options.onError?.(error)
     this.finish(error)
   }
 
   // ---- leases
 
   private renewed(sentMs: number, ttlMs: number): void {
-    this.trust.renewed(sentMs, ttlMs)
-    this.watchTrust()
+    this.leaseDeadline.renewed(sentMs, ttlMs)
+    this.watchLeaseDeadline()
   }
 
   /** Timers may fire early: the clock decides (CLIENT-10). */
-  private watchTrust(): void {
-    clearTimeout(this.trustTimer)
-    const leftMs = this.trust.leftMs(monotonicMs())
+  private watchLeaseDeadline(): void {
+    clearTimeout(this.leaseTimer)
+    const leftMs = this.leaseDeadline.leftMs(monotonicMs())
     if (leftMs > 0) {
-      this.trustTimer = setTimeout(() => this.watchTrust(), Math.ceil(leftMs))
+      this.leaseTimer = setTimeout(() => this.watchLeaseDeadline(), Math.ceil(leftMs))
       return
     }
     for (const attempt of this.attempts.values()) attempt.abort('LEASE_LOST')
@@ -236,7 +235,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     const attempt = this.attempts.get(`${taskId} ${leaseToken}`)
     if (attempt === undefined) return
     const cause = String(reason).replace('REVOCATION_REASON_', '') as AbortCause
-    // That one is asked for its end, and its lease stands.
+    // REPLACED only asks the handler to finish; the lease stays valid.
     if (cause !== 'REPLACED') attempt.isRevoked = true
     attempt.abort(cause)
   }
@@ -258,7 +257,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.attempts.set(attempt.name, attempt)
     if (this.state !== 'running' || this.running >= this.concurrency) {
       attempt.outcome = { released: {} }
-      this.tell(attempt)
+      this.reportOutcome(attempt)
       return
     }
     void this.run(attempt)
@@ -266,31 +265,30 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
   private async run(attempt: WorkerAttempt): Promise<void> {
     this.running += 1
-    const { handlers } = this.o as { handlers: object }
-    const tellShown = (): void => this.report(attempt, { started: {} })
-    attempt.outcome = await attempt.run(handlers as Record<string, WorkerHandler<never>>, {
-      started: tellShown,
-      progress: () => this.tellProgress(attempt),
+    const { handlers } = this.options as { handlers: object }
+    attempt.outcome = await attempt.run(handlers as Handlers, {
+      started: () => this.report(attempt, { started: {} }),
+      progress: () => this.reportProgress(attempt),
     })
     this.running -= 1
     if (attempt.isRevoked) this.forget(attempt)
-    else this.tell(attempt)
+    else this.reportOutcome(attempt)
     this.giveCredit()
   }
 
   // ---- reports
 
-  /** What became of it, if it has ended (CLIENT-12). */
-  private tell(attempt: WorkerAttempt): void {
+  /** Does nothing while the handler runs (CLIENT-12). */
+  private reportOutcome(attempt: WorkerAttempt): void {
     if (attempt.outcome !== undefined) this.report(attempt, attempt.outcome, true)
   }
 
-  /** One at a time: what comes meanwhile is told by the newest. */
-  private tellProgress(attempt: WorkerAttempt): void {
+  /** One progress report is in flight at a time; of later updates only the newest is sent. */
+  private reportProgress(attempt: WorkerAttempt): void {
     const { progress } = attempt
-    if (progress === undefined || attempt.isTelling || this.stream === undefined) return
+    if (progress === undefined || attempt.isReportingProgress || this.stream === undefined) return
     attempt.progress = undefined
-    attempt.isTelling = true
+    attempt.isReportingProgress = true
     this.report(attempt, { progress: { progress } })
   }
 
@@ -304,41 +302,36 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   }
 
   private reported({ sequence, error: status }: ReportResult): void {
-    const told = this.reports.get(sequence)
+    const pending = this.reports.get(sequence)
     this.reports.delete(sequence)
-    if (told === undefined) return
-    const { attempt, isEnd } = told
+    if (pending === undefined) return
+    const { attempt, isEnd } = pending
+    const error = status && errorOfItem(status, {}, '')
     if (!isEnd) {
-      attempt.isTelling = false
-      if (status !== null && errorOfReport(status).code === 'STALE_LEASE')
-        attempt.abort('LEASE_LOST')
-      this.tellProgress(attempt)
-      return
-    }
-    if (status === null) {
-      this.forget(attempt)
-      return
-    }
-    this.refused(attempt, errorOfReport(status))
+      attempt.isReportingProgress = false
+      if (error?.code === 'STALE_LEASE') attempt.abort('LEASE_LOST')
+      this.reportProgress(attempt)
+    } else if (error === null) this.forget(attempt)
+    else this.refused(attempt, error)
   }
 
   private refused(attempt: WorkerAttempt, error: SchedulerError): void {
-    if (!answersOfReports.has(error.code)) {
-      if (error.tryAgain === 'no') this.o.onError?.(error)
+    if (!reportRefusals.has(error.code)) {
+      if (error.tryAgain === 'no') this.options.onError?.(error)
       const waitMs = Math.max(error.retryAfterMs, defaultRetryPolicy.delayMsMax * Math.random())
       const { stream } = this
       setTimeout(() => {
-        // Another stream has begun with it already.
-        if (stream === this.stream) this.tell(attempt)
+        // A newer stream has resent the outcome already.
+        if (stream === this.stream) this.reportOutcome(attempt)
       }, waitMs)
       return
     }
-    this.o.onError?.(error)
+    this.options.onError?.(error)
     const { outcome } = attempt
-    if (error.code === 'INVALID_ARGUMENT' && outcome !== undefined && !attempt.isToldPlainly) {
-      attempt.isToldPlainly = true
-      attempt.outcome = toldPlainly(outcome, error.message)
-      this.tell(attempt)
+    if (error.code === 'INVALID_ARGUMENT' && outcome !== undefined && !attempt.hasFallbackOutcome) {
+      attempt.hasFallbackOutcome = true
+      attempt.outcome = fallbackOutcome(outcome, error.message)
+      this.reportOutcome(attempt)
       return
     }
     this.forget(attempt)
@@ -350,7 +343,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     if (this.attempts.size === 0) this.idle?.()
   }
 
-  // ---- the end
+  // ---- shutdown
 
   private async drain(deadlineMs: number): Promise<void> {
     if (this.state !== 'running') {
@@ -359,7 +352,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     }
     this.state = 'draining'
     this.stream?.write({ drain: {} })
-    // What was on its way is here then, and is given back.
+    // Assignments that were in transit arrive before `caughtUp` resolves, and are released.
     const isIdle = async (): Promise<void> => {
       await this.stream?.caughtUp()
       if (this.attempts.size > 0) await new Promise<void>((resolve) => (this.idle = resolve))
@@ -376,28 +369,14 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.state = 'stopped'
     this.started?.reject(error)
     clearTimeout(this.timer)
-    clearTimeout(this.trustTimer)
+    clearTimeout(this.leaseTimer)
     this.stream?.close()
-    if (this.o.client === undefined) this.cluster.close()
+    if (this.options.client === undefined) this.cluster.close()
   }
-}
-
-function errorOfReport(status: NonNullable<ReportResult['error']>): SchedulerError {
-  return errorOfItem(status, { requestId: undefined }, '')
 }
 
 function closed(): SchedulerError {
   return new SchedulerError('CLOSED', 'the worker was stopped', { tryAgain: 'no' })
-}
-
-async function isInTime(ended: Promise<void>, waitMs: number): Promise<boolean> {
-  let timer: NodeJS.Timeout | undefined
-  const late = new Promise<false>((resolve) => {
-    timer = setTimeout(() => resolve(false), waitMs)
-  })
-  const isEnded = await Promise.race([ended.then(() => true), late])
-  clearTimeout(timer)
-  return isEnded
 }
 
 function newWorkerId(): string {

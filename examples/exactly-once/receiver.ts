@@ -1,4 +1,4 @@
-// Takes the tasks that charge orders. Any number of these may share the port:
+// Receives the webhooks that charge orders. Any number of instances may share the port:
 //   DATABASE_URL=… WEBHOOK_SECRET=whsec_… PORT=8080 node examples/exactly-once/receiver.ts
 
 import { createServer } from 'node:http'
@@ -7,7 +7,7 @@ import { createReceiver, postgresStore } from '#sdk/receiver'
 import { charge, createTables, type Order } from './shop.ts'
 
 const pool = new Pool({ connectionString: process.env['DATABASE_URL'] })
-// Connections that break while nobody uses them; the pool makes others.
+// An idle connection broke; the pool replaces it.
 pool.on('error', (error) => console.error('database:', error.message))
 await createTables(pool)
 

@@ -1,5 +1,4 @@
-// A shop that charges each order exactly once, whatever dies when: its tables and its two steps.
-// Owns: what is written in which transaction.  Does not: run (receiver.ts, relay.ts).
+// A shop that charges each order exactly once, despite crashes: its tables and two transactions.
 
 import type { Pool, PoolClient } from 'pg'
 import { enqueueTasks, outboxSchema } from '#sdk'
@@ -11,7 +10,7 @@ export interface Order {
   readonly amount: number
 }
 
-/** Each start of a program may run it. */
+/** Safe to run at every start. */
 export async function createTables(pool: Pool): Promise<void> {
   await pool.query(`
     -- Two that start together would both make them.
@@ -25,7 +24,7 @@ export async function createTables(pool: Pool): Promise<void> {
   `)
 }
 
-/** The order and the task that charges it: both are there, or neither. */
+/** Commits the order and the task that charges it atomically. */
 export async function placeOrder(pool: Pool, order: Order, webhook: string): Promise<void> {
   const client = await pool.connect()
   try {
@@ -42,7 +41,7 @@ export async function placeOrder(pool: Pool, order: Order, webhook: string): Pro
   }
 }
 
-/** In the transaction that marks the task as done. Nothing in here asks whether it ran before. */
+/** Runs in the transaction that marks the task as done, so it need not check for duplicates. */
 export async function charge(transaction: PoolClient, order: Order): Promise<void> {
   const { id, account, amount } = order
   await transaction.query('insert into charges values ($1, $2)', [id, amount])

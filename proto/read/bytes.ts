@@ -1,5 +1,4 @@
-// Bytes as JSON has them: base64 in either alphabet, padded or not.
-// Owns: what is base64.  Does not: guess that a text was meant.
+// Parses base64 in either alphabet, padded or not.
 
 import { readAs, type Reading, shown, unreadable } from './reading.ts'
 
@@ -13,7 +12,7 @@ export function readBytes(text: string): Reading<string> {
   const canonical = Buffer.from(compact, 'base64').toString('base64')
   const plain = (one: string): string =>
     one.replaceAll('-', '+').replaceAll('_', '/').replace(/=+$/, '')
-  // Bits behind the last byte are zero in base64, and anything in a word.
+  // In real base64 the bits after the last byte are zero; in an ordinary word they rarely are.
   if (plain(canonical) !== plain(compact)) return unreadable(`${shown(text)} is not base64`, mend)
   return readAs(canonical)
 }

@@ -1,12 +1,8 @@
-// One of a list of names, as people spell it.
-// Owns: which spellings mean the same name.  Does not: know the lists.
+// Matches user input to one of a list of names, and suggests the closest on a typo.
 
 import { readAs, type Reading, shown, unreadable } from './reading.ts'
 
-/**
- * The name that is meant. Case does not matter, nor whether words are joined by `-`, `_`, a blank
- * or nothing, nor a prefix that all names share (`TASK_STATE_`), which messages leave out.
- */
+/** Ignores case, word separators, and a prefix that all names share (`TASK_STATE_`). */
 export function readChoice<Name extends string>(
   text: string,
   names: readonly Name[],
@@ -36,10 +32,10 @@ export function sharedPrefix(names: readonly string[]): string {
   return first.slice(0, first.lastIndexOf('_', length - 1) + 1)
 }
 
-/** Nobody mistypes a longer name than there is. */
+/** No name is this long, so longer input is not a typo. */
 const guessedCharsMax = 64
 
-/** Edits that lead from one text to another. */
+/** Levenshtein distance. */
 function distance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, at) => at)
   for (let i = 0; i < a.length; i += 1) {

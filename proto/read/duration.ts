@@ -1,5 +1,4 @@
-// Durations as people write them.
-// Owns: spellings of a length of time.  Does not: know which lengths a field allows.
+// Parses durations as people write them.
 
 import { readAs, type Reading, shown, unreadable } from './reading.ts'
 
@@ -49,24 +48,8 @@ function partsMs(text: string): number | undefined {
   return Math.round(ms)
 }
 
+/** Rewrites `P1DT10M` as `1d10m`. Before the T an M means months, which are not accepted. */
 function iso8601Ms(text: string): number | undefined {
-  const found = /^P([\d.WD]*)(?:T([\d.HMS]+))?$/i.exec(text)
-  if (found === null) return undefined
-  // Behind the T an M is minutes; before it months, which are not taken.
-  const parts = [...partsOf(found[1] ?? '', 'WD'), ...partsOf(found[2] ?? '', 'HMS')]
-  const isWhole = parts.map(([whole]) => whole).join('') === text.replaceAll(/[PT]/gi, '')
-  if (parts.length === 0 || !isWhole) return undefined
-  return Math.round(parts.reduce((ms, [, number, unit]) => ms + Number(number) * unitMs(unit), 0))
-}
-
-/** The numbers with one of these letters, in the order in which ISO 8601 wants them. */
-function partsOf(text: string, letters: string): (readonly [string, string, string])[] {
-  return letters.split('').flatMap((letter) => {
-    const [whole, number] = new RegExp(`(\\d+(?:\\.\\d+)?)${letter}`, 'i').exec(text) ?? []
-    return whole === undefined || number === undefined ? [] : [[whole, number, letter] as const]
-  })
-}
-
-function unitMs(name: string): number {
-  return units.find(([names]) => names.test(name.toLowerCase()))?.[1] ?? Number.NaN
+  const isValid = /^P([\d.]+W)?([\d.]+D)?(T(?=.)([\d.]+H)?([\d.]+M)?([\d.]+S)?)?$/i.test(text)
+  return isValid ? partsMs(text.toLowerCase().replaceAll(/[pt]/g, '')) : undefined
 }

@@ -1,10 +1,7 @@
-// JSON whose numbers mean what was written.
-// Owns: the syntax, and numbers that JavaScript would round.  Does not: know messages
-// (json-input.ts).
+// Parses JSON, refusing integers that JavaScript would silently round, such as a 19-digit id.
 
 import { readAs, type Reading, unreadable } from './reading.ts'
 
-/** Any JSON. An id of 19 digits is refused: it would become another one, silently. */
 export function readJson(text: string): Reading<unknown> {
   let value: unknown
   try {
@@ -19,7 +16,7 @@ export function readJson(text: string): Reading<unknown> {
   return unreadable(wrong, `write "${rounded}", in quotes`)
 }
 
-/** Strings are jumped over with `indexOf`: a payload of some MiB may be one of them. */
+/** Skips strings with `indexOf`, because one may be a payload of several MiB. */
 function roundedNumber(json: string): string | undefined {
   let from = 0
   while (from < json.length) {

@@ -13,7 +13,6 @@ import {
   readJson,
   readMoment,
   readNumber,
-  readSize,
   readText,
   readTime,
 } from './index.ts'
@@ -166,14 +165,6 @@ describe('numbers', () => {
     for (const text of ['', ' ', '0x10', 'NaN', 'Infinity', '1,5', '1_000']) {
       refused(readNumber(text), /not a number/, /write a number/)
     }
-  })
-
-  test('sizes know both thousands', () => {
-    assert.equal(valueOf(readSize('64KiB')), 65_536)
-    assert.equal(valueOf(readSize('10 MB')), 10_000_000)
-    assert.equal(valueOf(readSize('1.5m')), 1_572_864)
-    assert.equal(valueOf(readSize('1048576')), 1_048_576)
-    refused(readSize('10 apples'), /not a size/, /64KiB/)
   })
 })
 

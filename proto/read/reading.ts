@@ -1,6 +1,5 @@
-// What every reader of people's text answers: the value, or what is wrong and how to mend it.
-// Owns: the type, and how a text is shown in a message.  Does not: throw. Whoever reads a request,
-// a file or an option knows where the text stood, and says so in its own kind of error.
+// The result of parsing user input: a value, or the problem and its fix. Parsers do not throw,
+// because only the caller knows where the input came from and which kind of error to raise.
 
 export type Reading<T> =
   | { readonly ok: true; readonly value: T }
@@ -15,10 +14,9 @@ export function unreadable(wrong: string, mend: string): Reading<never> {
   return { ok: false, wrong, mend }
 }
 
-/** Longer texts are cut: a message is for people. */
 const shownCharsMax = 60
 
-/** A value as a message quotes it. */
+/** Quotes a value for an error message, truncating long ones. */
 export function shown(value: unknown): string {
   const text = JSON.stringify(value) ?? String(value)
   return text.length <= shownCharsMax ? text : `${text.slice(0, shownCharsMax)}…`

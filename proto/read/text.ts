@@ -1,5 +1,4 @@
-// The text of a file or a stream, whatever program has saved it.
-// Owns: byte-order marks and encodings.  Does not: guess: Latin-1 looks like any other bytes.
+// Decodes text files. Encodings are never guessed: Latin-1 looks like any other bytes.
 
 import { readAs, type Reading, unreadable } from './reading.ts'
 
@@ -26,7 +25,7 @@ function decoded(bytes: Uint8Array, encoding: string, name: string): Reading<str
   }
 }
 
-/** The end of the longest part from the start that is UTF-8. */
+/** The length of the longest valid UTF-8 prefix. */
 function firstWrong(bytes: Uint8Array): number {
   let [good, bad] = [0, bytes.length]
   while (bad - good > 1) {
@@ -48,7 +47,23 @@ function isUtf8Start(bytes: Uint8Array): boolean {
 }
 
 function lineOf(bytes: Uint8Array, at: number): number {
-  let line = 1
-  for (let i = 0; i < at; i += 1) if (bytes[i] === 0x0a) line += 1
-  return line
+  return bytes.subarray(0, at).filter((byte) => byte === 0x0a).length + 1
+}
+
+/** RFC 5545 folds lines by bytes, even inside a character, so they are unfolded before decoding. */
+export function readIcalText(bytes: Uint8Array): Reading<string> {
+  // Folding never splits UTF-16 characters.
+  const read = readText(bytes.includes(0) ? bytes : unfolded(bytes))
+  // An empty file would clear the calendar, and schedules would run on holidays.
+  const isEmpty = read.ok && read.value.trim() === ''
+  return isEmpty
+    ? unreadable('it is empty', 'fetch the file again: its download may have failed')
+    : read
+}
+
+function unfolded(bytes: Uint8Array): Uint8Array {
+  const text = Buffer.from(bytes)
+    .toString('latin1')
+    .replaceAll(/\r?\n[ \t]/g, '')
+  return Buffer.from(text, 'latin1')
 }

@@ -1,17 +1,16 @@
-// Times as people write them.
-// Owns: spellings of a moment; a date that does not exist is refused, never moved to the next one.
-// Does not: read a clock: what is relative to now comes back as a delay.
+// Parses times as people write them. A date that does not exist is refused, never rolled over.
+// No clock is read: a relative time is returned as a delay.
 
 import { readDuration } from './duration.ts'
 import { readAs, type Reading, shown, unreadable } from './reading.ts'
 import { offsetsOf, utcMsOf, type WallTime } from './wall-time.ts'
 
 export interface TimeOptions {
-  /** Where a time without an offset is read, such as `Europe/Berlin`. Absent: it is refused. */
+  /** The zone of a time without an offset, such as `Europe/Berlin`. Default: refuse such times. */
   readonly timeZone?: string | undefined
 }
 
-/** A time on the clock, or one from now on; `delayMs` is negative for what is past. */
+/** An absolute or a relative time; `delayMs` is negative for the past. */
 export type Moment = { readonly atMs: number } | { readonly delayMs: number }
 
 const pattern = new RegExp(
@@ -40,7 +39,7 @@ export function readTime(text: string, { timeZone }: TimeOptions = {}): Reading<
     hour: Number(hour),
     minute: Number(minute),
     second: isLeapSecond ? 59 : Number(second),
-    // Rounded up: what is due then is not early.
+    // Rounded up, so that a task never fires early.
     ms: Math.min(999, Math.ceil(Number(`0.${fraction || 0}`) * 1_000)),
   }
   const utcMs = utcMsOf(wall)

@@ -1,6 +1,4 @@
-// A time on the wall of a time zone, as a moment.
-// Owns: which moments show a date and an hour in a zone: one, none or two.
-// Does not: compute schedules (engine/schedule), which decide what a clock change means to them.
+// Maps a local time in a time zone to instants: one, none (DST gap) or two (DST overlap).
 
 export interface WallTime {
   readonly year: number
@@ -31,10 +29,7 @@ export function utcMsOf(wall: WallTime): number | undefined {
 /** A day: no two clock changes of a zone are nearer, and no offset is larger. */
 const dayMs = 86_400_000
 
-/**
- * The offsets from UTC, in milliseconds, with which a zone shows this time: none where its clocks
- * are put forward over it, two where they are put back over it. Undefined: there is no such zone.
- */
+/** The UTC offsets, in ms, at which a zone shows this time; undefined for an unknown zone. */
 export function offsetsOf(wallUtcMs: number, timeZone: string): readonly number[] | undefined {
   const format = formatOf(timeZone)
   if (format === undefined) return undefined

@@ -16,7 +16,7 @@ const worker = new Worker({
       if (payload.name === undefined) throw new NonRetryableError('whom?')
       return { greeting: `hello ${payload.name}` }
     },
-    // Long work says how far it is, and stops when it is told to.
+    // A long-running handler reports progress, and stops when its signal aborts.
     count: async ({ payload }: WorkerTask<{ readonly to: number }>, { signal, heartbeat }) => {
       for (let at = 1; at <= payload.to; at += 1) {
         await sleep(100, undefined, { signal })
@@ -30,5 +30,5 @@ const worker = new Worker({
 
 await worker.start()
 console.log(`${worker.workerId} is ready`)
-// What runs is finished first, for at most ten seconds.
+// Running handlers get up to ten seconds to finish.
 process.once('SIGTERM', () => void worker.stop({ deadlineMs: 10_000 }))

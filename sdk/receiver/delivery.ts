@@ -1,5 +1,4 @@
-// What a handler is given.
-// Owns: the headers of schedd as values.  Does not: verify, answer (answer.ts).
+// The argument of a webhook handler, parsed from the request's headers.
 
 import { headerOf, type HeaderSource } from './headers.ts'
 
@@ -10,36 +9,29 @@ export interface Delivery {
   readonly body: Uint8Array
   readonly contentType: string
   readonly headers: HeaderSource
-  /** Counted from 1; 1 also if the sender does not say. */
+  /** Counts from 1; also 1 if the header is missing. */
   readonly attempt: number
-  /** Grows from attempt to attempt. Give it to what you write to, if that can compare. 0: none. */
+  /** Rises with every attempt; pass it to stores that can refuse stale writes. 0 if missing. */
   readonly fencingToken: number
   /** When it was due. */
   readonly scheduledTime: Date | undefined
-  /** Of an occurrence: the schedule that made it. */
+  /** Set if a schedule created the task. */
   readonly scheduleId: string | undefined
-  /**
-   * Reports what became of it later, by `client.reports`, if the answer is 202 with the header
-   * `task-report-within`. Undefined: the sender takes no such reports.
-   */
+  /** For `client.reports`, after a 202 with `task-report-within`; undefined if unsupported. */
   readonly reportToken: string | undefined
-  /** Aborted when the time for the work is over: stop, it will be tried again. */
+  /** Aborts when the handler's time is up. Stop then: the task will be retried. */
   readonly signal: AbortSignal
   text(): string
   json(): unknown
 }
 
-export interface Received {
-  readonly id: string
-  readonly headers: HeaderSource
-  readonly body: Uint8Array
-}
+export type Received = Pick<Delivery, 'id' | 'headers' | 'body'>
 
 export function deliveryOf({ id, headers, body }: Received, signal: AbortSignal): Delivery {
   const scheduled = headerOf(headers, 'scheduled-time')
   const text = (): string => new TextDecoder().decode(body)
   return {
-    // In what is signed no full stop stands within the id.
+    // The sender escapes full stops, which separate the parts of the signed content.
     id: id.replaceAll('%2E', '.'),
     body,
     headers,

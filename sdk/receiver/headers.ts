@@ -1,7 +1,6 @@
-// Headers as the different servers hand them over.
-// Owns: finding one by its name.  Does not: know what it means.
+// Header lookup across the representations that HTTP servers use.
 
-/** Of `node:http`, Express, Fetch and functions as a service. */
+/** The headers of `node:http`, Express, Fetch or a serverless platform. */
 export type HeaderSource =
   | { get(name: string): string | null }
   | Readonly<Record<string, string | readonly string[] | undefined>>
@@ -16,7 +15,7 @@ export function headerOf(headers: HeaderSource, name: string): string | undefine
 const isHeaders = (headers: HeaderSource): headers is { get(name: string): string | null } =>
   typeof headers['get'] === 'function'
 
-/** Gateways in front of functions keep the sender's capitals. */
+/** Serverless gateways preserve the sender's capitalization. */
 function spelledOtherwise(headers: object, name: string): string {
   return Object.keys(headers).find((key) => key.toLowerCase() === name) ?? name
 }

@@ -1,27 +1,14 @@
-// Receiving from schedd: `@schedd/client/receiver`. Loads nothing of the client's connections.
+// The public exports of `@schedd/client/receiver`, which does not load gRPC.
 
 export type { Answer } from './answer.ts'
 export type { Delivery } from './delivery.ts'
-export type { FetchHandler } from './fetch-http.ts'
+export type { FetchHandler, NodeHandler } from './http-adapters.ts'
 export type { HeaderSource } from './headers.ts'
-export { type ClaimTable, type Claimed, type Holder, leasedStore } from './leased-store.ts'
-export type { LeaseOptions } from './leased-store.ts'
-export { memoryStore, type MemoryStoreOptions } from './memory-store.ts'
-export type { NodeHandler } from './node-http.ts'
+export * from './leased-store.ts'
+export * from './memory-store.ts'
 export type { PostgresClient } from './postgres-client.ts'
-export {
-  postgresStore,
-  type PostgresStoreOptions,
-  postgresStoreSchema,
-} from './postgres-store.ts'
-export { createReceiver, type Receiver, type ReceiverOptions } from './receiver.ts'
-export { type RedisClient, redisStore, type RedisStoreOptions } from './redis-store.ts'
-export {
-  createVerifier,
-  SignatureError,
-  type SignatureFault,
-  type VerifiedWebhook,
-  type VerifierOptions,
-  type Verify,
-} from './signature.ts'
+export * from './postgres-store.ts'
+export * from './receiver.ts'
+export * from './redis-store.ts'
+export * from './signature.ts'
 export type { Claim, DedupeStore, Done, Result } from './store.ts'

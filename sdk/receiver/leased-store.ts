@@ -1,16 +1,15 @@
-// A dedupe store over anything that can change one record at once: Redis, a map, a table.
-// Owns: when a claim is renewed, given up and let go.  Does not: keep records (ClaimTable).
-//   RECEIVER-7. Whoever died at work is followed after `leaseMs`, by an attempt with the same token
-//       or a higher one. It can not know how far the dead one had come: only a store whose
-//       transaction holds the effects as well can (postgres-store.ts).
-//   RECEIVER-8. Whoever can not renew its claim is told to stop before another can follow it; if it
-//       does not, its answer is refused.
+// A lease-based dedupe store over any table with atomic single-record updates, such as Redis.
+//   RECEIVER-7. After `leaseMs`, an attempt with the same or a higher token takes over from a
+//       crashed holder. It cannot know how far that holder got: only a store whose transaction also
+//       holds the effects can (postgres-store.ts).
+//   RECEIVER-8. A holder that cannot renew its lease is aborted before another can take over; if it
+//       continues anyway, its answer is refused.
 
-import { monotonicMs } from '../clock.ts'
-import type { Claim, DedupeStore, Done, Result } from './store.ts'
+import { monotonicMs } from '../base/clock.ts'
+import type { DedupeStore, Done, Result } from './store.ts'
 
 export type Claimed =
-  /** It is this one's turn, under this number. */
+  /** The caller now holds the key. */
   | { readonly type: 'HELD' }
   | { readonly type: 'ANSWERED'; readonly answer: string }
   | { readonly type: 'BUSY' }
@@ -18,11 +17,11 @@ export type Claimed =
 
 export interface Holder {
   readonly key: string
-  /** Of this claim alone: no two have the same. */
+  /** Unique per claim. */
   readonly holder: string
 }
 
-/** Each of these has to happen at once, as one step, whoever else asks. */
+/** Each method must be atomic. */
 export interface ClaimTable {
   /**
    * In this order: ANSWERED if there is an answer; STALE if a higher token was seen; BUSY if
@@ -33,19 +32,19 @@ export interface ClaimTable {
   renew(claim: Holder & { readonly leaseMs: number }): Promise<boolean>
   /** Remembers the answer; false, and nothing changed, if this holder does not hold it any more. */
   answer(claim: Holder & { readonly answer: string }): Promise<boolean>
-  /** Lets go, if it is held by this holder. The token stays remembered. */
+  /** Releases the key if this holder holds it. The token stays stored. */
   release(claim: Holder): Promise<void>
 }
 
 export interface LeaseOptions {
-  /** Who says nothing for so long is taken for dead. Default 10,000. */
+  /** A holder that does not renew for this long is presumed dead. Default 10,000. */
   readonly leaseMs?: number
 }
 
 const leaseMsDefault = 10_000
 const answerTriesMax = 4
 const answerPauseMs = 50
-/** A lease is renewed so often in its time; the last part is there to stop in. */
+/** Renewals per lease time; the last interval is reserved for the handler to stop. */
 const partsOfLease = 4
 
 export function leasedStore(table: ClaimTable, options: LeaseOptions = {}): DedupeStore<undefined> {
@@ -53,19 +52,20 @@ export function leasedStore(table: ClaimTable, options: LeaseOptions = {}): Dedu
   return {
     async once(claim, work) {
       const held: Holder = { key: claim.key, holder: crypto.randomUUID() }
-      const askedMs = monotonicMs()
+      const claimedMs = monotonicMs()
       const claimed = await table.claim({ ...held, token: claim.token, leaseMs })
       if (claimed.type === 'ANSWERED') return { type: 'REPEATED', answer: claimed.answer }
       if (claimed.type !== 'HELD') return claimed
-      const lease = new Lease({ table, held, leaseMs, claim }, askedMs)
+      const renew = (): Promise<boolean> => table.renew({ ...held, leaseMs })
+      const stopRenewing = keepRenewing(renew, claim.control, { leaseMs, claimedMs })
       try {
         return await finish(table, held, await work(undefined))
       } catch (error) {
-        // The work may go on after its time: the next one begins when the lease has ended.
+        // Aborted work may still be running, so the next attempt waits for the lease to expire.
         if (!claim.control.signal.aborted) await table.release(held)
         throw error
       } finally {
-        lease.stop()
+        stopRenewing()
       }
     },
   }
@@ -74,7 +74,7 @@ export function leasedStore(table: ClaimTable, options: LeaseOptions = {}): Dedu
 async function finish(table: ClaimTable, held: Holder, done: Done): Promise<Result> {
   const { answer, final } = done
   if (!final) {
-    // What can not be let go ends with its lease.
+    // If the release fails, the lease expires.
     await table.release(held).catch(() => {})
   } else if (!(await remembered(table, held, answer))) {
     throw new Error('the lease ended before the work did: another attempt has followed')
@@ -83,8 +83,8 @@ async function finish(table: ClaimTable, held: Holder, done: Done): Promise<Resu
 }
 
 /**
- * False: another attempt has followed. Where nobody can know, since the table can not be reached,
- * the answer is given all the same: to refuse it would surely have the work repeated.
+ * False if another attempt has taken over. If the table is unreachable the answer is sent anyway,
+ * because refusing it would certainly repeat the work.
  */
 async function remembered(table: ClaimTable, held: Holder, answer: string): Promise<boolean> {
   for (let tries = 1; ; tries += 1) {
@@ -97,59 +97,38 @@ async function remembered(table: ClaimTable, held: Holder, answer: string): Prom
   }
 }
 
-interface LeaseOf {
-  readonly table: ClaimTable
-  readonly held: Holder
-  readonly leaseMs: number
-  readonly claim: Claim
-}
-
-/** Lives as long as this process does, and can reach the table. */
-class Lease {
-  private readonly o: LeaseOf
-  private renewedMs: number
-  private isAsking = false
-  private timer: NodeJS.Timeout | undefined
-
-  constructor(options: LeaseOf, askedMs: number) {
-    this.o = options
-    this.renewedMs = askedMs
-    this.arm()
+/** Renews a lease until the returned function is called, and aborts the work if it is lost. */
+function keepRenewing(
+  renew: () => Promise<boolean>,
+  control: AbortController,
+  { leaseMs, claimedMs }: { readonly leaseMs: number; readonly claimedMs: number },
+): () => void {
+  const intervalMs = leaseMs / partsOfLease
+  let renewedMs = claimedMs
+  let isRenewing = false
+  let isStopped = false
+  const timer = setTimeout(() => void tick(), intervalMs).unref()
+  const stop = (): void => {
+    isStopped = true
+    clearTimeout(timer)
   }
-
-  stop(): void {
-    clearTimeout(this.timer)
-    this.timer = undefined
+  const lose = (): void => {
+    stop()
+    control.abort(new Error('the claim was lost: another attempt may follow'))
   }
-
-  private arm(): void {
-    this.timer = setTimeout(() => this.look(), this.o.leaseMs / partsOfLease)
-    this.timer.unref()
-  }
-
-  private look(): void {
-    const { leaseMs } = this.o
-    if (monotonicMs() - this.renewedMs >= leaseMs - leaseMs / partsOfLease) return this.lose()
-    this.arm()
-    if (!this.isAsking) void this.renew()
-  }
-
-  private lose(): void {
-    this.stop()
-    this.o.claim.control.abort(new Error('the claim was lost: another attempt may follow'))
-  }
-
-  private async renew(): Promise<void> {
-    const askedMs = monotonicMs()
-    this.isAsking = true
+  const tick = async (): Promise<void> => {
+    const nowMs = monotonicMs()
+    if (nowMs - renewedMs >= leaseMs - intervalMs) return lose()
+    timer.refresh()
+    if (isRenewing) return
+    isRenewing = true
     try {
-      const { table, held, leaseMs } = this.o
-      if (await table.renew({ ...held, leaseMs })) this.renewedMs = askedMs
-      else if (this.timer !== undefined) this.lose()
+      if (await renew()) renewedMs = nowMs
+      else if (!isStopped) lose()
     } catch {
-      // The next one may succeed; without one in time the claim is given up (RECEIVER-8).
-    } finally {
-      this.isAsking = false
+      // The next renewal may succeed; if none does in time, the lease is lost (RECEIVER-8).
     }
+    isRenewing = false
   }
+  return stop
 }

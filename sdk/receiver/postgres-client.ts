@@ -1,9 +1,8 @@
-// What the SDK needs of a PostgreSQL client: that of `pg`, or one that looks like it.
-// Owns: borrowing a connection, names of tables in statements.  Does not: open transactions.
+// The part of a PostgreSQL client (`pg` or compatible) that the SDK needs.
 
 export interface PostgresClient {
   query(text: string, values?: unknown[]): Promise<{ readonly rows: unknown[] }>
-  /** Gives it back to its pool; with `true` it is closed instead. */
+  /** Returns the connection to its pool; with `true` it is closed instead. */
   release(close?: boolean): void
   on?(event: 'error', listener: (error: Error) => void): unknown
   off?(event: 'error', listener: (error: Error) => void): unknown
@@ -11,7 +10,7 @@ export interface PostgresClient {
 
 export interface Borrowed<Client> {
   readonly client: Client
-  /** Once. A connection in an unknown state is closed: what it began ends with it. */
+  /** Call once. A connection in an unknown state is closed, which ends its transaction. */
   readonly giveBack: (isClean: boolean) => void
 }
 
@@ -31,12 +30,12 @@ export async function borrow<Client extends PostgresClient>(
   }
 }
 
-/** It becomes part of statements. */
+/** The name is interpolated into SQL. */
 export function checkedTable(table: string): string {
   if (/^[a-z_][a-z0-9_]*(\.[a-z_][a-z0-9_]*)?$/.test(table)) return table
   throw new TypeError(`table: "${table}" is not a plain name in lower case`)
 }
 
-/** "If not exists" is no answer to two that start together: one would fail. */
-export const oneAtATime = (table: string): string =>
+/** Serializes migrations: of two concurrent `create … if not exists`, one would fail. */
+export const migrationLock = (table: string): string =>
   `select pg_advisory_xact_lock(hashtext('${table}'));`

@@ -1,20 +1,17 @@
-// Remembers in PostgreSQL, in the transaction of the work itself: what the handler wrote, and that
-// it was done, are committed together or not at all. This is exactly once, whatever dies when.
-// Owns: the table, the transaction around a handler.  Does not: connect.
-//   RECEIVER-10. One transaction at a time works on a key: it holds a lock that ends with it, and
-//       with its
-//        connection if the receiver dies.
-//   RECEIVER-11. Work that was given up can write nothing more: its connection is closed.
+// An exactly-once dedupe store: PostgreSQL commits the handler's writes and the key together.
+//   RECEIVER-10. One transaction at a time works on a key. Its lock ends with the transaction, or
+//       with the connection if the receiver dies.
+//   RECEIVER-11. Aborted work can write nothing more: its connection is closed.
 
-import { borrow, checkedTable, oneAtATime, type PostgresClient } from './postgres-client.ts'
-import { type Claim, type DedupeStore, type Done, keepMsDefault, type Result } from './store.ts'
+import { borrow, checkedTable, migrationLock, type PostgresClient } from './postgres-client.ts'
+import { type DedupeStore, keepMsDefault, type Result } from './store.ts'
 
 export interface PostgresStoreOptions<Client extends PostgresClient> {
   /** A connection for one transaction: `() => pool.connect()`. */
   readonly connect: () => Promise<Client>
   /** Default `schedd_done`; may name its schema, too. */
   readonly table?: string
-  /** How long a key is remembered after it was last heard of. Default ten days. */
+  /** How long a key is retained after its last use. Default ten days. */
   readonly keepMs?: number
 }
 
@@ -23,7 +20,7 @@ const tableDefault = 'schedd_done'
 /** The table and its index; run it once, or as one of your migrations. */
 export function postgresStoreSchema(table: string = tableDefault): string {
   const name = checkedTable(table)
-  return `${oneAtATime(name)}
+  return `${migrationLock(name)}
 create table if not exists ${name} (
   key text primary key,
   -- The highest fencing token that came with this key.
@@ -36,11 +33,11 @@ create index if not exists ${name.replaceAll('.', '_')}_forgotten_at on ${name} 
 `
 }
 
-/** So many claims clear away keys whose time is over, and at most so many of them. */
+/** Expired keys are swept in bounded batches, once per this many claims. */
 const claimsPerSweep = 100
 const sweptKeysMax = 500
 
-/** The handler's second argument is the client of the transaction: write by it, never commit. */
+/** The handler's second argument is the transaction's client: write through it, never commit. */
 export function postgresStore<Client extends PostgresClient>(
   options: PostgresStoreOptions<Client>,
 ): DedupeStore<Client> {
@@ -48,18 +45,33 @@ export function postgresStore<Client extends PostgresClient>(
   const { keepMs = keepMsDefault } = options
   let claimCount = 0
   return {
-    async once(claim, work) {
+    async once({ key, token, control }, work) {
       const { client, giveBack } = await borrow(options.connect)
-      const transaction = new Transaction(client, { statements, claim, keepMs })
-      let isClean = false
+      let undo = 'rollback'
+      let isClean = true
       try {
         claimCount += 1
         if (claimCount % claimsPerSweep === 0) await client.query(statements.sweep)
-        const result = await transaction.run(work)
-        isClean = true
-        return result
+        // Each statement must see what other attempts have committed before it.
+        await client.query('begin isolation level read committed')
+        const claimed = await client.query(statements.claim, [key, token, keepMs])
+        if (claimed.rows.length === 0) {
+          const { rows } = await client.query(statements.known, [key])
+          await client.query('rollback')
+          return whyUnclaimed(rows[0], token)
+        }
+        await client.query('savepoint schedd_work')
+        // From here on, undoing the work keeps its fencing token (RECEIVER-4).
+        undo = 'rollback to savepoint schedd_work; commit'
+        const { answer, final } = await work(client)
+        if (final) {
+          await client.query(statements.answer, [key, answer, keepMs])
+          // Fails if the handler has ended the transaction itself, which broke atomicity.
+          await client.query('release savepoint schedd_work; commit')
+        } else isClean = await tryQuery(client, undo)
+        return { type: 'WORKED', answer }
       } catch (error) {
-        isClean = !claim.control.signal.aborted && (await transaction.end())
+        isClean = !control.signal.aborted && (await tryQuery(client, undo))
         throw error
       } finally {
         giveBack(isClean)
@@ -68,11 +80,9 @@ export function postgresStore<Client extends PostgresClient>(
   }
 }
 
-type Statements = ReturnType<typeof statementsFor>
-
 function statementsFor(table: string) {
   return {
-    // Where two meet, the second gets nothing at once instead of waiting with its connection.
+    // A concurrent attempt gets no row at once, instead of blocking a connection.
     claim: `insert into ${table} as known (key, token, forgotten_at)
       select $1::text, $2::bigint, now() + $3::bigint * interval '1 millisecond'
       where pg_try_advisory_xact_lock(hashtextextended('${table}:' || $1::text, 0))
@@ -91,63 +101,18 @@ function statementsFor(table: string) {
   }
 }
 
-interface TransactionOptions {
-  readonly statements: Statements
-  readonly claim: Claim
-  readonly keepMs: number
+function whyUnclaimed(row: unknown, ownToken: number): Result {
+  const known = row as { readonly answer: string | null; readonly token: string } | undefined
+  if (typeof known?.answer === 'string') return { type: 'REPEATED', answer: known.answer }
+  const token = Number(known?.token ?? 0)
+  return token > ownToken ? { type: 'STALE', token } : { type: 'BUSY' }
 }
 
-class Transaction<Client extends PostgresClient> {
-  private readonly client: Client
-  private readonly o: TransactionOptions
-  private isWorking = false
-
-  constructor(client: Client, options: TransactionOptions) {
-    this.client = client
-    this.o = options
-  }
-
-  async run(work: (client: Client) => Promise<Done>): Promise<Result> {
-    const { client } = this
-    const { statements, claim, keepMs } = this.o
-    const { key, token } = claim
-    // Each statement has to see what was committed before it: others wait for that, not for us.
-    await client.query('begin isolation level read committed')
-    const { rows } = await client.query(statements.claim, [key, token, keepMs])
-    if (rows.length === 0) return await this.otherwise()
-    await client.query('savepoint schedd_work')
-    this.isWorking = true
-    const { answer, final } = await work(client)
-    if (final) {
-      await client.query(statements.answer, [key, answer, keepMs])
-      // Fails if the handler has ended the transaction: then this was not one.
-      await client.query('release savepoint schedd_work; commit')
-    } else await this.end()
-    return { type: 'WORKED', answer }
-  }
-
-  /** Not our turn: why? */
-  private async otherwise(): Promise<Result> {
-    const { statements, claim } = this.o
-    const { rows } = await this.client.query(statements.known, [claim.key])
-    await this.client.query('rollback')
-    const known = rows[0] as { readonly answer: string | null; readonly token: string } | undefined
-    if (typeof known?.answer === 'string') return { type: 'REPEATED', answer: known.answer }
-    const token = Number(known?.token ?? 0)
-    return token > claim.token ? { type: 'STALE', token } : { type: 'BUSY' }
-  }
-
-  /**
-   * Undoes the work and keeps its token (RECEIVER-4). False if the connection is not fit for more.
-   */
-  async end(): Promise<boolean> {
-    try {
-      await this.client.query(
-        this.isWorking ? 'rollback to savepoint schedd_work; commit' : 'rollback',
-      )
-      return true
-    } catch {
-      return false
-    }
+async function tryQuery(client: PostgresClient, statement: string): Promise<boolean> {
+  try {
+    await client.query(statement)
+    return true
+  } catch {
+    return false
   }
 }

@@ -6,7 +6,7 @@ import { createHmac } from 'node:crypto'
 import { createServer, request as httpRequest, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import test, { type TestContext } from 'node:test'
-import { wallMs } from '../clock.ts'
+import { wallMs } from '../base/clock.ts'
 import type { Delivery } from './delivery.ts'
 import { memoryStore } from './memory-store.ts'
 import { createReceiver, type Receiver, type ReceiverOptions } from './receiver.ts'
@@ -51,7 +51,7 @@ const receiverOf = (options: Options): Receiver =>
 type Send = (sent?: Sent) => Promise<{ readonly status: number; readonly text: string }>
 
 /** The same receiver, behind Node's server and behind Fetch. */
-async function doors(t: TestContext, receiver: Receiver): Promise<Record<string, Send>> {
+async function adapters(t: TestContext, receiver: Receiver): Promise<Record<string, Send>> {
   const url = await listen(t, createServer(receiver.node))
   const answer = async (response: Response) => ({
     status: response.status,
@@ -80,7 +80,7 @@ test('a handler gets what was sent, once; later attempts get its answer', async 
       return { status: 201, headers: { 'x-mine': 'yes' }, body: { sum: 3 } }
     },
   })
-  for (const [name, send] of Object.entries(await doors(t, receiver))) {
+  for (const [name, send] of Object.entries(await adapters(t, receiver))) {
     const id = `report@2026-03-01T00:00:00Z ${name}`
     const headers = { 'schedule-id': 'report' }
     const first = await send({ id, headers })
@@ -129,9 +129,9 @@ test('a handler that returned has done the work, whatever it returned (RECEIVER-
       return (typeof answer === 'function' ? answer() : answer) as never
     },
   })
-  for (const [door, send] of Object.entries(await doors(t, receiver))) {
+  for (const [adapter, send] of Object.entries(await adapters(t, receiver))) {
     for (const [name, [, status, text]] of Object.entries(returned)) {
-      const id = `${name} ${door}`
+      const id = `${name} ${adapter}`
       for (const attempt of status < 300 ? [1, 2] : [1]) {
         const answer = await send({ id, attempt, token: attempt })
         assert.equal(answer.status, status, id)
@@ -150,7 +150,7 @@ test('who reports later works again when the report has not come', async (t) => 
       return { status: 202, headers: { 'Task-Report-Within': '60' } }
     },
   })
-  const { node = () => assert.fail('a door') } = await doors(t, receiver)
+  const { node = () => assert.fail('a adapter') } = await adapters(t, receiver)
   for (const attempt of [1, 2]) {
     const headers = { 'task-report-token': `t${attempt}` }
     assert.equal((await node({ id: 'a%2Eb', attempt, token: attempt, headers })).status, 202)
@@ -163,7 +163,7 @@ test('who reports later works again when the report has not come', async (t) => 
 
 test('what is not signed right reaches no handler', async (t) => {
   const receiver = receiverOf({ handle: () => assert.fail('it was handled') })
-  for (const [name, send] of Object.entries(await doors(t, receiver))) {
+  for (const [name, send] of Object.entries(await adapters(t, receiver))) {
     const forged = await send({ headers: { 'webhook-id': 'task-2' } })
     assert.deepEqual(forged, { status: 401, text: 'no signature is of one of the secrets' }, name)
   }
@@ -171,7 +171,7 @@ test('what is not signed right reaches no handler', async (t) => {
 
 test('a long body is refused before it is all here', async (t) => {
   const receiver = receiverOf({ bodyBytesMax: 1_000, handle: () => undefined })
-  for (const send of Object.values(await doors(t, receiver))) {
+  for (const send of Object.values(await adapters(t, receiver))) {
     assert.equal((await send({ body: 'x'.repeat(1_000) })).status, 204)
     const refused = await send({ id: 'long', body: 'x'.repeat(1_001) })
     assert.deepEqual(refused, { status: 413, text: 'the body is longer than 1000 bytes' })
@@ -190,7 +190,7 @@ test('what failed is tried again, and the cause goes to onError alone', async (t
       return { body: 'done' }
     },
   })
-  const send = (await doors(t, receiver))['node'] as Send
+  const send = (await adapters(t, receiver))['node'] as Send
   assert.deepEqual(await send(), { status: 500, text: 'the work failed; it can be tried again' })
   assert.deepEqual(told, ['task-1: Error: the password is 1234'])
   assert.deepEqual(await send({ token: 11 }), { status: 429, text: 'later' })
@@ -207,8 +207,8 @@ test('an attempt waits for the one at work and gets its answer, or comes back', 
     return end.promise
   }
   const store = memoryStore()
-  const patient = (await doors(t, receiverOf({ store, handle })))['node'] as Send
-  const hasty = (await doors(t, receiverOf({ store, handle, waitMsMax: 0 })))['node'] as Send
+  const patient = (await adapters(t, receiverOf({ store, handle })))['node'] as Send
+  const hasty = (await adapters(t, receiverOf({ store, handle, waitMsMax: 0 })))['node'] as Send
   const first = patient()
   await begun.promise
   const second = patient({ attempt: 2, token: 11 })
@@ -264,7 +264,7 @@ test('work that takes too long is told to stop, and tried again', async (t) => {
       return new Promise(() => {})
     },
   })
-  const send = (await doors(t, receiver))['node'] as Send
+  const send = (await adapters(t, receiver))['node'] as Send
   assert.equal((await send()).status, 500)
   assert.match(String(await stopped.promise), /longer than 100 ms/)
   assert.deepEqual(await send({ token: 11 }), { status: 200, text: 'second' })
@@ -336,7 +336,7 @@ test('ids of two namespaces in one store are two things', async (t) => {
   const handled: string[] = []
   for (const scope of ['billing/', 'reports/']) {
     const handle = ({ id }: Delivery): undefined => void handled.push(`${scope}${id}`)
-    const send = (await doors(t, receiverOf({ store, scope, handle })))['node'] as Send
+    const send = (await adapters(t, receiverOf({ store, scope, handle })))['node'] as Send
     await send()
     await send({ token: 11 })
   }

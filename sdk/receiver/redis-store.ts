@@ -1,21 +1,18 @@
-// Remembers in Redis, for any number of receivers: one hash for each key, changed by scripts.
-// Owns: the scripts and the names of keys.  Does not: connect (whoever has the client does), time
-// leases (leased-store.ts).
-//   RECEIVER-9. Only the clock of Redis says when a lease has ended: those of the receivers may
-//       differ.
+// A dedupe store in Redis for any number of receivers: one hash per key, updated by Lua scripts.
+//   RECEIVER-12. Only Redis's clock decides when a lease expires; receivers' clocks may differ.
 
-import { type ClaimTable, leasedStore, type LeaseOptions } from './leased-store.ts'
+import { type Claimed, type ClaimTable, leasedStore, type LeaseOptions } from './leased-store.ts'
 import { type DedupeStore, keepMsDefault } from './store.ts'
 
-/** As `ioredis` has it. For `node-redis` see docs/exactly-once.md. */
+/** The signature of `ioredis`. For `node-redis` see docs/exactly-once.md. */
 export interface RedisClient {
   eval(script: string, keyCount: number, ...args: (string | number)[]): Promise<unknown>
 }
 
 export interface RedisStoreOptions extends LeaseOptions {
-  /** Put before the keys. Default `schedd:done:`. */
+  /** The key prefix. Default `schedd:done:`. */
   readonly prefix?: string
-  /** How long a key is remembered after it was last heard of. Default ten days. */
+  /** How long a key is retained after its last use. Default ten days. */
   readonly keepMs?: number
 }
 
@@ -64,10 +61,8 @@ function redisTable(redis: RedisClient, options: RedisStoreOptions): ClaimTable 
     redis.eval(script, 1, `${prefix}${key}`, ...args)
   return {
     async claim({ key, holder, token, leaseMs }) {
-      const [type, value] = (await run(claimScript, key, token, holder, leaseMs, keepMs)) as [
-        'ANSWERED' | 'STALE' | 'BUSY' | 'HELD',
-        string,
-      ]
+      const reply = await run(claimScript, key, token, holder, leaseMs, keepMs)
+      const [type, value] = reply as [Claimed['type'], string]
       if (type === 'ANSWERED') return { type, answer: value }
       return type === 'STALE' ? { type, token: Number(value) } : { type }
     },

@@ -1,25 +1,13 @@
-// Who sent a webhook, and that it came as it was sent: Standard Webhooks 1.0.0.
-// Owns: secrets as they are handed out (`whsec_`, `whpk_`), signatures, the age of a request.
-// Does not: read a request from a connection (raw-request.ts), remember ids (store.ts).
-//   RECEIVER-1. What is signed is the id, the time and the raw bytes of the body: text that was
-//       parsed and written again is another text.
+// Verifies webhook signatures and timestamps according to Standard Webhooks 1.0.0.
+//   RECEIVER-1. The signature covers the id, the time and the raw bytes of the body; a body that
+//       was parsed and serialized again does not match.
 
-import {
-  createHmac,
-  createPublicKey,
-  createSecretKey,
-  type KeyObject,
-  timingSafeEqual,
-  verify,
-} from 'node:crypto'
-import { wallMs } from '../clock.ts'
+import { createHmac, createPublicKey, createSecretKey, timingSafeEqual, verify } from 'node:crypto'
+import { wallMs } from '../base/clock.ts'
 import { headerOf, type HeaderSource } from './headers.ts'
 
 export interface VerifierOptions {
-  /**
-   * `whsec_…` (HMAC-SHA256) and `whpk_…` (ed25519) as they were handed out. One that matches is
-   * enough: give the old and the new one while a secret is exchanged.
-   */
+  /** `whsec_…` (HMAC-SHA256) or `whpk_…` (ed25519). One must match; give both in a rotation. */
   readonly secrets: readonly string[]
   /** How far the time of a request may be from now, both ways. Default five minutes. */
   readonly toleranceMs?: number
@@ -28,7 +16,7 @@ export interface VerifierOptions {
 }
 
 export interface VerifiedWebhook {
-  /** The same for every attempt: what to know it by when it comes again. */
+  /** The same for every attempt: the deduplication key. */
   readonly id: string
   /** When this attempt was sent. */
   readonly sentAt: Date
@@ -54,19 +42,16 @@ export class SignatureError extends Error {
 
 export type Verify = (headers: HeaderSource, body: Uint8Array | string) => VerifiedWebhook
 
-export const toleranceMsDefault = 300_000
+const toleranceMsDefault = 300_000
 
-/** More in one request are not tried: each costs a computation. */
+/** Bounds the computation that one request can cause. */
 const signaturesMax = 16
 
 const secretBytesMin = 24
 const secretBytesMax = 64
 const publicKeyBytes = 32
 
-/**
- * A function that returns what a request says of itself if it is signed under one of the secrets,
- * and throws a {@link SignatureError} if it is not. Give it the body as it came, before any parser.
- */
+/** The returned function takes the raw body, and throws a {@link SignatureError} if invalid. */
 export function createVerifier(options: VerifierOptions): Verify {
   const keys = options.secrets.map(keyOf)
   if (keys.length === 0) throw new TypeError('secrets: give at least one, whsec_… or whpk_…')
@@ -81,7 +66,7 @@ export function createVerifier(options: VerifierOptions): Verify {
       throw new SignatureError('HEADER_MALFORMED', `more than ${signaturesMax} signatures`)
     }
     const signed = Buffer.concat([Buffer.from(`${id}.${timestamp}.`), bytesOf(body)])
-    if (!signatures.some((signature) => keys.some((key) => key.matches(signed, signature)))) {
+    if (!signatures.some((signature) => keys.some((matches) => matches(signed, signature)))) {
       throw new SignatureError('NO_MATCH', 'no signature is of one of the secrets')
     }
     return { id, sentAt }
@@ -104,7 +89,7 @@ function timeOf(seconds: string, nowMs: number, toleranceMs: number): Date {
     throw new SignatureError('HEADER_MALFORMED', 'webhook-timestamp is not a number of seconds')
   }
   const sentMs = Number(seconds) * 1_000
-  // The header tells whole seconds: what was sent within this one is not older than it.
+  // The header has whole seconds, so the request may be up to 999 ms younger.
   if (sentMs + 999 < nowMs - toleranceMs) {
     throw new SignatureError('TOO_OLD', 'webhook-timestamp is too long ago, or a clock is wrong')
   }
@@ -114,11 +99,10 @@ function timeOf(seconds: string, nowMs: number, toleranceMs: number): Date {
   return new Date(sentMs)
 }
 
-interface Key {
-  matches(signed: Uint8Array, signature: string): boolean
-}
+/** Whether a signature was made with this key. */
+type Key = (signed: Uint8Array, signature: string) => boolean
 
-/** Secrets are not repeated in errors: those end in logs. */
+/** Error messages omit the secret, because they end up in logs. */
 function keyOf(secret: string, position: number): Key {
   const field = `secrets[${position}]`
   if (secret.startsWith('whpk_')) {
@@ -138,30 +122,26 @@ function keyOf(secret: string, position: number): Key {
 }
 
 function symmetricKey(bytes: Buffer): Key {
-  const key: KeyObject = createSecretKey(bytes)
-  return {
-    matches(signed, signature) {
-      if (!signature.startsWith('v1,')) return false
-      const given = decodeBase64(signature.slice('v1,'.length))
-      const expected = createHmac('sha256', key).update(signed).digest()
-      return given?.length === expected.length && timingSafeEqual(given, expected)
-    },
+  const key = createSecretKey(bytes)
+  return (signed, signature) => {
+    if (!signature.startsWith('v1,')) return false
+    const given = decodeBase64(signature.slice('v1,'.length))
+    const expected = createHmac('sha256', key).update(signed).digest()
+    return given?.length === expected.length && timingSafeEqual(given, expected)
   }
 }
 
 function asymmetricKey(bytes: Buffer): Key {
   const jwk = { kty: 'OKP', crv: 'Ed25519', x: bytes.toString('base64url') }
   const key = createPublicKey({ key: jwk, format: 'jwk' })
-  return {
-    matches(signed, signature) {
-      if (!signature.startsWith('v1a,')) return false
-      const given = decodeBase64(signature.slice('v1a,'.length))
-      return given !== undefined && verify(null, signed, key, given)
-    },
+  return (signed, signature) => {
+    if (!signature.startsWith('v1a,')) return false
+    const given = decodeBase64(signature.slice('v1a,'.length))
+    return given !== undefined && verify(null, signed, key, given)
   }
 }
 
-/** Undefined if it is something else: Node's decoder takes what it can and says nothing. */
+/** Undefined for invalid base64, which Node's decoder would silently accept. */
 function decodeBase64(text: string): Buffer | undefined {
   const bytes = Buffer.from(text, 'base64')
   const plain = (encoded: string): string => encoded.replace(/=+$/, '')

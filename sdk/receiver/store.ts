@@ -1,50 +1,41 @@
-// What a receiver needs of the place where it remembers what was done.
-// Owns: the port between receiver and stores.  Does not: keep anything.
-//   RECEIVER-2. At most one attempt of a key works at a time, as far as its store can know who
-//       lives.
-//   RECEIVER-3. An answer that is final is remembered, and is the answer to every later attempt.
-//   RECEIVER-4. An attempt with a lower fencing token than one that was seen does not begin to
-//       work.
+// The interface of dedupe stores, which record the tasks that are done.
+//   RECEIVER-2. At most one attempt per key runs at a time, as far as the store can detect crashes.
+//   RECEIVER-3. A final answer is stored, and replayed to every later attempt.
+//   RECEIVER-4. An attempt whose fencing token is lower than one already seen does not start.
 
-/** One attempt that asks to work. */
+/** An attempt's request to run. */
 export interface Claim {
-  /** The same for all attempts at the same thing. */
+  /** The same for all attempts of a task. */
   readonly key: string
   /** Grows from attempt to attempt; 0 if the sender has none. At most 2^53 - 1. */
   readonly token: number
   /**
-   * Ends the work: its owner when time is over, a store when another attempt may follow. Work that
-   * was ended so may go on regardless, and a store has to reckon with that.
+   * Aborted by the caller on a timeout, or by the store when another attempt may take over. A store
+   * must assume that aborted work keeps running.
    */
   readonly control: AbortController
 }
 
 export interface Done {
   readonly answer: string
-  /** False: the work was not done, and the next attempt shall try it again. */
+  /** False if the work was not done, so that the next attempt runs it again. */
   readonly final: boolean
 }
 
 export type Result =
   | { readonly type: 'WORKED'; readonly answer: string }
-  /** It was done before: this is what it came to. */
+  /** An earlier attempt did the work; this is its answer. */
   | { readonly type: 'REPEATED'; readonly answer: string }
-  /** Another attempt is at it, or holds what this one needs. */
+  /** Another attempt is running, or holds a lock that this one needs. */
   | { readonly type: 'BUSY' }
   /** A later attempt has come, with this token. */
   | { readonly type: 'STALE'; readonly token: number }
 
-/**
- * `Context` is what the store gives to the work: a transaction, or nothing. What a store needs to
- * be is checked by the suite that all of ours pass (store-suite.ts).
- */
+/** `Context` is passed to the work, such as a transaction. store-suite.ts tests the contract. */
 export interface DedupeStore<Context> {
-  /** Works, or says why not. Rejects with what the work threw; then the next attempt may work. */
+  /** Runs the work, or returns why not. If the work throws, rejects and lets a retry run. */
   once(claim: Claim, work: (context: Context) => Promise<Done>): Promise<Result>
 }
 
-/**
- * How long an answer is remembered by default: attempts go on for 3 days, and a failed task can be
- * put back to work for 7 days after its end.
- */
+/** Covers 3 days of retries, plus the 7 days in which a failed task can be redriven. */
 export const keepMsDefault = 10 * 24 * 3_600_000

@@ -3,7 +3,7 @@
 
 import { Server, ServerCredentials, type ServerDuplexStream } from '@grpc/grpc-js'
 import { type MessageOutputs, serviceDefinition } from '../../proto/index.ts'
-import { monotonicMs } from '../clock.ts'
+import { monotonicMs } from '../base/clock.ts'
 
 type Request = MessageOutputs['PollTasksRequest']
 
@@ -111,10 +111,10 @@ export const wireMs = (ms: number): object => ({
 })
 
 /** Nothing in a test takes this long unless it never comes. */
-const patienceMs = 20_000
+const timeoutMs = 20_000
 
 export async function until(holds: () => boolean): Promise<void> {
-  const givenUpMs = monotonicMs() + patienceMs
+  const givenUpMs = monotonicMs() + timeoutMs
   while (!holds()) {
     if (monotonicMs() > givenUpMs) throw new Error(`waited in vain: ${holds.toString()}`)
     await new Promise((resolve) => setImmediate(resolve))

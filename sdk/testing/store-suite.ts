@@ -3,7 +3,7 @@
 // Owns: the questions.  Does not: know a store; each has a test file that asks them of it.
 
 import assert from 'node:assert/strict'
-import { monotonicMs } from '../clock.ts'
+import { monotonicMs } from '../base/clock.ts'
 import type { Claim, DedupeStore, Done, Result } from '../receiver/store.ts'
 
 /** Leases end after {@link suiteLeaseMs}, if the store has them. */

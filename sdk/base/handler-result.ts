@@ -1,34 +1,30 @@
-// What a handler gave back, as bytes that can be kept. The work is done by then: whatever it is, it
-// becomes a result, cut where it is long, or a note that says why there is none.
-// Owns: bytes, media type and bound of results.  Does not: run handlers, send anything.
-//   CLIENT-13. No result makes done work a failure.
+// Encodes a handler's return value as bytes: truncated if long, or a note if it cannot be encoded.
+//   CLIENT-13. No return value turns completed work into a failure.
 
-import { apiLimits } from '../proto/limits.ts'
+import { apiLimits } from '../../proto/limits.ts'
+import { isInTime } from './clock.ts'
 
-export interface KeptResult {
+export interface HandlerResult {
   readonly data: Uint8Array
-  /** '' : there is no data. */
+  /** Empty if there is no data. */
   readonly contentType: string
-  /** It is a part, or a note that stands for what could not be kept. */
+  /** The data is incomplete, or is a note that replaces the result. */
   readonly truncated: boolean
 }
 
-const noResult: KeptResult = { data: new Uint8Array(0), contentType: '', truncated: false }
+const noResult: HandlerResult = { data: new Uint8Array(0), contentType: '', truncated: false }
 
-/** A stream that gives nothing more is left after this. */
+/** Reading a stream is abandoned after this time. */
 const streamMsMax = 5_000
 
-/**
- * Bytes and text as they are, streams and answers of `fetch` as what they hold, all else as JSON;
- * at most `bytesMax`. Never rejects.
- */
-export async function keptResultOf(
+/** Bytes and text pass through, streams and responses are read, the rest is JSON. Never rejects. */
+export async function encodeResult(
   result: unknown,
   bytesMax: number = apiLimits.responseBytesMax,
-): Promise<KeptResult> {
+): Promise<HandlerResult> {
   try {
     if (result === undefined) return noResult
-    if (isAnswer(result)) {
+    if (isFetchResponse(result)) {
       const contentType = result.headers.get('content-type') ?? 'application/octet-stream'
       return { ...(await partOf(result.body ?? [], bytesMax)), contentType }
     }
@@ -37,27 +33,30 @@ export async function keptResultOf(
     }
     return cut(plainBytesOf(result), bytesMax)
   } catch (error) {
-    return noteOf(leftOut(error))
+    return noteOf(omissionNote(error))
   }
 }
 
-/** It has to be read before anybody can keep what is in it. */
-export const isUnread = (result: unknown): boolean => isAnswer(result) || isStream(result)
+/** Whether the value is a stream or a response that must be read first. */
+export const isUnread = (result: unknown): boolean => isFetchResponse(result) || isStream(result)
 
-/** A result that says why there is no other. */
-export function noteOf(text: string): KeptResult {
+/** A placeholder that explains why the result is missing. */
+export function noteOf(text: string): HandlerResult {
   const { data, contentType } = plainBytesOf(text)
   return { data: data.subarray(0, 4_096), contentType, truncated: true }
 }
 
-function plainBytesOf(result: unknown): KeptResult {
+/** The bytes of an ArrayBuffer or of any view, which JSON would mangle. */
+export function binaryOf(value: unknown): Uint8Array | undefined {
+  if (value instanceof ArrayBuffer) return new Uint8Array(value)
+  if (!ArrayBuffer.isView(value)) return undefined
+  return new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
+}
+
+function plainBytesOf(result: unknown): HandlerResult {
   const whole = { truncated: false }
-  if (ArrayBuffer.isView(result) || result instanceof ArrayBuffer) {
-    const data = ArrayBuffer.isView(result)
-      ? new Uint8Array(result.buffer, result.byteOffset, result.byteLength)
-      : new Uint8Array(result)
-    return { ...whole, data, contentType: 'application/octet-stream' }
-  }
+  const data = binaryOf(result)
+  if (data !== undefined) return { ...whole, data, contentType: 'application/octet-stream' }
   if (typeof result === 'string') {
     return { ...whole, data: Buffer.from(result), contentType: 'text/plain; charset=utf-8' }
   }
@@ -66,14 +65,14 @@ function plainBytesOf(result: unknown): KeptResult {
   return { ...whole, data: Buffer.from(text), contentType: 'application/json' }
 }
 
-function cut(kept: KeptResult, bytesMax: number): KeptResult {
-  if (kept.data.length <= bytesMax) return kept
+function cut(result: HandlerResult, bytesMax: number): HandlerResult {
+  if (result.data.length <= bytesMax) return result
   const end =
-    kept.contentType === 'application/octet-stream' ? bytesMax : endOf(kept.data, bytesMax)
-  return { ...kept, data: kept.data.subarray(0, end), truncated: true }
+    result.contentType === 'application/octet-stream' ? bytesMax : endOf(result.data, bytesMax)
+  return { ...result, data: result.data.subarray(0, end), truncated: true }
 }
 
-/** Of `bytes`, so many at most that no character is cut through. */
+/** The last UTF-8 character boundary at or before `bytesMax`. */
 function endOf(bytes: Uint8Array, bytesMax: number): number {
   let end = bytesMax
   while (((bytes[end] ?? 0) & 0xc0) === 0x80) end -= 1
@@ -87,30 +86,30 @@ export function cutText(text: string, bytesMax: number): string {
   return bytes.length <= bytesMax ? text : bytes.toString('utf8', 0, endOf(bytes, bytesMax))
 }
 
-interface FetchAnswer {
+interface FetchResponse {
   readonly headers: { get(name: string): string | null }
   readonly body: AsyncIterable<unknown> | null
 }
 
-/** Of whichever `fetch`: there are several. */
-export function isAnswer(result: unknown): result is FetchAnswer {
+/** Duck-typed, because there are several implementations of `fetch`. */
+export function isFetchResponse(result: unknown): result is FetchResponse {
   if (typeof result !== 'object' || result === null) return false
   const { headers, body, arrayBuffer } = result as Partial<Record<string, unknown>>
   const isReadable = body === null || isStream(body)
   return isReadable && typeof arrayBuffer === 'function' && typeof headers === 'object'
 }
 
-/** Of the web or of Node. Other iterables may do work when they are read: they are left alone. */
+/** Web and Node streams only: reading other iterables may have side effects. */
 function isStream(result: unknown): result is AsyncIterable<unknown> {
   if (typeof result !== 'object' || result === null) return false
   return Symbol.asyncIterator in result && ('getReader' in result || 'pipe' in result)
 }
 
-/** What comes of a stream in time, up to `bytesMax`. Whoever reads on is told that it is over. */
+/** Reads a stream up to `bytesMax` and `streamMsMax`, then closes it. */
 async function partOf(
   stream: AsyncIterable<unknown> | Iterable<unknown>,
   bytesMax: number,
-): Promise<Pick<KeptResult, 'data' | 'truncated'>> {
+): Promise<Pick<HandlerResult, 'data' | 'truncated'>> {
   const chunks: Uint8Array[] = []
   let length = 0
   let isOver = false
@@ -124,25 +123,21 @@ async function partOf(
     }
     isOver = true
   }
-  let timer: NodeJS.Timeout | undefined
-  const late = new Promise<void>((resolve) => {
-    timer = setTimeout(resolve, streamMsMax)
-  })
-  // One that breaks off has given what it has.
-  await Promise.race([read().catch(() => {}), late])
-  clearTimeout(timer)
+  // A stream that fails contributes the chunks read so far.
+  const reading = read().catch(() => {})
+  await isInTime(reading, streamMsMax)
   const truncated = !isOver
   isOver = true
   return { data: Buffer.concat(chunks).subarray(0, bytesMax), truncated }
 }
 
-/** In a result's place: why there is none. */
-export function leftOut(error: unknown): string {
+/** The text that replaces a result that could not be encoded. */
+export function omissionNote(error: unknown): string {
   let why = 'it can not be written'
   try {
     why = error instanceof Error ? String(error.message) : String(error)
   } catch {
-    // Not even its reason can.
+    // Even converting the error to a string threw.
   }
   return `the result was left out: ${why}`
 }

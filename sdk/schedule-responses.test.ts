@@ -1,0 +1,11 @@
+// If this breaks, a schedule is returned with a value that its type does not allow.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { scheduleOf } from './schedule-responses.ts'
+import { unset } from './wire-values.ts'
+
+test('policies that a response omits are the defaults', () => {
+  const { catchup, overlap, timeZone } = scheduleOf(unset('Schedule'))
+  assert.deepEqual([catchup.mode, overlap, timeZone], ['ONCE', 'SKIP', 'UTC'])
+})
