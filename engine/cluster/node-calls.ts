@@ -1,7 +1,7 @@
 // The typed table of node calls: requests to a particular node rather than to a shard's leader.
 // The handlers are in node/node-call-handlers.ts.
 
-import { Packr } from 'msgpackr'
+import { pack, unpack } from 'msgpackr'
 import type { GroupId, NodeId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { Call } from '#engine/scheduler/local-shard'
@@ -75,8 +75,6 @@ const wireNames: Partial<Record<Name, string>> = {
 }
 const namesByWire = new Map(Object.entries(wireNames).map(([name, wire]) => [wire, name]))
 
-const packr = new Packr({ useRecords: false })
-
 export class NodeCalls {
   private readonly self: NodeId
   private readonly transport: PeerNetwork
@@ -100,9 +98,9 @@ export class NodeCalls {
     timeoutMs: number = longTimeoutsMs[name] ?? nodeCallTimeoutMs,
   ): Promise<Answer<N>> {
     if (to === this.self) return await this.handlers[name](request)
-    const body = packr.pack({ type: wireNames[name] ?? name, ...request })
+    const body = pack({ type: wireNames[name] ?? name, ...request })
     const call = { kind: 'cluster', from: this.self, to, body, timeoutMs }
-    return packr.unpack(await callPeer(this.transport, call)) as Answer<N>
+    return unpack(await callPeer(this.transport, call)) as Answer<N>
   }
 
   /** Undefined if the node refuses or does not answer. */
@@ -115,10 +113,10 @@ export class NodeCalls {
   }
 
   async serve(body: Uint8Array): Promise<Uint8Array> {
-    const { type, ...request } = packr.unpack(body) as { type: string }
+    const { type, ...request } = unpack(body) as { type: string }
     const name = namesByWire.get(type) ?? type
     if (!Object.hasOwn(this.handlers, name)) throw unknownCall()
-    return packr.pack((await this.call(this.self, name as Name, request)) ?? {})
+    return pack((await this.call(this.self, name as Name, request)) ?? {})
   }
 
   // Deprecated wrappers begin.

@@ -25,7 +25,6 @@ export interface NodeReport extends DiskReport {
   readonly writeP99Ms?: number | undefined
   /** When the node last heard from each peer, by its own clock. */
   readonly heard?: readonly (readonly [node: number, atMs: number])[]
-  /** For people. */
   readonly warnings: readonly string[]
   /** Of every group with a replica there. */
   readonly groups: readonly GroupReport[]

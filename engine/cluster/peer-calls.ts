@@ -1,6 +1,6 @@
 // Dispatch of incoming peer calls, and the wire encoding of shard calls (`ShardCalls`).
 
-import { Packr } from 'msgpackr'
+import { pack, unpack } from 'msgpackr'
 import type { GroupId, NodeId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { AnswerOf, LocalShard, ShardCallName } from '#engine/scheduler/local-shard'
@@ -58,8 +58,6 @@ interface Services {
   readonly metadata?: MetadataClient | undefined
 }
 
-const packr = new Packr({ useRecords: false })
-
 export async function serveCall(call: WireCall, services: Services): Promise<WireCallAnswer> {
   const { node, shards, metadata } = services
   const { kind, body, deadlineMs } = call
@@ -85,13 +83,13 @@ export function notServed(group: string): SchedulerError {
 export function remoteShards(transport: PeerNetwork, from: NodeId): RemoteCall {
   return async (to, shard, { name, request }, timeoutMs) => {
     const kind = wireNames[name]
-    const body = packr.pack({ type: kind, [kind]: request })
+    const body = pack({ type: kind, [kind]: request })
     return decodeAnswer(await callPeer(transport, { kind, from, to, shard, body, timeoutMs }))
   }
 }
 
 function decodeRequest(body: Uint8Array): ShardRequest {
-  const wire = packr.unpack(body) as { type: string; [wireName: string]: unknown }
+  const wire = unpack(body) as { type: string; [wireName: string]: unknown }
   const name = namesByWire.get(wire.type)
   if (name === undefined) throw unknownCall()
   return { name, request: wire[wire.type] } as ShardRequest
@@ -99,7 +97,7 @@ function decodeRequest(body: Uint8Array): ShardRequest {
 
 export function encodeAnswer(answer: AnswerOf<ShardCallName>): Uint8Array {
   const { tasks = [], schedules = [], ...rest } = answer as Records
-  return packr.pack({
+  return pack({
     tasks: tasks.map((task) => (task === undefined ? 0 : encodeTask(task))),
     schedules: schedules.map((schedule) => (schedule === undefined ? 0 : encodeSchedule(schedule))),
     rest,
@@ -107,7 +105,7 @@ export function encodeAnswer(answer: AnswerOf<ShardCallName>): Uint8Array {
 }
 
 export function decodeAnswer(body: Uint8Array): AnswerOf<ShardCallName> {
-  const wire = packr.unpack(body) as WireAnswer
+  const wire = unpack(body) as WireAnswer
   const tasks = wire.tasks.map((bytes) => (bytes === 0 ? undefined : decodeTask(bytes)))
   const schedules = wire.schedules.map((bytes) => (bytes === 0 ? undefined : decodeSchedule(bytes)))
   return { ...wire.rest, tasks, schedules } as unknown as AnswerOf<ShardCallName>

@@ -259,8 +259,8 @@ function downgraded(write: WriteRequest): WriteRequest {
 }
 
 function tooLate(group: GroupId): SchedulerError {
-  const what = `the time of the call was over before shard ${group} was asked; nothing happened`
-  return new SchedulerError('PROPOSAL_DROPPED', what)
+  const message = `the deadline passed before the call reached shard ${group}; nothing happened`
+  return new SchedulerError('PROPOSAL_DROPPED', message)
 }
 
 /**
@@ -276,8 +276,8 @@ export async function answerLocally<N extends ShardCallName>(
     return await shard[name](request, timeoutMs)
   } catch (error) {
     if (!(error instanceof StateDamageError || error instanceof DiskFailure)) throw error
-    const what = 'the disk of the node that was asked failed, and the node stops'
-    throw new SchedulerError('OUTCOME_UNKNOWN', what, { cause: error })
+    const message = 'the serving node has a disk failure and is stopping'
+    throw new SchedulerError('OUTCOME_UNKNOWN', message, { cause: error })
   }
 }
 

@@ -119,7 +119,7 @@ test('however busy a node is, what is due goes on', () => {
   assert.ok(run(5_000, true).perSecond >= 0.95 * rateMin)
 })
 
-test('who is held back for very long may keep clients waiting for longer', () => {
+test('the target delay grows while a burst stays throttled', () => {
   const { run } = makeNode(0.5)
   run(5_000, true)
   const before = run(20_000, true)

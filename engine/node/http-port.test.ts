@@ -33,7 +33,7 @@ async function open(
   return { port, dial }
 }
 
-test('who does not finish a request, or says nothing, loses the connection (PORT-1)', async (t) => {
+test('a stalled or silent connection is closed (PORT-1)', async (t) => {
   const { port, dial } = await open(t, (_, response) => response.end('x'), { headersMsMax: 50 })
   for (const text of ['GET / HTTP/1.1\r\nhost: a', '']) {
     const socket = await dial(text)
@@ -45,7 +45,7 @@ test('who does not finish a request, or says nothing, loses the connection (PORT
   await port.close()
 })
 
-test('closing ends what is under way, and who has not asked yet (PORT-1)', async (t) => {
+test('closing the port ends active and idle connections (PORT-1)', async (t) => {
   const asked = Promise.withResolvers<void>()
   const { port, dial } = await open(t, (_, response) => {
     response.write('the first part, and never another')

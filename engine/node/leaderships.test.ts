@@ -35,13 +35,13 @@ const alone = { isOnlyVoter: true, isLeader: true }
 const waiting = { isOnlyVoter: true, isLeader: false }
 const shared = { isOnlyVoter: false, isLeader: false }
 
-test('a node alone leads its shards as soon as it has applied the directory', () => {
+test('a single node leads its shards as soon as it has applied the metadata', () => {
   assert.deepEqual(campaigns([alone, waiting, alone, waiting]), [1, 3])
   assert.deepEqual(campaigns([{ ...alone, applied: 9 }, waiting]), [])
   assert.deepEqual(campaigns([waiting, waiting]), [])
 })
 
-test('who waits for a slow disk to take its vote is not made to begin anew', () => {
+test('a candidate waiting for a slow disk does not campaign again', () => {
   assert.deepEqual(campaigns([alone, { ...waiting, role: 'candidate' }, waiting]), [2])
 })
 

@@ -50,7 +50,7 @@ const text = 'x'.repeat(100_000)
 /** Twice as much as may wait. */
 const lineCount = Math.ceil((2 * logBufferBytesMax) / text.length)
 
-test('what nobody reads is dropped beyond a bound, counted, and told later', async () => {
+test('unread lines beyond the bound are dropped, counted and reported later', async () => {
   const { pipe, log } = start()
   for (let at = 0; at < lineCount; at += 1) log.logger.info({ at }, text)
   assert.ok(pipe.writableLength <= logBufferBytesMax, 'bounded')

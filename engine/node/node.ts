@@ -2,7 +2,7 @@
 
 import { defined } from '#base/assert'
 import type { GroupId, NodeId } from '#base/brand'
-import { type Clock, pause, type Timer } from '#base/clock'
+import type { Clock, Timer } from '#base/clock'
 import { withinAllowedHosts } from '#engine/api/access/allowed-hosts'
 import { Keyring } from '#engine/catalog/secrets/keyring'
 import { StoredSecrets } from '#engine/catalog/secrets/secret-source'
@@ -154,7 +154,7 @@ export class SchedNode implements NodeParts {
     this.router = this.createRouter()
     this.members = this.createMembershipDriver()
     this.cluster = new NodeCalls(self, transport, nodeCallHandlers(this))
-    this.replicas = this.createKeeper()
+    this.replicas = this.createReplicaManager()
   }
 
   private openSecrets(): StoredSecrets {
@@ -168,7 +168,7 @@ export class SchedNode implements NodeParts {
     return withinAllowedHosts(executor, { resources: () => this.resources, clock })
   }
 
-  private createKeeper(): ReplicaManager {
+  private createReplicaManager(): ReplicaManager {
     return new ReplicaManager({
       self: this.self,
       clock: this.clock,
@@ -182,9 +182,8 @@ export class SchedNode implements NodeParts {
       endShard: (group) => this.shards.end(group),
       refresh: () => this.resources.refresh(refreshTimeoutMs),
       isStopping: () => this.stopping,
-      pause: (ms) => pause(this.clock, ms),
       onFatal: this.onFatal,
-      say: this.warn,
+      warn: this.warn,
     })
   }
   /** Whether peers can refill an empty disk, judging by the configuration alone. */

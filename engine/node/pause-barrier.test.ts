@@ -51,5 +51,5 @@ test('PAUSE-1, PAUSE-2, PAUSE-3: it is on disk, what was planned and ordered bef
   orders.add(order)
   const late = pauseBarrier(node, 20)
   clock.pass(20)
-  await assert.rejects(late, /not over in time/)
+  await assert.rejects(late, /did not settle in time/)
 })

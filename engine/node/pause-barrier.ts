@@ -40,7 +40,7 @@ export async function pauseBarrier(node: BarrierNode, timeoutMs: number): Promis
   async function until(isSo: () => boolean): Promise<void> {
     while (!isSo()) {
       if (clock.monotonicMs() >= untilMs) {
-        throw new SchedulerError('OUTCOME_UNKNOWN', 'what was planned before is not over in time')
+        throw new SchedulerError('OUTCOME_UNKNOWN', 'earlier grants did not settle in time')
       }
       await pause(clock, pollMs)
     }

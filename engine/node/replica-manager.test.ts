@@ -58,9 +58,8 @@ async function open(t: TestContext) {
     },
     refresh: () => isConfirmed,
     isStopping: () => false,
-    pause: async () => {},
     onFatal: (error) => assert.fail(String(error)),
-    say: (message) => void said.push(message),
+    warn: (message) => void said.push(message),
   })
   let current = stateOf([])
   const follow = (state: Topology): Promise<void> => {
@@ -73,7 +72,7 @@ async function open(t: TestContext) {
   return { replicas, records, recovered, started, ended, said, confirm, follow }
 }
 
-test('TOPOLOGY-9: a replica that came back is not thrown away by an old directory', async (t) => {
+test('TOPOLOGY-9: a stale topology does not discard a replica that came back', async (t) => {
   const { replicas, records, recovered, started, ended, said, confirm, follow } = await open(t)
   await records.begin(shard, 2, noMembership)
   recovered.set(shard, logOf(shard))
@@ -101,7 +100,7 @@ test('TOPOLOGY-9: a replica that came back is not thrown away by an old director
   assert.deepEqual([ended, records.find(shard)?.state], [[shard], 'lost'])
 })
 
-test('TOPOLOGY-14: who begins late begins with those that the others began with', async (t) => {
+test('TOPOLOGY-14: a late founder bootstraps with the original members', async (t) => {
   const { started, follow } = await open(t)
   await follow(stateOf([[3]], { founders: [{ group: shard, nodes: [2, 1, 3] }] }))
   const all = [1, 2, 3] as NodeId[]

@@ -2,7 +2,7 @@
 // moved away, and requests new member numbers for lost ones.
 
 import { type GroupId, memberId, type NodeId } from '#base/brand'
-import type { Clock } from '#base/clock'
+import { type Clock, pause } from '#base/clock'
 import type { CheckIn } from '#engine/cluster/membership/admission-handler'
 import {
   type MemberPlan,
@@ -63,10 +63,9 @@ export interface ReplicaManagerOptions {
   /** Resolves when the local metadata replica has every acknowledged entry. */
   readonly refresh: () => Promise<void>
   readonly isStopping: () => boolean
-  readonly pause: (ms: number) => Promise<void>
   readonly onFatal: (error: unknown) => void
   /** Logs the loss or rebuild of a replica. */
-  readonly say: (message: string, fields: Readonly<Record<string, unknown>>) => void
+  readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
 export class ReplicaManager {
@@ -102,13 +101,13 @@ export class ReplicaManager {
   }
 
   private async lose(group: GroupId, number: number, reason: string): Promise<void> {
-    const { records, recovered, canRebuild, say } = this.o
+    const { records, recovered, canRebuild, warn } = this.o
     if (!canRebuild(group)) throw unrebuildable([{ group, reason }])
     await records.lose([{ group, number, reason }])
     recovered.delete(group)
     this.lost.set(group, number)
-    const what = group === metadataGroupId ? 'the metadata group' : `shard ${group}`
-    say(`the replica of ${what} is lost here and is rebuilt from its peers: ${reason}`, { group })
+    const name = group === metadataGroupId ? 'the metadata group' : `shard ${group}`
+    warn(`the replica of ${name} is lost here and is rebuilt from its peers: ${reason}`, { group })
   }
 
   /** Runs before any shard starts. If the replica is lost, waits for a new member number. */
@@ -130,9 +129,9 @@ export class ReplicaManager {
         if (await this.tryStart(group, plan, first, start)) return
       } else {
         const number = record?.number ?? 0
-        const answer = await this.ask([{ group, number }])
+        const answer = await this.checkIn([{ group, number }])
         wanted = answer?.numbers.find((each) => each.group === group)?.number ?? 0
-        if (wanted <= number) await this.o.pause(checkInEveryMs)
+        if (wanted <= number) await pause(this.o.clock, checkInEveryMs)
       }
       if (this.o.isStopping()) throw new Error(`node ${self} was stopped while it started`)
     }
@@ -193,14 +192,14 @@ export class ReplicaManager {
   }
 
   private async discard(group: GroupId): Promise<void> {
-    const { records, recovered, write, store, say } = this.o
+    const { records, recovered, write, store, warn } = this.o
     const number = this.running.get(group) ?? records.find(group)?.number ?? 0
     // If the group returns, it must be under another number (NODE-3).
     await records.lose([{ group, number, reason: 'it was moved to another node' }])
     this.running.delete(group)
     await beginGroup({ group, afresh: true, write, store })
     recovered.delete(group)
-    say(`shard ${group} has left this node`, { group })
+    warn(`shard ${group} has left this node`, { group })
   }
 
   private async confirm(): Promise<void> {
@@ -244,7 +243,7 @@ export class ReplicaManager {
         recovered.set(group, await beginGroup({ group, afresh, write, store }))
       }
       await records.begin(group, number, first)
-      if (afresh) this.o.say(`is rebuilt as member ${memberId(self, number)}`, { group, number })
+      if (afresh) this.o.warn(`is rebuilt as member ${memberId(self, number)}`, { group, number })
     }
     try {
       await start({ id: memberId(self, number), bootstrap: first })
@@ -292,10 +291,10 @@ export class ReplicaManager {
     if (nowMs - this.askedMs < checkInEveryMs) return
     this.askedMs = nowMs
     const lost = [...this.lost].map(([group, number]) => ({ group, number }))
-    this.checkingIn.run(() => this.ask(lost).catch(onFatal))
+    this.checkingIn.run(() => this.checkIn(lost).catch(onFatal))
   }
 
-  private async ask(lost: CheckIn['lost']): Promise<AdmissionOutcome | undefined> {
+  private async checkIn(lost: CheckIn['lost']): Promise<AdmissionOutcome | undefined> {
     const answer = await this.o.checkIn(lost)
     if (answer?.admission === 'replaced') throw replacedError(this.o.self)
     if (answer?.admission !== 'welcome') return answer

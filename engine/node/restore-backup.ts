@@ -128,7 +128,7 @@ function refuseUnfit({ cluster }: NodeConfig, manifest: Manifest): void {
   if (cluster.name === manifest.clusterName) {
     throw new RestoreError(
       `cluster.name is "${cluster.name}", as that of the cluster which was backed up: give the ` +
-        'new one another name, so that nodes of the old one that come back are told from it',
+        'new one another name, so that nodes of the old one that come back are refused',
     )
   }
 }

@@ -63,7 +63,7 @@ test('a flipped bit in a table ends the node at the next scrub, and not before',
   await store.close()
 })
 
-test('damage that was told ends the node soon, but not before it is on record', async () => {
+test('reported damage stops the node soon, but not before it is recorded', async () => {
   // If this breaks, a node goes on serving what an operator was told is damaged.
   const clock = new StandingClock()
   let scrubs = 0

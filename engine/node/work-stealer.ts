@@ -40,9 +40,9 @@ export interface WorkStealerOptions
 export class WorkStealer {
   private readonly o: WorkStealerOptions
   /** When each advertised backlog expires. */
-  private readonly heard = new Map<GroupId, number>()
+  private readonly backlogs = new Map<GroupId, number>()
   private readonly doubts = new Set<GroupId>()
-  private readonly asking = new Set<GroupId>()
+  private readonly looping = new Set<GroupId>()
   private readonly ordering = new Set<GroupId>()
   private isStopped = false
   /** Attempts that were taken since the start. */
@@ -56,8 +56,8 @@ export class WorkStealer {
   hear(groups: readonly number[]): void {
     const untilMs = this.o.clock.monotonicMs() + stealLimits.heardForMs
     for (const group of groups as readonly GroupId[]) {
-      this.heard.set(group, untilMs)
-      this.ask(group)
+      this.backlogs.set(group, untilMs)
+      this.startLoop(group)
     }
   }
 
@@ -65,29 +65,29 @@ export class WorkStealer {
   doubt(group: GroupId): void {
     if (this.ordering.has(group)) return
     this.doubts.add(group)
-    this.ask(group)
+    this.startLoop(group)
   }
 
   stop(): void {
     this.isStopped = true
   }
 
-  private ask(group: GroupId): void {
-    if (this.asking.has(group)) return
-    this.asking.add(group)
-    this.askOn(group)
+  private startLoop(group: GroupId): void {
+    if (this.looping.has(group)) return
+    this.looping.add(group)
+    this.stealLoop(group)
       .catch((error: unknown) => this.o.onFatal(error))
-      .finally(() => this.asking.delete(group))
+      .finally(() => this.looping.delete(group))
   }
 
   /** Sends one request at a time while there is a backlog or a doubt to resolve. */
-  private async askOn(group: GroupId): Promise<void> {
+  private async stealLoop(group: GroupId): Promise<void> {
     while (!this.isStopped && !this.o.isLedHere(group)) {
-      const isThere = (this.heard.get(group) ?? 0) > this.o.clock.monotonicMs()
+      const hasBacklog = (this.backlogs.get(group) ?? 0) > this.o.clock.monotonicMs()
       const isInDoubt = this.doubts.has(group) && this.o.isSettled(group)
-      if (!isThere) this.heard.delete(group)
-      if (!isThere && !isInDoubt) return
-      const count = isThere ? this.room : 0
+      if (!hasBacklog) this.backlogs.delete(group)
+      if (!hasBacklog && !isInDoubt) return
+      const count = hasBacklog ? this.room : 0
       if (count > 0 || isInDoubt) await this.order(group, count, isInDoubt)
       await pause(this.o.clock, stealLimits.orderEveryMs)
     }
@@ -99,7 +99,7 @@ export class WorkStealer {
     const { executor, isBusy } = this.o
     if (isBusy()) return 0
     const spare = executor.room - Math.floor(executor.concurrency / stealLimits.ownPart)
-    return Math.min(Math.ceil(spare / Math.max(1, this.heard.size)), stealLimits.orderMax)
+    return Math.min(Math.ceil(spare / Math.max(1, this.backlogs.size)), stealLimits.orderMax)
   }
 
   private async order(group: GroupId, wanted: number, isInDoubt: boolean): Promise<void> {
@@ -122,10 +122,10 @@ export class WorkStealer {
         // This node led in the meantime and may have released these leases as idle (STEAL-2).
         for (const { number, lease } of answer.tasks) session.giveBack(number, lease?.token ?? 0)
       }
-      if (!answer.hasMore) this.heard.delete(group)
+      if (!answer.hasMore) this.backlogs.delete(group)
     } catch (error) {
       if (!(error instanceof SchedulerError)) throw error
-      this.heard.delete(group)
+      this.backlogs.delete(group)
       if (error.tryAgain === 'sameRequestId') this.doubts.add(group)
       // After a final refusal, idle leases are left to expire.
       else if (error.tryAgain === 'no') this.doubts.delete(group)

@@ -207,7 +207,7 @@ test('what its leader has no room for is run elsewhere, and its result counts', 
   assert.equal(task('a').attempts[0]?.nodeId, other, 'the history names who ran it')
 })
 
-test('a result is told until it is recorded (STEAL-1)', async (t) => {
+test('a result is reported until it is recorded (STEAL-1)', async (t) => {
   const fixture = await start(t)
   const { elsewhere, executor, task } = fixture
   await createTasks(fixture, ['a'])
@@ -223,7 +223,7 @@ test('a result is told until it is recorded (STEAL-1)', async (t) => {
   await until(() => task('a').state === 'COMPLETED')
 })
 
-test('LEADER-10: what failed elsewhere waits from when it was told, however long it took', async (t) => {
+test('LEADER-10: the backoff of a remote failure starts at its report', async (t) => {
   const fixture = await start(t)
   const { clock, elsewhere, executor, task } = fixture
   const retryAfterMs = 3_000
@@ -272,7 +272,7 @@ test('nothing goes elsewhere while its leader has room (LEADER-8)', async (t) =>
   assert.equal(own.started.length, 1)
 })
 
-test('nothing is told before its grant is committed (LEADER-2)', async (t) => {
+test('no task is returned before its grant is committed (LEADER-2)', async (t) => {
   const fixture = await start(t)
   const { log, core, elsewhere } = fixture
   await createTasks(fixture, ['a'])
@@ -360,7 +360,7 @@ test('own tasks come first, and some slots stay free for them (STEAL-4)', async 
 
 test('several nodes get parts as their room is', async (t) => {
   const fixture = await start(t)
-  const { source, order } = deskOf(fixture)
+  const { source, order } = sourceOf(fixture)
   const { machine } = fixture.replica
   await createTasks(fixture, ['a', 'b', 'c', 'd'])
   const orders = [order(2, 9), order(3, 3)]
@@ -381,7 +381,7 @@ test('several nodes get parts as their room is', async (t) => {
 
 test('what its own node has room for stays, however much one entry leaves over (LEADER-8)', async (t) => {
   const fixture = await start(t)
-  const { source, order } = deskOf(fixture, { isFull: false })
+  const { source, order } = sourceOf(fixture, { isFull: false })
   await createTasks(fixture, ['a'])
   const asked = order(2, 9)
   const nowMs = fixture.clock.wallMs()
@@ -394,7 +394,7 @@ test('what its own node has room for stays, however much one entry leaves over (
 })
 
 test('an order that nobody waits for is not granted anything (STEAL-2)', async (t) => {
-  const { source, order } = deskOf(await start(t))
+  const { source, order } = sourceOf(await start(t))
   const replaced = order(2, 100)
   const [second, third] = [order(2, 9), order(3, 3)]
   assert.equal(await replaced, 'PROPOSAL_DROPPED')
@@ -409,7 +409,7 @@ test('an order that nobody waits for is not granted anything (STEAL-2)', async (
 /**
  * A source whose scheduler a test does. An order becomes the number of its tasks, or its refusal.
  */
-function deskOf(
+function sourceOf(
   { handle, replica, clock }: SoloShard,
   { isFull } = { isFull: true },
 ): {

@@ -30,7 +30,7 @@ const questions: Readonly<Record<string, (shard: LocalShard, stale: boolean) => 
 const events = { limit: 10, waitMs: 0 }
 const position = { index: 0, place: 0 }
 
-test('who does not lead answers nothing as the present, and anything as it knows it', async (t) => {
+test('a follower refuses linearizable reads and answers stale ones', async (t) => {
   const { local } = await startSoloShard(t, { leads: false })
   for (const [name, ask] of Object.entries(questions)) {
     await assert.rejects(ask(local, false), { code: 'NO_LEADER' }, name)
@@ -38,7 +38,7 @@ test('who does not lead answers nothing as the present, and anything as it knows
   }
 })
 
-test('who does not lead says nothing of what happened', async (t) => {
+test('a follower serves no events', async (t) => {
   const { local } = await startSoloShard(t, { leads: false })
   for (const [after, backwards] of [
     [undefined, true],

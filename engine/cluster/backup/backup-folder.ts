@@ -93,7 +93,7 @@ export async function listBackups(location: string): Promise<string[]> {
     }
   }
   // They begin with the time.
-  return ids.sort().reverse()
+  return ids.sort().toReversed()
 }
 
 /** Only generated ids match, which rules out path traversal. */

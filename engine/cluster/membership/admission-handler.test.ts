@@ -41,7 +41,7 @@ function handler(placement = [[1, 2, 3]]): (request: CheckIn) => Promise<Admissi
 const numbersIn = ({ numbers }: AdmissionOutcome): readonly number[] =>
   numbers.map(({ number }) => number)
 
-test('who still has its data stays who it is; who comes with nothing is another', async () => {
+test('a node with data keeps its member numbers; an empty one gets new ones', async () => {
   const ask = handler()
   const asIt = await ask({ node: 3, incarnation: 70, isNew: false, lost: [] })
   assert.deepEqual([asIt.admission, numbersIn(asIt)], ['welcome', [0, 0]])
@@ -51,7 +51,7 @@ test('who still has its data stays who it is; who comes with nothing is another'
   assert.equal(old.admission, 'replaced')
 })
 
-test('who alone had a shard is not replaced by an empty disk', async () => {
+test('a shard’s only node is not replaced by an empty disk', async () => {
   const ask = handler([[1, 2, 3], [3]])
   const asIt = await ask({ node: 3, incarnation: 70, isNew: false, lost: [] })
   assert.equal(asIt.admission, 'welcome')

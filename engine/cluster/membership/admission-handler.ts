@@ -2,7 +2,7 @@
 // proposes them to the metadata group (metadata/topology-commands.ts). It is idempotent.
 
 import { createHash } from 'node:crypto'
-import { Packr } from 'msgpackr'
+import { pack, unpack } from 'msgpackr'
 import type { NodeId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { MetadataClient } from '../metadata/metadata-client.ts'
@@ -28,13 +28,11 @@ export interface CheckIn {
   readonly lost: readonly { readonly group: number; readonly number: number }[]
 }
 
-const packr = new Packr({ useRecords: false })
-
 export async function serveCheckIn(
   metadata: Pick<MetadataClient, 'propose' | 'wallMs' | 'topology'>,
   { body, from, deadlineMs: timeoutMs }: Pick<WireCall, 'body' | 'from' | 'deadlineMs'>,
 ): Promise<Uint8Array> {
-  const { node, incarnation, isNew, replaces, joinToken, lost } = packr.unpack(body) as CheckIn
+  const { node, incarnation, isNew, replaces, joinToken, lost } = unpack(body) as CheckIn
   // The transport has checked `from` against the certificate (TLS-1).
   if (node !== from) throw new SchedulerError('INTERNAL', `node ${from} can not ask for ${node}`)
   const propose = async (command: AdmissionCommand): Promise<AdmissionOutcome> => {
@@ -43,7 +41,7 @@ export async function serveCheckIn(
     throw new SchedulerError('INTERNAL', `the metadata group answered ${JSON.stringify(outcome)}`)
   }
   if (isNew && joinToken === undefined && isIrreplaceable(metadata.topology, node, incarnation)) {
-    return packr.pack({ admission: 'irreplaceable', index: 0, numbers: [] } as AdmissionOutcome)
+    return pack({ admission: 'irreplaceable', index: 0, numbers: [] } satisfies AdmissionOutcome)
   }
   const type = isNew ? 'ReadmitNode' : 'RecordNode'
   const replaced = replaces === undefined ? {} : { replaces }
@@ -55,7 +53,7 @@ export async function serveCheckIn(
     if (answer.admission !== 'welcome') break
     answer = await propose({ type: 'RenewMember', node, incarnation, group, lostNumber: number })
   }
-  return packr.pack(answer)
+  return pack(answer)
 }
 
 /**
@@ -74,7 +72,7 @@ export function hashOfToken(token: string): string {
 
 /** Undefined: no peer could answer. */
 export type SendCheckIn = (
-  what: Omit<CheckIn, 'node' | 'incarnation'>,
+  request: Omit<CheckIn, 'node' | 'incarnation'>,
 ) => Promise<AdmissionOutcome | undefined>
 
 /** Each check-in starts with a different peer, since the previous one may hang. */
@@ -88,16 +86,16 @@ export function checkInSender(asking: {
 }): SendCheckIn {
   const { transport, node, incarnation, peers, onNodes } = asking
   let asked = 0
-  return async (what) => {
+  return async (request) => {
     const all = peers()
     const first = asked % Math.max(1, all.length)
     asked += 1
-    const body = packr.pack({ ...what, node, incarnation } satisfies CheckIn)
+    const body = pack({ ...request, node, incarnation } satisfies CheckIn)
     for (const to of [...all.slice(first), ...all.slice(0, first)]) {
       const call = { kind: 'admission', from: node, to, body, timeoutMs: checkInTimeoutMs }
       // This peer may be down or without a leader; the next may not be.
       const answer = await callPeer(transport, call)
-        .then((bytes) => packr.unpack(bytes) as AdmissionOutcome)
+        .then((bytes) => unpack(bytes) as AdmissionOutcome)
         .catch(() => undefined)
       if (answer?.nodes !== undefined) onNodes(answer.nodes as readonly PeerAddress[])
       if (answer !== undefined) return answer

@@ -118,7 +118,7 @@ test('one peer that knows it otherwise is enough to keep it out', async (t) => {
   }
 })
 
-test('it waits until the directory takes it in, and is nobody that it was', async (t) => {
+test('an empty node waits for readmission and gives up its former members', async (t) => {
   const numbers = [
     { group: 0, number: 2 },
     { group: 7, number: 1 },
@@ -183,7 +183,7 @@ test('a data directory that was replaced is told so, and does not start (TOPOLOG
   await assert.rejects(admitted(), /another data directory stands for node 1 now/)
 })
 
-test('what the directory says of a peer counts from then on, also after a restart', async (t) => {
+test('an admitted incarnation overrides the stored one, also after a restart', async (t) => {
   const store = await temporaryStore(t)
   const peers = new PeerIncarnations(store, neverFails)
   assert.equal(await peers.admit(node(2), 11), undefined)

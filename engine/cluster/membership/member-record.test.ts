@@ -14,7 +14,7 @@ function record(state: 'live' | 'lost', number: number): MemberRecord {
   return { state, number, reason: '', bootstrap: undefined }
 }
 
-test('what a node does in a group, by what it knows and what the directory wants', () => {
+test('the member plan follows from the record and the wanted number', () => {
   const plan = (known: MemberRecord | undefined, wanted: number, more = {}): string => {
     const given = { isMetadataCurrent: true, wasReadmitted: false, ...more }
     const { type, ...rest } = planMember({ record: known, wanted, ...given })

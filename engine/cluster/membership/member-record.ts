@@ -44,7 +44,7 @@ export class MemberRecords {
   async begin(group: GroupId, number: number, bootstrap: Membership): Promise<void> {
     const { voters, learners } = bootstrap
     const batch = this.store.batch()
-    // Where a snapshot was installed says nothing about the member that begins now.
+    // An earlier member's last installed snapshot does not apply to this one.
     batch.del(keys.nodeMetadataKey(installName(group)))
     put(batch, group, { number, state: 'live', voters, learners })
     await this.store.write(batch)

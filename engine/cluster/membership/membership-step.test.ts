@@ -152,7 +152,7 @@ test('from wherever earlier wishes ended, the last wish comes true (TOPOLOGY-5, 
       const walk = (wanted: WantedMembers, silent: number, steps: number): string => {
         for (let taken = 0; taken < steps; taken += 1) {
           const self = membership.voters.find((each) => wanted.voters.includes(each))
-          const leader = self ?? (membership.voters[0] as NodeId)
+          const leader = (self ?? membership.voters[0]) as NodeId
           const others = [...membership.voters, ...membership.learners]
           const peers = others
             .filter((each) => each !== leader)

@@ -19,7 +19,7 @@ import { DataLossError } from './restore-group.ts'
 const self = 1 as NodeId
 const peers = [2, 3, 4] as NodeId[]
 
-test('NODE-5: who was removed, or replaced, is told from who is wanted', () => {
+test('NODE-5: removed and replaced nodes get a tombstone, others do not', () => {
   const state: Topology = {
     ...emptyTopology,
     formerNodes: [4],
@@ -52,7 +52,7 @@ test('one peer that knows better keeps it out, also when nobody answers later', 
   }
 })
 
-test('who is merely not answered goes on', async (t) => {
+test('a node whose peers do not answer still starts', async (t) => {
   const store = await temporaryStore(t)
   const introduce = async (peer: NodeId): Promise<Introduction> =>
     peer === 2 ? { refusal: 'it has forgotten you' } : undefined

@@ -27,7 +27,7 @@ export function tombstoneFor(
   return incarnation !== 0 && retired.includes(incarnation) ? 'replaced' : undefined
 }
 
-/** The cluster goes on without this node; nothing is wrong with it. */
+/** The node was removed deliberately; this is not a fault. */
 export class RemovedError extends Error {
   override readonly name = 'RemovedError'
   readonly code = 'NODE_REMOVED'

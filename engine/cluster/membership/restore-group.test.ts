@@ -95,7 +95,7 @@ test('a state that ends before the log begins was lost', async (t) => {
   await assert.rejects(restored(store, logOf(8, [2, 2])), lost)
 })
 
-test('a snapshot that was installed as the node died is told to the log', async (t) => {
+test('a snapshot installed just before a crash is recorded in the log', async (t) => {
   const store = await storeWithInstall(t, 7)
   for (const recovered of [logOf(0, [1, 1]), logOf(0, [1, 1, 1, 1, 1, 1, 1, 1])]) {
     const { state, written } = await restored(store, recovered)

@@ -3,7 +3,7 @@
 //       lagging replica gets them from the log or a snapshot.
 //   AUDIT-2. No row holds a credential's value; rows written by older versions are redacted.
 
-import { Packr } from 'msgpackr'
+import { pack, unpack } from 'msgpackr'
 import type { GroupId } from '#base/brand'
 import { keys, type StateBatch, type StateStore } from '#storage'
 
@@ -57,7 +57,6 @@ interface Row extends AuditPosition {
   readonly record: AuditRecord
 }
 
-const packr = new Packr({ useRecords: false })
 const dayMs = 86_400_000
 
 export class AuditLog {
@@ -96,7 +95,7 @@ export class AuditLog {
     let { count, bytes } = this.totals
     for await (const page of this.store.scan({ ...keys.auditRange(this.group), limitRows })) {
       for (const { key, value } of page) {
-        const { atMs } = packr.unpack(value) as AuditRecord
+        const { atMs } = unpack(value) as AuditRecord
         const isKept = atMs >= nowMs - this.keptMs && count <= keptMax && bytes <= keptBytesMax
         if (isKept) return found
         found.push(key)
@@ -121,9 +120,9 @@ export class AuditLog {
         looked += 1
         const place = keys.parseKey(key)
         if (place?.type === 'audit') last = place.index
-        const record = packr.unpack(value) as AuditRecord
+        const record = unpack(value) as AuditRecord
         const without = withoutHeaderValue(record)
-        if (without !== record) rows.push([key, packr.pack(without)])
+        if (without !== record) rows.push([key, pack(without)])
       }
     }
     // The last entry may have more rows, so the next batch scans it again.
@@ -151,7 +150,7 @@ export class AuditLog {
       batch.del(key)
     }
     for (const row of this.recent) {
-      const value = packr.pack(row.record)
+      const value = pack(row.record)
       batch.put(keys.auditKey(this.group, row), value)
       bytes += value.length
       count += 1
@@ -188,7 +187,7 @@ export class AuditLog {
   private async *rowsBefore(
     before: AuditPosition | undefined,
   ): AsyncGenerator<Row | undefined, void> {
-    const inMemory = [...this.flushing, ...this.recent].reverse()
+    const inMemory = [...this.flushing, ...this.recent].toReversed()
     const { from, until } = keys.auditRange(this.group)
     let end = before === undefined ? until : keys.auditKey(this.group, before)
     for (const row of inMemory) {
@@ -204,7 +203,7 @@ export class AuditLog {
         const place = keys.parseKey(key)
         if (place?.type !== 'audit') continue
         looked += 1
-        yield { ...place, record: packr.unpack(value) as AuditRecord }
+        yield { ...place, record: unpack(value) as AuditRecord }
       }
     }
     if (looked === limitRows) yield undefined

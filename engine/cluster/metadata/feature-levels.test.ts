@@ -35,7 +35,7 @@ test('TOPOLOGY-13: a command waits until every node has said that it knows it', 
   assert.throws(() => assertKnown(mixed, 'ics_url'), /node 2, 3 has not said that it knows ics_url/)
 })
 
-test('TOPOLOGY-13: who is away is known by what it said last, who is gone for good does not count', () => {
+test('TOPOLOGY-13: a down node counts with its last level, a removed one does not', () => {
   const levels = { 1: commandLevel, 2: commandLevel }
   const isAlive = (node: number): boolean => node !== 3
   const signs = { levels: [{ node: 3, level: commandLevel }] }

@@ -2,7 +2,7 @@
 // After OUTCOME_UNKNOWN a command may have been applied; commands are conditional, so the caller
 // can check and retry.
 
-import { Packr } from 'msgpackr'
+import { pack, unpack } from 'msgpackr'
 import { type NodeId, nodeOf } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
 import type { ResourceField, ResourceStore } from '#engine/catalog/resource-store'
@@ -24,8 +24,6 @@ import type { Topology } from './topology.ts'
 
 /** Between two tries while the metadata group has no leader. */
 const retryDelayMs = 50
-
-const packr = new Packr({ useRecords: false })
 
 export interface MetadataClientOptions {
   readonly machine: MetadataMachine
@@ -94,7 +92,7 @@ export class MetadataClient implements ResourceStore {
         if (handle.isLeader) return await this.proposeHere(body, leftMs)
         const leader = nodeOf(handle.leader)
         if (leader === 0) throw noLeader()
-        return packr.unpack(await askLeader(leader, body, leftMs)) as MetadataOutcome
+        return unpack(await askLeader(leader, body, leftMs)) as MetadataOutcome
       } catch (error) {
         const again = error instanceof SchedulerError && error.tryAgain === 'yes'
         if (!again || deadlineMs - clock.monotonicMs() <= retryDelayMs) throw error
@@ -106,7 +104,7 @@ export class MetadataClient implements ResourceStore {
   /** Handles a proposal forwarded by another node. */
   async serve(body: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     if (!this.o.handle.isLeader) throw noLeader(nodeOf(this.o.handle.leader))
-    return packr.pack(await this.proposeHere(body, timeoutMs))
+    return pack(await this.proposeHere(body, timeoutMs))
   }
 
   private proposeHere(body: Uint8Array, timeoutMs: number): Promise<MetadataOutcome> {

@@ -6,7 +6,6 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
 import { Packr } from 'msgpackr'
-import type { LogIndex } from '#base/brand'
 import { AuditService } from '#engine/api/audit/audit-service'
 import { EventService } from '#engine/api/events/event-service'
 import { clusterPauseOf, type PauseInfo, putClusterPause } from '#engine/catalog/cluster-pause'
@@ -45,7 +44,7 @@ async function open(t: TestContext, before?: Stand): Promise<Stand> {
     onResources: () => {},
     onFatal: (error) => assert.fail(String(error)),
   })
-  const applied = machine.durable.index as LogIndex
+  const applied = machine.durable.index
   const restored = before?.log.contents(applied)
   const group = startSoloGroup(machine, {
     ...(before === undefined ? {} : { clock: before.clock }),
@@ -81,7 +80,7 @@ function audit(id: string, atMs: number, more: Partial<AuditRecord> = {}): Audit
   return { id, atMs, namespace: 'default', ...who, ...what, ...more }
 }
 
-test('what happens to queues and nodes is told, and taken up again behind a restart', async (t) => {
+test('queue and node events are recorded and survive a restart', async (t) => {
   let stand = await open(t)
   const codec = apiCodec('ListEventsRequest')
   const list = async (request: object): Promise<readonly string[]> => {

@@ -1,7 +1,7 @@
 // The state machine of the metadata group (group 0): topology, resources and journal.
 // It is small and rarely written, so its state is stored as one value.
 
-import { Packr } from 'msgpackr'
+import { pack, unpack } from 'msgpackr'
 import type { LogIndex, Term } from '#base/brand'
 import { withoutBackups } from '#engine/catalog/operation-record'
 import {
@@ -32,8 +32,6 @@ export type MetadataCommand =
 export type MetadataOutcome = 'done' | 'refused' | AdmissionOutcome | ResourceOutcome
 export type Propose = (command: MetadataCommand, timeoutMs: number) => Promise<MetadataOutcome>
 
-const packr = new Packr({ useRecords: false })
-
 interface Stored extends SnapshotMeta {
   readonly state: Topology
   readonly resources?: StoredResources
@@ -46,14 +44,14 @@ export function restoredMetadata(
   bytes: Uint8Array,
   { meta, state }: { readonly meta: SnapshotMeta; readonly state: Topology },
 ): Uint8Array {
-  const { resources } = packr.unpack(bytes) as Stored
+  const { resources } = unpack(bytes) as Stored
   const retained = resources && { resources: withoutBackups(resources) }
-  return packr.pack({ ...meta, state, ...retained } satisfies Stored)
+  return pack({ ...meta, state, ...retained } satisfies Stored)
 }
 
 /** The stored state at another log position. */
 export function movedMetadata(bytes: Uint8Array, meta: SnapshotMeta): Uint8Array {
-  return packr.pack({ ...(packr.unpack(bytes) as Stored), ...meta } satisfies Stored)
+  return pack({ ...(unpack(bytes) as Stored), ...meta } satisfies Stored)
 }
 
 /** Undefined if the metadata group has never flushed to this disk. */
@@ -63,7 +61,7 @@ export function storedTopology(store: Pick<StateStore, 'get'>): Topology | undef
 
 function load(store: Pick<StateStore, 'get'>): Stored | undefined {
   const bytes = store.get(keys.metaKey(metadataGroupId))
-  return bytes && (packr.unpack(bytes) as Stored)
+  return bytes && (unpack(bytes) as Stored)
 }
 
 function metaOf({ index, term, membership }: Stored): SnapshotMeta {
@@ -71,7 +69,7 @@ function metaOf({ index, term, membership }: Stored): SnapshotMeta {
 }
 
 export function encodeMetadataCommand(command: MetadataCommand): Uint8Array {
-  return packr.pack(command)
+  return pack(command)
 }
 
 export interface MetadataMachineOptions {
@@ -150,7 +148,7 @@ export class MetadataMachine implements StateMachine {
     const { generation } = this.resources
     for (const entry of entries) {
       const command =
-        entry.kind === 'command' ? (packr.unpack(entry.payload) as MetadataCommand) : undefined
+        entry.kind === 'command' ? (unpack(entry.payload) as MetadataCommand) : undefined
       results.push(this.applyCommand(command, entry.index))
       this.current = { ...this.current, index: entry.index, term: entry.term }
     }
@@ -215,7 +213,7 @@ export class MetadataMachine implements StateMachine {
     this.events.flushInto(batch, this.current.index)
     const resources = this.resources.stored()
     const stored: Stored = { ...this.current, membership, resources, audits }
-    batch.put(keys.metaKey(metadataGroupId), packr.pack(stored))
+    batch.put(keys.metaKey(metadataGroupId), pack(stored))
     await this.store.write(batch)
     this.durableIndex = stored.index
     this.audits.flushed()

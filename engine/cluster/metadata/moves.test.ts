@@ -111,7 +111,7 @@ test('a replica that goes is kept until its group has told that it is no member 
   assert.equal(them.place([1, 2, 3]), 'done')
 })
 
-test('who comes back to a group comes as another member (TOPOLOGY-10)', () => {
+test('a node returns to a group as a new member (TOPOLOGY-10)', () => {
   const them = grown()
   for (const number of [1, 2]) {
     them.place([1, 2, 4])
@@ -130,7 +130,7 @@ test('a placement is changed only from the one that was seen', () => {
   for (const nodes of [[], [2, 2, 3], [2, 3, 9]]) assert.equal(them.place(nodes), 'refused')
 })
 
-test('a node leaves the shards, then the directory, then the cluster', () => {
+test('a node leaves the shards, then the metadata group, then the cluster', () => {
   const them = grown()
   const dismiss = { type: 'DismissNode', node: 3 } as const
   const remove = { type: 'RemoveNode', node: 3 } as const

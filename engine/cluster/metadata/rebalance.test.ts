@@ -93,7 +93,7 @@ test('each shard gets as many replicas as it should have, well spread (TOPOLOGY-
   )
 })
 
-test('who does not answer goes first when a shard has too many replicas, its leader last', () => {
+test('an excess replica is removed from a down node first, from the leader last', () => {
   const state = { ...clusterOf([0, 1, 2, 3, 4], [[2, 1, 3, 4, 5]]), replicationFactor: 3 }
   const move = nextCorrection(state, (node) => node !== 2)
   assert.deepEqual([move?.from, move?.to], [2, 0])
@@ -115,7 +115,7 @@ test('a fourth node in a zone of its own gets its share', () => {
   assert.deepEqual(counts, [12, 12, 12, 12])
 })
 
-test('who takes the place of a node is in a zone that the others are not in', () => {
+test('a replacement goes to a zone without a replica', () => {
   const state = clusterOf([0, 1, 2, 2, 0], [[1, 2, 3]])
   assert.equal(replacementFor(state, { group: 1, from: 3 }, everybody), 4)
   assert.equal(replacementFor(state, { group: 1, from: 1 }, everybody), 5)

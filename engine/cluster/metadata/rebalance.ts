@@ -12,7 +12,6 @@ export interface ReplicaMove {
   readonly from: number
   /** 0: a replica is only removed. */
   readonly to: number
-  /** For people. */
   readonly reason: string
 }
 

@@ -94,7 +94,7 @@ test('a node that stays away is replaced after its time, a few shards at once', 
   assert.equal(them.told.length, held)
 })
 
-test('who comes back in time, or is in the hands of an operator, is not replaced', async () => {
+test('a node that returns in time, or is drained, is not replaced', async () => {
   const them = cluster(3)
   const before = them.state.placement
   them.alive.delete(5)
@@ -113,7 +113,7 @@ test('who comes back in time, or is in the hands of an operator, is not replaced
   assert.notEqual(them.state.placement, before)
 })
 
-test('TOPOLOGY-15: who hears no majority of the nodes, or was asleep, gives nothing away', async () => {
+test('TOPOLOGY-15: a partitioned or stalled leader reassigns nothing', async () => {
   const them = cluster(3)
   const before = them.state.placement
   for (const node of [3, 4, 5]) them.alive.delete(node)

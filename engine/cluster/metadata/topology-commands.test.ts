@@ -74,7 +74,7 @@ test('a node with an empty disk is another member in each of its groups, once (T
   )
 })
 
-test('who is wanted: by placement, under the numbers; others keep theirs', () => {
+test('wanted members follow from the placement and the member numbers', () => {
   const them = directory()
   const before = wantedIn(them.state, 2 as GroupId)
   them.ask(readmit(70))
@@ -100,7 +100,7 @@ test('a disk that was replaced is never taken back (TOPOLOGY-4)', () => {
   assert.equal(admissionOf(them.state, 3)?.incarnation, 71)
 })
 
-test('an empty disk takes the place of the one that it was told of, and of no other (TOPOLOGY-8)', () => {
+test('an empty disk replaces only the incarnation that it names (TOPOLOGY-8)', () => {
   const them = directory()
   const empty = (incarnation: number, replaces: number): AdmissionOutcome =>
     them.ask({ type: 'ReadmitNode', node: 3, incarnation, replaces })
@@ -161,7 +161,7 @@ test('a node is drained once, and only one that is there', () => {
   assert.equal(stranger.state, cluster)
 })
 
-test('a preferred leader is one of the nodes of the shard, and who is a member stays', () => {
+test('a preferred leader must hold a replica, and the members do not change', () => {
   const moved = applyTopology(cluster, { type: 'PreferLeader', group: 1, node: 2 }, 1)
   assert.deepEqual(moved.state.placement, [
     [2, 3, 1],

@@ -9,7 +9,6 @@ export const metadataGroupId = 0 as GroupId
 const metadataVotersMax = 5
 export interface ClusterNode {
   readonly id: number
-  /** For people. */
   readonly name?: string | undefined
   readonly labels?: Readonly<Record<string, string>> | undefined
   readonly zone: string
@@ -31,7 +30,6 @@ export interface NodeAdmission {
 /** A node that leads nothing until an operator lets it. */
 export interface NodeDrain {
   readonly node: number
-  /** For people. */
   readonly reason: string
   readonly sinceMs: number
   /** It is to leave the cluster: its replicas go as well. */

@@ -48,7 +48,7 @@ function factsOf(all: Readonly<Record<number, readonly Told[]>>): ReadonlyMap<nu
   return new Map(nodes)
 }
 
-test('RECOVERY-1, RECOVERY-2: who has a majority is left alone, else the newest log goes on', () => {
+test('RECOVERY-1, RECOVERY-2: only without a majority does the newest log continue', () => {
   const left = {
     3: [
       { group: 0, last: 9, lastTerm: 2 },
@@ -80,7 +80,7 @@ test('RECOVERY-1, RECOVERY-2: who has a majority is left alone, else the newest 
   assert.deepEqual(new Set(shards.map(({ node }) => node)), new Set([4, 5]), 'spread')
 })
 
-test('TOPOLOGY-16: who went on and who was given up are other members, and old data is refused', () => {
+test('TOPOLOGY-16: survivor and lost nodes get new numbers, and old data is refused', () => {
   const lost = [
     { node: 1, incarnation: 11 },
     { node: 2, incarnation: 22 },

@@ -143,7 +143,7 @@ test('nodes with certificates of one authority hear each other', async (t) => {
   })
 })
 
-test('TLS-1: nothing is taken from who shows the certificate of another node, or none', async (t) => {
+test('TLS-1: a peer with another node’s certificate, or none, is refused', async (t) => {
   const directory = authorityIn(t)
   const two = open(t, filesOf(directory, 2), 2).security
   const three = open(t, filesOf(directory, 3), 3).security

@@ -147,7 +147,8 @@ test('a peer that was silent gets a new stream: the old one may be dead', async 
   const clock = { nowMs: 0 }
   const link = linkTo(t, port, { ...systemClock, monotonicMs: () => clock.nowMs })
   const connected = async (count: number): Promise<void> => {
-    while (connections < count) await new Promise((resolve) => setImmediate(resolve))
+    const isConnected = (): boolean => connections >= count
+    while (!isConnected()) await new Promise((resolve) => setImmediate(resolve))
   }
   await connected(1)
   clock.nowMs = silentMsMax - 1

@@ -38,7 +38,7 @@ const beatMessage: fc.Arbitrary<BeatMessage> = fc
     message: { ...drawn, from: memberId(from, fromNumber), to: memberId(to, toNumber) },
   })) as fc.Arbitrary<BeatMessage>
 
-test('each group’s heartbeat and answer is read as it was sent, read context and all (H4)', () => {
+test('each group’s heartbeat and answer is read as it was sent, read context and all (HOST-4)', () => {
   fc.assert(
     fc.property(fc.array(beatMessage, { maxLength: 12 }), (messages) => {
       const read = beatFromWire(beats.decode(beats.encode(beatToWire(beatOf(messages)))), from, to)

@@ -73,14 +73,14 @@ test('frames that nobody takes are bounded by their bytes', async (t) => {
 test('messages and beats that wait for a flush are bounded', async (t) => {
   const link = await linkToDeafPeer(t)
   for (let i = 0; i < messagesQueuedMax + 3; i += 1) link.queue(append(0))
-  for (let i = 0; i < beatsQueuedMax + 2; i += 1) link.queueBeat(beat as never)
+  for (let i = 0; i < beatsQueuedMax + 2; i += 1) link.queueBeat(beat)
   assert.equal(link.sent.dropped, 5)
   link.flush()
   assert.equal(link.sent.messages, messagesQueuedMax)
 })
 
 test('a link says when nobody listens at its address', { timeout: 20_000 }, async () => {
-  // By this the others know that a process has ended, and do not wait for its silence (H10).
+  // By this the others know that a process has ended, and do not wait for its silence (HOST-10).
   const server = createServer((socket) => socket.destroy())
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')

@@ -114,7 +114,7 @@ test('a node of another cluster is refused by name, whatever it sends', async (t
   assert.deepEqual([two.called, two.heard], [[], []])
 })
 
-test('NODE-5: who is gone for good is told so, and nothing of it is taken', async (t) => {
+test('NODE-5: a removed node receives its tombstone and all its traffic is refused', async (t) => {
   for (const tombstone of ['removed', 'replaced'] as const) {
     const two = await pair(t, ['one', 'one'], tombstone)
     const { call: answer, snapshot } = await sendEverything(two)
