@@ -232,7 +232,7 @@ function followerWith(keys: readonly string[]) {
   const flushAndForget = (): void => {
     shell.flushAll()
     // So few are kept in memory that these take the place of all others.
-    for (const key of [...keys].toReversed().slice(0, 2)) machine.readTask(key)
+    for (const key of keys.toReversed().slice(0, 2)) machine.readTask(key)
   }
   return { machine, apply, flushAndForget }
 }

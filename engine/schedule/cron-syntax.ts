@@ -1,5 +1,5 @@
 // Cron syntax: grammar, ranges, aliases and error messages. cron.ts then expands the fields.
-//   CRON-1. What passes here means to cron-parser what it means to the person who wrote it.
+//   CRON-1. cron-parser reads every expression accepted here as its author meant it.
 //       cron-parser itself takes '' for every minute, '0' for every minute on Sundays and '*/90'
 //       for every hour.
 
