@@ -7,13 +7,12 @@ import { createPrng } from '#base/prng'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { SchedulerError } from '#engine/kernel/errors'
-import { combined } from '#engine/scheduler/stats/queue-stats'
-import { sumOfUsage } from '#engine/shard/query/usage'
 import { StandingClock } from '#engine/testing/solo-group'
 import { apiCodec, type MessageInputs, type MessageName, type MessageOutputs } from '#proto'
-import { CalendarService } from './calendars/calendar-service.ts'
-import { NamespaceService } from './namespaces/namespace-service.ts'
-import { QueueService } from './queues/queue-service.ts'
+import { calendarMethods } from './calendars/calendar-service.ts'
+import { namespaceMethods } from './namespaces/namespace-service.ts'
+import { queueMethods } from './queues/queue-service.ts'
+import { bindMethods, noShards } from './testing/bound-methods.ts'
 
 const random = createPrng(1).range
 
@@ -25,24 +24,29 @@ function services() {
   const context = { door, view: new ResourceView(door), clock, random }
   const held = new Map<string, number>()
   const users: string[] = []
-  const contentCount = async (namespace: string): Promise<number> => held.get(namespace) ?? 0
+  const list = async (
+    _shard: number,
+    _name: string,
+    query: { namespace: string; kind: string },
+  ) => {
+    const length = query.kind === 'task' ? (held.get(query.namespace) ?? 0) : 0
+    return { tasks: Array.from({ length }), schedules: [] }
+  }
   return {
     door,
     clock,
     held,
     users,
-    queues: new QueueService({
+    queues: bindMethods(queueMethods, {
       ...context,
-      stats: () => Promise.resolve(combined([])),
-      isBeingDeleted: () => false,
-      users: async () => [],
+      ...noShards,
       workers: async () => [],
     }),
-    calendars: new CalendarService({ ...context, users: async () => users }),
-    namespaces: new NamespaceService({
+    calendars: bindMethods(calendarMethods, { ...context, users: async () => users }),
+    namespaces: bindMethods(namespaceMethods, {
       ...context,
-      contentCount,
-      usage: () => Promise.resolve(sumOfUsage([])),
+      router: { call: list } as never,
+      shardCount: () => 1,
     }),
   }
 }

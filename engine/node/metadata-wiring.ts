@@ -6,7 +6,6 @@ import { CalendarFollower } from '#engine/api/calendars/calendar-follower'
 import { IcalDownloads } from '#engine/api/calendars/ical-download'
 import { operationSteps } from '#engine/api/operation-steps'
 import { OperationRunner } from '#engine/api/operations/operation-runner'
-import { statsReader } from '#engine/api/queues/queue-stats-reader'
 import { QueueWatch } from '#engine/api/queues/queue-watch'
 import { Trimmer } from '#engine/api/queues/trimmer'
 import { ResourceView } from '#engine/catalog/resource-view'
@@ -62,7 +61,7 @@ function leaderJobs(node: NodeParts, group: MetadataGroup): LeaderJob[] {
   return [
     new OperationRunner({ ...context, steps }),
     new Trimmer(context),
-    new QueueWatch({ ...context, stats: statsReader(context) }),
+    new QueueWatch(context),
     new CalendarFollower({ ...context, downloads: new IcalDownloads(context) }),
     new CalendarChanges(context),
   ]

@@ -18,7 +18,7 @@ export const apiMutants: readonly Mutant[] = [
     find: `    this.writing = this.writing.then(async () => {
       if (this.ended) return
       if (upTo`,
-    replace: `    if (upTo !== undefined) this.told.set(upTo.shard, upTo.next)
+    replace: `    if (upTo !== undefined) this.positions.set(upTo.shard, upTo.next)
     this.writing = this.writing.then(async () => {
       if (this.ended) return
       if (upTo`,
@@ -37,7 +37,7 @@ export const apiMutants: readonly Mutant[] = [
     rule: 'CLOCK-3',
     file: 'engine/api/workers/gateway.ts',
     find: 'nowMs < lease.timeoutAtMs',
-    replace: 'this.o.clock.wallMs() - worker.facts.connectedAtMs < 30_000',
+    replace: 'this.o.clock.wallMs() - worker.info.connectedAtMs < 30_000',
     harm: 'a clock that is set takes from workers what they run, and it is run twice',
   },
   {
@@ -52,7 +52,7 @@ export const apiMutants: readonly Mutant[] = [
     id: 'slow-reader-filled',
     rule: 'WORKER-1',
     file: 'engine/api/workers/connected-worker.ts',
-    find: 'this.isDraining || this.isBacklogged()',
+    find: 'this.isDraining || this.stream.isBacklogged()',
     replace: 'this.isDraining',
     harm: 'a worker that does not read fills the memory of its node',
   },

@@ -1,22 +1,24 @@
-// API keys and subjects as records of the directory: of a key its hash, never the key.
+// API keys and the grants of subjects, as the metadata group stores them. Keys are stored hashed.
 
 import { createHash } from 'node:crypto'
 import { Packr } from 'msgpackr'
+import type { ResourceReader } from '#engine/catalog/resource-store'
+import type { ResourceChange } from '#engine/catalog/resource-table'
 import { apiCodec, type MessageOutputs } from '#proto'
+import type { Grant } from '../request/context.ts'
 
 export type ApiKeyMessage = MessageOutputs['ApiKey']
-export type SubjectMessage = MessageOutputs['SubjectGrants']
 
 export interface StoredKey {
   readonly shown: ApiKeyMessage
   readonly hash: Uint8Array
-  /** What the key was drawn with, beside the request that asked for it. */
+  /** The key is derived from this and from the request that created it. */
   readonly nonce: Uint8Array
 }
 
 const packr = new Packr({ useRecords: false })
 const keyCodec = apiCodec('ApiKey')
-const subjectCodec = apiCodec('SubjectGrants')
+export const subjectCodec = apiCodec('SubjectGrants')
 
 export function hashOf(text: string): Buffer {
   return createHash('sha256').update(text).digest()
@@ -32,10 +34,23 @@ export function decodeKey(value: Uint8Array): StoredKey {
   return { shown: keyCodec.decode(shown), hash, nonce }
 }
 
-export function encodeSubject(subject: SubjectMessage): Uint8Array {
-  return subjectCodec.encode(subject)
-}
-
-export function decodeSubject(value: Uint8Array): SubjectMessage {
-  return subjectCodec.decode(value)
+/** Removes the grants in a namespace, so that a later one of its name does not inherit them. */
+export function grantRemovals(table: ResourceReader, namespace: string): ResourceChange[] {
+  const remains = (grant: Grant): boolean => grant.namespace !== namespace
+  const changes: ResourceChange[] = []
+  for (const { key, version: expected, value } of table.list('apiKey')) {
+    const stored = decodeKey(value)
+    if (stored.shown.grants.every(remains)) continue
+    // A key without grants stays, so that its owner can find out why it is refused.
+    const shown = { ...stored.shown, grants: stored.shown.grants.filter(remains) }
+    changes.push({ kind: 'apiKey', key, expected, value: encodeKey({ ...stored, shown }) })
+  }
+  for (const { key, version: expected, value } of table.list('subject')) {
+    const subject = subjectCodec.decode(value)
+    if (subject.grants.every(remains)) continue
+    const grants = subject.grants.filter(remains)
+    const next = grants.length === 0 ? undefined : subjectCodec.encode({ ...subject, grants })
+    changes.push({ kind: 'subject', key, expected, value: next })
+  }
+  return changes
 }

@@ -1,267 +1,205 @@
-// AccessService: API keys, and what subjects of certificates may do.
-// Owns: that nobody gives away, sees or changes more than it may do itself.  Does not: check calls
-// (guard.ts).
-//   ACCESS-3. A key is in the hands of who could give all that it may do; of what a subject may do,
-//       each has in hand what he could give.
+// AccessService: API keys, and the grants of certificate and JWT subjects.
+//   ACCESS-3. No privilege escalation: a caller sees and changes a key only if it could grant all
+//       of the key's roles, and of a subject's grants only those that it could give itself.
 
-import type { RandomInt } from '#base/prng'
-import type { ResourceChange, ResourceRecord } from '#engine/catalog/resource-table'
+import type { ResourceRecord } from '#engine/catalog/resource-table'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
-import { apiLimits, type MessageOutputs, namePatterns } from '#proto'
+import { apiLimits, namePatterns } from '#proto'
+import type { CallContext, Caller, Grant, ResourceContext } from '../request/context.ts'
 import { mergeMasked } from '../request/field-mask.ts'
+import { type Handler, type Handlers, type Methods, serve } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
 import { checkText } from '../request/policy-input.ts'
-import {
-  change,
-  checkEtag,
-  etagOf,
-  notFound,
-  pageOf,
-  refresh,
-  type ResourceContext,
-} from '../request/resource-calls.ts'
-import type { CallContext, Handler } from '../request/status.ts'
+import { change, checkEtag, etagOf, notFound, pageOf, refresh } from '../request/resource-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
-import {
-  type ApiKeyMessage,
-  decodeSubject,
-  encodeKey,
-  encodeSubject,
-  hashOf,
-} from './access-records.ts'
-import { anonymous, type Caller, type Callers } from './callers.ts'
+import { required, validated } from '../service/checks.ts'
+import { type ApiKeyMessage, encodeKey, hashOf, subjectCodec } from './access-records.ts'
+import { anonymous, type Callers } from './callers.ts'
 import { may } from './guard.ts'
-import type { Grant, Role } from './roles.ts'
 
-/** Of one key or subject. */
+/** Grants of one key or subject. */
 export const grantsMax = 100
 const subjectForm = /^[\x21-\x7e]{1,256}$/
 const changeable = ['description', 'grants', 'expire_time'] as const
 
-type Timestamp = ApiKeyMessage['createTime']
-
-export interface AccessContext extends ResourceContext {
-  /** Undefined: everybody may do everything, and keys would mean nothing. */
-  readonly callers: Callers | undefined
+interface AccessContext extends ResourceContext {
+  readonly callers: Callers
 }
 
-export function accessHandlers(context: AccessContext): Readonly<Record<string, Handler>> {
-  const { callers } = context
-  const getCaller: Handler = async (_, { caller = anonymous }) => ({
-    actor: caller.actor,
-    grants: caller.grants,
-  })
-  const paths = [
-    ...['CreateApiKey', 'GetApiKey', 'ListApiKeys', 'UpdateApiKey', 'DeleteApiKey'],
-    ...['SetSubjectGrants', 'ListSubjectGrants'],
-  ]
-  if (callers === undefined) {
-    const refuse: Handler = () => Promise.reject(notConfigured())
-    const all = paths.map((method) => [`AccessService/${method}`, refuse] as const)
-    return { ...Object.fromEntries(all), 'AccessService/GetCaller': getCaller }
-  }
-  const service = new AccessService(context, callers)
+/** Without `callers` access control is off, and keys would mean nothing. */
+export function accessHandlers(context: ResourceContext, callers: Callers | undefined): Handlers {
+  const refuse: Handler = () => Promise.reject(new SchedulerError('NOT_CONFIGURED', notConfigured))
+  const refusals = Object.keys(methods).map((name) => [`AccessService/${name}`, refuse] as const)
+  const served = callers && serve('AccessService', { ...context, callers }, methods)
   return {
-    'AccessService/CreateApiKey': (request, call) => service.create(request, call),
-    'AccessService/GetApiKey': (request, call) => service.get(request, call),
-    'AccessService/ListApiKeys': (request, call) => service.list(request, call),
-    'AccessService/UpdateApiKey': (request, call) => service.update(request, call),
-    'AccessService/DeleteApiKey': (request, call) => service.delete(request, call),
-    'AccessService/SetSubjectGrants': (request, call) => service.setGrants(request, call),
-    'AccessService/ListSubjectGrants': (request, call) => service.listSubjects(request, call),
-    'AccessService/GetCaller': getCaller,
+    ...(served ?? Object.fromEntries(refusals)),
+    'AccessService/GetCaller': async (_, { caller = anonymous }) => caller,
   }
 }
 
-class AccessService {
-  private readonly context: ResourceContext
-  private readonly callers: Callers
-  private readonly random: RandomInt
-
-  constructor(context: ResourceContext, callers: Callers) {
-    this.context = context
-    this.callers = callers
-    this.random = context.random
-  }
-
-  async create(request: MessageOutputs['CreateApiKeyRequest'], call: CallContext): Promise<object> {
+const methods: Methods<'AccessService', AccessContext> = {
+  async CreateApiKey(context, request, call) {
+    const { callers, random } = context
     const v = new Violations()
     const requestId = checkRequestId(v, request.requestId)
-    const given = required(v, request.apiKey)
+    const given = required(v, 'api_key', request.apiKey)
     if (given.apiKeyId !== '') v.add('api_key.api_key_id', 'is made by the server: leave it out')
-    this.checkKey(v, given)
+    checkKey(context, v, given)
     v.check()
     const caller = callerOf(call)
     assertMayGive(caller, given.grants)
     const { actor } = caller
-    const made = this.callers.make({ actor, requestId }, this.random)
-    const shown = { ...definitionOnly(given), apiKeyId: made.id, createdBy: actor }
+    const made = callers.make({ actor, requestId }, random)
+    const derived = { etag: '', createTime: null, lastUsedTime: null }
+    const shown = { ...given, ...derived, apiKeyId: made.id, createdBy: actor }
     const value = encodeKey({ shown, hash: hashOf(made.text), nonce: made.nonce })
-    const write = { call, requestId, method: 'CreateApiKey' }
-    const { repeated } = await change(this.context, write, () => [
+    const { repeated } = await change(context, { call, requestId, method: 'CreateApiKey' }, () => [
       { kind: 'apiKey', key: made.id, expected: 'absent', value },
     ])
-    const record = this.context.door.table.get('apiKey', made.id)
+    const record = context.door.table.get('apiKey', made.id)
     if (record !== undefined) {
-      const { nonce } = this.callers.stored(record)
-      const { text } = repeated ? this.callers.make({ actor, requestId }, this.random, nonce) : made
-      return { apiKey: this.toWire(record), key: text }
+      const { nonce } = callers.stored(record)
+      const { text } = repeated ? callers.make({ actor, requestId }, random, nonce) : made
+      return { apiKey: toWire(context, record), key: text }
     }
-    // Made by this request before, and deleted since.
+    // An earlier try of this request created the key, and it has been deleted since.
     throw repeated ? notFound('apiKey', made.id) : new SchedulerError('INTERNAL', 'the key is gone')
-  }
+  },
 
-  async get(request: MessageOutputs['GetApiKeyRequest'], call: CallContext): Promise<object> {
-    await refresh(this.context, call)
-    return { apiKey: this.toWire(this.read(request.apiKeyId, call)) }
-  }
+  async GetApiKey(context, request, call) {
+    await refresh(context, call)
+    return { apiKey: toWire(context, read(context, request.apiKeyId, call)) }
+  },
 
-  async list(request: MessageOutputs['ListApiKeysRequest'], call: CallContext): Promise<object> {
-    const v = new Violations()
-    const paging = checkPaging(v, request)
-    v.check()
-    await refresh(this.context, call)
+  async ListApiKeys(context, request, call) {
+    const paging = validated((v) => checkPaging(v, request))
+    await refresh(context, call)
     const { namespace } = request
     const caller = callerOf(call)
-    const keys = this.context.door.table.list('apiKey').filter((record) => {
-      const { grants } = this.callers.stored(record).shown
-      const isThere = namespace === '' || grants.some((grant) => grant.namespace === namespace)
-      return isThere && mayGive(caller, grants)
+    const keys = context.door.table.list('apiKey').filter((record) => {
+      const { grants } = context.callers.stored(record).shown
+      const isInScope = namespace === '' || grants.some((grant) => grant.namespace === namespace)
+      return isInScope && mayGive(caller, grants)
     })
     const page = pageOf(keys, paging, ({ key }) => key)
-    const apiKeys = page.items.map((record) => this.toWire(record))
+    const apiKeys = page.items.map((record) => toWire(context, record))
     return { apiKeys, nextPageToken: page.nextPageToken }
-  }
+  },
 
-  async update(request: MessageOutputs['UpdateApiKeyRequest'], call: CallContext): Promise<object> {
+  async UpdateApiKey(context, request, call) {
     const v = new Violations()
     const requestId = checkRequestId(v, request.requestId)
-    const changes = required(v, request.apiKey)
+    const changes = required(v, 'api_key', request.apiKey)
     const mask = request.updateMask?.paths ?? []
     const id = changes.apiKeyId
-    const plan = (): ResourceChange[] => {
-      const record = this.read(id, call)
+    await change(context, { call, requestId, method: 'UpdateApiKey' }, () => {
+      const record = read(context, id, call)
       checkEtag(changes.etag, record.version, `API key ${id}`)
-      const stored = this.callers.stored(record)
+      const stored = context.callers.stored(record)
       const current = stored.shown
       const merged = mergeMasked(v, { message: 'ApiKey', current, changes, mask, changeable })
-      this.checkKey(v, merged)
+      checkKey(context, v, merged)
       v.check()
       assertMayGive(callerOf(call), merged.grants)
       const value = encodeKey({ ...stored, shown: merged })
       return [{ kind: 'apiKey', key: id, expected: record.version, value }]
-    }
-    await change(this.context, { call, requestId, method: 'UpdateApiKey' }, plan)
-    return { apiKey: this.toWire(this.read(id, call)) }
-  }
+    })
+    return { apiKey: toWire(context, read(context, id, call)) }
+  },
 
-  async delete(request: MessageOutputs['DeleteApiKeyRequest'], call: CallContext): Promise<object> {
-    const v = new Violations()
-    const requestId = checkRequestId(v, request.requestId)
-    v.check()
+  async DeleteApiKey(context, request, call) {
+    const requestId = validated((v) => checkRequestId(v, request.requestId))
     const { apiKeyId: id, allowMissing } = request
-    const { table } = this.context.door
-    await refresh(this.context, call)
+    const { table } = context.door
+    await refresh(context, call)
     if (table.get('apiKey', id) === undefined && allowMissing) return {}
-    await change(this.context, { call, requestId, method: 'DeleteApiKey' }, () => {
-      this.read(id, call)
+    await change(context, { call, requestId, method: 'DeleteApiKey' }, () => {
+      read(context, id, call)
       const removed = (kind: 'apiKey' | 'apiKeyUse') =>
         ({ kind, key: id, expected: 'any', value: undefined }) as const
       const hasUse = table.get('apiKeyUse', id) !== undefined
       return hasUse ? [removed('apiKey'), removed('apiKeyUse')] : [removed('apiKey')]
     })
     return {}
-  }
+  },
 
-  async setGrants(
-    request: MessageOutputs['SetSubjectGrantsRequest'],
-    call: CallContext,
-  ): Promise<object> {
+  async SetSubjectGrants(context, request, call) {
     const v = new Violations()
     const requestId = checkRequestId(v, request.requestId)
     const { subject, grants } = request
     if (!subjectForm.test(subject)) v.add('subject', 'must be 1 to 256 visible ASCII characters')
-    this.checkGrants(v, 'grants', grants)
+    checkGrants(context, v, 'grants', grants)
     v.check()
     const caller = callerOf(call)
     if (grants.length > 0) assertMayGive(caller, grants)
-    await change(this.context, { call, requestId, method: 'SetSubjectGrants' }, () => {
-      const record = this.context.door.table.get('subject', subject)
-      const before = record === undefined ? [] : grantsOf(record)
-      // What others gave stays: a person may be in the teams of several admins.
+    await change(context, { call, requestId, method: 'SetSubjectGrants' }, () => {
+      const record = context.door.table.get('subject', subject)
+      const before = record === undefined ? [] : subjectCodec.decode(record.value).grants
+      // Other admins' grants stay: a person may belong to several teams.
       const all = [...before.filter((grant) => !mayGive(caller, [grant])), ...grants]
       if (all.length > grantsMax) v.add('grants', `are ${all.length} with those of other admins`)
       v.check()
       if (record === undefined && all.length === 0) return []
-      const value = all.length === 0 ? undefined : encodeSubject({ subject, grants: all })
+      const value = all.length === 0 ? undefined : subjectCodec.encode({ subject, grants: all })
       return [{ kind: 'subject', key: subject, expected: record?.version ?? 'absent', value }]
     })
     return { grants }
-  }
+  },
 
-  async listSubjects(
-    request: MessageOutputs['ListSubjectGrantsRequest'],
-    call: CallContext,
-  ): Promise<object> {
-    const v = new Violations()
-    const paging = checkPaging(v, request)
-    v.check()
-    await refresh(this.context, call)
+  async ListSubjectGrants(context, request, call) {
+    const paging = validated((v) => checkPaging(v, request))
+    await refresh(context, call)
     const caller = callerOf(call)
-    const all = this.context.door.table.list('subject').map(({ value }) => decodeSubject(value))
+    const all = context.door.table.list('subject').map(({ value }) => subjectCodec.decode(value))
     const own = all.flatMap(({ subject, grants: given }) => {
       const grants = given.filter((grant) => mayGive(caller, [grant]))
       return grants.length === 0 ? [] : [{ subject, grants }]
     })
     const page = pageOf(own, paging, ({ subject }) => subject)
     return { subjects: page.items, nextPageToken: page.nextPageToken }
-  }
+  },
+}
 
-  private checkKey(v: Violations, key: ApiKeyMessage): void {
-    const { descriptionCharsMax } = apiLimits
-    checkText({ v, field: 'api_key.description' }, key.description, descriptionCharsMax)
-    this.checkGrants(v, 'api_key.grants', key.grants)
-    if (key.grants.length === 0) v.add('api_key.grants', 'is required: say what it may do')
-    const endMs = timestampMs(key.expireTime)
-    if (endMs !== undefined && endMs <= this.context.clock.wallMs()) {
-      v.add('api_key.expire_time', 'has passed already')
+function checkKey(context: AccessContext, v: Violations, key: ApiKeyMessage): void {
+  checkText({ v, field: 'api_key.description' }, key.description, apiLimits.descriptionCharsMax)
+  checkGrants(context, v, 'api_key.grants', key.grants)
+  if (key.grants.length === 0) v.add('api_key.grants', 'is required: say what it may do')
+  const endMs = timestampMs(key.expireTime)
+  if (endMs !== undefined && endMs <= context.clock.wallMs()) {
+    v.add('api_key.expire_time', 'has passed already')
+  }
+}
+
+function checkGrants({ view }: AccessContext, v: Violations, field: string, grants: Grant[]): void {
+  if (grants.length > grantsMax) v.add(field, `has more than ${grantsMax} entries`)
+  for (const [at, { namespace, role }] of grants.entries()) {
+    if (role === 'ROLE_UNSPECIFIED') v.add(`${field}[${at}].role`, 'is required')
+    if (namespace === '') continue
+    if (role === 'ROLE_OPERATOR') {
+      v.add(`${field}[${at}].namespace`, 'has to be empty: operators have the whole cluster')
     }
+    const exists = namePatterns.namespace.test(namespace) && view.namespace(namespace) !== undefined
+    if (!exists) v.add(`${field}[${at}].namespace`, `there is no namespace ${namespace}`)
   }
+}
 
-  private checkGrants(v: Violations, field: string, grants: readonly Grant[]): void {
-    if (grants.length > grantsMax) v.add(field, `has more than ${grantsMax} entries`)
-    for (const [at, { namespace, role }] of grants.entries()) {
-      if (role === 'ROLE_UNSPECIFIED') v.add(`${field}[${at}].role`, 'is required')
-      if (namespace === '') continue
-      if (role === 'ROLE_OPERATOR') {
-        v.add(`${field}[${at}].namespace`, 'has to be empty: operators have the whole cluster')
-      }
-      const isThere =
-        namePatterns.namespace.test(namespace) &&
-        this.context.view.namespace(namespace) !== undefined
-      if (!isThere) v.add(`${field}[${at}].namespace`, `there is no namespace ${namespace}`)
-    }
-  }
+/** A key that the caller may not manage is reported as missing (ACCESS-3). */
+function read(context: AccessContext, id: string, call: CallContext): ResourceRecord {
+  const record = context.door.table.get('apiKey', id)
+  const isTheirs =
+    record !== undefined && mayGive(callerOf(call), context.callers.stored(record).shown.grants)
+  if (isTheirs) return record
+  throw notFound('apiKey', id)
+}
 
-  /** Throws if there is none, or none that is the caller's business (ACCESS-3). */
-  private read(id: string, call: CallContext): ResourceRecord {
-    const record = this.context.door.table.get('apiKey', id)
-    const isTheirs =
-      record !== undefined && mayGive(callerOf(call), this.callers.stored(record).shown.grants)
-    if (isTheirs) return record
-    throw notFound('apiKey', id)
-  }
-
-  private toWire(record: ResourceRecord): ApiKeyMessage {
-    const usedMs = this.callers.usedMs(record.key)
-    return {
-      ...this.callers.stored(record).shown,
-      etag: etagOf(record.version),
-      createTime: toTimestamp(record.createdMs) as Timestamp,
-      lastUsedTime: usedMs === 0 ? null : (toTimestamp(usedMs) as Timestamp),
-    }
+function toWire(context: AccessContext, record: ResourceRecord): ApiKeyMessage {
+  return {
+    ...context.callers.stored(record).shown,
+    etag: etagOf(record.version),
+    createTime: toTimestamp(record.createdMs),
+    lastUsedTime: toTimestamp(context.callers.usedMs(record.key)),
   }
 }
 
@@ -270,7 +208,7 @@ function callerOf({ caller }: CallContext): Caller {
   throw new SchedulerError('UNAUTHENTICATED', 'show an API key, or a client certificate')
 }
 
-/** ACCESS-3: an operator everything, an admin the roles up to its own in its namespaces. */
+/** An operator may grant anything; an admin, any role but operator in its namespaces (ACCESS-3). */
 function mayGive(caller: Caller, grants: readonly Grant[]): boolean {
   if (may(caller, 'ROLE_OPERATOR', undefined)) return true
   const isOwn = ({ namespace, role }: Grant): boolean =>
@@ -280,32 +218,12 @@ function mayGive(caller: Caller, grants: readonly Grant[]): boolean {
 
 function assertMayGive(caller: Caller, grants: readonly Grant[]): void {
   if (mayGive(caller, grants)) return
-  const needed: Role = 'ROLE_ADMIN'
-  throw new SchedulerError(
-    'PERMISSION_DENIED',
-    `${caller.actor} may give roles in namespaces that it is an admin of, but not operator`,
-    { metadata: { role: needed.replace('ROLE_', '').toLowerCase() } },
-  )
+  const rule = `${caller.actor} may give roles in namespaces that it is an admin of`
+  throw new SchedulerError('PERMISSION_DENIED', `${rule}, but not operator`, {
+    metadata: { role: 'admin' },
+  })
 }
 
-function grantsOf(record: ResourceRecord): readonly Grant[] {
-  return decodeSubject(record.value).grants
-}
-
-function required(v: Violations, key: ApiKeyMessage | null): ApiKeyMessage {
-  if (key === null) v.add('api_key', 'is required')
-  v.check()
-  return key as ApiKeyMessage
-}
-
-function definitionOnly(key: ApiKeyMessage): ApiKeyMessage {
-  return { ...key, etag: '', createTime: null, lastUsedTime: null }
-}
-
-function notConfigured(): SchedulerError {
-  return new SchedulerError(
-    'NOT_CONFIGURED',
-    'this cluster lets everybody do everything, and so has no keys: name a file in ' +
-      'access.rootKeyFile of all nodes (docs/security.md)',
-  )
-}
+const notConfigured =
+  'this cluster lets everybody do everything, and so has no keys: name a file in ' +
+  'access.rootKeyFile of all nodes (docs/security.md)'

@@ -18,12 +18,12 @@ import {
   type MessageOutputs,
   serviceDefinition,
 } from '#proto'
-import type { Handler } from '../request/status.ts'
+import type { Proof } from '../request/context.ts'
+import type { Handler } from '../request/methods.ts'
 import { serviceNames } from '../server.ts'
-import { decodeKey } from './access-records.ts'
+import { decodeKey, grantRemovals } from './access-records.ts'
 import { accessHandlers } from './access-service.ts'
-import { Callers, type Proof } from './callers.ts'
-import { grantRemovals } from './grants-of-namespace.ts'
+import { Callers } from './callers.ts'
 import { Guard } from './guard.ts'
 import { Refusals } from './refusals.ts'
 import { namespacesIn, withoutContents } from './request-scope.ts'
@@ -53,7 +53,7 @@ function open() {
   ]
   const handlers = {
     ...Object.fromEntries(others.map((path) => [path, done])),
-    ...accessHandlers(context),
+    ...accessHandlers(context, callers),
   }
   const guarded = guard.withCallers(guard.withRoles(handlers))
   const ask = async <Answer = object>(

@@ -8,11 +8,18 @@ import type { AttemptReport, Executor, WebhookAttempt } from '#engine/delivery/a
 import { apiCodec } from '#proto'
 import { withinAllowedHosts } from './allowed-hosts.ts'
 
-const facts = { taskId: 'a', attempt: 1, maxAttempts: 1, token: 1, scheduledMs: 0, scheduleId: '' }
+const attemptFields = {
+  taskId: 'a',
+  attempt: 1,
+  maxAttempts: 1,
+  token: 1,
+  scheduledMs: 0,
+  scheduleId: '',
+}
 const content = { headers: {}, body: new Uint8Array(0), contentType: '' }
 
 const attemptTo = (url: string, namespace: string): WebhookAttempt => ({
-  ...{ ...facts, namespace, timeoutMs: 1_000 },
+  ...{ ...attemptFields, namespace, timeoutMs: 1_000 },
   webhook: { ...content, url, method: 'POST', responseBytesMax: 0 },
 })
 

@@ -1,6 +1,5 @@
-// Webhooks of a namespace go to the hosts that it allows.
-// Owns: the check, when an attempt starts: on whatever node, and whatever made its task.  Does not:
-// send, or judge addresses (delivery/address-guard.ts).
+// The host allowlist of a namespace. It is checked when an attempt starts, so it holds however the
+// task was created. Addresses are checked by delivery/address-guard.ts.
 //   ACCESS-5. No webhook is sent to a host that its namespace does not allow.
 
 import type { Clock } from '#base/clock'
@@ -11,11 +10,11 @@ import { isWithin } from '#engine/delivery/webhook/authentication'
 
 const noBytes = new Uint8Array(0)
 
-/** The same executor, which is not given what must not be sent. */
+/** Wraps an executor so that it never receives a webhook for a disallowed host. */
 export function withinAllowedHosts(
   executor: Executor,
   of: {
-    /** Asked for with the first attempt: the directory comes later than this. */
+    /** Called at the first attempt: the metadata group starts after the executor. */
     readonly resources: () => { readonly table: ResourceReader }
     readonly clock: Clock
   },
@@ -46,7 +45,7 @@ function refusalOf({ namespace, webhook }: Attempt, view: ResourceView): string 
   return refusal && `never sent: ${refusal}`
 }
 
-/** Why nothing of the namespace goes to the host; undefined: it may. */
+/** Why the namespace may not call the host; undefined if it may. */
 export function disallowedHost(
   view: ResourceView,
   namespace: string,
@@ -58,7 +57,7 @@ export function disallowedHost(
   return `${host} is not allowed: ${rule} (schedctl ns update --allow-host)`
 }
 
-/** Tried again: whoever forgot a host can add it while the task waits. */
+/** Retryable, so that an operator can add a forgotten host while the task waits. */
 function blocked(error: string, atMs: number): AttemptReport {
   return {
     ...{ outcome: 'FAILED_RETRYABLE', status: 0, error, response: noBytes, retryAfterMs: 0 },

@@ -1,75 +1,49 @@
-// Who calls: by an API key, by the root key of the configuration, or by a client certificate.
-// Owns: telling who it is, and when keys were used.  Does not: judge what they may do (guard.ts).
-//   ACCESS-2. Of a key only its hash is kept, and looked up for each call: one that was revoked
-//       ends with the change of the directory.
+// Authentication: identifies a caller by API key, root key, JWT or client certificate.
+//   ACCESS-2. Only the hash of a key is stored, and every call looks it up, so a revocation takes
+//       effect as soon as a node applies it.
 
 import { createHmac, timingSafeEqual } from 'node:crypto'
-import type { Clock } from '#base/clock'
 import type { RandomInt } from '#base/prng'
-import type { ResourceStore } from '#engine/catalog/resource-store'
 import type { ResourceRecord } from '#engine/catalog/resource-table'
 import { drawBytes } from '#engine/catalog/secrets/signing-key'
 import { ConfigError } from '#engine/kernel/config'
 import { SchedulerError } from '#engine/kernel/errors'
 import { timestampMs } from '#engine/kernel/wire-time'
-import { decodeKey, decodeSubject, hashOf, type StoredKey } from './access-records.ts'
-import type { Grant } from './roles.ts'
-import type { Tokens, TokenSubject } from './tokens.ts'
+import type { Caller, Grant, Proof, ResourceContext } from '../request/context.ts'
+import { tryChange } from '../service/leader-job.ts'
+import { decodeKey, hashOf, type StoredKey, subjectCodec } from './access-records.ts'
+import type { Tokens } from './tokens.ts'
 
-/** What a caller showed; '' and undefined: nothing. */
-export interface Proof {
-  readonly authorization: string
-  /** The common name of its certificate, which the authority of the cluster signed. */
-  readonly certificate?: string | undefined
-  /** Its JWT, once that was verified. */
-  readonly token?: TokenSubject
-}
-
-export interface Caller {
-  /** `key/ID`, `user/NAME` or `anonymous`. */
-  readonly actor: string
-  readonly grants: readonly Grant[]
-}
-
-/** Where nobody has to say who asks, everybody is this one. */
+/** The identity of every caller when access control is off. */
 export const anonymous: Caller = { actor: 'anonymous', grants: everything() }
 
 const rootCharsMin = 32
 const tokenForm = /^Bearer +([\w-]+\.[\w-]+\.[\w-]+)$/i
 const keyForm = /^schedd_([a-z2-7]{16})_([A-Za-z0-9_-]{43})$/
-/** That a key was used is written down at most this often. */
+/** The use of a key is recorded at most this often. */
 const useNotedMs = 3_600_000
 const noteTimeoutMs = 5_000
 
 export interface MadeKey {
   readonly id: string
-  /** What its owner shows. */
+  /** The key as its owner presents it. */
   readonly text: string
   readonly nonce: Uint8Array
 }
 
+interface CallersContext extends Pick<ResourceContext, 'door' | 'clock'> {
+  /** Absent: JWTs are not accepted. */
+  readonly tokens?: Tokens | undefined
+}
+
 export class Callers {
   readonly #root: Buffer
-  readonly #door: ResourceStore
-  readonly #clock: Clock
-  readonly #tokens: Tokens | undefined
+  readonly #o: CallersContext
   readonly #keys = new WeakMap<ResourceRecord, StoredKey>()
   readonly #noted = new Map<string, number>()
 
   /** `rootKey`: the text of its file. Throws a ConfigError if it is too short. */
-  constructor(
-    rootKey: string,
-    {
-      door,
-      clock,
-      tokens,
-    }: {
-      readonly door: ResourceStore
-      readonly clock: Clock
-      /** Absent: JWTs are not taken. */
-      readonly tokens?: Tokens | undefined
-    },
-  ) {
+  constructor(rootKey: string, context: CallersContext) {
     const text = rootKey.trim()
     if (text.length < rootCharsMin) {
       const rule = `must hold at least ${rootCharsMin} characters`
@@ -78,39 +52,38 @@ export class Callers {
       ])
     }
     this.#root = hashOf(text)
-    this.#door = door
-    this.#clock = clock
-    this.#tokens = tokens
+    this.#o = context
   }
 
-  /** Tells root keys apart, and nothing of what they are. */
+  /** A fingerprint that distinguishes root keys without revealing them. */
   get rootKeyId(): string {
     return createHmac('sha256', this.#root).update('id').digest('hex').slice(0, 8)
   }
 
-  /** The same, with its JWT verified. Rejects with UNAUTHENTICATED for one that is not taken. */
+  /** Verifies the proof's JWT, if it has one. Rejects with UNAUTHENTICATED for an invalid one. */
   settle(proof: Proof): Proof | Promise<Proof> {
     const [, text] = tokenForm.exec(proof.authorization) ?? []
-    if (text === undefined || this.#tokens === undefined) return proof
-    return this.#tokens.subjectOf(text).then((token) => ({ authorization: '', token }))
+    if (text === undefined || this.#o.tokens === undefined) return proof
+    return this.#o.tokens.subjectOf(text).then((token) => ({ authorization: '', token }))
   }
 
-  /** Of a proof that was settled. Throws UNAUTHENTICATED if nobody knows it. */
+  /** Takes the result of `settle`. Throws UNAUTHENTICATED for an unknown caller. */
   callerOf({ authorization, certificate, token }: Proof): Caller {
-    if (token !== undefined && token.untilMs <= this.#clock.wallMs()) {
-      throw stranger('this token has expired')
+    if (token !== undefined && token.untilMs <= this.#o.clock.wallMs()) {
+      throw unauthenticated('this token has expired')
     }
     if (token !== undefined) return this.#ofSubject(token.subject)
     const [, text] = /^Bearer +(\S+)$/i.exec(authorization) ?? []
     if (text !== undefined) return this.#ofKey(text)
-    if (authorization !== '') throw stranger('authorization has to be "Bearer", and an API key')
-    if (certificate === undefined) throw stranger('show an API key, or a client certificate')
+    if (authorization !== '')
+      throw unauthenticated('authorization has to be "Bearer", and an API key')
+    if (certificate === undefined) throw unauthenticated('show an API key, or a client certificate')
     return this.#ofSubject(certificate)
   }
 
   #ofSubject(subject: string): Caller {
-    const record = this.#door.table.get('subject', subject)
-    const grants = record === undefined ? [] : decodeSubject(record.value).grants
+    const record = this.#o.door.table.get('subject', subject)
+    const grants = record === undefined ? [] : subjectCodec.decode(record.value).grants
     return { actor: `user/${subject}`, grants }
   }
 
@@ -118,14 +91,14 @@ export class Callers {
     const hash = hashOf(text)
     if (timingSafeEqual(hash, this.#root)) return { actor: 'key/root', grants: everything() }
     const [, id = ''] = keyForm.exec(text) ?? []
-    const record = this.#door.table.get('apiKey', id)
+    const record = this.#o.door.table.get('apiKey', id)
     const key = record === undefined ? undefined : this.stored(record)
     if (key === undefined || !timingSafeEqual(hash, key.hash)) {
-      throw stranger('this API key is not known, or was revoked')
+      throw unauthenticated('this API key is not known, or was revoked')
     }
-    const nowMs = this.#clock.wallMs()
+    const nowMs = this.#o.clock.wallMs()
     if ((timestampMs(key.shown.expireTime) ?? Infinity) <= nowMs) {
-      throw stranger(`API key ${id} has expired`)
+      throw unauthenticated(`API key ${id} has expired`)
     }
     this.#noteUse(id, nowMs)
     return { actor: `key/${id}`, grants: key.shown.grants }
@@ -140,9 +113,9 @@ export class Callers {
   }
 
   /**
-   * A new key. The same request of the same caller makes the same one of the same nonce: who lost
-   * the answer gets it again; nobody else can, without the root key. The nonce goes with the
-   * record: no request brings back a key that was revoked.
+   * Derives a key from the root key, the caller, the request id and a nonce. So a caller that lost
+   * the response gets the same key by retrying, and no other caller can. The nonce is deleted with
+   * the record, so no retry brings back a revoked key.
    */
   make(
     request: { readonly actor: string; readonly requestId: string },
@@ -168,14 +141,13 @@ export class Callers {
     this.#noted.set(id, nowMs)
     const expected = this.usedMs(id) === 0 ? 'absent' : 'any'
     const change = { kind: 'apiKeyUse', key: id, expected, value: new Uint8Array(0) } as const
-    const set = { changes: [change], requestHash: 0, atMs: nowMs }
-    // Another node may have been faster, or none can write now: it is told with a later call.
-    this.#door.change(set, noteTimeoutMs).catch(() => this.#noted.delete(id))
+    // Another node may have been faster, or the group has no leader; a later call tries again.
+    tryChange(this.#o, [change], noteTimeoutMs).catch(() => this.#noted.delete(id))
   }
 
-  /** About when it was used last; 0: never. */
+  /** Roughly when the key was last used; 0 if never. */
   usedMs(id: string): number {
-    return this.#door.table.get('apiKeyUse', id)?.updatedMs ?? 0
+    return this.#o.door.table.get('apiKeyUse', id)?.updatedMs ?? 0
   }
 }
 
@@ -186,13 +158,13 @@ export function everything(): Grant[] {
   ]
 }
 
-function stranger(message: string): SchedulerError {
+function unauthenticated(message: string): SchedulerError {
   return new SchedulerError('UNAUTHENTICATED', message)
 }
 
 const letters = 'abcdefghijklmnopqrstuvwxyz234567'
 
-/** Five bits a letter: ten bytes are sixteen letters, none of which is taken for another. */
+/** Five bits per letter, in an alphabet without look-alikes. */
 function base32(bytes: Buffer): string {
   const bits = [...bytes].map((byte) => byte.toString(2).padStart(8, '0')).join('')
   return (bits.match(/.{5}/g) ?? []).map((five) => letters[Number.parseInt(five, 2)]).join('')

@@ -1,56 +1,50 @@
-// Stands before the handlers of the API: who asks, and whether it may.
-// Owns: the order of both questions and the audit between them.  Does not: know methods (roles.ts)
-// or keys (callers.ts).
+// Authentication and authorization middleware for the API's handlers. The audit log sits between
+// the two. callers.ts identifies callers; roles.ts has the rules.
 
-import type { Clock, Timer } from '#base/clock'
+import type { Timer } from '#base/clock'
 import { decodeOperation, type OperationRequest } from '#engine/catalog/operation-record'
-import type { ResourceStore } from '#engine/catalog/resource-store'
 import { SchedulerError } from '#engine/kernel/errors'
+import type {
+  CallContext,
+  Caller,
+  Demand,
+  Proof,
+  ResourceContext,
+  Role,
+} from '../request/context.ts'
+import type { Handler, Handlers } from '../request/methods.ts'
 import { notFound } from '../request/resource-calls.ts'
-import type { CallContext, Handler, StreamHandler } from '../request/status.ts'
-import type { Caller, Callers, Proof } from './callers.ts'
+import type { StreamHandler } from '../request/status.ts'
+import type { Callers } from './callers.ts'
 import type { Refusals } from './refusals.ts'
 import { definesNamespace, namespacesIn, withoutContents } from './request-scope.ts'
-import { type MethodRule, onlyLooks, type Role, roleToCancel, ruleOf, suffices } from './roles.ts'
+import { isReadOnly, type MethodRule, roleToCancel, ruleOf, suffices } from './roles.ts'
 
-/** Who listens to a stream is asked for its rights this often. */
+/** Open streams are authorized again this often. */
 export const recheckMs = 1_000
 
-type Handlers = Readonly<Record<string, Handler>>
-
-/** Throws if the caller may not. */
-export type Demand = (role: Role, namespace: string) => void
-
-/** A role that a request needs, and where; undefined: in all namespaces and the cluster. */
+/** A role that a request needs; an undefined namespace means cluster-wide. */
 interface Need {
   readonly role: Role | undefined
   readonly namespace: string | undefined
 }
+type GuardContext = Pick<ResourceContext, 'door' | 'clock'> & { readonly refusals: Refusals }
 
 export class Guard {
   readonly callers: Callers
   readonly refusals: Refusals
-  readonly #door: ResourceStore
-  readonly #clock: Clock
+  readonly #o: GuardContext
 
-  constructor(
-    callers: Callers,
-    {
-      door,
-      clock,
-      refusals,
-    }: { readonly door: ResourceStore; readonly clock: Clock; readonly refusals: Refusals },
-  ) {
+  constructor(callers: Callers, context: GuardContext) {
     this.callers = callers
-    this.refusals = refusals
-    this.#door = door
-    this.#clock = clock
+    this.refusals = context.refusals
+    this.#o = context
   }
 
-  /** Outermost: says who asks. */
-  withCallers(handlers: Handlers): Record<string, Handler> {
-    return eachOf(handlers, (path, handler) => async (request, call) => {
-      if (isProofItself(path, request)) return handler(request, call)
+  /** Authenticates. This is the outermost wrapper. */
+  withCallers(handlers: Handlers): Handlers {
+    return wrapEach(handlers, (path, handler) => async (request, call) => {
+      if (hasReportToken(path, request)) return handler(request, call)
       try {
         const proof = await this.callers.settle(call.proof ?? { authorization: '' })
         const caller = this.callers.callerOf(proof)
@@ -62,9 +56,9 @@ export class Guard {
     })
   }
 
-  /** Innermost: what is refused is on record as well. */
-  withRoles(handlers: Handlers): Record<string, Handler> {
-    return eachOf(handlers, (path, handler) => {
+  /** Authorizes. This is the innermost wrapper, so that the audit log records denials too. */
+  withRoles(handlers: Handlers): Handlers {
+    return wrapEach(handlers, (path, handler) => {
       const rule = ruleOf(path)
       return async (request, call) => {
         const { caller } = call
@@ -77,33 +71,33 @@ export class Guard {
           return now
         }
         const answer = await handler(request, { ...call, assertStillMay: () => void callerNow() })
-        // A worker is given what it is to do.
+        // Workers need the payloads of their tasks.
         if (rule.role === undefined || rule.role === 'ROLE_WORKER') return answer
-        // Who waited for what is there now may have lost its rights; what was changed is changed.
-        const reader = onlyLooks(path) ? callerNow() : caller
+        // A reader may have lost its rights while it waited. A write cannot be taken back.
+        const reader = isReadOnly(path) ? callerNow() : caller
         return seesContents(reader, needs) ? answer : withoutContents(answer)
       }
     })
   }
 
-  /** The same for a stream, as long as it lasts. */
-  stream(path: string, handler: StreamHandler, shown: Proof): StreamHandler {
-    const judged = this.#judged(path, handler, shown)
-    return async (call, ask) => {
+  /** Authenticates and authorizes a stream for as long as it lasts. */
+  stream(path: string, handler: StreamHandler, presented: Proof): StreamHandler {
+    const authorized = this.#authorized(path, handler, presented)
+    return async (call, demandRole) => {
       try {
-        await judged(call, ask)
+        await authorized(call, demandRole)
       } catch (error) {
-        this.refusals.note(error, { path, peer: call.getPeer(), proof: shown })
+        this.refusals.note(error, { path, peer: call.getPeer(), proof: presented })
         throw error
       }
     }
   }
 
-  #judged(path: string, handler: StreamHandler, shown: Proof): StreamHandler {
+  #authorized(path: string, handler: StreamHandler, presented: Proof): StreamHandler {
     const rule = ruleOf(path)
     return async (call) => {
-      const settled = this.callers.settle(shown)
-      // Who hung up meanwhile is not heard of any more.
+      const settled = this.callers.settle(presented)
+      // A disconnect during this wait would never reach the handler, so it is checked here.
       const proof = settled instanceof Promise ? await settled : settled
       if (call.cancelled) return
       const needs: Need[] = []
@@ -111,7 +105,7 @@ export class Guard {
         const caller = this.callers.callerOf(proof)
         for (const need of needs) demand(caller, need, path)
       }
-      const ask: Demand = (role, namespace) => {
+      const demandRole: Demand = (role, namespace) => {
         needs.push({ role, namespace })
         check()
       }
@@ -119,18 +113,18 @@ export class Guard {
       if (rule.role !== undefined && request !== undefined) {
         needs.push(...needsOf(path, rule, request))
         const write = call.write.bind(call) as (message: object) => boolean
-        const told = (message: object): boolean => {
+        const redactedWrite = (message: object): boolean => {
           const isWhole = seesContents(this.callers.callerOf(proof), needs)
           return write(isWhole ? message : withoutContents(message))
         }
-        Object.assign(call, { write: told })
+        Object.assign(call, { write: redactedWrite })
       }
       check()
-      await this.#whileTrusted(check, call, () => handler(call, ask))
+      await this.#whileTrusted(check, call, () => handler(call, demandRole))
     }
   }
 
-  /** Rejects with why, soon after `check` throws; to its handler the caller has hung up then. */
+  /** Once `check` throws, the handler sees a disconnect, and the stream fails with that error. */
   async #whileTrusted(
     check: () => void,
     call: Parameters<StreamHandler>[0],
@@ -138,7 +132,7 @@ export class Guard {
   ): Promise<void> {
     let refusal: unknown
     const recheckLater = (): Timer =>
-      this.#clock.after(recheckMs, () => {
+      this.#o.clock.after(recheckMs, () => {
         try {
           check()
           timer = recheckLater()
@@ -167,10 +161,10 @@ export class Guard {
     return [{ role, namespace: namespace === '' ? undefined : namespace }]
   }
 
-  /** Begun at another node it may not be known here yet. */
+  /** An operation that was started at another node may not be applied here yet. */
   async #operation(id: string, call: CallContext): Promise<OperationRequest> {
-    const read = () => this.#door.table.get('operation', id)
-    if (read() === undefined) await this.#door.refresh(call.timeoutMs)
+    const read = () => this.#o.door.table.get('operation', id)
+    if (read() === undefined) await this.#o.door.refresh(call.timeoutMs)
     const record = read()
     if (record === undefined) throw notFound('operation', id)
     return decodeOperation(record.value).request
@@ -183,25 +177,20 @@ function needsOf(path: string, rule: MethodRule, request: object): Need[] {
   const isOfAll = namespace === '-' || (rule.emptyIsAll === true && !namespace)
   if (rule.of === 'cluster' || isOfAll) return [{ role, namespace: undefined }]
   const needs: Need[] = [...namespacesIn(path, request)].map((each) => ({ role, namespace: each }))
-  // What a tenant may use is not for its own admins to say.
+  // A tenant's own admins must not set its quotas.
   if (definesNamespace(path, request)) needs.push({ role: 'ROLE_OPERATOR', namespace: undefined })
   return needs
 }
 
-/** Whoever has the token that came with a webhook may report about that attempt. */
-function isProofItself(path: string, request: object): boolean {
+/** The report token of a webhook authorizes reports about that attempt. */
+function hasReportToken(path: string, request: object): boolean {
   if (!path.startsWith('WorkerService/')) return false
   const { report } = request as { readonly report?: { readonly reportToken?: string } | null }
   return typeof report?.reportToken === 'string' && report.reportToken !== ''
 }
 
-function eachOf(
-  handlers: Handlers,
-  wrap: (path: string, handler: Handler) => Handler,
-): Record<string, Handler> {
-  return Object.fromEntries(
-    Object.entries(handlers).map(([path, handler]) => [path, wrap(path, handler)]),
-  )
+export function wrapEach(all: Handlers, wrap: (path: string, one: Handler) => Handler): Handlers {
+  return Object.fromEntries(Object.entries(all).map(([path, one]) => [path, wrap(path, one)]))
 }
 
 export function may({ grants }: Caller, role: Role, namespace: string | undefined): boolean {

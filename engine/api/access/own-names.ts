@@ -1,35 +1,32 @@
-// The names under which pages of an open admin port are asked for.
-// Owns: whether a request of a browser was meant for this node.  Does not: ask who calls: where
-// keys are wanted, a page that has none gets nowhere.
-//   ACCESS-6. What everybody may do here, a page of somebody else's name may not. Its name can be
-//       made to lead to this node (DNS rebinding), and the browser of whoever looks at it then
-//       takes this node for the page's own.
-// Programs are not judged: nobody has them call a name that is not theirs.
+// DNS rebinding protection for an admin port without authentication: checks the Host header.
+//   ACCESS-6. A web page from a foreign host name cannot use an open port. Its owner could point
+//       the name at this node, and a visitor's browser would then treat the node as same-origin.
+// Only browsers are checked: other programs cannot be lured into calling a foreign name.
 
 import type { IncomingHttpHeaders } from 'node:http'
 import { isIP } from 'node:net'
 
-/** Below these nobody can have a name for the whole world: who makes one is in this network. */
+/** These have no public registry, so only the local network can assign names below them. */
 const privateDomains = [
   ...['localhost', 'local', 'internal', 'home.arpa', 'test'],
   ...['lan', 'home', 'corp', 'intranet', 'private'],
 ]
-/** Names of addresses are asked for again after so long. */
-const reverseKeptMs = 600_000
+/** How long a reverse DNS lookup is cached. */
+const reverseCacheMs = 600_000
 
 export interface OwnNamesOptions {
-  /** Of the configuration: addresses of nodes, and what `admin.names` adds; "*": any. */
+  /** The configured node addresses and `admin.names`; "*" allows any name. */
   readonly names: readonly string[]
   /** Whether the certificate of this node has the name. */
   readonly isCertified: (name: string) => boolean
-  /** What the network calls an address; rejects if it has no name. */
+  /** Reverse DNS lookup; rejects if the address has no name. */
   readonly reverse: (address: string) => Promise<readonly string[]>
   readonly monotonicMs: () => number
 }
 
 export interface AskedHost {
   readonly headers: IncomingHttpHeaders
-  /** Of this node, as the connection has it. */
+  /** This node's end of the connection. */
   readonly localAddress: string
 }
 
@@ -43,7 +40,7 @@ export class OwnNames {
     this.#names = new Set(options.names.map(plainName))
   }
 
-  /** Why it is not answered; undefined: it is. */
+  /** Why the request is refused; undefined if it is not. */
   async refusalOf({ headers, localAddress }: AskedHost): Promise<string | undefined> {
     if (!isOfBrowser(headers)) return undefined
     const name = plainName(hostOf(headers.host ?? ''))
@@ -55,17 +52,17 @@ export class OwnNames {
   }
 
   #isOwn(name: string): boolean {
-    // Without a dot it is a name of this network; an address can be nobody else's.
+    // A name without a dot is local, and an IP address cannot be rebound.
     if (name === '' || !name.includes('.') || isIP(name) !== 0) return true
     if (this.#names.has('*') || this.#names.has(name)) return true
     return privateDomains.some((domain) => name.endsWith(`.${domain}`)) || this.#o.isCertified(name)
   }
 
-  /** Who chose a name for an address of this network had a right to: nobody outside can. */
+  /** Reverse DNS is trusted: only the owner of a network can name its addresses. */
   async #namesOf(address: string): Promise<readonly string[]> {
     const nowMs = this.#o.monotonicMs()
     const known = this.#reverse.get(address)
-    if (known !== undefined && nowMs - known.atMs < reverseKeptMs) return await known.names
+    if (known !== undefined && nowMs - known.atMs < reverseCacheMs) return await known.names
     const names = this.#o.reverse(address).then(
       (found) => found.map(plainName),
       () => [],
@@ -76,8 +73,9 @@ export class OwnNames {
 }
 
 /**
- * A page can neither set nor leave out the first two; browsers send them for some requests only. A
- * language they always send, and so does fetch of Node, which says how it fetches but not whence.
+ * A page can neither set nor omit Origin and Sec-Fetch-Site, but browsers send them only with some
+ * requests. They always send Accept-Language; so does Node's fetch, which is recognised by sending
+ * Sec-Fetch-Mode without Sec-Fetch-Site.
  */
 function isOfBrowser(headers: IncomingHttpHeaders): boolean {
   if (headers.origin !== undefined || headers['sec-fetch-site'] !== undefined) return true

@@ -1,11 +1,11 @@
-// Callers that were refused: counted, and told in the log.
-// Owns: how often the log tells of them.  Does not: refuse anybody (guard.ts).
+// Counts and logs failed authentications and authorizations.
 
 import type { Clock } from '#base/clock'
 import { SchedulerError } from '#engine/kernel/errors'
-import type { Proof } from './callers.ts'
+import type { Proof } from '../request/context.ts'
+import type { Warn } from '../service/leader-job.ts'
 
-/** Between two lines of the log: whoever tries keys all day fills no disk. */
+/** The log is throttled, so that guessing keys cannot fill the disk. */
 const lineEveryMs = 10_000
 
 const reasons = { UNAUTHENTICATED: 'unknown', PERMISSION_DENIED: 'forbidden' } as const
@@ -17,41 +17,38 @@ export interface RefusedCall {
 }
 
 export class Refusals {
-  /** Since the start, by why: nobody knows the caller, or it lacks the role. */
+  /** Counts since the start: unauthenticated callers, and callers that lack a role. */
   readonly counts = { unknown: 0, forbidden: 0 }
   readonly #clock: Clock
-  readonly #warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
-  #toldMs = Number.NEGATIVE_INFINITY
-  #untold = 0
+  readonly #warn: Warn
+  #loggedMs = Number.NEGATIVE_INFINITY
+  #suppressed = 0
 
-  constructor(options: {
-    readonly clock: Clock
-    readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
-  }) {
+  constructor(options: { readonly clock: Clock; readonly warn: Warn }) {
     this.#clock = options.clock
     this.#warn = options.warn
   }
 
-  /** Of other errors it takes no note. */
+  /** Ignores errors that are not about access. */
   note(error: unknown, { path, peer, proof }: RefusedCall): void {
     if (!(error instanceof SchedulerError)) return
     if (error.code !== 'UNAUTHENTICATED' && error.code !== 'PERMISSION_DENIED') return
     this.counts[reasons[error.code]] += 1
     const nowMs = this.#clock.monotonicMs()
-    if (nowMs - this.#toldMs < lineEveryMs) {
-      this.#untold += 1
+    if (nowMs - this.#loggedMs < lineEveryMs) {
+      this.#suppressed += 1
       return
     }
-    const others = this.#untold === 0 ? {} : { othersSince: this.#untold }
-    this.#toldMs = nowMs
-    this.#untold = 0
+    const others = this.#suppressed === 0 ? {} : { othersSince: this.#suppressed }
+    this.#loggedMs = nowMs
+    this.#suppressed = 0
     const key = keyIdOf(proof)
     const shown = key === undefined ? {} : { key }
     this.#warn('a caller was refused', { path, peer, ...shown, why: error.message, ...others })
   }
 }
 
-/** The part of a key that is no secret. */
+/** The part of an API key that is not secret. */
 function keyIdOf(proof: Proof | undefined): string | undefined {
   return /^Bearer +schedd_([a-z2-7]{16})_/i.exec(proof?.authorization ?? '')?.[1]
 }

@@ -1,26 +1,21 @@
-// What a request is about, and what of an answer is for everybody who may look.
-// Owns: finding namespaces in requests, and leaving contents out of answers.  Does not: judge.
+// Finds the namespaces that a request touches, and redacts responses for viewers.
 
 import { defaultNamespace } from '#engine/kernel/default-names'
+import type { MessageOutputs } from '#proto'
 
 type Message = Readonly<Record<string, unknown>>
 
-interface Batch {
-  readonly namespace: string
-  readonly tasks: readonly { readonly namespace: string }[]
-}
-
-/** Users choose what is in these. */
+/** Map fields: users choose their keys. */
 const maps: ReadonlySet<string> = new Set(['labels', 'setLabels', 'metadata', 'headers', 'options'])
-/** Of those, what may hold secrets. */
+/** Map fields that may hold secrets. */
 const closedMaps: ReadonlySet<string> = new Set(['metadata', 'headers', 'options'])
 
-/** All that it names; a part that names none is in the namespace of what it is a part of. */
+/** A nested message with an empty namespace inherits that of the enclosing message. */
 export function namespacesIn(path: string, request: object): ReadonlySet<string> {
   const found = new Set<string>()
   if (path === 'TaskService/BatchCreateTasks') {
-    // The batch itself is nowhere: each task is where it says, or else where the batch is.
-    const { namespace, tasks } = request as Batch
+    // The batch's namespace is only a default for its tasks.
+    const { namespace, tasks } = request as MessageOutputs['BatchCreateTasksRequest']
     for (const task of tasks) found.add(task.namespace || namespace || defaultNamespace)
   } else collect(request as Message, defaultNamespace, found)
   return found.size === 0 ? found.add(defaultNamespace) : found
@@ -35,14 +30,14 @@ function collect(message: Message, around: string, found: Set<string>): void {
   }
 }
 
-/** Whether it says what a namespace is like, and not only what is in it. */
+/** Whether the request changes a namespace's own settings, not only its contents. */
 export function definesNamespace(path: string, request: object): boolean {
   if (path !== 'ConfigService/ApplyResources') return false
   const { resources } = request as { readonly resources: readonly Message[] }
   return resources.some(({ namespace }) => isMessage(namespace))
 }
 
-/** The same without payloads, results, and what may hold secrets. */
+/** Redacts payloads, results and maps that may hold secrets. */
 export function withoutContents<T>(answer: T): T {
   if (Array.isArray(answer)) return answer.map(withoutContents) as T
   if (!isMessage(answer)) return answer
@@ -56,6 +51,6 @@ export function withoutContents<T>(answer: T): T {
   return Object.fromEntries(parts) as T
 }
 
-function isMessage(part: unknown): part is Message {
+export function isMessage(part: unknown): part is Message {
   return typeof part === 'object' && part !== null && !(part instanceof Uint8Array)
 }

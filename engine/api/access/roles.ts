@@ -1,27 +1,24 @@
-// Who may do what: roles in namespaces, and the role that each method of the API needs.
-// Owns: both tables.  Does not: know who asks (callers.ts).
-//   ACCESS-1. What is not in the table of methods needs the role that may do everything.
+// Role-based access control (RBAC): the roles, and the role that each API method needs.
+//   ACCESS-1. A method that the tables do not cover needs the operator role.
 
 import type { MessageOutputs } from '#proto'
+import type { Grant, Role } from '../request/context.ts'
 
-export type Grant = MessageOutputs['Grant']
-export type Role = Exclude<Grant['role'], 'ROLE_UNSPECIFIED'>
-
-/** Each may do what those before it may. */
+/** Each role includes those before it. */
 const ladder: readonly Role[] = ['ROLE_VIEWER', 'ROLE_EDITOR', 'ROLE_ADMIN', 'ROLE_OPERATOR']
 
-/** Whether a grant is enough for a role there; undefined: in all namespaces and the cluster. */
+/** Whether a grant gives a role in a namespace; undefined means cluster-wide. */
 export function suffices(grant: Grant, needed: Role, namespace: string | undefined): boolean {
   if (grant.namespace !== '' && grant.namespace !== namespace) return false
-  // Who works does nothing else, and who does anything else does not work.
+  // The worker role neither includes nor is included in any other.
   if (needed === 'ROLE_WORKER') return grant.role === needed
   return ladder.indexOf(grant.role as Role) >= ladder.indexOf(needed)
 }
 
 export interface MethodRule {
-  /** Undefined: anybody who is known. */
+  /** Undefined: any authenticated caller. */
   readonly role: Role | undefined
-  /** What has to lie within the grant: the namespaces that the request names, or everything. */
+  /** The scope that the grant must cover: the request's namespaces, or the whole cluster. */
   readonly of: 'namespace' | 'cluster'
   /** A request that names no namespace means all of them. */
   readonly emptyIsAll?: boolean
@@ -58,15 +55,15 @@ const anybody = { role: undefined, of: 'cluster' } as const
 const methods: Readonly<Record<string, MethodRule>> = {
   'TaskService/GetTaskResult': { role: 'ROLE_EDITOR', of: 'namespace' },
   'ConfigService/ExportResources': { role: 'ROLE_EDITOR', of: 'namespace' },
-  'SecretService/ResealSecrets': { role: 'ROLE_OPERATOR', of: 'cluster' },
+  'SecretService/ResealSecrets': { role: 'ROLE_OPERATOR', of: 'cluster' }, // released name
   'EventService/ListAuditEvents': { role: 'ROLE_ADMIN', of: 'namespace', emptyIsAll: true },
   'OperationService/ListOperations': { role: 'ROLE_VIEWER', of: 'namespace', emptyIsAll: true },
   'NamespaceService/GetNamespace': { role: 'ROLE_VIEWER', of: 'namespace' },
   'NamespaceService/GetNamespaceUsage': { role: 'ROLE_VIEWER', of: 'namespace' },
-  // Clients find their way by it.
+  // Every client needs the map for routing.
   'ClusterService/GetShardMap': anybody,
   'ClusterService/WatchShardMap': anybody,
-  // Its first message says in which namespace; the stream asks then.
+  // The stream checks the role once its first message names the namespace.
   'WorkerService/PollTasks': anybody,
 }
 
@@ -80,27 +77,26 @@ const ofAdmins: ReadonlySet<string> = new Set([
   ...['REDRIVE', 'PURGE_DEAD_LETTERS', 'PURGE_QUEUE', 'DELETE_QUEUE'],
 ])
 
-/** Who may end an operation is who may begin it. */
+/** Cancelling an operation needs the same role as starting it. */
 export function roleToCancel(kind: OperationKind): Role {
   const name = kind.replace('OPERATION_KIND_', '')
   if (ofEditors.has(name)) return 'ROLE_EDITOR'
   return ofAdmins.has(name) ? 'ROLE_ADMIN' : 'ROLE_OPERATOR'
 }
 
-/** Methods that look, and change nothing. */
-const looks = /^(?:Get|BatchGet|List|Count|Explain|Wait|Watch)/
+const readOnlyMethods = /^(?:Get|BatchGet|List|Count|Explain|Wait|Watch)/
 
-export function onlyLooks(path: string): boolean {
-  return looks.test(path.slice(path.indexOf('/') + 1))
+export function isReadOnly(path: string): boolean {
+  return readOnlyMethods.test(path.slice(path.indexOf('/') + 1))
 }
 
 export function ruleOf(path: string): MethodRule {
   const known = methods[path]
   if (known !== undefined) return known
   const [service = ''] = path.split('/')
-  // It judges by what each key may do.
+  // AccessService authorizes by the grants concerned (ACCESS-3).
   if (service === 'AccessService') return anybody
   const rule = services[service]
   if (rule === undefined) return { role: 'ROLE_OPERATOR', of: 'cluster' }
-  return { role: onlyLooks(path) ? rule.reads : rule.writes, of: rule.of }
+  return { role: isReadOnly(path) ? rule.reads : rule.writes, of: rule.of }
 }

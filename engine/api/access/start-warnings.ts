@@ -1,4 +1,4 @@
-// What an operator should hear of when a node starts: doors that are open, keys that all can read.
+// Security warnings at startup: ports without authentication, and world-readable key files.
 
 import { statSync } from 'node:fs'
 import { isLoopback } from '#engine/kernel/addresses'

@@ -1,7 +1,6 @@
-// JWTs of an identity provider: whom they are of.
-// Owns: their verification, and remembering it.  Does not: say what a subject may do (callers.ts).
-//   ACCESS-4. A token counts only if it was signed by a key of the provider, for this cluster, and
-//       has not expired; one without an end never does.
+// Verifies JWTs of an identity provider against its key set (JWKS), and caches the results.
+//   ACCESS-4. A token is accepted only if the provider signed it for this cluster and it has not
+//       expired. A token without an expiry is never accepted.
 
 import {
   createLocalJWKSet,
@@ -14,6 +13,8 @@ import {
 import type { Clock } from '#base/clock'
 import { ConfigError, type NodeConfig } from '#engine/kernel/config'
 import { SchedulerError } from '#engine/kernel/errors'
+import { messageOf } from '../service/errors.ts'
+import type { Warn } from '../service/leader-job.ts'
 
 export type TokenRules = NonNullable<NonNullable<NodeConfig['access']>['tokens']>
 
@@ -22,26 +23,24 @@ export interface TokenSubject {
   readonly untilMs: number
 }
 
-/** Tokens whose signature need not be checked again; the oldest is forgotten first. */
+/** Verified tokens in the cache; the oldest is evicted first. */
 export const tokensKnownMax = 10_000
-/** Clocks of the provider and of this cluster may be so far apart. */
+/** Tolerated clock skew between the provider and this cluster. */
 const toleranceSeconds = 30
-/** A file of keys is read again for a token that comes so long after the last time. */
+/** The key file is read again at most this often. */
 const rereadMs = 10_000
-/** So long a signature counts without another look at the provider's keys: one may be withdrawn. */
+/** How long a verification is cached: the provider may withdraw a key. */
 const recheckMs = 60_000
-/** Only such that nobody can sign with who can verify. */
+/** Asymmetric algorithms only: a verifier must not be able to sign. */
 const algorithms = [
   ...['EdDSA', 'Ed25519', 'ES256', 'ES384', 'ES512'],
   ...['PS256', 'PS384', 'PS512', 'RS256', 'RS384', 'RS512'],
 ]
 
-type Keys = JWTVerifyGetKey
-
 interface TokensContext {
   readonly clock: Clock
   readonly readFile: (path: string) => string
-  readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
+  readonly warn: Warn
 }
 
 interface KnownToken extends TokenSubject {
@@ -52,8 +51,8 @@ export class Tokens {
   readonly #rules: TokenRules
   readonly #o: TokensContext
   readonly #known = new Map<string, KnownToken>()
-  #keys: Keys
-  /** When the file of keys was read last, and when for a key that it did not have. */
+  #keys: JWTVerifyGetKey
+  /** When the key file was last read, routinely and because a key was missing. */
   readonly #readMs: { regular: number; missing: number }
 
   /** Throws a ConfigError for a file of keys that can not be used. */
@@ -65,7 +64,7 @@ export class Tokens {
     this.#readMs = { regular: nowMs, missing: nowMs }
   }
 
-  /** Rejects with UNAUTHENTICATED, and why; with CONNECTION_FAILED if nobody can tell now. */
+  /** Rejects with UNAUTHENTICATED, or with CONNECTION_FAILED if the provider is unreachable. */
   async subjectOf(token: string): Promise<TokenSubject> {
     const checkedMs = this.#o.clock.monotonicMs()
     const known = this.#known.get(token)
@@ -73,18 +72,21 @@ export class Tokens {
     this.#known.delete(token)
     this.#reread('regular', checkedMs)
     try {
-      return this.#remember(token, { ...(await this.#verifyAnew(token, checkedMs)), checkedMs })
+      return this.#remember(token, {
+        ...(await this.#verifyWithReload(token, checkedMs)),
+        checkedMs,
+      })
     } catch (error) {
       if (this.#rules.keysUrl === undefined || isOfToken(error)) throw refusal(error)
-      // A provider that is down locks nobody out who has shown that he is known.
+      // An outage of the provider does not lock out callers whose tokens were verified before.
       if (known !== undefined) return this.#remember(token, { ...known, checkedMs })
-      const reason = `the keys of the provider can not be had now: ${textOf(error)}`
+      const reason = `the keys of the provider can not be had now: ${messageOf(error)}`
       throw new SchedulerError('CONNECTION_FAILED', reason, { cause: error })
     }
   }
 
-  /** A key may be newer than what is known of the file. */
-  async #verifyAnew(token: string, nowMs: number): Promise<TokenSubject> {
+  /** The signing key may be newer than the loaded key file. */
+  async #verifyWithReload(token: string, nowMs: number): Promise<TokenSubject> {
     try {
       return await this.#verify(token)
     } catch (error) {
@@ -127,29 +129,26 @@ export class Tokens {
     return true
   }
 
-  #readKeys(): Keys {
+  #readKeys(): JWTVerifyGetKey {
     const { keysFile, keysUrl } = this.#rules
     if (keysUrl !== undefined) return createRemoteJWKSet(new URL(keysUrl))
     try {
       return createLocalJWKSet(JSON.parse(this.#o.readFile(keysFile ?? '')) as JSONWebKeySet)
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error)
-      const message = `can not be used (${reason}); it must be a JSON Web Key Set`
+      const message = `can not be used (${messageOf(error)}); it must be a JSON Web Key Set`
       throw new ConfigError('access.tokens.keysFile', [`${keysFile} ${message}`])
     }
   }
 }
 
-/** Rather than of the way to the provider's keys. */
+/** Whether the token is at fault, rather than the download of the provider's keys. */
 function isOfToken(error: unknown): boolean {
   if (!(error instanceof errors.JOSEError)) return false
-  const ofTheWay = [errors.JOSEError, errors.JWKSTimeout, errors.JWKSInvalid]
-  return !ofTheWay.some(({ code }) => code === error.code)
+  const downloadErrors = [errors.JOSEError, errors.JWKSTimeout, errors.JWKSInvalid]
+  return !downloadErrors.some(({ code }) => code === error.code)
 }
 
 function refusal(cause: unknown): SchedulerError {
-  const message = `this token is not taken: ${textOf(cause)}`
+  const message = `this token is not taken: ${messageOf(cause)}`
   return new SchedulerError('UNAUTHENTICATED', message, { cause })
 }
-
-const textOf = (cause: unknown): string => (cause instanceof Error ? cause.message : String(cause))

@@ -1,12 +1,11 @@
-// The namespace that a change is in, for whoever may read of it there.
-// Owns: finding it, also where a request has only the id of what it changes.  Does not: say who may
-// read (access/).
+// Finds the namespace of an audit record, which decides whose admins may read it.
 
 import { decodeOperation } from '#engine/catalog/operation-record'
 import type { ResourceReader } from '#engine/catalog/resource-store'
-import { decodeKey, decodeSubject } from '../access/access-records.ts'
+import { decodeKey, subjectCodec } from '../access/access-records.ts'
 import { namespacesIn } from '../access/request-scope.ts'
-import { type Grant, ruleOf } from '../access/roles.ts'
+import { ruleOf } from '../access/roles.ts'
+import type { Grant } from '../request/context.ts'
 
 interface Named {
   readonly operationId?: string
@@ -16,7 +15,7 @@ interface Named {
   readonly grants?: readonly Grant[]
 }
 
-/** '' : the whole cluster, or several namespaces. Undefined: what it names is not known here. */
+/** '' means the cluster or several namespaces; undefined, that the resource is unknown here. */
 export function scopeOf(
   path: string,
   request: object,
@@ -33,7 +32,7 @@ export function scopeOf(
   return theOne(namespacesIn(path, request))
 }
 
-/** Where they count, those that there were included. */
+/** Covers both the new and the previous grants. */
 function scopeOfGrants(request: object, table: ResourceReader | undefined): string | undefined {
   const { apiKey, apiKeyId = apiKey?.apiKeyId, subject, grants } = request as Named
   const given = apiKey?.grants ?? grants ?? []
@@ -41,8 +40,8 @@ function scopeOfGrants(request: object, table: ResourceReader | undefined): stri
   const before = subject ? table?.get('subject', subject) : undefined
   const had = [
     ...(key === undefined ? [] : decodeKey(key.value).shown.grants),
-    // Others may have given it more elsewhere, which this leaves alone.
-    ...(before === undefined || given.length > 0 ? [] : decodeSubject(before.value).grants),
+    // New grants leave the subject's grants from other admins alone.
+    ...(before === undefined || given.length > 0 ? [] : subjectCodec.decode(before.value).grants),
   ]
   const all = new Set([...given, ...had].map(({ namespace }) => namespace))
   return all.size === 0 ? undefined : theOne(all)

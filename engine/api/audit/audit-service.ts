@@ -1,14 +1,12 @@
-// ListAuditEvents: who did what, the newest first.
-// Owns: the request's filter and its token.  Does not: keep records
-// (cluster/metadata/audit-log.ts).
+// ListAuditEvents: filters and pages the audit log, newest first.
 
 import type { AuditPosition, AuditRecord } from '#engine/cluster/metadata/audit-log'
 import type { MetadataReader } from '#engine/cluster/metadata/metadata-reader'
 import { Violations } from '#engine/kernel/violations'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
 import type { MessageOutputs } from '#proto'
+import type { CallContext } from '../request/context.ts'
 import { checkPaging } from '../request/paging.ts'
-import type { CallContext } from '../request/status.ts'
 
 type Request = MessageOutputs['ListAuditEventsRequest']
 type WireAudit = MessageOutputs['AuditEvent']
@@ -61,7 +59,7 @@ function readToken(v: Violations, text: string): AuditPosition | undefined {
 function toWire(record: AuditRecord): WireAudit {
   return {
     auditEventId: record.id,
-    time: toTimestamp(record.atMs) as WireAudit['time'],
+    time: toTimestamp(record.atMs),
     actor: record.actor,
     sourceAddress: record.source,
     method: record.method,

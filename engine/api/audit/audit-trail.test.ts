@@ -13,7 +13,7 @@ import { SchedulerError } from '#engine/kernel/errors'
 import { StandingClock } from '#engine/testing/solo-group'
 import { apiCodec, type MessageName } from '#proto'
 import { encodeKey } from '../access/access-records.ts'
-import type { Handler } from '../request/status.ts'
+import type { Handler } from '../request/methods.ts'
 import { credentialKinds } from '../secrets/credential-input.ts'
 import { withAudit } from './audit-trail.ts'
 
@@ -139,7 +139,7 @@ test('a change is on record where who is concerned may read it', async () => {
     ['AccessService/SetSubjectGrants', { subject: 'alice', grants }, 'shop'],
     ['AccessService/DeleteApiKey', { apiKeyId: 'k' }, 'shop'],
     ['ConfigService/ApplyResources', { namespace: 'shop', resources: [{ queue: {} }] }, 'shop'],
-    ['SecretService/ResealSecrets', {}, ''],
+    ['SecretService/ResealSecrets', {}, ''], // released name
     ['ClusterService/DrainNode', { nodeId: 1 }, ''],
     ['NamespaceService/UpdateNamespace', { namespace: { namespace: 'shop' } }, 'shop'],
     ['QueueService/PauseQueue', { queueId: 'mail' }, 'default'],

@@ -1,7 +1,6 @@
-// Who did what: every call that changes more than tasks leaves a record, whatever came of it.
-// Owns: which calls, and what is said of them.  Does not: keep records
-// (cluster/metadata/audit-log.ts). The record is written behind the answer: a call neither waits
-// for it nor fails with it. A node that dies in between takes it along.
+// Audit log middleware: records every call that changes more than tasks, whether it succeeds or
+// not. The record is written after the response, so a call neither waits for it nor fails with it;
+// if the node dies in between, the record is lost. cluster/metadata/audit-log.ts stores it.
 
 import type { Clock } from '#base/clock'
 import type { RandomInt } from '#base/prng'
@@ -9,25 +8,27 @@ import type { ResourceReader } from '#engine/catalog/resource-store'
 import { withoutMaterial } from '#engine/catalog/secrets/secret-records'
 import type { AuditRecord } from '#engine/cluster/metadata/audit-log'
 import { type JsonValue, type MessageName, type MessageOutputs, toJson } from '#proto'
-import { type CallContext, type Handler, richStatusOf } from '../request/status.ts'
+import { wrapEach } from '../access/guard.ts'
+import type { Handler, Handlers } from '../request/methods.ts'
+import { richStatusOf } from '../request/status.ts'
+import type { Warn } from '../service/leader-job.ts'
 import { scopeOf } from './audit-scope.ts'
 
-/** Characters of what is said of a change. */
+/** Characters of a request's JSON in an audit record. */
 const changeCharsMax = 8_192
 
-/** What a task's owner does to it is told by events; workers do nothing else all day. */
-const unwritten: ReadonlySet<string> = new Set(['TaskService', 'WorkerService', 'EventService'])
-/** Calls that only look. */
-const looks = /^(?:Get|List|Count|Export|Explain|Wait|Compare|Verify|Test)/
+/** Changes to tasks are frequent, and are reported as events instead. */
+const unaudited: ReadonlySet<string> = new Set(['TaskService', 'WorkerService', 'EventService'])
+const readOnlyMethods = /^(?:Get|List|Count|Export|Explain|Wait|Compare|Verify|Test)/
 
-/** Payloads, secrets, and what may carry them: never written down. */
+/** Fields that may hold payloads or secrets are never recorded. */
 const hidden: ReadonlySet<string> = new Set([
   ...['payload', 'metadata', 'headers', 'requestId', 'description'],
   ...['secret', 'token', 'password', 'clientSecret', 'privateKeyPem', 'secretAccessKey', 'key'],
 ])
 
-/** The first that a request names is what it is about. */
-const places: readonly (readonly [field: string, collection: string])[] = [
+/** The first of these fields that a request sets identifies its resource. */
+const resourceFields: readonly (readonly [field: string, collection: string])[] = [
   ['scheduleId', 'schedules'],
   ['calendarId', 'calendars'],
   ['secretId', 'webhookSecrets'],
@@ -46,23 +47,18 @@ const places: readonly (readonly [field: string, collection: string])[] = [
 export interface AuditContext {
   readonly clock: Clock
   readonly random: RandomInt
-  /** Operations, keys and subjects as this node knows them: requests name them by their id. */
+  /** Resolves the ids of operations, API keys and subjects to their namespaces. */
   readonly table?: () => ResourceReader
   readonly write: (record: AuditRecord) => void
-  readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
+  readonly warn: Warn
 }
 
-export function withAudit(
-  handlers: Readonly<Record<string, Handler>>,
-  context: AuditContext,
-): Record<string, Handler> {
-  const all: Record<string, Handler> = {}
-  for (const [path, handler] of Object.entries(handlers)) {
+export function withAudit(handlers: Handlers, context: AuditContext): Handlers {
+  return wrapEach(handlers, (path, handler) => {
     const [service = '', method = ''] = path.split('/')
-    const isWritten = !unwritten.has(service) && !looks.test(method)
-    all[path] = isWritten ? audited({ service, method, handler }, context) : handler
-  }
-  return all
+    const isAudited = !unaudited.has(service) && !readOnlyMethods.test(method)
+    return isAudited ? audited({ service, method, handler }, context) : handler
+  })
 }
 
 interface AuditedMethod {
@@ -70,21 +66,33 @@ interface AuditedMethod {
   readonly method: string
   readonly handler: Handler
 }
+type CommonFields = Partial<{ validateOnly: boolean; dryRun: boolean; requestId: string }>
 
 function audited(of: AuditedMethod, context: AuditContext): Handler {
+  const { service, method } = of
   return async (request, call) => {
-    const scopeNow = (): string | undefined =>
-      scopeOf(`${of.service}/${of.method}`, request, context.table?.())
-    // Once it is deleted nobody knows any more where it was.
+    const { validateOnly, dryRun, requestId = '' } = request as CommonFields
+    if (validateOnly === true || dryRun === true) return await of.handler(request, call)
+    const scopeNow = () => scopeOf(`${service}/${method}`, request, context.table?.())
+    // Resolved before the call: a deleted resource has no namespace any more.
     const scope = ifKnown(scopeNow)
     const note = (answer: object, error?: unknown): void => {
       try {
-        const status = error === undefined ? 0 : richStatusOf(error).code
-        const namespace = scope ?? scopeNow() ?? ''
-        const record = recordOf(of, { request, call, answer, status, namespace }, context)
-        if (record !== undefined) context.write(record)
+        const atMs = context.clock.wallMs()
+        context.write({
+          id: `${atMs.toString(36)}-${context.random(1, 2 ** 48).toString(36)}`,
+          atMs,
+          actor: call.actor ?? 'anonymous',
+          source: call.peer ?? '',
+          method: `sched.v1.${service}/${method}`,
+          namespace: scope ?? scopeNow() ?? '',
+          resource: resourceOf(service, request) || resourceOf(service, answer),
+          status: error === undefined ? 0 : richStatusOf(error).code,
+          requestId,
+          change: changeOf(`${method}Request` as MessageName, withoutSecrets(request)),
+        })
       } catch (mistake) {
-        // The change is made: a mistake in telling of it is not the caller's trouble.
+        // The change is made, so a failure to record it must not fail the call.
         context.warn('a change is not on record', { path: of.method, error: String(mistake) })
       }
     }
@@ -99,7 +107,7 @@ function audited(of: AuditedMethod, context: AuditContext): Handler {
   }
 }
 
-/** A mistake in it is met once more, and told, when the call has its answer. */
+/** An error here recurs after the call, and is logged then. */
 function ifKnown(scopeNow: () => string | undefined): string | undefined {
   try {
     return scopeNow()
@@ -108,42 +116,12 @@ function ifKnown(scopeNow: () => string | undefined): string | undefined {
   }
 }
 
-/** Undefined: the call was only to say what it would do. */
-function recordOf(
-  { service, method }: AuditedMethod,
-  of: {
-    readonly request: object
-    readonly call: CallContext
-    readonly answer: object
-    readonly status: number
-    readonly namespace: string
-  },
-  { clock, random }: AuditContext,
-): AuditRecord | undefined {
-  const { request, call, answer, status, namespace } = of
-  const fields = request as Readonly<Record<string, unknown>>
-  if (fields['validateOnly'] === true || fields['dryRun'] === true) return undefined
-  const atMs = clock.wallMs()
-  return {
-    id: `${atMs.toString(36)}-${random(1, 2 ** 48).toString(36)}`,
-    atMs,
-    actor: call.actor ?? 'anonymous',
-    source: call.peer ?? '',
-    method: `sched.v1.${service}/${method}`,
-    namespace,
-    resource: resourceOf(service, request) || resourceOf(service, answer),
-    status,
-    requestId: typeof fields['requestId'] === 'string' ? fields['requestId'] : '',
-    change: changeOf(`${method}Request` as MessageName, withoutSecrets(request)),
-  }
-}
-
 function resourceOf(service: string, message: object): string {
   if (service === 'NamespaceService') {
     const namespace = namedIn(message, 'namespace')
     return namespace === '' ? '' : `namespaces/${namespace}`
   }
-  for (const [field, collection] of places) {
+  for (const [field, collection] of resourceFields) {
     const id = namedIn(message, field)
     if (id === '') continue
     const key = collection === 'queues' ? namedIn(message, 'key') : ''
@@ -165,18 +143,18 @@ function isName(value: unknown): value is string | number {
   return (typeof value === 'string' && value !== '') || (typeof value === 'number' && value > 0)
 }
 
-/** Each kind of credential has its own names for what is secret. */
+/** Each kind of credential has its own secret fields. */
 function withoutSecrets(request: object): object {
   const { credential } = request as { readonly credential?: MessageOutputs['Credential'] | null }
   return credential ? { ...request, credential: withoutMaterial(credential) } : request
 }
 
 function changeOf(name: MessageName, request: object): string {
-  const told = shown(toJson(name, request as never))
-  const text = JSON.stringify(told)
+  const json = shown(toJson(name, request as never))
+  const text = JSON.stringify(json)
   if (text.length <= changeCharsMax) return text
-  // Still JSON: what it was about, without what it said.
-  const fields = typeof told === 'object' && told !== null ? Object.keys(told) : []
+  // Stays valid JSON: the field names without their values.
+  const fields = typeof json === 'object' && json !== null ? Object.keys(json) : []
   return JSON.stringify({ truncated: true, fields })
 }
 

@@ -1,11 +1,9 @@
-// The steps of an operation that makes a backup, and of one that verifies it: group by group.
-// Owns: who writes which part, the order (BACKUP-2).  Does not: write parts (backup-writer.ts).
+// The operations that write and verify a backup, one Raft group after another (BACKUP-2).
 
 import type { NodeId } from '#base/brand'
-import { type Clock, pause } from '#base/clock'
+import { pause } from '#base/clock'
 import {
   beginBackup,
-  type Begun,
   completeBackup,
   noteVerified,
   readBegun,
@@ -14,23 +12,16 @@ import {
 } from '#engine/cluster/backup/backup-folder'
 import type { PartSummary } from '#engine/cluster/backup/part-file'
 import { metadataGroupId, type Topology } from '#engine/cluster/metadata/topology'
-import type { NodeCalls } from '#engine/cluster/node-calls'
 import { SchedulerError } from '#engine/kernel/errors'
 import { version } from '#engine/kernel/version'
-import type { OperationStep, PageResult } from '../operations/operation-runner.ts'
+import type { OperationStep } from '../operations/operation-runner.ts'
+import { type ClusterStepContext, pollIntervalMs, progress } from '../service/admin-operation.ts'
+import { messageOf } from '../service/errors.ts'
 
-/** Between two looks at a part that is being written. */
-const againMs = 300
 /** Each node that has a replica is asked this often for a part before the backup is given up. */
 const roundsMax = 4
 
-export interface BackupContext {
-  readonly clock: Clock
-  readonly cluster: Pick<NodeCalls, 'backup'>
-  readonly topology: () => Topology
-}
-
-/** How far a backup is: between two pages it is all that is remembered. */
+/** A backup's progress: the only state that survives between two steps. */
 interface Cursor {
   readonly tries: number
   readonly parts: readonly PartSummary[]
@@ -44,7 +35,7 @@ interface Details {
   readonly verifies: boolean
 }
 
-export function backupStep(context: BackupContext): OperationStep {
+export function backupStep(context: ClusterStepContext): OperationStep {
   return async ({ details }, cursor) => {
     const order = details as unknown as Details
     try {
@@ -52,74 +43,57 @@ export function backupStep(context: BackupContext): OperationStep {
       return await backUpNext(context, order, cursor)
     } catch (error) {
       if (error instanceof SchedulerError) throw error
-      // Files that can not be written or read: what is wrong with them is for people to mend.
-      const message = error instanceof Error ? error.message : String(error)
-      throw new SchedulerError('BACKUP_FAILED', message, { cause: error })
+      // File system errors need an operator, so they fail the operation.
+      throw new SchedulerError('BACKUP_FAILED', messageOf(error), { cause: error })
     }
   }
 }
 
-const page = (cursor: string | undefined, succeeded: number): PageResult => ({
-  cursor,
-  succeeded,
-  unchanged: 0,
-  failures: [],
-})
-
-async function backUpNext(
-  { clock, cluster, topology }: BackupContext,
-  order: Details,
-  text: string,
-): Promise<PageResult> {
+async function backUpNext(context: ClusterStepContext, order: Details, text: string) {
+  const { clock, cluster, topology } = context
   const { location, backupId, bytesPerSecond } = order
   const state = topology()
+  const { clusterName, shards } = state
+  const begun = { backupId, clusterName, shards, version, createdMs: order.createdMs }
   if (text === '') {
-    await beginBackup(location, begunOf(order, state))
-    return page(JSON.stringify({ tries: 0, parts: [] } satisfies Cursor), 0)
+    await beginBackup(location, begun)
+    return progress(JSON.stringify({ tries: 0, parts: [] } satisfies Cursor), 0)
   }
   const cursor = JSON.parse(text) as Cursor
   const group = cursor.parts.length
   if (group > state.shards) {
-    const begun = begunOf(order, state)
     await completeBackup(location, { ...begun, completedMs: clock.wallMs(), parts: cursor.parts })
-    return page(undefined, 0)
+    return progress(undefined, 0)
   }
   const nodes = replicasOf(state, group)
   const node = nodes[cursor.tries % nodes.length] as NodeId
   let problem: string | undefined
   try {
-    const told = await cluster.backup(node, { group, location, backupId, bytesPerSecond })
-    if (told.part !== undefined) {
-      const next: Cursor = { tries: 0, parts: [...cursor.parts, told.part] }
-      return page(JSON.stringify(next), 1)
+    const part = { group, location, backupId, bytesPerSecond }
+    const answer = await cluster.call(node, 'backup', { order: part })
+    if (answer.part !== undefined) {
+      const next: Cursor = { tries: 0, parts: [...cursor.parts, answer.part] }
+      return progress(JSON.stringify(next), 1)
     }
-    problem = told.problem
+    problem = answer.problem
   } catch (error) {
-    problem = error instanceof Error ? error.message : String(error)
+    problem = messageOf(error)
   }
-  await pause(clock, againMs)
-  if (problem === undefined) return page(text, 0)
+  await pause(clock, pollIntervalMs)
+  if (problem === undefined) return progress(text, 0)
   const tries = cursor.tries + 1
   if (tries >= roundsMax * nodes.length) throw new SchedulerError('BACKUP_FAILED', problem)
-  return page(JSON.stringify({ ...cursor, tries } satisfies Cursor), 0)
+  return progress(JSON.stringify({ ...cursor, tries } satisfies Cursor), 0)
 }
 
-function begunOf({ backupId, createdMs }: Details, state: Topology): Begun {
-  const { clusterName, shards } = state
-  return { backupId, clusterName, shards, version, createdMs }
-}
-
-/** Whoever is asked first is the one that is preferred the least as a leader. */
+/** The least preferred leader comes first, to spare the leader. */
 function replicasOf(state: Topology, group: number): readonly number[] {
   if (group === metadataGroupId) return state.nodes.map(({ id }) => id)
   return [...(state.placement[group - 1] ?? [])].reverse()
 }
 
-async function verifyNext(
-  { clock }: BackupContext,
-  { location, backupId }: Details,
-  cursor: string,
-): Promise<PageResult> {
+async function verifyNext({ clock }: ClusterStepContext, order: Details, cursor: string) {
+  const { location, backupId } = order
   const manifest = await readManifest(location, backupId)
   if (manifest === undefined) {
     const isBegun = (await readBegun(location, backupId)) !== undefined
@@ -130,8 +104,8 @@ async function verifyNext(
   const part = manifest.parts[at]
   if (part === undefined) {
     await noteVerified(location, backupId, clock.wallMs())
-    return page(undefined, 0)
+    return progress(undefined, 0)
   }
   await verifyPart(location, manifest, part)
-  return page(String(at + 1), 1)
+  return progress(String(at + 1), 1)
 }

@@ -1,6 +1,6 @@
 // If this breaks: a run is lost because its day was a holiday once, runs on a day that has become
 // one, or runs twice because a calendar was changed.
-// Real services, router, machine and LevelDB, and the leader's duties about schedules, on a clock
+// Real services, router, machine and LevelDB, and the leader's schedule driver, on a clock
 // that the tests move.
 
 import assert from 'node:assert/strict'
@@ -59,9 +59,9 @@ class World {
     await this.fixture.ask('CalendarService/UpdateCalendar', { calendar, updateMask })
   }
 
-  /** The leader of the directory looks, and that of the shard does what is due. */
-  async heed(): Promise<void> {
-    await this.fixture.heedCalendars()
+  /** The metadata leader looks, and that of the shard does what is due. */
+  async replan(): Promise<void> {
+    await this.fixture.replanByCalendars()
     await this.fixture.lead()
   }
 
@@ -85,17 +85,17 @@ class World {
 test('a day that is taken out before it comes runs, and each time once', async (t) => {
   const world = await World.start(t, 2, 3, 4)
   await world.daily()
-  await world.heed()
+  await world.replan()
   await world.passTo(world.nineOn(1))
   assert.equal(world.plannedMs, world.nineOn(5))
   await world.free(2, 4)
-  await world.heed()
+  await world.replan()
   assert.equal(world.plannedMs, world.nineOn(3))
   const [next] = (await get(world.fixture)).nextTimes
   assert.equal(timestampMs(next), world.nineOn(3))
   for (let day = 2; day <= 5; day += 1) {
     await world.passTo(world.nineOn(day))
-    await world.heed()
+    await world.replan()
   }
   const all = ['1: READY', '2: SKIPPED CALENDAR', '3: READY', '4: SKIPPED CALENDAR', '5: READY']
   assert.deepEqual(await world.told(), all)
@@ -105,18 +105,18 @@ test('a day that is added is shown at once and left out; the last one may come b
   const world = await World.start(t)
   await world.daily()
   await world.free(1)
-  await world.heed()
+  await world.replan()
   assert.equal(world.plannedMs, world.nineOn(2))
   await world.passTo(world.nineOn(2))
   assert.deepEqual(await world.told(), ['1: SKIPPED CALENDAR', '2: READY'])
   const once = { times: [{ seconds: String(world.nineOn(4) / 1_000) }] }
   await make(world.fixture, { scheduleId: 'once', spec: { ...once, calendars: [{ calendarId }] } })
   await world.free(4)
-  await world.heed()
+  await world.replan()
   const { nextTimes, state } = await get(world.fixture, 'once')
   assert.deepEqual([nextTimes, state], [[], 'SCHEDULE_STATE_ACTIVE'])
   await world.free()
-  await world.heed()
+  await world.replan()
   await world.passTo(world.nineOn(4))
   assert.equal((await get(world.fixture, 'once')).stats.runCount, '1')
 })
@@ -126,7 +126,7 @@ test('SCHEDULE-9: a time that has passed does not run when its day is taken out'
   await world.daily()
   await world.passTo(world.nineOn(2) + hourMs)
   await world.free(4)
-  await world.heed()
+  await world.replan()
   assert.equal(world.plannedMs, world.nineOn(3))
   await world.passTo(world.nineOn(3))
   assert.deepEqual(
@@ -141,23 +141,23 @@ test('a run does not move to another day when its own is closed after it', async
   await world.daily('CALENDAR_MODE_NEXT_DAY', `0 9 * * ${weekday}`)
   await world.passTo(world.nineOn(1) + hourMs)
   await world.free(1)
-  await world.heed()
+  await world.replan()
   await world.passTo(world.nineOn(8))
   assert.deepEqual(await world.told(), ['1: READY', '8: READY'])
 })
 
-test('a new leader heeds what the old one did not, and changes nothing else', async (t) => {
+test('a new leader follows what the old one did not, and changes nothing else', async (t) => {
   const world = await World.start(t, 1, 2)
   await world.daily()
-  await world.heed()
+  await world.replan()
   await world.free(2)
   world.fixture = await world.fixture.restart({ flush: true })
-  await world.heed()
+  await world.replan()
   assert.equal(world.plannedMs, world.nineOn(1))
   const { replica } = world.fixture.shard
   const before = replica.machine.readSchedule('default/s')
   world.fixture = await world.fixture.restart({ flush: true })
-  await world.heed()
+  await world.replan()
   assert.deepEqual(world.fixture.shard.replica.machine.readSchedule('default/s'), before)
 })
 
@@ -167,33 +167,33 @@ test('a schedule that is paused meanwhile is planned when it goes on', async (t)
   await world.daily()
   await fixture.schedules('PauseSchedule', { scheduleId: 's' })
   await world.free(2)
-  await world.heed()
+  await world.replan()
   fixture.shard.clock.pass(calendarChangeLimits.againMs)
-  await world.heed()
-  await world.heed()
+  await world.replan()
+  await world.replan()
   await fixture.schedules('ResumeSchedule', { scheduleId: 's' })
-  await world.heed()
+  await world.replan()
   assert.equal(world.plannedMs, world.nineOn(1))
 })
 
 test('a shard without a leader holds up no other, and is looked at when it has one', async (t) => {
   const world = await World.start(t, 1, 2)
   await world.daily()
-  const { calendarDoors, warnings } = world.fixture
-  const { router } = calendarDoors
+  const { calendarOptions, warnings } = world.fixture
+  const { router } = calendarOptions
   // The first of two has no leader at first; the other one is that of the fixture.
   let hasLeader = false
   const asked: GroupId[] = []
   const leader = new CalendarChanges({
-    ...calendarDoors,
+    ...calendarOptions,
     shardCount: () => 2,
     router: {
-      read: (_, read, deadlineMs) => router.read(firstShard, read, deadlineMs),
-      write: (_, write, deadlineMs) => router.write(firstShard, write, deadlineMs),
-      list: async (shard, list, deadlineMs) => {
-        if (shard === firstShard && !hasLeader) throw new Error(noLeader)
-        asked.push(shard)
-        return await router.list(firstShard, list, deadlineMs)
+      call: async (shard, name, request, deadlineMs) => {
+        if (name === 'list') {
+          if (shard === firstShard && !hasLeader) throw new Error(noLeader)
+          asked.push(shard)
+        }
+        return await router.call(firstShard, name, request, deadlineMs)
       },
     },
   })
@@ -210,16 +210,14 @@ test('a shard without a leader holds up no other, and is looked at when it has o
 test('a step that could not be written is planned again', async (t) => {
   const world = await World.start(t, 1, 2)
   const { fixture } = world
-  const { router } = fixture.calendarDoors
+  const { router } = fixture.calendarOptions
   let hasLeader = true
   const leader = new CalendarChanges({
-    ...fixture.calendarDoors,
+    ...fixture.calendarOptions,
     router: {
-      read: (...read) => router.read(...read),
-      list: (...list) => router.list(...list),
-      write: async (...write) => {
-        if (!hasLeader) throw new Error(noLeader)
-        return await router.write(...write)
+      call: async (shard, name, request, deadlineMs) => {
+        if (name === 'write' && !hasLeader) throw new Error(noLeader)
+        return await router.call(shard, name, request, deadlineMs)
       },
     },
   })

@@ -1,17 +1,14 @@
-// Has schedules planned anew when the days of a calendar that they use have changed, on the node
-// that leads the directory: a day that is taken out may come before their next time.
-// Owns: which schedules are looked at, and when.  Does not: compute times
-// (scheduler/schedules/schedule-steps.ts), start anything: it proposes the step that a shard's
-// leader proposes.
-//   REPLAN-1. A step is taken by the schedule as it was read, or not at all (SCHEDULE-4); then it
-//       is read again.
-// It holds nothing that can be lost: whoever leads next looks at all schedules with calendars once.
+// Replans schedules when the days of one of their calendars change: a day that becomes available
+// may precede their next time. It runs on the metadata leader and proposes the same step as a shard
+// leader would. Its state may be lost: a new leader scans all schedules with calendars once.
+//   REPLAN-1. A step applies to the schedule as it was read, or not at all (SCHEDULE-4); then the
+//       schedule is read again.
 
 import type { GroupId } from '#base/brand'
-import { type Clock, pause } from '#base/clock'
+import { pause } from '#base/clock'
 import type { Calendar } from '#engine/catalog/calendar-record'
-import type { ResourceView } from '#engine/catalog/resource-view'
 import type { Router } from '#engine/cluster/router'
+import type { ShardCalls } from '#engine/scheduler/local-shard'
 import { planAgain, type PlannedStep } from '#engine/scheduler/schedules/schedule-steps'
 import {
   calendarsOf,
@@ -20,21 +17,22 @@ import {
 } from '#engine/scheduler/schedules/schedule-times'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
-import type { ScheduleRecord, ScheduleStep } from '#machine'
+import { idOf, namespaceOf, type ScheduleRecord, type ScheduleStep } from '#machine'
 import { shardOf } from '#proto'
+import { LeaderJob, type LeaderJobContext } from '../service/leader-job.ts'
 
 export const calendarChangeLimits = {
-  /** Between two looks at what has changed. */
+  /** Between two checks for changed calendars. */
   intervalMs: 1_000,
-  /** They are looked at a second time: a node that did not know the change may have written. */
+  /** Delay of a second scan: a node unaware of the change may have written meanwhile. */
   againMs: 60_000,
-  /** Schedules that a shard gives at a time. */
+  /** Schedules in one page of a shard. */
   pageMax: 500,
   /** Schedules that are planned in one turn, and stepped by one entry. */
   stepsMax: 32,
-  /** Times that are looked at for one schedule. */
+  /** Candidate times examined for one schedule. */
   looksMax: 10_000,
-  /** Schedules that wait, as for the end of a pause, and are read again at a time. */
+  /** Deferred schedules, such as paused ones, that one round reads again. */
   waitingMax: 100,
   /** A shard answers within this time, or is asked again. */
   timeoutMs: 5_000,
@@ -43,14 +41,9 @@ export const calendarChangeLimits = {
 const stepBytes = 96
 const itemBytes = 24
 
-export interface CalendarChangesOptions {
-  readonly view: ResourceView
-  readonly router: Pick<Router, 'list' | 'read' | 'write'>
-  readonly clock: Clock
+export interface CalendarChangesOptions extends LeaderJobContext {
+  readonly router: Pick<Router, 'call'>
   readonly shardCount: () => number
-  /** Leads the directory now. */
-  readonly leads: () => boolean
-  readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
 interface KeyedStep {
@@ -58,18 +51,18 @@ interface KeyedStep {
   readonly step: ScheduleStep
 }
 
-/** How often schedules are still to be looked at, and when. */
-interface Looks {
+/** The scans that remain for a changed calendar, and the time of the next one. */
+interface Scans {
   readonly left: number
   readonly atMs: number
 }
 
-const firstLooks: Looks = { left: 2, atMs: 0 }
+const firstScans: Scans = { left: 2, atMs: 0 }
 
 interface Known {
   readonly calendar: Calendar
-  /** By shard: one that does not answer is asked again. Absent: the first ones. */
-  readonly looks: Map<GroupId, Looks>
+  /** By shard, so that only a failing shard is retried. Absent: `firstScans`. */
+  readonly scans: Map<GroupId, Scans>
 }
 
 const failure = 'schedules could not be planned by a changed calendar; the next round does'
@@ -81,57 +74,37 @@ export class CalendarChanges {
   /** Keys of schedules that could not be stepped yet. */
   private readonly waiting = new Set<string>()
   private generation = -1
-  private underWay: Promise<void> | undefined
-  private nextMs = 0
-  private stopped = false
+  private readonly job: LeaderJob
 
   constructor(options: CalendarChangesOptions) {
     this.o = options
-    // Nothing is started here, so nothing is drawn.
+    this.job = new LeaderJob(options, calendarChangeLimits.intervalMs, failure)
+    // Replanning starts no run, so it needs no random numbers.
     this.sources = { calendars: calendarsOf(() => options.view), random: (from) => from }
   }
 
-  /** Called every fraction of a second. */
-  maintain(): void {
-    const { clock, leads, warn } = this.o
-    if (this.stopped || this.underWay !== undefined || !leads()) return
-    if (clock.monotonicMs() < this.nextMs) return
-    this.underWay = this.round()
-      .catch((error: unknown) => {
-        warn(failure, { error: String(error) })
-      })
-      .finally(() => {
-        this.nextMs = clock.monotonicMs() + calendarChangeLimits.intervalMs
-        this.underWay = undefined
-      })
-  }
-
-  stop(): void {
-    this.stopped = true
-  }
+  readonly maintain = (): void => this.job.runIfDue(() => this.round())
+  readonly stop = (): void => this.job.stop()
 
   /** A shard without a leader holds up no other. */
   async round(): Promise<void> {
     this.noteChanges()
-    const waiting = this.waitingByShard()
-    for (let shard = 1; shard <= this.o.shardCount(); shard += 1) {
-      if (!this.isOn) return
+    const shardCount = this.o.shardCount()
+    const keys = [...this.waiting].slice(0, calendarChangeLimits.waitingMax)
+    const waiting = Map.groupBy(keys, (key) => shardOf(namespaceOf(key), idOf(key), shardCount))
+    for (let shard = 1; shard <= shardCount; shard += 1) {
+      if (!this.job.isActive) return
       const group = shard as GroupId
       try {
-        await this.lookAgain(group, waiting.get(group) ?? [])
-        await this.lookAtChanged(group)
+        await this.retryDeferred(group, waiting.get(group) ?? [])
+        await this.scanChanged(group)
       } catch (error) {
         this.o.warn(failure, { shard, error: String(error) })
       }
     }
   }
 
-  /** False: another node leads by now, or this one stops. */
-  private get isOn(): boolean {
-    return !this.stopped && this.o.leads()
-  }
-
-  /** Reading its file gives a calendar another version, seldom other days. */
+  /** Compares days, not versions: each download makes a new version, but seldom changes a day. */
   private noteChanges(): void {
     const { view } = this.o
     if (view.generation === this.generation) return
@@ -143,69 +116,53 @@ export class CalendarChanges {
       const known = this.known.get(keyOf(calendar))
       if (known?.calendar === calendar) continue
       const isSame = known !== undefined && daysOf(known.calendar) === daysOf(calendar)
-      const looks = isSame ? known.looks : new Map<GroupId, Looks>()
-      this.known.set(keyOf(calendar), { calendar, looks })
+      const scans = isSame ? known.scans : new Map<GroupId, Scans>()
+      this.known.set(keyOf(calendar), { calendar, scans })
     }
   }
 
-  private async lookAtChanged(shard: GroupId): Promise<void> {
+  private async scanChanged(shard: GroupId): Promise<void> {
     const nowMs = this.o.clock.monotonicMs()
-    const looksOf = ({ looks }: Known): Looks => looks.get(shard) ?? firstLooks
+    const scansOf = ({ scans }: Known): Scans => scans.get(shard) ?? firstScans
     const due = [...this.known.values()].filter((known) => {
-      const { left, atMs } = looksOf(known)
+      const { left, atMs } = scansOf(known)
       return left > 0 && atMs <= nowMs
     })
-    for (const namespace of new Set(due.map(({ calendar }) => calendar.namespace))) {
-      const changed = due.filter(({ calendar }) => calendar.namespace === namespace)
+    for (const [namespace, changed] of Map.groupBy(due, ({ calendar }) => calendar.namespace)) {
       const ids = new Set(changed.map(({ calendar }) => calendar.calendarId))
-      if (!(await this.lookAt(shard, { namespace, ids }))) return
+      if (!(await this.scan(shard, namespace, ids))) return
       const atMs = nowMs + calendarChangeLimits.againMs
-      for (const known of changed) known.looks.set(shard, { left: looksOf(known).left - 1, atMs })
+      for (const known of changed) known.scans.set(shard, { left: scansOf(known).left - 1, atMs })
     }
   }
 
-  /** False: it was not seen as a whole. */
-  private async lookAt(
-    shard: GroupId,
-    { namespace, ids }: { readonly namespace: string; readonly ids: ReadonlySet<string> },
-  ): Promise<boolean> {
+  /** Returns false if the scan was cut short. */
+  private async scan(shard: GroupId, namespace: string, ids: Set<string>): Promise<boolean> {
     const { pageMax } = calendarChangeLimits
     const page = { kind: 'schedule', namespace, scanMax: pageMax, limit: pageMax } as const
     let afterId: string | undefined = ''
     while (afterId !== undefined) {
-      if (!this.isOn) return false
-      const list = { ...page, afterId, filter: {}, stale: false }
-      const { schedules, nextAfterId } = await this.o.router.list(shard, list, this.deadlineMs)
-      await this.replan(
-        shard,
-        schedules.filter((schedule) => uses(schedule, ids)),
-      )
-      afterId = nextAfterId
+      if (!this.job.isActive) return false
+      const list: ShardCalls['list']['request'] = { ...page, afterId, filter: {}, stale: false }
+      const answer = await this.o.router.call(shard, 'list', list, this.deadlineMs)
+      const users = answer.schedules.filter((one) => calendarIdsOf(one).some((id) => ids.has(id)))
+      await this.replan(shard, users)
+      afterId = answer.nextAfterId
     }
     return true
   }
 
-  private waitingByShard(): Map<GroupId, string[]> {
-    const byShard = new Map<GroupId, string[]>()
-    for (const key of [...this.waiting].slice(0, calendarChangeLimits.waitingMax)) {
-      const at = key.indexOf('/')
-      const shard = shardOf(key.slice(0, at), key.slice(at + 1), this.o.shardCount()) as GroupId
-      byShard.set(shard, [...(byShard.get(shard) ?? []), key])
-    }
-    return byShard
-  }
-
-  private async lookAgain(shard: GroupId, keys: readonly string[]): Promise<void> {
+  private async retryDeferred(shard: GroupId, keys: readonly string[]): Promise<void> {
     if (keys.length === 0) return
-    // Those that go on waiting do so behind the others.
+    // Schedules that are deferred again move to the end of the set.
     for (const key of keys) this.waiting.delete(key)
     try {
       const read = { tasks: [], schedules: keys, stale: false }
-      const { schedules } = await this.o.router.read(shard, read, this.deadlineMs)
+      const { schedules } = await this.o.router.call(shard, 'read', read, this.deadlineMs)
       const found = schedules.filter((schedule) => schedule !== undefined)
       await this.replan(shard, found)
     } catch (error) {
-      // Nobody else knows that their steps are owed: the calendar was looked at.
+      // The calendar's scans are done, so only this set remembers these schedules.
       for (const key of keys) this.waiting.add(key)
       throw error
     }
@@ -216,7 +173,7 @@ export class CalendarChanges {
     for (let from = 0; from < schedules.length; from += stepsMax) {
       const steps = this.stepsFor(schedules.slice(from, from + stepsMax))
       if (steps.length > 0) await this.write(shard, steps)
-      // This node does other things, too.
+      // Yields to the event loop.
       await pause(this.o.clock, 1)
     }
   }
@@ -227,13 +184,13 @@ export class CalendarChanges {
       const { key, paused } = schedule
       const { step } = this.planned(schedule, nowMs) ?? {}
       if (step === undefined) return []
-      // It is planned by the calendars of now when it goes on.
+      // Deferred: it is planned with the current calendars when it continues.
       if (paused || step.settledMs < nowMs) this.waiting.add(key)
       return paused ? [] : [{ key, step }]
     })
   }
 
-  /** REPLAN-1. */
+  /** A refused step is retried in a later round (REPLAN-1). */
   private async write(shard: GroupId, steps: readonly KeyedStep[]): Promise<void> {
     const items = steps.reduce((sum, { step }) => sum + step.items.length, 0)
     const write = {
@@ -241,11 +198,11 @@ export class CalendarChanges {
       bytes: steps.length * stepBytes + items * itemBytes,
       ...{ returnTasks: [], returnSchedules: [] },
     }
-    const { outcomes } = await this.o.router.write(shard, write, this.deadlineMs)
+    const { outcomes } = await this.o.router.call(shard, 'write', write, this.deadlineMs)
     for (const [at, { key }] of steps.entries()) if (!outcomes[at]?.ok) this.waiting.add(key)
   }
 
-  /** Undefined also where it can not be evaluated: the shard's leader tells of that. */
+  /** Also undefined if the spec cannot be evaluated; the shard leader reports that. */
   private planned(schedule: ScheduleRecord, nowMs: number): PlannedStep | undefined {
     const { looksMax } = calendarChangeLimits
     try {
@@ -267,7 +224,6 @@ function daysOf({ days, annualDays, weekdays }: Calendar): string {
   return JSON.stringify([days.map(({ date }) => date), annualDays, weekdays])
 }
 
-function uses({ spec }: ScheduleRecord, ids: ReadonlySet<string>): boolean {
-  const { calendars = [] } = decodeSchedule(spec).message.spec ?? {}
-  return calendars.some(({ calendarId }) => ids.has(calendarId))
+export function calendarIdsOf({ spec }: ScheduleRecord): string[] {
+  return (decodeSchedule(spec).message.spec?.calendars ?? []).map((use) => use.calendarId)
 }

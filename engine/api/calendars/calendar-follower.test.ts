@@ -11,8 +11,9 @@ import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { closedPort, httpServer, until } from '#engine/delivery/testing/test-servers'
 import { StandingClock } from '#engine/testing/solo-group'
 import { apiCodec, apiLimits, type MessageInputs, type MessageOutputs } from '#proto'
+import { bindMethods, type BoundMethods } from '../testing/bound-methods.ts'
 import { CalendarFollower, calendarFollowerLimits } from './calendar-follower.ts'
-import { CalendarService } from './calendar-service.ts'
+import { calendarMethods } from './calendar-service.ts'
 import { IcalDownloads } from './ical-download.ts'
 
 const call = { timeoutMs: 5_000 }
@@ -38,7 +39,7 @@ class Fixture {
   serve: Serve = (_, response) => response.end(file('20270101'))
   private readonly t: TestContext
   private leader: CalendarFollower
-  private readonly service: CalendarService
+  private readonly service: BoundMethods
 
   static async start(t: TestContext): Promise<Fixture> {
     const fixtures: Fixture[] = []
@@ -57,7 +58,7 @@ class Fixture {
     const { clock, door, view } = this
     const users = async (): Promise<string[]> => []
     const context = { clock, door, view, random: () => 0, users }
-    this.service = new CalendarService({ ...context, awaitsFiles: true })
+    this.service = bindMethods(calendarMethods, { ...context, awaitsFiles: true })
     this.leader = this.newLeader()
   }
 

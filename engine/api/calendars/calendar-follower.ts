@@ -1,13 +1,9 @@
-// Reads the iCalendar files that calendars follow, on the node that leads the directory: after
-// every change of such a calendar, and every day.
-// Owns: when a file is read, and what that changes.  Does not: download (ical-download.ts), know
-// events (ical-days.ts), tell schedules: they follow the change as one by hand.
-//   ICAL-1. A file that can not be read changes no day.
-//   ICAL-2. What was read counts for the calendar as it was then: if somebody changed it meanwhile,
-//        its file is read anew.
-// Who leads next sees in the calendar when its file was read.
+// Refreshes calendars from their `ics_url`, after each change and daily. It runs on the metadata
+// leader; a new leader finds the time of the last download in each calendar.
+//   ICAL-1. A file that cannot be read changes no day.
+//   ICAL-2. A download applies only to the calendar version that it was started for. If the
+//       calendar has changed meanwhile, the file is downloaded again.
 
-import type { Clock } from '#base/clock'
 import {
   type Calendar,
   calendarChange,
@@ -16,45 +12,40 @@ import {
 } from '#engine/catalog/calendar-record'
 import type { ResourceStore } from '#engine/catalog/resource-store'
 import type { ResourceOutcome } from '#engine/catalog/resource-table'
-import type { Resource, ResourceView } from '#engine/catalog/resource-view'
+import type { Resource } from '#engine/catalog/resource-view'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
 import { apiLimits } from '#proto'
+import { type LeaderJobContext, tryChange } from '../service/leader-job.ts'
 import { datedDaysOfIcal, IcalError } from './ical-days.ts'
-import type { Download, FileMark, IcalDownloads } from './ical-download.ts'
+import type { CacheValidators, Download, IcalDownloads } from './ical-download.ts'
 
 const dayMs = 86_400_000
 
 export const calendarFollowerLimits = {
-  /** Between two readings of a file that could be read. */
+  /** Between two successful downloads of a file. */
   intervalMs: dayMs,
   /** After the first failure; it doubles with each further one. */
   retryMsMin: 60_000,
   retryMsMax: 3_600_000,
   /** Files that are read at the same time. */
   readingsMax: 8,
-  /** An unchanged file is read again after this: days of rules without an end go on. */
-  markAgeMsMax: 30 * dayMs,
+  /** An unchanged file is read again after this, to extend its endless rules. */
+  cacheAgeMsMax: 30 * dayMs,
   changeTimeoutMs: 5_000,
 } as const
 
-export interface CalendarFollowerOptions {
+export interface CalendarFollowerOptions extends LeaderJobContext {
   readonly door: ResourceStore
-  readonly view: ResourceView
   readonly downloads: Pick<IcalDownloads, 'read' | 'stop'>
-  readonly clock: Clock
-  /** Leads the directory now. */
-  readonly leads: () => boolean
-  readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
-/** What this node knows of a file. */
 interface Known {
-  /** Of the calendar, as this node left it. */
+  /** The calendar's version after this node's last write. */
   readonly version: number
   readonly failures: number
-  /** Not before; only after a failure. */
+  /** After a failure: the earliest time to retry. */
   readonly retryMs: number
-  readonly file?: { readonly mark: FileMark; readonly readMs: number } | undefined
+  readonly file?: { readonly validators: CacheValidators; readonly readMs: number } | undefined
 }
 
 export class CalendarFollower {
@@ -81,7 +72,7 @@ export class CalendarFollower {
     }
   }
 
-  /** When all that is under way has ended. */
+  /** Resolves when the running downloads have ended. */
   async settled(): Promise<void> {
     await Promise.all(this.underWay.values())
   }
@@ -115,15 +106,15 @@ export class CalendarFollower {
     const { message } = calendar
     const known = this.knownAs(key, calendar)
     const isFresh =
-      clock.monotonicMs() - (known?.file?.readMs ?? 0) < calendarFollowerLimits.markAgeMsMax
+      clock.monotonicMs() - (known?.file?.readMs ?? 0) < calendarFollowerLimits.cacheAgeMsMax
     const file = isFresh ? known?.file : undefined
-    const at = { namespace: message.namespace, url: message.icsUrl, known: file?.mark }
+    const at = { namespace: message.namespace, url: message.icsUrl, known: file?.validators }
     const download = await downloads.read(at)
     try {
       const days = daysAfter(message, download, clock.wallMs())
-      if (typeof days === 'string') return await this.tellFailure(key, calendar, days)
+      if (typeof days === 'string') return await this.recordFailure(key, calendar, days)
       const readMs = clock.monotonicMs()
-      const kept = download.type === 'changed' ? { mark: download.mark, readMs } : file
+      const kept = download.type === 'changed' ? { validators: download.validators, readMs } : file
       const lastReadTime = toTimestamp(clock.wallMs()) as Calendar['lastReadTime']
       const outcome = await this.write(calendar, { ...message, days, lastReadTime, lastError: '' })
       if (outcome.ok) {
@@ -131,18 +122,18 @@ export class CalendarFollower {
         this.known.set(key, { version, failures: 0, retryMs: 0, file: kept })
       } else if (outcome.code === 'LIMIT') {
         const error = `its days would exceed the limit ${outcome.limit ?? ''} of the cluster`
-        await this.tellFailure(key, calendar, error)
+        await this.recordFailure(key, calendar, error)
       }
     } catch (error) {
-      // The directory has another leader by now, or none: whoever leads reads the file.
+      // This node is no longer the metadata leader; the next leader downloads the file.
       this.retryLater(key, calendar)
       const fields = { calendar: key, error: String(error) }
       this.o.warn('days of a calendar could not be written', fields)
     }
   }
 
-  /** ICAL-1. Told once, until it is another failure. */
-  private async tellFailure(
+  /** Keeps the days (ICAL-1). The same failure is recorded only once. */
+  private async recordFailure(
     key: string,
     calendar: Resource<Calendar>,
     lastError: string,
@@ -167,25 +158,24 @@ export class CalendarFollower {
     this.known.set(key, { version, failures, retryMs, file: known?.file })
   }
 
-  /** Undefined: somebody else has changed the calendar, or read its file. */
+  /** Undefined if a client or another leader has changed the calendar since. */
   private knownAs(key: string, { record }: Resource<Calendar>): Known | undefined {
     const known = this.known.get(key)
     return known?.version === record?.version ? known : undefined
   }
 
-  /** ICAL-2. Refused if it is not as it was. */
+  /** Refused if the calendar has changed (ICAL-2). */
   private write({ record }: Resource<Calendar>, calendar: Calendar): Promise<ResourceOutcome> {
     const { namespace, calendarId: id } = calendar
     const next = { ...calendar, readPending: false }
     const change = calendarChange({ namespace, id }, record?.version ?? 0, next)
-    const set = { changes: [change], requestHash: 0, atMs: this.o.clock.wallMs() }
-    return this.o.door.change(set, calendarFollowerLimits.changeTimeoutMs)
+    return tryChange(this.o, [change], calendarFollowerLimits.changeTimeoutMs)
   }
 }
 
 const keyOf = ({ namespace, calendarId }: Calendar): string => `${namespace}/${calendarId}`
 
-/** All days of the calendar with those of the file; a text: why there are none. */
+/** The calendar's own days plus the file's, or an error message. */
 function daysAfter(calendar: Calendar, download: Download, nowMs: number): CalendarDay[] | string {
   if (download.type === 'failed') return download.error
   if (download.type === 'unchanged') return calendar.days

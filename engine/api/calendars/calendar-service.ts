@@ -1,224 +1,146 @@
-// Calendars as resources: named sets of days that schedules leave out or keep to.
-// Owns: their checks.  Does not: evaluate them (schedule/).
+// CalendarService: named sets of days that schedules skip or keep to.
 
-import { pause } from '#base/clock'
+import { type Clock, pause } from '#base/clock'
 import { asGiven, type Calendar, calendarChange } from '#engine/catalog/calendar-record'
-import type { ResourceChange } from '#engine/catalog/resource-table'
-import type { Resource } from '#engine/catalog/resource-view'
-import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
-import { toTimestamp } from '#engine/kernel/wire-time'
-import { apiLimits, type MessageOutputs, namePatterns } from '#proto'
-import { mergeMasked } from '../request/field-mask.ts'
-import { checkPaging } from '../request/paging.ts'
+import type { QualifiedName, ScheduleRecord } from '#machine'
+import { apiLimits } from '#proto'
+import type { CallContext, ResourceContext, ShardContext } from '../request/context.ts'
+import type { Methods } from '../request/methods.ts'
 import { checkText } from '../request/policy-input.ts'
+import { schedulesThat } from '../request/schedule-users.ts'
 import {
-  change,
-  checkEtag,
-  etagOf,
-  notFound,
-  pageOf,
-  refresh,
-  type ResourceContext,
-} from '../request/resource-calls.ts'
-import type { CallContext } from '../request/status.ts'
-import { checkNamespace, checkRequestId } from '../request/validate.ts'
-import type { CalendarUsers } from './calendar-users.ts'
+  createResource,
+  deleteResource,
+  type EditableType,
+  getResource,
+  listResources,
+  readResource,
+  resourceName,
+  updateResource,
+  withRecordFields,
+} from '../service/crud.ts'
+import { busy } from '../service/errors.ts'
+import { calendarIdsOf } from './calendar-changes.ts'
 import { daysOfIcal, IcalError, isDate } from './ical-days.ts'
-
-type Named = Pick<MessageOutputs['GetCalendarRequest'], 'namespace' | 'calendarId'>
-
-interface Name {
-  readonly namespace: string
-  readonly id: string
-  readonly key: string
-}
 
 export const calendarFields = ['description', 'days', 'annual_days', 'weekdays', 'ics_url'] as const
 const annualDaysMax = 366
 const dayNameCharsMax = 128
-/** An answer waits so long for the file that the calendar follows; it is read all the same. */
+/** A response waits this long for the download of `ics_url`, which continues afterwards. */
 const fileWaitMsMax = 5_000
-const fileLookEveryMs = 50
+const filePollMs = 50
 
 export interface CalendarContext extends ResourceContext {
-  readonly users: CalendarUsers
-  /** Somebody reads the files of these calendars: an answer waits for their days. */
+  /** The ids of the schedules that use a calendar: all of them, or just a few to name. */
+  readonly users: (
+    name: QualifiedName,
+    isAll: boolean,
+    call: CallContext,
+  ) => Promise<readonly string[]>
+  /** Whether a CalendarFollower serves this store, so that waiting for a download makes sense. */
   readonly awaitsFiles?: boolean
 }
 
-export class CalendarService {
-  private readonly context: CalendarContext
+const calendars: EditableType<Calendar, CalendarContext> = {
+  kind: 'calendar',
+  message: 'Calendar',
+  fields: calendarFields,
+  find: ({ view }, { namespace, id }) => view.calendar(namespace, id),
+  toWire: withRecordFields,
+  parse: (v, given, { clock }) => withFile(v, { ...given, icsUrl: icsUrlOf(v, given) }, clock),
+  complete: (next, update) => asGiven(next, update?.current),
+  check: checkCalendar,
+  encode: (name, next) => calendarChange(name, 'any', next).value,
 
-  constructor(context: CalendarContext) {
-    this.context = context
-  }
+  /** An older node would turn the downloaded days into the user's own. */
+  admit({ door }, _, { icsUrl }) {
+    if (icsUrl !== '') door.assertKnown?.('ics_url')
+  },
 
-  async create(
-    request: MessageOutputs['CreateCalendarRequest'],
-    call: CallContext,
-  ): Promise<object> {
-    const v = new Violations()
-    const requestId = checkRequestId(v, request.requestId)
-    if (request.calendar === null) v.add('calendar', 'is required')
-    v.check()
-    const told = request.calendar as Calendar
-    const name = nameOf(v, 'calendar.', told)
-    const icsUrl = icsUrlOf(v, told)
-    const given = asGiven(this.withFile(v, { ...told, icsUrl, ics: told.ics || request.ics }))
-    checkCalendar(v, given)
-    v.check()
-    await refresh(this.context, call)
-    if (this.context.view.namespace(name.namespace) === undefined) {
-      throw notFound('namespace', name.namespace)
-    }
-    if (request.validateOnly) return { calendar: toWire({ record: undefined, message: given }) }
-    this.assertFollows(given)
-    const creation = calendarChange(name, 'absent', given)
-    await change(this.context, { call, requestId, method: 'CreateCalendar' }, () => [creation])
-    await this.awaitFile(name, call)
-    return { calendar: this.read(name) }
-  }
+  /** Without their calendar, schedules would run on its days and could not be updated. */
+  async assertUnused(context, name, call) {
+    const users = await context.users(name, false, call)
+    if (users.length === 0) return
+    const named = `schedule${users.length === 1 ? '' : 's'} ${users.join(', ')}`
+    const message = `calendar ${name.key} is used by ${named}; change or delete them first`
+    throw busy('calendar', name.key, message)
+  },
+}
 
-  async get(request: MessageOutputs['GetCalendarRequest'], call: CallContext): Promise<object> {
-    const name = checkedName(request)
-    await refresh(this.context, call)
-    const calendar = this.read(name)
-    const users = await this.context.users({ ...name, isAll: true }, call)
+export const calendarMethods: Methods<'CalendarService', CalendarContext> = {
+  ListCalendars: (...args) => listResources(calendars, ...args),
+  DeleteCalendar: (...args) => deleteResource(calendars, ...args),
+
+  async CreateCalendar(context, request, call) {
+    const { calendar: given, ics } = request
+    const creation = { ...request, calendar: given && { ...given, ics: given.ics || ics } }
+    const { resource } = await createResource(calendars, context, creation, call)
+    return { calendar: request.validateOnly ? resource : await awaitFile(context, resource, call) }
+  },
+
+  async GetCalendar(context, request, call) {
+    const calendar = await getResource(calendars, context, request, call)
+    const users = await context.users(nameOf(calendar), true, call)
     return { calendar: { ...calendar, scheduleCount: users.length } }
-  }
+  },
 
-  async list(request: MessageOutputs['ListCalendarsRequest'], call: CallContext): Promise<object> {
-    const v = new Violations()
-    const namespace = checkNamespace(v, 'namespace', request.namespace)
-    const paging = checkPaging(v, request)
-    v.check()
-    await refresh(this.context, call)
-    const all = this.context.view.calendars(namespace).map(toWire)
-    const page = pageOf(all, paging, ({ calendarId }) => calendarId)
-    return { calendars: page.items, nextPageToken: page.nextPageToken }
-  }
-
-  async update(
-    request: MessageOutputs['UpdateCalendarRequest'],
-    call: CallContext,
-  ): Promise<object> {
-    const v = new Violations()
-    const requestId = checkRequestId(v, request.requestId)
-    if (request.calendar === null) v.add('calendar', 'is required')
-    v.check()
-    const told = request.calendar as Calendar
-    const name = nameOf(v, 'calendar.', told)
-    const changes = this.withFile(v, { ...told, icsUrl: icsUrlOf(v, told) })
-    v.check()
+  async UpdateCalendar(context, request, call) {
     const named = request.updateMask?.paths ?? []
-    const mask = named.flatMap((path) => (path === 'ics' ? ['days', 'annual_days'] : [path]))
-    const plan = (): ResourceChange[] => {
-      const found = this.context.view.calendar(name.namespace, name.id)
-      if (found === undefined) throw notFound('calendar', name.key)
-      const version = found.record?.version ?? 0
-      checkEtag(changes.etag, version, `calendar ${name.key}`)
-      const current = found.message
-      const masked = { message: 'Calendar', current, changes, mask } as const
-      const merged = mergeMasked(v, { ...masked, changeable: calendarFields })
-      const next = asGiven(merged, current)
-      checkCalendar(v, next)
-      v.check()
-      this.assertFollows(next)
-      return [calendarChange(name, version, next)]
-    }
-    if (request.validateOnly) {
-      await refresh(this.context, call)
-      plan()
-    } else {
-      await change(this.context, { call, requestId, method: 'UpdateCalendar' }, plan)
-      await this.awaitFile(name, call)
-    }
-    return { calendar: this.read(name) }
-  }
+    const paths = named.flatMap((path) => (path === 'ics' ? ['days', 'annual_days'] : [path]))
+    const update = { ...request, updateMask: { paths } }
+    const calendar = await updateResource(calendars, context, update, call)
+    return { calendar: request.validateOnly ? calendar : await awaitFile(context, calendar, call) }
+  },
+}
 
-  /** Refused while schedules use it: they would run on its days, and could not be changed. */
-  async delete(
-    request: MessageOutputs['DeleteCalendarRequest'],
-    call: CallContext,
-  ): Promise<object> {
-    const v = new Violations()
-    const requestId = checkRequestId(v, request.requestId)
-    v.check()
-    const name = checkedName(request)
-    await refresh(this.context, call)
-    const isMissing = this.context.view.calendar(name.namespace, name.id) === undefined
-    if (isMissing && request.allowMissing) return {}
-    const users = isMissing ? [] : await this.context.users({ ...name, isAll: false }, call)
-    if (users.length > 0) {
-      const named = `schedule${users.length === 1 ? '' : 's'} ${users.join(', ')}`
-      throw new SchedulerError(
-        'RESOURCE_BUSY',
-        `calendar ${name.key} is used by ${named}; change or delete them first`,
-        { metadata: { kind: 'calendar', id: name.key } },
-      )
-    }
-    await change(this.context, { call, requestId, method: 'DeleteCalendar' }, () => {
-      const found = this.context.view.calendar(name.namespace, name.id)
-      checkEtag(request.etag, found?.record?.version ?? 0, `calendar ${name.key}`)
-      return [{ kind: 'calendar', key: name.key, expected: 'any', value: undefined }]
-    })
-    return {}
-  }
-
-  /** The calendar with the days of its file among its own. */
-  private withFile(v: Violations, calendar: Calendar): Calendar {
-    const { ics, days, annualDays } = calendar
-    if (ics === '') return calendar
-    const bytes = Buffer.byteLength(ics)
-    if (bytes > apiLimits.calendarIcsBytesMax) {
-      const most = `at most ${apiLimits.calendarIcsBytesMax}`
-      v.add('calendar.ics', `has ${bytes} bytes, ${most}: leave out events of the past`)
-      return calendar
-    }
-    try {
-      const file = daysOfIcal(ics, this.context.clock.wallMs())
-      const given = new Set(days.map(({ date }) => date))
-      const read = file.days.filter(({ date }) => !given.has(date))
-      const added = read.map((day) => ({ ...day, fromIcsUrl: false }))
-      const yearly = new Set([...annualDays, ...file.annualDays])
-      return { ...calendar, ics: '', days: [...days, ...added], annualDays: [...yearly] }
-    } catch (error) {
-      if (!(error instanceof IcalError)) throw error
-      v.add('calendar.ics', error.message)
-      return calendar
-    }
-  }
-
-  /** A node that does not know the field would make the file's days the owner's own. */
-  private assertFollows({ icsUrl }: Calendar): void {
-    if (icsUrl !== '') this.context.door.assertKnown?.('ics_url')
-  }
-
-  /** Whoever uses the calendar next finds the days of its file, or why there are none. */
-  private async awaitFile({ namespace, id }: Name, { timeoutMs }: CallContext): Promise<void> {
-    const { view, clock, awaitsFiles = false } = this.context
-    const untilMs = clock.monotonicMs() + Math.min(timeoutMs / 2, fileWaitMsMax)
-    while (awaitsFiles && clock.monotonicMs() < untilMs) {
-      if (view.calendar(namespace, id)?.message.readPending !== true) return
-      await pause(clock, fileLookEveryMs)
-    }
-  }
-
-  private read(name: Name): Calendar {
-    const found = this.context.view.calendar(name.namespace, name.id)
-    if (found === undefined) throw notFound('calendar', name.key)
-    return toWire(found)
+export function calendarUsers(context: ShardContext): CalendarContext['users'] {
+  return ({ namespace, id }, isAll, call) => {
+    const isUser = (schedule: ScheduleRecord): boolean => calendarIdsOf(schedule).includes(id)
+    return schedulesThat(context, { namespace, isUser, isAll }, call)
   }
 }
 
+const nameOf = ({ namespace, calendarId }: Calendar) => resourceName(namespace, calendarId)
+
+/** Adds the days of an uploaded iCalendar text to the calendar's own. */
+function withFile(v: Violations, calendar: Calendar, clock: Clock): Calendar {
+  const { ics, days, annualDays } = calendar
+  if (ics === '') return calendar
+  const bytes = Buffer.byteLength(ics)
+  if (bytes > apiLimits.calendarIcsBytesMax) {
+    const most = `at most ${apiLimits.calendarIcsBytesMax}`
+    v.add('calendar.ics', `has ${bytes} bytes, ${most}: leave out events of the past`)
+    return calendar
+  }
+  try {
+    const file = daysOfIcal(ics, clock.wallMs())
+    const given = new Set(days.map(({ date }) => date))
+    const read = file.days.filter(({ date }) => !given.has(date))
+    const added = read.map((day) => ({ ...day, fromIcsUrl: false }))
+    const yearly = new Set([...annualDays, ...file.annualDays])
+    return { ...calendar, ics: '', days: [...days, ...added], annualDays: [...yearly] }
+  } catch (error) {
+    if (!(error instanceof IcalError)) throw error
+    v.add('calendar.ics', error.message)
+    return calendar
+  }
+}
+
+/** Waits for the download, so that the caller sees the file's days or the error. */
+async function awaitFile(context: CalendarContext, written: Calendar, call: CallContext) {
+  const { clock, awaitsFiles = false } = context
+  const untilMs = clock.monotonicMs() + Math.min(call.timeoutMs / 2, fileWaitMsMax)
+  const read = (): Calendar => readResource(calendars, context, nameOf(written))
+  while (awaitsFiles && read().readPending && clock.monotonicMs() < untilMs) {
+    await pause(clock, filePollMs)
+  }
+  return read()
+}
+
 function checkCalendar(v: Violations, calendar: Calendar): void {
-  const { days, annualDays, weekdays } = calendar
-  checkText(
-    { v, field: 'calendar.description' },
-    calendar.description,
-    apiLimits.descriptionCharsMax,
-  )
+  const { description, days, annualDays, weekdays } = calendar
+  checkText({ v, field: 'calendar.description' }, description, apiLimits.descriptionCharsMax)
   if (days.length > apiLimits.calendarDayCountMax) {
     v.add('calendar.days', `has more than ${apiLimits.calendarDayCountMax} days`)
   }
@@ -241,7 +163,7 @@ function checkCalendar(v: Violations, calendar: Calendar): void {
   }
 }
 
-/** As calendars are subscribed to elsewhere: `webcal:` is `https:` there. */
+/** Reads `webcal:` as `https:`, as calendar applications do. */
 function icsUrlOf(v: Violations, { icsUrl }: Calendar): string {
   const text = icsUrl.trim().replace(/^webcals?:/i, 'https:')
   const refuse = (why: string): string => {
@@ -260,29 +182,4 @@ function icsUrlOf(v: Violations, { icsUrl }: Calendar): string {
   const { urlCharsMax } = apiLimits
   if (text.length <= urlCharsMax) return text
   return refuse(`has ${text.length} characters, at most ${urlCharsMax} are allowed`)
-}
-
-function nameOf(v: Violations, path: string, named: Named): Name {
-  const namespace = checkNamespace(v, `${path}namespace`, named.namespace)
-  const id = named.calendarId
-  if (!namePatterns.resourceId.test(id)) {
-    v.add(`${path}calendar_id`, 'must be 1 to 100 of [A-Za-z0-9_.-]')
-  }
-  return { namespace, id, key: `${namespace}/${id}` }
-}
-
-function checkedName(request: Named): Name {
-  const v = new Violations()
-  const name = nameOf(v, '', request)
-  v.check()
-  return name
-}
-
-function toWire({ record, message }: Resource<Calendar>): Calendar {
-  return {
-    ...message,
-    etag: etagOf(record?.version ?? 0),
-    createTime: toTimestamp(record?.createdMs ?? 0) as Calendar['createTime'],
-    updateTime: toTimestamp(record?.updatedMs ?? 0) as Calendar['updateTime'],
-  }
 }

@@ -6,7 +6,8 @@ import { ResourceView } from '#engine/catalog/resource-view'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { StandingClock } from '#engine/testing/solo-group'
 import { apiCodec, type MessageInputs, type MessageOutputs } from '#proto'
-import { CalendarService } from './calendar-service.ts'
+import { bindMethods } from '../testing/bound-methods.ts'
+import { calendarMethods } from './calendar-service.ts'
 import { daysOfIcal, IcalError } from './ical-days.ts'
 
 const nowMs = Date.UTC(2026, 11, 23)
@@ -91,7 +92,7 @@ test('a calendar is made and replaced from a file', async () => {
   const clock = new StandingClock()
   const random = (): number => 1
   const context = { door, view: new ResourceView(door), clock, random, users: async () => [] }
-  const calendars = new CalendarService(context)
+  const calendars = bindMethods(calendarMethods, context)
   const call = { timeoutMs: 1_000 }
   const codec = apiCodec('CreateCalendarRequest')
   const wire = (request: MessageInputs['CreateCalendarRequest']) =>

@@ -1,6 +1,5 @@
-// The days of an iCalendar file (RFC 5545), as calendars of people and countries are published.
-// Owns: which events are days, how long they last and when they come again.
-// Does not: read files, compute recurrence rules (engine/schedule, which bounds their search).
+// Extracts the days of an iCalendar file (RFC 5545), such as a published holiday calendar.
+// Recurrence rules are evaluated by engine/schedule, which bounds their search.
 
 import ICAL from 'ical.js'
 import { compileSpec, SpecError } from '#engine/schedule/index'
@@ -10,7 +9,7 @@ type CalendarDay = Pick<MessageOutputs['CalendarDay'], 'date' | 'name'>
 
 export interface DaysOfFile {
   readonly days: readonly CalendarDay[]
-  /** `MM-DD`: what comes every year for ever. */
+  /** `MM-DD`: days that recur every year without end. */
   readonly annualDays: readonly string[]
 }
 
@@ -23,7 +22,7 @@ const dayMs = 86_400_000
 /** An event that lasts longer is no holiday, and would fill the calendar by itself. */
 const eventDaysMax = 366
 const nameCharsMax = 128
-/** Dates that are computed for one file, those that its events share counted each time. */
+/** Dates computed for one file; a date counts once for each event that covers it. */
 const datesComputedMax = 10 * apiLimits.calendarDayCountMax
 
 interface AllDay {
@@ -33,19 +32,13 @@ interface AllDay {
   readonly event: ICAL.Component
 }
 
-/**
- * Events of whole days; what has an hour is no day and is left out. Rules without an end are
- * computed for as long as tasks can be planned ahead.
- */
+/** Reads all-day events only. Endless rules are expanded up to the scheduling horizon. */
 export function daysOfIcal(text: string, nowMs: number): DaysOfFile {
   const { days, annual } = namesOfDays(text, nowMs)
   return { days: inOrder(days), annualDays: [...annual.keys()].sort() }
 }
 
-/**
- * All of them with their years, those of every year as long as tasks can be planned ahead: for a
- * file that is read again before they end.
- */
+/** Also expands annual days up to the horizon, for a file that is downloaded regularly. */
 export function datedDaysOfIcal(text: string, nowMs: number): readonly CalendarDay[] {
   const { days, annual } = namesOfDays(text, nowMs)
   const last = new Date(nowMs + apiLimits.horizonMs).getUTCFullYear()
@@ -58,7 +51,7 @@ export function datedDaysOfIcal(text: string, nowMs: number): readonly CalendarD
   return inOrder(days)
 }
 
-/** `YYYY-MM-DD`, and there is such a day. */
+/** Whether the text is an existing date, as `YYYY-MM-DD`. */
 export function isDate(text: string): boolean {
   if (!/^\d{4}-\d{2}-\d{2}$/.test(text)) return false
   const time = new Date(`${text}T00:00:00Z`)
@@ -70,7 +63,7 @@ function inOrder(days: ReadonlyMap<string, string>): CalendarDay[] {
   return sorted.map(([date, name]) => ({ date, name }))
 }
 
-/** By date, and by day of every year. */
+/** Event names by date, and by annual day. */
 function namesOfDays(text: string, nowMs: number) {
   const events = eventsOf(text)
   const wholeDays = events.flatMap((event) => allDayOf(event) ?? [])
@@ -81,7 +74,6 @@ function namesOfDays(text: string, nowMs: number) {
   const days = new Map<string, string>()
   const annual = new Map<string, string>()
   const moved = movedInstances(wholeDays)
-  // Days that several events name are written down once, and cost as often as they are named.
   let left = datesComputedMax
   const put = (into: Map<string, string>, { startMs, count, name }: AllDay, from = 0): void => {
     left -= count
@@ -101,7 +93,7 @@ function namesOfDays(text: string, nowMs: number) {
   return { days, annual }
 }
 
-/** Dates that recurrence rules had before they were changed, by the UID of their event. */
+/** The original dates of rescheduled instances, by the UID of their event. */
 function movedInstances(all: readonly AllDay[]): ReadonlyMap<string, readonly number[]> {
   const moved = new Map<string, number[]>()
   for (const { event } of all) {
@@ -128,7 +120,7 @@ function eventsOf(text: string): ICAL.Component[] {
   return calendars.flatMap((one) => new ICAL.Component(one).getAllSubcomponents('vevent'))
 }
 
-/** Undefined: it is cancelled, or has hours. */
+/** Undefined if the event is cancelled or is not an all-day event. */
 function allDayOf(event: ICAL.Component): AllDay | undefined {
   const status = String(event.getFirstPropertyValue('status') ?? '')
   const start = timeOf(event, 'dtstart')
@@ -145,7 +137,7 @@ function allDayOf(event: ICAL.Component): AllDay | undefined {
   return { name, startMs: dateMs(start), count: days, event }
 }
 
-/** Undefined: its end does not say, or is no midnight. */
+/** The event's length in days; undefined if it has no end, or does not end at midnight. */
 function daysOf(event: ICAL.Component, start: ICAL.Time): number | undefined {
   const end = timeOf(event, 'dtend')
   if (end !== undefined) {
@@ -189,7 +181,7 @@ function comesEveryYear({ event, startMs }: AllDay, nowMs: number): boolean {
   )
 }
 
-/** When it begins, each time that it comes. */
+/** The start of each instance of the event. */
 function startsOf(
   { event, startMs, name }: AllDay,
   moved: ReadonlyMap<string, readonly number[]>,
@@ -211,11 +203,7 @@ function datesIn(event: ICAL.Component, name: string): number[] {
 }
 
 function repetitions(
-  {
-    rule,
-    startMs,
-    name,
-  }: { readonly rule: string; readonly startMs: number; readonly name: string },
+  { rule, startMs, name }: Pick<AllDay, 'startMs' | 'name'> & { readonly rule: string },
   nowMs: number,
 ): number[] {
   try {

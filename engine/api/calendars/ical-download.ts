@@ -1,9 +1,6 @@
-// The iCalendar file at a URL.
-// Owns: one reading of it: its redirects, its size, its time, and whether it changed.  Does not:
-// judge addresses (delivery/address-guard.ts), know events (ical-days.ts), say when it is read
-// (api/calendars/calendar-follower.ts).
-//   ICAL-3. Each place that a redirect names is judged as the first one: by its address, and by the
-//        hosts that the namespace allows.
+// Downloads an iCalendar file by conditional GET, with limits on time, size and redirects.
+//   ICAL-3. Every redirect target is checked like the first URL: by its address
+//       (delivery/address-guard.ts), and against the namespace's allowed hosts.
 
 import { Client } from 'undici'
 import type { Clock } from '#base/clock'
@@ -22,8 +19,8 @@ export const downloadLimits = {
   redirectsMax: 5,
 } as const
 
-/** By which a server knows the file again. */
-export interface FileMark {
+/** HTTP cache validators. */
+export interface CacheValidators {
   readonly etag: string
   readonly lastModified: string
 }
@@ -31,12 +28,12 @@ export interface FileMark {
 export interface FileAt {
   readonly namespace: string
   readonly url: string
-  /** Absent: it is wanted even if it did not change. */
-  readonly known?: FileMark | undefined
+  /** Absent: the request is unconditional. */
+  readonly known?: CacheValidators | undefined
 }
 
 export type Download =
-  | { readonly type: 'changed'; readonly text: string; readonly mark: FileMark }
+  | { readonly type: 'changed'; readonly text: string; readonly validators: CacheValidators }
   | { readonly type: 'unchanged' }
   | { readonly type: 'failed'; readonly error: string }
 
@@ -69,7 +66,7 @@ export class IcalDownloads {
     const signal = AbortSignal.any([deadline, this.end.signal])
     let { url } = file
     for (let hops = 0; hops <= downloadLimits.redirectsMax; hops += 1) {
-      const answer = await this.ask({ ...file, url }, signal)
+      const answer = await this.get({ ...file, url }, signal)
       if (answer.type !== 'elsewhere') return answer
       url = answer.url
     }
@@ -81,7 +78,7 @@ export class IcalDownloads {
     this.connector.stop()
   }
 
-  private async ask(file: FileAt, signal: AbortSignal): Promise<Answer> {
+  private async get(file: FileAt, signal: AbortSignal): Promise<Answer> {
     const url = URL.parse(file.url)
     if (url === null || !/^https?:$/.test(url.protocol)) {
       return failed(`${file.url} is no URL of http: or https:`)
@@ -95,7 +92,7 @@ export class IcalDownloads {
       return await answerOf(answer, url)
     } catch (error) {
       if (signal.aborted) return failed(`${url.host} did not send it in time`)
-      // OpenSSL's words have lines.
+      // OpenSSL's messages contain newlines.
       const why = unreachable(error as Error, url.host).trim()
       return failed(why.replaceAll(/\s+/g, ' '))
     } finally {
@@ -118,7 +115,7 @@ async function answerOf(
   { statusCode, headers, body }: Awaited<ReturnType<Client['request']>>,
   url: URL,
 ): Promise<Answer> {
-  // What is not read is cut off with the connection: nobody waits for its error.
+  // An unread body fails when the connection is destroyed; that error is of no interest.
   body.on('error', () => {})
   if (statusCode === 304) return { type: 'unchanged' }
   if (redirects.includes(statusCode)) {
@@ -140,8 +137,11 @@ async function answerOf(
   }
   const read = readIcalText(Buffer.concat(chunks))
   if (!read.ok) return failed(read.wrong)
-  const mark = { etag: textOf(headers['etag']), lastModified: textOf(headers['last-modified']) }
-  return { type: 'changed', text: read.value, mark }
+  const validators = {
+    etag: textOf(headers['etag']),
+    lastModified: textOf(headers['last-modified']),
+  }
+  return { type: 'changed', text: read.value, validators }
 }
 
 const textOf = (value: string | string[] | undefined): string =>

@@ -1,5 +1,4 @@
-// Whether all nodes ask who calls, and by the same root key.
-// Owns: what is wrong with it, in words.  Does not: ask anybody (access/).
+// Warns if nodes run without access control, or with different root keys.
 
 import { isLoopback } from '#engine/kernel/addresses'
 
@@ -7,7 +6,7 @@ export interface NodeAccess {
   readonly id: number
   /** Where clients and browsers reach it. */
   readonly addresses: readonly string[]
-  /** The id of its root key; '' : it lets everybody in; undefined: it did not say. */
+  /** '' if access control is off; undefined if the node did not answer. */
   readonly rootKeyId: string | undefined
 }
 
@@ -15,18 +14,13 @@ const byHand = 'docs/security.md says how to change it'
 
 export function accessWarnings(nodes: readonly NodeAccess[]): string[] {
   const open = nodes.filter(({ rootKeyId }) => rootKeyId === '')
-  const groups = new Map<string, number[]>()
-  for (const { id, rootKeyId } of nodes) {
-    if (rootKeyId) groups.set(rootKeyId, [...(groups.get(rootKeyId) ?? []), id])
-  }
+  const guarded = nodes.filter(({ rootKeyId }) => rootKeyId)
+  const groups = Map.groupBy(guarded, ({ rootKeyId }) => rootKeyId)
   const warnings: string[] = []
   const isReached = open.some(({ addresses }) => addresses.some((one) => !isLoopback(one)))
   if (groups.size > 0 && open.length > 0) {
-    const others = named([...groups.values()].flat())
-    const where = named(open.map(({ id }) => id))
-    warnings.push(
-      `everybody may do everything at ${where}, though not at ${others}: set access there, too`,
-    )
+    const where = `at ${named(open)}, though not at ${named(guarded)}`
+    warnings.push(`everybody may do everything ${where}: set access there, too`)
   } else if (isReached) {
     warnings.push(`whoever reaches a port of the cluster may do everything: ${byHand}`)
   }
@@ -37,7 +31,7 @@ export function accessWarnings(nodes: readonly NodeAccess[]): string[] {
   return warnings
 }
 
-function named(ids: readonly number[]): string {
-  const sorted = [...ids].sort((a, b) => a - b)
+function named(nodes: readonly NodeAccess[]): string {
+  const sorted = nodes.map(({ id }) => id).sort((a, b) => a - b)
   return `${sorted.length === 1 ? 'node' : 'nodes'} ${sorted.join(', ')}`
 }

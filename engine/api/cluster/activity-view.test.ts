@@ -3,13 +3,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { NodeId } from '#base/brand'
-import type { NodeCalls } from '#engine/cluster/node-calls'
 import { activityLimits, placeOf } from '#engine/shard/activity'
 import { QueueRateTracker } from '#engine/shard/queue-rates'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import type { MachineEvent, TaskRecord } from '#machine'
 import { activityOf } from './activity-view.ts'
-import type { ViewNode } from './cluster-view.ts'
+import type { ApiNode } from './api-node.ts'
 
 const { stepMs, stepsMax } = activityLimits
 const startMs = 1_800_000_000_000
@@ -20,13 +19,13 @@ interface Replica {
 }
 
 /** A cluster of one shard, whose replicas are these. */
-function clusterOf(replicas: readonly Replica[], nowMs: number): ViewNode {
-  const facts: NodeCalls['facts'] = async (node) => {
+function clusterOf(replicas: readonly Replica[], nowMs: number): ApiNode {
+  const status = (node: number): object => {
     const { leads, rates } = replicas[node - 1] as Replica
     const tasks = { countsSinceMs: rates.activity.sinceMs }
-    return { groups: [{ group: 1, leads, tasks }] } as never
+    return { groups: [{ group: 1, leads, tasks }] }
   }
-  const activity: NodeCalls['activity'] = async (node, _groups, from) => {
+  const activity = (node: number, from: number): object => {
     const sums = new Map<number, Uint32Array>()
     replicas[node - 1]?.rates.activity.addTo(sums, from)
     return { steps: [...sums].map(([place, counts]) => [place, [...counts]] as const) }
@@ -35,8 +34,11 @@ function clusterOf(replicas: readonly Replica[], nowMs: number): ViewNode {
     clock: { wallMs: () => nowMs },
     topology: { nodes: replicas.map((_, i) => ({ id: (i + 1) as NodeId })) },
     isAlive: () => true,
-    cluster: { facts, activity },
-  } as unknown as ViewNode
+    cluster: {
+      tryCall: async (node: number, name: string, { from }: { from: number }) =>
+        name === 'status' ? status(node) : activity(node, from),
+    },
+  } as unknown as ApiNode
 }
 
 /** Every second one attempt starts, 40 ms late, from the start of the book on. */

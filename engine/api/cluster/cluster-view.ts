@@ -1,6 +1,5 @@
-// The picture of the cluster: what each node says of itself, put together by the one that is asked.
-// Owns: whose word counts: a leader's about its group, a node's about itself, hearsay for the rest.
-// Does not: change anything.
+// Cluster status and health, assembled from the status reports of all nodes. A leader is trusted
+// about its group and a node about itself; heartbeats fill in the rest.
 
 import { type GroupId, memberId, type NodeId } from '#base/brand'
 import { isStillChanging } from '#engine/cluster/group-status'
@@ -20,27 +19,23 @@ import {
   type NodeReport,
 } from '#engine/cluster/node-status'
 import { version } from '#engine/kernel/version'
+import { invalid } from '#engine/kernel/violations'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
-import type { SchedNode } from '#engine/node/node'
 import { accessWarnings } from './access-warnings.ts'
+import type { ApiNode } from './api-node.ts'
 
 /** A clock that is off by more than this is worth a warning: leases and due times still hold. */
 const clockWarningMs = 200
 
-/** What the asked node needs to know of itself and others. */
-export type ViewNode = Pick<
-  SchedNode,
-  'self' | 'config' | 'clock' | 'clocks' | 'peers' | 'topology' | 'cluster' | 'isAlive'
->
+type NodeView = { readonly nodeId: number; readonly [field: string]: unknown }
 
 export interface ClusterView {
-  readonly nodes: readonly object[]
-  /** Shards 1 to N. */
-  readonly shards: readonly ShardView[]
-  readonly directory: ShardView
+  readonly nodes: readonly NodeView[]
+  /** By group id: the metadata group, then the shards. */
+  readonly groups: readonly ShardView[]
   readonly health: 'CLUSTER_HEALTH_OK' | 'CLUSTER_HEALTH_DEGRADED' | 'CLUSTER_HEALTH_UNAVAILABLE'
   readonly warnings: readonly string[]
-  /** Of them, those about who may do what. */
+  /** The subset of `warnings` about access control. */
   readonly accessWarnings: readonly string[]
 }
 
@@ -49,7 +44,6 @@ export interface ShardView {
   readonly leaderNodeId: number
   readonly available: boolean
   readonly wellPlaced: boolean
-  readonly membershipChanging: boolean
   readonly replicas: readonly ReplicaView[]
   readonly [field: string]: unknown
 }
@@ -61,53 +55,59 @@ export interface ReplicaView {
   readonly [field: string]: unknown
 }
 
-export async function lookAt(node: ViewNode): Promise<ClusterView> {
+export async function viewCluster(node: ApiNode): Promise<ClusterView> {
   const state = node.topology
-  const facts = await factsOf(node)
-  const groups = [metadataGroupId, ...state.placement.map((_, i) => (i + 1) as GroupId)]
-  const [directory, ...shards] = groups.map((group) => shardView(node, facts, group))
-  if (directory === undefined) throw new Error('the directory is the first of all groups')
-  const nodes = state.nodes.map((one) => nodeView(node, one, { facts, shards, directory }))
+  const reports = await collectReports(node)
+  const ids = [metadataGroupId, ...state.placement.map((_, i) => (i + 1) as GroupId)]
+  const groups = ids.map((group) => shardView(node, reports, group))
+  const nodes = state.nodes.map((one) => nodeView(node, one, reports.get(one.id), groups))
   const ofAccess = accessWarnings(
     state.nodes.map(({ id, client, admin }) => {
-      return { id, addresses: [client, admin], rootKeyId: facts.get(id)?.rootKeyId }
+      return { id, addresses: [client, admin], rootKeyId: reports.get(id)?.rootKeyId }
     }),
   )
-  const groupsSeen = [directory, ...shards]
-  const warnings = [...warningsOf(node, facts, groupsSeen), ...ofAccess]
-  const health = healthOf(node, groupsSeen)
-  return { nodes, shards, directory, health, warnings, accessWarnings: ofAccess }
+  const warnings = [...warningsOf(node, reports, groups), ...ofAccess]
+  return { nodes, groups, health: healthOf(node, groups), warnings, accessWarnings: ofAccess }
 }
 
-export type AllFacts = ReadonlyMap<number, NodeReport>
-
-/** Of all that answer in time; the others are known by hearsay. */
-export async function factsOf(node: ViewNode): Promise<AllFacts> {
-  const living = node.topology.nodes.filter(({ id }) => node.isAlive(id as NodeId))
-  const answers = await Promise.all(
-    living.map(async ({ id }) => [id, await node.cluster.facts(id as NodeId)] as const),
-  )
-  const facts = new Map<number, NodeReport>()
-  for (const [id, answer] of answers) if (answer !== undefined) facts.set(id, answer)
-  return facts
+export async function viewNode(node: ApiNode, id: number): Promise<NodeView | undefined> {
+  return (await viewCluster(node)).nodes.find(({ nodeId }) => nodeId === id)
 }
+
+export async function viewShard(node: ApiNode, id: number): Promise<ShardView> {
+  const { shards } = node.topology
+  if (id >= 0 && id <= shards) return shardView(node, await collectReports(node), id as GroupId)
+  throw invalid('shard_id', `must be 0 (the metadata group) to ${shards}`)
+}
+
+export type NodeReports = ReadonlyMap<number, NodeReport>
+
+/** The reports of the nodes that answer in time. By default all live nodes are asked. */
+export async function collectReports(node: ApiNode, ids?: readonly number[]): Promise<NodeReports> {
+  ids ??= node.topology.nodes.map(({ id }) => id).filter((id) => node.isAlive(id))
+  const answers = await Promise.all(ids.map((id) => node.cluster.tryCall(id, 'status', {})))
+  return new Map(ids.flatMap((id, at) => (answers[at] ? [[id, answers[at]]] : [])))
+}
+
+export const groupName = (id: number): string => (id === 0 ? 'the metadata group' : `shard ${id}`)
+
+export const isVoter = ({ role }: ReplicaView): boolean => role !== 'REPLICA_ROLE_LEARNER'
 
 // ----------------------------------------------------------------------------------------- nodes
 
 function nodeView(
-  node: ViewNode,
+  node: ApiNode,
   { id, zone, name, host, labels, client, peer: peerAddress, admin }: ClusterNode,
-  known: { facts: AllFacts; shards: readonly ShardView[]; directory: ShardView },
-): object {
+  report: NodeReport | undefined,
+  groups: readonly ShardView[],
+): NodeView {
   const { self, clock, clocks, peers, topology: state } = node
   const own = id === self
   const peer = peers.get(id as NodeId)
-  const facts = known.facts.get(id)
   const sample = clocks.peers().find((each) => each.node === id)
   const wallMs = clock.wallMs()
   const heardMs = own ? wallMs : peer && wallMs - (clock.monotonicMs() - peer.lastSeenMs)
-  const leaderCount = known.shards.filter(({ leaderNodeId }) => leaderNodeId === id).length
-  const leads = leaderCount > 0 || known.directory.leaderNodeId === id
+  const led = groups.filter(({ leaderNodeId }) => leaderNodeId === id)
   return {
     nodeId: id,
     name: name ?? '',
@@ -118,24 +118,24 @@ function nodeView(
     peerAddress,
     adminAddress: admin,
     version: own ? version : (peer?.version ?? ''),
-    alive: node.isAlive(id as NodeId),
-    state: nodeState(state, id, leads),
+    alive: node.isAlive(id),
+    state: nodeState(state, id, led.length > 0),
     clockOffset: sample === undefined ? null : signedDuration(sample.offsetMs),
     clockError: sample === undefined ? null : toDuration(Math.ceil(sample.errorMs)),
     lastSeenTime: heardMs === undefined ? null : toTimestamp(Math.round(heardMs)),
-    startTime: facts === undefined ? null : toTimestamp(facts.startedMs),
+    startTime: toTimestamp(report?.startedMs ?? 0),
     replicaCount: state.placement.filter((nodes) => nodes.includes(id)).length,
-    leaderCount,
-    diskUsedBytes: String(facts?.diskUsedBytes ?? 0),
-    diskFreeBytes: String(facts?.diskFreeBytes ?? 0),
-    memoryBytes: String(facts?.memoryBytes ?? 0),
-    fsyncP99: fineDuration(facts?.writeP99Ms),
+    leaderCount: led.filter(({ shardId }) => shardId !== metadataGroupId).length,
+    diskUsedBytes: String(report?.diskUsedBytes ?? 0),
+    diskFreeBytes: String(report?.diskFreeBytes ?? 0),
+    memoryBytes: String(report?.memoryBytes ?? 0),
+    fsyncP99: fineDuration(report?.writeP99Ms),
     roundTrip: fineDuration(sample?.roundTripMs),
-    tzdataVersion: facts?.tzdataVersion ?? '',
-    warnings: facts?.warnings ?? [],
-    attemptCount: facts?.attempts?.running ?? 0,
-    attemptsForOthers: facts?.attempts?.forOthers ?? 0,
-    attemptSlots: facts?.attempts?.slots ?? 0,
+    tzdataVersion: report?.tzdataVersion ?? '',
+    warnings: report?.warnings ?? [],
+    attemptCount: report?.attempts?.running ?? 0,
+    attemptsForOthers: report?.attempts?.forOthers ?? 0,
+    attemptSlots: report?.attempts?.slots ?? 0,
   }
 }
 
@@ -149,19 +149,17 @@ function nodeState(state: Topology, node: number, leads: boolean): string {
 
 // ---------------------------------------------------------------------------------------- shards
 
-/** As its leader sees it; without one as whoever has the newest term does. */
-function shardView(node: ViewNode, facts: AllFacts, group: GroupId): ShardView {
+/** The leader's view of the group; without a leader, that of the replica with the newest term. */
+function shardView(node: ApiNode, reports: NodeReports, group: GroupId): ShardView {
   const state = node.topology
-  const told = [...facts].flatMap(([id, { groups }]) =>
-    groups.filter((each) => each.group === group).map((each) => ({ id, facts: each })),
+  const ofGroup = [...reports].flatMap(([id, { groups }]) =>
+    groups.filter((each) => each.group === group).map((each) => ({ ...each, id })),
   )
-  told.sort((a, b) => b.facts.term - a.facts.term || Number(b.facts.leads) - Number(a.facts.leads))
-  const leading = told.find(({ facts: { leads } }) => leads)
-  const best = (leading ?? told[0])?.facts
-  const leader = leading?.id ?? 0
-  const heard = new Map(facts.get(leader)?.heard)
-  const replicas = replicaViews(node, { group, told, best, leader, heard })
-  const voting = replicas.filter(({ role }) => role !== 'REPLICA_ROLE_LEARNER')
+  ofGroup.sort((a, b) => b.term - a.term || Number(b.leads) - Number(a.leads))
+  const best = ofGroup.find(({ leads }) => leads) ?? ofGroup[0]
+  const leader = best?.leads ? best.id : 0
+  const replicas = replicaViews(node, reports, group, best)
+  const voting = replicas.filter(isVoter)
   const living = voting.filter(({ alive }) => alive)
   return {
     shardId: group,
@@ -172,13 +170,16 @@ function shardView(node: ViewNode, facts: AllFacts, group: GroupId): ShardView {
     stateBytes: String(best?.stateBytes ?? 0),
     available: leader !== 0 && 2 * living.length > voting.length,
     wellPlaced: isWellPlaced(state, group),
-    membershipChanging: isStillChanging(best, told),
+    membershipChanging: isStillChanging(
+      best,
+      ofGroup.map((each) => ({ id: each.id, facts: each })),
+    ),
     replicas,
     ...tasksOf(node, best),
   }
 }
 
-function tasksOf(node: ViewNode, best: GroupReport | undefined): object {
+function tasksOf(node: ApiNode, best: GroupReport | undefined): object {
   const tasks = best?.tasks
   if (tasks === undefined) return {}
   return {
@@ -190,51 +191,46 @@ function tasksOf(node: ViewNode, best: GroupReport | undefined): object {
   }
 }
 
-/** Who is wanted, and who still is a member; each node once. */
+/** The desired and the actual members of a group, each node once. */
 function replicaViews(
-  node: ViewNode,
-  group: {
-    readonly group: GroupId
-    readonly told: readonly { readonly id: number; readonly facts: GroupReport }[]
-    readonly best: GroupReport | undefined
-    readonly leader: number
-    /** When the leader last heard the others. */
-    readonly heard: ReadonlyMap<number, number>
-  },
+  node: ApiNode,
+  reports: NodeReports,
+  group: GroupId,
+  best: (GroupReport & { readonly id: number }) | undefined,
 ): ReplicaView[] {
-  const { best, leader, told, heard } = group
+  const leader = best?.leads ? best.id : 0
+  const heard = new Map(reports.get(leader)?.heard)
   const state = node.topology
-  const wanted = wantedIn(state, group.group)
+  const wanted = wantedIn(state, group)
   const members = new Map<number, MemberFacts>()
   for (const member of best?.members ?? []) {
-    const isCurrent = member.number === numberIn(state, group.group, member.node)
+    const isCurrent = member.number === numberIn(state, group, member.node)
     if (isCurrent || !members.has(member.node)) members.set(member.node, member)
   }
   const isWanted = (id: number): boolean => {
-    const member = memberId(id as NodeId, numberIn(state, group.group, id))
+    const member = memberId(id as NodeId, numberIn(state, group, id))
     return wanted.voters.includes(member) || wanted.learners.includes(member)
   }
   const ids = state.nodes.map(({ id }) => id).filter((id) => members.has(id) || isWanted(id))
   return ids.map((id) => {
     const member = members.get(id)
-    const own = told.find((each) => each.id === id)?.facts
+    const own = reports.get(id)?.groups.find((each) => each.group === group)
     const digest = own?.tasks?.digest
-    const heardMs = heard.get(id)
     return {
       nodeId: id,
       role: roleOf(id === leader, member),
       matchIndex: String(member?.match ?? 0),
       lagEntries: String(Math.max(0, (best?.last ?? 0) - (member?.match ?? 0))),
-      lastContactTime: heardMs === undefined ? null : toTimestamp(heardMs),
+      lastContactTime: toTimestamp(heard.get(id) ?? 0),
       installingSnapshot: member?.takesSnapshot ?? false,
-      alive: node.isAlive(id as NodeId) && own !== undefined,
+      alive: node.isAlive(id) && own !== undefined,
       digest: digest === undefined ? '' : digestText(digest),
       digestIndex: String(digest?.index ?? 0),
     }
   })
 }
 
-/** Who is wanted and does not vote yet is being brought in. */
+/** A desired member that does not vote yet is shown as a learner. */
 function roleOf(leads: boolean, member: MemberFacts | undefined): string {
   if (leads) return 'REPLICA_ROLE_LEADER'
   return member?.votes === true ? 'REPLICA_ROLE_FOLLOWER' : 'REPLICA_ROLE_LEARNER'
@@ -244,7 +240,7 @@ export function digestText({ high, low }: { readonly high: number; readonly low:
   return [high, low].map((half) => half.toString(16).padStart(8, '0')).join('')
 }
 
-/** In as many zones as there are, or as it has replicas. */
+/** Whether the replicas are spread over as many zones as possible. */
 function isWellPlaced(state: Topology, group: GroupId): boolean {
   const zoneOf = new Map(state.nodes.map(({ id, zone }) => [id, zone]))
   const placed = state.placement[group - 1] ?? state.nodes.map(({ id }) => id)
@@ -254,63 +250,61 @@ function isWellPlaced(state: Topology, group: GroupId): boolean {
 
 // ---------------------------------------------------------------------------------------- health
 
-function healthOf(node: ViewNode, shards: readonly ShardView[]): ClusterView['health'] {
+function healthOf(node: ApiNode, shards: readonly ShardView[]): ClusterView['health'] {
   if (shards.some(({ available }) => !available)) return 'CLUSTER_HEALTH_UNAVAILABLE'
-  const areAlive = node.topology.nodes.every(({ id }) => node.isAlive(id as NodeId))
+  const areAlive = node.topology.nodes.every(({ id }) => node.isAlive(id))
   const isWhole = shards.every(
-    (shard) => missingVoters(node, shard) === 0 && missingPlaces(node, shard) === 0,
+    (shard) => missingVoters(node, shard) === 0 && unplacedCount(node, shard) === 0,
   )
   return areAlive && isWhole ? 'CLUSTER_HEALTH_OK' : 'CLUSTER_HEALTH_DEGRADED'
 }
 
 /** Replicas that should vote and do not, or do not answer. */
-function missingVoters(node: ViewNode, { shardId, replicas }: ShardView): number {
+function missingVoters(node: ApiNode, { shardId, replicas }: ShardView): number {
   const wanted = wantedIn(node.topology, shardId as GroupId).voters.length
-  const voting = replicas.filter(({ role, alive }) => role !== 'REPLICA_ROLE_LEARNER' && alive)
+  const voting = replicas.filter((replica) => isVoter(replica) && replica.alive)
   return Math.max(0, wanted - voting.length)
 }
 
-/** Replicas that no node is named for. One node alone is as it is meant. */
-function missingPlaces({ topology: state }: ViewNode, { shardId }: ShardView): number {
+/** Replicas that the placement assigns to no node. A single-node cluster lacks none. */
+function unplacedCount({ topology: state }: ApiNode, { shardId }: ShardView): number {
   const placed = state.placement[shardId - 1]
   if (placed === undefined || state.nodes.length === 1) return 0
   return Math.max(0, state.replicationFactor - placed.length)
 }
 
-function warningsOf(node: ViewNode, facts: AllFacts, shards: readonly ShardView[]): string[] {
+function warningsOf(node: ApiNode, reports: NodeReports, shards: readonly ShardView[]): string[] {
   const warnings: string[] = []
   for (const { id, zone } of node.topology.nodes) {
     const where = zone === '' ? `node ${id}` : `node ${id} (${zone})`
-    if (!node.isAlive(id as NodeId)) warnings.push(`${where} does not answer${fateOf(node, id)}`)
-    else if (!facts.has(id)) warnings.push(`${where} is alive, but did not say how it is in time`)
-    for (const warning of facts.get(id)?.warnings ?? []) warnings.push(`${where}: ${warning}`)
+    if (!node.isAlive(id)) warnings.push(`${where} does not answer${replacementNotice(node, id)}`)
+    else if (!reports.has(id))
+      warnings.push(`${where} is alive, but did not report its status in time`)
+    for (const warning of reports.get(id)?.warnings ?? []) warnings.push(`${where}: ${warning}`)
     const offsetMs = node.clocks.peers().find((each) => each.node === id)?.offsetMs ?? 0
     if (Math.abs(offsetMs) > clockWarningMs) {
-      warnings.push(
-        `${where}: its clock is off by ${Math.round(offsetMs)} ms; check its time service`,
-      )
+      const offset = `${Math.round(offsetMs)} ms`
+      warnings.push(`${where}: its clock is off by ${offset}; check its time service`)
     }
   }
   for (const shard of shards) {
-    const name = shard.shardId === metadataGroupId ? 'the directory' : `shard ${shard.shardId}`
+    const name = groupName(shard.shardId)
     if (!shard.available) warnings.push(`${name} has no leader with a majority`)
     else {
       const missing = missingVoters(node, shard)
       if (missing > 0) warnings.push(`${name} lacks ${missing} of its voting replicas`)
-      const places = missingPlaces(node, shard)
-      if (places > 0) {
-        warnings.push(
-          `${name} has ${places} replica(s) less than it should: with enough nodes "schedctl ` +
-            'cluster rebalance" adds them',
-        )
+      const unplaced = unplacedCount(node, shard)
+      if (unplaced > 0) {
+        const remedy = 'with enough nodes "schedctl cluster rebalance" adds them'
+        warnings.push(`${name} has ${unplaced} replica(s) less than it should: ${remedy}`)
       }
     }
   }
   return warnings
 }
 
-/** What becomes of the replicas of a node that is away (cluster/metadata/replacer.ts). */
-function fateOf({ config, topology: state }: ViewNode, node: number): string {
+/** Announces the replacement of an absent node's replicas (cluster/metadata/replacer.ts). */
+function replacementNotice({ config, topology: state }: ApiNode, node: number): string {
   const { replaceAfterMs } = config.cluster
   const isHeld = state.placement.some((nodes) => nodes.includes(node))
   if (!isHeld || replaceAfterMs === 0 || drainOf(state, node) !== undefined) return ''
@@ -318,7 +312,7 @@ function fateOf({ config, topology: state }: ViewNode, node: number): string {
   return `; after ${span} its replicas go to nodes that can take them (cluster.replaceAfterMs)`
 }
 
-/** To a microsecond: fast disks and networks take less than a thousand. */
+/** Microsecond precision: fast disks and networks take less than a millisecond. */
 function fineDuration(ms: number | undefined): object | null {
   return ms === undefined ? null : toDuration(Math.ceil(ms * 1_000) / 1_000)
 }

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { GroupId, NodeId } from '#base/brand'
-import type { DigestAnswer, NodeCalls } from '#engine/cluster/node-calls'
+import type { GroupId } from '#base/brand'
+import type { DigestAnswer } from '#engine/cluster/node-calls'
 import { DigestRing, digestsKept, type IndexedDigest } from '#engine/shard/digest-ring'
 import type { ReplicaView } from './cluster-view.ts'
 import { commonIndex, compareDigests } from './compare-digests.ts'
@@ -21,11 +21,8 @@ function told(from: number, until: number, salt = 0): DigestAnswer {
 const replicas = [1, 2, 3].map((nodeId): ReplicaView => ({ nodeId, role: '', alive: true }))
 
 function compare(answers: ReadonlyMap<number, DigestAnswer>): Promise<object> {
-  const digests: NodeCalls['digests'] = (node: NodeId) => {
-    const answer = answers.get(node)
-    return answer === undefined ? Promise.reject(new Error('dead')) : Promise.resolve(answer)
-  }
-  return compareDigests({ cluster: { digests } as NodeCalls }, group, replicas)
+  const tryCall = async (node: number) => answers.get(node)
+  return compareDigests({ cluster: { tryCall } as never }, group, replicas)
 }
 
 test('replicas are compared at the newest entry that all of them remember', async () => {

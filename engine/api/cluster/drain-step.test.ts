@@ -4,10 +4,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Clock, systemClock } from '#base/clock'
 import { emptyTopology } from '#engine/cluster/metadata/topology'
-import type { NodeCalls } from '#engine/cluster/node-calls'
+import type { NodeReport } from '#engine/cluster/node-status'
 import { drainNodeStep } from './drain-step.ts'
-
-type NodeReport = NonNullable<Awaited<ReturnType<NodeCalls['facts']>>>
 
 /** It does not wait. */
 const clock: Clock = {
@@ -29,7 +27,7 @@ async function looksUntilDone(
   let looks = 0
   const step = drainNodeStep({
     clock,
-    cluster: { facts: async () => answers[Math.min(looks++, answers.length - 1)] },
+    cluster: { tryCall: async () => answers[Math.min(looks++, answers.length - 1)] } as never,
     isAlive: () => isAlive,
     topology: () => ({ ...emptyTopology, drains: [{ node: 1, reason: '', sinceMs: 1 }] }),
   })

@@ -1,19 +1,11 @@
-// The steps of operations that move replicas and take nodes out of the cluster. Each looks at what
-// the directory says now, asks for one change, and comes again: so it goes on wherever it was.
-// Owns: the order.  Does not: change members: the leaders of the groups do, as the directory wants
-// (engine/cluster/membership/membership-driver.ts), or choose places
-// (cluster/metadata/rebalance.ts).
+// The operations that move replicas, rebalance the cluster and remove nodes. Each step reads the
+// current topology and proposes one change, so an operation can resume anywhere, and a proposal
+// that loses a race is simply planned again. Group leaders carry out the membership changes
+// (cluster/membership/membership-driver.ts).
 
 import type { NodeId } from '#base/brand'
-import { type Clock, pause } from '#base/clock'
 import { isAsWanted, reportedGroupStatus } from '#engine/cluster/group-status'
-import type { MetadataCommand, MetadataOutcome } from '#engine/cluster/metadata/metadata-machine'
-import {
-  hasTraceOf,
-  invitationOf,
-  isLeaving,
-  type MoveCommand,
-} from '#engine/cluster/metadata/moves'
+import { hasTraceOf, invitationOf, isLeaving } from '#engine/cluster/metadata/moves'
 import {
   moved,
   nextCorrection,
@@ -23,41 +15,23 @@ import {
 } from '#engine/cluster/metadata/rebalance'
 import { isFitIn } from '#engine/cluster/metadata/replacer'
 import { drainOf, type Topology } from '#engine/cluster/metadata/topology'
-import type { NodeCalls } from '#engine/cluster/node-calls'
 import { SchedulerError } from '#engine/kernel/errors'
-import type { OperationStep, OperationSteps, PageResult } from '../operations/operation-runner.ts'
+import type { OperationStep, PageResult } from '../operations/operation-runner.ts'
+import { type ClusterStepContext, pollAgain, progress } from '../service/admin-operation.ts'
+import { unfit } from './api-node.ts'
 
-/** Between two looks. */
-const againMs = 300
 const proposeTimeoutMs = 5_000
-/** All is well placed when so many looks in a row have found nothing to do. */
-const idleLooks = 5
+/** Rebalancing ends after this many consecutive polls with nothing to do. */
+const idlePolls = 5
 const idle = 'idle '
 
-export interface MoveContext {
-  readonly clock: Clock
-  readonly cluster: Pick<NodeCalls, 'facts'>
-  readonly topology: () => Topology
-  readonly isAlive: (node: NodeId) => boolean
-  readonly propose: (command: MetadataCommand, timeoutMs: number) => Promise<MetadataOutcome>
+const ended = progress(undefined)
+
+function proceed({ clock }: ClusterStepContext, succeeded = 0): Promise<PageResult> {
+  return pollAgain(clock, 'under way', succeeded)
 }
 
-export function moveSteps(context: MoveContext): OperationSteps {
-  return {
-    OPERATION_KIND_MOVE_REPLICAS: moveReplicasStep(context),
-    OPERATION_KIND_REMOVE_NODE: removeNodeStep(context),
-  }
-}
-
-const ended: PageResult = { cursor: undefined, succeeded: 0, unchanged: 0, failures: [] }
-
-/** Waits, and says so: the step is called again. */
-async function goOn({ clock }: MoveContext, succeeded = 0): Promise<PageResult> {
-  await pause(clock, againMs)
-  return { ...ended, cursor: 'under way', succeeded }
-}
-
-function moveReplicasStep(context: MoveContext): OperationStep {
+export function moveReplicasStep(context: ClusterStepContext): OperationStep {
   return ({ details }, cursor) => {
     if (details['group'] === undefined) return rebalance(context, details, cursor)
     const [group, from, to] = ['group', 'from', 'to'].map((name) => Number(details[name]))
@@ -66,7 +40,7 @@ function moveReplicasStep(context: MoveContext): OperationStep {
 }
 
 async function moveOne(
-  context: MoveContext,
+  context: ClusterStepContext,
   move: { readonly group: number; readonly from: number; readonly to: number },
   cursor: string,
 ): Promise<PageResult> {
@@ -75,25 +49,25 @@ async function moveOne(
   const before = state.placement[group - 1] ?? []
   if ((from === 0 || before.includes(from)) && !before.includes(to)) {
     const nodes = moved(state, { ...move, reason: '' })
-    await change(context, { type: 'PlaceShard', group, before, nodes })
-    return await goOn(context)
+    await context.propose({ type: 'PlaceShard', group, before, nodes }, proposeTimeoutMs)
+    return await proceed(context)
   }
   const busy = await unsettled(context, state)
-  if (busy.includes(group)) return await goOn(context)
+  if (busy.includes(group)) return await proceed(context)
   return cursor === '' ? { ...ended, unchanged: 1 } : { ...ended, succeeded: 1 }
 }
 
-/** Shards whose members are not those that are wanted, or of which nobody says so. */
-async function unsettled(context: MoveContext, state: Topology): Promise<readonly number[]> {
+/** Shards whose leaders do not report the desired membership yet. */
+async function unsettled(context: ClusterStepContext, state: Topology): Promise<readonly number[]> {
   const { cluster, isAlive } = context
   const living = state.nodes.map(({ id }) => id).filter((id) => isAlive(id as NodeId))
-  const word = await reportedGroupStatus(cluster, living)
+  const reported = await reportedGroupStatus(cluster, living)
   const groups = state.placement.map((_, position) => position + 1)
-  return groups.filter((group) => !isAsWanted(state, group, word))
+  return groups.filter((group) => !isAsWanted(state, group, reported))
 }
 
 async function rebalance(
-  context: MoveContext,
+  context: ClusterStepContext,
   details: Readonly<Record<string, unknown>>,
   cursor: string,
 ): Promise<PageResult> {
@@ -107,65 +81,65 @@ async function rebalance(
     if (move !== undefined) {
       const { group } = move
       const before = state.placement[group - 1] ?? []
-      await change(context, { type: 'PlaceShard', group, before, nodes: moved(state, move) })
-      return await goOn(context, 1)
+      await context.propose(
+        { type: 'PlaceShard', group, before, nodes: moved(state, move) },
+        proposeTimeoutMs,
+      )
+      return await proceed(context, 1)
     }
-    if (busy.length > 0) return await goOn(context)
+    if (busy.length > 0) return await proceed(context)
   }
   const preference = nextPreference(state, isFit)
   if (preference === undefined) {
-    // Who leads the directory may not have heard of a node yet that has just joined.
-    const looks = cursor.startsWith(idle) ? Number(cursor.slice(idle.length)) : 0
-    if (looks >= idleLooks) return ended
-    return { ...(await goOn(context)), cursor: `${idle}${looks + 1}` }
+    // The metadata leader may not have heard from a node that has just joined.
+    const polls = cursor.startsWith(idle) ? Number(cursor.slice(idle.length)) : 0
+    if (polls >= idlePolls) return ended
+    return await pollAgain(context.clock, `${idle}${polls + 1}`)
   }
   await context.propose({ type: 'PreferLeader', ...preference }, proposeTimeoutMs)
-  return await goOn(context, 1)
+  return await proceed(context, 1)
 }
 
-function removeNodeStep(context: MoveContext): OperationStep {
+export function removeNodeStep(context: ClusterStepContext): OperationStep {
   return async ({ details }) => {
     const state = context.topology()
     const node = Number(details['node'])
     if (!state.nodes.some(({ id }) => id === node)) return ended
     const isInvited = invitationOf(state, node) !== undefined
     if (isInvited || state.dismissed?.includes(node) === true) {
-      await change(context, { type: 'RemoveNode', node })
+      await context.propose({ type: 'RemoveNode', node }, proposeTimeoutMs)
       return ended
     }
     if (drainOf(state, node)?.leaves !== true) {
       const why = `node ${node} is not to leave any more: it was undrained`
       throw new SchedulerError('RESOURCE_BUSY', why)
     }
-    // One after the other: what moves costs the others disk and network.
+    // One replica at a time: each move costs the other nodes disk and network bandwidth.
     const isMoving = state.leaving?.some(({ group }) => isLeaving(state, { group, node })) === true
-    if (isMoving) return await goOn(context)
+    if (isMoving) return await proceed(context)
     const group = state.placement.findIndex((nodes) => nodes.includes(node)) + 1
     if (group === 0) {
-      await change(context, { type: 'DismissNode', node })
-      return await goOn(context)
+      await context.propose({ type: 'DismissNode', node }, proposeTimeoutMs)
+      return await proceed(context)
     }
-    const nodes = without(state, { group, node, force: details['force'] === true }, context)
-    if (nodes === undefined) return await goOn(context)
+    const nodes = without(context, { group, node }, details['force'] === true)
+    if (nodes === undefined) return await proceed(context)
     const before = state.placement[group - 1] ?? []
-    await change(context, { type: 'PlaceShard', group, before, nodes })
-    return await goOn(context, 1)
+    await context.propose({ type: 'PlaceShard', group, before, nodes }, proposeTimeoutMs)
+    return await proceed(context, 1)
   }
 }
 
 /**
- * The shard's placement without a node that leaves: another one takes its place if there is one.
- * Undefined: one can, as soon as it has thrown away the replica that it had before.
+ * The shard's placement without a leaving node, with a replacement if there is one. Undefined while
+ * a candidate still has to discard an earlier replica of the shard.
  */
 function without(
-  state: Topology,
-  {
-    group,
-    node,
-    force,
-  }: { readonly group: number; readonly node: number; readonly force: boolean },
-  { isAlive }: MoveContext,
+  { topology, isAlive }: ClusterStepContext,
+  { group, node }: { readonly group: number; readonly node: number },
+  force: boolean,
 ): readonly number[] | undefined {
+  const state = topology()
   const isFit = isFitIn(state, isAlive)
   const to = replacementFor(state, { group, from: node }, isFit)
   if (to !== undefined) return moved(state, { group, from: node, to, reason: '' })
@@ -174,13 +148,5 @@ function without(
   const staying = (state.placement[group - 1] ?? []).filter((other) => other !== node)
   const isEnough = staying.length >= state.replicationFactor
   if ((isEnough || force) && staying.length > 0) return staying
-  throw new SchedulerError(
-    'REPLICA_UNFIT',
-    `no other node can take the replica of shard ${group}: add a node, or undrain one`,
-  )
-}
-
-/** Refused: somebody else has moved something; the next look sees it. */
-async function change(context: MoveContext, command: MoveCommand): Promise<void> {
-  await context.propose(command, proposeTimeoutMs)
+  throw unfit(`no other node can take the replica of shard ${group}: add a node, or undrain one`)
 }

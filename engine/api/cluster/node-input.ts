@@ -1,26 +1,25 @@
-// What an operator says of a node, checked.
+// Validates the description of a node in AddNode and UpdateNode.
 
 import type { ClusterNode } from '#engine/cluster/metadata/topology'
 import { addressAdvice, isAddress } from '#engine/kernel/addresses'
 import type { Violations } from '#engine/kernel/violations'
 import type { MessageOutputs } from '#proto'
+import type { RequestOf } from '../request/methods.ts'
 import { checkText } from '../request/policy-input.ts'
+import { snake } from '../service/checks.ts'
 
-/** Ids of members have room for nodes up to this one. */
+/** The largest node id that fits into a Raft member id. */
 const nodeIdMax = 8_191
 const nameCharsMax = 128
 const zoneCharsMax = 63
-/** Of a host name. */
+/** The longest DNS name. */
 const hostCharsMax = 253
 
 type NodeMessage = NonNullable<MessageOutputs['AddNodeRequest']['node']>
 
-type NodeWords = Pick<
-  NodeMessage,
-  'name' | 'zone' | 'host' | 'clientAddress' | 'peerAddress' | 'adminAddress' | 'labels'
->
+type NodeFields = Pick<NodeMessage, (typeof updatable)[keyof typeof updatable]>
 
-export function checkNode(v: Violations, given: NodeWords | null, id: number): ClusterNode {
+export function checkNode(v: Violations, given: NodeFields | null, id: number): ClusterNode {
   if (!Number.isInteger(id) || id < 1 || id > nodeIdMax) {
     v.add('node.node_id', `must be 1 to ${nodeIdMax}, or 0 for the next free one`)
   }
@@ -31,8 +30,7 @@ export function checkNode(v: Violations, given: NodeWords | null, id: number): C
   const { clientAddress = '', peerAddress = '', adminAddress = '' } = given ?? {}
   const addresses = { clientAddress, peerAddress, adminAddress }
   for (const [field, address] of Object.entries(addresses)) {
-    const path = field.replace('Address', '_address')
-    if (!isAddress(address)) v.add(`node.${path}`, addressAdvice)
+    if (!isAddress(address)) v.add(`node.${snake(field)}`, addressAdvice)
   }
   return {
     id,
@@ -56,17 +54,14 @@ const updatable = {
   admin_address: 'adminAddress',
 } as const
 
-/** The node as it is, with what an update names. */
+/** Applies an update to a node. An empty mask means every field that is set. */
 export function merged(
   v: Violations,
-  update: {
-    readonly current: ClusterNode
-    readonly given: NodeMessage | null
-    readonly paths: readonly string[]
-  },
-): NodeWords {
-  const { current, given, paths } = update
-  const words = {
+  current: ClusterNode,
+  request: RequestOf<'UpdateNode'>,
+): NodeFields {
+  const { node: given, updateMask } = request
+  const fields = {
     name: current.name ?? '',
     zone: current.zone,
     host: current.host ?? '',
@@ -75,13 +70,13 @@ export function merged(
     peerAddress: current.peer,
     adminAddress: current.admin,
   }
-  const isSet = (name: keyof typeof words): boolean => Object.keys(given?.[name] ?? {}).length > 0
+  const isSet = (name: keyof typeof fields): boolean => Object.keys(given?.[name] ?? {}).length > 0
   const all = Object.entries(updatable).filter(([, name]) => isSet(name))
-  const named = paths.length === 0 ? all.map(([path]) => path) : paths
+  const named = updateMask?.paths.length ? updateMask.paths : all.map(([path]) => path)
   for (const path of named) {
     const name = updatable[path as keyof typeof updatable]
     if (name === undefined) v.add('update_mask', `${path} can not be changed`)
-    else if (given !== null) Object.assign(words, { [name]: given[name] })
+    else if (given !== null) Object.assign(fields, { [name]: given[name] })
   }
-  return words
+  return fields
 }

@@ -1,193 +1,114 @@
-// The part of ClusterService that changes which nodes there are.
-// Owns: the checks, and what a call begins.  Does not: carry it out (api/cluster/move-steps.ts).
+// The membership methods of ClusterService: add, update and remove nodes.
 
 import { drawHex } from '#base/prng'
 import { hashOfToken } from '#engine/cluster/membership/admission-handler'
-import { invitationOf, type MoveCommand, sharesAddress } from '#engine/cluster/metadata/moves'
-import { isFitIn } from '#engine/cluster/metadata/replacer'
+import { invitationOf, sharesAddress } from '#engine/cluster/metadata/moves'
 import type { ClusterNode, Topology } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
-import type { SchedNode } from '#engine/node/node'
-import type { MessageOutputs } from '#proto'
-import type { OperationService } from '../operations/operation-service.ts'
-import { notFound } from '../request/resource-calls.ts'
-import type { CallContext, Handler } from '../request/status.ts'
+import { activeOperation, operationOfRequest } from '../operations/operation-service.ts'
+import type { Methods } from '../request/methods.ts'
 import { checkRequestId } from '../request/validate.ts'
-import { lookAt } from './cluster-view.ts'
+import { startAdminOperation } from '../service/admin-operation.ts'
+import { validated } from '../service/checks.ts'
+import {
+  type ApiNode,
+  changeTopology,
+  type ClusterContext,
+  findNode,
+  fitnessOf,
+  unfit,
+} from './api-node.ts'
+import { groupName, isVoter, viewCluster, viewNode } from './cluster-view.ts'
 import { checkNode, merged } from './node-input.ts'
 
-/** An invited node has to come within this time. */
+/** An invited node has to join within this time. */
 export const invitationMs = 3_600_000
 const tokenBytes = 24
 
-export function nodeHandlers(
-  node: SchedNode,
-  operations: OperationService,
-): Readonly<Record<string, Handler>> {
-  const service = new NodeService(node, operations)
-  return {
-    'ClusterService/AddNode': (request, call) => service.addNode(request, call),
-    'ClusterService/UpdateNode': (request, call) => service.updateNode(request, call),
-    'ClusterService/RemoveNode': (request, call) => service.removeNode(request, call),
-  }
-}
-
-class NodeService {
-  private readonly node: SchedNode
-  private readonly operations: OperationService
-
-  constructor(node: SchedNode, operations: OperationService) {
-    this.node = node
-    this.operations = operations
-  }
-
-  private get state(): Topology {
-    return this.node.topology
-  }
-
-  async addNode(request: MessageOutputs['AddNodeRequest'], call: CallContext): Promise<object> {
-    const { node } = this
+export const nodeMethods: Methods<'ClusterService', ClusterContext> = {
+  async AddNode({ node, clock, random }, request, call) {
     const v = new Violations()
     checkRequestId(v, request.requestId)
     await node.resources.refresh(call.timeoutMs)
-    const added = checkNode(v, request.node, request.node?.nodeId || nextId(this.state))
+    const added = checkNode(v, request.node, request.node?.nodeId || nextId(node.topology))
     v.check()
-    const joinToken = `join-${drawHex(node.doors.random, tokenBytes)}`
-    const untilMs = node.quorumBoundedClock.wallMs() + invitationMs
+    const joinToken = `join-${drawHex(random, tokenBytes)}`
+    const untilMs = clock.wallMs() + invitationMs
     const invitation = { node: added.id, secretHash: hashOfToken(joinToken), untilMs }
-    await this.propose({ type: 'AddNode', node: added, invitation }, call, () =>
-      takenError(this.state, added),
-    )
-    return { node: await this.view(added.id), joinToken }
-  }
+    const outcome = await changeTopology(node, { type: 'AddNode', node: added, invitation }, call)
+    if (outcome !== 'refused') return { node: await viewNode(node, added.id), joinToken }
+    assertOwnAddresses(node.topology, added)
+    const remedy = 'leave node_id out for the next free one'
+    const why = `the id ${added.id} is taken, or was before; ${remedy}`
+    throw new SchedulerError('RESOURCE_EXISTS', why)
+  },
 
-  async updateNode(
-    request: MessageOutputs['UpdateNodeRequest'],
-    call: CallContext,
-  ): Promise<object> {
-    const { node } = this
+  async UpdateNode({ node }, request, call) {
     const v = new Violations()
     checkRequestId(v, request.requestId)
     await node.resources.refresh(call.timeoutMs)
-    const current = this.find(request.node?.nodeId ?? 0)
-    const paths = request.updateMask?.paths ?? []
-    const wanted = merged(v, { current, given: request.node, paths })
-    const checked = checkNode(v, wanted, current.id)
+    const current = findNode(node, request.node?.nodeId ?? 0)
+    const updated = checkNode(v, merged(v, current, request), current.id)
     v.check()
-    const other = this.state.nodes.find(({ id, ...rest }) => {
-      return id !== current.id && sharesAddress({ id, ...rest }, checked)
-    })
-    if (other !== undefined) throw takenError(this.state, checked)
-    await node.resources.propose({ type: 'PutNode', node: checked }, call.timeoutMs)
-    await node.resources.refresh(call.timeoutMs)
-    return { node: await this.view(current.id) }
-  }
+    assertOwnAddresses(node.topology, updated)
+    await changeTopology(node, { type: 'PutNode', node: updated }, call)
+    return { node: await viewNode(node, current.id) }
+  },
 
-  async removeNode(
-    request: MessageOutputs['RemoveNodeRequest'],
-    call: CallContext,
-  ): Promise<object> {
-    const { node, operations } = this
-    const v = new Violations()
-    const requestId = checkRequestId(v, request.requestId)
-    v.check()
-    const known = operations.begun(requestId, call)
+  async RemoveNode(context, { nodeId, force, requestId }, call) {
+    const { node, clock } = context
+    validated((v) => checkRequestId(v, requestId))
+    const known = operationOfRequest(context, requestId, call)
     if (known !== undefined) return { operation: known }
     await node.resources.refresh(call.timeoutMs)
-    node.part.assertKnown('RemoveNode')
-    const { id } = this.find(request.nodeId)
-    const { force } = request
-    const underWay = operations.underWay(
-      'OPERATION_KIND_REMOVE_NODE',
-      ({ details }) => details['node'] === id,
-    )
-    if (underWay !== undefined) return { operation: underWay }
-    await this.assertCanGo(id, force)
-    if (invitationOf(this.state, id) === undefined) {
+    const { id } = findNode(node, nodeId)
+    const kind = 'OPERATION_KIND_REMOVE_NODE'
+    const active = activeOperation(context, kind, ({ details }) => details['node'] === id)
+    if (active !== undefined) return { operation: active }
+    await assertRemovable(node, id, force)
+    if (invitationOf(node.topology, id) === undefined) {
       const reason = 'it is being removed'
-      const drain = {
-        node: id,
-        reason,
-        sinceMs: node.quorumBoundedClock.wallMs(),
-        leaves: true,
-      } as const
+      const drain = { node: id, reason, sinceMs: clock.wallMs(), leaves: true } as const
       await node.resources.propose({ type: 'SetDrain', node: id, drain }, call.timeoutMs)
     }
+    const details = { node: id, force }
     const what = `moves the replicas of node ${id} to others and takes it out`
-    const started = {
-      kind: 'OPERATION_KIND_REMOVE_NODE',
-      namespace: '',
-      details: { node: id, force },
-      what,
-    } as const
-    return await operations.start(started, { ...plainOptions, requestId }, call)
-  }
+    return await startAdminOperation(context, { kind, details, what }, { requestId }, call)
+  },
+}
 
-  /** Said before anything moves: what can not end well is not begun. */
-  private async assertCanGo(id: number, force: boolean): Promise<void> {
-    const { node, state } = this
-    const others = state.nodes.filter((other) => {
-      return other.id !== id && isFitIn(state, (each) => node.isAlive(each))(other.id)
-    })
-    const isEmpty = !state.placement.some((nodes) => nodes.includes(id))
-    if (isEmpty && others.length > 0) return
-    if (!force && others.length < state.replicationFactor) {
-      throw new SchedulerError(
-        'REPLICA_UNFIT',
-        `without node ${id} there are ${others.length} nodes that can take replicas, and each ` +
-          `shard needs ${state.replicationFactor}: add a node first, or undrain one`,
-      )
-    }
-    const { shards, directory } = await lookAt(node)
-    for (const { shardId, replicas } of [directory, ...shards]) {
-      const voting = replicas.filter(({ role }) => role !== 'REPLICA_ROLE_LEARNER')
-      const living = voting.filter(({ nodeId, alive }) => alive && nodeId !== id)
-      if (!voting.some(({ nodeId }) => nodeId === id) || 2 * living.length > voting.length) continue
-      // The node itself may help to hand over what only it and a minority have.
-      if (!force && voting.some(({ nodeId, alive }) => nodeId === id && alive)) continue
-      throw new SchedulerError(
-        'REPLICA_UNFIT',
-        `${shardId === 0 ? 'the directory' : `shard ${shardId}`} has no majority without node ` +
-          `${id}: bring others of its nodes back first`,
-      )
-    }
+/** Refuses a removal that could not finish, before any replica moves. */
+async function assertRemovable(node: ApiNode, id: number, force: boolean): Promise<void> {
+  const state = node.topology
+  const others = state.nodes.filter((other) => other.id !== id && fitnessOf(node)(other.id))
+  const isEmpty = !state.placement.some((nodes) => nodes.includes(id))
+  if (isEmpty && others.length > 0) return
+  if (!force && others.length < state.replicationFactor) {
+    throw unfit(
+      `without node ${id} there are ${others.length} nodes that can take replicas, and each ` +
+        `shard needs ${state.replicationFactor}: add a node first, or undrain one`,
+    )
   }
-
-  private find(id: number): ClusterNode {
-    const found = this.state.nodes.find((node) => node.id === id)
-    if (found === undefined) throw notFound('node', String(id))
-    return found
-  }
-
-  private async view(id: number): Promise<object | undefined> {
-    const { nodes } = await lookAt(this.node)
-    return nodes.find((one) => (one as { nodeId: number }).nodeId === id)
-  }
-
-  private async propose(
-    command: MoveCommand,
-    call: CallContext,
-    refusal: () => SchedulerError,
-  ): Promise<void> {
-    const outcome = await this.node.resources.propose(command, call.timeoutMs)
-    await this.node.resources.refresh(call.timeoutMs)
-    if (outcome === 'refused') throw refusal()
+  for (const { shardId, replicas } of (await viewCluster(node)).groups) {
+    const voting = replicas.filter(isVoter)
+    const living = voting.filter(({ nodeId, alive }) => alive && nodeId !== id)
+    if (!voting.some(({ nodeId }) => nodeId === id) || 2 * living.length > voting.length) continue
+    // A live node still counts towards the quorum that hands over its replica.
+    if (!force && voting.some(({ nodeId, alive }) => nodeId === id && alive)) continue
+    const remedy = 'bring others of its nodes back first'
+    throw unfit(`${groupName(shardId)} has no majority without node ${id}: ${remedy}`)
   }
 }
 
-const plainOptions = { reason: '', dryRun: false, maxAffected: '0', maxPerSecond: 0 } as const
-
-/** The smallest that was never given. */
+/** Node ids are never reused. */
 function nextId({ nodes, formerNodes = [] }: Topology): number {
   return Math.max(0, ...nodes.map(({ id }) => id), ...formerNodes) + 1
 }
 
-function takenError(state: Topology, node: ClusterNode): SchedulerError {
+function assertOwnAddresses(state: Topology, node: ClusterNode): void {
   const other = state.nodes.find((each) => each.id !== node.id && sharesAddress(each, node))
-  const why =
-    other === undefined
-      ? `the id ${node.id} is taken, or was before; leave node_id out for the next free one`
-      : `an address of node ${other.id} is used twice; each node needs its own`
-  return new SchedulerError('RESOURCE_EXISTS', why)
+  if (other === undefined) return
+  const why = `an address of node ${other.id} is used twice; each node needs its own`
+  throw new SchedulerError('RESOURCE_EXISTS', why)
 }

@@ -10,7 +10,8 @@ import { emptyTopology } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
 import { StandingClock } from '#engine/testing/solo-group'
 import { apiCodec, type MessageInputs } from '#proto'
-import { pauseHandlers } from './pause-service.ts'
+import { serve } from '../request/methods.ts'
+import { pauseMethods } from './pause-service.ts'
 
 const node = { zone: 'a', client: 'c:1', peer: 'p:1', admin: 'a:1' }
 const nodes = [1, 2, 3, 4].map((id) => ({ id, ...node }))
@@ -22,19 +23,22 @@ function start() {
   const resources = { door, view: new ResourceView(door), clock, random: createPrng(1).range }
   const asked: number[] = []
   const deaf = new Set<number>()
-  const handlers = pauseHandlers({
-    resources,
+  const context = {
+    ...resources,
     node: {
       topology: { ...emptyTopology, nodes, invitations },
-      isAlive: (id) => id !== 3,
+      isAlive: (id: number) => id !== 3,
       cluster: {
-        heedPause: async (id) => {
+        call: async (id: number, name: string) => {
+          assert.equal(name, 'pauseBarrier')
           asked.push(id)
           if (deaf.has(id)) throw new SchedulerError('OUTCOME_UNKNOWN', 'it does not say so')
+          return undefined as never
         },
       },
     },
-  })
+  }
+  const handlers = serve('ClusterService', context, pauseMethods)
   const call = { timeoutMs: 10_000, actor: 'key/ops' }
   const pause = async (request: MessageInputs['PauseClusterRequest']): Promise<unknown> => {
     const codec = apiCodec('PauseClusterRequest')
@@ -47,7 +51,7 @@ function start() {
   return { door, clock, asked, deaf, pause, resume, inForce }
 }
 
-test('every node is asked twice; who does not heed the pause, or is away, is named', async () => {
+test('every node is asked twice; nodes that are down or do not confirm the pause are named', async () => {
   const { asked, deaf, pause } = start()
   assert.deepEqual(await pause({}), { unheardNodeIds: [3] })
   assert.deepEqual(asked, [1, 2, 1, 2])

@@ -1,138 +1,84 @@
-// The methods of ClusterService that stop every dispatch of the cluster, and let it go on.
-// Owns: the checks, the record, and that the answer comes when the pause is in force.  Does not:
-// hold tasks back (catalog/holds.ts), know when a node heeds it (node/pause-barrier.ts).
+// Pauses and resumes all dispatches of the cluster. PauseCluster answers once the nodes have passed
+// their pause barrier (node/pause-barrier.ts); catalog/holds.ts holds the tasks back.
 
-import type { NodeId } from '#base/brand'
 import {
   type ClusterPause,
   clusterPauseInForce,
   clusterPauseOf,
-  type ClusterPauseRecord,
-  type PauseInfo,
   putClusterPause,
 } from '#engine/catalog/cluster-pause'
 import { invitationOf } from '#engine/cluster/metadata/moves'
+import { NodeCalls } from '#engine/cluster/node-calls'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
-import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
-import type { SchedNode } from '#engine/node/node'
-import type { MessageOutputs } from '#proto'
-import { checkText } from '../request/policy-input.ts'
-import { change, type ResourceContext } from '../request/resource-calls.ts'
-import type { CallContext, Handler } from '../request/status.ts'
+import type { ResourceContext } from '../request/context.ts'
+import type { Methods } from '../request/methods.ts'
+import { change, type WriteCall } from '../request/resource-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
+import { checkPause, validated } from '../service/checks.ts'
+import type { ApiNode } from './api-node.ts'
 
-const reasonCharsMax = 256
-/** A node that does not heed a pause within this is named by the answer. */
-export const heedTimeoutMs = 2_000
+/** The response names the nodes that do not confirm a pause within this time. */
+const barrierTimeoutMs = 2_000
 
-export interface PauseServiceOptions {
-  readonly resources: ResourceContext
-  readonly node: Pick<SchedNode, 'topology' | 'isAlive'> & {
-    readonly cluster: Pick<SchedNode['cluster'], 'heedPause'>
-  }
-}
+type PauseNode = Pick<ApiNode, 'topology' | 'isAlive'> & { cluster: Pick<NodeCalls, 'call'> }
 
-export function pauseHandlers(options: PauseServiceOptions): Readonly<Record<string, Handler>> {
-  const service = new PauseService(options)
-  return {
-    'ClusterService/PauseCluster': (request, call) => service.pause(request, call),
-    'ClusterService/ResumeCluster': (request, call) => service.resume(request, call),
-  }
-}
-
-class PauseService {
-  private readonly o: PauseServiceOptions
-
-  constructor(options: PauseServiceOptions) {
-    this.o = options
-  }
-
-  async pause(
-    { reason, until, requestId }: MessageOutputs['PauseClusterRequest'],
-    call: CallContext,
-  ): Promise<object> {
-    const nowMs = this.o.resources.clock.wallMs()
+export const pauseMethods: Methods<'ClusterService', ResourceContext & { node: PauseNode }> = {
+  async PauseCluster(context, request, call) {
     const v = new Violations()
-    checkText({ v, field: 'reason' }, reason, reasonCharsMax)
-    const untilMs = timestampMs(until)
-    if (untilMs !== undefined && untilMs <= nowMs) {
-      v.add('until', 'must be in the future; leave it unset to pause until somebody resumes')
-    }
-    checkRequestId(v, requestId)
+    const pause = { ...checkPause(v, request, context.clock.wallMs()), pausedBy: call.actor ?? '' }
+    const requestId = checkRequestId(v, request.requestId)
     v.check()
-    const pauseTime = toTimestamp(nowMs) as PauseInfo['pauseTime']
-    const pause: PauseInfo = { reason, until, pausedBy: call.actor ?? '', pauseTime }
-    const write = { call, requestId, method: 'PauseCluster' }
-    await this.put(write, () => ({ pause, resumedMs: 0 }))
-    return { unheardNodeIds: await this.unheard(Math.min(heedTimeoutMs, call.timeoutMs / 4)) }
-  }
+    await put(context, { call, requestId, method: 'PauseCluster' }, () => ({ pause, resumedMs: 0 }))
+    const timeoutMs = Math.min(barrierTimeoutMs, call.timeoutMs / 4)
+    return { unheardNodeIds: await unconfirmedNodes(context.node, timeoutMs) }
+  },
 
-  async resume(
-    { requestId }: MessageOutputs['ResumeClusterRequest'],
-    call: CallContext,
-  ): Promise<object> {
-    const { clock, door } = this.o.resources
-    const v = new Violations()
-    checkRequestId(v, requestId)
-    v.check()
-    await this.put({ call, requestId, method: 'ResumeCluster' }, (before) => {
-      const resumedMs = clock.wallMs()
-      const pause = clusterPauseInForce(door.table, resumedMs)
-      return before === undefined || pause === null ? undefined : { pause, resumedMs }
+  async ResumeCluster(context, { requestId }, call) {
+    validated((v) => checkRequestId(v, requestId))
+    await put(context, { call, requestId, method: 'ResumeCluster' }, () => {
+      const resumedMs = context.clock.wallMs()
+      const pause = clusterPauseInForce(context.door.table, resumedMs)
+      return pause && { pause, resumedMs }
     })
     return {}
-  }
+  },
+}
 
-  /** `next` undefined: it is so already. */
-  private async put(
-    write: Parameters<typeof change>[1],
-    next: (before: ClusterPauseRecord | undefined) => ClusterPause | undefined,
-  ): Promise<void> {
-    const { resources } = this.o
+/** `next` returns null if nothing has to change. */
+async function put(context: ResourceContext, write: WriteCall, next: () => ClusterPause | null) {
+  try {
+    await change(context, write, () => {
+      const after = next()
+      return after === null ? [] : [putClusterPause(clusterPauseOf(context.door.table), after)]
+    })
+  } catch (cause) {
+    if (!(cause instanceof SchedulerError) || cause.code !== 'NO_LEADER') throw cause
+    const verb = write.method === 'PauseCluster' ? 'paused' : 'resumed'
+    const message =
+      `the cluster can not be ${verb} now: the metadata group has no leader with a majority; ` +
+      'bring its nodes back, and try again'
+    throw new SchedulerError('NO_LEADER', message, { cause })
+  }
+}
+
+/**
+ * Two rounds: after the first no leader grants a lease, after the second no executor starts one.
+ */
+async function unconfirmedNodes(node: PauseNode, timeoutMs: number): Promise<number[]> {
+  const state = node.topology
+  const ids = state.nodes.map(({ id }) => id).filter((id) => invitationOf(state, id) === undefined)
+  const unconfirmed = new Set<number>()
+  const confirm = async (id: number): Promise<void> => {
+    if (!node.isAlive(id)) unconfirmed.add(id)
+    if (unconfirmed.has(id)) return
     try {
-      await change(resources, write, () => {
-        const before = clusterPauseOf(resources.door.table)
-        const after = next(before)
-        return after === undefined ? [] : [putClusterPause(before, after)]
-      })
-    } catch (cause) {
-      if (!(cause instanceof SchedulerError) || cause.code !== 'NO_LEADER') throw cause
-      const what = write.method === 'PauseCluster' ? 'paused' : 'resumed'
-      const message =
-        `the cluster can not be ${what} now: that is for the directory to decide, and it has no ` +
-        'leader with a majority; bring its nodes back, and try again'
-      throw new SchedulerError('NO_LEADER', message, { cause })
-    }
-  }
-
-  /** Asked twice: behind the first round no leader grants what it had planned before. */
-  private async unheard(withinMs: number): Promise<readonly number[]> {
-    const { node } = this.o
-    const state = node.topology
-    const ids = state.nodes
-      .map(({ id }) => id)
-      .filter((id) => invitationOf(state, id) === undefined)
-    const unheard = new Set<number>()
-    for (const _ of ['leaders', 'executors']) {
-      await Promise.all(
-        ids.map(async (id) => {
-          if (unheard.has(id)) return
-          const isHeeded = node.isAlive(id as NodeId) && (await this.heeds(id as NodeId, withinMs))
-          if (!isHeeded) unheard.add(id)
-        }),
-      )
-    }
-    return [...unheard].sort((a, b) => a - b)
-  }
-
-  private async heeds(id: NodeId, withinMs: number): Promise<boolean> {
-    try {
-      await this.o.node.cluster.heedPause(id, withinMs)
-      return true
+      await node.cluster.call(id, 'pauseBarrier', { timeoutMs }, timeoutMs)
     } catch (error) {
-      if (error instanceof SchedulerError) return false
-      throw error
+      if (!(error instanceof SchedulerError)) throw error
+      unconfirmed.add(id)
     }
   }
+  for (const _ of ['leaders', 'executors']) await Promise.all(ids.map(confirm))
+  return [...unconfirmed].sort((a, b) => a - b)
 }

@@ -1,5 +1,4 @@
-// What an operation on replicas would do if nothing else changed: for people, before it is done.
-// Owns: playing it through.  Does not: choose any move (cluster/metadata/rebalance.ts).
+// Previews a rebalance: simulates the moves that cluster/metadata/rebalance.ts would choose.
 
 import {
   type IsFit,

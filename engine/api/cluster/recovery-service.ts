@@ -1,75 +1,56 @@
-// ClusterService/RecoverCluster: goes on without a majority that is lost for good.
-// Owns: the checks, what people are told beforehand, and giving the orders.  Does not: choose who
-// goes on (recovery-plan.ts), or do it (force-recovery.ts, when the nodes start again).
+// RecoverCluster: forced recovery after the permanent loss of a quorum. Previews the data loss, and
+// sends the recovery orders that the nodes carry out when they restart (cluster/recovery).
 
 import type { GroupId, NodeId } from '#base/brand'
 import { invitationOf } from '#engine/cluster/metadata/moves'
 import type { GivenUp } from '#engine/cluster/metadata/recovery'
 import { admissionOf, metadataGroupId } from '#engine/cluster/metadata/topology'
-import type { NodeReport } from '#engine/cluster/node-status'
 import type { RecoveryOrder } from '#engine/cluster/recovery/recovery-order'
 import { type PlannedRecovery, planRecovery } from '#engine/cluster/recovery/recovery-plan'
-import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
-import type { SchedNode } from '#engine/node/node'
-import type { MessageOutputs } from '#proto'
-import type { Handler } from '../request/status.ts'
+import type { Methods } from '../request/methods.ts'
 import { checkRequestId } from '../request/validate.ts'
+import { type ApiNode, type ClusterContext, unfit } from './api-node.ts'
+import { collectReports, type NodeReports } from './cluster-view.ts'
 
-export function recoveryHandlers(node: SchedNode): Readonly<Record<string, Handler>> {
-  return { 'ClusterService/RecoverCluster': (request) => recover(node, request) }
+export const recoveryMethods: Methods<'ClusterService', ClusterContext> = {
+  async RecoverCluster({ node }, request) {
+    const { lostNodeIds, dryRun, acceptLoss } = request
+    const v = new Violations()
+    checkRequestId(v, request.requestId)
+    const { nodes } = node.topology
+    const strangers = lostNodeIds.filter((id) => !nodes.some((each) => each.id === id))
+    if (lostNodeIds.length === 0) v.add('lost_node_ids', 'name the nodes that never come back')
+    if (strangers.length > 0) v.add('lost_node_ids', `there is no node ${strangers.join(', ')}`)
+    if (!dryRun && !acceptLoss) {
+      v.add('accept_loss', 'must be true: what only the lost nodes knew is gone; see it by dry_run')
+    }
+    v.check()
+    const reports = await survivorReports(node, lostNodeIds)
+    const planned = planRecovery({ state: node.topology, lost: lostNodeIds, facts: reports })
+    if (planned.length === 0) {
+      throw unfit(
+        'every shard has a majority without these nodes, and loses nothing: take them out by ' +
+          '"schedctl node remove --force"',
+      )
+    }
+    if (!dryRun) await order(node, planned, lostNodeIds, reports)
+    return { groups: planned.map((one) => toWire(one, lostNodeIds)) }
+  },
 }
 
-async function recover(
-  node: SchedNode,
-  request: MessageOutputs['RecoverClusterRequest'],
-): Promise<object> {
-  const { lostNodeIds, dryRun, acceptLoss } = request
-  const v = new Violations()
-  checkRequestId(v, request.requestId)
-  const { nodes } = node.topology
-  const strangers = lostNodeIds.filter((id) => !nodes.some((each) => each.id === id))
-  if (lostNodeIds.length === 0) v.add('lost_node_ids', 'name the nodes that never come back')
-  if (strangers.length > 0) v.add('lost_node_ids', `there is no node ${strangers.join(', ')}`)
-  if (!dryRun && !acceptLoss) {
-    v.add('accept_loss', 'must be true: what only the lost nodes knew is gone; see it by dry_run')
-  }
-  v.check()
-  const facts = await factsOfTheLeft(node, lostNodeIds)
-  const planned = planRecovery({ state: node.topology, lost: lostNodeIds, facts })
-  if (planned.length === 0) {
-    throw unfit(
-      'every shard has a majority without these nodes, and loses nothing: take them out by ' +
-        '"schedctl node remove --force"',
-    )
-  }
-  if (!dryRun) await order(node, planned, { lost: lostNodeIds, facts })
-  return { groups: planned.map((one) => toWire(one, lostNodeIds)) }
-}
-
-/** Throws if somebody lives who is said to be lost, or is silent who is not. */
-async function factsOfTheLeft(
-  node: SchedNode,
-  lost: readonly number[],
-): Promise<ReadonlyMap<number, NodeReport>> {
-  const alive = lost.filter((id) => node.isAlive(id as NodeId))
+/** Throws if a node that is named as lost answers, or if any other node does not. */
+async function survivorReports(node: ApiNode, lost: readonly number[]): Promise<NodeReports> {
+  const alive = lost.filter((id) => node.isAlive(id))
   if (alive.length > 0) {
     throw unfit(`node ${alive.join(', ')} answers, and is not lost: stop it, or leave it out`)
   }
-  const facts = new Map<number, NodeReport>()
-  const state = node.topology
-  const meant = state.nodes.filter(({ id }) => {
-    return !lost.includes(id) && invitationOf(state, id) === undefined
-  })
-  await Promise.all(
-    meant.map(async ({ id }) => {
-      const told = await node.cluster.facts(id as NodeId)
-      if (told !== undefined) facts.set(id, told)
-    }),
-  )
-  const silent = meant.filter(({ id }) => !facts.has(id)).map(({ id }) => id)
-  if (silent.length === 0) return facts
+  const ids = node.topology.nodes.map(({ id }) => id)
+  const survivors = ids.filter((id) => !lost.includes(id) && !invitationOf(node.topology, id))
+  const reports = await collectReports(node, survivors)
+  const silent = survivors.filter((id) => !reports.has(id))
+  if (silent.length === 0) return reports
   throw unfit(
     `node ${silent.join(', ')} does not answer, and may know more than the others: start it, or ` +
       'name it among the lost ones if it never comes back',
@@ -77,17 +58,18 @@ async function factsOfTheLeft(
 }
 
 async function order(
-  node: SchedNode,
+  node: ApiNode,
   planned: readonly PlannedRecovery[],
-  known: { readonly lost: readonly number[]; readonly facts: ReadonlyMap<number, NodeReport> },
+  lostIds: readonly number[],
+  reports: NodeReports,
 ): Promise<void> {
-  const lost = known.lost.map((id): GivenUp => {
+  const lost = lostIds.map((id): GivenUp => {
     return { node: id, incarnation: admissionOf(node.topology, id)?.incarnation ?? 0 }
   })
-  const lasts = [...known.facts.values()].flatMap(({ groups }) => groups.map(({ last }) => last))
+  const lasts = [...reports.values()].flatMap(({ groups }) => groups.map(({ last }) => last))
   const emptyAfter = Math.max(0, ...lasts)
   const orders = new Map<NodeId, RecoveryOrder>()
-  for (const id of known.facts.keys()) {
+  for (const id of reports.keys()) {
     const keep = planned
       .filter((one) => one.node === id)
       .map(({ group, number, isEmpty }) => {
@@ -97,15 +79,15 @@ async function order(
     if (keep.length + leave.length === 0) continue
     orders.set(id as NodeId, { keep, leave: leave as GroupId[], lost })
   }
-  // All of them know what to do before the first one begins: nobody gives up what it has while
-  // somebody who is to go on could not be told.
+  // Every node stores its order before the first restarts, so that no node discards a replica while
+  // the surviving one could not be instructed.
   try {
-    for (const [id, one] of orders) await node.cluster.orderRecovery(id, one)
+    for (const [id, one] of orders) await node.cluster.call(id, 'recover', { order: one })
   } catch (error) {
-    for (const id of orders.keys()) await node.cluster.orderRecovery(id, undefined).catch(() => {})
+    for (const id of orders.keys()) await node.cluster.tryCall(id, 'recover', {})
     throw error
   }
-  for (const id of orders.keys()) await node.cluster.restart(id)
+  for (const id of orders.keys()) await node.cluster.call(id, 'restart', {})
 }
 
 function toWire(planned: PlannedRecovery, lost: readonly number[]): object {
@@ -115,13 +97,12 @@ function toWire(planned: PlannedRecovery, lost: readonly number[]): object {
     nodeId: node,
     empty: isEmpty,
     lastIndex: String(last),
-    lastTime: clockMs === 0 ? null : toTimestamp(clockMs),
+    lastTime: toTimestamp(clockMs),
     rebuiltNodeIds: others,
     loss: lossOf(planned, lost),
   }
 }
 
-/** For people. */
 function lossOf({ group, isEmpty, last }: PlannedRecovery, lost: readonly number[]): string {
   const nodes = `node ${lost.join(', ')}`
   if (isEmpty) return 'everything: no replica is left, and it begins empty'
@@ -131,5 +112,3 @@ function lossOf({ group, isEmpty, last }: PlannedRecovery, lost: readonly number
       : 'tasks, changes and results'
   return `${what} that ${nodes} acknowledged after entry ${last}, if any`
 }
-
-const unfit = (why: string): SchedulerError => new SchedulerError('REPLICA_UNFIT', why)

@@ -18,7 +18,8 @@ const clock: Clock = Object.assign(new StandingClock(), {
 })
 
 async function run(scrub: (node: number, job: string) => Promise<ScrubState>) {
-  const step = scrubStep({ clock, cluster: { scrub } })
+  const call = (node: number, _name: string, { job }: { job: string }) => scrub(node, job)
+  const step = scrubStep({ clock, cluster: { call } as never })
   const request = { details: { nodes: [1, 2, 3], job: 'j' } }
   const options = { onlyCounts: false, limit: 1, timeoutMs: 1 }
   const failures: PageResult['failures'][number][] = []
@@ -35,14 +36,14 @@ async function run(scrub: (node: number, job: string) => Promise<ScrubState>) {
 test('each node is read, and what is damaged has the name of its node and its file', async () => {
   let served = 0
   const damage = [{ file: 'state/000005.ldb', what: 'a bit', isServed: true }]
-  const desks = [1, 2, 3].map(
+  const jobsByNode = [1, 2, 3].map(
     (node) =>
       new ScrubJobs(
         async () => (node === 2 ? damage : []),
         () => void (served += 1),
       ),
   )
-  const ran = await run(async (node, job) => (desks[node - 1] as ScrubJobs).order(job))
+  const ran = await run(async (node, job) => (jobsByNode[node - 1] as ScrubJobs).order(job))
   assert.deepEqual(ran, { unchanged: 2, failures: ['node 2: state/000005.ldb: a bit'] })
   assert.equal(served, 1)
 })
@@ -59,7 +60,7 @@ test('a node that is away for a while is waited for, one that stays away is name
 
 test('what could not be read is read again, one reading after the other', async () => {
   let [reads, atOnce] = [0, 0]
-  const desk = new ScrubJobs(
+  const jobs = new ScrubJobs(
     async () => {
       reads += 1
       atOnce += 1
@@ -71,10 +72,10 @@ test('what could not be read is read again, one reading after the other', async 
     },
     () => {},
   )
-  desk.order('a')
-  desk.order('b')
-  await until(() => desk.order('b').isDone)
-  assert.match(desk.order('a').problem ?? '', /too many files/)
-  await until(() => desk.order('a').isDone)
+  jobs.order('a')
+  jobs.order('b')
+  await until(() => jobs.order('b').isDone)
+  assert.match(jobs.order('a').problem ?? '', /too many files/)
+  await until(() => jobs.order('a').isDone)
   assert.equal(reads, 3)
 })

@@ -1,60 +1,48 @@
-// The step of an operation that has nodes read their files: one node after the other, so that the
-// others are as fast as ever.
-// Owns: the order, how long a node is waited for.  Does not: read (cluster/scrub-jobs.ts).
+// The scrub operation: nodes verify their files (cluster/scrub-jobs.ts) one after another, so that
+// only one is slowed down at a time.
 
 import { status } from '@grpc/grpc-js'
-import type { NodeId } from '#base/brand'
-import { type Clock, pause } from '#base/clock'
-import type { NodeCalls } from '#engine/cluster/node-calls'
-import type { OperationStep, PageResult } from '../operations/operation-runner.ts'
+import type { OperationStep } from '../operations/operation-runner.ts'
+import { type ClusterStepContext, pollAgain, progress } from '../service/admin-operation.ts'
+import { messageOf } from '../service/errors.ts'
 
-/** Between two questions whether a node has read all. */
-const againMs = 300
-/** A node that can not say so this often in a row counts as one that was not read. */
+/** After this many failed polls in a row a node is reported as not scrubbed. */
 const unansweredMax = 100
-
-export interface ScrubContext {
-  readonly clock: Clock
-  readonly cluster: Pick<NodeCalls, 'scrub'>
-}
 
 export interface ScrubDetails {
   readonly nodes: readonly number[]
-  /** What the nodes know this reading by. */
+  /** Identifies this scrub at the nodes. */
   readonly job: string
 }
 
-export function scrubStep({ clock, cluster }: ScrubContext): OperationStep {
+export function scrubStep({
+  clock,
+  cluster,
+}: Pick<ClusterStepContext, 'clock' | 'cluster'>): OperationStep {
   return async ({ details }, cursor) => {
     const { nodes, job } = details as unknown as ScrubDetails
     const [at = 0, unanswered = 0] = cursor === '' ? [] : cursor.split(' ').map(Number)
     const node = nodes[at]
-    if (node === undefined) return page(undefined)
+    if (node === undefined) return progress(undefined)
     const next = `${at + 1} 0`
     let problem: string | undefined
     try {
-      const told = await cluster.scrub(node as NodeId, job)
-      problem = told.problem
-      if (told.isDone) {
-        const failures = told.damage.map(({ file, what }) =>
+      const answer = await cluster.call(node, 'scrub', { job })
+      problem = answer.problem
+      if (answer.isDone) {
+        const failures = answer.damage.map(({ file, what }) =>
           failure(`node ${node}: ${file}`, status.DATA_LOSS, what),
         )
-        return page(next, failures)
+        return { ...progress(next), failures, unchanged: failures.length === 0 ? 1 : 0 }
       }
     } catch (error) {
-      problem = error instanceof Error ? error.message : String(error)
+      problem = messageOf(error)
     }
-    await pause(clock, againMs)
-    if (problem === undefined) return { ...page(`${at} 0`), unchanged: 0 }
-    if (unanswered < unansweredMax) return { ...page(`${at} ${unanswered + 1}`), unchanged: 0 }
-    return page(next, [failure(`node ${node}`, status.UNAVAILABLE, `was not read: ${problem}`)])
+    if (problem === undefined) return await pollAgain(clock, `${at} 0`)
+    if (unanswered < unansweredMax) return await pollAgain(clock, `${at} ${unanswered + 1}`)
+    const failures = [failure(`node ${node}`, status.UNAVAILABLE, `was not read: ${problem}`)]
+    return { ...progress(next), failures }
   }
-}
-
-/** A node that is sound needs no change. */
-function page(cursor: string | undefined, failures: PageResult['failures'] = []): PageResult {
-  const unchanged = cursor === undefined || failures.length > 0 ? 0 : 1
-  return { cursor, succeeded: 0, unchanged, failures }
 }
 
 function failure(resourceId: string, code: number, message: string) {

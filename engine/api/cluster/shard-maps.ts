@@ -1,20 +1,19 @@
-// Where the leaders are, as this node knows it: once, or again whenever it changes.
-// Owns: the versions of the map, the streams of it.  Does not: know what is in it.
-// A version is the time by this node's clock, and whose clock that is. A map that was read at a
-// moment has all that changed before, so whoever names its version is told what was noticed since.
-// Nothing follows from the version of another node, which may know less: the answer is the map.
+// Versions and streams the shard map, by which clients route to leaders.
+// A version is a time on this node's clock plus the node's id. A map includes every change noticed
+// before its time, so a client that names its version gets a map only after a later change. Another
+// node's version proves nothing, since that node may know less: it always gets the map.
 
 import type { ServerWritableStream } from '@grpc/grpc-js'
 import { type Clock, pause } from '#base/clock'
-import { SchedulerError } from '#engine/kernel/errors'
 import type { MessageOutputs } from '#proto'
+import { tooManyStreams } from '../service/errors.ts'
 
 /** Streams of the map that one node serves at the same time. */
 export const mapWatchersMax = 1_024
 /** A change is noticed within this. */
-const lookEveryMs = 100
-/** Places for the node in a version: what is left of 53 bits is enough for this century. */
-const nodePlaces = 1 << 11
+const pollIntervalMs = 100
+/** Values reserved for the node id in a version; the rest of 53 bits lasts this century. */
+const nodeSlots = 1 << 11
 
 type WatchRequest = MessageOutputs['WatchShardMapRequest']
 export type MapCall = Pick<
@@ -23,7 +22,7 @@ export type MapCall = Pick<
 > & { readonly request: WatchRequest }
 
 interface MapStream {
-  readonly news: () => void
+  readonly notify: () => void
   readonly end: () => void
 }
 
@@ -39,23 +38,23 @@ export class ShardMaps {
   private map: object = {}
   private known = ''
   private changedAt = 0
-  /** The newest time that anybody was given in a version. */
+  /** The newest time given out in a version. */
   private latest = 0
   private readonly streams = new Set<MapStream>()
-  private isLooking = false
+  private isPolling = false
   private isStopped = false
 
   constructor(options: ShardMapsOptions) {
     this.o = options
   }
 
-  /** Unset: nothing has changed since that version. */
+  /** The map is unset if nothing has changed since the known version. */
   get({ knownMapVersion }: MessageOutputs['GetShardMapRequest']): object {
-    this.look()
+    this.refresh()
     return { shardMap: this.newerThan(Number(knownMapVersion))?.shardMap ?? null }
   }
 
-  private look(): void {
+  private refresh(): void {
     this.map = this.o.read()
     const text = JSON.stringify(this.map)
     const nowMs = this.o.clock.wallMs()
@@ -66,26 +65,21 @@ export class ShardMaps {
     this.latest = Math.max(this.latest, this.changedAt, nowMs)
   }
 
-  /** By the last look. */
+  /** As of the last refresh. */
   private newerThan(version: number) {
-    const own = this.o.self % nodePlaces
-    const time = version % nodePlaces === own ? Math.floor(version / nodePlaces) : 0
+    const own = this.o.self % nodeSlots
+    const time = version % nodeSlots === own ? Math.floor(version / nodeSlots) : 0
     if (time >= this.changedAt && time <= this.latest) return undefined
-    const newest = this.latest * nodePlaces + own
+    const newest = this.latest * nodeSlots + own
     return { version: newest, shardMap: { ...this.map, mapVersion: String(newest) } }
   }
 
   /**
-   * Until the caller hangs up or the node stops. Nothing waits for a slow reader: when it has room
-   * again it gets the map of then.
+   * Runs until the caller disconnects or the node stops. Nothing is buffered for a slow reader:
+   * once its stream drains, it gets the current map.
    */
   async watch(call: MapCall): Promise<void> {
-    if (this.streams.size >= mapWatchersMax) {
-      throw new SchedulerError('OVERLOADED', 'this node serves as many streams as it may', {
-        metadata: { limit: 'mapWatchersMax' },
-        retryAfterMs: 1_000,
-      })
-    }
+    if (this.streams.size >= mapWatchersMax) throw tooManyStreams('mapWatchersMax')
     let isOver = call.cancelled || this.isStopped
     let hasRoom = true
     let wake = (): void => {}
@@ -93,43 +87,43 @@ export class ShardMaps {
       isOver = true
       wake()
     }
-    const stream = { end, news: () => hasRoom && wake() }
+    const stream = { end, notify: () => hasRoom && wake() }
     for (const sign of ['cancelled', 'close', 'error']) call.once(sign, end)
     call.on('drain', () => {
       hasRoom = true
       wake()
     })
     this.streams.add(stream)
-    this.look()
-    void this.keepLooking()
+    this.refresh()
+    void this.poll()
     let version = Number(call.request.knownMapVersion)
     while (!isOver) {
       const woken = new Promise<void>((resolve) => (wake = resolve))
-      const news = this.newerThan(version)
-      if (news !== undefined) hasRoom = call.write({ shardMap: news.shardMap })
-      version = news?.version ?? version
+      const update = this.newerThan(version)
+      if (update !== undefined) hasRoom = call.write({ shardMap: update.shardMap })
+      version = update?.version ?? version
       await woken
     }
     this.streams.delete(stream)
   }
 
-  /** One look for all streams, as long as there are any. */
-  private async keepLooking(): Promise<void> {
-    if (this.isLooking) return
-    this.isLooking = true
-    let told = this.changedAt
+  /** One poll loop serves all streams, while there are any. */
+  private async poll(): Promise<void> {
+    if (this.isPolling) return
+    this.isPolling = true
+    let notifiedAt = this.changedAt
     while (this.streams.size > 0) {
-      await pause(this.o.clock, lookEveryMs)
-      this.look()
-      // Somebody else may have looked first.
-      if (this.changedAt === told) continue
-      told = this.changedAt
-      for (const stream of this.streams) stream.news()
+      await pause(this.o.clock, pollIntervalMs)
+      this.refresh()
+      // GetShardMap may have noticed the change first, so times are compared.
+      if (this.changedAt === notifiedAt) continue
+      notifiedAt = this.changedAt
+      for (const stream of this.streams) stream.notify()
     }
-    this.isLooking = false
+    this.isPolling = false
   }
 
-  /** Ends every stream, in peace. */
+  /** Ends every stream without an error. */
   stop(): void {
     this.isStopped = true
     for (const stream of this.streams) stream.end()

@@ -9,7 +9,8 @@ import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { commandLevel } from '#engine/cluster/metadata/feature-levels'
 import { SchedulerError } from '#engine/kernel/errors'
 import { StandingClock } from '#engine/testing/solo-group'
-import { type Running, upgradeHandlers } from './upgrade-service.ts'
+import { serve } from '../request/methods.ts'
+import { type Running, upgradeMethods } from './upgrade-service.ts'
 
 const runs = (version: string, level: number): Running['runs'] => ({ version, level })
 
@@ -19,7 +20,7 @@ function start(...versions: Running['runs'][]) {
   const resources = { door, view: new ResourceView(door), clock, random: createPrng(1).range }
   const nodes = [...versions]
   const running = (): Running[] => nodes.map((each, i) => ({ node: i + 1, runs: each }))
-  const handlers = upgradeHandlers({ resources, running })
+  const handlers = serve('ClusterService', { ...resources, running }, upgradeMethods)
   const finalize = async (version = '', requestId = ''): Promise<unknown> =>
     await handlers['ClusterService/FinalizeUpgrade']?.({ version, requestId } as never, {
       timeoutMs: 1_000,

@@ -1,6 +1,5 @@
-// The end of an upgrade: the cluster may use what the new version can do, and can not go back.
-// Owns: the checks, the record, the answer.  Does not: hold back what is new until then
-// (cluster/metadata/feature-levels.ts).
+// FinalizeUpgrade ends a rolling upgrade: it enables the new version's features
+// (cluster/metadata/feature-levels.ts) and rules out a downgrade.
 
 import type { NodeId } from '#base/brand'
 import {
@@ -11,56 +10,50 @@ import {
 import { commandLevel } from '#engine/cluster/metadata/feature-levels'
 import { SchedulerError } from '#engine/kernel/errors'
 import { version as ownVersion } from '#engine/kernel/version'
-import { Violations } from '#engine/kernel/violations'
-import type { SchedNode } from '#engine/node/node'
-import type { MessageOutputs } from '#proto'
+import { invalid, Violations } from '#engine/kernel/violations'
+import type { ResourceContext } from '../request/context.ts'
+import type { Methods } from '../request/methods.ts'
 import { checkText } from '../request/policy-input.ts'
-import { change, type ResourceContext } from '../request/resource-calls.ts'
-import type { CallContext, Handler } from '../request/status.ts'
+import { change } from '../request/resource-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
+import type { ApiNode } from './api-node.ts'
 
 /** Characters of a version that is asked for. */
 const versionCharsMax = 64
 const versionForm = /^\d+(?:\.\d+){2}\S*$/
 
-/** What a node runs; undefined: it is not heard. */
+/** The version that a node runs; undefined if the node is unreachable. */
 export interface Running {
   readonly node: number
   readonly runs: ClusterVersion | undefined
 }
 
-export function upgradeHandlers(options: {
-  readonly resources: ResourceContext
-  readonly running: () => readonly Running[]
-}): Readonly<Record<string, Handler>> {
-  const { resources, running } = options
-  const { table } = resources.door
-  const finalize = async (
-    { version: asked, requestId }: MessageOutputs['FinalizeUpgradeRequest'],
-    call: CallContext,
-  ): Promise<object> => {
+type UpgradeContext = ResourceContext & { readonly running: () => readonly Running[] }
+
+export const upgradeMethods: Methods<'ClusterService', UpgradeContext> = {
+  async FinalizeUpgrade(context, { version: requested, requestId }, call) {
+    const { table } = context.door
     const v = new Violations()
-    checkText({ v, field: 'version' }, asked, versionCharsMax)
-    if (asked !== '' && !versionForm.test(asked)) {
+    checkText({ v, field: 'version' }, requested, versionCharsMax)
+    if (requested !== '' && !versionForm.test(requested)) {
       v.add('version', 'must be a version, for example 0.2.0')
     }
     checkRequestId(v, requestId)
     v.check()
-    await change(resources, { call, requestId, method: 'FinalizeUpgrade' }, () => {
+    await change(context, { call, requestId, method: 'FinalizeUpgrade' }, () => {
       const before = clusterVersionOf(table)
       // Builds between two releases have the version of the one before.
-      if (before?.version === asked && before.level >= commandLevel) return []
-      const next = agreed(running(), asked)
-      const isNews = before === undefined || before.level < next.level
-      return isNews || isOlder(before.version, next.version) ? [putClusterVersion(table, next)] : []
+      if (before?.version === requested && before.level >= commandLevel) return []
+      const next = agreed(context.running(), requested)
+      const isNewer = !before || before.level < next.level || isOlder(before.version, next.version)
+      return isNewer ? [putClusterVersion(table, next)] : []
     })
     return { clusterVersion: clusterVersionOf(table)?.version ?? '' }
-  }
-  return { 'ClusterService/FinalizeUpgrade': finalize }
+  },
 }
 
-/** What all nodes can do. Throws if one is not heard, or older than what was asked for. */
-function agreed(nodes: readonly Running[], asked: string): ClusterVersion {
+/** The version that all nodes support. Throws if one is unreachable or older than requested. */
+function agreed(nodes: readonly Running[], requested: string): ClusterVersion {
   const silent = nodes.filter(({ runs }) => runs === undefined).map(({ node }) => node)
   if (silent.length > 0) {
     throw new SchedulerError(
@@ -70,53 +63,44 @@ function agreed(nodes: readonly Running[], asked: string): ClusterVersion {
     )
   }
   const all = nodes.flatMap(({ runs }) => runs ?? [])
-  const version = lowestOf(all)
-  // Without a version the newest that a node runs is meant: an upgrade ends when all do.
-  const meant = asked === '' ? newestOf(all) : asked
-  const older = nodes.filter(({ runs }) => runs !== undefined && isOlder(runs.version, meant))
+  const versions = sortedVersions(all)
+  const [version = ''] = versions
+  // The default is the newest running version: an upgrade ends when all nodes run it.
+  const goal = requested || (versions.at(-1) ?? '')
+  const older = nodes.filter(({ runs }) => runs !== undefined && isOlder(runs.version, goal))
   if (older.length > 0) {
     throw new SchedulerError(
       'NODE_TOO_OLD',
-      `older than ${meant}: node ${older.map(({ node }) => node).join(', ')}; start that version ` +
+      `older than ${goal}: node ${older.map(({ node }) => node).join(', ')}; start that version ` +
         `there first, or name ${version}, which all nodes can do`,
     )
   }
-  if (asked !== '' && asked !== version) {
-    const v = new Violations()
-    v.add('version', `must be ${version}, which all nodes can do; or leave it empty`)
-    throw v.toError()
+  if (requested !== '' && requested !== version) {
+    throw invalid('version', `must be ${version}, which all nodes can do; or leave it empty`)
   }
   return { version, level: Math.min(...all.map(({ level }) => level)) }
 }
 
-function lowestOf(all: readonly ClusterVersion[]): string {
-  return all.map(({ version }) => version).reduce((a, b) => (isOlder(b, a) ? b : a))
-}
-
-function newestOf(all: readonly ClusterVersion[]): string {
-  return all.map(({ version }) => version).reduce((a, b) => (isOlder(a, b) ? b : a))
-}
-
-function isOlder(a: string, b: string): boolean {
-  return a.localeCompare(b, 'en', { numeric: true }) < 0
-}
+const byVersion = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true })
+const isOlder = (a: string, b: string): boolean => byVersion(a, b) < 0
+const sortedVersions = (all: ClusterVersion[]) => all.map(({ version }) => version).sort(byVersion)
 
 const own: ClusterVersion = { version: ownVersion, level: commandLevel }
 
-/** What each node runs that may meet a new command, as far as this one has heard. */
-export function runningIn(node: SchedNode): Running[] {
+/** The last known version of each node that might have to apply a new command. */
+export function runningIn(node: ApiNode): Running[] {
   return node.part.members.map((id) => {
     if (id === node.self) return { node: id, runs: own }
-    const peer = node.isAlive(id as NodeId) ? node.peers.get(id as NodeId) : undefined
+    const peer = node.isAlive(id) ? node.peers.get(id as NodeId) : undefined
     const runs = peer && { version: peer.version, level: peer.commandLevel }
     return { node: id, runs }
   })
 }
 
-/** What every node agrees to be able to do: what was finalized, else the lowest that is heard. */
-export function versionInForce(node: SchedNode): string {
+/** The finalized version; without one, the lowest version of the reachable nodes. */
+export function versionInForce(node: ApiNode): string {
   const finalized = clusterVersionOf(node.resources.table)
-  // The directory may not know this node yet, or any.
+  // The metadata group may not list this node yet, or any node.
   const all = [own, ...runningIn(node).flatMap(({ runs }) => runs ?? [])]
-  return finalized?.version ?? lowestOf(all)
+  return finalized?.version ?? sortedVersions(all)[0] ?? ownVersion
 }

@@ -1,15 +1,12 @@
-// Reading, making and changing a resource through the methods of its own service.
-// Owns: which methods those are, and requests as a client would send them.  Does not: decide what
-// to change (config-plan.ts).
+// Reads, creates and updates a resource by calling its own service, as a client would.
 
 import type { KeyMessage } from '#engine/catalog/key-record'
 import { SchedulerError } from '#engine/kernel/errors'
 import { apiCodec, type MessageName } from '#proto'
-import type { CallContext, Handler } from '../request/status.ts'
-import type { ConfigKind, Message } from './config-kinds.ts'
+import type { CallContext } from '../request/context.ts'
+import type { Handlers } from '../request/methods.ts'
+import { type ConfigKind, type Message, textOf } from './config-kinds.ts'
 import { type StateStep, wantedPause } from './config-states.ts'
-
-export type Handlers = Readonly<Record<string, Handler>>
 
 export interface GivenResource {
   readonly kind: ConfigKind
@@ -20,82 +17,75 @@ export interface GivenResource {
   readonly path: string
 }
 
-/** Where a call is made, and for whom. */
-export interface Place {
+export interface ApplyScope {
   readonly handlers: Handlers
   readonly namespace: string
   readonly call: CallContext
-  /** Of the wall. */
+  /** Wall clock. */
   readonly nowMs: number
 }
 
-/** How services say that there is none. */
-const missing: readonly string[] = ['RESOURCE_NOT_FOUND', 'SCHEDULE_NOT_FOUND']
-
-export const isMissing = (error: unknown): boolean => isOf(error, missing)
+export const isMissing = (error: unknown): boolean =>
+  isOf(error, ['RESOURCE_NOT_FOUND', 'SCHEDULE_NOT_FOUND'])
 
 export const isOf = (error: unknown, codes: readonly string[]): boolean =>
   error instanceof SchedulerError && codes.includes(error.code)
 
-/** As a client would: through the codec, with every default filled in. */
-export async function ask(
-  { handlers, call }: Pick<Place, 'handlers' | 'call'>,
+/** The request passes through the codec, which fills in every default. */
+export async function invoke(
+  { handlers, call }: Pick<ApplyScope, 'handlers' | 'call'>,
   kind: ConfigKind,
   { method, request }: { readonly method: string; readonly request: object },
 ): Promise<Message> {
   const codec = apiCodec(`${method}Request` as MessageName)
   const handler = handlers[`${kind.message}Service/${method}`]
   if (handler === undefined) throw new SchedulerError('INTERNAL', `there is no method ${method}`)
-  const asked = codec.decode(codec.encode(request as never)) as never
-  return (await handler(asked, { ...call, isApplied: true })) as Message
+  const invocation = codec.decode(codec.encode(request as never)) as never
+  return (await handler(invocation, { ...call, isApplied: true })) as Message
 }
 
-/** Undefined: there is none. */
 export async function read(
-  place: Place,
-  { kind, id }: Pick<GivenResource, 'kind' | 'id'>,
+  scope: ApplyScope,
+  { kind, id }: GivenResource,
 ): Promise<Message | undefined> {
-  // Not the numbers of a queue: they ask every shard.
+  // The full view of a queue would query every shard for statistics.
   const view = kind.field === 'queue' ? 'VIEW_BASIC' : 'VIEW_FULL'
   try {
-    const request = { namespace: place.namespace, [kind.idField]: id, view }
-    return (await ask(place, kind, { method: `Get${kind.message}`, request }))[
-      kind.field
-    ] as Message
+    const request = { namespace: scope.namespace, [kind.idField]: id, view }
+    const answer = await invoke(scope, kind, { method: `Get${kind.message}`, request })
+    return answer[kind.field] as Message
   } catch (error) {
     if (isMissing(error)) return undefined
     throw error
   }
 }
 
-export interface Making {
+interface Upsert {
   readonly given: GivenResource
-  readonly action: 'CREATE' | 'UPDATE'
+  readonly isNew: boolean
   readonly etag: string
   readonly requestId: string
-  /** Only checked and shown. */
-  readonly validateOnly: boolean
-  /** A schedule that is over from the start, or from now on. */
+  readonly validateOnly?: boolean
+  /** The schedule is to be COMPLETED. */
   readonly isOver: boolean
 }
 
-/** Creates it, or changes all that its owner says of it. */
-export async function make(place: Place, making: Making): Promise<Message> {
-  const { given, action, etag, requestId, validateOnly, isOver } = making
+/** Creates the resource, or replaces all its user-defined fields. */
+export async function upsert(scope: ApplyScope, options: Upsert): Promise<Message> {
+  const { given, isNew, etag, requestId, validateOnly = false, isOver } = options
   const { kind, id } = given
-  const { namespace } = place
+  const { namespace } = scope
   const named = { ...given.message, namespace, [kind.idField]: id, etag }
-  const message = kind.field === 'schedule' ? asMade(named, isOver, place.nowMs) : named
+  const message = kind.field === 'schedule' ? asMade(named, isOver, scope.nowMs) : named
   const request = { [kind.field]: message, requestId, validateOnly }
   const updateMask = { paths: kind.fields }
-  const asked =
-    action === 'CREATE'
-      ? { method: `Create${kind.message}`, request }
-      : { method: `Update${kind.message}`, request: { ...request, updateMask } }
-  return (await ask(place, kind, asked))[kind.field] as Message
+  const invocation = isNew
+    ? { method: `Create${kind.message}`, request }
+    : { method: `Update${kind.message}`, request: { ...request, updateMask } }
+  return (await invoke(scope, kind, invocation))[kind.field] as Message
 }
 
-/** One that is to be paused is so from its first moment: none of its runs starts before. */
+/** A paused schedule is created paused, so that no run can start in between. */
 function asMade(message: Message, isOver: boolean, nowMs: number): Message {
   const pause = wantedPause(message, nowMs)
   const reason = pause === undefined ? message['initialPauseReason'] : pause.reason || 'paused'
@@ -103,15 +93,18 @@ function asMade(message: Message, isOver: boolean, nowMs: number): Message {
   return { ...message, state, initialPauseReason: isOver ? '' : reason }
 }
 
-/** The resource as it is then; calls about keys do not say. */
-export async function take(
-  place: Place,
-  { kind, id }: Pick<GivenResource, 'kind' | 'id'>,
-  step: StateStep & { readonly etag: string; readonly requestId: string },
-): Promise<Message | undefined> {
-  const { method, takesEtag, etag, requestId } = step
-  const named = { namespace: place.namespace, [kind.idField]: id, requestId }
-  const request = { ...step.request, ...named, ...(takesEtag ? { etag } : {}) }
-  const answer = await ask(place, kind, { method, request })
-  return takesEtag ? (answer[kind.field] as Message) : undefined
+/** Applies pauses, drains and key limits in order, passing the etag from call to call. */
+export async function applySteps(
+  scope: ApplyScope,
+  { kind, id }: GivenResource,
+  to: { readonly steps: readonly StateStep[]; readonly etag: string; readonly requestId?: string },
+): Promise<void> {
+  let { etag } = to
+  for (const [position, { method, takesEtag, request: fields }] of to.steps.entries()) {
+    const requestId = to.requestId ? `${to.requestId}-${position}` : ''
+    const named = { namespace: scope.namespace, [kind.idField]: id, requestId }
+    const request = { ...fields, ...named, ...(takesEtag ? { etag } : {}) }
+    const answer = await invoke(scope, kind, { method, request })
+    if (takesEtag) etag = textOf(answer[kind.field] as Message, 'etag')
+  }
 }

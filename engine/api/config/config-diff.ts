@@ -1,16 +1,13 @@
-// In which fields two definitions of a resource differ.
-// Owns: the comparison, by their JSON.  Does not: read or change resources.
+// The field-by-field diff of two definitions of a resource, compared as JSON.
 
 import { type JsonValue, type MessageOutputs, toJson } from '#proto'
-import { type ConfigKind, definitionOf, type Message } from './config-kinds.ts'
+import { snake } from '../service/checks.ts'
+import { type ConfigKind, definitionOf, mapFields, type Message } from './config-kinds.ts'
 import { withoutSecrets } from './config-secrets.ts'
 
 type FieldChange = MessageOutputs['FieldChange']
 
-/** Compared as a whole: their names are the owner's, not fields. */
-const maps: ReadonlySet<string> = new Set(['labels', 'metadata', 'headers', 'options'])
-
-/** `before` undefined: there is none. */
+/** `before` is undefined for a new resource. Maps are compared as a whole. */
 export function differences(
   kind: ConfigKind,
   before: Message | undefined,
@@ -31,7 +28,7 @@ function compare(
   [before, after]: readonly [JsonValue | undefined, JsonValue | undefined],
 ): void {
   const name = path.slice(path.lastIndexOf('.') + 1)
-  if (isObject(before) && isObject(after) && !maps.has(name)) {
+  if (isObject(before) && isObject(after) && !mapFields.has(name)) {
     for (const field of new Set([...Object.keys(before), ...Object.keys(after)])) {
       const below = path === '' ? snake(field) : `${path}.${snake(field)}`
       compare(found, below, [before[field], after[field]])
@@ -50,7 +47,7 @@ function isObject(value: JsonValue | undefined): value is { readonly [key: strin
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-/** With the names of maps in order: two texts are equal where the values are. */
+/** Canonical JSON: keys are sorted, so equal values give equal texts. */
 function textOf(value: JsonValue | undefined): string {
   return value === undefined ? '' : JSON.stringify(ordered(value))
 }
@@ -60,8 +57,4 @@ function ordered(value: JsonValue): JsonValue {
   if (!isObject(value)) return value
   const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))
   return Object.fromEntries(entries.map(([name, of]) => [name, ordered(of)]))
-}
-
-function snake(name: string): string {
-  return name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
 }

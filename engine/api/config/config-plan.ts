@@ -1,26 +1,25 @@
-// What has to change for a resource to be as it is given.
-// Owns: the comparison with what there is, on a copy that is changed instead of the cluster.
-// Does not: change anything (config-apply.ts).
+// Plans the changes that bring one resource to its desired state, by a dry run on a copy.
 
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import { SchedulerError } from '#engine/kernel/errors'
-import { Violations } from '#engine/kernel/violations'
+import { invalid, Violations } from '#engine/kernel/violations'
+import { joinKey } from '#machine'
 import type { MessageOutputs } from '#proto'
-import { type GivenResource, make, type Place, read, take } from './config-calls.ts'
+import { isMessage } from '../access/request-scope.ts'
+import { type ApplyScope, applySteps, type GivenResource, read, upsert } from './config-calls.ts'
 import { differences } from './config-diff.ts'
-import { type Message, textOf } from './config-kinds.ts'
-import { missingNames } from './config-references.ts'
+import { mapFields, type Message, textOf } from './config-kinds.ts'
 import { withSecrets } from './config-secrets.ts'
-import { heldKeysOf, type StateStep, stepsTo } from './config-states.ts'
+import { heldKeysOf, stepsTo } from './config-states.ts'
 
 export interface Plan {
   readonly given: GivenResource
   readonly action: 'NONE' | 'CREATE' | 'UPDATE'
-  /** What there is; undefined: nothing. */
+  /** The existing resource, if any. */
   readonly before: Message | undefined
-  /** Not only what holds it back differs. */
+  /** The definition differs, not only pauses, drains or key limits. */
   readonly redefines: boolean
-  /** A schedule without a time to come, now or from now on. */
+  /** The schedule is, or becomes, COMPLETED. */
   readonly isOver: boolean
   readonly fields: readonly MessageOutputs['FieldChange'][]
   readonly warnings: readonly string[]
@@ -29,7 +28,7 @@ export interface Plan {
 const completed = 'SCHEDULE_STATE_COMPLETED'
 
 export async function planOf(
-  copy: Place & { readonly table: ResourceReader },
+  copy: ApplyScope & { readonly table: ResourceReader },
   asGiven: GivenResource,
 ): Promise<Plan> {
   const { kind, id } = asGiven
@@ -40,11 +39,11 @@ export async function planOf(
   const given = { ...asGiven, message }
   const etag = textOf(before, 'etag')
   checkEtag(given, etag)
-  const isSaidOver = kind.field === 'schedule' && textOf(message, 'state') === completed
+  const isGivenOver = kind.field === 'schedule' && textOf(message, 'state') === completed
   const action = before === undefined ? 'CREATE' : 'UPDATE'
-  const made = await make(copy, {
+  const made = await upsert(copy, {
     given,
-    action,
+    isNew: before === undefined,
     etag: '',
     requestId: '',
     // Schedules are in the shards: the copy has none.
@@ -52,43 +51,39 @@ export async function planOf(
     isOver: kind.field === 'schedule',
   })
   const isOver = kind.field === 'schedule' && hasNoTime(made)
-  const warnings = missingNames(copy.table, kind, { message, namespace: copy.namespace })
-  if (isOver && !isSaidOver && before === undefined) return unmade(given, warnings)
+  const warnings = [...new Set(missingReferences(copy.table, copy.namespace, message))]
+  if (isOver && !isGivenOver && before === undefined) {
+    // A file may be applied again long after a one-off time in it has passed.
+    warnings.unshift(hasNoTimes)
+    return { given, action: 'NONE', before, redefines: false, isOver, fields: [], warnings }
+  }
   const wasOver = textOf(before, 'state') === completed
   const fields = differences(kind, before, made)
-  if (isOver && !isSaidOver && !wasOver && fields.length > 0) throw endsNow()
-  if (isSaidOver && !isOver) warnings.push(hasTimes)
-  if (isSaidOver && !wasOver) fields.push({ path: 'state', ...endOf(before) })
+  if (isOver && !isGivenOver && !wasOver && fields.length > 0) {
+    // Otherwise a running schedule would stop silently.
+    throw invalid(
+      'schedule.spec',
+      'has no time in the future: it runs now, and would never run again',
+    )
+  }
+  if (isGivenOver && !isOver) warnings.push(hasTimes)
+  if (isGivenOver && !wasOver) fields.push(completionOf(before))
   const redefines = fields.length > 0
   const queueId = id
   const { namespace, nowMs } = copy
   const keys = kind.field === 'queue' ? heldKeysOf(copy.table, { namespace, queueId }, nowMs) : []
-  const now = { message: before ?? (isSaidOver ? { state: completed } : made), keys }
-  const steps = isSaidOver ? [] : stepsTo(kind, given, now, nowMs)
-  if (kind.field === 'queue') await takeAll(copy, given, { steps, etag: textOf(made, 'etag') })
+  const now = { message: before ?? (isGivenOver ? { state: completed } : made), keys }
+  const steps = isGivenOver ? [] : stepsTo(kind, given, now, nowMs)
+  if (kind.field === 'queue') await applySteps(copy, given, { steps, etag: textOf(made, 'etag') })
   for (const { change } of steps) fields.push(change)
   return {
     given,
     action: before !== undefined && fields.length === 0 ? 'NONE' : action,
     before,
     redefines: redefines || before === undefined,
-    isOver: isSaidOver || (isOver && wasOver),
+    isOver: isGivenOver || (isOver && wasOver),
     fields,
     warnings,
-  }
-}
-
-/** Whatever holds it back now, until it is held back as it is to be. */
-export async function takeAll(
-  place: Place,
-  given: GivenResource,
-  to: { readonly steps: readonly StateStep[]; readonly etag: string; readonly requestId?: string },
-): Promise<void> {
-  let { etag } = to
-  for (const [position, step] of to.steps.entries()) {
-    const requestId = to.requestId ? `${to.requestId}-${position}` : ''
-    const after = await take(place, given, { ...step, etag, requestId })
-    if (after !== undefined) etag = textOf(after, 'etag')
   }
 }
 
@@ -102,40 +97,33 @@ function checkEtag({ kind, id, message, path }: GivenResource, etag: string): vo
   )
 }
 
-/** One that is counted from the end of a run has times as long as runs end. */
+/** An interval anchored at completion always has a next time, even if it is not known yet. */
 function hasNoTime(draft: Message): boolean {
   const { spec, nextTimes } = draft as unknown as MessageOutputs['Schedule']
   const follows = spec?.intervals.some(({ anchor }) => anchor === 'INTERVAL_ANCHOR_COMPLETION')
   return nextTimes.length === 0 && follows !== true
 }
 
-/** A file is applied again long after a single time in it has passed. */
-function unmade(given: GivenResource, warnings: readonly string[]): Plan {
-  const over = 'has no time to come, so it is not made; "state: SCHEDULE_STATE_COMPLETED" makes it'
-  return {
-    given,
-    action: 'NONE',
-    before: undefined,
-    redefines: false,
-    isOver: true,
-    fields: [],
-    warnings: [over, ...warnings],
-  }
-}
-
+const hasNoTimes =
+  'has no time to come, so it is not made; "state: SCHEDULE_STATE_COMPLETED" makes it'
 const hasTimes = 'is COMPLETED though it has times to come; leave out "state" for it to run'
 
-/** What runs now would stop without a word. */
-function endsNow(): SchedulerError {
-  const v = new Violations()
-  v.add('schedule.spec', 'has no time in the future: it runs now, and would never run again')
-  return v.toError()
+function completionOf(before: Message | undefined): MessageOutputs['FieldChange'] {
+  const state = textOf(before, 'state')
+  return { path: 'state', oldValue: state && `"${state}"`, newValue: `"${completed}"` }
 }
 
-function endOf(before: Message | undefined): {
-  readonly oldValue: string
-  readonly newValue: string
-} {
-  const state = textOf(before, 'state')
-  return { oldValue: state && JSON.stringify(state), newValue: JSON.stringify(completed) }
+const references = { credential: 'credential', signingSecret: 'secret' } as const
+
+/** Warns of secrets and credentials that a definition names: no export can bring them along. */
+function missingReferences(table: ResourceReader, namespace: string, part: Message): string[] {
+  return Object.entries(part).flatMap(([field, value]) => {
+    if (mapFields.has(field)) return []
+    if (isMessage(value)) return missingReferences(table, namespace, value)
+    if (typeof value !== 'string' || value === '' || !(field in references)) return []
+    const kind = references[field as keyof typeof references]
+    if (table.get(kind, joinKey(namespace, value)) !== undefined) return []
+    const remedy = `make it with "schedctl ${kind} create"`
+    return [`names the ${kind} "${value}", which is not there: ${remedy}`]
+  })
 }

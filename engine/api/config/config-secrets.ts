@@ -1,13 +1,13 @@
-// Values of headers that prove who the sender is: an export is kept in version control, so they are
-// not in it.
-// Owns: which those are, and that they stay as they are where an export is applied again.
-// Does not: know credentials, which definitions name and which are never given out.
+// Redacts authentication headers from exports, which end up in version control, and restores their
+// values when an export is applied.
 
 import type { Violations } from '#engine/kernel/violations'
+import { isMessage } from '../access/request-scope.ts'
+import { snake } from '../service/checks.ts'
 import type { Message } from './config-kinds.ts'
 
 /** Stands for the value that the cluster has. */
-export const keptSecret = '<secret>'
+export const secretPlaceholder = '<secret>'
 
 const isSecretName = (name: string): boolean =>
   /authorization|cookie|token|secret|password|api-?key/i.test(name)
@@ -15,12 +15,12 @@ const isSecretName = (name: string): boolean =>
 type Change = (value: string, path: readonly string[]) => string
 
 export function withoutSecrets<Part>(part: Part): Part {
-  return changed(part, [], () => keptSecret)
+  return changed(part, [], () => secretPlaceholder)
 }
 
 /**
- * With the values of `before`, of which there may be none; what is missing there is refused. A
- * value goes to the receiver that it was made for, wherever that stands by now, and to no other.
+ * Replaces each placeholder by its value in `before`, or adds a violation. A value follows its
+ * receiver to wherever that now appears in the definition, and never goes to another receiver.
  */
 export function withSecrets(
   message: Message,
@@ -29,17 +29,14 @@ export function withSecrets(
 ): Message {
   const known = carriersIn(before)
   return changed(message, [], (value, steps) => {
-    if (value !== keptSecret) return value
+    if (value !== secretPlaceholder) return value
     const carrier = steps.slice(0, -2)
     const name = steps.at(-1) ?? ''
-    const found = secretOf(known, { name, place: carrier.join('.'), to: at(message, carrier) })
+    const found = secretOf(known, { name, position: carrier.join('.'), to: at(message, carrier) })
     if (found !== undefined) return found
-    const field = steps
-      .map(snake)
-      .join('.')
-      .replaceAll(/\.(\d+)/g, '[$1]')
+    const field = steps.map((step, i) => (steps[i - 1] === 'headers' ? step : snake(step)))
     v.add(
-      `${path}.${field}`,
+      `${path}.${field.join('.').replaceAll(/\.(\d+)/g, '[$1]')}`,
       'was left out of the export, and there is none for this receiver here: make a credential ' +
         'with "schedctl credential create" and name it in "credential", or write the value',
     )
@@ -47,15 +44,15 @@ export function withSecrets(
   })
 }
 
-/** What has headers: the request of a webhook, or a message for a broker. */
+/** A part with headers: a webhook request or a broker message. */
 interface Carrier {
-  readonly place: string
+  readonly position: string
   readonly part: Message
 }
 
 function carriersIn(part: unknown, path: readonly string[] = []): Carrier[] {
-  if (typeof part !== 'object' || part === null || part instanceof Uint8Array) return []
-  const own = 'headers' in part ? [{ place: path.join('.'), part: part as Message }] : []
+  if (!isMessage(part)) return []
+  const own = 'headers' in part ? [{ position: path.join('.'), part }] : []
   const below = Object.entries(part).flatMap(([name, value]) => carriersIn(value, [...path, name]))
   return [...own, ...below]
 }
@@ -63,18 +60,18 @@ function carriersIn(part: unknown, path: readonly string[] = []): Carrier[] {
 const at = (part: unknown, steps: readonly string[]): unknown =>
   steps.reduce<unknown>((inner, step) => (inner as Message | undefined)?.[step], part)
 
-/** The one of the same address; or the one of this place, if only its path has changed. */
+/** The value for the same address, or for the same position if only the URL path has changed. */
 function secretOf(
   known: readonly Carrier[],
-  wanted: { readonly name: string; readonly place: string; readonly to: unknown },
+  wanted: { readonly name: string; readonly position: string; readonly to: unknown },
 ): string | undefined {
-  const { name, place, to } = wanted
+  const { name, position, to } = wanted
   const valueOf = ({ part }: Carrier): unknown => (part['headers'] as Message)[name]
   const same = known.filter(({ part }) => addressOf(part) === addressOf(to))
   const values = new Set(same.map(valueOf).filter((value) => typeof value === 'string'))
   const [only] = values
   if (values.size === 1) return only
-  const here = (values.size > 1 ? same : known).find((each) => each.place === place)
+  const here = (values.size > 1 ? same : known).find((each) => each.position === position)
   if (here === undefined || originOf(here.part) !== originOf(to)) return undefined
   const value = valueOf(here)
   return typeof value === 'string' ? value : undefined
@@ -92,9 +89,9 @@ function originOf(part: unknown): string {
   return URL.parse(url)?.origin ?? url
 }
 
-/** Values of headers whose names say that they are secret, wherever they are. */
+/** Maps the value of every secret header, at any depth. */
 function changed<Part>(part: Part, path: readonly string[], change: Change): Part {
-  if (typeof part !== 'object' || part === null || part instanceof Uint8Array) return part
+  if (!isMessage(part)) return part
   const isHeaders = path.at(-1) === 'headers'
   const entries = Object.entries(part).map(([name, value]): [string, unknown] => {
     if (!isHeaders) return [name, changed(value as unknown, [...path, name], change)]
@@ -103,8 +100,3 @@ function changed<Part>(part: Part, path: readonly string[], change: Change): Par
   if (Array.isArray(part)) return entries.map(([, value]) => value) as Part
   return Object.fromEntries(entries) as Part
 }
-
-const snake = (name: string, at: number, path: readonly string[]): string =>
-  path[at - 1] === 'headers'
-    ? name
-    : name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)

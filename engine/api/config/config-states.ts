@@ -1,11 +1,10 @@
-// What holds queues and schedules back beside their definitions: pauses, drains, limits of keys.
-// Owns: what an export says of it, and which calls bring it about.  Does not: make them
-// (config-apply.ts).
-//   RESOURCE-7. What a file does not say of a pause, a drain or a key stays as it is: somebody may
-//       have paused it for a reason that the file does not know.
+// Exports and plans the runtime state of queues and schedules: pauses, drains and key limits.
+//   RESOURCE-7. A pause, drain or key that a file does not mention stays as it is: an operator may
+//       have set it for a reason that the file does not know.
 
 import {
   type KeyMessage,
+  type KeyPlace,
   keyRecordOf,
   pauseInForce,
   recordedKeys,
@@ -18,27 +17,27 @@ import { type ConfigKind, type Message, textOf } from './config-kinds.ts'
 type PauseInfo = MessageOutputs['PauseInfo']
 type FieldChange = MessageOutputs['FieldChange']
 
-/** A resource with what holds it back. */
 export interface Held {
   readonly message: Message
   readonly keys: readonly KeyMessage[]
 }
 
-/** One call that brings a resource nearer to what was given. */
+/** One API call towards the desired state. */
 export interface StateStep {
   readonly method: string
   readonly request: Message
   readonly change: FieldChange
-  /** Calls about keys have none. */
+  /** False for calls about keys. */
   readonly takesEtag: boolean
 }
 
 const pausedState = /_STATE_PAUSED$/
 const workingState = /_STATE_(?:ACTIVE|RUNNING|DRAINING)$/
+const blankPause: PauseInfo = { reason: '', pausedBy: '', pauseTime: null, until: null }
 
 // ------------------------------------------------------------------------------------------ export
 
-/** Fields that an export adds to a definition; none for what is at work. */
+/** The state fields that an export adds to a definition; none for a running resource. */
 export function heldStateOf(kind: ConfigKind, message: Message): Message {
   if (kind.field !== 'queue' && kind.field !== 'schedule') return {}
   const state = textOf(message, 'state')
@@ -46,59 +45,56 @@ export function heldStateOf(kind: ConfigKind, message: Message): Message {
   const drain = infoIn(message, 'drain')
   const held = pausedState.test(state) || drain !== undefined ? { state } : {}
   const pause = pausedState.test(state) ? infoIn(message, 'pause') : undefined
-  return { ...held, ...(pause && { pause: said(pause) }), ...(drain && { drain: said(drain) }) }
+  return {
+    ...held,
+    ...(pause && { pause: portable(pause) }),
+    ...(drain && { drain: portable(drain) }),
+  }
 }
 
 /** Keys of a queue that have a limit, a weight or a pause of their own. */
-export function heldKeysOf(
-  table: ResourceReader,
-  place: { readonly namespace: string; readonly queueId: string },
-  nowMs: number,
-): KeyMessage[] {
-  return recordedKeys(table, place).flatMap((key) => {
-    const { message } = keyRecordOf(table, { ...place, key })
+export function heldKeysOf(table: ResourceReader, queue: KeyPlace, nowMs: number): KeyMessage[] {
+  return recordedKeys(table, queue).flatMap((key) => {
+    const { message } = keyRecordOf(table, { ...queue, key })
     const pause = pauseInForce(message, nowMs)
     const { limit, weight } = message
     if (limit === null && weight === 0 && pause === null) return []
-    const own = { namespace: '', queueId: '', key, pause: pause && said(pause) }
+    const own = { namespace: '', queueId: '', key, pause: pause && portable(pause) }
     return [{ ...message, ...own } as KeyMessage]
   })
 }
 
-/** Without who did it and when: that is of the cluster, not of the definition. */
-function said({ reason, until }: PauseInfo): PauseInfo {
+/** The actor and time of a pause are the cluster's history, not part of the definition. */
+function portable({ reason, until }: PauseInfo): PauseInfo {
   return { reason, pausedBy: '', pauseTime: null, until }
 }
 
 // ------------------------------------------------------------------------------------------- apply
 
-/** The pause that is wanted; undefined: none, or one whose end has passed. */
+/** Undefined if no pause is given, or it has expired. */
 export function wantedPause(message: Message, nowMs: number): PauseInfo | undefined {
   const state = textOf(message, 'state')
   const pause = infoIn(message, 'pause')
   const isWanted = pausedState.test(state) || (pause !== undefined && !workingState.test(state))
   if (!isWanted || state === 'SCHEDULE_STATE_COMPLETED') return undefined
-  const wanted = pause ?? { reason: '', pausedBy: '', pauseTime: null, until: null }
-  const untilMs = timestampMs(wanted.until)
-  return untilMs !== undefined && untilMs <= nowMs ? undefined : wanted
+  return unlessExpired(pause ?? blankPause, nowMs)
 }
 
-/** What is left to do for a resource to be held back as it was given, and not otherwise. */
+function unlessExpired(pause: PauseInfo | undefined, nowMs: number): PauseInfo | undefined {
+  return (timestampMs(pause?.until) ?? Infinity) <= nowMs ? undefined : pause
+}
+
+/** The calls that turn the current state into the given one. */
 export function stepsTo(kind: ConfigKind, given: Held, now: Held, nowMs: number): StateStep[] {
   if (kind.field !== 'queue' && kind.field !== 'schedule') return []
-  // What is over has no pause any more.
+  // A completed schedule cannot be paused.
   if (textOf(now.message, 'state') === 'SCHEDULE_STATE_COMPLETED') return []
-  const steps = [...pauseSteps(kind, given.message, now.message, nowMs)]
+  const steps = pauseSteps(kind.message, given.message, now.message, nowMs)
   if (kind.field === 'queue') steps.push(...drainSteps(given.message, now.message))
   return [...steps, ...given.keys.flatMap((key) => keySteps(key, now.keys, nowMs))]
 }
 
-function pauseSteps(
-  { message: name }: ConfigKind,
-  given: Message,
-  now: Message,
-  nowMs: number,
-): StateStep[] {
+function pauseSteps(name: string, given: Message, now: Message, nowMs: number): StateStep[] {
   const isPaused = pausedState.test(textOf(now, 'state'))
   const present = isPaused ? infoIn(now, 'pause') : undefined
   const wanted = wantedPause(given, nowMs)
@@ -116,8 +112,7 @@ function drainSteps(given: Message, now: Message): StateStep[] {
   const state = textOf(given, 'state')
   const present = infoIn(now, 'drain')
   const isDrained = state === 'QUEUE_STATE_DRAINING'
-  const none = { reason: '', pausedBy: '', pauseTime: null, until: null }
-  const wanted = infoIn(given, 'drain') ?? (isDrained ? (present ?? none) : undefined)
+  const wanted = infoIn(given, 'drain') ?? (isDrained ? (present ?? blankPause) : undefined)
   const change = changeOf('drain', present, wanted)
   if (wanted !== undefined) {
     if (present !== undefined && change.oldValue === change.newValue) return []
@@ -128,7 +123,7 @@ function drainSteps(given: Message, now: Message): StateStep[] {
   return [{ method: 'UndrainQueue', request: {}, change, takesEtag: true }]
 }
 
-/** A key that is named is as it is given: what is left out of it is taken away. */
+/** A listed key is replaced as a whole: omitted settings are removed. */
 function keySteps(given: KeyMessage, present: readonly KeyMessage[], nowMs: number): StateStep[] {
   const { key, limit, weight, pause } = given
   const now = present.find((each) => each.key === key)
@@ -141,8 +136,7 @@ function keySteps(given: KeyMessage, present: readonly KeyMessage[], nowMs: numb
     const change = { path, oldValue, newValue }
     steps.push({ method: 'SetKeyLimit', request: { key, limit, weight }, change, takesEtag: false })
   }
-  const untilMs = timestampMs(pause?.until)
-  const wanted = untilMs !== undefined && untilMs <= nowMs ? undefined : (pause ?? undefined)
+  const wanted = unlessExpired(pause ?? undefined, nowMs)
   const change = changeOf(`${path}.pause`, now?.pause ?? undefined, wanted)
   if (change.oldValue === change.newValue) return steps
   const method = wanted === undefined ? 'ResumeKey' : 'PauseKey'
@@ -155,17 +149,12 @@ function infoIn(message: Message, field: 'pause' | 'drain'): PauseInfo | undefin
   return (message[field] as PauseInfo | null | undefined) ?? undefined
 }
 
-function changeOf(
-  path: string,
-  before: PauseInfo | undefined,
-  after: PauseInfo | undefined,
-): FieldChange {
+function changeOf(path: string, before?: PauseInfo, after?: PauseInfo): FieldChange {
   return { path, oldValue: infoText(before), newValue: infoText(after) }
 }
 
-/** Empty: there is none. */
 function infoText(info: PauseInfo | undefined): string {
-  return info === undefined ? '' : JSON.stringify(toJson('PauseInfo', said(info)))
+  return info === undefined ? '' : JSON.stringify(toJson('PauseInfo', portable(info)))
 }
 
 function textOfJson(value: JsonValue): string {

@@ -9,7 +9,8 @@ import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { SchedulerError } from '#engine/kernel/errors'
 import { StandingClock } from '#engine/testing/solo-group'
 import { apiCodec, type MessageInputs, type MessageName, type MessageOutputs } from '#proto'
-import { ConnectionService } from './connection-service.ts'
+import { bindMethods } from '../testing/bound-methods.ts'
+import { connectionMethods } from './connection-service.ts'
 
 const call = { timeoutMs: 1_000 }
 
@@ -17,7 +18,7 @@ function serviceFor() {
   const door = new SoloTable()
   const users: string[] = []
   let answer = 'the broker is away'
-  const service = new ConnectionService({
+  const service = bindMethods(connectionMethods, {
     door,
     view: new ResourceView(door),
     clock: new StandingClock(),

@@ -1,206 +1,116 @@
-// Connections as resources: the brokers that messages of a namespace go to.
-// Owns: their checks; that one in use is not deleted.  Does not: connect (engine/delivery/brokers).
-//   RESOURCE-6. A connection goes only when no task that is left to run and no schedule names it.
+// ConnectionService: the message brokers of a namespace. engine/delivery/brokers connects to them.
+//   RESOURCE-6. A connection is deleted only when no unfinished task and no schedule names it.
 
 import { brokerKinds, parseAddress } from '#engine/catalog/broker-kinds'
 import { kindOf } from '#engine/catalog/connection-record'
-import type { ResourceChange } from '#engine/catalog/resource-table'
-import type { ConnectionMessage as Connection, Resource } from '#engine/catalog/resource-view'
+import type { ConnectionMessage as Connection } from '#engine/catalog/resource-view'
+import { ConnectionRegistry } from '#engine/delivery/brokers/connection-registry'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
-import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
-import { apiCodec, apiLimits, type MessageOutputs, namePatterns, statusObject } from '#proto'
-import { mergeMasked } from '../request/field-mask.ts'
-import { checkPaging } from '../request/paging.ts'
+import { toDuration } from '#engine/kernel/wire-time'
+import { usesConnection } from '#engine/shard/query/connection-use'
+import { idOf, lifeOf, type ScheduleRecord } from '#machine'
+import { apiCodec, apiLimits, namePatterns, statusObject } from '#proto'
+import type { CallContext, ResourceContext, ShardContext } from '../request/context.ts'
+import type { Methods } from '../request/methods.ts'
 import { checkText } from '../request/policy-input.ts'
+import { schedulesThat } from '../request/schedule-users.ts'
+import { onEveryShard } from '../request/shard-calls.ts'
+import { richStatusOf } from '../request/status.ts'
 import {
-  change,
-  checkEtag,
-  etagOf,
-  notFound,
-  pageOf,
-  refresh,
-  type ResourceContext,
-} from '../request/resource-calls.ts'
-import { type CallContext, richStatusOf } from '../request/status.ts'
-import { checkNamespace, checkRequestId } from '../request/validate.ts'
-
-interface Name {
-  readonly namespace: string
-  readonly id: string
-  readonly key: string
-}
+  createResource,
+  deleteResource,
+  type EditableType,
+  getResource,
+  listResources,
+  noRecordFields,
+  type ResourceName,
+  updateResource,
+  withRecordFields,
+} from '../service/crud.ts'
+import { busy, messageOf } from '../service/errors.ts'
 
 export interface ConnectionContext extends ResourceContext {
-  /** Tasks and schedules that use it, some of them if there are many. */
-  readonly users: (name: Name, call: CallContext) => Promise<readonly string[]>
+  /** A few of the tasks and schedules that use the connection. */
+  readonly users: (name: ResourceName, call: CallContext) => Promise<readonly string[]>
   /** Connects from this node; rejects with the reason if that fails. */
-  readonly test: (name: Name, timeoutMs: number) => Promise<{ readonly serverVersion: string }>
+  readonly test: ConnectionRegistry['test']
 }
 
 const codec = apiCodec('Connection')
-export const connectionFields = [
-  'description',
-  'addresses',
-  'credential',
-  'tls',
-  'options',
-  'kind',
-] as const
+export const connectionFields = ['description', 'addresses', 'credential', 'tls', 'options', 'kind']
 const addressesMax = 16
 const optionsMax = 64
+/** Tasks that a refused deletion names. */
+const namedMax = 5
+/** Rows read from the index of live tasks; few of them belong to tasks that have just ended. */
+const scanMax = 1_000
 
-export class ConnectionService {
-  private readonly context: ConnectionContext
+const connections: EditableType<Connection, ConnectionContext> = {
+  kind: 'connection',
+  message: 'Connection',
+  fields: connectionFields,
+  find: ({ view }, { namespace, id }) => view.connection(namespace, id),
+  toWire: withRecordFields,
+  check: checkConnection,
+  encode: ({ namespace }, next) => codec.encode({ ...next, ...noRecordFields, namespace }),
 
-  constructor(context: ConnectionContext) {
-    this.context = context
-  }
-
-  async create(
-    request: MessageOutputs['CreateConnectionRequest'],
-    call: CallContext,
-  ): Promise<object> {
-    const v = new Violations()
-    const requestId = checkRequestId(v, request.requestId)
-    const given = definitionIn(v, request.connection)
-    const name = nameOf(v, 'connection.', given)
-    checkConnection(v, given)
-    v.check()
-    await refresh(this.context, call)
-    if (this.context.view.namespace(name.namespace) === undefined) {
-      throw notFound('namespace', name.namespace)
-    }
-    if (request.validateOnly) return { connection: toWire({ record: undefined, message: given }) }
-    const value = encoded(name, given)
-    await change(this.context, { call, requestId, method: 'CreateConnection' }, () => [
-      { kind: 'connection', key: name.key, expected: 'absent', value },
-    ])
-    return { connection: this.read(name) }
-  }
-
-  async get(request: MessageOutputs['GetConnectionRequest'], call: CallContext): Promise<object> {
-    const name = checkedName(request)
-    await refresh(this.context, call)
-    return { connection: this.read(name) }
-  }
-
-  async list(
-    request: MessageOutputs['ListConnectionsRequest'],
-    call: CallContext,
-  ): Promise<object> {
-    const v = new Violations()
-    const namespace = checkNamespace(v, 'namespace', request.namespace)
-    const paging = checkPaging(v, request)
-    v.check()
-    await refresh(this.context, call)
-    const all = this.context.view.connections(namespace).map(toWire)
-    const page = pageOf(all, paging, ({ connectionId }) => connectionId)
-    return { connections: page.items, nextPageToken: page.nextPageToken }
-  }
-
-  async update(
-    request: MessageOutputs['UpdateConnectionRequest'],
-    call: CallContext,
-  ): Promise<object> {
-    const v = new Violations()
-    const requestId = checkRequestId(v, request.requestId)
-    const changes = definitionIn(v, request.connection)
-    const name = nameOf(v, 'connection.', changes)
-    v.check()
-    const mask = request.updateMask?.paths ?? []
-    const plan = (): ResourceChange[] => {
-      const found = this.context.view.connection(name.namespace, name.id)
-      if (found === undefined) throw notFound('connection', name.key)
-      const version = found.record?.version ?? 0
-      checkEtag(changes.etag, version, `connection ${name.key}`)
-      const current = found.message
-      const merged = mergeMasked(v, {
-        message: 'Connection',
-        current,
-        changes,
-        mask,
-        changeable: connectionFields,
-      })
-      if (merged.kind !== current.kind) {
-        v.add('connection.kind', `is ${kindOf(current) ?? ''} and can not be changed`)
-      }
-      checkConnection(v, merged)
-      v.check()
-      const value = encoded(name, merged)
-      return [{ kind: 'connection', key: name.key, expected: version, value }]
-    }
-    if (request.validateOnly) {
-      await refresh(this.context, call)
-      plan()
-    } else await change(this.context, { call, requestId, method: 'UpdateConnection' }, plan)
-    return { connection: this.read(name) }
-  }
-
-  async delete(
-    request: MessageOutputs['DeleteConnectionRequest'],
-    call: CallContext,
-  ): Promise<object> {
-    const v = new Violations()
-    const requestId = checkRequestId(v, request.requestId)
-    v.check()
-    const name = checkedName(request)
-    await refresh(this.context, call)
-    const found = this.context.view.connection(name.namespace, name.id)
-    if (found === undefined && request.allowMissing) return {}
-    if (found !== undefined) {
-      checkEtag(request.etag, found.record?.version ?? 0, `connection ${name.key}`)
-      await this.refuseUsed(name, call)
-    }
-    await change(this.context, { call, requestId, method: 'DeleteConnection' }, () => {
-      const now = this.context.view.connection(name.namespace, name.id)
-      checkEtag(request.etag, now?.record?.version ?? 0, `connection ${name.key}`)
-      return [{ kind: 'connection', key: name.key, expected: 'any', value: undefined }]
-    })
-    return {}
-  }
-
-  /** That a broker does not answer is the answer, and no failure of the call. */
-  async test(request: MessageOutputs['TestConnectionRequest'], call: CallContext): Promise<object> {
-    const name = checkedName(request)
-    await refresh(this.context, call)
-    this.read(name)
-    const startedMs = this.context.clock.monotonicMs()
-    const took = () => toDuration(this.context.clock.monotonicMs() - startedMs)
-    try {
-      const { serverVersion } = await this.context.test(name, call.timeoutMs)
-      return { error: null, duration: took(), serverVersion }
-    } catch (error) {
-      const cause = error instanceof Error ? error.message : String(error)
-      const told = new SchedulerError('CONNECTION_FAILED', cause, { cause: error })
-      return { error: statusObject(richStatusOf(told)), duration: took(), serverVersion: '' }
-    }
-  }
-
-  private async refuseUsed(name: Name, call: CallContext): Promise<void> {
-    const users = await this.context.users(name, call)
+  async assertUnused(context, name, call) {
+    const users = await context.users(name, call)
     if (users.length === 0) return
-    throw new SchedulerError(
-      'RESOURCE_BUSY',
-      `connection ${name.key} is used by ${users.join(', ')}; change or cancel them first`,
-      { metadata: { kind: 'connection', id: name.key } },
-    )
-  }
+    const problem = `connection ${name.key} is used by ${users.join(', ')}`
+    throw busy('connection', name.key, `${problem}; change or cancel them first`)
+  },
+}
 
-  private read(name: Name): Connection {
-    const found = this.context.view.connection(name.namespace, name.id)
-    if (found === undefined) throw notFound('connection', name.key)
-    return toWire(found)
+export const connectionMethods: Methods<'ConnectionService', ConnectionContext> = {
+  CreateConnection: async (...args) => ({
+    connection: (await createResource(connections, ...args)).resource,
+  }),
+  GetConnection: async (...args) => ({ connection: await getResource(connections, ...args) }),
+  ListConnections: (...args) => listResources(connections, ...args),
+  UpdateConnection: async (...args) => ({ connection: await updateResource(connections, ...args) }),
+  DeleteConnection: (...args) => deleteResource(connections, ...args),
+
+  /** An unreachable broker is the result of the test, not a failure of the call. */
+  async TestConnection(context, request, call) {
+    const { namespace, connectionId: id } = await getResource(connections, context, request, call)
+    const startedMs = context.clock.monotonicMs()
+    const took = () => toDuration(context.clock.monotonicMs() - startedMs)
+    try {
+      const { serverVersion } = await context.test({ namespace, id }, call.timeoutMs)
+      return { error: null, duration: took(), serverVersion }
+    } catch (cause) {
+      const error = new SchedulerError('CONNECTION_FAILED', messageOf(cause), { cause })
+      return { error: statusObject(richStatusOf(error)), duration: took(), serverVersion: '' }
+    }
+  },
+}
+
+/** Live tasks have an index of their own, so this is exact however many tasks have ended. */
+export function connectionUsers(context: ShardContext): ConnectionContext['users'] {
+  return async ({ namespace, id }, call) => {
+    const isUser = (schedule: ScheduleRecord): boolean => {
+      const callbacks = lifeOf(schedule).policy.callbacks.map(({ definition }) => definition)
+      return [schedule.template, ...callbacks].some((each) => usesConnection(each, id))
+    }
+    const page = { namespace, afterId: '', scanMax, limit: namedMax, stale: false }
+    const list = { ...page, kind: 'task', filter: { connectionInUse: id } } as const
+    const [schedules, pages] = await Promise.all([
+      schedulesThat(context, { namespace, isUser }, call),
+      onEveryShard(context, call, (shard, endMs) =>
+        context.router.call(shard, 'list', list, endMs),
+      ),
+    ])
+    const tasks = pages.flatMap((one) => one.tasks).map(({ key }) => `task ${idOf(key)}`)
+    return [...schedules.map((name) => `schedule ${name}`), ...tasks.slice(0, namedMax)]
   }
 }
 
-function definitionIn(v: Violations, given: Connection | null): Connection {
-  if (given === null) v.add('connection', 'is required')
-  v.check()
-  return given as Connection
-}
-
-function checkConnection(v: Violations, connection: Connection): void {
+function checkConnection(v: Violations, connection: Connection, current?: Connection): void {
+  if (current !== undefined && connection.kind !== current.kind) {
+    v.add('connection.kind', `is ${kindOf(current) ?? ''} and can not be changed`)
+  }
   const { description, addresses, credential, tls, options } = connection
   checkText({ v, field: 'connection.description' }, description, apiLimits.descriptionCharsMax)
   if (credential !== '' && !namePatterns.resourceId.test(credential)) {
@@ -221,61 +131,11 @@ function checkConnection(v: Violations, connection: Connection): void {
     const parsed = parseAddress(kind, address, tls)
     if (typeof parsed === 'string') v.add(`connection.addresses[${position}]`, parsed)
   }
-  checkOptions(v, options, brokerKinds[kind].options)
-}
-
-function checkOptions(
-  v: Violations,
-  options: Connection['options'],
-  known: (typeof brokerKinds)['SQS']['options'],
-): void {
+  const known = brokerKinds[kind].options
+  const names = Object.keys(known)
+  const choice = names.length === 0 ? 'there is none' : `known are ${names.join(', ')}`
   for (const [name, value] of Object.entries(options).slice(0, optionsMax + 1)) {
-    const check = known[name]
-    const names = Object.keys(known)
-    const field = `connection.options[${JSON.stringify(name)}]`
-    if (check === undefined) {
-      const what = names.length === 0 ? 'there is none' : `known are ${names.join(', ')}`
-      v.add(field, `is not an option of this kind: ${what}`)
-      continue
-    }
-    const wrong = check(value)
-    if (wrong !== '') v.add(field, wrong)
-  }
-}
-
-function checkedName({
-  namespace,
-  connectionId,
-}: Pick<Connection, 'namespace' | 'connectionId'>): Name {
-  const v = new Violations()
-  const name = nameOf(v, '', { namespace, connectionId })
-  v.check()
-  return name
-}
-
-function nameOf(
-  v: Violations,
-  path: string,
-  named: Pick<Connection, 'namespace' | 'connectionId'>,
-): Name {
-  const namespace = checkNamespace(v, `${path}namespace`, named.namespace)
-  const id = named.connectionId
-  if (!namePatterns.resourceId.test(id)) {
-    v.add(`${path}connection_id`, 'is required: 1 to 100 of [A-Za-z0-9_.-]')
-  }
-  return { namespace, id, key: `${namespace}/${id}` }
-}
-
-function encoded({ namespace, id }: Name, connection: Connection): Uint8Array {
-  const own = { namespace, connectionId: id, etag: '', createTime: null, updateTime: null }
-  return codec.encode({ ...connection, ...own })
-}
-
-function toWire({ record, message }: Resource<Connection>): Connection {
-  return {
-    ...message,
-    etag: etagOf(record?.version ?? 0),
-    createTime: toTimestamp(record?.createdMs ?? 0) as Connection['createTime'],
-    updateTime: toTimestamp(record?.updatedMs ?? 0) as Connection['updateTime'],
+    const problem = known[name]?.(value) ?? `is not an option of this kind: ${choice}`
+    if (problem !== '') v.add(`connection.options[${JSON.stringify(name)}]`, problem)
   }
 }

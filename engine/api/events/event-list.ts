@@ -1,10 +1,7 @@
-// A page of the events that are kept, of all shards, the newest first.
-// Owns: the order across shards, where the next page goes on.  Does not: keep events
-// (shard/event-log.ts), say which are wanted (event-wire.ts).
-//   EVENTLIST-1. Pages that follow each other tell every wanted event that was kept all the while,
-//       once.
-// A shard's events come in the order of its log, whatever its leaders' clocks said: shards are
-// merged by their heads, never sorted.
+// Merges the retained events of all shards into pages, newest first.
+//   EVENTLIST-1. Consecutive pages list each matching event that stayed retained exactly once.
+// A shard's events keep their log order whatever its leaders' clocks said, so the lists are merged
+// by their heads and never sorted.
 
 import type { EventsAnswer } from '#engine/scheduler/local-shard'
 import type { EventPosition, ShardEvent } from '#engine/shard/event-log'
@@ -13,27 +10,26 @@ import { apiLimits } from '#proto'
 import { type Positions, type Wanted, type WireEvent, wireOf } from './event-wire.ts'
 
 export const eventListLimits = {
-  /** Reads of one shard for one page; a page that found little by then is short, not the last. */
+  /** Reads of one shard for one page; after that the page is short, but not the last. */
   readsPerPageMax: 20,
-  /** Clocks of leaders differ by less: events before a range may stand behind some in it. */
+  /** Bound on clock skew between leaders: an event before a range may follow one inside it. */
   clockSlackMs: 10_000,
 } as const
 
 export type EventReader = (shard: number, request: EventsRequest) => Promise<EventsAnswer>
 
 interface Found {
-  readonly shard: number
   readonly event: ShardEvent
   readonly wire: WireEvent
 }
 
-/** What one shard brings to a page. */
+/** One shard's candidates for a page. */
 interface Part {
   readonly shard: number
   readonly found: readonly Found[]
-  /** Up to here everything was looked at. */
+  /** The shard was scanned up to this position. */
   readonly reached: EventPosition
-  /** Time of the last event that was looked at; undefined: there is nothing behind it. */
+  /** Time of the last scanned event; undefined if no events remain. */
   readonly openMs: number | undefined
 }
 
@@ -43,55 +39,44 @@ export interface EventPage {
   readonly next: Positions | undefined
 }
 
-export async function listEvents(
-  read: EventReader,
-  asked: {
-    readonly shards: readonly number[]
-    readonly from: Positions
-    readonly wanted: Wanted
-    readonly pageSize: number
-  },
-): Promise<EventPage> {
-  const { shards, from, wanted, pageSize } = asked
-  const parts = await Promise.all(
-    shards.map((shard) => partOf(read, { shard, before: from.get(shard), wanted, pageSize })),
-  )
+interface EventQuery {
+  readonly shards: readonly number[]
+  readonly from: Positions
+  readonly wanted: Wanted
+  readonly pageSize: number
+}
+
+export async function listEvents(read: EventReader, query: EventQuery): Promise<EventPage> {
+  const { shards, pageSize } = query
+  const parts = await Promise.all(shards.map((shard) => partOf(read, shard, query)))
   const taken = new Map<number, number>()
   const events: WireEvent[] = []
   while (events.length < pageSize) {
     const newest = newestOf(parts, taken)
     if (newest === undefined) return { events, next: undefined }
     const { part, event } = newest
-    // What this shard has behind it may be newer than what the others have.
+    // This shard's unscanned events may be newer than the other shards' candidates.
     if (event === undefined) break
     events.push(event.wire)
     taken.set(part.shard, (taken.get(part.shard) ?? 0) + 1)
   }
   if (newestOf(parts, taken) === undefined) return { events, next: undefined }
   const next: Positions = new Map(
-    parts.map((part) => [part.shard, goesOnAt(part, taken.get(part.shard) ?? 0)]),
+    parts.map((part) => [part.shard, resumePosition(part, taken.get(part.shard) ?? 0)]),
   )
   return { events, next }
 }
 
-async function partOf(
-  read: EventReader,
-  asked: {
-    readonly shard: number
-    readonly before: EventPosition | undefined
-    readonly wanted: Wanted
-    readonly pageSize: number
-  },
-): Promise<Part> {
-  const { shard, wanted, pageSize } = asked
+async function partOf(read: EventReader, shard: number, query: EventQuery): Promise<Part> {
+  const { from, wanted, pageSize } = query
   const limit = apiLimits.pageSizeMax
   const found: Found[] = []
-  let { before } = asked
+  let before = from.get(shard)
   for (let reads = 1; ; reads += 1) {
     const answer = await read(shard, { after: before, backwards: true, limit, waitMs: 0 })
     for (const [i, event] of answer.events.entries()) {
       const wire = wireOf(shard, event, { task: answer.tasks[i], answer, wanted })
-      if (wire !== undefined) found.push({ shard, event, wire })
+      if (wire !== undefined) found.push({ event, wire })
     }
     before = answer.next
     const lastMs = answer.events.at(-1)?.atMs ?? 0
@@ -103,7 +88,7 @@ async function partOf(
   }
 }
 
-/** The head that is the newest; without an event: one behind which nobody has looked yet. */
+/** The part with the newest head. `event` is undefined if that head is not scanned yet. */
 function newestOf(
   parts: readonly Part[],
   taken: ReadonlyMap<number, number>,
@@ -118,7 +103,7 @@ function newestOf(
   return newest
 }
 
-function goesOnAt({ found, reached }: Part, taken: number): EventPosition {
+function resumePosition({ found, reached }: Part, taken: number): EventPosition {
   const next = found[taken]?.event
   return next === undefined ? reached : { index: next.index, place: next.place + 1 }
 }

@@ -1,17 +1,15 @@
-// EventService: what happens, as a stream that can be taken up again, and as a list.
-// Owns: requests, the number of streams.  Does not: send a stream (event-watch.ts), join what the
-// shards keep to pages (event-list.ts), keep events (shard/event-log.ts).
+// EventService: events as a resumable stream (event-watch.ts) and as pages (event-list.ts).
 
-import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { eventTypes } from '#engine/shard/event-log'
 import type { MessageOutputs } from '#proto'
+import type { CallContext } from '../request/context.ts'
 import { checkPaging } from '../request/paging.ts'
-import type { CallContext } from '../request/status.ts'
-import { checkNamespace } from '../request/validate.ts'
+import { checkNamespaceOrAll } from '../service/checks.ts'
+import { tooManyStreams } from '../service/errors.ts'
 import { filterOf } from '../tasks/filter-input.ts'
 import { listEvents } from './event-list.ts'
-import { askEvents, type EventContext, eventSources } from './event-source.ts'
+import { type EventContext, eventSources, readEvents } from './event-source.ts'
 import { eventLimits, EventWatch, type WatchCall } from './event-watch.ts'
 import { readToken, wantedOf, writeToken } from './event-wire.ts'
 
@@ -23,22 +21,16 @@ export class EventService {
     this.context = context
   }
 
-  /** Sends events until the caller hangs up. Rejects with what ended it otherwise. */
+  /** Sends events until the caller disconnects. */
   async watch(call: WatchCall): Promise<void> {
     const v = new Violations()
     const { request } = call
-    const namespace =
-      request.namespace === '-' ? '-' : checkNamespace(v, 'namespace', request.namespace)
+    const namespace = checkNamespaceOrAll(v, request.namespace)
     const filter = filterOf({ v, field: 'task_filter' }, request.taskFilter)
     checkTypes(v, request.types)
     const positions = readToken(v, 'resume_token', request.resumeToken)
     v.check()
-    if (this.watchers >= eventLimits.watchersMax) {
-      throw new SchedulerError('OVERLOADED', 'this node serves as many streams as it may', {
-        metadata: { limit: 'watchersMax' },
-        retryAfterMs: 1_000,
-      })
-    }
+    if (this.watchers >= eventLimits.watchersMax) throw tooManyStreams('watchersMax')
     const { types, includeTask } = request
     const wanted = wantedOf({ namespace, types, filter, includeTask })
     this.watchers += 1
@@ -49,11 +41,9 @@ export class EventService {
     }
   }
 
-  /** What is kept, the newest first. */
   async list(request: MessageOutputs['ListEventsRequest'], call: CallContext): Promise<object> {
     const v = new Violations()
-    const namespace =
-      request.namespace === '-' ? '-' : checkNamespace(v, 'namespace', request.namespace)
+    const namespace = checkNamespaceOrAll(v, request.namespace)
     const { pageSize } = checkPaging(v, request)
     checkTypes(v, request.types)
     const positions = readToken(v, 'page_token', request.pageToken)
@@ -63,18 +53,21 @@ export class EventService {
     const deadlineMs = this.context.clock.monotonicMs() + call.timeoutMs
     const shards = eventSources(this.context)
     const { events, next } = await listEvents(
-      (shard, asked) => askEvents(this.context, shard, asked, deadlineMs),
+      (shard, query) => readEvents(this.context, shard, query, deadlineMs),
       { shards, from: positions, wanted, pageSize },
     )
     return { events, nextPageToken: next === undefined ? '' : writeToken(next) }
   }
 }
 
-/** Whoever waits for what this version never tells would wait for ever. */
+/** A watcher of a type that this version never emits would wait forever. */
 function checkTypes(v: Violations, types: readonly string[]): void {
   for (const [i, type] of types.entries()) {
     const name = type.replace('EVENT_TYPE_', '')
     if (eventTypes.some((known) => known === name)) continue
-    v.add(`types[${i}]`, `${name} is not told by this version; told are ${eventTypes.join(', ')}`)
+    v.add(
+      `types[${i}]`,
+      `${name} is not emitted by this version; it emits ${eventTypes.join(', ')}`,
+    )
   }
 }

@@ -1,5 +1,4 @@
-// Where events come from: each shard, and the directory, which stands among them as number 0.
-// Owns: the way to each.
+// The sources of events: every shard, and the metadata group as source 0.
 
 import type { GroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -12,7 +11,7 @@ export interface EventContext {
   readonly router: Router
   readonly clock: Clock
   readonly shardCount: () => number
-  /** Absent: there is none, and nothing is told of the cluster. */
+  /** Absent: there is no metadata group, and so there are no cluster events. */
   readonly directory?: Pick<MetadataReader, 'events'>
 }
 
@@ -21,14 +20,14 @@ export function eventSources({ shardCount, directory }: EventContext): number[] 
   return directory === undefined ? shards : [0, ...shards]
 }
 
-export async function askEvents(
+export async function readEvents(
   { router, clock, directory }: EventContext,
   source: number,
   request: EventsRequest,
   deadlineMs: number,
 ): Promise<EventsAnswer> {
   if (source !== 0 || directory === undefined) {
-    return await router.events(source as GroupId, request, deadlineMs)
+    return await router.call(source as GroupId, 'events', request, deadlineMs)
   }
   return await directory.events(request, Math.max(1, deadlineMs - clock.monotonicMs()))
 }

@@ -1,7 +1,6 @@
-// One stream of events to one reader.
-// Owns: the pace of the reader, its resume token.  Does not: keep events (shard/event-log.ts).
-// A stream holds nothing back: it reads on from where its reader is. A reader that is slower than
-// the cluster for an hour, or 100,000 events of a shard, is told so and starts anew.
+// One event stream to one reader, with its resume token. The stream buffers nothing: it reads the
+// shards' event logs at the reader's pace. A reader that falls behind by an hour, or by 100,000
+// events of a shard, gets EVENTS_GONE and must start again.
 
 import type { ServerWritableStream } from '@grpc/grpc-js'
 import type { Timer } from '#base/clock'
@@ -9,7 +8,7 @@ import { SchedulerError } from '#engine/kernel/errors'
 import type { EventsAnswer } from '#engine/scheduler/local-shard'
 import type { EventPosition } from '#engine/shard/event-log'
 import type { MessageOutputs } from '#proto'
-import { askEvents, type EventContext, eventSources } from './event-source.ts'
+import { type EventContext, eventSources, readEvents } from './event-source.ts'
 import { type Positions, type Wanted, wireOf, writeToken } from './event-wire.ts'
 
 export const eventLimits = {
@@ -19,9 +18,9 @@ export const eventLimits = {
   eventsPerMessageMax: 200,
 } as const
 
-/** A shard that has nothing to tell is asked again after so long. */
+/** Length of one long poll of a shard. */
 const waitMs = 2_000
-const askTimeoutMs = 5_000
+const readTimeoutMs = 5_000
 const heartbeatMs = 10_000
 const afterFailureMs = 200
 
@@ -32,14 +31,14 @@ export type WatchCall = Pick<
   'write' | 'end' | 'once' | 'cancelled'
 > & { readonly request: WatchRequest }
 
-/** One stream: a loop per shard, and one pen. */
+/** One read loop per shard, and a single writer. */
 export class EventWatch {
   private readonly context: EventContext
   private readonly call: WatchCall
   private readonly wanted: Wanted
-  /** What the reader was told, shard by shard: what its token says. */
-  private readonly told: Positions = new Map()
-  /** The reader has gone, or is told nothing more. */
+  /** The reader's position in each shard: the content of its resume token. */
+  private readonly positions: Positions = new Map()
+  /** Resolves when the reader disconnects or the stream fails. */
   private readonly over: PromiseWithResolvers<void> = Promise.withResolvers<void>()
   private ended = false
   private failure: unknown
@@ -57,11 +56,11 @@ export class EventWatch {
   async run(from: Positions): Promise<void> {
     for (const shard of eventSources(this.context)) {
       const position = from.get(shard) ?? (await this.endOf(shard))
-      this.told.set(shard, position)
+      this.positions.set(shard, position)
     }
-    // The first message says from where on: whoever breaks off now has missed nothing.
+    // The first message carries a resume token, so a reader that disconnects now misses nothing.
     await this.send([])
-    const loops = [...this.told].map(([shard, position]) => this.follow(shard, position))
+    const loops = [...this.positions].map(([shard, position]) => this.follow(shard, position))
     await Promise.race([this.over.promise, ...loops, this.beat()])
     this.end()
     if (this.failure !== undefined) throw this.failure
@@ -91,8 +90,8 @@ export class EventWatch {
 
   private async endOf(shard: number): Promise<EventPosition> {
     const request = { after: undefined, backwards: false, limit: 1, waitMs: 0 }
-    const deadlineMs = this.context.clock.monotonicMs() + askTimeoutMs
-    return (await askEvents(this.context, shard, request, deadlineMs)).next
+    const deadlineMs = this.context.clock.monotonicMs() + readTimeoutMs
+    return (await readEvents(this.context, shard, request, deadlineMs)).next
   }
 
   private async follow(shard: number, from: EventPosition): Promise<void> {
@@ -102,18 +101,18 @@ export class EventWatch {
       const limit = eventLimits.eventsPerMessageMax
       let answer: EventsAnswer
       try {
-        const deadlineMs = clock.monotonicMs() + askTimeoutMs
+        const deadlineMs = clock.monotonicMs() + readTimeoutMs
         const request = { after, backwards: false, limit, waitMs }
-        answer = await askEvents(this.context, shard, request, deadlineMs)
+        answer = await readEvents(this.context, shard, request, deadlineMs)
       } catch {
-        // Its leader changes; the events stay.
+        // The shard is changing its leader; its events are retained.
         await this.pause(afterFailureMs)
         continue
       }
       if (!answer.reaches) {
         this.failure = new SchedulerError(
           'EVENTS_GONE',
-          `events of shard ${shard} behind the resume token are not kept any more: start anew ` +
+          `events of shard ${shard} behind the resume token are not kept any more: start again ` +
             'without it, and look at the tasks themselves for what was missed',
         )
         return
@@ -129,8 +128,8 @@ export class EventWatch {
   }
 
   /**
-   * One message after the other; waits until the reader has taken enough. A token names what was
-   * written before it and with it, nothing that waits behind it.
+   * Serializes writes, and waits under backpressure. A token covers its own message and earlier
+   * ones, never one that is still queued.
    */
   private send(
     events: readonly object[],
@@ -138,11 +137,11 @@ export class EventWatch {
   ): Promise<void> {
     this.writing = this.writing.then(async () => {
       if (this.ended) return
-      if (upTo !== undefined) this.told.set(upTo.shard, upTo.next)
+      if (upTo !== undefined) this.positions.set(upTo.shard, upTo.next)
       if (events.length === 0 && upTo !== undefined) return
-      const hasRoom = this.call.write({ events, resumeToken: writeToken(this.told) })
+      const hasRoom = this.call.write({ events, resumeToken: writeToken(this.positions) })
       if (hasRoom) return
-      // Who has gone takes nothing more.
+      // A disconnected reader never drains.
       const drained = new Promise<void>((resolve) => this.call.once('drain', resolve))
       await Promise.race([drained, this.over.promise])
     })

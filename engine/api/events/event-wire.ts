@@ -1,4 +1,4 @@
-// Events as the API tells them, and which of them somebody wants.
+// Events as API messages, their filter, and the format of resume and page tokens.
 
 import type { Violations } from '#engine/kernel/violations'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
@@ -6,28 +6,16 @@ import type { EventsAnswer } from '#engine/scheduler/local-shard'
 import type { EventPosition, ShardEvent } from '#engine/shard/event-log'
 import { matcherOf, type TaskFilter } from '#engine/shard/query/task-filter'
 import { attemptToWire, taskToWire, visibleState } from '#engine/shard/task-output'
-import { splitKey, type TaskRecord } from '#machine'
+import { idOf, splitKey, type TaskRecord } from '#machine'
 import type { MessageOutputs } from '#proto'
 
 export type WireEvent = MessageOutputs['Event']
 
-/** Shard → where to go on. */
+/** The position at which to continue, by shard. */
 export type Positions = Map<number, EventPosition>
 
-export interface Wanted {
+interface EventFilter {
   /** '-': all. */
-  readonly namespace: string
-  readonly types: readonly string[]
-  readonly filter: TaskFilter
-  readonly matches: ReturnType<typeof matcherOf> | undefined
-  readonly includeTask: boolean
-  readonly taskId: string
-  readonly scheduleId: string
-  readonly fromMs: number
-  readonly untilMs: number
-}
-
-export function wantedOf(asked: {
   readonly namespace: string
   readonly types: readonly string[]
   readonly filter: TaskFilter
@@ -35,22 +23,24 @@ export function wantedOf(asked: {
   readonly taskId?: string
   readonly scheduleId?: string
   readonly time?: MessageOutputs['TimeRange'] | null
-}): Wanted {
-  const isFiltered = Object.keys(asked.filter).length > 0
+}
+
+export interface Wanted extends EventFilter {
+  readonly matches: ReturnType<typeof matcherOf> | undefined
+  readonly fromMs: number
+  readonly untilMs: number
+}
+
+export function wantedOf(request: EventFilter): Wanted {
   return {
-    namespace: asked.namespace,
-    types: asked.types,
-    filter: asked.filter,
-    matches: isFiltered ? matcherOf(asked.filter) : undefined,
-    includeTask: asked.includeTask === true,
-    taskId: asked.taskId ?? '',
-    scheduleId: asked.scheduleId ?? '',
-    fromMs: timestampMs(asked.time?.from) ?? 0,
-    untilMs: timestampMs(asked.time?.until) ?? Number.POSITIVE_INFINITY,
+    ...request,
+    matches: Object.keys(request.filter).length > 0 ? matcherOf(request.filter) : undefined,
+    fromMs: timestampMs(request.time?.from) ?? 0,
+    untilMs: timestampMs(request.time?.until) ?? Number.POSITIVE_INFINITY,
   }
 }
 
-/** Undefined: it was not asked for. */
+/** Undefined if the event does not match the filter. */
 export function wireOf(
   shard: number,
   event: ShardEvent,
@@ -65,39 +55,33 @@ export function wireOf(
   const type = `EVENT_TYPE_${event.type}` as WireEvent['type']
   const isTask = event.state !== undefined
   const isSchedule = event.type.startsWith('SCHEDULE_')
-  const scheduleId = isSchedule ? id : splitKey(task?.origin?.scheduleKey ?? '').id
+  const scheduleId = isSchedule ? id : idOf(task?.origin?.scheduleKey ?? '')
   if (wanted.namespace !== '-' && wanted.namespace !== namespace) return undefined
   if (wanted.types.length > 0 && !wanted.types.includes(type)) return undefined
-  if (wanted.taskId !== '' && !(isTask && id === wanted.taskId)) return undefined
-  if (wanted.scheduleId !== '' && scheduleId !== wanted.scheduleId) return undefined
+  if (wanted.taskId && !(isTask && id === wanted.taskId)) return undefined
+  if (wanted.scheduleId && scheduleId !== wanted.scheduleId) return undefined
   if (event.atMs < wanted.fromMs || event.atMs >= wanted.untilMs) return undefined
   if (wanted.matches !== undefined) {
-    // What is gone can not be looked at: it is not known to match.
+    // A deleted task cannot be shown to match.
     if (task === undefined) return undefined
     const state = visibleState(task, answer.clockMs)
     if (!wanted.matches(task, { state, nowMs: answer.clockMs })) return undefined
   }
   const attempt = task?.attempts.find(({ attempt: number }) => number === event.attempt)
   const view = { shard, clockMs: answer.clockMs, full: false }
-  const wire: Partial<WireEvent> = {
+  const wire = {
     eventId: `${shard}-${event.index}-${event.place}`,
     type,
-    time: toTimestamp(event.atMs) as WireEvent['time'],
+    time: toTimestamp(event.atMs),
     namespace,
     taskId: isTask ? id : '',
     scheduleId,
     queueId: event.queue,
     shard: event.shard ?? shard,
     message: event.message ?? '',
-    taskState: `TASK_STATE_${event.state ?? 'UNSPECIFIED'}` as WireEvent['taskState'],
-    attempt:
-      task === undefined || attempt === undefined
-        ? null
-        : (attemptToWire(task, attempt, true) as WireEvent['attempt']),
-    task:
-      wanted.includeTask && task !== undefined
-        ? (taskToWire(task, view) as WireEvent['task'])
-        : null,
+    taskState: `TASK_STATE_${event.state ?? 'UNSPECIFIED'}`,
+    attempt: task && attempt ? attemptToWire(task, attempt, true) : null,
+    task: task && wanted.includeTask ? taskToWire(task, view) : null,
   }
   return wire as WireEvent
 }

@@ -1,8 +1,7 @@
-// What a client says of a queue, checked.
-// Owns: validation of queues, and what of a request may not be set.
+// Validates the definition of a queue.
 
 import type { Violations } from '#engine/kernel/violations'
-import { apiLimits, type MessageOutputs, namePatterns } from '#proto'
+import { apiLimits, type MessageOutputs } from '#proto'
 import { checkLabels } from '../request/label-input.ts'
 import {
   checkDeadLetterPolicy,
@@ -33,11 +32,6 @@ export const queueFields = [
   'priority_aging',
   'overdue_after',
 ] as const
-
-export function checkQueueId(v: Violations, field: string, id: string | undefined): string {
-  if (!namePatterns.queueId.test(id ?? '')) v.add(field, 'must be 1 to 100 of [A-Za-z0-9_.-]')
-  return id ?? ''
-}
 
 export function checkQueue(v: Violations, queue: Queue): void {
   const at = (name: string) => ({ v, field: `queue.${name}` })

@@ -1,37 +1,44 @@
-// The numbers of a queue, asked of all shards at once.
-// Owns: the calls and the words of the answer.  Does not: count
-// (engine/scheduler/stats/queue-stats.ts).
+// Queue statistics: sums the shards' counts (scheduler/stats), and explains why ready tasks wait.
 
-import type { GroupId } from '#base/brand'
+import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
+import { isPaused } from '#engine/catalog/queue-record'
+import { SchedulerError } from '#engine/kernel/errors'
 import { toTimestamp } from '#engine/kernel/wire-time'
-import type { HostDelay } from '#engine/scheduler/limits/host-delays'
 import { combined, type QueueNumbers } from '#engine/scheduler/stats/queue-stats'
 import { hostReasons } from '#engine/scheduler/stats/task-hold'
+import { idOf, type QualifiedName } from '#machine'
 import type { MessageOutputs } from '#proto'
-import type { CallContext } from '../request/status.ts'
-import type { ServiceContext } from '../tasks/task-service.ts'
+import type {
+  CallContext,
+  ResourceContext,
+  ServiceContext,
+  ShardContext,
+} from '../request/context.ts'
+import { onEveryShard } from '../request/shard-calls.ts'
+import type { ListedWorker } from '../workers/list-workers.ts'
 
-export type QueueStats = MessageOutputs['QueueStats']
+type Queue = MessageOutputs['Queue']
+type QueueStats = MessageOutputs['QueueStats']
 
-export type StatsReader = (
-  place: { readonly namespace: string; readonly queue: string },
+/** GetQueue and ListQueues wait this long for statistics, then answer without them. */
+const statsWaitMs = 2_000
+/** Queues whose statistics are read concurrently. */
+const concurrentReadsMax = 10
+
+export interface QueueContext extends ServiceContext {
+  /** The workers connected to any node. */
+  readonly workers: () => Promise<readonly ListedWorker[]>
+}
+
+export async function readQueueNumbers(
+  context: ShardContext,
+  { namespace, id }: QualifiedName,
   call: CallContext,
-) => Promise<QueueNumbers>
-
-export function statsReader({
-  router,
-  clock,
-  shardCount,
-}: Pick<ServiceContext, 'router' | 'clock' | 'shardCount'>): StatsReader {
-  return async ({ namespace, queue }, call) => {
-    const deadlineMs = clock.monotonicMs() + call.timeoutMs
-    const shards = Array.from({ length: shardCount() }, (_, i) => (i + 1) as GroupId)
-    const request = { namespace, queue, stale: false }
-    const parts = await Promise.all(
-      shards.map((shard) => router.queueStats(shard, request, deadlineMs)),
-    )
-    return combined(parts)
-  }
+): Promise<QueueNumbers> {
+  const parts = await onEveryShard(context, call, (shard, deadlineMs) =>
+    context.router.call(shard, 'queueStats', { namespace, queue: id, stale: false }, deadlineMs),
+  )
+  return combined(parts)
 }
 
 /** Tasks that have not ended. */
@@ -39,70 +46,80 @@ export function liveCount({ byState }: QueueNumbers): number {
   return byState.PENDING + byState.RETRYING + byState.CLAIMED + byState.RUNNING
 }
 
-/** One that is connected and takes tasks of the queue. */
-export interface QueueWorker {
-  /** Empty: all. */
-  readonly handlers: readonly string[]
-  /** The room that it has. */
-  readonly credits: number
+/** A queue's definition is known even while a shard has no leader: only `stats` is left out. */
+export async function withStats(
+  context: QueueContext,
+  queues: readonly Queue[],
+  call: CallContext,
+): Promise<Queue[]> {
+  const deadlineMs = context.clock.monotonicMs() + Math.min(call.timeoutMs, statsWaitMs)
+  const results = [...queues]
+  const remaining = queues.entries()
+  const readRemaining = async (): Promise<void> => {
+    for (const [at, queue] of remaining) {
+      const timeoutMs = deadlineMs - context.clock.monotonicMs()
+      if (timeoutMs <= 0) return
+      try {
+        results[at] = { ...queue, stats: await statsOf(context, queue, { timeoutMs }) }
+      } catch (error) {
+        if (!(error instanceof SchedulerError) || error.tryAgain === 'no') throw error
+      }
+    }
+  }
+  await Promise.all(Array.from({ length: concurrentReadsMax }, readRemaining))
+  return results
 }
 
-function blockedBy(
-  { limitedBy, handlersWaiting, hostDelays }: QueueNumbers,
-  { heldBy, workers }: Pick<KnownOfQueue, 'heldBy' | 'workers'>,
-): QueueStats['blockedBy'] {
-  if (heldBy !== undefined) return [`BLOCK_REASON_${heldBy}`]
-  const reasons = new Set([...limitedBy, ...hostDelays.map(({ reason }) => hostReasons[reason])])
-  const isTaken = (handler: string): boolean =>
-    workers.some(({ handlers, credits }) => {
-      const takes = handler === '' || handlers.length === 0 || handlers.includes(handler)
-      return takes && credits > 0
-    })
-  if (!handlersWaiting.every(isTaken)) reasons.add('NO_WORKER')
-  return [...reasons].map((reason) => `BLOCK_REASON_${reason}` as const)
-}
-
-export interface KnownOfQueue {
-  /** Nothing of it starts, whatever else its tasks wait for. */
-  readonly heldBy: 'CLUSTER_PAUSED' | 'NAMESPACE' | 'QUEUE_PAUSED' | undefined
-  readonly ratePerSecond: number
-  readonly workers: readonly QueueWorker[]
-}
-
-export function statsToWire(numbers: QueueNumbers, known: KnownOfQueue): QueueStats {
-  const { workers } = known
-  const { byState, oldestDueMs, latenessP50Ms, latenessP99Ms } = numbers
+export async function statsOf(
+  context: QueueContext,
+  queue: Queue,
+  call: CallContext,
+): Promise<QueueStats> {
+  const { namespace, queueId: id } = queue
+  const counting = readQueueNumbers(context, { namespace, id }, call)
+  const [numbers, connected] = await Promise.all([counting, context.workers()])
+  const workers = connected.filter((one) => one.namespace === namespace && one.queues.includes(id))
+  const free = workers.filter(({ draining, credits }) => !draining && credits > 0)
+  const { byState, oldestDueMs } = numbers
   return {
     pendingCount: String(numbers.pending),
     readyCount: String(numbers.ready),
     inFlightCount: String(byState.CLAIMED + byState.RUNNING),
     retryingCount: String(numbers.retrying),
     deadLetterCount: String(byState.FAILED),
-    oldestReadyTime: toTimestamp(oldestDueMs) as QueueStats['oldestReadyTime'],
+    oldestReadyTime: toTimestamp(oldestDueMs),
     dispatchRate: numbers.startedPerSecond,
     failureRate: numbers.failedPerSecond,
-    latencyP50: latenessOf(latenessP50Ms),
-    latencyP99: latenessOf(latenessP99Ms),
-    blockedBy: numbers.ready > 0 ? blockedBy(numbers, known) : [],
+    latencyP50: toTimestamp(numbers.latenessP50Ms ?? 0),
+    latencyP99: toTimestamp(numbers.latenessP99Ms ?? 0),
+    blockedBy: numbers.ready > 0 ? blockedBy(context, queue, numbers, free) : [],
     workerCount: workers.length,
-    workerCredits: workers.reduce((sum, { credits }) => sum + credits, 0),
-    currentRateLimit: known.ratePerSecond,
-    hostDelays: numbers.hostDelays.map(delayToWire),
+    workerCredits: free.reduce((sum, { credits }) => sum + credits, 0),
+    currentRateLimit: queue.rateLimit?.maxDispatchesPerSecond ?? 0,
+    hostDelays: numbers.hostDelays.map(({ host, reason, nextTryMs, waiting, sinceMs = 0 }) => ({
+      host: idOf(host),
+      reason: `BLOCK_REASON_${hostReasons[reason]}`,
+      nextTryTime: toTimestamp(nextTryMs),
+      readyCount: String(waiting),
+      sinceTime: toTimestamp(sinceMs),
+    })),
   }
 }
 
-function delayToWire(delay: HostDelay): QueueStats['hostDelays'][number] {
-  const { host, reason, nextTryMs, waiting, sinceMs = 0 } = delay
-  return {
-    // The namespace is the queue's.
-    host: host.slice(host.indexOf('/') + 1),
-    reason: `BLOCK_REASON_${hostReasons[reason]}`,
-    nextTryTime: toTimestamp(nextTryMs) as QueueStats['oldestReadyTime'],
-    readyCount: String(waiting),
-    sinceTime: toTimestamp(sinceMs) as QueueStats['oldestReadyTime'],
-  }
-}
-
-function latenessOf(ms: number | undefined): QueueStats['latencyP50'] {
-  return ms === undefined ? null : (toTimestamp(ms) as QueueStats['latencyP50'])
+/** A pause hides every other reason. */
+function blockedBy(
+  { door, view, clock }: ResourceContext,
+  queue: Queue,
+  { limitedBy, handlersWaiting, hostDelays }: QueueNumbers,
+  freeWorkers: readonly ListedWorker[],
+): QueueStats['blockedBy'] {
+  const nowMs = clock.wallMs()
+  if (clusterPauseInForce(door.table, nowMs) !== null) return ['BLOCK_REASON_CLUSTER_PAUSED']
+  if (view.namespace(queue.namespace)?.message.paused) return ['BLOCK_REASON_NAMESPACE']
+  if (isPaused(queue, nowMs)) return ['BLOCK_REASON_QUEUE_PAUSED']
+  const reasons = new Set([...limitedBy, ...hostDelays.map(({ reason }) => hostReasons[reason])])
+  const isServed = (name: string): boolean =>
+    freeWorkers.some(({ handlers }) => !name || handlers.length === 0 || handlers.includes(name))
+  if (!handlersWaiting.every(isServed)) reasons.add('NO_WORKER')
+  return [...reasons].map((reason) => `BLOCK_REASON_${reason}` as const)
 }

@@ -1,26 +1,21 @@
-// The steps of an operation that deletes a queue: its tasks are cancelled, then it goes.
-// Owns: that it goes last (RESOURCE-4).  Does not: decide that it may
-// (engine/api/queues/queue-deletion.ts).
+// The operation that deletes a queue: cancels its tasks, then removes it (RESOURCE-4).
 
-import { type Clock, pause } from '#base/clock'
+import { pause } from '#base/clock'
 import { removalOf } from '#engine/catalog/queue-record'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { OperationStep } from '../operations/operation-runner.ts'
-import type { ResourceContext } from '../request/resource-calls.ts'
-import { cancelCommand, stepOf, type TaskStepsContext } from '../tasks/task-steps.ts'
-import { liveCount, type StatsReader } from './queue-stats-reader.ts'
+import type { ServiceContext } from '../request/context.ts'
+import { progress } from '../service/admin-operation.ts'
+import { tryChange } from '../service/leader-job.ts'
+import { cancelCommand, stepOf } from '../tasks/task-steps.ts'
+import { liveCount, readQueueNumbers } from './queue-stats-reader.ts'
 
-/** All tasks were cancelled: what is left is to look for late ones, and to remove the queue. */
+/** The cursor after all tasks are cancelled: check for late arrivals, then remove the queue. */
 const removes = 'remove'
-/** Before tasks that came meanwhile are looked for again. */
+/** Delay before late arrivals are cancelled. */
 const againMs = 200
 
-export interface QueueStepsContext extends TaskStepsContext, ResourceContext {
-  readonly stats: StatsReader
-  readonly clock: Clock
-}
-
-export function deleteQueueStep(context: QueueStepsContext): OperationStep {
+export function deleteQueueStep(context: ServiceContext): OperationStep {
   const cancel = stepOf(context, cancelCommand)
   return async (request, cursor, options) => {
     if (cursor !== removes) {
@@ -30,21 +25,18 @@ export function deleteQueueStep(context: QueueStepsContext): OperationStep {
     const { namespace } = request
     const queue = String(request.details['queue'])
     const { timeoutMs } = options
-    const nothing = { succeeded: 0, unchanged: 0, failures: [] }
-    // Whoever checked a task before the queue was DRAINING may have it committed only now.
-    const live = liveCount(await context.stats({ namespace, queue }, { timeoutMs }))
+    // A task that was validated before the queue became DRAINING may commit only now.
+    const live = liveCount(await readQueueNumbers(context, { namespace, id: queue }, { timeoutMs }))
     if (live > 0) {
       await pause(context.clock, againMs)
-      return { ...nothing, cursor: '' }
+      return progress('')
     }
-    const { door, clock } = context
-    await door.refresh(timeoutMs)
+    await context.door.refresh(timeoutMs)
     const changes = removalOf(context, namespace, queue)
-    if (changes.length === 0) return { ...nothing, cursor: undefined }
-    const set = { changes, requestHash: 0, atMs: clock.wallMs() }
-    const outcome = await door.change(set, timeoutMs)
-    // Someone changed it meanwhile: the page is done again.
+    if (changes.length === 0) return progress(undefined)
+    const outcome = await tryChange(context, changes, timeoutMs)
+    // After a concurrent change the runner retries this page.
     if (!outcome.ok) throw new SchedulerError('PROPOSAL_DROPPED', `it was ${outcome.code}`)
-    return { ...nothing, cursor: removes }
+    return progress(removes)
   }
 }

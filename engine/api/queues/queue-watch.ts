@@ -1,66 +1,50 @@
-// Looks at the queues now and then, on the node that leads the directory: a pause whose end has
-// come is written down as over, and a queue that is late says so.
-// Owns: what is told, once.  Does not: hold tasks back or let them go: a pause ends by its time.
-//   QUEUE-1. An alarm is told once, until no task is late any more. A new leader may tell it again.
+// Watches queues on the metadata leader: raises the overdue alarm, and records that a timed pause
+// has expired. The pause itself ends by its time, with or without that record.
+//   QUEUE-1. An alarm is raised once, until no task is overdue. A new leader may raise it again.
 
-import type { Clock } from '#base/clock'
 import { putOf } from '#engine/catalog/queue-record'
 import type { ResourceStore } from '#engine/catalog/resource-store'
-import type { QueueMessage, Resource, ResourceView } from '#engine/catalog/resource-view'
+import type { QueueMessage, Resource } from '#engine/catalog/resource-view'
 import { metadataEvent } from '#engine/cluster/metadata/journal'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
 import type { LoggedEvent } from '#engine/shard/event-log'
-import type { StatsReader } from './queue-stats-reader.ts'
+import type { ShardContext } from '../request/context.ts'
+import { resourceName } from '../service/crud.ts'
+import { LeaderJob, type LeaderJobContext, tryChange } from '../service/leader-job.ts'
+import { readQueueNumbers } from './queue-stats-reader.ts'
 
 export const queueWatchLimits = {
-  /** Between two looks. */
+  /** Between two rounds. */
   intervalMs: 5_000,
-  /** Shards answer within this time, or are asked with the next look. */
+  /** Shards answer within this time, or are asked in the next round. */
   timeoutMs: 5_000,
-  /** Ends of pauses that one look writes down. */
+  /** Expired pauses that one round records. */
   endsMax: 100,
 } as const
 
-export interface QueueWatchOptions {
+const failure = 'queues could not be checked; the next round tries again'
+
+export interface QueueWatchOptions extends LeaderJobContext, ShardContext {
   readonly door: ResourceStore
-  readonly view: ResourceView
-  readonly stats: StatsReader
-  readonly clock: Clock
-  /** Leads the directory now. */
-  readonly leads: () => boolean
-  readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
   readonly tell: (event: LoggedEvent) => void
 }
 
 export class QueueWatch {
   private readonly o: QueueWatchOptions
-  /** Queues whose alarm was told. */
+  /** Queues whose alarm has been raised. */
   private readonly late = new Set<string>()
   private watched: readonly Resource<QueueMessage>[] = []
   private generation = -1
-  private underWay = false
-  private nextMs = 0
+  private readonly job: LeaderJob
 
   constructor(options: QueueWatchOptions) {
     this.o = options
+    this.job = new LeaderJob(options, queueWatchLimits.intervalMs, failure)
   }
 
-  /** Called now and then. */
-  maintain(): void {
-    const { clock, leads, warn } = this.o
-    if (this.underWay || !leads() || clock.monotonicMs() < this.nextMs) return
-    this.underWay = true
-    void this.look()
-      .catch((error: unknown) => {
-        warn('queues could not be looked at; the next look does', { error: String(error) })
-      })
-      .finally(() => {
-        this.nextMs = clock.monotonicMs() + queueWatchLimits.intervalMs
-        this.underWay = false
-      })
-  }
+  readonly maintain = (): void => this.job.runIfDue(() => this.round())
 
-  async look(): Promise<void> {
+  async round(): Promise<void> {
     const { view, clock } = this.o
     if (view.generation !== this.generation) {
       this.generation = view.generation
@@ -69,27 +53,24 @@ export class QueueWatch {
     const nowMs = clock.wallMs()
     const over = this.watched.filter(({ message }) => hasEnded(message, nowMs))
     for (const queue of over.slice(0, queueWatchLimits.endsMax)) await this.resume(queue)
-    for (const { message } of this.watched) await this.judge(message)
+    for (const { message } of this.watched) await this.checkOverdue(message)
   }
 
-  /** The event follows from the change. */
+  /** The metadata group derives the event from this change. */
   private async resume(found: Resource<QueueMessage>): Promise<void> {
-    const { namespace, queueId: id } = found.message
-    const name = { namespace, id, key: `${namespace}/${id}` }
+    const name = resourceName(found.message.namespace, found.message.queueId)
     const resumed = { ...found.message, state: 'QUEUE_STATE_RUNNING', pause: null } as const
-    const { door, clock } = this.o
-    // Refused: somebody changed the queue meanwhile; the next look sees it as it is then.
-    const set = { changes: [putOf(name, found, resumed)], requestHash: 0, atMs: clock.wallMs() }
-    await door.change(set, queueWatchLimits.timeoutMs)
+    // If the queue has changed meanwhile, the next round sees it.
+    await tryChange(this.o, [putOf(name, found, resumed)], queueWatchLimits.timeoutMs)
   }
 
-  private async judge({ namespace, queueId, overdueAfter }: QueueMessage): Promise<void> {
-    const key = `${namespace}/${queueId}`
+  private async checkOverdue({ namespace, queueId, overdueAfter }: QueueMessage): Promise<void> {
+    const { key, ...name } = resourceName(namespace, queueId)
     const boundMs = durationMs(overdueAfter) ?? 0
     if (boundMs === 0) return
-    const { stats, clock, tell } = this.o
+    const { clock, tell } = this.o
     const { timeoutMs } = queueWatchLimits
-    const { oldestDueMs } = await stats({ namespace, queue: queueId }, { timeoutMs })
+    const { oldestDueMs } = await readQueueNumbers(this.o, name, { timeoutMs })
     const nowMs = clock.wallMs()
     const waitMs = oldestDueMs === 0 ? 0 : nowMs - oldestDueMs
     if (waitMs <= boundMs) this.late.delete(key)
@@ -102,7 +83,7 @@ export class QueueWatch {
   }
 }
 
-/** Most queues need no look: their number must not cost anything. */
+/** Most queues need no watching, and must cost a round nothing. */
 function isOfInterest({ pause, overdueAfter }: QueueMessage): boolean {
   return overdueAfter !== null || timestampMs(pause?.until) !== undefined
 }

@@ -1,7 +1,6 @@
-// Work on many over JSON, with a filter of which every part is empty: a variable that was not set,
-// not the wish to change everything there is. A message says no difference between an empty text
-// and none; JSON does, so it is refused here. `"filter": {}` means all, as it always did.
-// Owns: that rule.  Does not: check filters (api/tasks/filter-input.ts).
+// Refuses a bulk request whose filter fields are all empty: that is usually an unset variable, not
+// the wish to change everything. Protobuf cannot tell an empty string from an absent one, but JSON
+// can, so the check is here. `"filter": {}` still means all.
 
 import { JsonProblems, type JsonValue } from '#proto'
 
@@ -9,7 +8,6 @@ type Members = Readonly<Record<string, JsonValue>>
 
 const ofMany = /^(?:Bulk\w+|(?:Purge|Redrive)DeadLetters)Request$/
 
-/** Throws if the request names what it is about, and then says nothing of it. */
 export function refuseEmptyFilter(request: string, json: Members): void {
   if (!ofMany.test(request)) return
   const { filter = null, queueId = null, queue_id: sameId = null } = json

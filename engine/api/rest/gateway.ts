@@ -1,8 +1,7 @@
-// The API over HTTP and JSON, on the admin port: every call that is no stream, by its
-// `google.api.http` binding. The same handlers answer as over gRPC.
-// Owns: HTTP ↔ messages.  Does not: find methods (routes.ts), do anything that they promise.
-//   HTTP-1. A page of another origin can change nothing here: what writes is sent as JSON, for
-//       which a browser asks first, and is refused.
+// REST gateway on the admin port: transcodes HTTP and JSON to the unary gRPC handlers, by their
+// `google.api.http` bindings.
+//   HTTP-1. A cross-origin page cannot change anything (CSRF): writes must be sent as JSON, which
+//       needs a CORS preflight, and that is refused.
 
 import type { IncomingMessage } from 'node:http'
 import { status } from '@grpc/grpc-js'
@@ -12,7 +11,6 @@ import {
   apiLimits,
   fromJson,
   fromQuery,
-  type JsonProblem,
   JsonProblems,
   type JsonValue,
   putAt,
@@ -21,7 +19,8 @@ import {
   toJson,
   valueAt,
 } from '#proto'
-import { type CallContext, richStatusOf } from '../request/status.ts'
+import type { CallContext } from '../request/context.ts'
+import { richStatusOf } from '../request/status.ts'
 import { refuseEmptyFilter } from './empty-filter.ts'
 import { errorAnswer, type HttpAnswer } from './rest-error.ts'
 import type { Found, Routes } from './routes.ts'
@@ -34,7 +33,7 @@ export interface GatewayOptions {
     request: object,
     call: Pick<CallContext, 'peer' | 'proof'>,
   ) => Promise<object>
-  /** What is no refusal by name. */
+  /** Called for unexpected errors, which have no error code. */
   readonly onError: (path: string, error: unknown) => void
 }
 
@@ -58,17 +57,17 @@ export class RestGateway {
       if (url === null) return refused(`${path} is no path`, 400)
       const found = routes.find(verb === 'HEAD' ? 'GET' : verb, url.pathname)
       if (found === undefined) return this.unknown(verb, url.pathname)
-      const asked = await this.requestOf(request, url, found)
+      const message = await this.requestOf(request, url, found)
       const peer = `${request.socket.remoteAddress ?? ''}:${request.socket.remotePort ?? 0}`
       const authorization = request.headers.authorization ?? ''
       const proof = { authorization, certificate: certifiedName(request.socket) }
-      const told = await answer(found.route.method, asked, { peer, proof })
-      const answerJson = toJson(found.route.response, told as never, { emptyLists: true })
+      const response = await answer(found.route.method, message, { peer, proof })
+      const answerJson = toJson(found.route.response, response as never, { emptyLists: true })
       const body = JSON.stringify(answerJson)
       return { status: 200, headers: {}, body }
     } catch (error) {
       if (error instanceof Refusal) return refused(error.message, error.http)
-      // Of what the caller sent only the path is decoded outside of `requestOf`.
+      // The path is the only input that is decoded outside `requestOf`.
       if (error instanceof URIError) {
         return refused(`${path} is no path: write "%" as "%25" in it, as in every URL`, 400)
       }
@@ -87,10 +86,12 @@ export class RestGateway {
       }
       for (const [field, value] of values) {
         const given = valueAt(json, field)
-        // Whoever copied a body would change something else than what the path names.
-        const isSaid = (typeof given === 'string' && given !== '') || typeof given === 'number'
-        if (isSaid && String(given) !== value) {
-          throw new JsonProblems([contradiction(field, JSON.stringify(given), value)])
+        // A copied body must not change a resource other than the one in the path.
+        const isSet = (typeof given === 'string' && given !== '') || typeof given === 'number'
+        if (isSet && String(given) !== value) {
+          const [inBody, inPath] = [JSON.stringify(given), JSON.stringify(value)]
+          const both = `is ${inBody} in the body and ${inPath} in the path`
+          throw new JsonProblems([{ field, description: `${both}: leave it out of the body` }])
         }
         putAt(json, field, value)
       }
@@ -118,13 +119,7 @@ export class RestGateway {
   }
 }
 
-function contradiction(field: string, given: string, value: string): JsonProblem {
-  const both = `is ${given} in the body and ${JSON.stringify(value)} in the path`
-  const description = `${both}: leave it out of the body`
-  return { field, description }
-}
-
-/** What HTTP itself has to say. */
+/** An error of the HTTP layer, with its status code. */
 class Refusal extends Error {
   readonly http: number
 

@@ -1,4 +1,4 @@
-// Errors of the API as REST tells them: an HTTP status, and google.rpc.Status as JSON.
+// API errors over REST: an HTTP status, and google.rpc.Status as JSON.
 
 import { status } from '@grpc/grpc-js'
 import type { RichStatus, StatusDetail } from '#proto'
@@ -9,7 +9,7 @@ export interface HttpAnswer {
   readonly body: string
 }
 
-/** As google.rpc.Code says. */
+/** The mapping that google.rpc.Code documents. */
 const httpStatus: Readonly<Record<number, number>> = {
   [status.CANCELLED]: 499,
   [status.INVALID_ARGUMENT]: 400,
@@ -30,9 +30,14 @@ export function errorAnswer({ code, message, details }: RichStatus, http?: numbe
   const retry = details.find((detail) => detail.type === 'RetryInfo')
   const headers =
     retry === undefined ? {} : { 'retry-after': String(Math.ceil(retry.retryDelayMs / 1_000)) }
-  const told = http ?? httpStatus[code] ?? 500
-  const error = { code: told, message, status: status[code], details: details.flatMap(detailOf) }
-  return { status: told, headers, body: JSON.stringify({ error }) }
+  const httpCode = http ?? httpStatus[code] ?? 500
+  const error = {
+    code: httpCode,
+    message,
+    status: status[code],
+    details: details.flatMap(detailOf),
+  }
+  return { status: httpCode, headers, body: JSON.stringify({ error }) }
 }
 
 function detailOf(detail: StatusDetail): object[] {

@@ -1,5 +1,4 @@
-// Which method of the API a REST call means: the `google.api.http` options of the .proto files.
-// Owns: finding the method and the values in its path.  Does not: read bodies, answer.
+// REST routing: maps a verb and path to an API method, by the `google.api.http` options.
 
 import type { ServiceDefinition } from '@grpc/grpc-js'
 import { type HttpBinding, type MessageName, serviceDefinition, type ServiceName } from '#proto'
@@ -11,13 +10,13 @@ export interface Route {
   readonly response: MessageName
   /** Whether the body is the request; otherwise the query is. */
   readonly hasBody: boolean
-  /** Whether the path ends with a method of its own, as `:cancel`. */
+  /** Whether the path ends with a custom method, such as `:cancel`. */
   readonly isCustom: boolean
 }
 
 export interface Found {
   readonly route: Route
-  /** What the path says, by the fields of the request. */
+  /** Path parameters by request field. */
   readonly values: ReadonlyMap<string, string>
 }
 
@@ -53,7 +52,7 @@ export class Routes {
     return undefined
   }
 
-  /** The verbs with which a path is known. */
+  /** The verbs that a path supports. */
   verbsAt(path: string): string[] {
     const known = this.bindings.filter(({ pattern }) => pattern.test(path))
     return [...new Set(known.map(({ verb }) => verb))]

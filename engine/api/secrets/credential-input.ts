@@ -1,6 +1,4 @@
-// What a client says of a credential, checked.
-// Owns: the rules of each kind.  Does not: try credentials: whether a server takes them shows when
-// they are used.
+// Validates the form of each kind of credential. Whether a server accepts it shows only in use.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import type { CredentialMessage } from '#engine/catalog/secrets/secret-records'
@@ -13,7 +11,7 @@ export const credentialKinds = ['bearer', 'basic', 'oauth', 'tls', 'aws', 'heade
 export type CredentialKind = (typeof credentialKinds)[number]
 
 const allowedHostsMax = 64
-/** Of a token, password or other secret word. */
+/** Characters of a token, password or other secret. */
 const materialCharsMax = 8 << 10
 const nameCharsMax = 1_024
 const pemCharsMax = 64 << 10
@@ -22,14 +20,16 @@ const secretHeader = /^[\t\x20-\x7e\x80-\xff]+$/
 
 type Part<Kind extends CredentialKind> = NonNullable<CredentialMessage[Kind]>
 
-interface Words {
-  /** Adds a violation of a field of the kind. */
+/** Checks of the fields of one kind. */
+interface FieldChecks {
   readonly at: (name: string) => Place
   /** 1 to `max` characters. */
   readonly require: (name: string, value: string, max?: number) => void
 }
 
-const checks: { readonly [Kind in CredentialKind]: (part: Part<Kind>, words: Words) => void } = {
+type Check<Kind extends CredentialKind> = (part: Part<Kind>, fields: FieldChecks) => void
+
+const checks: { readonly [Kind in CredentialKind]: Check<Kind> } = {
   bearer({ token }, { at, require }) {
     require('token', token)
     if (token !== '' && !/^[\x21-\x7e]+$/.test(token))
@@ -59,13 +59,11 @@ const checks: { readonly [Kind in CredentialKind]: (part: Part<Kind>, words: Wor
     require('certificate_pem', certificatePem, pemCharsMax)
     require('private_key_pem', privateKeyPem, pemCharsMax)
     if (certificatePem === '' || privateKeyPem === '') return
-    const certificate = parsed(at('certificate_pem'), 'a certificate in PEM', () =>
-      certificateOf(certificatePem),
-    )
+    const certificate = checkCertificate(at('certificate_pem'), certificatePem)
     const key = parsed(at('private_key_pem'), 'a private key in PEM without a passphrase', () =>
       createPrivateKey(privateKeyPem),
     )
-    if (caPem !== '') parsed(at('ca_pem'), 'a certificate in PEM', () => certificateOf(caPem))
+    if (caPem !== '') checkCertificate(at('ca_pem'), caPem)
     if (certificate === undefined || key === undefined || certificate.checkPrivateKey(key)) return
     refuse(at('private_key_pem'), 'does not belong to the certificate')
   },
@@ -87,39 +85,26 @@ export function checkCredential(v: Violations, credential: CredentialMessage): v
   const at = (field: string): Place => ({ v, field: `credential.${field}` })
   checkText(at('description'), credential.description, apiLimits.descriptionCharsMax)
   checkHosts(at('allowed_hosts'), credential.allowedHosts, allowedHostsMax)
-  const kind = kindOf(credential)
-  if (kind === undefined)
-    refuse(at('kind'), `is required: give one of ${credentialKinds.join(', ')}`)
-  else checkKind(v, credential, kind)
-}
-
-function checkKind<Kind extends CredentialKind>(
-  v: Violations,
-  credential: CredentialMessage,
-  kind: Kind,
-): void {
-  const at = (name: string): Place => ({ v, field: `credential.${kind}.${name}` })
-  const check = checks[kind] as (part: Part<Kind>, words: Words) => void
-  check(credential[kind] as Part<Kind>, {
-    at,
+  const kind = credentialKinds.find((each) => credential[each])
+  if (kind === undefined) {
+    return refuse(at('kind'), `is required: give one of ${credentialKinds.join(', ')}`)
+  }
+  checks[kind](credential[kind] as never, {
+    at: (name) => at(`${kind}.${name}`),
     require: (name, value, max = materialCharsMax) => {
-      if (value === '') refuse(at(name), 'is required')
-      else checkText(at(name), value, max)
+      if (value === '') refuse(at(`${kind}.${name}`), 'is required')
+      else checkText(at(`${kind}.${name}`), value, max)
     },
   })
 }
 
-export function kindOf(credential: CredentialMessage): CredentialKind | undefined {
-  return credentialKinds.find((kind) => credential[kind])
+/** When the client certificate expires; 0 for other kinds. */
+export function expiryMsOf({ tls }: CredentialMessage): number {
+  return tls ? new X509Certificate(tls.certificatePem).validToDate.getTime() : 0
 }
 
-/** When a client certificate ends, in milliseconds since 1970; 0: it is none. */
-export function endOf({ tls }: CredentialMessage): number {
-  return tls ? certificateOf(tls.certificatePem).validToDate.getTime() : 0
-}
-
-function certificateOf(pem: string): X509Certificate {
-  return new X509Certificate(pem)
+function checkCertificate(place: Place, pem: string): X509Certificate | undefined {
+  return parsed(place, 'a certificate in PEM', () => new X509Certificate(pem))
 }
 
 function refuse({ v, field }: Place, why: string): void {
@@ -130,7 +115,7 @@ function parsed<T>(place: Place, what: string, parse: () => T): T | undefined {
   try {
     return parse()
   } catch {
-    // The parser's words may hold a part of the text.
+    // The parser's message may quote part of the secret.
     refuse(place, `is not ${what}`)
     return undefined
   }

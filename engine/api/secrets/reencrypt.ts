@@ -1,18 +1,19 @@
-// What was sealed under an old key is sealed under the present one, so that the old can be thrown
-// away.
-// Owns: the walk over all records.  Does not: change what they hold.
+// Key rotation: re-encrypts all secrets under the current key, so that old keys can be discarded.
 
 import type { ResourceChange, ResourceRecord } from '#engine/catalog/resource-table'
+import { Keyring } from '#engine/catalog/secrets/keyring'
 import { resealed, sealedUnder } from '#engine/catalog/secrets/secret-records'
 import { SchedulerError } from '#engine/kernel/errors'
+import type { CallContext, ResourceContext } from '../request/context.ts'
 import { change } from '../request/resource-calls.ts'
-import type { CallContext } from '../request/status.ts'
-import type { SecretContext } from './secret-name.ts'
+export interface SecretContext extends ResourceContext {
+  readonly keyring: Keyring
+}
 
-/** Records in one change of the directory. */
-const resealedAtOnceMax = 100
+/** Records re-encrypted by one entry of the metadata group. */
+const batchMax = 100
 
-/** How many there were. Throws when the node has no key to seal with, or lacks an old one. */
+/** Returns the number of records. Throws if the node lacks the current key or an old one. */
 export async function reencryptAll(context: SecretContext, call: CallContext): Promise<number> {
   const { keyring, door, clock } = context
   const keyId = keyring.currentId
@@ -22,16 +23,16 @@ export async function reencryptAll(context: SecretContext, call: CallContext): P
     (['secret', 'credential'] as const)
       .flatMap((kind) => door.table.list(kind))
       .filter((record) => sealedUnder(record) !== keyId)
-      .slice(0, resealedAtOnceMax)
+      .slice(0, batchMax)
   let count = 0
   for (;;) {
     const timeoutMs = endMs - clock.monotonicMs()
     if (timeoutMs <= 0) {
-      const message = `${count} records were sealed anew, and there are more: call it again`
+      const message = `${count} records were re-encrypted, and there are more: call it again`
       throw new SchedulerError('OUTCOME_UNKNOWN', message)
     }
     let changes: ResourceChange[] = []
-    const write = { call: { timeoutMs }, requestId: '', method: 'ResealSecrets' }
+    const write = { call: { timeoutMs }, requestId: '', method: 'ResealSecrets' } // released name
     await change(context, write, () => {
       changes = old().map((record) => {
         const { kind, key, version: expected } = record

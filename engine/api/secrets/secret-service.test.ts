@@ -9,13 +9,13 @@ import { Keyring } from '#engine/catalog/secrets/keyring'
 import { StoredSecrets } from '#engine/catalog/secrets/secret-source'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { SchedulerError } from '#engine/kernel/errors'
-import { sumOfUsage } from '#engine/shard/query/usage'
 import { StandingClock } from '#engine/testing/solo-group'
 import { apiCodec, type MessageInputs, type MessageName, type MessageOutputs } from '#proto'
-import { NamespaceService } from '../namespaces/namespace-service.ts'
-import { CredentialService } from './credential-service.ts'
+import { namespaceMethods } from '../namespaces/namespace-service.ts'
+import { bindMethods, noShards } from '../testing/bound-methods.ts'
+import { credentialMethods } from './credential-service.ts'
 import { reencryptAll } from './reencrypt.ts'
-import { WebhookSecretService } from './webhook-secret-service.ts'
+import { webhookSecretMethods } from './webhook-secret-service.ts'
 
 const call = { timeoutMs: 1_000 }
 const hourMs = 3_600_000
@@ -32,8 +32,8 @@ function services({ hasKey = true } = {}) {
     door,
     context,
     clock,
-    secrets: new WebhookSecretService(context),
-    credentials: new CredentialService(context),
+    secrets: bindMethods(webhookSecretMethods, context),
+    credentials: bindMethods(credentialMethods, context),
     source: new StoredSecrets({ keyring, clock, table: () => door.table }),
   }
 }
@@ -213,8 +213,11 @@ test('all is sealed anew under the present key, and the old one is needed no mor
   }
   const credential = { credentialId: 'b', bearer: { token: 't' } }
   const before = contextOf('old')
-  await new WebhookSecretService(before).create(wire('CreateWebhookSecretRequest', {}), call)
-  const credentials = new CredentialService(before)
+  await bindMethods(webhookSecretMethods, before).create(
+    wire('CreateWebhookSecretRequest', {}),
+    call,
+  )
+  const credentials = bindMethods(credentialMethods, before)
   await credentials.create(wire('CreateCredentialRequest', { credential }), call)
   assert.equal(await reencryptAll(contextOf('new', 'old'), call), 2)
   assert.equal(await reencryptAll(contextOf('new', 'old'), call), 0)
@@ -226,10 +229,9 @@ test('all is sealed anew under the present key, and the old one is needed no mor
 
 test('a namespace does not go while it holds secrets or credentials', async () => {
   const { door, context, secrets } = services()
-  const namespaces = new NamespaceService({
+  const namespaces = bindMethods(namespaceMethods, {
     ...context,
-    contentCount: () => Promise.resolve(0),
-    usage: () => Promise.resolve(sumOfUsage([])),
+    ...noShards,
   })
   const namespace = 'shop'
   await namespaces.create(wire('CreateNamespaceRequest', { namespace: { namespace } }), call)

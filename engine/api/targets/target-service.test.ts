@@ -14,7 +14,8 @@ import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { SchedulerError } from '#engine/kernel/errors'
 import { StandingClock } from '#engine/testing/solo-group'
 import { apiCodec, type MessageInputs, type MessageName } from '#proto'
-import { TargetService } from './target-service.ts'
+import { bindMethods } from '../testing/bound-methods.ts'
+import { targetMethods } from './target-service.ts'
 
 const call = { timeoutMs: 1_000 }
 const url = 'https://hooks.example/services/a'
@@ -29,7 +30,7 @@ function fixture() {
   }
   const context = { door, view: new ResourceView(door), clock, random: createPrng(1).range }
   const targets = new DisabledTargets({ door: () => door, clock, warn })
-  return { door, told, targets, service: new TargetService(context) }
+  return { door, told, targets, service: bindMethods(targetMethods, context) }
 }
 
 function wire<Name extends MessageName>(name: Name, message: MessageInputs[Name]) {

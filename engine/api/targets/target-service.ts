@@ -1,82 +1,93 @@
-// Disabled targets as the API shows them: listed, enabled, disabled by hand.
-// Owns: the checks.  Does not: know what disables a target by itself (disabled-targets.ts).
+// TargetService: disables and enables webhook targets, and sets the rate limits of hosts. Automatic
+// disabling is in catalog/disabled-targets.ts; scheduler/limits enforces the limits.
 
 import {
-  type DisabledTargetMessage,
   plainUrl,
   readTarget,
   targetCodec,
   targetKey,
   type TargetName,
 } from '#engine/catalog/disabled-targets'
+import type { ResourceKind } from '#engine/catalog/resource-table'
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
-import { apiLimits, type MessageOutputs, namePatterns } from '#proto'
-import { checkText } from '../request/policy-input.ts'
-import { change, notFound, refresh, type ResourceContext } from '../request/resource-calls.ts'
-import type { CallContext, Handler } from '../request/status.ts'
+import { placeOfHost } from '#engine/scheduler/limits/limit-view'
+import { joinKey } from '#machine'
+import { apiCodec, apiLimits, type MessageName, namePatterns } from '#proto'
+import type { ResourceContext } from '../request/context.ts'
+import type { Methods, RequestOf } from '../request/methods.ts'
+import { checkRateLimit, checkText } from '../request/policy-input.ts'
+import { change, refresh } from '../request/resource-calls.ts'
 import { checkNamespace, checkRequestId } from '../request/validate.ts'
-import { pageOfKind } from './target-pages.ts'
+import { assertNamespace, findRecord, listResources, type ResourceType } from '../service/crud.ts'
 
-export class TargetService {
-  private readonly context: ResourceContext
+const hostLimitCodec = apiCodec('HostLimit')
+const connectionPattern = /^connection [^\s/]+$/
 
-  constructor(context: ResourceContext) {
-    this.context = context
-  }
+const disabledTargets = listedType('disabledTarget', 'DisabledTarget', 'targets')
+const hostLimits = listedType('hostLimit', 'HostLimit', 'hostLimits')
 
-  async list(
-    request: MessageOutputs['ListDisabledTargetsRequest'],
-    call: CallContext,
-  ): Promise<object> {
-    const decode = (value: Uint8Array) => targetCodec.decode(value)
-    const page = await pageOfKind(this.context, call, request, { kind: 'disabledTarget', decode })
-    return { targets: page.items, nextPageToken: page.nextPageToken }
-  }
+export const targetMethods: Methods<'TargetService', ResourceContext> = {
+  ListDisabledTargets: (...args) => listResources(disabledTargets, ...args),
+  ListHostLimits: (...args) => listResources(hostLimits, ...args),
 
-  async disable(
-    request: MessageOutputs['DisableTargetRequest'],
-    call: CallContext,
-  ): Promise<object> {
+  async DisableTarget(context, request, call) {
     const v = new Violations()
     checkText({ v, field: 'reason' }, request.reason, apiLimits.reasonCharsMax)
-    const { name, requestId } = nameOf(v, request)
-    const { table } = this.context.door
+    const name = checkTarget(v, request)
     const key = targetKey(name)
-    await change(this.context, { call, requestId, method: 'DisableTarget' }, () => {
-      if (this.context.view.namespace(name.namespace) === undefined) {
-        throw notFound('namespace', name.namespace)
-      }
-      if (readTarget(table, key) !== undefined) return []
-      const disableTime = toTimestamp(
-        this.context.clock.wallMs(),
-      ) as DisabledTargetMessage['disableTime']
-      const target = { ...name, reason: request.reason, taskId: '', disableTime }
-      const value = targetCodec.encode(target)
+    const { requestId, reason } = request
+    await change(context, { call, requestId, method: 'DisableTarget' }, () => {
+      assertNamespace(context, name.namespace)
+      if (readTarget(context.door.table, key) !== undefined) return []
+      const disableTime = toTimestamp(context.clock.wallMs())
+      const value = targetCodec.encode({ ...name, reason, taskId: '', disableTime })
       return [{ kind: 'disabledTarget', key, expected: 'absent', value }]
     })
-    return { target: readTarget(table, key) ?? null }
-  }
+    return { target: readTarget(context.door.table, key) ?? null }
+  },
 
-  async enable(request: MessageOutputs['EnableTargetRequest'], call: CallContext): Promise<object> {
-    const v = new Violations()
-    const { name, requestId } = nameOf(v, request)
-    const { table } = this.context.door
-    const key = targetKey(name)
-    await refresh(this.context, call)
-    const target = readTarget(table, key)
-    await change(this.context, { call, requestId, method: 'EnableTarget' }, () => [
+  async EnableTarget(context, request, call) {
+    const key = targetKey(checkTarget(new Violations(), request))
+    await refresh(context, call)
+    const target = readTarget(context.door.table, key) ?? null
+    await change(context, { call, requestId: request.requestId, method: 'EnableTarget' }, () => [
       { kind: 'disabledTarget', key, expected: 'any', value: undefined },
     ])
-    return { target: target ?? null }
-  }
+    return { target }
+  },
+
+  async SetHostLimit(context, request, call) {
+    const v = new Violations()
+    const requestId = checkRequestId(v, request.requestId)
+    const namespace = checkNamespace(v, 'namespace', request.namespace)
+    const host = checkHost(v, request.host)
+    const { limit } = request
+    checkRateLimit({ v, field: 'limit' }, limit)
+    v.check()
+    const key = placeOfHost(joinKey(namespace, host))
+    await change(context, { call, requestId, method: 'SetHostLimit' }, () => {
+      assertNamespace(context, namespace)
+      const version = context.door.table.get('hostLimit', key)?.version
+      if (limit === null && version === undefined) return []
+      const value = limit === null ? undefined : hostLimitCodec.encode({ namespace, host, limit })
+      return [{ kind: 'hostLimit', key, expected: version ?? 'absent', value }]
+    })
+    return { hostLimit: { namespace, host, limit } }
+  },
 }
 
-function nameOf(
-  v: Violations,
-  request: TargetName & { readonly requestId: string },
-): { readonly name: TargetName; readonly requestId: string } {
-  const requestId = checkRequestId(v, request.requestId)
+function listedType(
+  kind: ResourceKind,
+  message: MessageName,
+  plural: string,
+): ResourceType<object> {
+  const find = findRecord(kind, ({ value }) => apiCodec(message).decode(value))
+  return { kind, message, plural, find, toWire: (one) => one.message, pageTokenOf: (key) => key }
+}
+
+function checkTarget(v: Violations, request: RequestOf<'EnableTarget'>): TargetName {
+  checkRequestId(v, request.requestId)
   const namespace = checkNamespace(v, 'namespace', request.namespace)
   const { credential } = request
   if (URL.parse(request.url) === null) v.add('url', 'is not an absolute URL')
@@ -84,14 +95,15 @@ function nameOf(
     v.add('credential', 'is not the name of a credential')
   }
   v.check()
-  return { name: { namespace, url: plainUrl(request.url), credential }, requestId }
+  return { namespace, url: plainUrl(request.url), credential }
 }
 
-export function targetHandlers(context: ResourceContext): Readonly<Record<string, Handler>> {
-  const targets = new TargetService(context)
-  return {
-    'TargetService/ListDisabledTargets': (request, call) => targets.list(request, call),
-    'TargetService/DisableTarget': (request, call) => targets.disable(request, call),
-    'TargetService/EnableTarget': (request, call) => targets.enable(request, call),
-  }
+/** Names a host as its circuit breaker does: by the origin of a URL, or as a connection. */
+function checkHost(v: Violations, host: string): string {
+  if (host.length > apiLimits.urlCharsMax) v.add('host', 'is too long')
+  if (connectionPattern.test(host)) return host
+  const url = URL.parse(host)
+  if (url?.protocol === 'http:' || url?.protocol === 'https:') return url.origin
+  v.add('host', 'must be as https://api.example.com, or `connection` and the name of one')
+  return ''
 }

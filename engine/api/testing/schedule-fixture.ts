@@ -1,5 +1,5 @@
 // Schedules for tests from end to end: the services, the router, one shard's machine over LevelDB,
-// and its leader's duties about schedules, on a clock that a test moves.
+// and its leader's schedule driver, on a clock that a test moves.
 // Owns: the composition and the leader's turns.  Does not: execute attempts (a test does).
 
 import type { TestContext } from 'node:test'
@@ -19,21 +19,14 @@ import { restartSoloShard, type SoloShard, startSoloShard } from '#engine/testin
 import type { AttemptResult, Command, Outcome } from '#machine'
 import { apiCodec, apiLimits, type MessageName } from '#proto'
 import { CalendarChanges, type CalendarChangesOptions } from '../calendars/calendar-changes.ts'
-import { configHandlers } from '../config/config-handlers.ts'
 import { operationSteps } from '../operation-steps.ts'
 import { OperationRunner } from '../operations/operation-runner.ts'
-import { statsReader } from '../queues/queue-stats-reader.ts'
+import { operationMethods } from '../operations/operation-service.ts'
 import { QueueWatch } from '../queues/queue-watch.ts'
 import { Trimmer } from '../queues/trimmer.ts'
-import type { ResourceContext } from '../request/resource-calls.ts'
-import type { Handler } from '../request/status.ts'
-import { resourceHandlers } from '../resource-handlers.ts'
-import { scheduleHandlers } from '../schedules/schedule-handlers.ts'
-import type { ServiceContext } from '../tasks/task-calls.ts'
-import { TaskDefaults } from '../tasks/task-defaults.ts'
-import { taskHandlers } from '../tasks/task-handlers.ts'
-import { TaskQuotas } from '../tasks/task-quotas.ts'
-import { usageReader } from '../tasks/usage-reader.ts'
+import { type Handler, serve } from '../request/methods.ts'
+import { resourceHandlers, type ResourceServicesContext } from '../resource-handlers.ts'
+import { taskService } from '../tasks/task-handlers.ts'
 
 const random = createPrng(1).range
 
@@ -45,9 +38,8 @@ const turnsMax = 1_000
 /** There is no node that could be drained. */
 const aloneInTheCluster = {
   cluster: {
-    facts: () => Promise.resolve(undefined),
-    backup: () => Promise.reject(new Error('there is no cluster')),
-    scrub: () => Promise.reject(new Error('there is no cluster')),
+    call: () => Promise.reject(new Error('there is no cluster')),
+    tryCall: () => Promise.resolve(undefined),
   },
   topology: () => emptyTopology,
   isAlive: () => true,
@@ -57,7 +49,7 @@ const aloneInTheCluster = {
 export class ScheduleFixture {
   readonly shard: SoloShard
   readonly warnings: string[] = []
-  /** Events that the directory would be told. */
+  /** The events sent to the metadata group. */
   readonly told: string[] = []
   /** False: an older node may come to lead the shard. */
   hasNews = true
@@ -66,12 +58,12 @@ export class ScheduleFixture {
   private readonly t: TestContext
   private readonly door: SoloTable
   private readonly handlers: Readonly<Record<string, Handler>>
-  private readonly duties: ScheduleDriver
+  private readonly driver: ScheduleDriver
   private readonly runner: OperationRunner
   private readonly trimmer: Trimmer
   private readonly queueWatch: QueueWatch
-  /** What the leader of the directory heeds calendars with. */
-  readonly calendarDoors: CalendarChangesOptions
+  /** The context in which the metadata leader replans schedules. */
+  readonly calendarOptions: CalendarChangesOptions
   private readonly calendarChanges: CalendarChanges
 
   private constructor(t: TestContext, shard: SoloShard, door: SoloTable) {
@@ -89,24 +81,22 @@ export class ScheduleFixture {
     })
     const view = new ResourceView(door)
     const allowed = (): number => this.payloadBytesMax
-    const resources: ResourceContext = {
-      ...{ door, view, clock, random },
+    const shardCount = (): number => 1
+    const context: ResourceServicesContext = {
+      ...{ door, view, clock, random, router, shardCount },
+      workers: async () => [],
+      test: () => Promise.reject(new Error('this process connects to no brokers')),
       get payloadBytesMax() {
         return allowed()
       },
     }
-    const defaults = new TaskDefaults(resources)
-    const shardCount = (): number => 1
-    const quotas = new TaskQuotas(resources, usageReader({ router, clock, shardCount }))
-    const context: ServiceContext = { router, clock, random, shardCount, defaults, quotas }
     this.handlers = {
-      ...resourceHandlers(resources, context),
-      ...taskHandlers(context),
-      ...scheduleHandlers(context, resources),
-      ...configHandlers(context, resources),
+      ...resourceHandlers(context),
+      ...taskService(context),
+      ...serve('OperationService', context, operationMethods),
     }
     const calendars = calendarsOf(() => view)
-    this.duties = new ScheduleDriver({
+    this.driver = new ScheduleDriver({
       machine: () => shard.replica.machine,
       clock,
       cache: new ScheduleCache({ calendars, random }),
@@ -116,25 +106,24 @@ export class ScheduleFixture {
       this.warnings.push(message)
     }
     const leading = { door, clock, warn, leads: () => true }
-    const steps = operationSteps({ ...context, ...resources, ...aloneInTheCluster })
+    const steps = operationSteps({ ...context, ...aloneInTheCluster })
     this.runner = new OperationRunner({ ...leading, steps })
     const tell = ({ type }: LoggedEvent): void => {
       this.told.push(type)
     }
-    const stats = statsReader({ router, clock, shardCount })
-    this.queueWatch = new QueueWatch({ ...leading, view, stats, tell })
+    this.queueWatch = new QueueWatch({ ...leading, view, router, shardCount, tell })
     this.trimmer = new Trimmer({ ...leading, view, router, shardCount, tell })
-    this.calendarDoors = { ...leading, view, router, shardCount }
-    this.calendarChanges = new CalendarChanges(this.calendarDoors)
+    this.calendarOptions = { ...leading, view, router, shardCount }
+    this.calendarChanges = new CalendarChanges(this.calendarOptions)
   }
 
   /** Pauses that are over are written down, late queues say so. */
   watchQueues(): Promise<void> {
-    return this.queueWatch.look()
+    return this.queueWatch.round()
   }
 
   /** Schedules are planned by the days that their calendars have now. */
-  heedCalendars(): Promise<void> {
+  replanByCalendars(): Promise<void> {
     return this.calendarChanges.round()
   }
 
@@ -198,7 +187,7 @@ export class ScheduleFixture {
     for (let turn = 0; turn < turnsMax; turn += 1) {
       const { machine } = this.shard.replica
       machine.collectDue(1_000)
-      const { commands, bytes } = this.duties.plan(nowMs)
+      const { commands, bytes } = this.driver.plan(nowMs)
       if (commands.length === 0) return
       const write = { commands, bytes, returnTasks: [], returnSchedules: [] }
       await this.shard.local.write(write, 5_000)

@@ -1,13 +1,11 @@
-// A worker that is connected to this node: what it takes, the room it has, what it holds.
-// Owns: the counts, and what is sent to it.  Does not: ask shards (shard-link.ts), know the stream
-// (poll-stream.ts).
-//   WORKER-1. It never has more assignments than it gave credits; what is asked of shards is set
-//       aside.
+// A worker connected to this node: its queues, its credits (flow control) and its leases.
+//   WORKER-1. A worker never gets more assignments than it gave credits: credits are reserved
+//       while a lease request is in flight.
 
 import type { GroupId } from '#base/brand'
 import type { Interest } from '#engine/scheduler/work-calls'
 
-export interface WorkerFacts {
+export interface WorkerInfo {
   readonly namespace: string
   readonly workerId: string
   readonly sessionId: number
@@ -25,90 +23,74 @@ export interface WorkerLease {
   readonly key: string
   readonly token: number
   readonly shard: GroupId
-  /** When the attempt times out (monotonic clock: a leap of the other one ends nothing). */
+  /** On the monotonic clock, so that a jump of the wall clock times nothing out. */
   readonly timeoutAtMs: number
-  /** Its end is on its way to the shard: what the shard says of it meanwhile is that end. */
+  /** The worker's result is in flight, so a report that the lease has ended is no revocation. */
   isReporting: boolean
-  /** The worker was asked to end it: a later occurrence of its schedule waits. */
+  /** The worker was asked to end the attempt because a later occurrence of its schedule waits. */
   isAsked: boolean
 }
 
-/** What leaves to the worker: a PollTasksResponse. */
-export type Send = (message: object) => void
+interface WorkerStream {
+  /** Sends a PollTasksResponse. */
+  readonly send: (message: object) => void
+  readonly end: () => void
+  /** Backpressure: earlier messages are still buffered, so the worker gets no more tasks. */
+  readonly isBacklogged: () => boolean
+}
 
 export class ConnectedWorker {
-  readonly facts: WorkerFacts
+  readonly info: WorkerInfo
   readonly interests: readonly Interest[]
   readonly leases = new Map<string, WorkerLease>()
-  /** Shards where leases may stand that nobody knows of: an answer was lost. */
+  /** Shards that may have granted leases unknown to this node, because a response was lost. */
   readonly doubtful = new Set<GroupId>()
-  readonly send: Send
-  /** Ends the stream. */
-  readonly end: () => void
-  /** What was sent waits to leave: nothing more is to be given to it. */
-  private readonly isBacklogged: () => boolean
+  readonly stream: WorkerStream
   credits = 0
   isDraining = false
   /** Monotonic. */
   heardAtMs: number
   heardWallMs: number
-  private asked = 0
-  /** Leases that shards told of and nobody here knows: seen once already. */
-  private strange = new Set<string>()
+  /** Credits of lease requests in flight (WORKER-1). */
+  reservedCredits = 0
+  /** Leases unknown to this node that a shard has reported once. */
+  private unknownLeases = new Set<string>()
 
-  constructor(
-    facts: WorkerFacts,
-    door: {
-      readonly send: Send
-      readonly end: () => void
-      readonly isBacklogged: () => boolean
-      readonly nowMs: number
-    },
-  ) {
-    const { namespace, queues, handlers } = facts
-    this.facts = facts
+  constructor(info: WorkerInfo, stream: WorkerStream & { readonly nowMs: number }) {
+    const { namespace, queues, handlers } = info
+    this.info = info
     this.interests = queues.map((queue) => ({ namespace, queue, handlers }))
-    this.send = door.send
-    this.end = door.end
-    this.isBacklogged = door.isBacklogged
-    this.heardAtMs = door.nowMs
-    this.heardWallMs = facts.connectedAtMs
+    this.stream = stream
+    this.heardAtMs = stream.nowMs
+    this.heardWallMs = info.connectedAtMs
   }
 
   get name(): string {
-    return `${this.facts.namespace}/${this.facts.workerId}`
+    return `${this.info.namespace}/${this.info.workerId}`
   }
 
-  /** Room that nobody has been asked to fill. */
+  /** Credits that are not reserved. */
   get room(): number {
-    if (this.isDraining || this.isBacklogged()) return 0
-    return Math.max(0, this.credits - this.asked)
+    if (this.isDraining || this.stream.isBacklogged()) return 0
+    return Math.max(0, this.credits - this.reservedCredits)
   }
 
   addCredits(count: number): void {
-    this.credits = Math.min(this.facts.capacity, this.credits + count)
-  }
-
-  setAside(count: number): void {
-    this.asked += count
-  }
-
-  putBack(count: number): void {
-    this.asked -= count
+    this.credits = Math.min(this.info.capacity, this.credits + count)
   }
 
   hold(lease: Omit<WorkerLease, 'isReporting' | 'isAsked'>): void {
     const before = this.leases.get(lease.key)
     const isAsked = before?.token === lease.token && before.isAsked
     this.leases.set(lease.key, { ...lease, isReporting: false, isAsked })
-    this.strange.delete(`${lease.key} ${lease.token}`)
+    this.unknownLeases.delete(`${lease.key} ${lease.token}`)
   }
 
   drop(key: string, token: number): void {
     if (this.leases.get(key)?.token === token) this.leases.delete(key)
   }
 
-  /** Where it has something to renew. */
+  /** The shards where the worker has a session to renew. */
   shards(): ReadonlySet<GroupId> {
     const shards = new Set(this.doubtful)
     for (const { shard } of this.leases.values()) shards.add(shard)
@@ -116,14 +98,14 @@ export class ConnectedWorker {
   }
 
   /**
-   * A lease of its session that is not known here. True when it was so before: then no assignment
-   * of it is on its way, and it is to be given back.
+   * True when a shard reports an unknown lease of this worker's session for the second time: no
+   * assignment is in flight then, and the lease must be released.
    */
-  isStrange(key: string, token: number): boolean {
+  isOrphan(key: string, token: number): boolean {
     if (this.leases.get(key)?.token === token) return false
     const name = `${key} ${token}`
-    if (this.strange.delete(name)) return true
-    this.strange.add(name)
+    if (this.unknownLeases.delete(name)) return true
+    this.unknownLeases.add(name)
     return false
   }
 }

@@ -66,11 +66,12 @@ async function start(t: TestContext, ttlMs: number): Promise<Fixture> {
   t.after(() => gateway.close())
   const sent: Fixture['sent'] = []
   const hello = { workerId: 'w', queues: ['default'], capacity: 1 }
-  const { facts } = checkHello(
+  const { info } = checkHello(
     { ...hello, leaseTtl: { seconds: String(ttlMs / 1_000), nanos: 0 } },
-    { address: '', nowMs: clock.wallMs() },
+    '',
+    clock.wallMs(),
   )
-  const worker = new ConnectedWorker(facts, {
+  const worker = new ConnectedWorker(info, {
     send: (message) => sent.push(message),
     end: () => {},
     isBacklogged: () => fixture.isBacklogged,

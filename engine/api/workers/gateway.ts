@@ -1,15 +1,15 @@
-// Workers that are connected to this node, between their streams and the leaders of shards.
-// Owns: who is connected, who gets what waits where, and until when a worker may trust its leases.
-// Does not: know gRPC (poll-stream.ts), keep anything that cannot be lost: leases are the shards'.
-//   WORKER-3. What a worker is told to trust is less than what its sessions have: they were renewed
-//       after it had spoken, and live longer than it may be silent (LEADER-3).
-//   WORKER-4. A worker that is not heard for that long is disconnected, and not renewed any more.
+// Worker gateway: assigns tasks from shard leaders to the workers connected to this node, renews
+// their sessions and revokes their leases. All of its state may be lost: the shards own the leases.
+//   WORKER-3. A worker trusts its leases for less time than its sessions live: they were renewed
+//       after its keepalive, and outlive the time for which it may be silent (LEADER-3).
+//   WORKER-4. A worker that is silent for that long is disconnected and no longer renewed.
 
 import type { GroupId } from '#base/brand'
 import type { Clock, Timer } from '#base/clock'
 import type { RandomInt } from '#base/prng'
 import type { Router } from '#engine/cluster/router'
 import type { AttemptReport } from '#engine/delivery/attempt'
+import { toDuration } from '#engine/kernel/wire-time'
 import type {
   AwaitWorkAnswer,
   GoneReason,
@@ -18,7 +18,7 @@ import type {
   WorkOrder,
 } from '#engine/scheduler/work-calls'
 import { leaseToWire, taskToWire } from '#engine/shard/task-output'
-import { countedAttempts, splitKey, type TaskRecord } from '#machine'
+import { countedAttempts, idOf, splitKey, type TaskRecord } from '#machine'
 import { shardOf } from '#proto'
 import { ConnectedWorker, type WorkerLease } from './connected-worker.ts'
 import { sessionLifeMs } from './session-life.ts'
@@ -26,12 +26,12 @@ import { linkLimits, ShardLink, type Touch, type Touched } from './shard-link.ts
 import { notBegun, timedOut, vanished } from './worker-reports.ts'
 
 /**
- * Of its ttl: what was granted so long ago is not given to a worker any more. Its session lives a
- * quarter longer than a worker trusts, from the grant on (WORKER-3).
+ * A grant older than this share of the worker's TTL is released instead of assigned: counted from
+ * the grant, a session outlives the worker's trust by only a quarter (WORKER-3).
  */
 const lateShare = 0.25
-/** Silence and attempts that time out are looked for this often. */
-const lookMs = 500
+/** Interval of the check for silent workers and timed-out attempts. */
+const checkIntervalMs = 500
 
 export interface GatewayOptions {
   readonly nodeId: number
@@ -74,47 +74,47 @@ export class WorkerGateway {
       clock,
       interests: () => this.interests(),
       leases: () => this.leasesAt(group),
-      onWork: (one) => this.giveOut(one),
+      onWork: (one) => this.dispatch(one),
       onGone: (gone) => this.revokeGone(gone),
     })
     this.links.set(group, link)
     return link
   }
 
-  // ---- who is connected
+  // ---- connections
 
-  /** It takes part from now on; one of the same name is replaced. */
+  /** Replaces a connected worker of the same name. */
   add(worker: ConnectedWorker): void {
     const before = this.workers.get(worker.name)
     this.workers.set(worker.name, worker)
     if (before !== undefined) {
       const reason = 'another connection has the same worker_id'
-      before.send({ goAway: { reason, grace: { seconds: '0', nanos: 0 } } })
-      before.end()
+      before.stream.send({ goAway: { reason, grace: toDuration(0) } })
+      before.stream.end()
     }
     const names = worker.interests.map(nameOf)
     for (const group of this.allShards()) this.link(group).start(names)
-    this.lookLater()
+    this.scheduleCheck()
   }
 
   remove(worker: ConnectedWorker): void {
     if (this.workers.get(worker.name) === worker) this.workers.delete(worker.name)
   }
 
-  /** The node stops: workers go elsewhere, with what they hold. */
+  /** Asks workers to reconnect to another node. They keep their leases. */
   stop(graceMs: number): void {
     this.isStopping = true
     for (const worker of this.workers.values()) {
       worker.isDraining = true
       const grace = { seconds: String(Math.floor(graceMs / 1_000)), nanos: 0 }
-      worker.send({ goAway: { reason: 'the node stops', grace } })
+      worker.stream.send({ goAway: { reason: 'the node stops', grace } })
     }
   }
 
   close(): void {
     this.timer?.cancel()
     for (const link of this.links.values()) link.stop()
-    for (const worker of this.workers.values()) worker.end()
+    for (const worker of this.workers.values()) worker.stream.end()
     this.workers.clear()
   }
 
@@ -134,24 +134,20 @@ export class WorkerGateway {
     return found
   }
 
-  // ---- work for workers
+  // ---- assignments
 
-  /** The worker has room: whatever waits anywhere may be its. */
+  /** Called when a worker has gained credits: any shard may have tasks for it. */
   hasRoom(): void {
-    for (const link of this.links.values()) this.giveOut(link)
+    for (const link of this.links.values()) this.dispatch(link)
   }
 
-  private giveOut(link: ShardLink): void {
+  private dispatch(link: ShardLink): void {
     if (link.isLeasing) return
     link.isLeasing = true
-    this.leaseAll(link).then(
-      () => {
-        link.isLeasing = false
-      },
-      () => {
-        link.isLeasing = false
-      },
-    )
+    const done = (): void => {
+      link.isLeasing = false
+    }
+    this.leaseAll(link).then(done, done)
   }
 
   private async leaseAll(link: ShardLink): Promise<void> {
@@ -162,7 +158,7 @@ export class WorkerGateway {
     }
   }
 
-  /** In turn, so that nobody is first for ever. */
+  /** Round robin, so that no worker is always first. */
   private ordersFor(link: ShardLink): Order[] {
     const all = [...this.workers.values()]
     const orders: Order[] = []
@@ -172,7 +168,7 @@ export class WorkerGateway {
       if (worker.room === 0) continue
       const interests = worker.interests.filter((one) => link.hasWorkFor(nameOf(one)))
       if (interests.length === 0) continue
-      const { sessionId, workerId, ttlMs } = worker.facts
+      const { sessionId, workerId, ttlMs } = worker.info
       const count = Math.min(worker.room, linkLimits.orderMax)
       const order = {
         ...{ sessionId, nodeId: this.o.nodeId, ttlMs: sessionLifeMs(ttlMs) },
@@ -185,21 +181,21 @@ export class WorkerGateway {
 
   private async lease(link: ShardLink, orders: readonly Order[]): Promise<void> {
     const { clock } = this.o
-    const askedAtMs = clock.monotonicMs()
-    for (const { worker, order } of orders) worker.setAside(order.count)
+    const requestedAtMs = clock.monotonicMs()
+    for (const { worker, order } of orders) worker.reservedCredits += order.count
     try {
       const { tasks, clockMs } = await link.lease(orders)
-      const lateMs = clock.monotonicMs() - askedAtMs
+      const lateMs = clock.monotonicMs() - requestedAtMs
       for (const task of tasks) {
         const found = orders.find(({ order }) => order.sessionId === task.lease?.sessionId)
         if (found !== undefined) this.assign(found.worker, task, { link, clockMs, lateMs })
       }
     } catch (error) {
-      // They may have been granted (WORKER-2).
+      // The leases may have been granted (WORKER-2).
       for (const { worker } of orders) worker.doubtful.add(link.group)
       throw error
     } finally {
-      for (const { worker, order } of orders) worker.putBack(order.count)
+      for (const { worker, order } of orders) worker.reservedCredits -= order.count
     }
   }
 
@@ -213,7 +209,7 @@ export class WorkerGateway {
     if (lease === undefined) return
     const { token } = lease
     const isHere = this.workers.get(worker.name) === worker && !worker.isDraining
-    if (!isHere || lateMs > worker.facts.ttlMs * lateShare) {
+    if (!isHere || lateMs > worker.info.ttlMs * lateShare) {
       const report = notBegun(this.o.clock.wallMs(), 'its worker had gone, or it came too late')
       link.touch({ type: 'result', result: { key, token, report } }).catch(() => {})
       return
@@ -221,12 +217,12 @@ export class WorkerGateway {
     worker.credits -= 1
     const timeoutAtMs = this.o.clock.monotonicMs() + task.definition.attemptTimeoutMs
     worker.hold({ key, token, shard: link.group, timeoutAtMs })
-    worker.send({ assignment: assignmentOf(task, link.group, clockMs) })
+    worker.stream.send({ assignment: assignmentOf(task, link.group, clockMs) })
   }
 
-  // ---- what workers say
+  // ---- results and renewals
 
-  /** Tells a shard of an attempt's end. Resolves to whether it counts. */
+  /** Reports an attempt's result to its shard, which may refuse it as stale. */
   async report(
     worker: ConnectedWorker | undefined,
     held: HeldTask,
@@ -247,7 +243,7 @@ export class WorkerGateway {
     }
   }
 
-  /** Renews the worker's sessions, wherever it has some; rejects if nobody knows of that. */
+  /** Renews the worker's session at each of its shards. Rejects if an outcome is unknown. */
   async renew(worker: ConnectedWorker): Promise<void> {
     const shards = [...worker.shards()]
     await Promise.all(shards.map((shard) => this.renewAt(worker, this.link(shard))))
@@ -264,7 +260,7 @@ export class WorkerGateway {
     let isDoubtful = link.isLeasing
     for (const { key, token } of leases) {
       if (worker.leases.get(key)?.token === token) continue
-      if (!worker.isStrange(key, token) || link.isLeasing) {
+      if (!worker.isOrphan(key, token) || link.isLeasing) {
         isDoubtful = true
         continue
       }
@@ -274,53 +270,43 @@ export class WorkerGateway {
     if (!isDoubtful) worker.doubtful.delete(link.group)
   }
 
-  /** As long as it may be silent now: it may have said otherwise before. */
-  private renewal({ facts }: ConnectedWorker): Touch {
-    const session = { id: facts.sessionId, ttlMs: sessionLifeMs(facts.ttlMs) }
+  /** Carries the current TTL: an earlier connection of the worker may have chosen another. */
+  private renewal({ info }: ConnectedWorker): Touch {
+    const session = { id: info.sessionId, ttlMs: sessionLifeMs(info.ttlMs) }
     return { type: 'session', session }
   }
 
   /**
-   * What it held when it was connected before stands; what it holds no more is given up, nobody
-   * knows how far it came. Answers which it has lost.
+   * Reconciles leases after a reconnect. Leases that the worker still holds stay; the others end
+   * with an unknown outcome. Returns the leases that the worker holds but has lost.
    */
-  async resume(
-    worker: ConnectedWorker,
-    held: readonly { readonly key: string; readonly token: number }[],
-  ): Promise<{ readonly key: string; readonly token: number }[]> {
-    const lost: { key: string; token: number }[] = []
+  async resume(worker: ConnectedWorker, held: readonly HeldTask[]): Promise<HeldTask[]> {
     const byShard = new Map<GroupId, Map<string, number>>()
     for (const group of this.allShards()) byShard.set(group, new Map())
     for (const { key, token } of held) byShard.get(this.shardOf(key))?.set(key, token)
-    await Promise.all(
-      [...byShard].map(async ([shard, tokens]) => {
-        lost.push(...(await this.resumeAt(worker, this.link(shard), tokens)))
-      }),
-    )
-    return lost
+    const lost = [...byShard].map(([shard, own]) => this.resumeAt(worker, this.link(shard), own))
+    return (await Promise.all(lost)).flat()
   }
 
   private async resumeAt(
     worker: ConnectedWorker,
     link: ShardLink,
     held: ReadonlyMap<string, number>,
-  ): Promise<{ readonly key: string; readonly token: number }[]> {
+  ): Promise<HeldTask[]> {
     const shard = link.group
-    let standing: Touched['leases']
-    let asOfMs: number
+    let session: Touched
     try {
-      const { isGood, leases, clockMs } = await link.touch(this.renewal(worker))
-      standing = isGood ? leases : []
-      asOfMs = clockMs
+      session = await link.touch(this.renewal(worker))
     } catch (error) {
-      // Nobody knows: the next renewal tells.
+      // The outcome is unknown; the next renewal settles it.
       if (held.size === 0) return []
       throw error
     }
+    const standing = session.isGood ? session.leases : []
     const byKey = new Map(standing.map((lease) => [lease.key, lease]))
     const nowMs = this.o.clock.monotonicMs()
     for (const { key, token, timeoutAtMs: endsMs } of standing) {
-      const timeoutAtMs = nowMs + endsMs - asOfMs
+      const timeoutAtMs = nowMs + endsMs - session.clockMs
       if (held.get(key) === token) worker.hold({ key, token, shard, timeoutAtMs })
       else {
         const report = vanished(this.o.clock.wallMs())
@@ -332,7 +318,7 @@ export class WorkerGateway {
       .map(([key, token]) => ({ key, token }))
   }
 
-  // ---- what is taken from workers
+  // ---- revocations
 
   private revokeGone(gone: AwaitWorkAnswer['gone']): void {
     for (const { key, token, reason } of gone) {
@@ -349,29 +335,31 @@ export class WorkerGateway {
     reason: GoneReason | 'TIMED_OUT',
   ): void {
     const { key, token } = lease
-    // Its end is still to be told.
+    // The worker still has to report the result of a replaced attempt.
     if (reason === 'REPLACED') lease.isAsked = true
     else worker.drop(key, token)
-    const taskId = splitKey(key).id
+    const taskId = idOf(key)
     const leaseToken = String(token)
-    worker.send({ revocation: { taskId, leaseToken, reason: `REVOCATION_REASON_${reason}` } })
-  }
-
-  private lookLater(): void {
-    if (this.timer !== undefined) return
-    this.timer = this.o.clock.after(lookMs, () => {
-      this.timer = undefined
-      this.look()
-      if (this.workers.size > 0) this.lookLater()
+    worker.stream.send({
+      revocation: { taskId, leaseToken, reason: `REVOCATION_REASON_${reason}` },
     })
   }
 
-  private look(): void {
+  private scheduleCheck(): void {
+    if (this.timer !== undefined) return
+    this.timer = this.o.clock.after(checkIntervalMs, () => {
+      this.timer = undefined
+      this.checkTimeouts()
+      if (this.workers.size > 0) this.scheduleCheck()
+    })
+  }
+
+  private checkTimeouts(): void {
     const nowMs = this.o.clock.monotonicMs()
     for (const worker of [...this.workers.values()]) {
-      if (nowMs - worker.heardAtMs > worker.facts.ttlMs) {
+      if (nowMs - worker.heardAtMs > worker.info.ttlMs) {
         this.remove(worker)
-        worker.end()
+        worker.stream.end()
         continue
       }
       for (const lease of [...worker.leases.values()]) {
@@ -388,7 +376,6 @@ function nameOf({ namespace, queue, handlers }: Interest): string {
   return `${namespace}/${queue}/${[...handlers].sort().join(',')}`
 }
 
-/** What a worker is told of a task that it is to run. */
 export function assignmentOf(task: TaskRecord, shard: number, clockMs: number): object {
   const { lease, definition, key } = task
   const { maxAttempts } = definition.retry
@@ -396,7 +383,7 @@ export function assignmentOf(task: TaskRecord, shard: number, clockMs: number): 
     task: taskToWire(task, { shard, clockMs, full: true, isForReceiver: true }),
     attempt: lease === undefined ? null : leaseToWire(lease),
     // An occurrence's task id is the schedule's and its nominal time.
-    idempotencyKey: splitKey(key).id,
+    idempotencyKey: idOf(key),
     lastAttempt: maxAttempts > 0 && countedAttempts(task) >= maxAttempts,
   }
 }

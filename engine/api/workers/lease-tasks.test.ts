@@ -16,9 +16,9 @@ import { leaseTasks } from './lease-tasks.ts'
 const otherNode = 2 as NodeId
 
 test('PAUSE-3: what one call leases of several shards is one order until it is answered', async (t) => {
-  const desk = await startSoloMatcher(t)
-  const { clock, local } = desk
-  await createWork(desk, 'a')
+  const solo = await startSoloMatcher(t)
+  const { clock, local } = solo
+  await createWork(solo, 'a')
   const ordered: unknown[] = []
   const router = new Router({
     ...{ self: soloNode, clock, shards: new Map([[soloGroup, local]]) },
@@ -42,8 +42,8 @@ test('PAUSE-3: what one call leases of several shards is one order until it is a
 })
 
 test('a worker that lost its rights while it waited is given nothing', async (t) => {
-  const desk = await startSoloMatcher(t)
-  const { clock, local } = desk
+  const solo = await startSoloMatcher(t)
+  const { clock, local } = solo
   const router = new Router({
     ...{ self: soloNode, clock, shards: new Map([[soloGroup, local]]) },
     replicasOf: () => [soloNode],
@@ -59,22 +59,22 @@ test('a worker that lost its rights while it waited is given nothing', async (t)
     if (isRevoked) throw refusal
     isWaiting()
   }
-  const request = { workerId: 'w', queues: ['default'], wait: { seconds: 20, nanos: 0 } }
+  const request = { workerId: 'w', queues: ['default'], wait: { seconds: '20', nanos: 0 } }
   const leased = leaseTasks(gateway, request, { timeoutMs: 30_000, assertStillMay })
   const refused = assert.rejects(leased, refusal)
   await waits
   isRevoked = true
-  await createWork(desk, 'a')
+  await createWork(solo, 'a')
   await refused
   assert.equal(local.replica.machine.leaseCount, 0)
 })
 
 test('WORKER-7: big tasks are leased as far as an answer holds them; the others wait', async (t) => {
-  const desk = await startSoloMatcher(t)
-  const { clock, local } = desk
+  const solo = await startSoloMatcher(t)
+  const { clock, local } = solo
   const words = { target: { worker: { handler: '' } }, contentType: '', labels: {}, metadata: {} }
   const spec = encodeSpec({ ...words, payload: Buffer.alloc(250_000, 'x') })
-  for (let at = 0; at < 20; at += 1) await createWork(desk, `t${at}`, { spec })
+  for (let at = 0; at < 20; at += 1) await createWork(solo, `t${at}`, { spec })
   const router = new Router({
     ...{ self: soloNode, clock, shards: new Map([[soloGroup, local]]) },
     replicasOf: () => [soloNode],

@@ -1,35 +1,30 @@
-// WorkerService.LeaseTasks: some tasks at once, each under a session of its own.
-// Owns: the look at one shard after the other, and the wait for the first.  Does not: keep
-// anything.
-//   WORKER-6. The sessions of a call that has a request id follow from it: repeated, it finds what
-//       it was given before.
-//   WORKER-7. What is leased fits into one message: a worker that can not read its answer would
-//       lose the attempts of all tasks in it.
+// WorkerService.LeaseTasks: a stateless long poll that leases each task under its own session.
+//   WORKER-6. Session ids derive from the request id, so a retry finds the tasks leased before.
+//   WORKER-7. The leased tasks fit into one message: a worker that cannot read the response would
+//       lose an attempt of each.
 
 import type { GroupId } from '#base/brand'
 import { pause } from '#base/clock'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
-import type { WireTimestamp } from '#engine/kernel/wire-time'
 import type { Interest } from '#engine/scheduler/work-calls'
 import { itemBytes } from '#engine/scheduler/work-plan'
-import { apiLimits } from '#proto'
-import type { CallContext } from '../request/status.ts'
+import { namespaceOf, type TaskRecord } from '#machine'
+import { apiLimits, type MessageOutputs } from '#proto'
+import type { CallContext } from '../request/context.ts'
+import { answerMs } from '../request/status.ts'
 import { checkNamespace, checkRequestId, checkSpan } from '../request/validate.ts'
 import { assignmentOf, type WorkerGateway } from './gateway.ts'
 import { sessionLifeMs } from './session-life.ts'
 import { linkLimits } from './shard-link.ts'
 import { checkInterests, checkWorkerId, sessionOf } from './worker-hello.ts'
 
-export interface LeaseRequest {
-  readonly namespace?: string
-  readonly workerId?: string
-  readonly queues?: readonly string[]
-  readonly handlers?: readonly string[]
-  readonly maxTasks?: number
-  readonly wait?: WireTimestamp | null
-  readonly leaseTtl?: WireTimestamp | null
-  readonly requestId?: string
+type LeaseRequest = Partial<MessageOutputs['LeaseTasksRequest']>
+
+export const leaseTtlSpan = {
+  unset: apiLimits.leaseTasksTtlMsDefault,
+  min: apiLimits.leaseTasksTtlMsMin,
+  max: apiLimits.leaseTasksTtlMsMax,
 }
 
 interface Wanted {
@@ -48,7 +43,7 @@ export async function leaseTasks(
   call: CallContext,
 ): Promise<object[]> {
   const wanted = wantedOf(gateway, request, call)
-  const found = wanted.isRepeatable ? await givenBefore(gateway, wanted) : []
+  const found = wanted.isRepeatable ? await leasedBefore(gateway, wanted) : []
   if (found.length > 0) return found
   const { clock } = gateway.o
   for (;;) {
@@ -74,18 +69,10 @@ function wantedOf(gateway: WorkerGateway, request: LeaseRequest, call: CallConte
     v.add('max_tasks', `must be 1 to ${max}`)
   const waitSpan = { unset: 0, min: 0, max: apiLimits.leaseTasksWaitMsMax }
   const waitMs = checkSpan(v, { field: 'wait', value: request.wait }, waitSpan)
-  const ttlMs = checkSpan(
-    v,
-    { field: 'lease_ttl', value: request.leaseTtl },
-    {
-      unset: apiLimits.leaseTasksTtlMsDefault,
-      min: apiLimits.leaseTasksTtlMsMin,
-      max: apiLimits.leaseTasksTtlMsMax,
-    },
-  )
+  const ttlMs = checkSpan(v, { field: 'lease_ttl', value: request.leaseTtl }, leaseTtlSpan)
   v.check()
   const { clock, random } = gateway.o
-  // The names of workers hold no line end: never the session of a stream.
+  // Worker ids contain no newline, so this never names the session of a stream.
   const name =
     requestId === '' ? `${random(0, 2 ** 31)} ${random(0, 2 ** 31)}` : `request ${requestId}`
   const base = `${namespace}/${worker}\n${name}`
@@ -97,16 +84,15 @@ function wantedOf(gateway: WorkerGateway, request: LeaseRequest, call: CallConte
     sessions: Array.from({ length: count }, (_, at) => sessionOf(`${base}\n${at}`)),
     lifeMs: sessionLifeMs(ttlMs),
     isRepeatable: requestId !== '',
-    // Time for the answer.
-    untilMs: Math.min(nowMs + waitMs, deadlineMs - 500),
+    untilMs: Math.min(nowMs + waitMs, deadlineMs - answerMs),
     deadlineMs,
   }
 }
 
-/** Of the tasks in one answer; the last one may go beyond (WORKER-7). */
+/** Bytes of tasks in one response; the last task may exceed it (WORKER-7). */
 const answerBytesMax = apiLimits.pageBytesMax - apiLimits.payloadBytesMax
 
-/** From one shard after the other, until there is enough; the first is another one each time. */
+/** Leases from one shard after another, starting at a random one, until it has enough. */
 async function leaseNow(gateway: WorkerGateway, wanted: Wanted): Promise<object[]> {
   const { router, random, nodeId } = gateway.o
   const shards = gateway.allShards()
@@ -116,16 +102,17 @@ async function leaseNow(gateway: WorkerGateway, wanted: Wanted): Promise<object[
   let failure: unknown
   let bytesMax = answerBytesMax
   for (const group of [...shards.slice(first), ...shards.slice(0, first)]) {
-    const { interests, worker, lifeMs } = wanted
+    const { interests, worker, lifeMs, deadlineMs } = wanted
     const orders = left
       .slice(0, linkLimits.orderMax)
       .map((sessionId) => ({ sessionId, nodeId, ttlMs: lifeMs, worker, interests, count: 1 }))
     if (orders.length === 0 || bytesMax <= 0) break
     try {
-      const { tasks, clockMs } = await router.leaseWork(
+      const { tasks, clockMs } = await router.call(
         group,
+        'leaseWork',
         { orders, bytesMax },
-        wanted.deadlineMs,
+        deadlineMs,
       )
       for (const task of tasks) {
         const at = left.indexOf(task.lease?.sessionId ?? 0)
@@ -136,34 +123,32 @@ async function leaseNow(gateway: WorkerGateway, wanted: Wanted): Promise<object[
     } catch (error) {
       if (!(error instanceof SchedulerError)) throw error
       failure = error
-      // What was maybe granted there is not asked for elsewhere: its session would be two.
+      // These sessions may now exist at this shard, so they must not be used at another.
       if (error.tryAgain === 'sameRequestId') left.splice(0, orders.length)
     }
   }
-  // What others gave is not lost over the one that did not answer.
+  // One failing shard must not lose the leases that the others granted.
   if (assignments.length === 0 && failure !== undefined) throw failure
   return assignments
 }
 
-async function givenBefore(gateway: WorkerGateway, wanted: Wanted): Promise<object[]> {
+async function leasedBefore(gateway: WorkerGateway, wanted: Wanted): Promise<object[]> {
   const { router } = gateway.o
   const sessions = wanted.sessions.map((id) => ({ id }))
   const found = await Promise.all(
     gateway.allShards().map(async (group: GroupId) => {
-      const ask = { sessions, touches: [], results: [] }
-      const answer = await router.touchWork(group, ask, wanted.deadlineMs)
+      const request = { sessions, touches: [], results: [] }
+      const answer = await router.call(group, 'touchWork', request, wanted.deadlineMs)
       const held = answer.sessions.flatMap(({ isAlive, leases }) => (isAlive ? leases : []))
       if (held.length === 0) return []
       const tasks = held.map(({ key }) => key)
       const read = { tasks, schedules: [], stale: false }
-      const { tasks: records, clockMs } = await router.read(group, read, wanted.deadlineMs)
-      // Sessions are numbers that names were made into: another one's may be the same.
-      const isTheirs = (key: string): boolean =>
-        wanted.interests.some(({ namespace }) => key.startsWith(`${namespace}/`))
+      const { tasks: records, clockMs } = await router.call(group, 'read', read, wanted.deadlineMs)
+      // Session ids are hashes, and may collide with those of another namespace.
+      const isOwn = ({ key }: TaskRecord): boolean =>
+        wanted.interests.some(({ namespace }) => namespace === namespaceOf(key))
       return records.flatMap((task) =>
-        task?.lease === undefined || !isTheirs(task.key)
-          ? []
-          : [assignmentOf(task, group, clockMs)],
+        task?.lease !== undefined && isOwn(task) ? [assignmentOf(task, group, clockMs)] : [],
       )
     }),
   )
@@ -175,11 +160,16 @@ async function anyWork(gateway: WorkerGateway, wanted: Wanted, leftMs: number): 
   const { router, clock } = gateway.o
   const waitMs = Math.max(1, Math.min(leftMs, linkLimits.pollMs))
   const { interests } = wanted
-  const ask = { interests, leases: [], after: undefined, waitMs }
+  const request = { interests, leases: [], after: undefined, waitMs }
   await Promise.race(
     gateway.allShards().map(async (group) => {
       try {
-        await router.awaitWork(group, ask, clock.monotonicMs() + waitMs + linkLimits.againMs)
+        await router.call(
+          group,
+          'awaitWork',
+          request,
+          clock.monotonicMs() + waitMs + linkLimits.againMs,
+        )
       } catch {
         await pause(clock, waitMs)
       }

@@ -1,102 +1,56 @@
-// WorkerService.ListWorkers: who is connected, to whichever node.
-// Owns: asking all nodes, filters, pages.  Does not: know workers of other nodes for longer than a
-// call: a node that does not answer is left out.
+// WorkerService.ListWorkers: the workers connected to any node. A node that does not answer is left
+// out.
 
-import type { NodeId } from '#base/brand'
 import { labelsMatch, parseSelector } from '#engine/kernel/label-selector'
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
+import type { ApiNode } from '../cluster/api-node.ts'
+import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
-import type { Handler } from '../request/status.ts'
-import { checkNamespace } from '../request/validate.ts'
-import type { ConnectedWorker } from './connected-worker.ts'
+import { pageOf } from '../request/resource-calls.ts'
+import { checkNamespaceOrAll } from '../service/checks.ts'
+import type { WorkerInfo } from './connected-worker.ts'
 import type { WorkerGateway } from './gateway.ts'
 
-/** A worker as one node tells another. */
-export interface ListedWorker {
-  readonly namespace: string
-  readonly workerId: string
-  readonly queues: readonly string[]
-  readonly handlers: readonly string[]
-  readonly capacity: number
+/** Travels between nodes, so its property names are a wire format. */
+export interface ListedWorker extends Omit<WorkerInfo, 'sessionId' | 'ttlMs'> {
   readonly credits: number
   readonly inFlightCount: number
-  readonly connectedAtMs: number
   readonly seenAtMs: number
   readonly nodeId: number
-  readonly address: string
-  readonly clientVersion: string
-  readonly labels: Readonly<Record<string, string>>
   readonly draining: boolean
 }
 
-interface ListRequest {
-  readonly namespace?: string
-  readonly pageSize?: number
-  readonly pageToken?: string
-  readonly queues?: readonly string[]
-  readonly labelSelector?: string
+export function workersHere({ workers, o: { nodeId } }: WorkerGateway): ListedWorker[] {
+  return [...workers.values()].map(({ info, credits, leases, heardWallMs, isDraining }) => {
+    const { sessionId: _1, ttlMs: _2, ...listed } = info
+    const state = { inFlightCount: leases.size, seenAtMs: heardWallMs, draining: isDraining }
+    return { ...listed, ...state, credits, nodeId }
+  })
 }
 
-export interface WorkerNodes {
-  readonly nodes: () => readonly NodeId[]
-  /** Empty when the node does not answer. */
-  readonly workersOf: (node: NodeId) => Promise<readonly ListedWorker[]>
+export async function allWorkers(node: ApiNode): Promise<ListedWorker[]> {
+  const answers = node.nodeIds().map((id) => node.cluster.tryCall(id, 'workers', {}))
+  return (await Promise.all(answers)).flatMap((answer) => answer?.workers ?? []) as ListedWorker[]
 }
 
-export function listHandlers(of: WorkerNodes): Readonly<Record<string, Handler>> {
-  return { 'WorkerService/ListWorkers': (request) => listWorkers(of, request) }
-}
-
-/** Of all nodes that answer. */
-export async function allWorkers(of: WorkerNodes): Promise<ListedWorker[]> {
-  const told = await Promise.all(of.nodes().map((node) => of.workersOf(node)))
-  return told.flat()
-}
-
-export function workersHere({ workers, o }: WorkerGateway): ListedWorker[] {
-  return [...workers.values()].map((worker) => listed(worker, o.nodeId))
-}
-
-function listed(worker: ConnectedWorker, nodeId: number): ListedWorker {
-  const { facts, credits, leases, heardWallMs, isDraining } = worker
-  const { namespace, workerId, queues, handlers, capacity, connectedAtMs } = facts
-  const { address, clientVersion, labels } = facts
-  return {
-    ...{ namespace, workerId, queues, handlers, capacity, credits, connectedAtMs, nodeId },
-    ...{ address, clientVersion, labels },
-    inFlightCount: leases.size,
-    seenAtMs: heardWallMs,
-    draining: isDraining,
-  }
-}
-
-async function listWorkers(of: WorkerNodes, request: ListRequest): Promise<object> {
-  const v = new Violations()
-  const all = request.namespace === '-'
-  const namespace = all ? '' : checkNamespace(v, 'namespace', request.namespace)
-  const { pageSize, pageToken } = checkPaging(v, request)
-  const selector = parseSelector(v, 'label_selector', request.labelSelector ?? '')
-  v.check()
-  const { queues = [] } = request
-  const found = (await allWorkers(of))
-    .filter((worker) => all || worker.namespace === namespace)
-    .filter((worker) => queues.length === 0 || worker.queues.some((one) => queues.includes(one)))
-    .filter(({ labels }) => labelsMatch(selector, labels))
-    .map((worker) => ({ worker, name: `${worker.namespace}/${worker.workerId}/${worker.nodeId}` }))
-    .filter(({ name }) => name > pageToken)
-    .sort((a, b) => (a.name < b.name ? -1 : 1))
-  const page = found.slice(0, pageSize)
-  return {
-    workers: page.map(({ worker }) => toWire(worker)),
-    nextPageToken: found.length > page.length ? (page.at(-1)?.name ?? '') : '',
-  }
+export const workerListMethods: Methods<'WorkerService', ApiNode> = {
+  async ListWorkers(node, request) {
+    const v = new Violations()
+    const namespace = checkNamespaceOrAll(v, request.namespace)
+    const paging = checkPaging(v, request)
+    const selector = parseSelector(v, 'label_selector', request.labelSelector)
+    v.check()
+    const { queues } = request
+    const found = (await allWorkers(node))
+      .filter((worker) => namespace === '-' || worker.namespace === namespace)
+      .filter((worker) => queues.length === 0 || worker.queues.some((one) => queues.includes(one)))
+      .filter(({ labels }) => labelsMatch(selector, labels))
+    const page = pageOf(found, paging, (one) => `${one.namespace}/${one.workerId}/${one.nodeId}`)
+    return { workers: page.items.map(toWire), nextPageToken: page.nextPageToken }
+  },
 }
 
 function toWire({ connectedAtMs, seenAtMs, ...worker }: ListedWorker): object {
-  return {
-    ...worker,
-    connectTime: toTimestamp(connectedAtMs),
-    lastSeenTime: toTimestamp(seenAtMs),
-  }
+  return { ...worker, connectTime: toTimestamp(connectedAtMs), lastSeenTime: toTimestamp(seenAtMs) }
 }

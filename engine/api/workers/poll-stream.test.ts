@@ -12,7 +12,7 @@ import { serviceDefinition } from '#proto'
 import { Worker, type WorkerContext } from '#sdk'
 import { serverStream } from '../request/status.ts'
 import { WorkerGateway } from './gateway.ts'
-import { type PollCall, pollTasks } from './poll-stream.ts'
+import { type PollCall, PollStream } from './poll-stream.ts'
 
 interface Door {
   readonly gateway: WorkerGateway
@@ -35,7 +35,7 @@ async function openDoor(t: TestContext, { clock, local }: SoloMatcher): Promise<
   })
   const server = new Server()
   const poll = serverStream(
-    (call, demand) => pollTasks(gateway, call as unknown as PollCall, demand),
+    (call, demand) => new PollStream(gateway, call as unknown as PollCall, demand).run(),
     assert.fail,
   )
   server.addService(serviceDefinition('WorkerService'), { PollTasks: poll } as never)
@@ -53,7 +53,7 @@ async function openDoor(t: TestContext, { clock, local }: SoloMatcher): Promise<
 
 interface Fixture {
   readonly shard: SoloMatcher
-  readonly doors: readonly [Door, Door]
+  readonly servers: readonly [Door, Door]
   readonly worker: Worker
   readonly contexts: WorkerContext[]
   readonly end: (result: string) => void
@@ -62,11 +62,11 @@ interface Fixture {
 /** A worker with room for two, at one of two doors; its handlers end when they are told to. */
 async function start(t: TestContext): Promise<Fixture> {
   const shard = await startSoloMatcher(t)
-  const doors = [await openDoor(t, shard), await openDoor(t, shard)] as const
+  const servers = [await openDoor(t, shard), await openDoor(t, shard)] as const
   const { promise, resolve: end } = Promise.withResolvers<string>()
   const contexts: WorkerContext[] = []
   const worker = new Worker({
-    endpoints: doors.map(({ address }) => address),
+    endpoints: servers.map(({ address }) => address),
     concurrency: 2,
     handlers: {
       '*': (_, context) => {
@@ -77,14 +77,14 @@ async function start(t: TestContext): Promise<Fixture> {
   })
   t.after(() => worker.stop({ deadlineMs: 0 }))
   await worker.start()
-  return { shard, doors, worker, contexts, end }
+  return { shard, servers, worker, contexts, end }
 }
 
 const hasWorker = ({ gateway }: Door): boolean => gateway.workers.size === 1
 
 test('a node stops: its workers go on at another one, with what they hold', async (t) => {
-  const { shard, doors, contexts, end } = await start(t)
-  const [first, second] = hasWorker(doors[0]) ? doors : [doors[1], doors[0]]
+  const { shard, servers, contexts, end } = await start(t)
+  const [first, second] = hasWorker(servers[0]) ? servers : [servers[1], servers[0]]
   await createWork(shard, 'a')
   await until(() => contexts.length === 1)
   first.gateway.stop(5_000)
@@ -99,11 +99,11 @@ test('a node stops: its workers go on at another one, with what they hold', asyn
 })
 
 test('a worker that drains gets nothing more, and ends what it has', async (t) => {
-  const { shard, doors, worker, contexts, end } = await start(t)
+  const { shard, servers, worker, contexts, end } = await start(t)
   await createWork(shard, 'a')
   await until(() => contexts.length === 1)
   const stopped = worker.stop()
-  const [connected] = doors.flatMap(({ gateway }) => [...gateway.workers.values()])
+  const [connected] = servers.flatMap(({ gateway }) => [...gateway.workers.values()])
   await until(() => connected?.isDraining === true)
   await createWork(shard, 'b')
   end('done')

@@ -1,65 +1,32 @@
-// WorkerService.PollTasks: one worker's stream.
-// Owns: the order of messages, and that a worker that talks too fast, or reads too slowly, waits.
-// Does not: decide who gets what (gateway.ts).
-//   WORKER-5. A keepalive is answered when the sessions were renewed after it had come; only the
-//       newest is worth an answer.
+// WorkerService.PollTasks: one worker's stream, with backpressure in both directions.
+//   WORKER-5. A keepalive is answered only by a renewal that began after it arrived. Of several
+//       waiting keepalives only the newest is answered.
 
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import type { AttemptReport } from '#engine/delivery/attempt'
 import { SchedulerError } from '#engine/kernel/errors'
-import { Violations } from '#engine/kernel/violations'
+import { invalid, Violations } from '#engine/kernel/violations'
 import { toDuration } from '#engine/kernel/wire-time'
-import { statusObject } from '#proto'
-import type { Demand } from '../access/guard.ts'
+import { idOf } from '#machine'
+import { type MessageOutputs, statusObject } from '#proto'
+import type { Demand } from '../request/context.ts'
 import { richStatusOf } from '../request/status.ts'
 import { ConnectedWorker } from './connected-worker.ts'
 import type { WorkerGateway } from './gateway.ts'
 import { checkHello, type WireHello } from './worker-hello.ts'
-import {
-  completed,
-  failed,
-  keptProgress,
-  notBegun,
-  snoozed,
-  type WireCompleted,
-  type WireFailed,
-  type WireSnoozed,
-} from './worker-reports.ts'
+import { completed, failed, notBegun, snoozed, truncatedProgress } from './worker-reports.ts'
 
 export const streamLimits = {
-  /** Reports of one worker that are not answered yet; beyond it no more is read. */
+  /** Unanswered reports of one worker; at this count its stream is paused. */
   reportsMax: 1_000,
 } as const
 
-export interface WireReport {
-  readonly sequence?: string
-  readonly report?: { readonly taskId?: string; readonly leaseToken?: string } | null
-  readonly outcome?: string
-  readonly started?: object | null
-  readonly completed?: WireCompleted | null
-  readonly failed?: WireFailed | null
-  readonly snoozed?: WireSnoozed | null
-  readonly released?: object | null
-  readonly progress?: { readonly progress?: string } | null
-}
-
-interface PollRequest {
-  readonly message?: string
-  readonly hello?: WireHello | null
-  readonly credit?: { readonly count?: number } | null
-  readonly report?: WireReport | null
-  readonly keepalive?: { readonly sequence?: string } | null
-  readonly drain?: object | null
-}
+type PollRequest = MessageOutputs['PollTasksRequest']
+type WireReport = NonNullable<PollRequest['report']>
 
 export type PollCall = ServerDuplexStream<PollRequest, object>
 
-/** Resolves when the stream is to end; rejects with what is wrong with it. */
-export function pollTasks(gateway: WorkerGateway, call: PollCall, demand: Demand): Promise<void> {
-  return new PollStream(gateway, call, demand).run()
-}
-
-class PollStream {
+export class PollStream {
   private readonly gateway: WorkerGateway
   private readonly call: PollCall
   private readonly demand: Demand
@@ -68,7 +35,7 @@ class PollStream {
   private reports = 0
   private isOver = false
   private renewing = false
-  /** The newest keepalive that came while one was renewed. */
+  /** The newest keepalive that arrived during a renewal. */
   private next: string | undefined
   private finish: (error?: Error) => void = () => {}
 
@@ -78,6 +45,7 @@ class PollStream {
     this.demand = demand
   }
 
+  /** Resolves when the stream should end; rejects on a protocol error. */
   run(): Promise<void> {
     return new Promise((resolve, reject) => {
       this.finish = (error) => {
@@ -89,7 +57,7 @@ class PollStream {
       }
       this.call.on('data', (message: PollRequest) => {
         try {
-          this.hear(message)
+          this.receive(message)
         } catch (error) {
           this.finish(error as Error)
         }
@@ -105,7 +73,7 @@ class PollStream {
     if (!this.isOver) this.call.write(message)
   }
 
-  private hear(message: PollRequest): void {
+  private receive(message: PollRequest): void {
     const { worker } = this
     if (this.isOver) return
     if (worker === undefined) {
@@ -127,33 +95,27 @@ class PollStream {
 
   private async greet(hello: WireHello): Promise<void> {
     const { clock } = this.gateway.o
-    // What comes before the welcome waits.
+    // Messages that arrive before the welcome wait.
     this.call.pause()
     const nowMs = clock.monotonicMs()
-    const { facts, held } = checkHello(hello, {
-      address: this.call.getPeer(),
-      nowMs: clock.wallMs(),
-    })
-    this.demand('ROLE_WORKER', facts.namespace)
+    const { info, held } = checkHello(hello, this.call.getPeer(), clock.wallMs())
+    this.demand('ROLE_WORKER', info.namespace)
     const end = (): void => this.finish()
     const isBacklogged = (): boolean => this.call.writableNeedDrain
-    const worker = new ConnectedWorker(facts, { send: this.send, end, isBacklogged, nowMs })
+    const worker = new ConnectedWorker(info, { send: this.send, end, isBacklogged, nowMs })
     this.call.on('drain', () => this.gateway.hasRoom())
     const lost = await this.gateway.resume(worker, held)
     if (this.isOver) return
     worker.heardAtMs = clock.monotonicMs()
     this.worker = worker
     this.gateway.add(worker)
-    const { namespace, ttlMs, sessionId } = facts
+    const { ttlMs, sessionId } = info
     this.send({
       welcome: {
         sessionId: String(sessionId),
         leaseTtl: toDuration(ttlMs),
         keepaliveInterval: toDuration(Math.floor(ttlMs / 4)),
-        lostLeases: lost.map(({ key, token }) => ({
-          taskId: key.slice(namespace.length + 1),
-          leaseToken: String(token),
-        })),
+        lostLeases: lost.map(({ key, token }) => ({ taskId: idOf(key), leaseToken: `${token}` })),
       },
     })
     this.call.resume()
@@ -179,20 +141,20 @@ class PollStream {
     }
     this.gateway.renew(worker).then(
       () => {
-        const leaseTtl = toDuration(worker.facts.ttlMs)
+        const leaseTtl = toDuration(worker.info.ttlMs)
         this.send({ keepaliveResult: { sequence, leaseTtl } })
         done()
       },
-      // Unanswered: the worker trusts no longer than it was told before.
+      // No response: the worker keeps its earlier deadline.
       done,
     )
   }
 
-  private report(worker: ConnectedWorker, said: WireReport): void {
-    const sequence = said.sequence ?? '0'
+  private report(worker: ConnectedWorker, message: WireReport): void {
+    const sequence = message.sequence ?? '0'
     this.reports += 1
     if (this.reports >= streamLimits.reportsMax) this.call.pause()
-    this.tell(worker, said)
+    this.forward(worker, message)
       .then(
         () => this.send({ reportResult: { sequence, error: null } }),
         (error: unknown) => {
@@ -206,36 +168,32 @@ class PollStream {
       })
   }
 
-  private async tell(worker: ConnectedWorker, said: WireReport): Promise<void> {
-    const { namespace } = worker.facts
-    const { taskId = '', leaseToken = '0' } = said.report ?? {}
+  private async forward(worker: ConnectedWorker, message: WireReport): Promise<void> {
+    const { namespace } = worker.info
+    const { taskId = '', leaseToken = '0' } = message.report ?? {}
     const held = { key: `${namespace}/${taskId}`, token: Number(leaseToken) }
     const { gateway } = this
-    if (said.started || said.progress) {
-      const progress = keptProgress(said.progress?.progress)
+    if (message.started || message.progress) {
+      const progress = truncatedProgress(message.progress?.progress)
       const touch = { ...held, started: true, progress }
       const link = gateway.link(gateway.shardOf(held.key))
       const { isGood } = await link.touch({ type: 'touch', touch })
       if (!isGood) throw staleLease(held)
       return
     }
-    const { isGood } = await gateway.report(worker, held, reportOf(said, gateway.o.clock.wallMs()))
+    const v = new Violations()
+    const report = outcomeOf(message, v, gateway.o.clock.wallMs())
+    v.check()
+    const { isGood } = await gateway.report(worker, held, report)
     if (!isGood) throw staleLease(held)
   }
 }
 
-function reportOf(said: WireReport, nowMs: number): AttemptReport {
-  const v = new Violations()
-  const report = outcomeOf(said, v, nowMs)
-  v.check()
-  return report
-}
-
-function outcomeOf(said: WireReport, v: Violations, nowMs: number): AttemptReport {
-  if (said.completed) return completed(said.completed, nowMs)
-  if (said.failed) return failed(said.failed, v, nowMs)
-  if (said.snoozed) return snoozed(said.snoozed, v, nowMs)
-  if (said.released) return notBegun(nowMs, 'the worker gave it back')
+function outcomeOf(message: WireReport, v: Violations, nowMs: number): AttemptReport {
+  if (message.completed) return completed(message.completed, nowMs)
+  if (message.failed) return failed(message.failed, v, nowMs)
+  if (message.snoozed) return snoozed(message.snoozed, v, nowMs)
+  if (message.released) return notBegun(nowMs, 'the worker gave it back')
   throw invalid('report.outcome', 'is required: say what became of the attempt')
 }
 
@@ -245,10 +203,4 @@ export function staleLease({ key, token }: { key: string; token: number }): Sche
     'has ended; stop'
   const metadata = { task: key, lease_token: String(token) }
   return new SchedulerError('STALE_LEASE', message, { metadata })
-}
-
-function invalid(field: string, description: string): SchedulerError {
-  const v = new Violations()
-  v.add(field, description)
-  return v.toError()
 }

@@ -1,8 +1,7 @@
-// One shard as the gateway of workers sees it: where work waits, and what is told there.
-// Owns: one long poll, one round of leases, one batch of touches under way at a time.  Does not:
-// know what a report means (gateway.ts).
-//   WORKER-2. A lease order is never asked again when its answer was lost: the worker would get
-//       more than it has room for. What was granted is found with the next renewal, and given back.
+// The worker gateway's link to one shard: at most one long poll for work, one lease request and one
+// batch of touches (renewals, progress, results) are in flight at a time.
+//   WORKER-2. A lease request is never retried after a lost response: the worker could get more
+//       tasks than it has credits. The next renewal finds such leases and releases them.
 
 import type { GroupId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
@@ -39,21 +38,15 @@ export const linkLimits = {
   againMs: 200,
 } as const
 
-export interface SessionTouch {
-  readonly id: number
-  readonly ttlMs?: number | undefined
-}
-
-/** One thing to tell a shard. */
 export type Touch =
-  | { readonly type: 'session'; readonly session: SessionTouch }
+  | { readonly type: 'session'; readonly session: TouchWorkRequest['sessions'][number] }
   | { readonly type: 'touch'; readonly touch: TouchedTask }
   | { readonly type: 'result'; readonly result: ReportedTask }
 
-/** What came of it: of a session whether it lives and what it holds, otherwise the task. */
+/** The outcome of a touch: a session's liveness and leases, or the touched task. */
 export interface Touched {
   readonly isGood: boolean
-  /** Of a session: how long it lives from a renewal on. */
+  /** How long the session lives after a renewal. */
   readonly ttlMs: number
   readonly leases: TouchWorkAnswer['sessions'][number]['leases']
   readonly task: TaskRecord | undefined
@@ -70,9 +63,9 @@ export interface ShardLinkOptions {
   readonly group: GroupId
   readonly router: Router
   readonly clock: Clock
-  /** What connected workers take, by name. */
+  /** The queues and handlers that connected workers serve, by name. */
   readonly interests: () => ReadonlyMap<string, Interest>
-  /** What connected workers hold of this shard. */
+  /** The leases of this shard that connected workers hold. */
   readonly leases: () => readonly HeldTask[]
   readonly onWork: (link: ShardLink) => void
   readonly onGone: (gone: AwaitWorkAnswer['gone']) => void
@@ -81,15 +74,15 @@ export interface ShardLinkOptions {
 export class ShardLink {
   readonly group: GroupId
   private readonly o: ShardLinkOptions
-  /** Names of interests for which work waits, and when that was heard. */
+  /** Interests with waiting work, each with the `noticeCount` at which the shard reported it. */
   private readonly waiting = new Map<string, number>()
-  private heard = 0
+  private noticeCount = 0
   private queue: Waiting[] = []
   private touching = false
   private scheduled = false
   private run = 0
   /** Names of interests that the running poll asks for. */
-  private asking: ReadonlySet<string> = new Set()
+  private polled: ReadonlySet<string> = new Set()
   isLeasing = false
 
   constructor(options: ShardLinkOptions) {
@@ -103,16 +96,16 @@ export class ShardLink {
 
   // ---- work
 
-  /** Polls, unless it does already and asks for these. */
+  /** Starts a poll, unless the running one covers these interests. */
   start(names: readonly string[]): void {
-    if (this.run > 0 && names.every((name) => this.asking.has(name))) return
+    if (this.run > 0 && names.every((name) => this.polled.has(name))) return
     this.run += 1
     this.poll(this.run).catch(() => {})
   }
 
   stop(): void {
     this.run += 1
-    this.asking = new Set()
+    this.polled = new Set()
   }
 
   private async poll(run: number): Promise<void> {
@@ -123,27 +116,26 @@ export class ShardLink {
       if (run !== this.run) return
       if (interests.size === 0) {
         this.run = 0
-        this.asking = new Set()
+        this.polled = new Set()
         return
       }
       const names = [...interests.keys()]
-      // What is newly asked for may wait already.
-      if (names.some((name) => !this.asking.has(name))) after = undefined
-      this.asking = new Set(names)
+      // A new interest may have work waiting already.
+      if (names.some((name) => !this.polled.has(name))) after = undefined
+      this.polled = new Set(names)
       try {
-        const answer = await router.awaitWork(
+        const { pollMs: waitMs } = linkLimits
+        const leases = this.o.leases()
+        const request = { interests: [...interests.values()], leases, after, waitMs }
+        const answer = await router.call(
           group,
-          {
-            interests: [...interests.values()],
-            leases: this.o.leases(),
-            after,
-            waitMs: linkLimits.pollMs,
-          },
-          clock.monotonicMs() + linkLimits.pollMs * 2,
+          'awaitWork',
+          request,
+          clock.monotonicMs() + waitMs * 2,
         )
         if (run !== this.run) return
         after = answer.mark
-        this.heed(answer, names)
+        this.onPolled(answer, names)
       } catch {
         after = undefined
         await pause(clock, linkLimits.againMs)
@@ -151,38 +143,38 @@ export class ShardLink {
     }
   }
 
-  private heed({ waiting, gone }: AwaitWorkAnswer, names: readonly string[]): void {
+  private onPolled({ waiting, gone }: AwaitWorkAnswer, names: readonly string[]): void {
     if (gone.length > 0) this.o.onGone(gone)
     for (const at of waiting) {
-      this.heard += 1
-      this.waiting.set(names[at] ?? '', this.heard)
+      this.noticeCount += 1
+      this.waiting.set(names[at] ?? '', this.noticeCount)
     }
     if (waiting.length > 0) this.o.onWork(this)
   }
 
-  /** Asks for tasks. What was asked for and not found does not wait here, until it is heard of. */
+  /** Leases tasks. An interest whose order is not filled has no work until the next notice. */
   async lease(
     orders: readonly { readonly order: WorkOrder; readonly names: readonly string[] }[],
   ): Promise<LeaseWorkAnswer> {
     const { router, clock, group } = this.o
-    const { heard } = this
+    const { noticeCount } = this
     const leaseWork = { orders: orders.map(({ order }) => order) }
     const deadlineMs = clock.monotonicMs() + linkLimits.leaseTimeoutMs
-    const answer = await router.leaseWork(group, leaseWork, deadlineMs)
-    // Otherwise what is left would wait until something else comes.
+    const answer = await router.call(group, 'leaseWork', leaseWork, deadlineMs)
+    // A truncated response left work behind, for which no new notice would come.
     if (answer.isCut) return answer
     for (const { order, names } of orders) {
       const got = answer.tasks.filter(({ lease }) => lease?.sessionId === order.sessionId).length
       if (got === order.count) continue
       for (const name of names)
-        if ((this.waiting.get(name) ?? 0) <= heard) this.waiting.delete(name)
+        if ((this.waiting.get(name) ?? 0) <= noticeCount) this.waiting.delete(name)
     }
     return answer
   }
 
   // ---- touches
 
-  /** Tells it to the shard, with what else is to be told. Rejects when nobody knows of it. */
+  /** Sends the touch with the next batch. Rejects if the outcome is unknown. */
   touch(touch: Touch): Promise<Touched> {
     return new Promise((resolve, reject) => {
       this.queue.push({ touch, resolve, reject })
@@ -190,27 +182,27 @@ export class ShardLink {
       this.scheduled = true
       this.o.clock.soon(() => {
         this.scheduled = false
-        this.tellSoon()
+        this.flush()
       })
     })
   }
 
-  private tellSoon(): void {
+  private flush(): void {
     if (this.touching || this.queue.length === 0) return
     this.touching = true
     const batch = this.takeBatch()
-    this.tell(batch).then(
-      () => this.told(),
+    this.send(batch).then(
+      () => this.onSent(),
       (error: unknown) => {
         for (const { reject } of batch) reject(error)
-        this.told()
+        this.onSent()
       },
     )
   }
 
-  private told(): void {
+  private onSent(): void {
     this.touching = false
-    this.tellSoon()
+    this.flush()
   }
 
   private takeBatch(): Waiting[] {
@@ -224,7 +216,7 @@ export class ShardLink {
     return this.queue.splice(0, count)
   }
 
-  private async tell(batch: readonly Waiting[]): Promise<void> {
+  private async send(batch: readonly Waiting[]): Promise<void> {
     const { router, clock, group } = this.o
     const of = (type: Touch['type']): Waiting[] => batch.filter(({ touch }) => touch.type === type)
     const [sessions, touches, results] = [of('session'), of('touch'), of('result')]
@@ -235,7 +227,7 @@ export class ShardLink {
       results: all.flatMap((one) => (one.type === 'result' ? [one.result] : [])),
     }
     const deadlineMs = clock.monotonicMs() + linkLimits.touchTimeoutMs
-    const answer = await router.touchWork(group, request, deadlineMs)
+    const answer = await router.call(group, 'touchWork', request, deadlineMs)
     const { clockMs, tasks } = answer
     for (const [at, { resolve }] of sessions.entries()) {
       const { isAlive = false, leases = [], ttlMs = 0 } = answer.sessions[at] ?? {}

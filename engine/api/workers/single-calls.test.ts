@@ -6,16 +6,16 @@ import { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import { Router } from '#engine/cluster/router'
 import { soloGroup, soloNode } from '#engine/testing/solo-group'
 import { createWork, startSoloMatcher } from '#engine/testing/solo-matcher'
-import type { Handler } from '../request/status.ts'
+import { type Handler, serve } from '../request/methods.ts'
 import { WorkerGateway } from './gateway.ts'
-import { workerHandlers } from './worker-service.ts'
+import { workerMethods } from './worker-service.ts'
 
 const noKeys = { derive: () => undefined, deriveAll: () => [] }
 const tenMinutes = { seconds: '600', nanos: 0 }
 
 test('a heartbeat says how long the lease lasts, which is never beyond its attempt', async (t) => {
-  const desk = await startSoloMatcher(t)
-  const { clock, local } = desk
+  const solo = await startSoloMatcher(t)
+  const { clock, local } = solo
   const router = new Router({
     ...{ self: soloNode, clock, shards: new Map([[soloGroup, local]]) },
     replicasOf: () => [soloNode],
@@ -24,13 +24,17 @@ test('a heartbeat says how long the lease lasts, which is never beyond its attem
   const own = { nodeId: soloNode, router, clock }
   const gateway = new WorkerGateway({ ...own, random: () => 0, shardCount: () => 1 })
   t.after(() => gateway.close())
-  const handlers = workerHandlers(gateway, new ReportTokens(noKeys))
+  const handlers = serve(
+    'WorkerService',
+    { gateway, reportTokens: new ReportTokens(noKeys) },
+    workerMethods,
+  )
   const ask = async <Answer>(method: string, request: object): Promise<Answer> => {
     const handler = handlers[`WorkerService/${method}`] as Handler
     return (await handler(request as never, { timeoutMs: 5_000 })) as Answer
   }
   const leftOf = async (taskId: string, attemptTimeoutMs: number): Promise<number> => {
-    await createWork(desk, taskId, { attemptTimeoutMs })
+    await createWork(solo, taskId, { attemptTimeoutMs })
     const wanted = { workerId: 'w', queues: ['default'], leaseTtl: tenMinutes }
     const { assignments } = await ask<{
       assignments: { attempt: { leaseToken: string; deadlineTime: { seconds: string } } }[]

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import { Violations } from '#engine/kernel/violations'
 import { apiLimits } from '#proto'
-import { completed, failed, keptProgress } from './worker-reports.ts'
+import { completed, failed, truncatedProgress } from './worker-reports.ts'
 
 test('done is done: a long result is cut and marked, never refused', () => {
   const max = apiLimits.responseBytesMax
@@ -28,6 +28,6 @@ test('a long type of an error is cut: the failure counts, and its task goes on',
 })
 
 test('a long word of progress is cut between characters: the lease is renewed with it', () => {
-  assert.equal(keptProgress('half'), 'half')
-  assert.equal(keptProgress(`x${'ä'.repeat(600)}`), `x${'ä'.repeat(511)}`)
+  assert.equal(truncatedProgress('half'), 'half')
+  assert.equal(truncatedProgress(`x${'ä'.repeat(600)}`), `x${'ä'.repeat(511)}`)
 })

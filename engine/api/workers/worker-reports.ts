@@ -1,38 +1,22 @@
-// What became of a worker's attempt, as executors report it.
-// Owns: the checks of what a worker says, and what is said of one that says nothing.
+// Turns a worker's results, and its silence, into the attempt reports that executors also make.
 
 import type { AttemptReport } from '#engine/delivery/attempt'
 import { retryAfterMsMax } from '#engine/delivery/webhook/response-rules'
 import type { Violations } from '#engine/kernel/violations'
-import { durationMs, timestampMs, type WireTimestamp } from '#engine/kernel/wire-time'
+import { durationMs, timestampMs } from '#engine/kernel/wire-time'
 import { apiLimits } from '#proto'
+import type { RequestOf } from '../request/methods.ts'
 import { checkSpan } from '../request/validate.ts'
 
-export interface WireCompleted {
-  readonly data?: Uint8Array
-  readonly contentType?: string
-  readonly truncated?: boolean
-}
-
-export interface WireFailed {
-  readonly message?: string
-  readonly errorType?: string
-  readonly stack?: string
-  readonly permanent?: boolean
-  readonly retryAfter?: WireTimestamp | null
-}
-
-export interface WireSnoozed {
-  readonly delay?: WireTimestamp | null
-  readonly until?: WireTimestamp | null
-  readonly resetAttempts?: boolean
-}
+type WireCompleted = Partial<NonNullable<RequestOf<'CompleteTask'>['completed']>>
+type WireFailed = Partial<NonNullable<RequestOf<'FailTask'>['failed']>>
+type WireSnoozed = Partial<NonNullable<RequestOf<'SnoozeTask'>['snoozed']>>
 
 /** Characters of an error type, for the retry rules. */
 const errorTypeCharsMax = 128
-/** Bytes of a stack that are kept. */
+/** Bytes of a stack trace that are stored. */
 const stackBytesMax = 8 * 1024
-/** For how long a worker may put a task off. */
+/** How long a worker may postpone a task. */
 const snoozeMsMin = 1_000
 const snoozeMsMax = 366 * 86_400_000
 const progressBytesMax = 1_024
@@ -40,13 +24,13 @@ const progressBytesMax = 1_024
 const nothing = new Uint8Array(0)
 
 function ended(nowMs: number): Omit<AttemptReport, 'outcome'> {
-  const said = { status: 0, error: '', response: nothing, retryAfterMs: 0 }
-  return { ...said, startedAtMs: nowMs, endedAtMs: nowMs }
+  const empty = { status: 0, error: '', response: nothing, retryAfterMs: 0 }
+  return { ...empty, startedAtMs: nowMs, endedAtMs: nowMs }
 }
 
-/** The work is done: what is too long is cut, never refused. */
-export function completed(said: WireCompleted, nowMs: number): AttemptReport {
-  const { data = nothing, contentType = '', truncated = false } = said
+/** The work is done, so an oversized result is truncated, never refused. */
+export function completed(report: WireCompleted, nowMs: number): AttemptReport {
+  const { data = nothing, contentType = '', truncated = false } = report
   const max = apiLimits.responseBytesMax
   const details = {
     kind: 'NONE',
@@ -57,14 +41,11 @@ export function completed(said: WireCompleted, nowMs: number): AttemptReport {
   return { ...ended(nowMs), outcome: 'SUCCEEDED', response: data.subarray(0, max), details }
 }
 
-export function failed(said: WireFailed, v: Violations, nowMs: number): AttemptReport {
-  const { message = '', stack = '', permanent = false, retryAfter } = said
-  const errorType = (said.errorType ?? '').slice(0, errorTypeCharsMax)
-  const retryAfterMs = checkSpan(
-    v,
-    { field: 'failed.retry_after', value: retryAfter },
-    { unset: 0, min: 0, max: retryAfterMsMax },
-  )
+export function failed(report: WireFailed, v: Violations, nowMs: number): AttemptReport {
+  const { message = '', stack = '', permanent = false, retryAfter } = report
+  const errorType = (report.errorType ?? '').slice(0, errorTypeCharsMax)
+  const span = { unset: 0, min: 0, max: retryAfterMsMax }
+  const retryAfterMs = checkSpan(v, { field: 'failed.retry_after', value: retryAfter }, span)
   const bytes = Buffer.from(stack)
   return {
     ...ended(nowMs),
@@ -81,9 +62,9 @@ export function failed(said: WireFailed, v: Violations, nowMs: number): AttemptR
   }
 }
 
-export function snoozed(said: WireSnoozed, v: Violations, nowMs: number): AttemptReport {
-  const delayMs = durationMs(said.delay)
-  const untilMs = timestampMs(said.until)
+export function snoozed(report: WireSnoozed, v: Violations, nowMs: number): AttemptReport {
+  const delayMs = durationMs(report.delay)
+  const untilMs = timestampMs(report.until)
   if ((delayMs === undefined) === (untilMs === undefined)) {
     v.add('snoozed.delay', 'give delay or until, one of them')
   }
@@ -96,21 +77,20 @@ export function snoozed(said: WireSnoozed, v: Violations, nowMs: number): Attemp
     ...ended(nowMs),
     outcome: 'SNOOZED',
     backoffMs,
-    resetsAttempts: said.resetAttempts === true,
+    resetsAttempts: report.resetAttempts === true,
     agesAnew: true,
   }
 }
 
-/** Cut, not refused: with the word of how far it is a worker would lose its lease. */
-export function keptProgress(progress: string | undefined): string | undefined {
+/** Refusing an oversized progress text would cost the worker its lease. */
+export function truncatedProgress(progress: string | undefined): string | undefined {
   if (progress === undefined || Buffer.byteLength(progress) <= progressBytesMax) return progress
-  // As a stream decodes: a character that is cut through waits for its rest.
-  return new TextDecoder().decode(Buffer.from(progress).subarray(0, progressBytesMax), {
-    stream: true,
-  })
+  const bytes = Buffer.from(progress).subarray(0, progressBytesMax)
+  // Stream mode drops a character that was cut in the middle.
+  return new TextDecoder().decode(bytes, { stream: true })
 }
 
-/** The receiver of a webhook goes on, and will report within `withinMs`. */
+/** The receiver of a webhook is still working, and will report within `withinMs`. */
 export function accepted(nowMs: number, withinMs: number): AttemptReport {
   return { ...ended(nowMs), outcome: 'ACCEPTED', backoffMs: withinMs }
 }
@@ -120,7 +100,7 @@ export function notBegun(nowMs: number, why: string): AttemptReport {
   return { ...ended(nowMs), outcome: 'NOT_SENT', error: `never begun: ${why}` }
 }
 
-/** The worker came back without it: nobody knows how far it came. */
+/** The worker reconnected without the lease: the attempt's progress is unknown. */
 export function vanished(nowMs: number): AttemptReport {
   const error = 'the worker connected again and holds the lease no more'
   return { ...ended(nowMs), outcome: 'BROKEN_OFF', error, details: lostDetails }
@@ -131,10 +111,10 @@ export function timedOut(nowMs: number): AttemptReport {
   return { ...ended(nowMs), outcome: 'TIMED_OUT', error, details: timeoutDetails }
 }
 
-const lostDetails = {
-  kind: 'LEASE_LOST',
+const timeoutDetails = {
+  kind: 'TIMEOUT',
   errorType: '',
   contentType: '',
   truncated: false,
 } as const
-const timeoutDetails = { ...lostDetails, kind: 'TIMEOUT' } as const
+const lostDetails = { ...timeoutDetails, kind: 'LEASE_LOST' } as const

@@ -1,0 +1,72 @@
+// The interface that the API needs of its node. engine/node implements it.
+
+import type { GroupId, NodeId } from '#base/brand'
+import type { Clock } from '#base/clock'
+import type { RandomInt } from '#base/prng'
+import { Keyring } from '#engine/catalog/secrets/keyring'
+import { MetadataClient } from '#engine/cluster/metadata/metadata-client'
+import { MetadataGroup } from '#engine/cluster/metadata/metadata-group'
+import type { MetadataCommand, MetadataOutcome } from '#engine/cluster/metadata/metadata-machine'
+import type { IsFit } from '#engine/cluster/metadata/rebalance'
+import { isFitIn } from '#engine/cluster/metadata/replacer'
+import type { ClusterNode, Topology } from '#engine/cluster/metadata/topology'
+import { NodeCalls } from '#engine/cluster/node-calls'
+import { PeerRegistry } from '#engine/cluster/peer-registry'
+import { Router } from '#engine/cluster/router'
+import { ConnectionRegistry } from '#engine/delivery/brokers/connection-registry'
+import type { NodeConfig } from '#engine/kernel/config'
+import { SchedulerError } from '#engine/kernel/errors'
+import { ClockQuorum } from '#engine/scheduler/clock-quorum'
+import { LocalShard } from '#engine/scheduler/local-shard'
+import type { CallContext, ResourceContext } from '../request/context.ts'
+import { notFound } from '../request/resource-calls.ts'
+import type { Warn } from '../service/leader-job.ts'
+
+export interface ApiNode {
+  readonly self: NodeId
+  readonly config: NodeConfig
+  readonly clock: Clock
+  readonly quorumBoundedClock: Clock
+  readonly clocks: ClockQuorum
+  readonly doors: { readonly random: RandomInt; readKeyFile(path: string): string }
+  readonly router: Router
+  readonly cluster: NodeCalls
+  readonly peers: PeerRegistry
+  readonly part: MetadataGroup
+  readonly resources: MetadataClient
+  readonly topology: Topology
+  readonly shards: { readonly shards: ReadonlyMap<GroupId, { readonly local: LocalShard }> }
+  readonly keyring: Keyring
+  readonly connections: ConnectionRegistry
+  readonly isReady: boolean
+  isAlive(node: number): boolean
+  nodeIds(): readonly NodeId[]
+  ownAddress(): { readonly client: string }
+  readonly warn: Warn
+}
+
+export interface ClusterContext extends ResourceContext {
+  readonly node: ApiNode
+}
+
+/** Commits a topology change, and waits until this node has applied it. */
+export async function changeTopology(
+  { resources }: ApiNode,
+  command: MetadataCommand,
+  call: CallContext,
+): Promise<MetadataOutcome> {
+  const outcome = await resources.propose(command, call.timeoutMs)
+  await resources.refresh(call.timeoutMs)
+  return outcome
+}
+
+export function findNode({ topology }: ApiNode, id: number): ClusterNode {
+  const found = topology.nodes.find((node) => node.id === id)
+  if (found === undefined) throw notFound('node', String(id))
+  return found
+}
+
+/** Whether a node can take replicas: it is alive, has joined and is not drained. */
+export const fitnessOf = (node: ApiNode): IsFit => isFitIn(node.topology, (id) => node.isAlive(id))
+
+export const unfit = (why: string): SchedulerError => new SchedulerError('REPLICA_UNFIT', why)

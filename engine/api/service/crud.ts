@@ -1,0 +1,223 @@
+// Create, get, list, update and delete (CRUD) for resources: names, etags, update masks,
+// `validate_only` and `allow_missing`. Each service supplies only the rules of its own type.
+
+import type { ResourceChange, ResourceKind, ResourceRecord } from '#engine/catalog/resource-table'
+import type { Resource } from '#engine/catalog/resource-view'
+import { Violations } from '#engine/kernel/violations'
+import { toTimestamp } from '#engine/kernel/wire-time'
+import { idOf, joinKey, namespaceOf, type QualifiedName } from '#machine'
+import { apiCodec, type MessageName } from '#proto'
+import type { CallContext, ResourceContext } from '../request/context.ts'
+import { type MaskedChange, mergeMasked } from '../request/field-mask.ts'
+import { checkPaging, type Paging } from '../request/paging.ts'
+import { change, checkEtag, etagOf, notFound, pageOf, refresh } from '../request/resource-calls.ts'
+import { isStale } from '../request/shard-calls.ts'
+import { checkNamespace, checkRequestId } from '../request/validate.ts'
+import { checkResourceId, required, validated } from './checks.ts'
+
+export interface ResourceType<M, Context = ResourceContext> {
+  /** Also names the request fields: `queue` holds a definition, `queue_id` an id. */
+  readonly kind: ResourceKind
+  readonly message: MessageName
+  /** The field of a list response, unless it is the plural of `kind`. */
+  readonly plural?: string
+  readonly find: (context: Context, name: ResourceName) => Resource<M> | undefined
+  readonly toWire: (resource: Resource<M>, context: Context) => M
+  /** Absent: a page token is the id of the last resource. */
+  readonly pageTokenOf?: (key: string) => string
+  /** Refuses a deletion while tasks or schedules use the resource. */
+  readonly assertUnused?: (context: Context, name: ResourceName, call: CallContext) => Promise<void>
+  /** Changes that commit together with a deletion. */
+  readonly cascade?: (context: Context, name: ResourceName) => ResourceChange[]
+}
+
+/** A type that clients define by a message. A write runs these steps in order. */
+export interface EditableType<M extends object, Context = ResourceContext>
+  extends ResourceType<M, Context> {
+  /** The fields that an update mask may name. */
+  readonly fields: readonly string[]
+  /** Normalizes the client's message. */
+  readonly parse?: (v: Violations, given: M, context: Context) => M
+  /** The definition that an update starts from, if `find` shows only part of it. */
+  readonly decrypt?: (context: Context, record: ResourceRecord) => M
+  /** Derives dependent fields of the new definition; `update` is absent on creation. */
+  readonly complete?: (next: M, update?: MaskedChange<M>) => M
+  readonly check: (v: Violations, next: M, current?: M) => void
+  readonly encode: (name: ResourceName, next: M, context: Context) => Uint8Array | undefined
+  /** Throws if the cluster's current state forbids the write. */
+  readonly admit?: (context: Context, name: ResourceName, next: M) => void
+}
+
+export interface ResourceName extends QualifiedName {
+  /** The key in the resource table. */
+  readonly key: string
+}
+
+interface WriteRequest {
+  readonly requestId: string
+  readonly etag?: string
+  readonly validateOnly?: boolean
+  readonly allowMissing?: boolean
+  readonly updateMask?: { readonly paths: readonly string[] } | null
+}
+
+export async function createResource<M extends object, C extends ResourceContext>(
+  type: EditableType<M, C>,
+  context: C,
+  request: WriteRequest,
+  call: CallContext,
+): Promise<{ readonly resource: M; readonly repeated: boolean }> {
+  const { v, name, requestId, given } = parseWrite(type, context, request)
+  const message = type.complete?.(given) ?? given
+  type.check(v, message)
+  v.check()
+  await refresh(context, call)
+  if (type.kind !== 'namespace') assertNamespace(context, name.namespace)
+  const value = type.encode(name, message, context)
+  if (request.validateOnly) {
+    return { resource: type.toWire({ record: undefined, message }, context), repeated: false }
+  }
+  const write = { call, requestId, method: `Create${type.message}` }
+  const { repeated } = await change(context, write, () => {
+    type.admit?.(context, name, message)
+    return [{ kind: type.kind, key: name.key, expected: 'absent', value }]
+  })
+  return { resource: readResource(type, context, name), repeated }
+}
+
+export async function getResource<M, C extends ResourceContext>(
+  type: ResourceType<M, C>,
+  context: C,
+  request: object,
+  call: CallContext,
+): Promise<M> {
+  const name = validated((v) => checkName(v, type.kind, request))
+  if (!isStale(request)) await refresh(context, call)
+  return readResource(type, context, name)
+}
+
+export async function listResources<M, C extends ResourceContext>(
+  type: ResourceType<M, C>,
+  context: C,
+  request: Paging & { readonly namespace: string },
+  call: CallContext,
+): Promise<object> {
+  const v = new Violations()
+  const namespace = checkNamespace(v, 'namespace', request.namespace)
+  const paging = checkPaging(v, request)
+  v.check()
+  await refresh(context, call)
+  const all = context.door.table.list(type.kind).filter(({ key }) => namespaceOf(key) === namespace)
+  const page = pageOf(all, paging, ({ key }) => type.pageTokenOf?.(key) ?? idOf(key))
+  const names = page.items.map(({ key }) => resourceName(namespace, idOf(key)))
+  const items = names.map((name) => readResource(type, context, name))
+  return { [type.plural ?? `${type.kind}s`]: items, nextPageToken: page.nextPageToken }
+}
+
+export async function updateResource<M extends { etag: string }, C extends ResourceContext>(
+  type: EditableType<M, C>,
+  context: C,
+  request: WriteRequest,
+  call: CallContext,
+): Promise<M> {
+  const { kind, message, fields: changeable } = type
+  const { v, name, requestId, given: changes } = parseWrite(type, context, request)
+  v.check()
+  const plan = (): ResourceChange[] => {
+    const { record, message: shown } = type.find(context, name) ?? {}
+    if (record === undefined) assertNamespace(context, name.namespace)
+    if (shown === undefined && !request.allowMissing) throw notFound(kind, name.key)
+    checkEtag(changes.etag, record?.version ?? 0, `${kind} ${name.key}`)
+    const stored = (record && type.decrypt?.(context, record)) ?? shown
+    const current = stored ?? (apiCodec(message).decode(new Uint8Array(0)) as object as M)
+    const update = { message, current, changes, changeable, mask: request.updateMask?.paths ?? [] }
+    const merged = mergeMasked(v, update)
+    const next = type.complete?.(merged, update) ?? merged
+    type.check(v, next, current)
+    v.check()
+    const value = type.encode(name, next, context)
+    type.admit?.(context, name, next)
+    return [{ kind, key: name.key, expected: record?.version ?? 'absent', value }]
+  }
+  if (request.validateOnly) await refresh(context, call).then(plan)
+  else await change(context, { call, requestId, method: `Update${message}` }, plan)
+  return readResource(type, context, name)
+}
+
+export async function deleteResource<M, C extends ResourceContext>(
+  type: ResourceType<M, C>,
+  context: C,
+  request: WriteRequest,
+  call: CallContext,
+): Promise<object> {
+  const { kind, message } = type
+  const v = new Violations()
+  const requestId = checkRequestId(v, request.requestId)
+  const name = checkName(v, kind, request)
+  v.check()
+  await refresh(context, call)
+  const find = () => type.find(context, name)
+  const assertEtag = (): void =>
+    checkEtag(request.etag ?? '', find()?.record?.version ?? 0, `${kind} ${name.key}`)
+  if (find() === undefined && request.allowMissing) return {}
+  assertEtag()
+  if (find() !== undefined) await type.assertUnused?.(context, name, call)
+  await change(context, { call, requestId, method: `Delete${message}` }, () => {
+    assertEtag()
+    const dependents = type.cascade?.(context, name) ?? []
+    return [{ kind, key: name.key, expected: 'any', value: undefined }, ...dependents]
+  })
+  return {}
+}
+
+/** Reads this node's state, without waiting for the leader. */
+export function readResource<M, C>(type: ResourceType<M, C>, context: C, name: ResourceName): M {
+  const found = type.find(context, name)
+  if (found === undefined) throw notFound(type.kind, name.key)
+  return type.toWire(found, context)
+}
+
+function parseWrite<M extends object, C>(type: EditableType<M, C>, context: C, request: object) {
+  const v = new Violations()
+  const requestId = checkRequestId(v, (request as WriteRequest).requestId)
+  const given = required(v, type.kind, (request as Record<string, M>)[type.kind] ?? null)
+  const name = checkName(v, type.kind, given, `${type.kind}.`)
+  return { v, requestId, name, given: type.parse?.(v, given, context) ?? given }
+}
+
+/** Validates the fields `namespace` and `KIND_id` of a request or definition. */
+export function checkName(v: Violations, kind: string, named: object, path = ''): ResourceName {
+  const { namespace: given, [`${kind}Id`]: id = '' } = named as Record<string, string>
+  const namespace = checkNamespace(v, `${path}namespace`, given)
+  if (kind === 'namespace') return { namespace, id: namespace, key: namespace }
+  checkResourceId(v, `${path}${kind}_id`, id)
+  return resourceName(namespace, id)
+}
+
+export function resourceName(namespace: string, id: string): ResourceName {
+  return { namespace, id, key: joinKey(namespace, id) }
+}
+
+export function assertNamespace({ view }: ResourceContext, namespace: string): void {
+  if (view.namespace(namespace) === undefined) throw notFound('namespace', namespace)
+}
+
+/** These fields come from the record, and are not stored in its value. */
+export const noRecordFields = { etag: '', createTime: null, updateTime: null } as const
+
+export function withRecordFields<M>({ record, message }: Resource<M>): M {
+  const { version = 0, createdMs = 0, updatedMs = 0 } = record ?? {}
+  const times = { createTime: toTimestamp(createdMs), updateTime: toTimestamp(updatedMs) }
+  return { ...message, etag: etagOf(version), ...times }
+}
+
+/** A `find` for the kinds that ResourceView does not decode. */
+export function findRecord<M>(
+  kind: ResourceKind,
+  decode: (record: ResourceRecord) => M,
+): ResourceType<M>['find'] {
+  return ({ door }, { key }) => {
+    const record = door.table.get(kind, key)
+    return record && { record, message: decode(record) }
+  }
+}
