@@ -218,7 +218,7 @@ test('queues are listed by pages, by prefix and by label; default is always ther
   ])
 })
 
-test('what is wrong with a queue is said field by field', async () => {
+test('an invalid queue is reported field by field', async () => {
   const { queues } = services()
   const queue = {
     queueId: 'no spaces',
@@ -305,7 +305,7 @@ test('a calendar that schedules use is not deleted', async () => {
   assert.equal(await codeOf(calendars.delete(deletion, call)), 'ok')
 })
 
-test('what a request made and somebody deleted is not said to be there', async () => {
+test('a retried creation of a since deleted resource does not report success', async () => {
   const { calendars } = services()
   const made = wire('CreateCalendarRequest', { calendar: { calendarId: 'ch' }, requestId: 'r1' })
   await calendars.create(made, call)

@@ -112,8 +112,8 @@ const methods: Methods<'AccessService', AccessContext> = {
   async DeleteApiKey(context, request, call) {
     const requestId = validated((v) => checkRequestId(v, request.requestId))
     const { apiKeyId: id, allowMissing } = request
-    const { table } = context.door
     await refresh(context, call)
+    const { table } = context.door
     if (table.get('apiKey', id) === undefined && allowMissing) return {}
     await change(context, { call, requestId, method: 'DeleteApiKey' }, () => {
       read(context, id, call)

@@ -93,7 +93,7 @@ const operator = 'ROLE_OPERATOR' as const
 const worker = 'ROLE_WORKER' as const
 type Role = NonNullable<MessageInputs['Grant']['role']>
 
-test('who shows nothing that is known is refused; a report token proves itself', async () => {
+test('unknown callers are refused; a report token authenticates its report', async () => {
   const { ask } = open()
   const get = (proof: Proof) => codeOf(ask('TaskService/GetTask', { taskId: 'a' }, proof))
   const unknown = `schedd_${'a'.repeat(16)}_${'b'.repeat(43)}`
@@ -148,7 +148,7 @@ test('a role counts in its namespace, with those below it, and nowhere else', as
   )
 })
 
-test('who may only look does not see payloads and results', async () => {
+test('viewers do not see payloads and results', async () => {
   const { ask, keyFor } = open()
   const { key } = await keyFor([{ namespace: 'default', role: viewer }])
   const seen = await ask<{ tasks: object[] }>('TaskService/ListTasks', {}, bearer(key))
@@ -176,7 +176,7 @@ test('ACCESS-2: a key ends when it is revoked, or its time is over; only its has
   assert.equal(door.table.countOf('apiKeyUse'), 1)
 })
 
-test('who lost the answer gets the same key again, and nobody else does', async () => {
+test('a retry returns the same key to the same caller, and to no other', async () => {
   const { keyFor } = open()
   const grants = [{ namespace: '', role: admin }]
   const first = await keyFor(grants, { requestId: 'one' })
@@ -278,7 +278,7 @@ test('ACCESS-3: a person in two teams has what both admins gave, and each sees i
   assert.deepEqual([await may(), await other.sees()], [[ofShop], []])
 })
 
-test('who waits for an answer is judged again before it is given', async () => {
+test('a long poll is authorized again before it answers', async () => {
   const { ask, keyFor, guard } = open()
   const { key, apiKey } = await keyFor([{ namespace: 'default', role: editor }])
   const work = await keyFor([{ namespace: 'default', role: worker }])

@@ -7,7 +7,7 @@ import { SchedulerError } from '#engine/kernel/errors'
 import { StandingClock } from '#engine/testing/solo-group'
 import { Refusals } from './refusals.ts'
 
-test('refused callers are counted, and told of now and then without their key', () => {
+test('refused callers are counted, and logged throttled and without their key', () => {
   const clock = new StandingClock()
   const lines: Readonly<Record<string, unknown>>[] = []
   const refusals = new Refusals({ clock, warn: (_, fields) => lines.push(fields) })

@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import { parseConfig } from '#engine/kernel/config'
 import { startWarnings } from './start-warnings.ts'
 
-test('open ports and keys that everybody can read are told at the start', (t) => {
+test('open ports and publicly readable keys cause warnings at startup', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'schedd-start-'))
   t.after(() => rmSync(folder, { recursive: true }))
   const rootKeyFile = join(folder, 'root.key')

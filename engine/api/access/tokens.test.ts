@@ -97,14 +97,14 @@ test('a key that the provider withdrew opens nothing any more', async () => {
   assert.match(await who(fresh), /no applicable key/)
 })
 
-test('a key that is newer than the last look at the file opens at once', async () => {
+test('a key newer than the loaded key file is accepted at once', async () => {
   const { clock, sign, newKey, who } = await provider()
   clock.monotonic += 10_000
   assert.equal(await who(await sign()), 'user/alice')
   assert.equal(await who(await (await newKey('two'))()), 'user/alice')
 })
 
-test('a provider that is down locks out nobody who was known, and blames nobody', async (t) => {
+test('a provider outage keeps verified tokens valid, and is not blamed on callers', async (t) => {
   const { clock, keys, sign } = await provider()
   const door = createServer((_, answer) => void answer.end(JSON.stringify({ keys })))
   await once(door.listen(0, '127.0.0.1'), 'listening')

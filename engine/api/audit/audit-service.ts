@@ -12,10 +12,10 @@ type Request = MessageOutputs['ListAuditEventsRequest']
 type WireAudit = MessageOutputs['AuditEvent']
 
 export class AuditService {
-  private readonly directory: Pick<MetadataReader, 'audits'>
+  private readonly metadata: Pick<MetadataReader, 'audits'>
 
-  constructor(directory: Pick<MetadataReader, 'audits'>) {
-    this.directory = directory
+  constructor(metadata: Pick<MetadataReader, 'audits'>) {
+    this.metadata = metadata
   }
 
   async list(request: Request, call: CallContext): Promise<object> {
@@ -25,7 +25,7 @@ export class AuditService {
     v.check()
     const stale = request.consistency === 'READ_CONSISTENCY_STALE'
     const query = { before, limit, matches: matcherOf(request) }
-    const found = await this.directory.audits(query, stale ? undefined : call.timeoutMs)
+    const found = await this.metadata.audits(query, stale ? undefined : call.timeoutMs)
     const { records, next } = found
     return {
       auditEvents: records.map(toWire),

@@ -46,7 +46,7 @@ async function recordsOf(
 
 const done: Handler = () => Promise.resolve({})
 
-test('a change is on record with who, where from, what and how it ended', async () => {
+test('an audit record has the actor, source, change and status', async () => {
   const pause = { queueId: 'mail', reason: 'maintenance', requestId: 'r1' }
   const [record] = await recordsOf('QueueService/PauseQueue', pause, done)
   const { actor, source, method, namespace, resource, status, requestId, change } =
@@ -59,7 +59,7 @@ test('a change is on record with who, where from, what and how it ended', async 
   assert.equal((await recordsOf('QueueService/PauseQueue', pause, refuse))[0]?.status, 5)
 })
 
-test('what only looks, what only tries, and what is done to tasks is not on record', async () => {
+test('reads, dry runs and task changes are not audited', async () => {
   assert.deepEqual(await recordsOf('QueueService/GetQueue', { queueId: 'mail' }, done), [])
   assert.deepEqual(await recordsOf('TaskService/CancelTask', { taskId: 'a' }, done), [])
   const tried = { queue: { queueId: 'mail' }, validateOnly: true }
@@ -111,7 +111,7 @@ test('what is secret of a credential is not written down, whatever its kind', as
   }
 })
 
-test('a change is on record where who is concerned may read it', async () => {
+test('an audit record belongs to the namespace that the change concerns', async () => {
   const door = new SoloTable()
   const grants = [{ namespace: 'shop', role: 'ROLE_EDITOR' as const }]
   const shown = apiCodec('ApiKey').decode(apiCodec('ApiKey').encode({ apiKeyId: 'k', grants }))

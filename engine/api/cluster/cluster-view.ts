@@ -3,10 +3,10 @@
 
 import { type GroupId, memberId, type NodeId } from '#base/brand'
 import { isStillChanging } from '#engine/cluster/group-status'
-import { invitationOf } from '#engine/cluster/metadata/moves'
 import {
   type ClusterNode,
   drainOf,
+  invitationOf,
   metadataGroupId,
   numberIn,
   type Topology,

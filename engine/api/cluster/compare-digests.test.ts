@@ -47,7 +47,7 @@ test('replicas are compared at the newest entry that all of them remember', asyn
   assert.partialDeepStrictEqual(other, { equal: false, index: '7' })
 })
 
-test('who does not answer is left out; one alone proves nothing', async () => {
+test('silent replicas are left out; a single replica proves nothing', async () => {
   const two = await compare(
     new Map([
       [1, told(1, 9)],

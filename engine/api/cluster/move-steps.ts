@@ -5,7 +5,6 @@
 
 import type { NodeId } from '#base/brand'
 import { isAsWanted, reportedGroupStatus } from '#engine/cluster/group-status'
-import { hasTraceOf, invitationOf, isLeaving } from '#engine/cluster/metadata/moves'
 import {
   moved,
   nextCorrection,
@@ -14,7 +13,13 @@ import {
   replacementFor,
 } from '#engine/cluster/metadata/rebalance'
 import { isFitIn } from '#engine/cluster/metadata/replacer'
-import { drainOf, type Topology } from '#engine/cluster/metadata/topology'
+import {
+  drainOf,
+  hasTraceOf,
+  invitationOf,
+  isLeaving,
+  type Topology,
+} from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { OperationStep, PageResult } from '../operations/operation-runner.ts'
 import { type ClusterStepContext, pollAgain, progress } from '../service/admin-operation.ts'

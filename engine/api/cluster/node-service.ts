@@ -2,8 +2,8 @@
 
 import { drawHex } from '#base/prng'
 import { hashOfToken } from '#engine/cluster/membership/admission-handler'
-import { invitationOf, sharesAddress } from '#engine/cluster/metadata/moves'
-import type { ClusterNode, Topology } from '#engine/cluster/metadata/topology'
+import { sharesAddress } from '#engine/cluster/metadata/moves'
+import { type ClusterNode, invitationOf, type Topology } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { activeOperation, operationOfRequest } from '../operations/operation-service.ts'

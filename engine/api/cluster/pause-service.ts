@@ -7,7 +7,7 @@ import {
   clusterPauseOf,
   putClusterPause,
 } from '#engine/catalog/cluster-pause'
-import { invitationOf } from '#engine/cluster/metadata/moves'
+import { invitationOf } from '#engine/cluster/metadata/topology'
 import { NodeCalls } from '#engine/cluster/node-calls'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'

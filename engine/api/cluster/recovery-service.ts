@@ -2,9 +2,8 @@
 // sends the recovery orders that the nodes carry out when they restart (cluster/recovery).
 
 import type { GroupId, NodeId } from '#base/brand'
-import { invitationOf } from '#engine/cluster/metadata/moves'
 import type { GivenUp } from '#engine/cluster/metadata/recovery'
-import { admissionOf, metadataGroupId } from '#engine/cluster/metadata/topology'
+import { admissionOf, invitationOf, metadataGroupId } from '#engine/cluster/metadata/topology'
 import type { RecoveryOrder } from '#engine/cluster/recovery/recovery-order'
 import { type PlannedRecovery, planRecovery } from '#engine/cluster/recovery/recovery-plan'
 import { Violations } from '#engine/kernel/violations'

@@ -2,8 +2,8 @@
 // replication factor. move-steps.ts runs the operations that they start.
 
 import { pause } from '#base/clock'
-import { isLeaving } from '#engine/cluster/metadata/moves'
 import { moved } from '#engine/cluster/metadata/rebalance'
+import { isLeaving } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { operationOfRequest } from '../operations/operation-service.ts'

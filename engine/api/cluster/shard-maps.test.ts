@@ -69,7 +69,7 @@ test('the map comes at once, and again when it changes, in the same millisecond 
   maps.stop()
 })
 
-test('who has a version hears of what is newer, or of all if it is from elsewhere', async (t) => {
+test('a known version gets only newer maps; a foreign version always gets one', async (t) => {
   const { clock, map, maps, open, looked } = start(t)
   const known = maps.get({ knownMapVersion: '0' }) as { shardMap: { mapVersion: string } }
   const { mapVersion } = known.shardMap

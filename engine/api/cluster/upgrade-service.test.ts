@@ -57,7 +57,7 @@ test('a build that can do more under the same version is one to agree on', async
   assert.deepEqual(inForce(), runs('0.1.0', commandLevel))
 })
 
-test('two who finalize for the first time at once agree', async () => {
+test('two concurrent first finalizations agree', async () => {
   const { finalize, inForce, door } = start(runs('0.1.0', 6))
   door.before = () => {
     door.table.apply({
@@ -85,4 +85,10 @@ test('it is refused while a node is silent or older, with what to do', async () 
     return true
   })
   assert.equal(inForce(), undefined)
+})
+
+test('finalizing works after a snapshot has replaced the resource table', async () => {
+  const { finalize, door } = start(runs('0.9.1', 7))
+  Object.assign(door, { table: new SoloTable().table })
+  assert.deepEqual(await finalize(), { clusterVersion: '0.9.1' })
 })

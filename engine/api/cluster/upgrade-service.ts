@@ -32,7 +32,6 @@ type UpgradeContext = ResourceContext & { readonly running: () => readonly Runni
 
 export const upgradeMethods: Methods<'ClusterService', UpgradeContext> = {
   async FinalizeUpgrade(context, { version: requested, requestId }, call) {
-    const { table } = context.door
     const v = new Violations()
     checkText({ v, field: 'version' }, requested, versionCharsMax)
     if (requested !== '' && !versionForm.test(requested)) {
@@ -41,6 +40,7 @@ export const upgradeMethods: Methods<'ClusterService', UpgradeContext> = {
     checkRequestId(v, requestId)
     v.check()
     await change(context, { call, requestId, method: 'FinalizeUpgrade' }, () => {
+      const { table } = context.door
       const before = clusterVersionOf(table)
       // Builds between two releases have the version of the one before.
       if (before?.version === requested && before.level >= commandLevel) return []
@@ -48,7 +48,7 @@ export const upgradeMethods: Methods<'ClusterService', UpgradeContext> = {
       const isNewer = !before || before.level < next.level || isOlder(before.version, next.version)
       return isNewer ? [putClusterVersion(table, next)] : []
     })
-    return { clusterVersion: clusterVersionOf(table)?.version ?? '' }
+    return { clusterVersion: clusterVersionOf(context.door.table)?.version ?? '' }
   },
 }
 

@@ -53,7 +53,7 @@ const many = (count: number): Request['resources'][number][] => [
   { calendar: { calendarId: 'holidays', weekdays: [7] } },
 ]
 
-test('more than one call takes are checked, then made, each told in its place', async (t) => {
+test('a large apply is checked, then made in parts, and reported in order', async (t) => {
   const fixture = await ScheduleFixture.start(t)
   const sizes: number[] = []
   const ask = asking(fixture, (request) => {
@@ -110,7 +110,7 @@ test('what another part holds is not deleted; what none holds is, in bounds', as
   assert.equal((await exported(fixture)).length, given.resources.length)
 })
 
-test('a part that fails after others is told of its resources; nothing is deleted', async (t) => {
+test('a part that fails later is reported by resource; nothing is deleted', async (t) => {
   const fixture = await ScheduleFixture.start(t)
   const old = { queue: { queueId: 'old', labels } }
   await applyResources(asking(fixture), { ...nothing, resources: [old] })
@@ -128,7 +128,7 @@ test('a part that fails after others is told of its resources; nothing is delete
   assert.ok(JSON.stringify(left).includes('"old"'))
 })
 
-test('a call that was repeated tells what its first try made', async (t) => {
+test('a retried call reports the changes of its first try', async (t) => {
   const fixture = await ScheduleFixture.start(t)
   const ask = asking(fixture)
   const repeating: Asked = async (method, request, options) => {
@@ -139,7 +139,7 @@ test('a call that was repeated tells what its first try made', async (t) => {
   assert.deepEqual(new Set(made.map((each) => each.split(' ')[1])), new Set(['CREATE']))
 })
 
-test('days that were read from a file are not exported as the owner said them', () => {
+test('downloaded days are not exported as user-defined days', () => {
   const kind = configKinds.find(({ field }) => field === 'calendar') ?? assert.fail()
   const own = { date: '2027-05-01', name: 'ours', fromIcsUrl: false }
   const read = { date: '2027-01-01', name: 'New Year', fromIcsUrl: true }

@@ -40,7 +40,7 @@ async function contentsOf(fixture: ScheduleFixture, namespace: string): Promise<
 
 const seed = Number(process.env['SEED'] ?? 1)
 
-test('what was exported is what is there after apply, here and elsewhere', async (t) => {
+test('an export round-trips, in the same cluster and in another', async (t) => {
   const [here, elsewhere] = [await ScheduleFixture.start(t), await ScheduleFixture.start(t)]
   let runs = 0
   const property = async (resources: object[]): Promise<void> => {

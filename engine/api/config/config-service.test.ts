@@ -29,7 +29,7 @@ const all = [nightly, mail, holidays]
 
 const start = (t: TestContext): Promise<ScheduleFixture> => ScheduleFixture.start(t)
 
-test('what is applied is there; applied again, nothing changes', async (t) => {
+test('apply creates the resources, and is idempotent', async (t) => {
   const fixture = await start(t)
   const dry = await apply(fixture, all, { dryRun: true })
   assert.deepEqual(told(dry), ['nightly CREATE', 'mail CREATE', 'holidays CREATE'])
@@ -121,7 +121,7 @@ test('what is given with an etag is changed only if it is as it was then', async
   await assert.rejects(apply(fixture, [late]), { code: 'VERSION_MISMATCH' })
 })
 
-test('of deployments at the same time each is told what came of its own', async (t) => {
+test('each of several concurrent deployments gets its own outcome', async (t) => {
   const fixture = await start(t)
   const both = await Promise.all([apply(fixture, all), apply(fixture, all)])
   for (const changes of both)
@@ -146,7 +146,7 @@ test('of deployments at the same time each is told what came of its own', async 
   assert.equal(failed.length, 1)
 })
 
-test('what a selector finds and nobody gave is deleted, in bounds; all else stays', async (t) => {
+test('pruning deletes only unlisted matches of the selector, up to a limit', async (t) => {
   const fixture = await start(t)
   const old = Array.from({ length: 3 }, (_, i) => ({
     queue: { queueId: `old-${i}`, labels: { from: 'git' } },

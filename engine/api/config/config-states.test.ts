@@ -112,7 +112,7 @@ test('what a file does not say of a pause stays; what it says is brought about',
   assert.equal(await stateOf(fixture, 'daily'), 'PAUSED')
 })
 
-test('names of secrets and credentials that are not there are told', async (t) => {
+test('references to missing secrets and credentials cause warnings', async (t) => {
   const fixture = await ScheduleFixture.start(t)
   const webhook = { ...target.webhook, credential: 'shop', signingSecret: 'sign' }
   const taskTemplate = { target: { webhook } }

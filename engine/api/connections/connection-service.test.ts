@@ -65,7 +65,7 @@ async function problemOf(promise: Promise<unknown>): Promise<readonly string[]> 
   }
 }
 
-test('what is wrong with a connection is said field by field', async () => {
+test('an invalid connection is reported field by field', async () => {
   const { service } = serviceFor()
   const wrong = { connectionId: 'a b', addresses: ['redis://x'], options: { db: '1' } }
   assert.deepEqual(await problemOf(service.create(created(wrong), call)), [

@@ -52,7 +52,7 @@ test('a connection stays while a task, a callback or a schedule uses it (RESOURC
   assert.equal(await remove(), '')
 })
 
-test('messages are found by their connection, and told as they were given', async (t) => {
+test('messages are found by their connection, and returned as given', async (t) => {
   const fixture = await ScheduleFixture.start(t)
   await fixture.ask('ConnectionService/CreateConnection', { connection })
   const headers = { 'x-team': 'billing' }

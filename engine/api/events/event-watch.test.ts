@@ -82,7 +82,7 @@ async function start(t: TestContext) {
   return { watch, create, timers }
 }
 
-test('a stream goes on behind what its reader was told, however it broke off', async (t) => {
+test('a stream resumes after the last event sent, however it broke off', async (t) => {
   const { watch, create } = await start(t)
   const first = new Reader()
   const over = watch(first)

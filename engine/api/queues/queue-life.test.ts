@@ -63,7 +63,7 @@ test('stats: each task is counted where it is, and the oldest that waits is name
   assert.equal(basic.queue.stats, null)
 })
 
-test('a list tells the numbers of each queue to those who ask for all, page by page', async (t) => {
+test('a list in the full view has the statistics of each queue, page by page', async (t) => {
   const fixture = await start(t)
   // More than one page of them.
   for (let i = 0; i < 100; i += 1) {

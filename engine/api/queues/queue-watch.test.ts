@@ -8,7 +8,7 @@ import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 const target = { webhook: { url: 'http://127.0.0.1:9/hook' } }
 const minuteMs = 60_000
 
-test('a late queue is told once, and again when it is late again', async (t) => {
+test('an overdue queue raises one alarm, and another when it is overdue again', async (t) => {
   const fixture = await ScheduleFixture.start(t)
   const queue = { queueId: 'mail', overdueAfter: { seconds: '60' } }
   await fixture.ask('QueueService/CreateQueue', { queue })
@@ -31,7 +31,7 @@ test('a late queue is told once, and again when it is late again', async (t) => 
   assert.deepEqual(fixture.told, ['TASK_OVERDUE', 'TASK_OVERDUE'])
 })
 
-test('the end of a pause is written down: the directory tells QUEUE_RESUMED by it', async (t) => {
+test('an expired pause is recorded, which emits QUEUE_RESUMED', async (t) => {
   const fixture = await ScheduleFixture.start(t)
   const seconds = String(Math.floor(fixture.nowMs / 1_000) + 60)
   const pause = { queueId: 'default', reason: 'flood', until: { seconds } }

@@ -147,7 +147,7 @@ test('full dead letters stop their queue, if it says so, and none goes', async (
   assert.deepEqual(fixture.told, ['DEAD_LETTERS_FULL'])
 })
 
-test('a schedule keeps its newest runs, and what its runs told', async (t) => {
+test('a schedule keeps its newest runs, and the outcomes of its runs', async (t) => {
   const fixture = await ScheduleFixture.start(t)
   const schedule = {
     scheduleId: 's',

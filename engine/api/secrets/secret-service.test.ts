@@ -203,7 +203,7 @@ test('each kind is checked by its own rules', async () => {
   }
 })
 
-test('all is sealed anew under the present key, and the old one is needed no more', async () => {
+test('re-encryption under the current key makes the old key unnecessary', async () => {
   const { door, clock } = services()
   const { range: random } = createPrng(6)
   const read = (path: string): string => Buffer.alloc(32, path).toString('base64')

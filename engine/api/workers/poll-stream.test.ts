@@ -59,7 +59,7 @@ interface Fixture {
   readonly end: (result: string) => void
 }
 
-/** A worker with room for two, at one of two doors; its handlers end when they are told to. */
+/** A worker with room for two, at one of two servers; its handlers end when they are told to. */
 async function start(t: TestContext): Promise<Fixture> {
   const shard = await startSoloMatcher(t)
   const servers = [await openDoor(t, shard), await openDoor(t, shard)] as const
