@@ -1,8 +1,8 @@
-// How API keys and subjects look in a table and one by one, and how roles are written.
+// Table columns and detail views of API keys and subjects, and the syntax of role grants.
 
 import { UsageError } from './failure.ts'
 import { text } from './kinds.ts'
-import type { Json, Kind } from './output.ts'
+import type { Json, Kind, MessageKind } from './output.ts'
 
 const roles = ['viewer', 'editor', 'admin', 'operator', 'worker'] as const
 
@@ -15,7 +15,7 @@ export function grantOf(written: string) {
     return { namespace, role: `ROLE_${known.toUpperCase() as Uppercase<typeof known>}` as const }
   }
   throw new UsageError(
-    `--grant: "${written}" is no role`,
+    `--grant: "${written}" is not a role`,
     `roles are ${roles.join(', ')}`,
     'write for example --grant shop=editor, or --grant viewer for all namespaces',
   )
@@ -30,7 +30,8 @@ const grantsOf = (item: Json): string => {
   return written.join(', ')
 }
 
-export const keyKind: Kind = {
+export const apiKeyKind: MessageKind = {
+  message: 'ApiKey',
   name: 'key',
   plural: 'keys',
   idField: 'apiKeyId',
@@ -52,7 +53,7 @@ export const keyKind: Kind = {
   ],
 }
 
-/** Somebody who has roles, and nothing else to tell. */
+/** An identity that has roles and no other fields. */
 function grantedKind(name: string, idField: string, label: string): Kind {
   return {
     ...{ name, plural: `${name}s`, idField },
@@ -67,5 +68,11 @@ function grantedKind(name: string, idField: string, label: string): Kind {
   }
 }
 
-export const subjectKind = grantedKind('subject', 'subject', 'subject')
-export const callerKind = grantedKind('caller', 'actor', 'who')
+export const subjectKind: MessageKind = {
+  ...grantedKind('subject', 'subject', 'subject'),
+  message: 'SubjectGrants',
+}
+export const callerKind: MessageKind = {
+  ...grantedKind('caller', 'actor', 'who'),
+  message: 'GetCallerResponse',
+}

@@ -27,7 +27,7 @@ test('a new key has the roles that were written, and is printed once', async () 
   }
 })
 
-test('who a command is stands in a file or the environment, and goes with every call', async () => {
+test('the API key comes from a file or the environment, and is sent with every call', async () => {
   node.shown.length = 0
   node.answers = { GetCaller: { actor: 'key/abc', grants: [{ role: 'ROLE_VIEWER' }] } }
   const file = join(home, 'api.key')
@@ -38,5 +38,5 @@ test('who a command is stands in a file or the environment, and goes with every 
   assert.deepEqual([...new Set(node.shown)], ['Bearer schedd_file', 'Bearer schedd_env'])
   const missing = await run(['whoami', '--api-key-file', '/none'])
   assert.equal(missing.code, exitCodes.usage)
-  assert.match(missing.stderr, /\/none can not be read/)
+  assert.match(missing.stderr, /\/none cannot be read/)
 })

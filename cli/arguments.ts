@@ -1,20 +1,26 @@
-// What is typed is meant: no option and no argument is empty, given twice, or the next option that
-// was taken for a value. A shell variable that is not set leaves an empty text behind, and an empty
-// filter would mean everything there is.
-// Owns: these rules, for every command; and ids as `-o name` prints them.  Does not: know commands;
-// an option that may be repeated or empty says so where it is declared (collect.ts).
+// Guards every command against scripting mistakes: an empty value, an option given twice, or the
+// next option taken as a value. An unset shell variable expands to an empty string, and an empty
+// filter would match everything. Also accepts ids in the form that `-o name` prints.
 
 import type { Argument, Command, Option } from 'commander'
-import { collect, orEmpty } from './collect.ts'
 import { UsageError } from './failure.ts'
 
-/** Options that may be given again and again; how they are read is in the guard. */
+/** The parser that marks an option as repeatable. */
+export const collect = (value: string, before: readonly string[] = []): string[] => [
+  ...before,
+  value,
+]
+
+/** The parser that marks an option as accepting an empty value. */
+export const orEmpty = (value: string): string => value
+
+/** Remembered here, because the guard replaces the parser. */
 const repeatable = new WeakSet<Option>()
 
 export const isRepeatable = (option: Option): boolean => repeatable.has(option)
 
-/** For the whole tree below a command, once all are there. */
-export function refuseSlips(program: Command): void {
+/** Call after all commands have been registered. */
+export function guardArguments(program: Command): void {
   const rawArgs = (): readonly string[] => (program as { rawArgs?: string[] }).rawArgs ?? []
   const guard = (command: Command): void => {
     for (const option of command.options) {
@@ -29,10 +35,10 @@ export function refuseSlips(program: Command): void {
   guard(program)
 }
 
-/** What shells call to complete a line that is not whole yet. */
+/** Shells call the hidden command with incomplete lines. */
 const isHidden = (command: Command): boolean => command.name().startsWith('__')
 
-/** A token that is an option, whole: a text with a blank in its name is a text. */
+/** A token with a space in its name is text, not an option. */
 const optionShape = /^(?:-[A-Za-z]|--(?:[A-Za-z][\w-]*(?:=.*)?)?)$/s
 
 function guardOption(command: Command, option: Option, rawArgs: () => readonly string[]): void {
@@ -72,7 +78,7 @@ function empty(command: Command, name: string): UsageError {
   const hasAll = command.options.some(({ long }) => long === '--all')
   return new UsageError(
     `${name} is empty`,
-    'a variable that is not set looks like this, and it does not mean everything',
+    'a shell variable may be unset; an empty value does not mean everything',
     `give it a value, or leave it out${hasAll ? '; --all means all' : ''}`,
   )
 }
@@ -88,14 +94,14 @@ function repeated({ long, flags }: Option, values: readonly unknown[]): UsageErr
 
 // ------------------------------------------------------------------------------------ arguments
 
-/** Groups of commands whose things `-o name` calls otherwise. */
+/** Command groups whose resources have another name in `-o name`. */
 const kindsOfGroups: Readonly<Record<string, string>> = {
   dlq: 'task',
   ns: 'namespace',
   op: 'operation',
 }
 
-/** What stands before the slash in what `-o name` prints of it. */
+/** The prefix before the slash that `-o name` prints for this argument. */
 function namedBy(group: string, argument: string): string | undefined {
   if (argument === 'queue') return 'queue'
   const isOfGroup = ['id', 'ids', 'name', 'url', 'host'].includes(argument)
@@ -109,8 +115,8 @@ function guardArgument(argument: Argument, kind: string | undefined): void {
     if (value.trim() === '') {
       throw new UsageError(
         `<${argument.name()}> is empty`,
-        'a variable that is not set looks like this',
-        'name what is meant',
+        'a shell variable may be unset',
+        'give it a value',
       )
     }
     const [, before, id = ''] = /^([a-z]+)\/(.+)$/s.exec(value) ?? []
@@ -118,7 +124,7 @@ function guardArgument(argument: Argument, kind: string | undefined): void {
   }
   argument.argParser((value: string, previous: unknown): unknown => {
     if (variadic) return collect(read(value), previous as string[] | undefined)
-    // One of a list has a parser of its own.
+    // An argument with choices has its own parser.
     return argChoices === undefined || parseArg === undefined
       ? read(value)
       : parseArg(read(value), undefined)

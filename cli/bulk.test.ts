@@ -10,7 +10,7 @@ const { node, run } = schedctlOfFile()
 const operation = { operationId: 'op-1', state: 'OPERATION_STATE_PENDING', detail: 'works' }
 const methods = (): string[] => node.calls.map(({ method }) => method)
 
-test('how many there are is said before the operation begins', async () => {
+test('the number of matches is printed before the operation begins', async () => {
   const byState = [
     { state: 'TASK_STATE_PENDING', count: 40 },
     { state: 'TASK_STATE_RETRYING', count: 2 },
@@ -30,12 +30,12 @@ test('how many there are is said before the operation begins', async () => {
   })
 })
 
-test('a node that can not count does what it is asked', async () => {
+test('the operation runs even if counting fails', async () => {
   // A script that worked goes on working.
   node.answers = { PurgeDeadLetters: { operation } }
   const ran = await run(['dlq', 'purge', '--all'])
   assert.deepEqual([ran.code, ran.stderr], [exitCodes.ok, ''])
-  assert.match(ran.stdout, /op-1 begun/)
+  assert.match(ran.stdout, /op-1 started/)
 })
 
 test('dead letters are redriven or deleted by ids, by a filter, or all of them', async () => {
@@ -60,7 +60,7 @@ test('a dry run changes nothing, with ids as with a filter', async () => {
   ]
   for (const words of commands) {
     const ran = await run([...words.split(' '), '--dry-run'])
-    assert.match(ran.stdout, /^\w+\/[as],? .*dry run: it (was|does) not\)$/m, words)
+    assert.match(ran.stdout, /^\w+\/[as],? .*dry run\)$/m, words)
     assert.equal(ran.code, exitCodes.ok)
   }
   const unended = await run(['task', 'delete', 'a', '--dry-run'])
@@ -83,4 +83,10 @@ test('filters of schedules are joined by AND, and none of them is empty', async 
   assert.match(lines(twice.stderr)[0] ?? '', /queue was given before/)
   assert.equal((await run(['task', 'cancel', '--queue', ' , '])).code, exitCodes.usage)
   assert.deepEqual(methods(), [])
+})
+
+test('queue purge refuses a --max that is not a number', async () => {
+  // It would reach the server as 0, which means no limit.
+  const ran = await run(['queue', 'purge', 'mail', '--max', 'ten'])
+  assert.deepEqual([ran.code, methods()], [exitCodes.usage, []])
 })

@@ -29,7 +29,7 @@ test('an update of a part names the part: of a target, of labels, of headers', a
   assert.deepEqual(pathsOf(3), ['labels.l', ...template])
 })
 
-test('nothing is taken away from what is new', async () => {
+test('a create refuses to remove labels or headers', async () => {
   const url = ['--url', 'http://127.0.0.1:9/']
   const wrong = [
     ['task', 'create', ...url, '--label', 'team-'],

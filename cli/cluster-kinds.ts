@@ -1,10 +1,10 @@
-// How nodes and shards look in a table and one by one.
-// Owns: columns and details.  Does not: change what the formats for machines print.
+// Table columns and detail views of nodes and shards.
 
 import { duration, enumName, list, nodeColumns, shardColumns, text } from './kinds.ts'
-import type { Json, Kind, Show } from './output.ts'
+import type { Json, MessageKind, Show } from './output.ts'
 
-export const nodeKind: Kind = {
+export const nodeKind: MessageKind = {
+  message: 'Node',
   name: 'node',
   ofCluster: true,
   plural: 'nodes',
@@ -37,12 +37,11 @@ export const nodeKind: Kind = {
   ],
 }
 
-/** Of a hundred, but for one. */
 function atMost(p99: unknown): string {
   return p99 === undefined ? '' : `99% within ${milliseconds(p99)}`
 }
 
-/** What is mostly less than one. */
+/** Two significant digits, because most values are below 1 ms. */
 function milliseconds(value: unknown): string {
   if (value === undefined) return ''
   return `${Number((Number.parseFloat(text(value)) * 1_000).toPrecision(2))} ms`
@@ -52,10 +51,11 @@ function attemptsOf(node: Json): string {
   const [running, forOthers, slots] = ['attemptCount', 'attemptsForOthers', 'attemptSlots'].map(
     (field) => text(node[field] ?? 0),
   )
-  return `${running} of ${slots} under way, ${forOthers} of them for other leaders`
+  return `${running} of ${slots} in flight, ${forOthers} of them for other leaders`
 }
 
-export const shardKind: Kind = {
+export const shardKind: MessageKind = {
+  message: 'Shard',
   name: 'shard',
   ofCluster: true,
   plural: 'shards',
@@ -91,7 +91,7 @@ function replicaText(replica: Json, show: Show): string {
     role,
     ...(replica['alive'] === true ? [] : [silenceOf(replica, show)]),
     ...(lag > 0 ? [`${lag} entries behind`] : []),
-    ...(replica['installingSnapshot'] === true ? ['takes a snapshot'] : []),
+    ...(replica['installingSnapshot'] === true ? ['installing a snapshot'] : []),
     ...(text(replica['digest']) === ''
       ? []
       : [`digest ${text(replica['digest'])} at ${text(replica['digestIndex'])}`]),
@@ -117,7 +117,7 @@ function healthOf(shard: Json): string {
 
 const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
 
-/** Nothing for what is not known. */
+/** Empty if the size is unknown. */
 export function bytes(value: unknown): string {
   let size = Number(value ?? 0)
   if (!(size > 0)) return ''

@@ -25,7 +25,7 @@ const shard = (shardId: number, more: object = {}): object => ({
   ...more,
 })
 
-test('nodes, with what they have', async () => {
+test('nodes are shown with their resources', async () => {
   const one = { nodeId: 1, alive: true, zone: 'a', clientAddress: 'h1:7400', leaderCount: 2 }
   const attempts = { attemptCount: 12, attemptsForOthers: 3, attemptSlots: 512 }
   const more = {
@@ -43,10 +43,10 @@ test('nodes, with what they have', async () => {
   ])
   node.answers = { GetNode: { node: { ...one, ...more } } }
   const { stdout } = await run(['node', 'get', '1'])
-  assert.match(stdout, /12 of 512 under way, 3 of them for other leaders/)
+  assert.match(stdout, /12 of 512 in flight, 3 of them for other leaders/)
 })
 
-test('all pages of shards, and what ails them', async () => {
+test('all pages of shards, and their problems', async () => {
   const ailing = shard(2, {
     replicas: [{ nodeId: 1, role: 'REPLICA_ROLE_LEADER', alive: true }, { nodeId: 2 }],
     wellPlaced: false,
@@ -77,12 +77,12 @@ test('a leadership is moved, a node is drained', async () => {
   assert.equal((await run(['node', 'undrain', '2'])).stdout, 'node/2 may lead again\n')
 })
 
-test('the cluster is paused and resumed; who did not hear of it is named', async () => {
+test('the cluster is paused and resumed; nodes that did not confirm are named', async () => {
   node.answers = { PauseCluster: { unheardNodeIds: [3] }, ResumeCluster: {} }
   const given = ['--reason', 'bank', '--until', '2099-01-01T00:00:00Z']
   const paused = await run(['cluster', 'pause', ...given])
-  assert.match(paused.stdout, /^cluster paused until 2099-\S+; attempts under way go on\n$/)
-  assert.match(paused.stderr, /^node 3 did not say that it heeds the pause/)
+  assert.match(paused.stdout, /^cluster paused until 2099-\S+; attempts in flight continue\n$/)
+  assert.match(paused.stderr, /^node 3 did not confirm the pause/)
   assert.partialDeepStrictEqual(lastOf('PauseCluster'), { reason: 'bank' })
   const { until } = lastOf('PauseCluster') as { until: { seconds: string } }
   assert.ok(Number(until.seconds) > 4_000_000_000)
@@ -101,11 +101,11 @@ test('an upgrade is not ended by a variable that is empty', async () => {
 test('an upgrade is ended', async () => {
   node.answers = { FinalizeUpgrade: { clusterVersion: '0.2.0' } }
   const ended = await run(['cluster', 'finalize', '--to', '0.2.0', '--request-id', 'up'])
-  assert.equal(ended.stdout, 'the cluster does what schedd 0.2.0 can do\n')
+  assert.equal(ended.stdout, 'the cluster now uses the features of schedd 0.2.0\n')
   assert.partialDeepStrictEqual(lastOf('FinalizeUpgrade'), { version: '0.2.0', requestId: 'up' })
 })
 
-test('what a change of replicas would do, and what came of one', async () => {
+test('replica changes show their plan and their outcome', async () => {
   const reason = 'shard 1 has 3 of 5 replicas'
   const moves = [
     { shardId: 1, toNodeId: 4, reason },
@@ -119,8 +119,8 @@ test('what a change of replicas would do, and what came of one', async () => {
   }
   const planned = await run(['cluster', 'replicas', '5', '--dry-run'])
   assert.deepEqual(lines(planned.stdout), [
-    `shard 1: a replica more, on node 4 (${reason})`,
-    'shard 2: a replica less, on node 3 (shard 2 has 6 of 5 replicas)',
+    `shard 1: add a replica on node 4 (${reason})`,
+    'shard 2: remove the replica on node 3 (shard 2 has 6 of 5 replicas)',
     'shard 3: replica from node 1 to node 4 (zones)',
   ])
   const asked = { replicationFactor: 5, dryRun: true, maxParallel: 1 }
@@ -128,7 +128,7 @@ test('what a change of replicas would do, and what came of one', async () => {
   const gone = await run(['shard', 'remove-replica', '7', '--from', '4'])
   assert.equal(gone.stdout, 'shard/7 has left node 4\n')
   const slow = await run(['shard', 'remove-replica', '7', '--from', '2'])
-  assert.equal(slow.stdout, 'shard/7 is leaving node 2: look again\n')
+  assert.equal(slow.stdout, 'shard/7 is still leaving node 2\n')
   assert.equal((await run(['shard', 'add-replica', '7', '--on', '4'])).code, exitCodes.ok)
   assert.partialDeepStrictEqual(lastOf('AddReplica'), { shardId: 7, nodeId: 4 })
 })
@@ -162,7 +162,7 @@ test('replicas that differ end a script', async () => {
   ])
 })
 
-test('numbers that are none are refused before anything is asked', async () => {
+test('invalid numbers are refused before any request', async () => {
   for (const args of [
     ['node', 'get', 'two'],
     ['node', 'drain', '0'],
@@ -175,7 +175,7 @@ test('numbers that are none are refused before anything is asked', async () => {
   }
 })
 
-test('one look says whether all is well, and a script knows it by the exit code', async () => {
+test('health reports each check, and sets the exit code', async () => {
   const alive = { alive: true, version: '1.0', diskUsedBytes: 1, diskFreeBytes: 2 ** 40 }
   const nodes = [1, 2].map((nodeId) => ({ ...alive, nodeId }))
   const well = { replicationFactor: 2, nodes, directory: shard(0), shards: [shard(1)] }
@@ -206,12 +206,12 @@ test('one look says whether all is well, and a script knows it by the exit code'
   const sick = await run(['cluster', 'health'])
   assert.equal(sick.code, exitCodes.failed)
   assert.deepEqual(lines(sick.stdout), [
-    'ok  majority  the directory and all 1 shards have one, and a leader',
+    'ok  majority  the metadata group and all 1 shards have one, and a leader',
     '!!  replicas  shard 1 on node 2 is more than 10000 entries behind',
-    '!!  nodes     node 3 is away',
+    '!!  nodes     node 3 is down',
     '!!  nodes     node 1: its disk is slow',
-    'ok  versions  nodes run 1.0 and 1.1: an upgrade is under way',
-    '!!  clocks    node 2 (b) is -2000 ms off: look at what sets the time there',
+    'ok  versions  nodes run 1.0 and 1.1: an upgrade is in flight',
+    '!!  clocks    node 2 (b) is -2000 ms off: check its time synchronization',
     '!!  clocks    shard 1 is 1m30s late',
     '!!  disks     node 1 has 1 MiB left: free some, or it will stop',
   ])
@@ -223,7 +223,7 @@ test('one look says whether all is well, and a script knows it by the exit code'
   assert.equal((await run(['cluster', 'health', '--wait', '20s'])).code, exitCodes.ok)
 })
 
-test('a node that is away is one line, and versions that differ are no trouble', async () => {
+test('a node that is down is one line, and versions that differ are no trouble', async () => {
   // If this breaks, an upgrade node by node waits for ever, and one cause hides among 17 lines.
   const alive = { alive: true, diskUsedBytes: 1, diskFreeBytes: 2 ** 40 }
   const nodes = [
@@ -241,7 +241,7 @@ test('a node that is away is one line, and versions that differ are no trouble',
   const away = await run(['cluster', 'health'])
   assert.equal(away.code, exitCodes.failed)
   const troubles = lines(away.stdout).filter((line) => line.startsWith('!!'))
-  assert.deepEqual(troubles, ['!!  nodes     node 3 (c) is away: 16 shards lack a replica'])
+  assert.deepEqual(troubles, ['!!  nodes     node 3 (c) is down: 16 shards lack a replica'])
   const whole = shards.map((one) => ({ ...one, replicas: replicas.slice(0, 2) }))
   const mixed = { ...status, directory: shard(0), shards: whole, replicationFactor: 2, nodes }
   node.answers = { GetClusterStatus: mixed }
@@ -250,7 +250,7 @@ test('a node that is away is one line, and versions that differ are no trouble',
   assert.match(upgrade.stdout, /ok {2}versions {2}nodes run 0\.9\.0 and 0\.10\.0: an upgrade/)
 })
 
-test('a recovery says what may be lost, and is done only by who accepts it', async () => {
+test('a recovery shows the possible loss, and requires --accept-loss', async () => {
   const groups = [
     { shardId: 0, nodeId: 3, rebuiltNodeIds: [4], loss: 'changes' },
     { shardId: 2, nodeId: 4, empty: true, loss: 'everything' },
@@ -258,11 +258,11 @@ test('a recovery says what may be lost, and is done only by who accepts it', asy
   node.answers = { RecoverCluster: { groups } }
   const refused = await run(['cluster', 'recover', '--lost', '1,2'])
   assert.equal(refused.code, exitCodes.usage)
-  assert.match(refused.stderr, /--dry-run, then say --accept-loss/)
+  assert.match(refused.stderr, /--dry-run, then pass --accept-loss/)
   const planned = await run(['cluster', 'recover', '--lost', '1,2', '--dry-run'])
   assert.deepEqual(lines(planned.stdout), [
-    'the directory: goes on from node 3, made anew on node 4; may be lost: changes',
-    'shard 2: begins empty on node 4; may be lost: everything',
+    'the metadata group: continues from node 3, rebuilt on node 4; may be lost: changes',
+    'shard 2: starts empty on node 4; may be lost: everything',
   ])
   assert.partialDeepStrictEqual(lastOf('RecoverCluster'), { lostNodeIds: [1, 2], dryRun: true })
   await run(['cluster', 'recover', '--lost', '1,2', '--accept-loss'])

@@ -1,17 +1,17 @@
 // The configuration of schedctl: named contexts in one YAML file.
-// Owns: $XDG_CONFIG_HOME/schedctl/config.yaml, its form and its rights (0600).
+// Owns: $XDG_CONFIG_HOME/schedctl/config.yaml, its format and its permissions (0600).
 
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { UsageError } from './failure.ts'
+import { errorMessage, UsageError } from './failure.ts'
 
 export interface Context {
   readonly endpoints?: readonly string[]
   readonly namespace?: string
   readonly output?: string
   readonly timeout?: string
-  /** Files, as the settings of the same names. */
+  /** File paths, like the settings of the same names. */
   readonly authority?: string
   readonly certificate?: string
   readonly certificateKey?: string
@@ -23,34 +23,30 @@ export interface Configuration {
   readonly contexts: Readonly<Record<string, Context>>
 }
 
-type Environment = Readonly<Record<string, string | undefined>>
-
-export function configPath(env: Environment = process.env): string {
+export function configPath(): string {
+  const { env } = process
   if (env['SCHEDCTL_CONFIG']) return env['SCHEDCTL_CONFIG']
   const home = env['XDG_CONFIG_HOME'] || join(env['HOME'] || homedir(), '.config')
   return join(home, 'schedctl', 'config.yaml')
 }
 
 /** Empty if there is no file: the defaults reach a local cluster. */
-export async function readConfiguration(env: Environment = process.env): Promise<Configuration> {
-  const path = configPath(env)
+export async function readConfiguration(): Promise<Configuration> {
+  const path = configPath()
   if (!existsSync(path)) return { contexts: {} }
   const { parse } = await import('yaml')
   try {
     return checked((parse(readFileSync(path, 'utf8')) as unknown) ?? {})
   } catch (error) {
-    const why = error instanceof Error ? (error.message.split('\n')[0] ?? '') : String(error)
-    throw new UsageError(`${path} can not be used`, why, 'correct the file, or remove it')
+    const [why = ''] = errorMessage(error).split('\n')
+    throw new UsageError(`${path} cannot be used`, why, 'correct the file, or remove it')
   }
 }
 
-/** Whole or not at all, and for its owner only: contexts may come to hold keys. */
-export async function writeConfiguration(
-  configuration: Configuration,
-  env: Environment = process.env,
-): Promise<string> {
+/** Atomic, and readable by the owner only, because contexts may come to hold keys. */
+export async function writeConfiguration(configuration: Configuration): Promise<string> {
   const { stringify } = await import('yaml')
-  const path = configPath(env)
+  const path = configPath()
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
   const temporary = `${path}.${process.pid}.tmp`
   writeFileSync(temporary, stringify(configuration), { mode: 0o600 })
@@ -71,7 +67,7 @@ function checked(value: unknown): Configuration {
   const [other] = Object.keys(others)
   if (other !== undefined) throw new TypeError(`"${other}" is not known`)
   if (currentContext !== undefined && typeof currentContext !== 'string') {
-    throw new TypeError('"currentContext" is not a text')
+    throw new TypeError('"currentContext" is not a string')
   }
   if (typeof contexts !== 'object' || contexts === null) {
     throw new TypeError('"contexts" is not a mapping')
@@ -93,7 +89,7 @@ function checkContext(name: string, context: unknown): void {
     }
     const isList = Array.isArray(value) && value.every((one) => typeof one === 'string')
     if (field === 'endpoints' ? !isList : typeof value !== 'string') {
-      const kind = field === 'endpoints' ? 'list of texts' : 'text'
+      const kind = field === 'endpoints' ? 'list of strings' : 'string'
       throw new TypeError(`context "${name}": "${field}" is not a ${kind}`)
     }
   }

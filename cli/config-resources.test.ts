@@ -78,8 +78,8 @@ test('a file that is something else is refused before anything is sent, by its p
       'resources:\n  - queue: {queueId: a}\n  - queue: {queueIdd: b}\n',
       /cluster\.yaml:3 queue.*queueIdd/,
     ],
-    ['queues: {queueId: a}\n', /neither a list nor has it "resources"/],
-    ['resources: [\n', /can not be applied/],
+    ['queues: {queueId: a}\n', /must be a list or have "resources"/],
+    ['resources: [\n', /cannot be applied/],
   ]
   for (const [text, expected] of wrong) {
     writeFileSync(file, text)
@@ -90,7 +90,7 @@ test('a file that is something else is refused before anything is sent, by its p
   assert.deepEqual(node.calls, [])
 })
 
-test('files are applied as one; what the server refuses is told by its place in them', async () => {
+test('files are applied as one; server errors name their file and line', async () => {
   const [first, second] = [join(directory, 'a.yaml'), join(directory, 'b.yaml')]
   writeFileSync(first, '- queue: {queueId: a}\n')
   writeFileSync(second, '\n- queue:\n    queueId: b\n    rate_limit: {maxBurstSize: -1}\n')

@@ -47,7 +47,7 @@ describe('exit codes', () => {
     })
   }
 
-  test('nobody there is 6, and names the endpoints that were tried', async () => {
+  test('an unreachable cluster is 6, and names the endpoints that were tried', async () => {
     // The usual mistake is the wrong address.
     const nobody = ['-e', '127.0.0.1:1', '--timeout', '4s']
     const ran = await run(['task', 'cancel', 'a', ...nobody])
@@ -81,19 +81,22 @@ describe('exit codes', () => {
 describe('wrong arguments', () => {
   const wrong: [string[], RegExp][] = [
     [['tsk'], /Did you mean task/],
-    [['explain'], /there is schedctl task explain, schedctl schedule explain/],
+    [['explain'], /try schedctl task explain, schedctl schedule explain/],
     [['task', 'get'], /missing required argument 'id'/],
     [['task', 'get', 'a', '--outptu', 'json'], /unknown option '--outptu'/],
     [['task', 'list', '-o', 'xml'], /"xml" is none of table, wide, json/],
-    [['task', 'list', '--state', 'done'], /"done" is not a state/],
+    [['task', 'list', '--state', 'done'], /"done" is not a valid value/],
     [['task', 'list', '--columns', 'nope'], /there is no column NOPE/],
     [['task', 'create'], /a task needs a target/],
     [['task', 'create', '--url', 'http://a', '--in', '5s', '--at', 'now'], /not both/],
-    [['task', 'create', '--url', 'http://a', '--data', '@/nowhere'], /can not be read/],
+    [['task', 'create', '--url', 'http://a', '--data', '@/nowhere'], /cannot be read/],
     [['task', 'create', '--url', 'http://a', '--label', 'x'], /"x" is not name=value/],
     [['task', 'create', '--url', 'http://a', '--label', 'x=1', '--label', 'x=2'], /given twice/],
     [['task', 'update', 't', '--header', 'X-A: 1', '--header', 'x-a: 2'], /x-a is given twice/],
-    [['task', 'create', '--url', 'http://a', '--max-attempts', '0'], /"0" is no number of tries/],
+    [
+      ['task', 'create', '--url', 'http://a', '--max-attempts', '0'],
+      /"0" is not a valid number of attempts/,
+    ],
     [['target', 'limit', 'https://a', '--rate', '0'], /--rate 0 would be no limit/],
     [['queue', 'key', 'limit', 'q', 'k', '--concurrency', '0'], /0 would be no limit/],
     [['task', 'update', 'a'], /nothing to change/],

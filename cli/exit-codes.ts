@@ -2,18 +2,18 @@
 
 export const exitCodes = {
   ok: 0,
-  /** The operation failed, or what was asked is not so. */
+  /** The operation failed, or a check came out negative. */
   failed: 1,
   /** Wrong arguments or settings. */
   usage: 2,
   notFound: 3,
-  /** It exists already, it is over, it has changed. */
+  /** The resource already exists, has ended, or has changed. */
   conflict: 4,
   denied: 5,
-  /** No node answers, no leader, too much at once. */
+  /** No node is reachable, there is no leader, or the cluster is overloaded. */
   unavailable: 6,
   deadline: 7,
-  /** A write was sent and not confirmed: it was maybe done. */
+  /** A write was sent but not confirmed, so it may have been applied. */
   unknownOutcome: 8,
   interrupted: 130,
 } as const
@@ -53,13 +53,13 @@ const byCode: Readonly<Record<string, number>> = {
   PROPOSAL_DROPPED: exitCodes.unavailable,
   STOPPING: exitCodes.unavailable,
   OVERLOADED: exitCodes.unavailable,
-  // Of gRPC itself, for a message that is too large: it is so at the next try as well.
+  // From gRPC itself, for an oversized message: a retry would fail too.
   RESOURCE_EXHAUSTED: exitCodes.usage,
   DEADLINE_EXCEEDED: exitCodes.deadline,
   OUTCOME_UNKNOWN: exitCodes.unknownOutcome,
 }
 
-/** `wasSent`: a write of which nobody knows what became. */
+/** `wasSent`: a write was sent and its outcome is unknown. */
 export function exitCodeOf(code: string, wasSent: boolean): number {
   if (code === 'CANCELLED') return wasSent ? exitCodes.unknownOutcome : exitCodes.interrupted
   return byCode[code] ?? exitCodes.failed

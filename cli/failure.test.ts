@@ -56,7 +56,7 @@ test('each code has its exit code, and each failure its three lines', () => {
   }
 })
 
-test('what is unknown says how to find out without doing it twice', () => {
+test('an unknown outcome names the request id for an idempotent retry', () => {
   // Running the command again with a new request id could do it twice.
   for (const code of ['OUTCOME_UNKNOWN', 'CANCELLED']) {
     const error = new SchedulerError(code, 'cut', { tryAgain: 'sameRequestId', requestId: 'r-1' })
@@ -78,7 +78,7 @@ test('all wrong fields are named', () => {
   assert.match(failure.why, /task\.priority: must be 0 to 9/)
 })
 
-test('nobody there names who was tried', () => {
+test('UNAVAILABLE names the endpoints that were tried', () => {
   // The usual mistake is the wrong address.
   const error = new SchedulerError('UNAVAILABLE', 'no answer', { tryAgain: 'yes' })
   assert.match(failureOf(error, endpoints).remedy, /h1:7400, h2:7400/)

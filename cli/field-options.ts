@@ -1,81 +1,68 @@
-// Options that each say one field of a resource.
-// Owns: options → a message and the paths of its update mask.  Does not: know the resources.
+// Options that each set one field of a resource, and their conversion to a message and its update
+// mask.
 
-import { type Command, Option } from 'commander'
-import { collect, orEmpty } from './collect.ts'
+import { Option } from 'commander'
+import { mayBeEmpty, type OptionSpec, repeatable } from './command.ts'
 import { mapOf, namesIn, setOf } from './pairs.ts'
-import { countOf, numberOf } from './task-options.ts'
-import { parseDuration } from './times.ts'
+import { parseDuration, spanOf } from './times.ts'
+import { camelCase, countOf, numberOf } from './values.ts'
 
-export interface FieldOption {
-  readonly flags: string
-  readonly help: string
-  /** In the message, as an update mask names it. */
+type Read = (value: never, option: string) => unknown
+
+interface FieldOption extends OptionSpec {
+  /** The field's path in an update mask. */
   readonly path: string
-  readonly read: (value: never, option: string) => unknown
+  readonly read: Read
 }
 
-type Read = FieldOption['read']
+function fieldType(read: Read, specOf = (help: string): OptionSpec => ({ help })) {
+  return (path: string, help: string): FieldOption => ({ ...specOf(help), path, read })
+}
+
+const asGiven = (value: unknown): unknown => value
 
 export const field = {
-  text: ((text: string) => text) as Read,
-  number: ((text: string, option: string) => numberOf(text, option)) as Read,
-  count: ((text: string, option: string) => countOf(text, option, { min: -1 })) as Read,
-  limit: limitWith(numberOf),
-  countLimit: limitWith(countOf),
-  duration: ((text: string, option: string) => {
-    const ms = parseDuration(text, option)
-    const seconds = Math.floor(ms / 1_000)
-    return { seconds, nanos: Math.round((ms - seconds * 1_000) * 1_000_000) }
-  }) as Read,
-  flag: ((given: boolean) => given) as Read,
-  texts: ((texts: readonly string[]) => [...texts]) as Read,
-  labels: ((texts: readonly string[], option: string) => setOf(texts, option)) as Read,
+  text: fieldType(asGiven, mayBeEmpty),
+  texts: fieldType(asGiven, repeatable),
+  flag: fieldType(asGiven),
+  number: fieldType(numberOf),
+  count: fieldType((text, option) => countOf(text, option, { min: -1 })),
+  limit: fieldType(warnAtZero(numberOf)),
+  countLimit: fieldType(warnAtZero(countOf)),
+  duration: fieldType((text, option) => spanOf(parseDuration(text, option))),
+  labels: fieldType(setOf, repeatable),
 }
 
-/** Elsewhere a limit of 0 stops everything; here there is none then, which has to be said. */
-function limitWith(read: (text: string, option: string) => number | undefined): Read {
-  return (text: string, option: string) => {
+/** In other systems a limit of 0 stops everything; here it means unlimited. */
+function warnAtZero(read: Read): Read {
+  return (text, option) => {
     const limit = read(text, option)
     if (limit === 0) process.stderr.write(`${option} 0 is no limit; "pause" holds tasks back\n`)
     return limit
   }
 }
 
-/** `--label` and the like are repeatable. */
-export function addFieldOptions(command: Command, fields: readonly FieldOption[]): Command {
-  for (const { flags, help, read } of fields) {
-    const isMany = read === field.labels || read === field.texts
-    if (isMany) command.option(flags, help, collect)
-    else if (read === field.text) command.option(flags, help, orEmpty)
-    else command.option(flags, help)
-  }
-  return command
-}
-
-/** What was given, and nothing else. */
+/** Only the fields that were given. */
 export function fieldsOf(
-  fields: readonly FieldOption[],
+  fields: Readonly<Record<string, FieldOption>>,
   options: object,
   { isNew = false }: { readonly isNew?: boolean } = {},
 ): { readonly message: object; readonly paths: string[] } {
   const message: Record<string, unknown> = {}
-  const paths = new Set<string>()
   const named: string[] = []
-  for (const { flags, path, read } of fields) {
+  for (const [flags, { path, read }] of Object.entries(fields)) {
     const option = new Option(flags)
     const given: unknown = options[option.attributeName() as never]
-    // `--paused` and `--no-paused` are one option with two values.
-    if (given === undefined || paths.has(path)) continue
-    paths.add(path)
+    // `--paused` and `--no-paused` share one value.
+    if (given === undefined || option.negate) continue
     const name = option.long ?? flags
-    if (read === field.labels) {
+    if (read === setOf) {
       const texts = given as readonly string[]
-      // Of something new there is nothing to take away.
+      // A new resource has no labels to remove.
       if (isNew) mapOf(texts, name)
       for (const one of namesIn(texts, name)) named.push(`${path}.${one}`)
     } else named.push(path)
-    put(message, path.split('.').map(camel), read(given as never, name))
+    put(message, path.split('.').map(camelCase), read(given as never, name))
   }
   return { message, paths: named }
 }
@@ -90,6 +77,3 @@ function put(into: Record<string, unknown>, keys: readonly string[], value: unkn
   into[key] = below
   put(below, rest, value)
 }
-
-const camel = (step: string): string =>
-  step.replaceAll(/_([a-z0-9])/g, (_, letter: string) => letter.toUpperCase())

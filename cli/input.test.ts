@@ -11,7 +11,7 @@ import { given, schedctlOfFile, task } from './testing/schedctl-process.ts'
 const { home, node, run } = schedctlOfFile()
 const create = ['task', 'create', '--url', 'http://127.0.0.1:9/']
 
-test('a count is whole, and not cut to be so', async () => {
+test('a fractional count is refused, not truncated', async () => {
   const wrong = [
     [...create, '--priority', '3.7'],
     [...create, '--priority', '10'],

@@ -1,14 +1,13 @@
-// How tasks, attempts, nodes and shards look in a table and one by one.
-// Owns: columns and details.  Does not: change what the formats for machines print.
+// Table columns and detail views of tasks, attempts, nodes and shards, and the cell formatters.
 
 import { styleText } from 'node:util'
-import type { Json, Kind, Show } from './output.ts'
+import type { Json, Kind, MessageKind, Show } from './output.ts'
 import { formatDuration } from './times.ts'
 
 export const text = (value: unknown): string =>
   value === undefined || value === null ? '' : textOf(value)
 
-/** Without escape sequences: data does not colour what an operator reads. */
+/** Strips escape characters, so that data cannot style the operator's terminal. */
 function textOf(value: unknown): string {
   return typeof value === 'string' ? value.replaceAll('\u001b', '') : JSON.stringify(value)
 }
@@ -17,7 +16,7 @@ export const object = (value: unknown): Json => (value ?? {}) as Json
 
 export const list = (value: unknown): readonly Json[] => (value ?? []) as readonly Json[]
 
-/** `TASK_STATE_PENDING` → `PENDING`; nothing for what is not set. */
+/** `TASK_STATE_PENDING` → `PENDING`; empty if unset. */
 export function enumName(prefix: string, value: unknown): string {
   const name = text(value)
   const short = name.startsWith(prefix) ? name.slice(prefix.length) : name
@@ -59,7 +58,7 @@ export function state(prefix: string, value: unknown, show: Show): string {
   return style === undefined ? name : show.colour(style, name)
 }
 
-/** As `--message` takes it. */
+/** In the syntax of `--message`. */
 function messageOf(queue: Json): string {
   const { connection, rabbitmq, nats, redisStream, kafka, sqs } = queue
   const { exchange, routingKey } = object(rabbitmq)
@@ -83,7 +82,8 @@ export function targetOf(item: Json): string {
   return handler === '' ? 'worker' : `worker ${handler}`
 }
 
-export const taskKind: Kind = {
+export const taskKind: MessageKind = {
+  message: 'Task',
   name: 'task',
   plural: 'tasks',
   idField: 'taskId',
@@ -127,7 +127,7 @@ function taskDetails(task: Json, show: Show): [string, string][] {
     ['ordering key', text(task['orderingKey'])],
     ['dedupe key', text(object(task['dedupe'])['key'])],
     ['jitter', duration(object(task['jitter'])['max'])],
-    ['tells', list(task['callbacks']).map(targetOf).join(', ')],
+    ['callbacks', list(task['callbacks']).map(targetOf).join(', ')],
     ['payload', payloadOf(task)],
     ['labels', map(task['labels'])],
     ['metadata', map(task['metadata'])],
@@ -159,7 +159,7 @@ export function errorText(error: Json): string {
   return [name, text(error['message'])].filter(Boolean).join(': ')
 }
 
-/** Text as it is, if it is short; otherwise how much there is. */
+/** Short text is shown in full; anything else only by its size. */
 function payloadOf(task: Json): string {
   const bytes = Buffer.from(text(task['payload']), 'base64')
   const type = text(task['contentType'])
@@ -170,7 +170,8 @@ function payloadOf(task: Json): string {
   return isText ? `${shown}  (${size})` : size
 }
 
-export const attemptKind: Kind = {
+export const attemptKind: MessageKind = {
+  message: 'Attempt',
   name: 'attempt',
   plural: 'attempts',
   idField: 'attemptNumber',
@@ -184,7 +185,6 @@ export const attemptKind: Kind = {
     { header: 'TOKEN', wide: true, cell: (one) => text(one['leaseToken']) },
     { header: 'ERROR', cell: (one) => text(object(one['error'])['message']) },
   ],
-  details: () => [],
 }
 
 function statusOf(attempt: Json): string {
@@ -241,11 +241,8 @@ export const shardColumns: Kind['columns'] = [
   { header: 'CLOCK', cell: (shard, show) => show.time(shard['clockTime']) },
 ]
 
-export function clusterHealth(status: Json, show: Show): string {
-  return state('CLUSTER_HEALTH_', status['health'], show)
-}
-
-export const deadLetterKind: Kind = {
+export const deadLetterKind: MessageKind = {
+  message: 'DeadLetter',
   name: 'task',
   plural: 'dead letters',
   idField: 'taskId',
@@ -280,11 +277,6 @@ export const explanationKind: Kind = {
     { header: 'CODE', cell: (one) => text(one['code']) },
     { header: 'WHY', cell: (one) => text(one['message']) },
   ],
-  details: (one, show) => [
-    ['code', text(one['code'])],
-    ['time', show.time(one['time'])],
-    ['why', text(one['message'])],
-  ],
 }
 
 export const countKind: Kind = {
@@ -295,13 +287,10 @@ export const countKind: Kind = {
     { header: 'STATE', cell: (one, show) => state('TASK_STATE_', one['state'], show) },
     { header: 'TASKS', cell: (one) => text(one['count'] ?? 0) },
   ],
-  details: (one) => [
-    ['state', enumName('TASK_STATE_', one['state'])],
-    ['tasks', text(one['count'] ?? 0)],
-  ],
 }
 
-export const resultKind: Kind = {
+export const resultKind: MessageKind = {
+  message: 'TaskResult',
   name: 'result',
   plural: 'results',
   idField: 'attemptNumber',
@@ -314,7 +303,7 @@ export const resultKind: Kind = {
     ['time', show.time(one['time'])],
     ['status', text(one['httpStatus'] ?? 0)],
     ['content type', text(one['contentType'])],
-    ['cut', one['truncated'] === true ? 'yes' : ''],
+    ['truncated', one['truncated'] === true ? 'yes' : ''],
     ['data', Buffer.from(text(one['data']), 'base64').toString()],
   ],
 }

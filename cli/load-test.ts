@@ -1,9 +1,9 @@
-// A measured load on a running cluster, in a namespace of its own: tasks that are due soon, run by
-// a worker in this process.
-// Owns: the namespace from its making to its end, the count of every task.  Does not: print.
+// The load generator of `schedctl bench`: creates tasks in a temporary namespace, runs them on a
+// worker in this process, and accounts for every one.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type SchedulerClient, type SecurityOptions, Worker } from '#sdk'
+import { errorMessage } from './failure.ts'
 
 export interface LoadOptions {
   readonly endpoints: readonly string[]
@@ -11,7 +11,7 @@ export interface LoadOptions {
   readonly perSecond: number
   readonly forMs: number
   readonly payloadBytes: number
-  /** What the worker shows, as the client does. */
+  /** The worker's credentials, the same as the client's. */
   readonly security: SecurityOptions
 }
 
@@ -19,29 +19,29 @@ export interface LoadResult {
   readonly created: number
   readonly lost: number
   readonly doubled: number
-  /** From when a batch should have left to its answer. */
+  /** From a batch's planned send time to its response. */
   readonly ackMs: readonly number[]
-  /** From when a task was due to when it ran here, both by the clock of this machine. */
-  readonly latenessMs: readonly number[]
+  /** From a task's due time to its start here, both on this machine's clock. */
+  readonly dispatchDelayMs: readonly number[]
   readonly readMs: readonly number[]
   readonly errors: readonly string[]
 }
 
-/** They are due this long after they were sent, and up to a second more. */
+/** Tasks are due this long after they are sent, plus up to a second. */
 const aheadMs = 1_000
 const aheadSpreadMs = 1_000
 const intervalMs = 50
-/** What has not come so long after everything was due is lost. */
+/** A task that has not arrived this long after the last was sent counts as lost. */
 const waitMsMax = 30_000
 const reads = 100
-const errorsKept = 5
+const errorsMax = 5
 const cleanMsMax = 300_000
 
 export class LoadTest {
   private readonly client: SchedulerClient
-  private readonly o: LoadOptions
+  private readonly options: LoadOptions
   private readonly dueMs = new Map<string, number>()
-  private readonly latenessMs: number[] = []
+  private readonly dispatchDelayMs: number[] = []
   private readonly ackMs: number[] = []
   private readonly errors: string[] = []
   private created = 0
@@ -49,18 +49,18 @@ export class LoadTest {
 
   constructor(client: SchedulerClient, options: LoadOptions) {
     this.client = client
-    this.o = options
+    this.options = options
   }
 
-  /** `pause` resolves with true when the user wants an end; what was sent is still waited for. */
+  /** `pause` resolves to true when the user interrupts; tasks already sent are still awaited. */
   async run(pause: (ms: number) => Promise<boolean>): Promise<LoadResult> {
-    const { client, o } = this
+    const { client, options } = this
     const description = 'made by schedctl bench, which deletes it'
-    await client.namespaces.create(o.namespace, { description })
+    await client.namespaces.create(options.namespace, { description })
     const worker = new Worker({
-      ...o.security,
-      endpoints: o.endpoints,
-      namespace: o.namespace,
+      ...options.security,
+      endpoints: options.endpoints,
+      namespace: options.namespace,
       concurrency: 1_000,
       handlers: { '*': ({ taskId }) => this.ran(taskId) },
       onError: (error) => this.note(error),
@@ -71,8 +71,8 @@ export class LoadTest {
       const givenUpMs = performance.now() + waitMsMax
       while (this.dueMs.size > 0 && performance.now() < givenUpMs) await sleep(intervalMs)
       const readMs = await this.read()
-      const { created, doubled, ackMs, latenessMs, errors } = this
-      return { created, doubled, ackMs, latenessMs, errors, readMs, lost: this.dueMs.size }
+      const { created, doubled, ackMs, dispatchDelayMs, errors } = this
+      return { created, doubled, ackMs, dispatchDelayMs, errors, readMs, lost: this.dueMs.size }
     } finally {
       await worker.stop({ deadlineMs: 1_000 })
       await this.clean()
@@ -80,7 +80,7 @@ export class LoadTest {
   }
 
   private async send(pause: (ms: number) => Promise<boolean>): Promise<void> {
-    const { perSecond, forMs, payloadBytes } = this.o
+    const { perSecond, forMs, payloadBytes } = this.options
     const payload = Buffer.alloc(payloadBytes, 'x')
     const total = Math.ceil((perSecond * forMs) / 1_000)
     const perBatch = Math.max(1, Math.round((perSecond * intervalMs) / 1_000))
@@ -92,7 +92,7 @@ export class LoadTest {
       if (waitMs > 0 && (await pause(waitMs))) break
       const tasks = Array.from({ length: Math.min(perBatch, total - from) }, (_, i) => {
         const taskId = `bench-${from + i}`
-        // A step that shares no factor with the second spreads them over all of it.
+        // A step coprime with 1000 spreads the tasks over the whole second.
         const at = Date.now() + aheadMs + (((from + i) * 617) % aheadSpreadMs)
         this.dueMs.set(taskId, at)
         return { taskId, at, payload, worker: {} }
@@ -124,8 +124,8 @@ export class LoadTest {
   }
 
   private note(error: unknown): void {
-    const text = error instanceof Error ? error.message : String(error)
-    if (this.errors.length < errorsKept && !this.errors.includes(text)) this.errors.push(text)
+    const text = errorMessage(error)
+    if (this.errors.length < errorsMax && !this.errors.includes(text)) this.errors.push(text)
   }
 
   private ran(taskId: string): void {
@@ -134,7 +134,7 @@ export class LoadTest {
       this.doubled += 1
       return
     }
-    this.latenessMs.push(Date.now() - dueMs)
+    this.dispatchDelayMs.push(Date.now() - dueMs)
     this.dueMs.delete(taskId)
   }
 
@@ -152,10 +152,10 @@ export class LoadTest {
     return readMs
   }
 
-  /** Nothing stays. Rejects if it could not be deleted; then its name says what to delete. */
+  /** Deletes the tasks and the namespace. Rejects if it cannot. */
   private async clean(): Promise<void> {
     const { client } = this
-    const { namespace } = this.o
+    const { namespace } = this.options
     const request = { namespace, filter: {} }
     const { operation } = await client.call('BulkDeleteTasks', request)
     const operationId = operation?.operationId ?? ''

@@ -1,11 +1,10 @@
-// `--message`: a broker's destination as one text, as operators write it.
-// Owns: the text.  Does not: check what the server checks.
+// Parses `--message`, a broker destination written as one string.
 
 import type { MessageInput } from '#sdk'
 import { UsageError } from './failure.ts'
 
 export const messageHelp =
-  'instead: to a broker; <connection>:rabbitmq:[exchange/]key, :nats:subject, :redis:stream, ' +
+  'publish to a broker: <connection>:rabbitmq:[exchange/]key, :nats:subject, :redis:stream, ' +
   ':kafka:topic, :sqs:queue-url'
 
 const kinds: Readonly<Record<string, (rest: string) => Partial<MessageInput>>> = {

@@ -52,5 +52,5 @@ test('a connection is changed where the options say, and tested', async () => {
   assert.equal(tested.code, exitCodes.failed)
   assert.match(tested.stdout, /connection\/mq fails: a:1 refused the connection/)
   const unknown = await run(['conn', 'create', 'x', '--kind', 'mqtt', '--address', 'a:1'])
-  assert.match(unknown.stderr, /"mqtt" is not a kind of broker/)
+  assert.match(unknown.stderr, /"mqtt" is not a valid value/)
 })

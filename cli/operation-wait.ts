@@ -1,52 +1,47 @@
-// Following an operation to its end, with its progress on stderr.
-// Owns: the loop and the lines of progress.  Does not: begin operations.
+// Waits for a long-running operation, with its progress on stderr.
 
 import type { Operation__Output } from '#proto'
-import type { Json } from './output.ts'
+import { exitCodes } from './exit-codes.ts'
 import { operationKind } from './resource-kinds.ts'
 import type { Session } from './session.ts'
 
-/** Of one call that waits: progress is shown as often. */
-const waitSeconds = 1
+/** The timeout of one long poll, and so the interval between progress lines. */
+const timeout = { seconds: '1' }
 
-/** Shows what was begun; with `wait`, or if it has ended, its end, and fails if it did. */
+/** Reports the start of an operation or, with `wait` or once it has ended, its outcome. */
 export async function followOperation(
-  session: Session,
-  begun: Operation__Output | null,
-  wait: boolean,
+  { call, done, out }: Session,
+  response: { readonly operation: Operation__Output | null },
+  { wait = false }: { readonly wait?: boolean },
 ): Promise<void> {
-  const { toJson } = await import('#proto')
-  let operation = begun
-  const name = `operation/${operation?.operationId ?? ''}`
-  if (!wait && operation !== null && !isOver(operation)) {
-    const words = `${name} begun: ${operation?.detail ?? ''}; follow it with "op wait"`
-    await session.out.done(operationKind, toJson('Operation', operation) as Json, words)
-    return
+  let operation = response.operation as Operation__Output
+  const { operationId, detail } = operation
+  const name = `operation/${operationId}`
+  if (!isOver(operation)) {
+    const summary = `${name} started: ${detail}; follow it with "op wait"`
+    if (!wait) return await done(operationKind, operation, summary)
+    out.note(`${name}: ${detail}`)
   }
   let shown = ''
-  if (operation !== null && !isOver(operation)) session.out.note(`${name}: ${operation.detail}`)
-  while (operation !== null && !isOver(operation)) {
+  while (!isOver(operation)) {
     const progress = progressOf(operation)
-    if (progress !== shown) session.out.note(`${name}: ${progress}`)
+    if (progress !== shown) out.note(`${name}: ${progress}`)
     shown = progress
-    const { operationId } = operation
-    const timeout = { seconds: String(waitSeconds) }
-    operation = (await session.call('WaitOperation', { operationId, timeout })).operation
+    const polled = await call('WaitOperation', { operationId, timeout })
+    operation = polled.operation as Operation__Output
   }
-  const ended = operation as Operation__Output
-  const state = ended.state.replace('OPERATION_STATE_', '').toLowerCase()
-  const reason = ended.error === null ? '' : `: ${ended.error.message}`
-  const words = `${name} ${state}${reason} (${progressOf(ended)})`
-  await session.out.done(operationKind, toJson('Operation', ended) as Json, words)
-  if (ended.dryRun && ended.detail !== '') session.out.note(ended.detail)
-  const [first] = ended.failures
+  const state = operation.state.replace('OPERATION_STATE_', '').toLowerCase()
+  const reason = operation.error === null ? '' : `: ${operation.error.message}`
+  await done(operationKind, operation, `${name} ${state}${reason} (${progressOf(operation)})`)
+  if (operation.dryRun && operation.detail !== '') out.note(operation.detail)
+  const [first] = operation.failures
   if (first !== undefined) {
     const why = `${first.resourceId}: ${first.error?.message ?? ''}`
-    session.out.note(`the first that failed is ${why}; "op get" shows more`)
+    out.note(`first failure: ${why}; "op get" shows more`)
   }
-  // What a scrub found is its result.
-  const isDamaged = ended.kind === 'OPERATION_KIND_SCRUB' && ended.failures.length > 0
-  if (ended.state !== 'OPERATION_STATE_SUCCEEDED' || isDamaged) process.exitCode = 1
+  // A scrub that finds damage still succeeds as an operation.
+  const isDamaged = operation.kind === 'OPERATION_KIND_SCRUB' && first !== undefined
+  if (state !== 'succeeded' || isDamaged) process.exitCode = exitCodes.failed
 }
 
 function isOver({ state }: Operation__Output): boolean {
@@ -56,7 +51,7 @@ function isOver({ state }: Operation__Output): boolean {
 function progressOf(operation: Operation__Output): string {
   const { succeededCount, unchangedCount, totalCount, failedCount, dryRun } = operation
   if (operation.kind === 'OPERATION_KIND_SCRUB') {
-    return `${unchangedCount} sound, ${failedCount} damaged or not read`
+    return `${unchangedCount} intact, ${failedCount} damaged or not read`
   }
   const verb = dryRun ? 'would be changed' : 'changed'
   const total = totalCount === '0' ? '' : ` of ${totalCount}`

@@ -5,8 +5,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Command, CommanderError, type Option } from 'commander'
 import { isRepeatable } from './arguments.ts'
+import { createProgram } from './commands/program.ts'
 import { UsageError } from './failure.ts'
-import { createProgram } from './program.ts'
 
 interface Place {
   readonly path: readonly string[]
@@ -48,7 +48,7 @@ async function outcomeOf(args: readonly string[]): Promise<string> {
   }
 }
 
-/** The command line up to the option: global ones stand before some command. */
+/** The arguments before the option: global ones stand before some command. */
 function lineOf({ path, command }: Place, given: readonly string[]): string[] {
   if (path.length === 0) return [...given, 'version']
   const operands = command.registeredArguments.filter(({ required }) => required).map(() => '1')

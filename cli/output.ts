@@ -1,8 +1,8 @@
-// Data on stdout, in the format that was asked for. Everything else goes to stderr (note).
-// Owns: formats.  Does not: know tasks; it is given ProtoJSON and how to show it.
-//   OUTPUT-1. What json, jsonl and yaml print is the API's ProtoJSON, in all its fields.
+// Output formats: data goes to stdout in the requested format, everything else to stderr.
+//   OUTPUT-1. The formats json, jsonl and yaml print the API's ProtoJSON with all its fields.
 
 import { styleText } from 'node:util'
+import type { MessageOutputs } from '#proto'
 import { UsageError } from './failure.ts'
 import type { OutputFormat, Settings } from './settings.ts'
 import { formatPairs, formatTable } from './table.ts'
@@ -10,9 +10,23 @@ import { formatTime } from './times.ts'
 
 export type Json = Readonly<Record<string, unknown>>
 
-/** How times and colours are shown, for the functions of a column. */
+/** ProtoJSON of a message; null counts as a message with every field unset. */
+export async function jsonOf(name: keyof MessageOutputs, message: object | null): Promise<Json> {
+  const { toJson } = await import('#proto')
+  return toJson(name, message ?? {}) as Json
+}
+
+export async function jsonListOf(
+  name: keyof MessageOutputs,
+  messages: readonly object[],
+): Promise<Json[]> {
+  const { toJson } = await import('#proto')
+  return messages.map((message) => toJson(name, message) as Json)
+}
+
+/** Formats times and colours for table cells. */
 export interface Show {
-  /** Of an RFC 3339 text; empty if it is not there. */
+  /** Takes an RFC 3339 string; empty if the value is unset. */
   time(value: unknown): string
   colour(style: Parameters<typeof styleText>[0], text: string): string
 }
@@ -20,38 +34,44 @@ export interface Show {
 export interface Column {
   readonly header: string
   readonly cell: (item: Json, show: Show) => string
-  /** Never cut, for it is an id. Without such a column the first one is. */
+  /** Never truncated, because it is an id. Applies to the first column if none sets it. */
   readonly isWhole?: true
   /** Only with -o wide, or when named by --columns. */
   readonly wide?: boolean
 }
 
+/** How one kind of resource is printed. */
 export interface Kind {
   /** As in `task/abc`. */
   readonly name: string
   /** As in "no tasks found". */
   readonly plural: string
-  /** In no namespace. */
+  /** Belongs to no namespace. */
   readonly ofCluster?: true
   readonly idField: string
-  /** Ids are any text: with a name before them nobody could tell which slash is theirs. */
+  /** Ids may contain slashes, so a `name/` prefix would be ambiguous. */
   readonly hasFreeIds?: true
-  /** The part of it that has the field; absent: it has it itself. */
+  /** The nested message that holds `idField`, if any. */
   readonly idIn?: string
   readonly columns: readonly Column[]
-  /** For a single one, in the format table. */
-  readonly details: (item: Json, show: Show) => readonly (readonly [string, string])[]
+  /** The `name: value` lines of a single item in the table format. */
+  readonly details?: (item: Json, show: Show) => readonly (readonly [string, string])[]
+}
+
+/** A kind whose items are API messages. */
+export interface MessageKind extends Kind {
+  readonly message: keyof MessageOutputs
 }
 
 export class Output {
   private readonly settings: Settings
-  /** Rejects if there is none of this name. */
-  private readonly needsNamespace: () => Promise<void>
+  /** Rejects if the namespace does not exist. */
+  private readonly checkNamespace: () => Promise<void>
   readonly show: Show
 
-  constructor(settings: Settings, needsNamespace: () => Promise<void> = () => Promise.resolve()) {
+  constructor(settings: Settings, checkNamespace: () => Promise<void> = () => Promise.resolve()) {
     this.settings = settings
-    this.needsNamespace = needsNamespace
+    this.checkNamespace = checkNamespace
     this.show = {
       time: (value) =>
         typeof value === 'string' ? formatTime(value, settings.timeFormat, Date.now()) : '',
@@ -62,12 +82,15 @@ export class Output {
   get format(): OutputFormat {
     return this.settings.output
   }
+  get isTable(): boolean {
+    return this.format === 'table' || this.format === 'wide'
+  }
 
   line(text: string): void {
     process.stdout.write(`${text}\n`)
   }
 
-  /** For people beside the data: not part of what a script reads. */
+  /** A remark for people, kept out of the data that scripts read. */
   note(text: string): void {
     process.stderr.write(`${text}\n`)
   }
@@ -78,21 +101,21 @@ export class Output {
 
   async one(kind: Kind, item: Json): Promise<void> {
     if (this.format === 'table') {
-      for (const line of formatPairs(kind.details(item, this.show))) this.line(line)
+      for (const line of formatPairs(kind.details?.(item, this.show) ?? [])) this.line(line)
     } else if (this.format === 'wide') {
-      this.table(kind, [item], [])
+      this.table(kind, [item])
     } else {
       await this.plain(kind, item)
     }
   }
 
-  /** What a write did, in a line; the changed thing itself where a script asked for it. */
-  async done(kind: Kind, item: Json, words: string): Promise<void> {
-    if (this.format === 'table' || this.format === 'wide') this.line(words)
+  /** Reports a change: `summary` for people, the changed resource for scripts. */
+  async done(kind: Kind, item: Json, summary: string): Promise<void> {
+    if (this.isTable) this.line(summary)
     else await this.plain(kind, item)
   }
 
-  /** An answer that is no thing with a name; false: people read it, and the caller shows it. */
+  /** Prints JSON or YAML. Returns false in the other formats, which the caller prints itself. */
   async document(answer: Json): Promise<boolean> {
     if (this.format === 'json') this.line(JSON.stringify(answer, null, 2))
     else if (this.format === 'jsonl') this.line(JSON.stringify(answer))
@@ -104,22 +127,23 @@ export class Output {
   private async plain(kind: Kind, item: Json): Promise<void> {
     const before = kind.hasFreeIds === true ? '' : `${kind.name}/`
     if (this.format === 'name') this.line(`${before}${idOf(kind, item)}`)
-    else if (this.format === 'json') this.line(JSON.stringify(item, null, 2))
-    else if (this.format === 'yaml') process.stdout.write(await yamlOf(item))
-    else this.line(JSON.stringify(item))
+    else await this.document(item)
   }
 
-  /** Page by page, so that the first ones are seen while the last are on their way. */
-  async list(kind: Kind, pages: AsyncIterable<readonly Json[]>, none?: string): Promise<void> {
+  /** Prints each page as it arrives. */
+  async list(
+    kind: Kind,
+    pages: AsyncIterable<readonly Json[]> | Iterable<readonly Json[]>,
+    none?: string,
+  ): Promise<void> {
     let count = 0
     let widths: readonly number[] = []
     for await (const page of pages) {
       if (page.length === 0) continue
       if (this.format === 'json') this.jsonPart(page, count === 0)
       else if (this.format === 'yaml') process.stdout.write(await yamlOf(page))
-      else if (this.format === 'table' || this.format === 'wide') {
-        widths = this.table(kind, page, widths, count === 0)
-      } else for (const item of page) await this.plain(kind, item)
+      else if (this.isTable) widths = this.table(kind, page, widths)
+      else for (const item of page) await this.plain(kind, item)
       count += page.length
     }
     if (this.format === 'json') this.line(count === 0 ? '[]' : '\n]')
@@ -127,33 +151,26 @@ export class Output {
     if (count === 0) await this.noteNone(kind, none)
   }
 
-  /** A misspelt namespace is as empty as a new one. */
+  /** Checks the namespace, because a misspelt one looks as empty as a new one. */
   private async noteNone({ plural, ofCluster }: Kind, words?: string): Promise<void> {
     if (words !== undefined || ofCluster === true) {
       this.note(words ?? `no ${plural} found`)
       return
     }
-    await this.needsNamespace()
+    await this.checkNamespace()
     this.note(`no ${plural} found in namespace ${this.settings.namespace}`)
   }
 
-  /** Of an array that is written as it arrives: what was cut off has no end, and is no JSON. */
+  /** Streams part of an array. Interrupted output lacks the closing bracket, so it cannot parse. */
   private jsonPart(items: readonly Json[], isFirst: boolean): void {
     const parts = items.map((item) => JSON.stringify(item, null, 2).replaceAll('\n', '\n  '))
     process.stdout.write(`${isFirst ? '[' : ','}\n  ${parts.join(',\n  ')}`)
   }
 
-  /** Some of a list without an end: a row or a line each. Gives back the widths of the columns. */
-  async more(
-    kind: Kind,
-    items: readonly Json[],
-    before: { readonly widths: readonly number[]; readonly isFirst: boolean },
-  ): Promise<readonly number[]> {
-    const { widths, isFirst } = before
+  /** Prints part of an endless stream. Returns the column widths for the next call. */
+  async more(kind: Kind, items: readonly Json[], widths: number[]): Promise<number[]> {
     if (items.length === 0) return widths
-    if (this.format === 'table' || this.format === 'wide') {
-      return this.table(kind, items, widths, isFirst)
-    }
+    if (this.isTable) return this.table(kind, items, widths)
     for (const item of items) {
       if (this.format === 'json') this.line(JSON.stringify(item))
       else if (this.format === 'yaml') process.stdout.write(`---\n${await yamlOf(item)}`)
@@ -162,11 +179,11 @@ export class Output {
     return widths
   }
 
+  /** `widths` come from the previous page; the first page has none, and gets the header. */
   table(
     kind: Pick<Kind, 'columns'>,
     items: readonly Json[],
-    widths: readonly number[],
-    isFirst = true,
+    widths: readonly number[] = [],
   ): number[] {
     const columns = this.columnsOf(kind)
     const whole = columns.flatMap(({ isWhole }, at) => (isWhole === true ? [at] : []))
@@ -174,7 +191,7 @@ export class Output {
       columns.map((column) => column.header),
       items.map((item) => columns.map((column) => column.cell(item, this.show))),
       {
-        headers: this.settings.headers && isFirst,
+        headers: this.settings.headers && widths.length === 0,
         columns: process.stdout.isTTY ? process.stdout.columns : undefined,
         ...(whole.length === 0 ? {} : { whole }),
         widths,
@@ -208,7 +225,7 @@ async function yamlOf(value: unknown): Promise<string> {
 
 function idOf({ idField, idIn }: Kind, item: Json): string {
   const holder = idIn === undefined ? item : ((item[idIn] ?? {}) as Json)
-  // ProtoJSON leaves out a 0: the directory is shard 0.
+  // ProtoJSON omits a 0, and the metadata group is shard 0.
   const id = holder[idField] ?? 0
   return typeof id === 'string' ? id : JSON.stringify(id)
 }

@@ -1,13 +1,12 @@
-// `name=value` as options take it, again and again: labels, metadata, headers.
-// Owns: the text.  Does not: know which options there are.
-//   In an `update` what is not named stays; `--label team-` takes a label away, as in kubectl, and
-//   `--header "x-key:"` a header, as in curl.
+// Parses repeatable `name=value` options: labels, metadata and headers.
+// An `update` keeps the names that it does not mention. `--label team-` removes a label, as in
+// kubectl, and `--header "x-key:"` removes a header, as in curl.
 
 import { UsageError } from './failure.ts'
 
 interface Pair {
   readonly name: string
-  /** Undefined: it is taken away. */
+  /** Undefined: remove the name. */
   readonly value: string | undefined
 }
 
@@ -37,21 +36,21 @@ function headerOf(text: string): Pair {
   )
 }
 
-/** Of something new, or added: there is nothing to take away. */
+/** For creating or adding: refuses removals. */
 export function mapOf(texts: Texts, option: string): Record<string, string> | undefined {
   for (const text of texts ?? []) {
     const { name, value } = pairOf(text, option)
     if (value !== undefined) continue
     throw new UsageError(
       `${option}: "${text}" has no value`,
-      `it would take ${name} away, which is for an update`,
+      `it would remove ${name}, which only an update can do`,
       `write for example ${option} ${name}=value`,
     )
   }
   return setOf(texts, option)
 }
 
-/** What an update sets; {@link namesIn} has what it takes away as well. */
+/** The pairs that an update sets; {@link namesIn} includes the removals too. */
 export function setOf(texts: Texts, option: string): Record<string, string> | undefined {
   const pairs = texts?.map((text) => pairOf(text, option))
   assertOnce(pairs ?? [], option)
@@ -61,7 +60,7 @@ export function setOf(texts: Texts, option: string): Record<string, string> | un
   return set && Object.fromEntries(set)
 }
 
-/** Of two values of one name nobody can say which is meant. Names of headers know no case. */
+/** Two values for one name are ambiguous. Header names are case-insensitive. */
 function assertOnce(pairs: readonly Pair[], option: string): void {
   const named = new Map<string, string | undefined>()
   for (const { name, value } of pairs) {
@@ -76,7 +75,7 @@ function assertOnce(pairs: readonly Pair[], option: string): void {
   }
 }
 
-/** All that are named, so that the others stay. */
+/** Every name that is set or removed, for the update mask. */
 export const namesIn = (texts: Texts, option: string): string[] => [
   ...new Set((texts ?? []).map((text) => pairOf(text, option).name)),
 ]

@@ -46,7 +46,7 @@ test('documents are lists, have resources, or are one; empty ones are nothing', 
   const found = await readResources(files)
   assert.deepEqual(idsOf(found.map(({ resource }) => resource)), ['a', 'b'])
   assert.match(await refused('resources: []\n'), /holds no resource/)
-  assert.match(await refused(`${resources}queues: []\n`), /a\.yaml:3.*"queues" stands beside/)
+  assert.match(await refused(`${resources}queues: []\n`), /a\.yaml:3.*"queues" is next to/)
 })
 
 test('what is typed where a text is meant stays as it was typed', async () => {
@@ -95,14 +95,14 @@ test('what is wrong is named by file, line, kind and id, all of it at once', asy
   assert.match(told, /^a\.yaml:\d+ queue mail.*maxTaks/)
   assert.match(told, /a\.yaml:\d+ schedule s.*high/)
   assert.match(await refused(Buffer.from('a: Zürich\n', 'latin1')), /not UTF-8.*iconv/)
-  assert.match(await refused('resources: [\n'), /a\.yaml:2 can not be applied/)
+  assert.match(await refused('resources: [\n'), /a\.yaml:2 cannot be applied/)
   assert.match(await refused('```yaml\nresources: []\n'), /leave out the lines with ```/)
   assert.match(await refused('// ours\n{"resources": []}'), /comments begin with "#"/)
   assert.match(await refused('- queue:\n    queueId:\u00A0a\n    b: c\n'), /no-break space/)
-  assert.match(await refused('just a text'), /neither a list nor has it "resources"/)
+  assert.match(await refused('just a text'), /must be a list or have "resources"/)
 })
 
-test('who forgot the quotes around a cron expression is told so', async () => {
+test('an unquoted cron expression gets a hint', async () => {
   for (const cron of ['* * * * *', '*/5 * * * *', '@hourly']) {
     for (const line of [`cron:\n    - ${cron}\n`, `cron: [${cron}]\n`]) {
       const told = await refused(`- schedule:\n   spec:\n    ${line}`)

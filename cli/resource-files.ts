@@ -1,18 +1,17 @@
-// Files of resources, as `schedctl apply` takes them and `export` prints them.
-// Owns: which parts of a file are resources, and where in it something wrong stands.
-// Does not: know YAML (yaml-source.ts), or judge what resources say (the server does).
+// Reads the resource files of `schedctl apply`, and maps errors to their file and line.
+// Does not: parse YAML (yaml-source.ts) or validate resources (the server does).
 
 import { readFile } from 'node:fs/promises'
 import { isMap, isSeq, type Node } from 'yaml'
 import { fromJson, JsonProblems, meantAt, type MessageOutputs, readText } from '#proto'
-import { UsageError } from './failure.ts'
-import { payloadOf } from './task-options.ts'
+import { errorMessage, UsageError } from './failure.ts'
+import { camelCase, payloadOf } from './values.ts'
 import { Source, SourceError } from './yaml-source.ts'
 
 export interface FileResource {
   readonly resource: MessageOutputs['Resource']
   /** `a.yaml:12 schedule nightly: taskTemplate.payload`, for a path in either spelling. */
-  readonly placeOf: (path: string) => string
+  readonly locationOf: (path: string) => string
 }
 
 interface Item {
@@ -21,49 +20,48 @@ interface Item {
   readonly node: Node
 }
 
-interface Wrong {
-  readonly place: string
+interface Problem {
+  readonly location: string
   readonly description: string
 }
 
 const kinds = ['queue', 'calendar', 'connection', 'schedule', 'namespace'] as const
-/** Further ones are as many more lines to read before the first is mended. */
-const wrongShownMax = 10
+/** More errors than this would bury the first one. */
+const problemsShownMax = 10
 
-/** All resources of all files, in their order. Throws a UsageError that names every wrong place. */
+/** Returns the resources in file order. Throws a UsageError that locates every error. */
 export async function readResources(files: readonly string[]): Promise<FileResource[]> {
   const found: FileResource[] = []
-  const wrong: Wrong[] = []
+  const wrong: Problem[] = []
   for (const file of files) {
     for (const item of itemsOf(file, await textOf(file))) {
-      const placeOf = (path: string): string => placeIn(item, path)
+      const locationOf = (path: string): string => locationIn(item, path)
       try {
         const value = item.source.valueOf(item.node, [], (path) => meantAt('Resource', path))
-        found.push({ resource: fromJson('Resource', value, { refuseWords: true }), placeOf })
+        found.push({ resource: fromJson('Resource', value, { refuseWords: true }), locationOf })
       } catch (error) {
         if (error instanceof SourceError)
           throw unreadable(`${nameOf(file)}:${error.line}`, error.message)
         if (!(error instanceof JsonProblems)) throw error
         for (const { field, description } of error.problems) {
-          wrong.push({ place: placeOf(field), description })
+          wrong.push({ location: locationOf(field), description })
         }
       }
     }
   }
-  if (wrong.length > 0) throw wrongIn(wrong)
+  if (wrong.length > 0) throw problemsError(wrong)
   if (found.length === 0) throw unreadable(files.map(nameOf).join(', '), 'it holds no resource')
   return found
 }
 
-/** Each with its place in a file. */
-export function wrongIn(wrong: readonly Wrong[]): UsageError {
-  const [first, ...others] = wrong.map(({ place, description }) => `${place}: ${description}`)
-  const shown = others.slice(0, wrongShownMax)
+export function problemsError(wrong: readonly Problem[]): UsageError {
+  const [first, ...others] = wrong.map(({ location, description }) => `${location}: ${description}`)
+  const shown = others.slice(0, problemsShownMax)
   const rest = others.length - shown.length
   const more = [...shown, ...(rest > 0 ? [`and ${rest} more`] : [])].join('\n       ')
   return new UsageError(
     first ?? '',
-    more === '' ? 'nothing was changed' : `nothing was changed; wrong as well:\n       ${more}`,
+    more === '' ? 'nothing was changed' : `nothing was changed; further errors:\n       ${more}`,
     'correct the file; "schedctl export" prints what one looks like',
   )
 }
@@ -75,7 +73,7 @@ async function textOf(file: string): Promise<string> {
   try {
     bytes = file === '-' ? await payloadOf('-') : await readFile(file)
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error)
+    const why = errorMessage(error)
     throw unreadable(
       nameOf(file),
       why.startsWith('EISDIR') ? 'it is a directory: name its files' : why,
@@ -88,10 +86,10 @@ async function textOf(file: string): Promise<string> {
 
 function unreadable(where: string, why: string, remedy?: string): UsageError {
   const printed = '"schedctl export" prints what such a file looks like'
-  return new UsageError(`${where} can not be applied`, why, remedy ?? printed)
+  return new UsageError(`${where} cannot be applied`, why, remedy ?? printed)
 }
 
-/** Documents are a list, have `resources`, or are one resource. */
+/** A document is a list, has a `resources` key, or is a single resource. */
 function itemsOf(file: string, text: string): Item[] {
   try {
     return Source.allOf(text).flatMap((source) =>
@@ -109,25 +107,24 @@ function nodesOf(source: Source): readonly Node[] {
   const refuse = (why: string, at: Node = root): never => {
     throw new SourceError(source.lineOf(at), why)
   }
-  if (!isMap(root)) return refuse('a document is neither a list nor has it "resources"')
+  if (!isMap(root)) return refuse('a document must be a list or have "resources"')
   const members = source.membersOf(root)
   const isOne = [...members.keys()].some((name) => (kinds as readonly string[]).includes(name))
   const resources = members.get('resources')
   if (isOne && resources === undefined) return [root]
-  if (resources === undefined) return refuse('a document is neither a list nor has it "resources"')
-  // `x-…` is where people keep what they refer to.
+  if (resources === undefined) return refuse('a document must be a list or have "resources"')
+  // `x-…` keys hold the user's YAML anchors.
   const other = [...members].find(([name]) => name !== 'resources' && !name.startsWith('x-'))
-  if (other !== undefined)
-    refuse(`"${other[0]}" stands beside "resources", not in it`, other[1].key)
+  if (other !== undefined) refuse(`"${other[0]}" is next to "resources", not in it`, other[1].key)
   const list = source.resolved(resources.value)
   if (isSeq(list)) return list.items as Node[]
-  return list === null ? [] : refuse('"resources" is no list: begin each with "-"', resources.key)
+  return list === null
+    ? []
+    : refuse('"resources" is not a list: start each item with "-"', resources.key)
 }
 
-// ------------------------------------------------------------------------------------------ places
-
-/** The line of the deepest part of the path that is there, and the names as they are written. */
-function placeIn({ file, source, node }: Item, path: string): string {
+/** The line of the deepest existing part of the path, with names spelled as in the file. */
+function locationIn({ file, source, node }: Item, path: string): string {
   const steps = stepsOf(path)
   const names: string[] = []
   let at: Node | null = node
@@ -137,7 +134,7 @@ function placeIn({ file, source, node }: Item, path: string): string {
       ? [...source.membersOf(within)].find(([name]) => plain(name) === plain(step))
       : undefined
     const item = isSeq(within) ? (within.items[Number(step)] as Node | undefined) : undefined
-    names.push(member?.[0] ?? camel(step))
+    names.push(member?.[0] ?? camelCase(step))
     at = member?.[1].key ?? item ?? at
     const next = member === undefined ? item : member[1].value
     within = next === undefined ? null : source.resolved(next)
@@ -161,8 +158,6 @@ function stepsOf(path: string): string[] {
 }
 
 const plain = (name: string): string => name.replaceAll('_', '').toLowerCase()
-const camel = (name: string): string =>
-  name.replaceAll(/_([a-z0-9])/g, (_, letter: string) => letter.toUpperCase())
 
 function joined(path: string, name: string): string {
   if (/^\d+$/.test(name)) return `${path}[${name}]`

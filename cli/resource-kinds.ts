@@ -1,8 +1,8 @@
-// How queues, namespaces, calendars and operations look in a table and one by one.
-// Owns: columns and details.  Does not: change what the formats for machines print.
+// Table columns and detail views of queues, namespaces, calendars, connections, targets, operations
+// and events.
 
 import { enumName, map, object, text } from './kinds.ts'
-import type { Json, Kind, Show } from './output.ts'
+import type { Json, Kind, MessageKind, Show } from './output.ts'
 
 function pauseOf(item: Json, show: Show): string {
   const pause = object(item['pause'])
@@ -32,13 +32,13 @@ function rateOf(value: unknown): string {
 
 const numberOf = (value: unknown): string => text(value ?? 0)
 
-/** Attempts in a second, with as many digits as say something. */
+/** A rate, rounded to its significant digits. */
 function perSecond(value: unknown): string {
   const number = Number(value ?? 0)
   return `${number >= 100 ? Math.round(number) : Number(number.toPrecision(2))}/s`
 }
 
-/** What is used and what may be; nothing where there is no bound. */
+/** Usage, followed by the quota if one is set. */
 function ofQuota(item: Json, used: string, max: string): string {
   const bound = object(item['quotas'])[max]
   const count = numberOf(object(item['usage'])[used])
@@ -70,7 +70,8 @@ export const usageKind: Kind = {
   ],
 }
 
-export const keyKind: Kind = {
+export const keyKind: MessageKind = {
+  message: 'Key',
   name: 'key',
   plural: 'keys',
   idField: 'key',
@@ -83,16 +84,6 @@ export const keyKind: Kind = {
     { header: 'PAUSE', cell: pauseOf },
     { header: 'LIMIT', cell: (key) => rateOf(key['limit']) },
     { header: 'WEIGHT', wide: true, cell: (key) => text(key['weight']) },
-  ],
-  details: (key, show) => [
-    ['key', text(key['key'])],
-    ['queue', text(key['queueId'])],
-    ['pause', pauseOf(key, show)],
-    ['limit', rateOf(key['limit'])],
-    ['weight', text(key['weight'])],
-    ['pending', numberOf(key['pendingCount'])],
-    ['ready', numberOf(key['readyCount'])],
-    ['in flight', numberOf(key['inFlightCount'])],
   ],
 }
 
@@ -124,8 +115,8 @@ export const queueStatsKind: Kind = {
     ['oldest due since', show.time(stats['oldestReadyTime'])],
     ['attempts started', perSecond(stats['dispatchRate'])],
     ['attempts failed', perSecond(stats['failureRate'])],
-    ['late, median', text(stats['latencyP50'])],
-    ['late, 99 of 100', text(stats['latencyP99'])],
+    ['delay p50', text(stats['latencyP50'])],
+    ['delay p99', text(stats['latencyP99'])],
     ['blocked by', blockedBy(stats)],
     ...((stats['hostDelays'] ?? []) as readonly Json[]).map((delay): [string, string] => [
       'waits for',
@@ -147,7 +138,8 @@ function hostDelay(delay: Json, show: Show): string {
   return `${text(delay['host'])}: ${reason}${since}${next} (${count} tasks)`
 }
 
-export const queueKind: Kind = {
+export const queueKind: MessageKind = {
+  message: 'Queue',
   name: 'queue',
   plural: 'queues',
   idField: 'queueId',
@@ -171,7 +163,7 @@ export const queueKind: Kind = {
     ['description', text(queue['description'])],
     ['labels', map(queue['labels'])],
     ['limit', rateOf(queue['rateLimit'])],
-    ['limit of a key', rateOf(queue['defaultKeyLimit'])],
+    ['limit per key', rateOf(queue['defaultKeyLimit'])],
     ['retries', text(queue['retryPolicy'])],
     ['attempt timeout', text(queue['attemptTimeout'])],
     ['start deadline', text(queue['startDeadline'])],
@@ -184,7 +176,8 @@ export const queueKind: Kind = {
   ],
 }
 
-export const namespaceKind: Kind = {
+export const namespaceKind: MessageKind = {
+  message: 'Namespace',
   name: 'namespace',
   plural: 'namespaces',
   idField: 'namespace',
@@ -218,7 +211,8 @@ function daysOf(calendar: Json): string {
   return [...weekdays, ...annual, ...days].join(' ')
 }
 
-export const calendarKind: Kind = {
+export const calendarKind: MessageKind = {
+  message: 'Calendar',
   name: 'calendar',
   plural: 'calendars',
   idField: 'calendarId',
@@ -241,7 +235,8 @@ export const calendarKind: Kind = {
   ],
 }
 
-export const connectionKind: Kind = {
+export const connectionKind: MessageKind = {
+  message: 'Connection',
   name: 'connection',
   plural: 'connections',
   idField: 'connectionId',
@@ -267,22 +262,19 @@ export const connectionKind: Kind = {
   ],
 }
 
-export const hostLimitKind: Kind = {
+export const hostLimitKind: MessageKind = {
+  message: 'HostLimit',
   name: 'host',
-  plural: 'limits of hosts',
+  plural: 'host limits',
   idField: 'host',
   columns: [
     { header: 'HOST', cell: (item) => text(item['host']) },
     { header: 'LIMIT', cell: (item) => rateOf(item['limit']) },
   ],
-  details: (item) => [
-    ['host', text(item['host'])],
-    ['namespace', text(item['namespace'])],
-    ['limit', rateOf(item['limit'])],
-  ],
 }
 
-export const targetKind: Kind = {
+export const targetKind: MessageKind = {
+  message: 'DisabledTarget',
   name: 'target',
   plural: 'disabled targets',
   idField: 'url',
@@ -293,14 +285,6 @@ export const targetKind: Kind = {
     { header: 'BY', cell: (item) => text(item['taskId']) || 'hand' },
     { header: 'REASON', cell: (item) => text(item['reason']) },
   ],
-  details: (item, show) => [
-    ['url', text(item['url'])],
-    ['namespace', text(item['namespace'])],
-    ['credential', text(item['credential'])],
-    ['disabled', show.time(item['disableTime'])],
-    ['by the answer to', text(item['taskId'])],
-    ['reason', text(item['reason'])],
-  ],
 }
 
 function progressOf(operation: Json): string {
@@ -310,7 +294,8 @@ function progressOf(operation: Json): string {
   return `${text(operation['succeededCount'] ?? 0)}${total}${failed}`
 }
 
-export const operationKind: Kind = {
+export const operationKind: MessageKind = {
+  message: 'Operation',
   name: 'operation',
   plural: 'operations',
   idField: 'operationId',
@@ -339,7 +324,8 @@ export const operationKind: Kind = {
   ],
 }
 
-export const eventKind: Kind = {
+export const eventKind: MessageKind = {
+  message: 'Event',
   name: 'event',
   plural: 'events',
   idField: 'eventId',
@@ -357,10 +343,10 @@ export const eventKind: Kind = {
     { header: 'SHARD', wide: true, cell: (event) => text(event['shard']) },
     { header: 'ID', wide: true, cell: (event) => text(event['eventId']) },
   ],
-  details: () => [],
 }
 
-export const auditKind: Kind = {
+export const auditKind: MessageKind = {
+  message: 'AuditEvent',
   name: 'audit event',
   plural: 'audit events',
   idField: 'auditEventId',
@@ -373,5 +359,4 @@ export const auditKind: Kind = {
     { header: 'FROM', wide: true, cell: (event) => text(event['sourceAddress']) },
     { header: 'CHANGE', wide: true, cell: (event) => text(event['change']) },
   ],
-  details: () => [],
 }

@@ -1,9 +1,7 @@
-// Resources as text that `apply` reads again.
-// Owns: how payloads are written for people.  Does not: read files (resource-files.ts).
+// Serializes resources for `export`, with readable payloads, in the form that `apply` reads.
 
 import { type MessageInputs, toJson } from '#proto'
-
-type Json = Readonly<Record<string, unknown>>
+import type { Json } from './output.ts'
 
 /** `resources:` with all of them, as YAML or JSON. */
 export async function textOfResources(
@@ -13,7 +11,7 @@ export async function textOfResources(
   const all = { resources: resources.map((resource) => readable(toJson('Resource', resource))) }
   if (format !== 'yaml') return JSON.stringify(all, null, format === 'json' ? 2 : 0)
   const { stringify } = await import('yaml')
-  // Two that are alike are no reference to each other: each can be edited alone.
+  // Equal objects do not become aliases, so each can be edited alone.
   return stringify(all, { lineWidth: 0, aliasDuplicateObjects: false }).trimEnd()
 }
 
@@ -24,15 +22,15 @@ function readable(value: unknown): unknown {
   const { payload } = json
   const members = Object.entries(json).map(([name, part]) =>
     name === 'payload' && typeof payload === 'string'
-      ? said(payload, json)
+      ? readablePayload(payload, json)
       : [name, readable(part)],
   )
   return Object.fromEntries(members) as unknown
 }
 
-/** Text or JSON if exactly these bytes and this type are read from it. */
-function said(payload: string, { contentType }: Json): [string, unknown] {
-  // A word of base64 without a type would be taken for one that was meant as text.
+/** Uses text or JSON only if it reads back as exactly these bytes and this content type. */
+function readablePayload(payload: string, { contentType }: Json): [string, unknown] {
+  // Without a type, `apply` would mistake base64 that consists of letters for plain text.
   if (contentType === undefined) return ['payload', payload.replace(/^[A-Za-z]+$/, '$& ')]
   const bytes = Buffer.from(payload, 'base64')
   const text = bytes.toString()
@@ -41,7 +39,7 @@ function said(payload: string, { contentType }: Json): [string, unknown] {
   return json === undefined ? ['payloadText', text] : ['payloadJson', json]
 }
 
-/** Undefined: it is written otherwise, with blanks, or numbers that lose digits. */
+/** Undefined if parsing would lose whitespace or digits. */
 function jsonOf(text: string): object | undefined {
   try {
     const value: unknown = JSON.parse(text)

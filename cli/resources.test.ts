@@ -89,7 +89,7 @@ test('--wait follows an operation to its end, and fails when it does', async () 
   assert.equal(options.maxAffected, '3')
   const without = await run(['queue', 'purge', 'mail'])
   assert.equal(without.code, exitCodes.ok)
-  assert.match(without.stdout, /operation\/op-1 begun/)
+  assert.match(without.stdout, /operation\/op-1 started/)
 })
 
 test('events are asked for by type; an unknown type is named with those there are', async () => {
@@ -125,7 +125,7 @@ test('deleting a queue: at once, or as an operation that is named', async () => 
   const state = 'OPERATION_STATE_PENDING'
   node.answers = { DeleteQueue: { operation: { operationId: 'op-1', detail: 'cancels', state } } }
   const begun = await run(['queue', 'delete', 'mail', '--force'])
-  assert.match(begun.stdout, /op-1 begun/)
+  assert.match(begun.stdout, /op-1 started/)
   assert.equal(node.calls.at(-1)?.request['force'], true)
 })
 
@@ -151,7 +151,7 @@ test('a calendar follows a file: what is wrong with that is said, and refresh fa
   )
   const made = await run(['calendar', 'create', 'ch', '--ics-url', icsUrl])
   assert.equal(made.code, exitCodes.ok)
-  assert.match(made.stderr, /days\.ics can not be used: example\.com answered 404/)
+  assert.match(made.stderr, /days\.ics cannot be used: example\.com answered 404/)
   const refreshed = await run(['calendar', 'refresh', 'ch'])
   assert.equal(refreshed.code, exitCodes.failed)
   const request = node.calls.at(-1)?.request as unknown as MessageOutputs['UpdateCalendarRequest']
@@ -160,5 +160,5 @@ test('a calendar follows a file: what is wrong with that is said, and refresh fa
   node.answers = { GetCalendar: { calendar: { calendarId: 'ch' } } }
   const without = await run(['calendar', 'refresh', 'ch'])
   assert.equal(without.code, exitCodes.usage)
-  assert.match(without.stderr, /it follows no file/)
+  assert.match(without.stderr, /not subscribed to a file/)
 })

@@ -121,7 +121,7 @@ describe('output', () => {
     ])
   })
 
-  test('a reader that has seen enough is no error', async () => {
+  test('a closed pipe is not an error', async () => {
     // `schedctl task list | head` must not print a stack.
     const tasks = Array.from({ length: 1_000 }, (_, i) => task(`task-${i}`))
     node.answers = { ListTasks: { tasks, nextPageToken: 'next' } }
@@ -195,7 +195,7 @@ describe('writes', () => {
     assert.match(String(sent['taskId']), /^[0-9A-Z]{26}$/)
   })
 
-  test('an update names what was typed, and tells of the attempt under way', async () => {
+  test('an update names what was typed, and tells of the attempt in flight', async () => {
     // After the answer the old definition must not start; one that has started is said.
     const inFlightAttempt = { attemptNumber: 2, executor: 'node-1' }
     node.answers = { UpdateTask: { task: task('mine'), inFlightAttempt } }
@@ -204,7 +204,7 @@ describe('writes', () => {
     assert.deepEqual(request['updateMask'], { paths: ['priority'] })
     assert.equal((given(request['task']) as Record<string, unknown>)['etag'], 'v1')
     assert.equal(ran.stdout, 'task/mine changed: priority\n')
-    assert.match(ran.stderr, /attempt 2 is under way on node-1/)
+    assert.match(ran.stderr, /attempt 2 is in flight on node-1/)
   })
 
   test('an update of one part of the retry policy leaves the others as they are', async () => {
@@ -214,14 +214,14 @@ describe('writes', () => {
     assert.deepEqual(node.calls[0]?.request['updateMask'], { paths })
   })
 
-  test('a task says all that it can: duplicates, a window, who is told', async () => {
+  test('dedupe, jitter and callback options reach the request', async () => {
     node.answers = { CreateTask: { task: task('x'), existing: true } }
     const ran = await run([
       ...['task', 'create', '--url', 'http://127.0.0.1:9/', '--dedupe-key', 'order-1'],
       ...['--dedupe-window', '1h', '--on-duplicate', 'return-existing', '--jitter', '30s'],
       ...['--on-success', 'http://127.0.0.1:9/good', '--on-failure', 'http://127.0.0.1:9/bad'],
     ])
-    assert.match(ran.stdout, /was there already, with this dedupe key/)
+    assert.match(ran.stdout, /already exists with this dedupe key/)
     const sent = node.calls[0]?.request['task'] as MessageOutputs['Task']
     assert.equal(sent.taskId, '', 'the id is the server’s')
     assert.deepEqual(sent.dedupe, {
@@ -271,7 +271,7 @@ describe('writes', () => {
     const ran = await run(['task', 'run', 'a', '--etag', 'v2', '--request-id', 'r'])
     assert.equal(ran.stdout, 'task/a is due now\n')
     const moved = await run(['task', 'reschedule', 'a', '--in', '10s'])
-    assert.match(moved.stderr, /attempt 3 is under way/)
+    assert.match(moved.stderr, /attempt 3 is in flight/)
     await run(['task', 'retry', 'a', '--at', '2027-01-31T09:00:00Z'])
     await run(['task', 'delete', 'a', '--force', '--allow-missing'])
     const sent = node.calls.map(({ request }) => given(request) as Record<string, unknown>)
@@ -300,7 +300,7 @@ describe('writes', () => {
     }
     const counted = await run(['task', 'count', '--queue', 'mail,other', '--state', 'ready'])
     assert.deepEqual(lines(counted.stdout), ['STATE  TASKS', 'READY  3', 'ALL    3'])
-    assert.match(counted.stderr, /at least so many/)
+    assert.match(counted.stderr, /lower bounds/)
     const filter = given(node.calls[0]?.request['filter']) as Record<string, unknown>
     assert.deepEqual(filter['queues'], ['mail', 'other'])
     assert.deepEqual(filter['states'], ['TASK_STATE_READY'])
@@ -334,7 +334,7 @@ describe('writes', () => {
     assert.deepEqual([asked['options']?.['dryRun'], asked['options']?.['maxAffected']], [true, '5'])
   })
 
-  test('what is done to many names its filter; nothing is done to all by oversight', async () => {
+  test('a bulk operation requires a filter or --all', async () => {
     const operation = { operationId: 'op-1', state: 'OPERATION_STATE_PENDING', detail: 'cancel' }
     node.answers = { BulkCancelTasks: { operation }, BulkUpdateTaskLabels: { operation } }
     assert.equal((await run(['task', 'cancel'])).code, exitCodes.usage)
@@ -360,7 +360,7 @@ describe('writes', () => {
     assert.deepEqual([asked['options']?.['dryRun'], asked['options']?.['maxAffected']], [true, '5'])
     const set = ['--set', 'team=a', '--remove', 'old']
     const ran = await run(['task', 'label', '--all', ...set])
-    assert.match(ran.stdout, /op-1 begun/)
+    assert.match(ran.stdout, /op-1 started/)
     const labels = given(node.calls.at(-1)?.request) as Record<string, unknown>
     assert.deepEqual([labels['setLabels'], labels['removeLabels']], [{ team: 'a' }, ['old']])
   })
@@ -371,6 +371,6 @@ describe('writes', () => {
     const ran = await run(['task', 'create', '--url', 'http://127.0.0.1:9/x', '--dry-run'])
     assert.equal(node.calls[0]?.request['validateOnly'], true)
     assert.equal(ran.stdout, '')
-    assert.match(ran.stderr, /nothing was/)
+    assert.match(ran.stderr, /would be created \(dry run\)/)
   })
 })

@@ -1,37 +1,32 @@
-// `--filter field=value`: which schedules a command is about.
-// Owns: the fields and their values.  Does not: call anything.
+// Parses `--filter field=value`, which selects schedules.
 
-import type { Command } from 'commander'
 import type { RequestOf } from '#sdk'
-import { collect } from './collect.ts'
+import { type Options, repeatable } from './command.ts'
 import { UsageError } from './failure.ts'
-import { nameOf } from './schedule-options.ts'
-import { listOf, numberOf } from './task-options.ts'
-import { parseDuration, parseTime, spanOf } from './times.ts'
+import { flags } from './flags.ts'
+import { parseDuration, spanOf, timestampOf } from './times.ts'
+import { listOf, numberOf, parseName } from './values.ts'
 
 export type ScheduleFilter = NonNullable<RequestOf<'BulkPauseSchedules'>['filter']>
 
-export interface FilterOptions {
-  readonly filter?: readonly string[]
-  readonly state?: string
-  readonly queue?: string
-  readonly selector?: string
+export const scheduleFilterOptions = {
+  '--filter <field=value>': repeatable('filter by a field, see below'),
+  '--state <states>': 'filter by states, comma-separated: active, paused, completed',
+  '--queue <queues>': 'filter by queues, comma-separated',
+  ...flags.selector,
 }
 
-export const filterHelp = `
-Filters are field=value; several are joined by AND. The fields:
+export const filterHelp = `Filters are field=value; several are joined by AND. The fields:
   state=active,paused,completed     queue=mail,reports
   labels=team=a,!old                id=<prefix of ids>
   target=https://example.com/hook   failures=3 (in a row, at least)
-  overdue=10m (its next run should have been so long ago)
-  next-from=<time>, next-until=<time> (when its next run is)`
+  overdue=10m (the next run is at least this late)
+  next-from=<time>, next-until=<time> (time of the next run)`
 
-export function addFilterOption(command: Command, words: string): Command {
-  return command.option('--filter <field=value>', words, collect)
-}
-
-/** Undefined: none was given. */
-export function filterOf(options: FilterOptions): ScheduleFilter | undefined {
+/** Undefined if no filter was given. */
+export function scheduleFilterOf(
+  options: Options<typeof scheduleFilterOptions>,
+): ScheduleFilter | undefined {
   const { filter = [], state, queue, selector } = options
   const terms = [...filter.map((text) => termOf(text))]
   if (state !== undefined) terms.push(['state', state, '--state'])
@@ -45,7 +40,7 @@ export function filterOf(options: FilterOptions): ScheduleFilter | undefined {
   return made
 }
 
-/** All terms have to hold: selectors of labels are joined, two values of another field exclude. */
+/** All terms must hold: label selectors are merged, and any other repeated field is refused. */
 function joined(terms: readonly Term[]): readonly Term[] {
   const byField = new Map<string, Term>()
   for (const [field, value, option] of terms) {
@@ -53,15 +48,15 @@ function joined(terms: readonly Term[]): readonly Term[] {
     if (value.trim() === '') {
       throw new UsageError(
         `${option}: ${field} has no value`,
-        'a variable that is not set looks like this, and it does not mean everything',
+        'a shell variable may be unset; an empty value does not mean everything',
         'give it a value, or leave the filter out; --all means all',
       )
     }
     if (before !== undefined && field !== 'labels') {
       throw new UsageError(
         `${option}: ${field} was given before`,
-        `filters are joined by AND, and "${before[1]}" is there already`,
-        `give one filter for it; ${field}=a,b means any of them where it takes a list`,
+        `filters are joined by AND, and it already has the value "${before[1]}"`,
+        `give it once; for a list field, ${field}=a,b matches either value`,
       )
     }
     byField.set(field, [field, before === undefined ? value : `${before[1]},${value}`, option])
@@ -91,8 +86,8 @@ const fields: Readonly<Record<string, (value: string, option: string) => Schedul
   target: (value) => ({ target: value }),
   failures: (value, option) => ({ minConsecutiveFailures: numberOf(value, option) ?? 0 }),
   overdue: (value, option) => ({ overdueBy: spanOf(parseDuration(value, option)) }),
-  'next-from': (value, option) => ({ nextRunFrom: spanOf(parseTime(value, option).getTime()) }),
-  'next-until': (value, option) => ({ nextRunUntil: spanOf(parseTime(value, option).getTime()) }),
+  'next-from': (value, option) => ({ nextRunFrom: timestampOf(value, option) }),
+  'next-until': (value, option) => ({ nextRunUntil: timestampOf(value, option) }),
 }
 
 function fieldOf(field: string, value: string, option: string): ScheduleFilter {
@@ -108,6 +103,5 @@ function fieldOf(field: string, value: string, option: string): ScheduleFilter {
 export const scheduleStates = ['ACTIVE', 'PAUSED', 'COMPLETED'] as const
 
 function stateOf(name: string, option: string) {
-  const state = nameOf(name, option, scheduleStates)
-  return `SCHEDULE_STATE_${state ?? 'ACTIVE'}` as const
+  return `SCHEDULE_STATE_${parseName(name, option, scheduleStates)}` as const
 }

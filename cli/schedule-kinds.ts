@@ -1,10 +1,11 @@
-// How schedules, their times and their occurrences look in a table and one by one.
-// Owns: columns and details.  Does not: change what the formats for machines print.
+// Table columns and detail views of schedules, their matching times and their occurrences.
 
 import { duration, enumName, errorText, list, map, object, state, targetOf, text } from './kinds.ts'
-import type { Json, Kind, Show } from './output.ts'
+import type { Json, Kind, MessageKind, Show } from './output.ts'
+import { kebabCase } from './values.ts'
 
-export const scheduleKind: Kind = {
+export const scheduleKind: MessageKind = {
+  message: 'Schedule',
   name: 'schedule',
   plural: 'schedules',
   idField: 'scheduleId',
@@ -55,7 +56,7 @@ type Pairs = readonly (readonly [string, string])[]
 
 /** `OVERLAP_POLICY_BUFFER_ONE` → `buffer-one`, as the options take it. */
 function wordOf(prefix: string, value: unknown): string {
-  return enumName(prefix, value).toLowerCase().replaceAll('_', '-')
+  return kebabCase(enumName(prefix, value))
 }
 
 function texts(value: unknown): readonly string[] {
@@ -120,7 +121,7 @@ function policyDetails(schedule: Json): Pairs {
       jitter['max'] === undefined ? '' : `${duration(jitter['max'])} ${jitterMode}`.trim(),
     ],
     ['max runs', Number(schedule['maxRuns'] ?? 0) > 0 ? text(schedule['maxRuns']) : ''],
-    ['pauses', failures > 0 ? `by itself after ${failures} failures in a row${again}` : ''],
+    ['pauses', failures > 0 ? `automatically after ${failures} failures in a row${again}` : ''],
     [
       'after its end',
       schedule['completion'] === undefined ? '' : `deleted after ${duration(deleteAfter ?? '0s')}`,
@@ -149,7 +150,7 @@ function pauseOf(schedule: Json, show: Show): string {
   const pause = object(schedule['pause'])
   const since = pause['pauseTime'] === undefined ? '' : `since ${show.time(pause['pauseTime'])}`
   const until = pause['until'] === undefined ? '' : `resumes ${show.time(pause['until'])}`
-  const by = pause['pausedBy'] === 'auto' ? 'by itself' : text(pause['pausedBy'])
+  const by = pause['pausedBy'] === 'auto' ? 'automatically' : text(pause['pausedBy'])
   return [text(pause['reason']), by, since, until].filter(Boolean).join(', ')
 }
 
@@ -180,12 +181,12 @@ function lifeDetails(schedule: Json, show: Show): Pairs {
     ['waiting', stats['bufferedCount']],
     ['missed', stats['missedCount']],
   ]
-  const told = counts.filter(([, count]) => Number(count ?? 0) > 0)
+  const nonZero = counts.filter(([, count]) => Number(count ?? 0) > 0)
   const inRow = Number(stats['consecutiveFailures'] ?? 0)
   const skipped = list(stats['skipped']).map(({ reason, count }) => {
     return `${text(count)} ${enumName('SKIP_REASON_', reason)}`
   })
-  const runs = [text(stats['runCount'] ?? 0), ...told.map(([name, n]) => `${text(n)} ${name}`)]
+  const runs = [text(stats['runCount'] ?? 0), ...nonZero.map(([name, n]) => `${text(n)} ${name}`)]
   const times = texts(schedule['nextTimes'])
   return [
     ['next', times.length > 3 ? [...times.slice(0, 3), '…'].join(', ') : times.join(', ')],
@@ -242,7 +243,6 @@ export const scheduleCountKind: Kind = {
     { header: 'STATE', cell: (one, show) => state('SCHEDULE_STATE_', one['state'], show) },
     { header: 'SCHEDULES', cell: (one) => text(one['count'] ?? 0) },
   ],
-  details: () => [],
 }
 
 export const matchingTimeKind: Kind = {
@@ -256,7 +256,6 @@ export const matchingTimeKind: Kind = {
     { header: 'WITH JITTER', cell: (one) => text(one['runTime']) },
     { header: 'NOTE', cell: noteOf },
   ],
-  details: () => [],
 }
 
 function noteOf(time: Json): string {
@@ -264,7 +263,8 @@ function noteOf(time: Json): string {
   return [reason === '' ? '' : `SKIPPED: ${reason}`, text(time['note'])].filter(Boolean).join('; ')
 }
 
-export const occurrenceKind: Kind = {
+export const occurrenceKind: MessageKind = {
+  message: 'Task',
   name: 'task',
   plural: 'occurrences',
   idField: 'taskId',
@@ -280,10 +280,9 @@ export const occurrenceKind: Kind = {
     { header: 'QUEUE', wide: true, cell: (task) => text(task['queue']) },
     { header: 'LABELS', wide: true, cell: (task) => map(task['labels']) },
   ],
-  details: () => [],
 }
 
-/** Skipped for what, standing for which, failed by what. */
+/** The skip reason, the missed occurrences that the task replaces, and its last error. */
 function whyOf(task: Json): string {
   const missed = Number(task['missedCount'] ?? 0)
   const error =

@@ -1,122 +1,59 @@
-// The options that say what a schedule is like; `create`, `update`, `times` and `explain` share
-// them. Owns: options → the SDK's fields, and what `--clear` unsets.  Does not: say what its tasks
-// are like (task-options.ts).
+// The options that define a schedule, their conversion to SDK fields, and `--clear`. The options of
+// its task template are in task-options.ts.
 
-import type { Command } from 'commander'
-import type { ScheduleSettings, ScheduleTimes } from '#sdk'
-import { collect, orEmpty } from './collect.ts'
+import type { SchedulerError, ScheduleSettings, ScheduleTimes, TaskChanges } from '#sdk'
+import { type Options, repeatable } from './command.ts'
 import { UsageError } from './failure.ts'
+import { flags } from './flags.ts'
 import { setOf } from './pairs.ts'
-import {
-  countOf,
-  durationOf,
-  taskFieldsOf,
-  type TaskOptions,
-  withoutUndefined,
-} from './task-options.ts'
-import { parseDuration, parseTime } from './times.ts'
+import { needsOption, taskFieldsOf, taskOptions } from './task-options.ts'
+import { durationOf, parseDuration, parseTime, timeOf } from './times.ts'
+import { countOf, nameOf, withoutUndefined } from './values.ts'
 
-export interface TimesOptions {
-  readonly cron?: readonly string[]
-  readonly every?: readonly string[]
-  readonly rrule?: readonly string[]
-  readonly time?: readonly string[]
-  readonly excludeCron?: readonly string[]
-  readonly excludeTime?: readonly string[]
-  readonly calendar?: readonly string[]
-  readonly timeZone?: string
-  readonly start?: string
-  readonly end?: string
-  readonly dstGap?: string
-  readonly dstOverlap?: string
-}
-
-export interface DefinitionOptions extends TimesOptions, TaskOptions {
-  readonly description?: string
-  readonly taskLabel?: readonly string[]
-  readonly taskMetadata?: readonly string[]
-  readonly jitter?: string
-  readonly jitterMode?: string
-  readonly overlap?: string
-  readonly maxConcurrent?: string
-  readonly buffer?: string
-  readonly catchup?: string
-  readonly catchupWindow?: string
-  readonly catchupMax?: string
-  readonly catchupGrace?: string
-  readonly maxRuns?: string
-  readonly pauseAfterFailures?: string
-  readonly resumeAfter?: string
-  readonly deleteAfter?: string
-  readonly retention?: string
-  readonly onFailures?: string
-  readonly onFailuresCount?: string
-  readonly onRecovery?: string
-}
-
-export function addTimesOptions(command: Command): Command {
-  return command
-    .option('--cron <expression>', '5 fields, 6 with seconds first, @hourly …; repeatable', collect)
-    .option('--every <duration>', 'an interval: 5m, 1h,anchor=start,phase=10s; repeatable', collect)
-    .option('--rrule <rule>', 'RFC 5545, such as FREQ=MONTHLY;BYDAY=-1FR; repeatable', collect)
-    .option('--time <time>', 'a single time; repeatable', collect)
-    .option('--exclude-cron <expression>', 'times that do not count; repeatable', collect)
-    .option('--exclude-time <time>', 'a single time that does not count; repeatable', collect)
-    .option('--calendar <id[=mode]>', 'its days: exclude (default), only, next-day', collect)
-    .option(
-      '--tz, --time-zone <name>',
-      'of cron, rules, calendars and times: Europe/Berlin; or UTC',
-    )
-    .option('--start <time>', 'first possible time')
-    .option('--end <time>', 'last possible time, included')
-    .option('--dst-gap <policy>', 'wall times that do not exist: shift-forward (default), skip')
-    .option('--dst-overlap <policy>', 'wall times that exist twice: first (default), last, both')
+export const timesOptions = {
+  '--cron <expression>': repeatable('5 fields, 6 with seconds first, or @hourly …'),
+  '--every <duration>': repeatable('interval: 5m, or 1h,anchor=start,phase=10s'),
+  '--rrule <rule>': repeatable('RFC 5545 rule, such as FREQ=MONTHLY;BYDAY=-1FR'),
+  '--time <time>': repeatable('a single time'),
+  '--exclude-cron <expression>': repeatable('times to exclude'),
+  '--exclude-time <time>': repeatable('a single time to exclude'),
+  '--calendar <id[=mode]>': repeatable('apply a calendar: exclude (default), only, next-day'),
+  '--tz, --time-zone <name>': 'zone for cron, rules, calendars and times: Europe/Berlin, UTC',
+  '--start <time>': 'earliest time',
+  '--end <time>': 'latest time, inclusive',
+  '--dst-gap <policy>': 'for local times that do not exist: shift-forward (default), skip',
+  '--dst-overlap <policy>': 'for local times that occur twice: first (default), last, both',
 }
 
 export const overlapHelp = 'skip, buffer-one, buffer-all, cancel-other, terminate-other, allow-all'
 
-/** Beside the options of a task, whose labels and metadata are the schedule's here. */
-export function addPolicyOptions(command: Command): Command {
-  return command
-    .option('--description <text>', 'for people', orEmpty)
-    .option('--task-label <key=value>', 'of its tasks only; --label is of both', collect)
-    .option('--task-metadata <key=value>', 'of its tasks; --metadata is its own', collect)
-    .option('--overlap <policy>', `while a run is not over: ${overlapHelp}`)
-    .option('--max-concurrent <count>', 'runs at the same time, before --overlap holds')
-    .option('--buffer <count>', 'occurrences that buffer-all keeps waiting')
-    .option('--catchup <mode>', 'of missed occurrences run: skip (none), once (the newest), all')
-    .option('--catchup-window <duration>', 'missed longer ago than this is skipped')
-    .option('--catchup-max <count>', 'with --catchup all: the newest so many')
-    .option('--catchup-grace <duration>', 'up to this late is not missed')
-    .option('--jitter <duration>', 'moves each run later, by less than this')
-    .option('--jitter-mode <mode>', 'stable (default): the same every time; random')
-    .option('--max-runs <count>', 'it ends after so many; manual ones do not count')
-    .option('--pause-after-failures <count>', 'pauses by itself after so many in a row')
-    .option('--resume-after <duration>', 'and tries again after this long')
-    .option('--delete-after <duration>', 'it is deleted so long after its end')
-    .option('--retention <duration>', 'how long its tasks are kept after their end')
-    .option('--on-failures <url>', 'webhook to tell of failures in a row')
-    .option('--on-failures-count <count>', 'of so many; without it 2')
-    .option('--on-recovery <url>', 'webhook to tell when it succeeds again')
+/** Here --label and --metadata belong to the schedule, not to its task template. */
+export const scheduleOptions = {
+  ...timesOptions,
+  ...taskOptions,
+  ...flags.description,
+  '--task-label <key=value>': repeatable('label for the tasks only; --label applies to both'),
+  '--task-metadata <key=value>': repeatable("metadata for the tasks; --metadata is the schedule's"),
+  '--overlap <policy>': `if the previous run is unfinished: ${overlapHelp}`,
+  '--max-concurrent <count>': 'concurrent runs allowed before --overlap applies',
+  '--buffer <count>': 'maximum occurrences that buffer-all keeps waiting',
+  '--catchup <mode>': 'missed occurrences to run: skip (none), once (the newest), all',
+  '--catchup-window <duration>': 'skip occurrences missed longer ago than this',
+  '--catchup-max <count>': 'with --catchup all: run only this many, the newest',
+  '--catchup-grace <duration>': 'delay after which an occurrence counts as missed',
+  '--jitter <duration>': 'delay each run by up to this duration',
+  '--jitter-mode <mode>': 'stable (default; the same delay every time) or random',
+  '--max-runs <count>': 'end after this many runs, not counting manual ones',
+  '--pause-after-failures <count>': 'pause after this many consecutive failures',
+  '--resume-after <duration>': 'resume this long after an automatic pause',
+  '--delete-after <duration>': 'delete the schedule this long after it ends',
+  '--retention <duration>': 'how long to retain its finished tasks',
+  '--on-failures <url>': 'webhook to notify of consecutive failures',
+  '--on-failures-count <count>': 'failures that trigger --on-failures (default: 2)',
+  '--on-recovery <url>': 'webhook to notify when a run succeeds again',
 }
 
-/** `next-day`, `NEXT_DAY` → `NEXT_DAY`; others are refused with those there are. */
-export function nameOf<const T extends string>(
-  text: string | undefined,
-  option: string,
-  names: readonly T[],
-): T | undefined {
-  if (text === undefined) return undefined
-  const wanted = text.trim().toUpperCase().replaceAll('-', '_')
-  const name = names.find((one) => one === wanted)
-  if (name !== undefined) return name
-  const shown = names.map((one) => one.toLowerCase().replaceAll('_', '-')).join(', ')
-  throw new UsageError(
-    `${option}: "${text}" is not one of its values`,
-    `they are ${shown}`,
-    'choose one',
-  )
-}
+type DefinitionOptions = Options<typeof scheduleOptions>
 
 export const overlapNames = [
   'SKIP',
@@ -131,8 +68,8 @@ export const dstOverlapNames = ['FIRST', 'LAST', 'BOTH'] as const
 export const catchupNames = ['SKIP', 'ONCE', 'ALL'] as const
 export const jitterModeNames = ['STABLE', 'RANDOM'] as const
 
-/** Only what was given. */
-export function timesOf(options: TimesOptions): ScheduleTimes {
+/** Only the fields that were given. */
+export function timesOf(options: Options<typeof timesOptions>): ScheduleTimes {
   return withoutUndefined({
     cron: options.cron,
     intervals: options.every?.map(intervalOf),
@@ -142,18 +79,15 @@ export function timesOf(options: TimesOptions): ScheduleTimes {
     excludeCron: options.excludeCron,
     excludeTimes: options.excludeTime?.map((text) => parseTime(text, '--exclude-time')),
     timeZone: options.timeZone,
-    startTime: options.start === undefined ? undefined : parseTime(options.start, '--start'),
-    endTime: options.end === undefined ? undefined : parseTime(options.end, '--end'),
+    startTime: timeOf(options.start, '--start'),
+    endTime: timeOf(options.end, '--end'),
     dstGapPolicy: nameOf(options.dstGap, '--dst-gap', dstGapNames),
     dstOverlapPolicy: nameOf(options.dstOverlap, '--dst-overlap', dstOverlapNames),
   })
 }
 
 export const hasTimes = (times: ScheduleTimes): boolean =>
-  times.cron !== undefined ||
-  times.intervals !== undefined ||
-  times.rrules !== undefined ||
-  times.times !== undefined
+  (times.cron ?? times.intervals ?? times.rrules ?? times.times) !== undefined
 
 /** `5m`, `1h,anchor=start,phase=10s`. */
 function intervalOf(text: string): NonNullable<ScheduleTimes['intervals']>[number] {
@@ -182,10 +116,10 @@ function calendarOf(text: string): NonNullable<ScheduleTimes['calendars']>[numbe
   return { calendarId, ...withoutUndefined({ mode: named }) }
 }
 
-/** All that was given, but the task that `task` makes of it. */
-export async function settingsOf(options: DefinitionOptions): Promise<{
+/** Splits the given options into the schedule's own settings and its task template. */
+export async function scheduleOf(options: DefinitionOptions): Promise<{
   readonly settings: Omit<ScheduleSettings, 'task'>
-  readonly task: Awaited<ReturnType<typeof taskFieldsOf>>
+  readonly task: TaskChanges
 }> {
   const { label: _, metadata: __, ...ofTask } = options
   const task = {
@@ -227,11 +161,7 @@ function policiesOf(options: DefinitionOptions): Omit<ScheduleSettings, 'task'> 
 function callbacksOf(options: DefinitionOptions): ScheduleSettings['callbacks'] {
   const { onFailures, onFailuresCount, onRecovery } = options
   if (onFailures === undefined && onFailuresCount !== undefined) {
-    throw new UsageError(
-      '--on-failures-count needs --on-failures',
-      'it says after how many failures the webhook is told',
-      'add for example --on-failures https://example.com/alarm',
-    )
+    throw needsOption('--on-failures-count', '--on-failures', 'https://example.com/alarm')
   }
   if (onFailures === undefined && onRecovery === undefined) return undefined
   const count = countOf(onFailuresCount, '--on-failures-count') ?? 2
@@ -243,7 +173,7 @@ function callbacksOf(options: DefinitionOptions): ScheduleSettings['callbacks'] 
   ]
 }
 
-/** What an option is called in an update mask, and in what the server finds wrong. */
+/** The field path of each option, as used in update masks and in the server's errors. */
 export const pathsOfOptions: Readonly<Record<string, string>> = {
   cron: 'spec.cron',
   every: 'spec.intervals',
@@ -309,8 +239,19 @@ export function clearedPaths(text: string | undefined): string[] {
   })
 }
 
-/** The option that a field of the request came from: `schedule.spec.cron[0]` → `--cron`. */
-export function optionOfField(field: string): string | undefined {
+/** Rethrows a validation error in terms of options instead of request fields. */
+export function blameOptions(error: unknown): never {
+  const { code, endpoint, violations = [] } = error as Partial<SchedulerError>
+  const [first, ...others] = violations.map(
+    ({ field, description }) => `${optionOfField(field) ?? field}: ${description}`,
+  )
+  if (code !== 'INVALID_ARGUMENT' || first === undefined) throw error
+  const from = endpoint === undefined ? code : `${code}, from ${endpoint}`
+  throw new UsageError(first, [from, ...others].join('; '), 'correct the option; see --help')
+}
+
+/** `schedule.spec.cron[0]` → `--cron`. */
+function optionOfField(field: string): string | undefined {
   const plain = field.replace(/^schedule\.(?=.)/, '').replaceAll(/\[\d+\]/g, '')
   let best = ''
   let bestPath = ''

@@ -124,7 +124,7 @@ describe('definitions', () => {
       '--pending-tasks',
     ])
     assert.equal(ran.code, exitCodes.ok, ran.stderr)
-    assert.match(ran.stderr, /attempt 2 is under way .* old definition/)
+    assert.match(ran.stderr, /attempt 2 is in flight .* old definition/)
     const { updateMask, updatePendingTasks, schedule: changed } = sent()
     assert.deepEqual((updateMask as Fields)['paths'], [
       'spec.intervals',
@@ -146,7 +146,7 @@ describe('definitions', () => {
     assert.equal(((other as Fields)['jitter'] as Fields)['mode'], 'JITTER_MODE_RANDOM')
   })
 
-  test('what the server finds wrong is told by the option', async () => {
+  test('validation errors name the option', async () => {
     // Nobody types task_template.attempt_timeout.
     const fieldViolations = [
       { field: 'schedule.spec.cron[1]', description: 'has 4 fields' },
@@ -193,12 +193,12 @@ describe('definitions', () => {
       'schedule:   s',
       'namespace:  default',
       'state:      PAUSED',
-      'pause:      3 failures, by itself, resumes 2027-01-31T09:00:00.000Z',
+      'pause:      3 failures, automatically, resumes 2027-01-31T09:00:00.000Z',
       'when:       0 9 * * 1-5',
       'time zone:  Europe/Berlin',
       'overlap:    buffer-all, up to 9 wait',
       'catch-up:   once within 1d',
-      'pauses:     by itself after 3 failures in a row, again after 10m',
+      'pauses:     automatically after 3 failures in a row, again after 10m',
       'next:       2027-01-31T09:00:00Z',
       'last:       2027-01-31T09:00:00.000Z FAILED',
       'last task:  s@x',
@@ -296,7 +296,7 @@ describe('driving', () => {
     assert.match(paused.stdout, /^schedule\/s paused until 2027-01-31T09:00:00.000Z/)
     assert.deepEqual([sent()['until'], sent()['reason']], [dueAt, 'down'])
     const dry = await run(['schedule', 'resume', 's', '--catch-up', '--dry-run'])
-    assert.match(dry.stdout, /would be resumed .*; 2 occurrences would run because of it/)
+    assert.match(dry.stdout, /would be resumed .*; 2 occurrences would run as a result/)
     assert.deepEqual([sent(1)['catchUp'], sent(1)['validateOnly']], [true, true])
     const gone = await run(['schedule', 'delete', 'a', 'b', '--cancel-tasks', '--if-exists'])
     assert.deepEqual(lines(gone.stdout), [
@@ -328,7 +328,7 @@ describe('driving', () => {
       '5',
       ...until,
     ])
-    assert.match(paused.stdout, /operation\/op-1 begun: pauses/)
+    assert.match(paused.stdout, /operation\/op-1 started: pauses/)
     const dry = await run(['schedule', 'resume', '--all', '--catch-up', '--dry-run', '--max', '9'])
     assert.equal(dry.stdout, 'operation/op-1 succeeded (4 of 4 would be changed)\n')
     await run(['schedule', 'delete', '--filter', 'state=completed', '--cancel-tasks'])
@@ -378,7 +378,10 @@ describe('wrong arguments', () => {
     [['create', '--every', '5m'], /a schedule needs a target/],
     [['create', '--every', '5x', ...url], /--every: "5x" is not a duration/],
     [['create', '--every', '5m,from=now', ...url], /--every: "from=now" is not known/],
-    [['create', '--every', '5m', '--overlap', 'never', ...url], /--overlap: "never" is not one/],
+    [
+      ['create', '--every', '5m', '--overlap', 'never', ...url],
+      /--overlap: "never" is not a valid value/,
+    ],
     [['create', '--every', '5m', '--on-failures-count', '3', ...url], /needs --on-failures/],
     [['update', 's'], /nothing to change/],
     [['update', 's', '--clear', 'nonsense'], /--clear: there is no option --nonsense/],
@@ -387,10 +390,10 @@ describe('wrong arguments', () => {
     [['times', 's', '--every', '5m'], /both were given/],
     [['list', '--filter', 'colour=red'], /there is no field "colour"/],
     [['list', '--filter', 'red'], /"red" is not field=value/],
-    [['pause'], /say which schedules/],
+    [['pause'], /select schedules either by id or by filter/],
     [['pause', 's', '--filter', 'queue=a'], /ids and a filter were given/],
     [['pause', 's', '--rate', '5'], /--rate is for --filter/],
-    [['delete', 's', 't', '--etag', 'v1'], /--etag is of one schedule/],
+    [['delete', 's', 't', '--etag', 'v1'], /--etag needs exactly one id/],
     [['backfill', 's', '--from', due], /a backfill needs --until/],
     [
       ['backfill', 's', '--from', '2027-01-31T09:00:00', '--until', due],

@@ -1,12 +1,13 @@
-// How secrets and credentials look in a table and one by one. There is nothing secret to show.
+// Table columns and detail views of secrets and credentials. They never show secret material.
 
 import { text } from './kinds.ts'
-import type { Json, Kind } from './output.ts'
+import type { Json, MessageKind } from './output.ts'
 
 const algorithmOf = (secret: Json): string =>
   text(secret['algorithm']).replace('SIGNING_ALGORITHM_', '')
 
-export const secretKind: Kind = {
+export const secretKind: MessageKind = {
+  message: 'WebhookSecret',
   name: 'secret',
   plural: 'secrets',
   idField: 'secretId',
@@ -38,7 +39,8 @@ const hostsOf = (credential: Json): string => {
   return Array.isArray(hosts) ? hosts.join(', ') : ''
 }
 
-export const credentialKind: Kind = {
+export const credentialKind: MessageKind = {
+  message: 'Credential',
   name: 'credential',
   plural: 'credentials',
   idField: 'credentialId',

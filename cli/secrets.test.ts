@@ -44,7 +44,7 @@ test('the secret part of a credential comes from a file or stdin, and is not pri
   assert.match(anywhere.stderr, /sent to any host; .* --allow-host/)
   const missing = await run(['credential', 'create', 'a', '--bearer', '--secret-file', '/none'])
   assert.equal(missing.code, exitCodes.usage)
-  assert.match(missing.stderr, /\/none can not be read/)
+  assert.match(missing.stderr, /\/none cannot be read/)
 })
 
 test('two kinds, none, and an update of nothing are refused before anything is sent', async () => {

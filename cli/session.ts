@@ -1,100 +1,147 @@
-// One run of a command against a cluster: settings, client, output, and what ends it.
-// Owns: the client's life, Ctrl-C, the exit code.  Does not: know commands.
+// One run of a command against a cluster: the client's lifetime, API calls, paging, printing of API
+// messages, Ctrl-C and the exit code.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Command } from 'commander'
-import type {
-  EventBatch,
-  MethodName,
-  RequestOf,
-  ResponseOf,
-  SchedulerClient,
-  WatchOptions,
-} from '#sdk'
-import { clientSecurity } from './client-security.ts'
+import type { MethodName, RequestOf, ResponseOf, SchedulerClient, SecurityOptions } from '#sdk'
 import { exitCodes } from './exit-codes.ts'
 import { type Failure, failureOf } from './failure.ts'
-import { Output } from './output.ts'
-import { type Settings, settingsOf } from './settings.ts'
+import { type Json, jsonListOf, jsonOf, type MessageKind, Output } from './output.ts'
+import { type Settings, settingsOf, type Sourced } from './settings.ts'
+import { countOf, fileBytes, withoutUndefined } from './values.ts'
 
-export interface Session {
+/** The API's limit. */
+const pageSizeMax = 1_000
+
+/** The functions are properties, so that commands can destructure them. */
+export class Session {
+  readonly parsed: Command
+  /** The options that mean the same in every command that has them. */
+  readonly given: { readonly requestId?: string; readonly dryRun?: true; readonly limit?: string }
   readonly settings: Settings
+  readonly namespace: string
   readonly out: Output
-  /** Calls a method of the API within --timeout; the SDK is loaded with the first. */
-  call<M extends MethodName>(
+  /** Aborted by Ctrl-C. */
+  readonly signal: AbortSignal
+  private client: SchedulerClient | undefined
+
+  constructor(parsed: Command, settings: Settings, signal: AbortSignal) {
+    this.parsed = parsed
+    this.given = parsed.opts()
+    this.settings = settings
+    this.namespace = settings.namespace
+    this.out = new Output(settings, this.checkNamespace)
+    this.signal = signal
+  }
+
+  /** Loads the SDK on first use. */
+  readonly connect = async (): Promise<SchedulerClient> =>
+    (this.client ??= await openClient(this.settings))
+
+  /** Calls an API method within --timeout. */
+  readonly call = async <M extends MethodName>(
     method: M,
     request: RequestOf<M>,
-    options?: { readonly requestId?: string | undefined },
-  ): Promise<ResponseOf<M>>
-  /** Rejects if the node says that there is no such namespace: one is as empty as the other. */
-  needsNamespace(): Promise<void>
-  /** Ends with Ctrl-C. */
-  watchEvents(options: WatchOptions): AsyncIterable<EventBatch>
-  /** After so long, or at once with Ctrl-C: true then. */
-  interrupted(afterMs: number): Promise<boolean>
+    { requestId }: { readonly requestId?: string | undefined } = {},
+  ): Promise<ResponseOf<M>> => {
+    const client = await this.connect()
+    const startedAt = performance.now()
+    const options = withoutUndefined({ signal: this.signal, requestId })
+    return client.call(method, request, options).finally(() => {
+      this.out.verbose(`${method}: ${(performance.now() - startedAt).toFixed(1)} ms`)
+    })
+  }
+
+  /** Like `call`, under the command's --request-id. */
+  readonly write = <M extends MethodName>(method: M, request: RequestOf<M>) =>
+    this.call(method, request, this.given)
+
+  readonly show = async (kind: MessageKind, message: object | null): Promise<void> =>
+    await this.out.one(kind, await jsonOf(kind.message, message))
+
+  /** Reports a change: `summary` for people, the changed resource for scripts. */
+  readonly done = async (
+    kind: MessageKind,
+    message: object | null,
+    summary: string,
+  ): Promise<void> => await this.out.done(kind, await jsonOf(kind.message, message), summary)
+
+  /** Prints the items in `field` of every page, up to the command's --limit if it has one. */
+  readonly list = <M extends MethodName>(
+    kind: MessageKind,
+    method: M,
+    field: keyof ResponseOf<M>,
+    request: RequestOf<M>,
+  ): Promise<void> => this.out.list(kind, this.pages(kind, method, String(field), request))
+
+  private async *pages(
+    kind: MessageKind,
+    method: MethodName,
+    field: string,
+    request: object,
+  ): AsyncGenerator<Json[]> {
+    const limit = countOf(this.given.limit, '--limit')
+    let left = limit || Number.POSITIVE_INFINITY
+    let pageToken = ''
+    do {
+      const pageSize = limit === undefined ? 0 : Math.min(left, pageSizeMax)
+      const page = (await this.call(method, { ...request, pageToken, pageSize })) as Json
+      const items = (page[field] as readonly object[]).slice(0, left)
+      left -= items.length
+      pageToken = page['nextPageToken'] as string
+      yield await jsonListOf(kind.message, items)
+    } while (pageToken !== '' && left > 0)
+    if (pageToken === '') return
+    this.out.note(`there are more: --limit ${limit} was reached; --limit 0 shows all`)
+  }
+
+  /** Rejects if the namespace does not exist. A caller without the right to check gets no error. */
+  readonly checkNamespace = async (): Promise<void> => {
+    if (this.namespace === 'default') return
+    try {
+      await this.call('GetNamespace', { namespace: this.namespace })
+    } catch (error) {
+      if ((error as { code?: unknown }).code === 'RESOURCE_NOT_FOUND') throw error
+    }
+  }
+
+  /** Resolves to false after the delay, or to true as soon as Ctrl-C is pressed. */
+  readonly interrupted = (afterMs: number): Promise<boolean> =>
+    sleep(afterMs, false, { signal: this.signal }).catch(() => true)
+
+  close(): void {
+    this.client?.close()
+  }
 }
 
-export type Action = (session: Session) => Promise<void>
-
 /** Sets the exit code; never throws. */
-export async function runCommand(command: Command, action: Action): Promise<void> {
+export async function runCommand(
+  command: Command,
+  action: (session: Session) => Promise<void>,
+): Promise<void> {
   const interrupt = new AbortController()
   const onInterrupt = (): void => {
     if (interrupt.signal.aborted) process.exit(exitCodes.interrupted)
     interrupt.abort()
   }
   process.on('SIGINT', onInterrupt)
-  let settings: Settings | undefined
-  let client: SchedulerClient | undefined
+  let session: Session | undefined
   try {
-    settings = await settingsOf(command)
-    const call: Session['call'] = async (method, request, { requestId } = {}) => {
-      client ??= await openClient(settings as Settings)
-      const startedAt = performance.now()
-      const named = requestId === undefined ? {} : { requestId }
-      const answer = await client.call(method, request, { signal: interrupt.signal, ...named })
-      out.verbose(`${method}: ${(performance.now() - startedAt).toFixed(1)} ms`)
-      return answer
-    }
-    const needsNamespace = () => checkNamespace(call, settings as Settings)
-    const out: Output = new Output(settings, needsNamespace)
-    await action({
-      settings,
-      out,
-      call,
-      needsNamespace,
-      interrupted: (afterMs) =>
-        sleep(afterMs, false, { signal: interrupt.signal }).catch(() => true),
-      async *watchEvents(options) {
-        client ??= await openClient(settings as Settings)
-        try {
-          yield* client.watchEvents({ ...options, signal: interrupt.signal })
-        } catch (error) {
-          // That is how a watch is meant to end.
-          if (!interrupt.signal.aborted) throw error
-        }
-      },
-    })
+    session = new Session(command, await settingsOf(command), interrupt.signal)
+    await action(session)
   } catch (error) {
-    const failure = failureOf(error, settings?.endpoints ?? [])
-    printFailure(failure)
+    reportFailure(failureOf(error, session?.settings.endpoints ?? []))
     const isVerbose = command.optsWithGlobals<{ verbose?: boolean }>().verbose === true
     if (isVerbose && error instanceof Error) process.stderr.write(`${error.stack}\n`)
-    process.exitCode = failure.exitCode
   } finally {
-    client?.close()
+    session?.close()
     process.removeListener('SIGINT', onInterrupt)
   }
 }
 
-/** Whoever may not ask is not told. */
-async function checkNamespace(call: Session['call'], { namespace }: Settings): Promise<void> {
-  if (namespace === 'default') return
-  try {
-    await call('GetNamespace', { namespace })
-  } catch (error) {
-    if ((error as { code?: unknown }).code === 'RESOURCE_NOT_FOUND') throw error
-  }
+export function reportFailure({ what, why, remedy, exitCode }: Failure): void {
+  process.stderr.write(`error: ${what}\n  why: ${why}\n  try: ${remedy}\n`)
+  process.exitCode = exitCode
 }
 
 export async function openClient(settings: Settings): Promise<SchedulerClient> {
@@ -103,7 +150,16 @@ export async function openClient(settings: Settings): Promise<SchedulerClient> {
   return new Client({ endpoints, namespace, deadlineMs, ...clientSecurity(settings) })
 }
 
-/** What, why, what to do: each in its line. */
-export function printFailure({ what, why, remedy }: Failure): void {
-  process.stderr.write(`error: ${what}\n  why: ${why}\n  try: ${remedy}\n`)
+/** Reads the API key and the TLS files. `--authority system` selects the system's CAs. */
+export function clientSecurity({ origins }: Settings): SecurityOptions {
+  const read = ({ value, origin }: Sourced): string | undefined =>
+    value === '' || value === 'system' ? undefined : fileBytes(value, origin).toString().trim()
+  const apiKey = process.env['SCHEDCTL_API_KEY'] || read(origins.apiKeyFile)
+  const tls = {
+    authority: read(origins.authority),
+    certificate: read(origins.certificate),
+    key: read(origins.certificateKey),
+  }
+  const hasTls = origins.authority.value !== '' || tls.certificate !== undefined
+  return hasTls ? { apiKey, tls } : { apiKey }
 }

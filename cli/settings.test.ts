@@ -49,13 +49,13 @@ describe('settings', () => {
     assert.deepEqual(listed, ['context/one', 'context/two'])
   })
 
-  test('a file that can not be used is named, with the reason', async () => {
+  test('a file that cannot be used is named, with the reason', async () => {
     // Silently ignoring it would reach another cluster than the one that was meant.
     const path = join(home, 'broken.yaml')
     writeFileSync(path, 'contexts:\n  prod:\n    endpoint: h1:1\n')
     const ran = await run(['config', 'view'], { env: { SCHEDCTL_CONFIG: path } })
     assert.equal(ran.code, exitCodes.usage)
-    assert.match(ran.stderr, /broken\.yaml can not be used\n {2}why: .*"endpoint" is not known/)
+    assert.match(ran.stderr, /broken\.yaml cannot be used\n {2}why: .*"endpoint" is not known/)
   })
 
   async function origins(

@@ -1,6 +1,4 @@
-// What a command is told beside its own arguments: endpoints, namespace, output, timeout.
-// Owns: precedence (flag, environment, context, default) and where each value came from.
-// Does not: write the configuration (config-file.ts).
+// Global settings: endpoints, namespace, output, timeout and TLS files.
 
 import { configPath, type Configuration, type Context, readConfiguration } from './config-file.ts'
 import { UsageError } from './failure.ts'
@@ -10,21 +8,14 @@ export const outputFormats = ['table', 'wide', 'json', 'jsonl', 'yaml', 'name'] 
 export type OutputFormat = (typeof outputFormats)[number]
 
 /** What `schedctl dev` listens on. */
-export const defaultEndpoints = '127.0.0.1:7400,127.0.0.1:7410,127.0.0.1:7420'
+const defaultEndpoints = '127.0.0.1:7400,127.0.0.1:7410,127.0.0.1:7420'
 
-export interface GlobalFlags {
+export interface GlobalFlags extends Omit<Context, 'endpoints'> {
   readonly endpoint?: string
-  readonly namespace?: string
-  readonly output?: string
-  readonly timeout?: string
   readonly context?: string
   readonly timeFormat?: string
   readonly columns?: string
   readonly headers: boolean
-  readonly authority?: string
-  readonly certificate?: string
-  readonly certificateKey?: string
-  readonly apiKeyFile?: string
   readonly verbose?: boolean
 }
 
@@ -40,7 +31,7 @@ export interface Settings {
   readonly output: OutputFormat
   readonly timeoutMs: number
   readonly timeFormat: TimeFormat
-  /** Upper-case names of the columns to show; empty: those of the format. */
+  /** Upper-case names of the columns to show; empty for the format's default. */
   readonly columns: readonly string[]
   readonly headers: boolean
   readonly verbose: boolean
@@ -48,95 +39,28 @@ export interface Settings {
   readonly contextName: string
 }
 
-interface Source {
-  readonly flag: keyof GlobalFlags
-  readonly flagName: string
-  readonly variable: string
-  readonly ofContext?: keyof Context
-  readonly standard: string
+const sources = {
+  endpoints: { flag: '--endpoint', variable: 'SCHEDCTL_ENDPOINTS', fallback: defaultEndpoints },
+  namespace: { flag: '--namespace', variable: 'SCHEDCTL_NAMESPACE', fallback: 'default' },
+  output: { flag: '--output', variable: 'SCHEDCTL_OUTPUT', fallback: 'table' },
+  timeout: { flag: '--timeout', variable: 'SCHEDCTL_TIMEOUT', fallback: '10s' },
+  timeFormat: { flag: '--time-format', variable: 'SCHEDCTL_TIME_FORMAT', fallback: 'relative' },
+  authority: { flag: '--authority', variable: 'SCHEDCTL_AUTHORITY', fallback: '' },
+  certificate: { flag: '--certificate', variable: 'SCHEDCTL_CERTIFICATE', fallback: '' },
+  certificateKey: { flag: '--certificate-key', variable: 'SCHEDCTL_CERTIFICATE_KEY', fallback: '' },
+  apiKeyFile: { flag: '--api-key-file', variable: 'SCHEDCTL_API_KEY_FILE', fallback: '' },
 }
 
-const sources = {
-  endpoints: {
-    flag: 'endpoint',
-    flagName: '--endpoint',
-    variable: 'SCHEDCTL_ENDPOINTS',
-    ofContext: 'endpoints',
-    standard: defaultEndpoints,
-  },
-  namespace: {
-    flag: 'namespace',
-    flagName: '--namespace',
-    variable: 'SCHEDCTL_NAMESPACE',
-    ofContext: 'namespace',
-    standard: 'default',
-  },
-  output: {
-    flag: 'output',
-    flagName: '--output',
-    variable: 'SCHEDCTL_OUTPUT',
-    ofContext: 'output',
-    standard: 'table',
-  },
-  timeout: {
-    flag: 'timeout',
-    flagName: '--timeout',
-    variable: 'SCHEDCTL_TIMEOUT',
-    ofContext: 'timeout',
-    standard: '10s',
-  },
-  timeFormat: {
-    flag: 'timeFormat',
-    flagName: '--time-format',
-    variable: 'SCHEDCTL_TIME_FORMAT',
-    standard: 'relative',
-  },
-  authority: {
-    flag: 'authority',
-    flagName: '--authority',
-    variable: 'SCHEDCTL_AUTHORITY',
-    ofContext: 'authority',
-    standard: '',
-  },
-  certificate: {
-    flag: 'certificate',
-    flagName: '--certificate',
-    variable: 'SCHEDCTL_CERTIFICATE',
-    ofContext: 'certificate',
-    standard: '',
-  },
-  certificateKey: {
-    flag: 'certificateKey',
-    flagName: '--certificate-key',
-    variable: 'SCHEDCTL_CERTIFICATE_KEY',
-    ofContext: 'certificateKey',
-    standard: '',
-  },
-  apiKeyFile: {
-    flag: 'apiKeyFile',
-    flagName: '--api-key-file',
-    variable: 'SCHEDCTL_API_KEY_FILE',
-    ofContext: 'apiKeyFile',
-    standard: '',
-  },
-} as const satisfies Record<string, Source>
+type SettingName = keyof typeof sources
 
-export type SettingName = keyof typeof sources
-
-type Environment = Readonly<Record<string, string | undefined>>
-
-export async function settingsOf(
-  command: { optsWithGlobals(): GlobalFlags },
-  env: Environment = process.env,
-): Promise<Settings> {
+export async function settingsOf(command: { optsWithGlobals(): GlobalFlags }): Promise<Settings> {
   const flags = command.optsWithGlobals()
-  const configuration = await readConfiguration(env)
-  const { name, context } = chosenContext(flags, env, configuration)
+  const configuration = await readConfiguration()
+  const name =
+    flags.context ?? (process.env['SCHEDCTL_CONTEXT'] || configuration.currentContext) ?? ''
+  const context = name === '' ? {} : contextNamed(name, configuration)
   const origins = Object.fromEntries(
-    Object.entries(sources).map(([key, source]) => [
-      key,
-      sourced(source, { flags, env, context, name }),
-    ]),
+    Object.keys(sources).map((key) => [key, sourced(key as SettingName, flags, context, name)]),
   ) as Record<SettingName, Sourced>
   const { endpoints, namespace, output, timeout, timeFormat } = origins
   return {
@@ -156,42 +80,27 @@ export async function settingsOf(
   }
 }
 
-interface Places {
-  readonly flags: GlobalFlags
-  readonly env: Environment
-  readonly context: Context
-  readonly name: string
+/** The first of flag, environment variable, context and default wins. */
+function sourced(key: SettingName, flags: GlobalFlags, context: Context, name: string): Sourced {
+  const { flag, variable, fallback } = sources[key]
+  const given = flags[key === 'endpoints' ? 'endpoint' : key]
+  if (given !== undefined) return { value: given, origin: `flag ${flag}` }
+  const inherited = process.env[variable]
+  if (inherited) return { value: inherited, origin: variable }
+  const stored = key === 'timeFormat' ? undefined : context[key]
+  if (stored !== undefined) return { value: [stored].flat().join(','), origin: `context ${name}` }
+  return { value: fallback, origin: 'default' }
 }
 
-function sourced(source: Source, { flags, env, context, name }: Places): Sourced {
-  const flag = flags[source.flag]
-  if (typeof flag === 'string') return { value: flag, origin: `flag ${source.flagName}` }
-  const variable = env[source.variable]
-  if (variable) return { value: variable, origin: source.variable }
-  const stored = source.ofContext === undefined ? undefined : context[source.ofContext]
-  if (stored !== undefined) {
-    const value = typeof stored === 'string' ? stored : stored.join(',')
-    return { value, origin: `context ${name}` }
-  }
-  return { value: source.standard, origin: 'default' }
-}
-
-function chosenContext(
-  flags: GlobalFlags,
-  env: Environment,
-  configuration: Configuration,
-): { name: string; context: Context } {
-  const asked = flags.context ?? (env['SCHEDCTL_CONTEXT'] || undefined)
-  const name = asked ?? configuration.currentContext ?? ''
+export function contextNamed(name: string, configuration: Configuration): Context {
   const context = configuration.contexts[name]
-  if (context !== undefined) return { name, context }
-  if (name === '') return { name, context: {} }
+  if (context !== undefined) return context
   const known = Object.keys(configuration.contexts)
   throw new UsageError(
     `there is no context "${name}"`,
     known.length === 0
-      ? `${configPath(env)} has no contexts`
-      : `${configPath(env)} has: ${known.join(', ')}`,
+      ? `${configPath()} has no contexts`
+      : `${configPath()} has: ${known.join(', ')}`,
     `create it with "schedctl context set ${name} --endpoint host:port"`,
   )
 }

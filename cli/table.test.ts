@@ -1,4 +1,4 @@
-// If a test in here breaks, columns do not line up, or a label breaks the output of a script.
+// If a test in here breaks, columns are misaligned, or a label breaks the output of a script.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -7,7 +7,7 @@ import { formatPairs, formatTable } from './table.ts'
 
 const free = { headers: true, columns: undefined }
 
-test('columns line up, and the last one is not padded', () => {
+test('columns are aligned, and the last one is not padded', () => {
   // awk and eyes both count on it.
   const { lines } = formatTable(
     ['A', 'LONG'],
@@ -68,7 +68,7 @@ test('the URL is cut, and not the id', () => {
   assert.ok(line.endsWith(id), line)
 })
 
-test('pages line up with the pages before', () => {
+test('pages are aligned with the pages before', () => {
   // Widths are kept from page to page.
   const first = formatTable(['A', 'B'], [['aaaaaa', 'x']], free)
   const next = formatTable(['A', 'B'], [['a', 'y']], {

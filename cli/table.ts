@@ -1,5 +1,5 @@
-// Tables without borders, for eyes and for awk: upper-case headers, two spaces between columns.
-// Owns: widths.  Does not: colour what is not a terminal, or cut what is not shown on one.
+// Borderless tables for people and for awk: upper-case headers, two spaces between columns. Cells
+// are truncated only on a terminal.
 
 import { stripVTControlCharacters } from 'node:util'
 
@@ -10,11 +10,11 @@ const cellMin = 8
 
 export interface TableOptions {
   readonly headers: boolean
-  /** Characters of a line; undefined: not a terminal, nothing is cut. */
+  /** Terminal width; undefined if the output is not a terminal. */
   readonly columns: number | undefined
-  /** Columns that are never cut: half an id is none. Absent: the first. */
+  /** Columns that are never truncated, because half an id is useless. Default: the first. */
   readonly whole?: readonly number[]
-  /** From an earlier page, so that pages line up. */
+  /** The widths of the previous page, so that pages stay aligned. */
   readonly widths?: readonly number[]
 }
 
@@ -61,7 +61,7 @@ function safeCell(cell: string): string {
 
 const visibleLength = (cell: string): number => stripVTControlCharacters(cell).length
 
-/** Takes from the widest that may be cut until the line fits. */
+/** Narrows the widest truncatable column until the line fits. */
 function fit(widths: readonly number[], { columns, whole = [0] }: TableOptions): number[] {
   const shown = [...widths]
   if (columns === undefined) return shown

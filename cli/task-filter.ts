@@ -1,95 +1,49 @@
-// The options that say which tasks: of `task list`, `task count`, and of what is done to many.
-// Owns: options → the filter of the API.
+// The options that select tasks for `task list`, `task count` and bulk operations.
 
-import type { Command } from 'commander'
 import type { TaskFilter } from '#proto'
 import type { FailureKind, TaskState, TimeRange, TriggerSource } from '#sdk'
+import type { Options } from './command.ts'
 import { UsageError } from './failure.ts'
-import { countOf, durationOf, listOf, withoutUndefined } from './task-options.ts'
-import { parseTime } from './times.ts'
+import { flags } from './flags.ts'
+import { durationOf, parseTime } from './times.ts'
+import { countOf, listOf, namesOf, withoutUndefined } from './values.ts'
 
-export interface FilterOptions {
-  readonly state?: string
-  readonly queue?: string
-  readonly selector?: string
-  readonly schedule?: string
-  readonly prefix?: string
-  readonly source?: string
-  readonly target?: string
-  readonly error?: string
-  readonly failure?: string
-  readonly status?: string
-  readonly attempts?: string
-  readonly overdue?: string
-  readonly dueFrom?: string
-  readonly dueUntil?: string
-  readonly createdFrom?: string
-  readonly createdUntil?: string
-  readonly endedFrom?: string
-  readonly endedUntil?: string
+export const taskFilterOptions = {
+  '--state <states>': 'filter by states, for example failed,retrying',
+  '--queue <queues>': 'filter by queues, comma-separated',
+  ...flags.selector,
+  '--schedule <id>': 'only occurrences of this schedule',
+  '--prefix <text>': 'filter by id prefix',
+  '--source <sources>': 'filter by origin: api,schedule,backfill,…',
+  '--target <host>': 'filter by webhook host, including its port if it has one',
+  '--error <text>': 'only tasks whose last error contains this text',
+  '--failure <kinds>': 'filter by the kind of the last failure: timeout,connect,…',
+  '--status <statuses>': 'filter by the last HTTP status, for example 429,500-599',
+  '--attempts <count>': 'only tasks with at least this many attempts',
+  '--overdue <duration>': 'only unfinished tasks that have been due for longer than this',
+  '--due-from <time>': 'due at or after this time: RFC 3339, "in 5m", now',
+  '--due-until <time>': 'due before this time',
+  '--created-from <time>': 'created at or after this time',
+  '--created-until <time>': 'created before this time',
+  '--ended-from <time>': 'ended at or after this time',
+  '--ended-until <time>': 'ended before this time',
 }
 
-export function addFilterOptions(command: Command): Command {
-  return command
-    .option('--state <states>', 'only in these, with commas, for example failed,retrying')
-    .option('--queue <queues>', 'only of these, with commas')
-    .option('-l, --selector <labels>', 'only these, for example team=a,!old')
-    .option('--schedule <id>', 'only occurrences of this schedule')
-    .option('--prefix <text>', 'only ids that begin with this')
-    .option('--source <sources>', 'only made by one of these: api,schedule,backfill,…')
-    .option('--target <host>', 'only webhooks of this host, with its port if it has one')
-    .option('--error <text>', 'only those whose last error contains this')
-    .option('--failure <kinds>', 'only those that failed last by one of these: timeout,connect,…')
-    .option('--status <statuses>', 'only those last answered so, for example 429,500-599')
-    .option('--attempts <count>', 'only with at least so many attempts')
-    .option('--overdue <duration>', 'only those due for longer than this and not over')
-    .option('--due-from <time>', 'only those due from then on: RFC 3339, "in 5m", now')
-    .option('--due-until <time>', 'only those due before')
-    .option('--created-from <time>', 'only those made from then on')
-    .option('--created-until <time>', 'only those made before')
-    .option('--ended-from <time>', 'only those that ended from then on')
-    .option('--ended-until <time>', 'only those that ended before')
-}
-
-/** The options of a filter that were given, as they are written. */
-export function givenFilters(options: FilterOptions): string[] {
-  const names: Record<keyof FilterOptions, string> = {
-    state: '--state',
-    queue: '--queue',
-    selector: '--selector',
-    schedule: '--schedule',
-    prefix: '--prefix',
-    source: '--source',
-    target: '--target',
-    error: '--error',
-    failure: '--failure',
-    status: '--status',
-    attempts: '--attempts',
-    overdue: '--overdue',
-    dueFrom: '--due-from',
-    dueUntil: '--due-until',
-    createdFrom: '--created-from',
-    createdUntil: '--created-until',
-    endedFrom: '--ended-from',
-    endedUntil: '--ended-until',
-  }
-  const given = Object.keys(names) as (keyof FilterOptions)[]
-  return given.filter((name) => options[name] !== undefined).map((name) => names[name])
-}
-
-export async function taskFilterOf(options: FilterOptions): Promise<TaskFilter> {
+export async function taskFilterOf(
+  options: Options<typeof taskFilterOptions>,
+): Promise<TaskFilter> {
   const { filterOf } = await import('#sdk')
   return filterOf(
     withoutUndefined({
-      states: statesOf(options.state, '--state'),
+      states: namesOf(options.state, '--state', taskStates),
       queues: options.queue === undefined ? undefined : listOf(options.queue, '--queue'),
       labelSelector: options.selector,
       scheduleId: options.schedule,
       taskIdPrefix: options.prefix,
-      triggerSources: oneOf(options.source, { option: '--source', a: 'source' }, triggerSources),
+      triggerSources: namesOf(options.source, '--source', triggerSources),
       target: options.target,
       errorContains: options.error,
-      failureKinds: oneOf(options.failure, { option: '--failure', a: 'kind' }, failureKinds),
+      failureKinds: namesOf(options.failure, '--failure', failureKinds),
       httpStatuses: statusesOf(options.status),
       attemptCountMin: countOf(options.attempts, '--attempts'),
       overdueByMs: durationOf(options.overdue, '--overdue'),
@@ -100,18 +54,9 @@ export async function taskFilterOf(options: FilterOptions): Promise<TaskFilter> 
   )
 }
 
-export const taskStates: readonly TaskState[] = [
-  'PENDING',
-  'READY',
-  'CLAIMED',
-  'RUNNING',
-  'RETRYING',
-  'COMPLETED',
-  'FAILED',
-  'CANCELLED',
-  'EXPIRED',
-  'SKIPPED',
-]
+export const liveStates = ['PENDING', 'READY', 'CLAIMED', 'RUNNING', 'RETRYING'] as const
+export const endedStates = ['COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED', 'SKIPPED'] as const
+export const taskStates: readonly TaskState[] = [...liveStates, ...endedStates]
 
 export const failureKinds: readonly FailureKind[] = [
   'HTTP_STATUS',
@@ -137,28 +82,9 @@ export const triggerSources: readonly TriggerSource[] = [
   'CALLBACK',
 ]
 
-export function statesOf(
-  text: string | undefined,
-  option: string,
-): readonly TaskState[] | undefined {
-  return oneOf(text, { option, a: 'state' }, taskStates)
-}
-
-function oneOf<T extends string>(
-  text: string | undefined,
-  { option, a }: { readonly option: string; readonly a: string },
-  known: readonly T[],
-): readonly T[] | undefined {
-  if (text === undefined) return undefined
-  return listOf(text, option).map((name) => {
-    const found = known.find((one) => one === name.toUpperCase().replaceAll('-', '_'))
-    if (found !== undefined) return found
-    throw new UsageError(
-      `${option}: "${name}" is not a ${a}`,
-      `the ${a}s are ${known.join(', ').toLowerCase()}`,
-      'name some of them, separated by commas',
-    )
-  })
+/** `--state failed,retrying` as the API's enum names. */
+export function wireStatesOf(text: string | undefined): `TASK_STATE_${TaskState}`[] {
+  return (namesOf(text, '--state', taskStates) ?? []).map((name) => `TASK_STATE_${name}` as const)
 }
 
 function statusesOf(text: string | undefined): (readonly [number, number])[] | undefined {
@@ -167,7 +93,7 @@ function statusesOf(text: string | undefined): (readonly [number, number])[] | u
     const found = /^([1-5]\d\d)(?:-([1-5]\d\d))?$|^([1-5])xx$/i.exec(part)
     if (found === null) {
       throw new UsageError(
-        `--status: "${part}" is no status`,
+        `--status: "${part}" is not an HTTP status`,
         'a status is 100 to 599',
         'write for example 429, 500-599 or 5xx, separated by commas',
       )

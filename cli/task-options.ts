@@ -1,92 +1,50 @@
-// The options that say what a task is like; `task create`, `task update` and `schedule create`
-// share them. Owns: options → the SDK's fields.  Does not: say when (task.ts, schedule.ts).
+// The options that define a task or a schedule's task template, and their conversion to SDK fields.
 
-import { readFileSync } from 'node:fs'
-import type { Command } from 'commander'
-import { type Bounds, type Reading, readInteger, readNumber, readText } from '#proto/read'
+import { readText } from '#proto/read'
 import type { TaskChanges, Webhook } from '#sdk'
-import { clearing, collect, orEmpty } from './collect.ts'
-import { UsageError } from './failure.ts'
+import { clearable, mayBeEmpty, type Options, repeatable } from './command.ts'
+import { errorMessage, UsageError } from './failure.ts'
 import { messageHelp, messageOf } from './message-option.ts'
 import { mapOf, namesIn, setOf } from './pairs.ts'
-import { parseDuration } from './times.ts'
-
-export interface TaskOptions {
-  readonly url?: string
-  readonly message?: string
-  /** True: any handler. */
-  readonly worker?: string | true
-  readonly method?: string
-  readonly header?: readonly string[]
-  readonly signWith?: string
-  readonly credential?: string
-  readonly data?: string
-  readonly contentType?: string
-  readonly queue?: string
-  readonly concurrencyKey?: string
-  readonly fairnessKey?: string
-  readonly fairnessWeight?: string
-  readonly priority?: string
-  readonly label?: readonly string[]
-  readonly metadata?: readonly string[]
-  readonly maxAttempts?: string
-  readonly maxAge?: string
-  readonly minBackoff?: string
-  readonly maxBackoff?: string
-  readonly backoffMultiplier?: string
-  readonly attemptTimeout?: string
-  readonly startDeadline?: string
-  readonly atMostOnce?: boolean
-}
+import { durationOf } from './times.ts'
+import { countOf, numberOf, payloadOf, withoutUndefined } from './values.ts'
 
 export const methodNames = ['POST', 'PUT', 'PATCH', 'GET', 'DELETE', 'HEAD'] as const
 
-export function addTaskOptions(command: Command): Command {
-  const cleared = clearing(command)
-  return command
-    .option('--url <url>', 'webhook to call')
-    .option('--message <destination>', messageHelp)
-    .option('--worker [handler]', 'instead: for workers that pull from its queue')
-    .option('--method <method>', `HTTP method: ${methodNames.join(', ')}`)
-    .option(
-      '--header <name=value>',
-      'header of the call, or "Name: value"; repeat it for more',
-      collect,
-    )
-    .option('--sign-with <secret>', 'secret that signs the call (schedctl secret)', cleared)
-    .option(
-      '--credential <name>',
-      'what the call proves itself with (schedctl credential)',
-      cleared,
-    )
-    .option('--data <text>', 'payload: a text, @file, or - for stdin', orEmpty)
-    .option('--content-type <type>', 'of the payload', cleared)
-    .option('--queue <queue>', 'where it waits')
-    .option(
-      '--concurrency-key <key>',
-      'held back together with others of its key (queue key pause)',
-      cleared,
-    )
-    .option('--fairness-key <key>', 'keys share the capacity of a queue, whatever each has waiting')
-    .option('--fairness-weight <1-100>', 'its share; 1 unless given')
-    .option('--priority <0-9>', '9 is the most urgent')
-    .option('--label <key=value>', 'to find it by; repeat it for more', collect)
-    .option('--metadata <key=value>', 'kept with it; repeat it for more', collect)
-    .option('--max-attempts <count>', 'tries, the first included; -1: only --max-age ends them')
-    .option('--max-age <duration>', 'no try begins later than this after the first')
-    .option('--min-backoff <duration>', 'wait after the first failed try')
-    .option('--max-backoff <duration>', 'longest wait between two tries')
-    .option('--backoff-multiplier <factor>', 'each wait is so much longer than the one before')
-    .option('--attempt-timeout <duration>', 'a try that takes longer has failed')
-    .option('--start-deadline <duration>', 'if no try began so long after it was due, it expires')
-    .option('--at-most-once', 'never try again when it is unknown whether a try arrived')
+export const taskOptions = {
+  '--url <url>': 'webhook to call',
+  '--message <destination>': messageHelp,
+  '--worker [handler]': 'deliver to a worker that pulls from the queue',
+  '--method <method>': `HTTP method: ${methodNames.join(', ')}`,
+  '--header <name=value>': repeatable('request header, also as "Name: value"'),
+  '--sign-with <secret>': clearable('secret that signs the request (see "schedctl secret")'),
+  '--credential <name>': clearable('credential for the request (see "schedctl credential")'),
+  '--data <text>': mayBeEmpty('payload: text, @file, or - for stdin'),
+  '--content-type <type>': clearable('content type of the payload'),
+  '--queue <queue>': 'queue of the task',
+  '--concurrency-key <key>': clearable('tasks with one key share limits and pauses ("queue key")'),
+  '--fairness-key <key>': "keys share the queue's capacity, regardless of their backlog",
+  '--fairness-weight <1-100>': 'share of the fairness key (default: 1)',
+  '--priority <0-9>': '9 is the most urgent',
+  '--label <key=value>': repeatable('label for filtering'),
+  '--metadata <key=value>': repeatable('metadata to store'),
+  '--max-attempts <count>': 'maximum attempts, including the first; -1: limited by --max-age only',
+  '--max-age <duration>': 'stop retrying this long after the first attempt',
+  '--min-backoff <duration>': 'delay after the first failed attempt',
+  '--max-backoff <duration>': 'longest delay between attempts',
+  '--backoff-multiplier <factor>': 'growth factor of the delay between attempts',
+  '--attempt-timeout <duration>': 'fail an attempt that takes longer than this',
+  '--start-deadline <duration>': 'expire the task if it has not started this long after it is due',
+  '--at-most-once': 'never retry an attempt that may have been delivered',
 }
+
+type TaskOptions = Options<typeof taskOptions>
 
 /** Only the fields that were given. */
 export async function taskFieldsOf(options: TaskOptions): Promise<TaskChanges> {
   assertOneTarget(options)
   const bytes = options.data === undefined ? undefined : await payloadOf(options.data)
-  // Whoever names a type knows what the bytes are.
+  // With an explicit content type, the bytes are sent unchanged.
   const given = { payload: bytes, contentType: options.contentType }
   const { payload, contentType } =
     bytes === undefined || options.contentType !== undefined ? given : typedPayload(bytes)
@@ -115,15 +73,9 @@ export async function taskFieldsOf(options: TaskOptions): Promise<TaskChanges> {
   return withoutUndefined(fields)
 }
 
-type Given<T> = { [K in keyof T]?: Exclude<T[K], undefined> }
+export const needsOption = (option: string, other: string, example: string): UsageError =>
+  new UsageError(`${option} needs ${other}`, 'it has no effect alone', `add ${other} ${example}`)
 
-/** What was not given must not look as if it was given as undefined. */
-export function withoutUndefined<T extends object>(fields: T): Given<T> {
-  const given = Object.entries(fields).filter(([, value]) => value !== undefined)
-  return Object.fromEntries(given) as Given<T>
-}
-
-/** A task has one target. */
 function assertOneTarget({ url, message, worker }: TaskOptions): void {
   const targets = { '--url': url, '--message': message, '--worker': worker }
   const given = Object.entries(targets).flatMap(([name, value]) => (value ? [name] : []))
@@ -137,7 +89,7 @@ function workerOf({ worker }: TaskOptions): TaskChanges['worker'] {
   return worker === true ? {} : { handler: worker }
 }
 
-/** Of what is made anew: it has a target, and nothing that could be taken away. */
+/** A new task or schedule needs a target, and has no pairs to remove. */
 export function assertNew(what: string, options: PairOptions): void {
   for (const [option, name] of Object.values(pairsOfPaths)) {
     mapOf(options[option] as readonly string[] | undefined, name)
@@ -151,17 +103,17 @@ export function assertNew(what: string, options: PairOptions): void {
   )
 }
 
-/** In an update the URL may be missing: what is not named stays. */
+/** An update may omit the URL, which then stays unchanged. */
 function webhookOf(options: TaskOptions): Webhook | undefined {
   const { url, method, header, signWith: signingSecret, credential, message, worker } = options
   const named = message === undefined ? worker && '--worker' : '--message'
   if (named !== undefined) {
-    // Headers may be of a message.
+    // Broker messages have headers too.
     const headers = message === undefined ? header : undefined
     const parts = { method, header: headers, 'sign-with': signingSecret, credential }
     const given = Object.entries(parts).find(([, value]) => value !== undefined)
     if (given === undefined) return undefined
-    const what = `--${given[0]} is of a webhook`
+    const what = `--${given[0]} applies only to webhooks`
     throw new UsageError(what, `${named} is another target`, 'drop one of them')
   }
   const upper = method?.toUpperCase() as Webhook['method']
@@ -174,11 +126,7 @@ function fairnessOf({ fairnessKey: key, fairnessWeight }: TaskOptions): TaskChan
   const weight = countOf(fairnessWeight, '--fairness-weight')
   if (key !== undefined) return { key, ...withoutUndefined({ weight }) }
   if (weight === undefined) return undefined
-  throw new UsageError(
-    '--fairness-weight needs --fairness-key',
-    'a weight is the share of a key',
-    'give --fairness-key, too',
-  )
+  throw needsOption('--fairness-weight', '--fairness-key', 'tenant-1')
 }
 
 function retryOf(options: TaskOptions): TaskChanges['retry'] {
@@ -192,18 +140,18 @@ function retryOf(options: TaskOptions): TaskChanges['retry'] {
   return Object.keys(retry).length === 0 ? undefined : retry
 }
 
-/** 0 would leave it to the queue, which tries for days: not what it looks like. */
+/** 0 is refused: it looks like "never", but selects the queue's policy, which retries for days. */
 function triesOf(text: string | undefined): number | undefined {
   const tries = countOf(text, '--max-attempts', { min: -1 })
   if (tries !== 0) return tries
   throw new UsageError(
-    `--max-attempts: "${text}" is no number of tries`,
-    'the first try counts as well',
-    'write 1 for a single try; -1 for as many as --max-age lets it have',
+    `--max-attempts: "${text}" is not a valid number of attempts`,
+    'the first attempt counts too',
+    'use 1 for a single attempt, or -1 to retry until --max-age',
   )
 }
 
-/** Options of pairs, by the end of the path that they are about. */
+/** The `name=value` options, keyed by the suffix of their field path. */
 const pairsOfPaths: Readonly<Record<string, readonly [keyof PairOptions, string]>> = {
   'task_template.labels': ['taskLabel', '--task-label'],
   'task_template.metadata': ['taskMetadata', '--task-metadata'],
@@ -218,7 +166,7 @@ interface PairOptions extends TaskOptions {
   readonly taskMetadata?: readonly string[]
 }
 
-/** Paths of an update: of labels, metadata and headers those that options name. */
+/** Narrows an update mask to the labels, metadata and headers that the options name. */
 export function onlyNamed(paths: readonly string[], options: PairOptions): string[] {
   return paths.flatMap((path) => {
     const pairs = Object.entries(pairsOfPaths).find(([end]) => path.endsWith(end))
@@ -228,26 +176,7 @@ export function onlyNamed(paths: readonly string[], options: PairOptions): strin
   })
 }
 
-export async function payloadOf(data: string): Promise<Uint8Array> {
-  if (data === '-') {
-    const chunks: Buffer[] = []
-    for await (const chunk of process.stdin) chunks.push(chunk as Buffer)
-    return Buffer.concat(chunks)
-  }
-  if (!data.startsWith('@')) return Buffer.from(data)
-  try {
-    return readFileSync(data.slice(1))
-  } catch (error) {
-    const why = error instanceof Error ? error.message : String(error)
-    throw new UsageError(
-      `--data: ${data.slice(1)} can not be read`,
-      why,
-      'name a file that exists after the @',
-    )
-  }
-}
-
-/** What reads as JSON is JSON; other text is text; the rest has no type. */
+/** Detects the content type: JSON, plain text, or none for binary data. */
 function typedPayload(bytes: Uint8Array): { payload: Uint8Array; contentType: string | undefined } {
   const untyped = { payload: bytes, contentType: undefined }
   if (bytes.length === 0) return untyped
@@ -264,7 +193,7 @@ function typedPayload(bytes: Uint8Array): { payload: Uint8Array; contentType: st
     JSON.parse(read.value)
     return { payload, contentType: 'application/json' }
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error)
+    const why = errorMessage(error)
     if (/^\s*[{[]/.test(read.value)) note(`it looks like JSON, but is sent as text: ${why}`)
     return { payload, contentType: 'text/plain; charset=utf-8' }
   }
@@ -272,43 +201,7 @@ function typedPayload(bytes: Uint8Array): { payload: Uint8Array; contentType: st
 
 const note = (text: string): void => void process.stderr.write(`--data: ${text}\n`)
 
-/** Letters and blanks, and above them what other encodings have there. */
+/** Heuristic: printable ASCII with a minority of high bytes. */
 const isLatin1 = (bytes: Uint8Array): boolean =>
   bytes.every((byte) => byte >= 0x20 || [0x09, 0x0a, 0x0d].includes(byte)) &&
   bytes.filter((byte) => byte >= 0x80).length * 4 < bytes.length
-
-/** `mail,reports`; of nothing but commas nothing is left, which must not mean everything. */
-export function listOf(text: string, option: string): string[] {
-  const names = text
-    .split(',')
-    .map((name) => name.trim())
-    .filter(Boolean)
-  if (names.length > 0) return names
-  throw new UsageError(
-    `${option}: "${text}" names nothing`,
-    'variables that are not set look like this',
-    'give at least one value; several are joined by commas',
-  )
-}
-
-export function numberOf(text: string | undefined, option: string): number | undefined {
-  return text === undefined ? undefined : valueOf(readNumber(text), option)
-}
-
-/** A whole number: 3.7 is neither 3 nor 4. */
-export function countOf(
-  text: string | undefined,
-  option: string,
-  bounds: Bounds = { min: 0 },
-): number | undefined {
-  return text === undefined ? undefined : valueOf(readInteger(text, bounds), option)
-}
-
-function valueOf(read: Reading<number>, option: string): number {
-  if (read.ok) return read.value
-  throw new UsageError(`${option}: ${read.wrong}`, 'it takes a number', read.mend)
-}
-
-export function durationOf(text: string | undefined, option: string): number | undefined {
-  return text === undefined ? undefined : parseDuration(text, option)
-}

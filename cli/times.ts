@@ -1,5 +1,4 @@
-// Times and durations as people type and read them.
-// Owns: parsing and printing.  Does not: know options (their names come with the text).
+// Parses and formats times and durations.
 
 import { readDuration, readMoment } from '#proto/read'
 import { UsageError } from './failure.ts'
@@ -8,13 +7,17 @@ import { UsageError } from './failure.ts'
 export function parseDuration(text: string, option: string): number {
   const read = readDuration(text)
   if (read.ok) return read.value
-  throw new UsageError(`${option}: ${read.wrong}`, 'it says how long something takes', read.mend)
+  throw new UsageError(`${option}: ${read.wrong}`, 'the option takes a duration', read.mend)
 }
 
-/** A time on the clock, or one from now on by the server's clock. */
+export function durationOf(text: string | undefined, option: string): number | undefined {
+  return text === undefined ? undefined : parseDuration(text, option)
+}
+
+/** An absolute time, or a delay measured on the server's clock. */
 export type Moment = { readonly at: Date } | { readonly delayMs: number }
 
-/** A process runs one command, and its --time-zone is about all of its times. */
+/** A process runs one command, whose --time-zone applies to all of its times. */
 let zoneOfCommand: string | undefined
 
 export function readTimesIn(timeZone: string | undefined): void {
@@ -27,21 +30,33 @@ export function parseMoment(text: string, option: string): Moment {
   if (!read.ok) {
     const isWall = read.wrong.endsWith('in which time zone it is')
     const mend = isWall ? `${read.mend}, or give --time-zone Europe/Berlin` : read.mend
-    throw new UsageError(`${option}: ${read.wrong}`, 'it says when something is', mend)
+    throw new UsageError(`${option}: ${read.wrong}`, 'the option takes a time', mend)
   }
   if ('atMs' in read.value) return { at: new Date(read.value.atMs) }
   const { delayMs } = read.value
-  // What is past is a time on the clock: no delay is negative.
+  // A delay cannot be negative, so a time in the past becomes absolute.
   return delayMs < 0 ? { at: new Date(Date.now() + delayMs) } : { delayMs }
 }
 
-/** The same where only a time on the clock makes sense. */
-export function parseTime(text: string, option: string): Date {
-  const moment = parseMoment(text, option)
-  return 'at' in moment ? moment.at : new Date(Date.now() + moment.delayMs)
+/** Resolves a delay against the local clock. */
+export const dateOf = (moment: Moment): Date =>
+  'at' in moment ? moment.at : new Date(Date.now() + moment.delayMs)
+
+export const parseTime = (text: string, option: string): Date => dateOf(parseMoment(text, option))
+
+export function timeOf(text: string | undefined, option: string): Date | undefined {
+  return text === undefined ? undefined : parseTime(text, option)
 }
 
-/** A time or a duration as a message has it. */
+export function timestampOf(text: string | undefined, option: string): Span | null {
+  return text === undefined ? null : spanOf(parseTime(text, option).getTime())
+}
+
+export function msOf(span: { readonly seconds: unknown; readonly nanos: number } | null): number {
+  return span === null ? 0 : Number(span.seconds) * 1_000 + span.nanos / 1e6
+}
+
+/** A protobuf Timestamp or Duration. */
 export interface Span {
   readonly seconds: number
   readonly nanos: number
@@ -55,7 +70,7 @@ export function spanOf(ms: number): Span {
 export const timeFormats = ['relative', 'iso', 'local', 'unix'] as const
 export type TimeFormat = (typeof timeFormats)[number]
 
-/** An RFC 3339 text of the API, for people. */
+/** Formats an RFC 3339 time from the API. */
 export function formatTime(text: string, format: TimeFormat, nowMs: number): string {
   const time = new Date(text)
   if (format === 'iso') return time.toISOString()

@@ -1,6 +1,5 @@
-// Values of a YAML or JSON text, each with its place.
-// Owns: anchors, merges, and that what is typed where a text is meant stays as it was typed
-// (`version: 1.10`).  Does not: know files (resource-files.ts) or what the values mean.
+// Parses YAML or JSON and tracks the line of each value. Resolves anchors and merge keys, and keeps
+// the source text where a string is expected (`version: 1.10`).
 
 import {
   type Alias,
@@ -25,7 +24,7 @@ export type Value =
   | readonly Value[]
   | { readonly [name: string]: Value }
 
-/** What is meant at the end of these names: a number may be one, or a text that was typed so. */
+/** The type expected at a path, which decides whether `1.10` is a number or a string. */
 export type MeantAt = (path: readonly string[]) => 'text' | 'json' | 'value'
 
 export class SourceError extends Error {
@@ -37,7 +36,7 @@ export class SourceError extends Error {
   }
 }
 
-/** Values that aliases may unfold to: a few lines can stand for more than any memory holds. */
+/** Bounds alias expansion: a few lines can expand to more than fits in memory. */
 const valuesMax = 5_000_000
 
 /** One document of a text. Throws a SourceError. */
@@ -51,13 +50,13 @@ export class Source {
     this.document = document
   }
 
-  /** Those that hold something: what follows a last `---` is often nothing. */
+  /** Skips empty documents, such as the one after a trailing `---`. */
   static allOf(written: string): Source[] {
-    // To YAML a carriage return alone ends a line as well; the parser knows it before a newline.
+    // In YAML a lone carriage return ends a line too, but the parser only handles CRLF.
     const text = written.replaceAll(/\r\n?/g, '\n')
     const lines = new LineCounter()
     const documents = parseAllDocuments(text, { lineCounter: lines, prettyErrors: false })
-    // A text without documents is an array-like of none.
+    // Input without documents yields an empty array-like object.
     return (Array.isArray(documents) ? documents : []).flatMap((document) => {
       const [wrong] = [...document.errors, ...document.warnings]
       if (wrong !== undefined) {
@@ -78,18 +77,18 @@ export class Source {
     return this.lines.linePos(node?.range?.[0] ?? 0).line
   }
 
-  /** What an alias stands for. */
+  /** Follows an alias. */
   resolved(node: Node | null): Node | null {
     if (!isAlias(node)) return node
     const found = node.resolve(this.document)
     if (found !== undefined) return found
     throw new SourceError(
       this.lineOf(node),
-      `nothing is marked with &${node.source}; ${starHint(node)}`,
+      `there is no anchor &${node.source}; ${starHint(node)}`,
     )
   }
 
-  /** The members of a map; what it merges (`<<`) gives way to its own. */
+  /** The members of a map; its own override the merged ones (`<<`). */
   membersOf(map: YAMLMap): Map<string, Pair<Node, Node | null>> {
     const merged: [string, Pair<Node, Node | null>][] = []
     const own: [string, Pair<Node, Node | null>][] = []
@@ -103,7 +102,7 @@ export class Source {
 
   valueOf(node: Node | null, path: readonly string[], meantAt: MeantAt): Value {
     this.left -= 1
-    if (this.left < 0) throw new SourceError(this.lineOf(node), 'its aliases unfold to too much')
+    if (this.left < 0) throw new SourceError(this.lineOf(node), 'its aliases expand too far')
     const found = this.resolved(node)
     if (isSeq(found)) return found.items.map((item) => this.valueOf(item as Node, path, meantAt))
     if (isMap(found)) {
@@ -123,10 +122,10 @@ export class Source {
   private mergedBy({ key, value }: Pair<Node, Node | null>): [string, Pair<Node, Node | null>][] {
     const found = this.resolved(value)
     const parts = isSeq(found) ? found.items.map((item) => this.resolved(item as Node)) : [found]
-    // Of several the first one counts.
+    // The first of several merged maps wins.
     return parts.toReversed().flatMap((part) => {
       if (isMap(part)) return [...this.membersOf(part)]
-      throw new SourceError(this.lineOf(key), '"<<" merges maps, and this is none')
+      throw new SourceError(this.lineOf(key), '"<<" can only merge maps')
     })
   }
 }
@@ -134,9 +133,9 @@ export class Source {
 const isMergeKey = (key: Node): boolean =>
   isScalar(key) && key.type === 'PLAIN' && key.source === '<<'
 
-/** Undefined: a number that JSON can not hold. */
+/** Undefined: a number that JSON cannot hold. */
 function scalarOf({ value, source }: Scalar, meant: ReturnType<MeantAt>): Value | undefined {
-  // A label that is left empty is an empty text; "null" is not.
+  // A label without a value is an empty string; an explicit "null" is not.
   if (value === null && !source && meant === 'text') return ''
   if (typeof value === 'string' || value === null || value === undefined) return value ?? null
   const typed = source ?? JSON.stringify(value)
@@ -144,18 +143,18 @@ function scalarOf({ value, source }: Scalar, meant: ReturnType<MeantAt>): Value 
   if (typeof value !== 'number') return typeof value === 'boolean' ? value : typed
   const isWhole = /^[-+]?\d+$/.test(typed)
   if (!isWhole || Number.isSafeInteger(value)) return value
-  // A field of 64 bits is a text in JSON, with all its digits.
+  // ProtoJSON writes 64-bit fields as strings, with all their digits.
   return meant === 'json' ? undefined : typed
 }
 
 // ------------------------------------------------------------------------------------------- hints
 
-/** What people write, copy or forget most; the parser's own words say what it expected. */
+/** Hints for the most common mistakes, appended to the parser's own message. */
 function hintFor(line: string): string {
   if (line.trimStart().startsWith('```')) return '; leave out the lines with ```'
   if (/^\s*\/[/*]/.test(line)) return '; comments begin with "#"'
   if (/[\u00A0\u2007\u202F]/.test(line)) return '; it has a no-break space: type a blank instead'
-  // What begins with one of these means something else in YAML than what is written.
+  // These characters have a special meaning at the start of a YAML value.
   const value = /(?:^|[-:[,]\s+|\[)([*@%`&!][^#]*?)\s*$/.exec(line)?.[1]
   return value === undefined ? '' : `; put the value in quotes: "${value.replace(/[\]},]+$/, '')}"`
 }

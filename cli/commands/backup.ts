@@ -1,41 +1,23 @@
-// `schedctl backup …`: create, list, verify of a cluster that runs; restore, before one is started.
+// `schedctl backup …`: create, list and verify on a running cluster; restore before one starts.
 
 import type { Command } from 'commander'
 import { readTime } from '#proto/read'
 import { bytes } from '../cluster-kinds.ts'
+import { command, required } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
-import { UsageError } from '../failure.ts'
+import { errorMessage, UsageError } from '../failure.ts'
+import { flags } from '../flags.ts'
 import { text } from '../kinds.ts'
 import { followOperation } from '../operation-wait.ts'
-import type { Json, Kind } from '../output.ts'
-import { pagesOf } from '../pages.ts'
-import { runCommand, type Session } from '../session.ts'
-import { numberOf } from '../task-options.ts'
+import type { MessageKind } from '../output.ts'
+import { numberOf } from '../values.ts'
 
-interface Place {
-  readonly location: string
+const locationOption = {
+  '-d, --location <directory>': required('absolute path of a directory that all nodes share'),
 }
 
-interface CreateOptions extends Place {
-  readonly rate?: string
-  readonly wait?: boolean
-  readonly requestId?: string
-}
-
-interface VerifyOptions extends Place {
-  readonly wait?: boolean
-  readonly requestId?: string
-}
-
-interface RestoreOptions extends Place {
-  readonly config: string
-  readonly expireOverdue?: string
-}
-
-const where = '-d, --location <directory>'
-const whereWords = 'an absolute path that is the same directory on every node'
-
-const backupKind: Kind = {
+const backupKind: MessageKind = {
+  message: 'Backup',
   name: 'backup',
   ofCluster: true,
   plural: 'backups',
@@ -43,91 +25,73 @@ const backupKind: Kind = {
   columns: [
     { header: 'BACKUP', cell: (backup) => text(backup['backupId']) },
     { header: 'BEGUN', cell: (backup, show) => show.time(backup['createTime']) },
-    {
-      header: 'COMPLETED',
-      cell: (backup, show) => show.time(backup['completeTime']) || 'not whole',
-    },
+    { header: 'COMPLETED', cell: (one, show) => show.time(one['completeTime']) || 'incomplete' },
     { header: 'SIZE', cell: (backup) => bytes(backup['sizeBytes']) },
     { header: 'VERIFIED', cell: (backup, show) => show.time(backup['verifyTime']) },
     { header: 'VERSION', wide: true, cell: (backup) => text(backup['version']) },
   ],
-  details: (backup, show) => [
-    ['location', text(backup['location'])],
-    ['begun', show.time(backup['createTime'])],
-  ],
 }
 
-export function registerBackup(program: Command): void {
-  const backup = program
-    .command('backup')
-    .description('backups of the whole cluster, and new clusters made of them')
-  backup
-    .command('create')
-    .description('back up every shard while the cluster runs')
-    .requiredOption(where, whereWords)
-    .option('--rate <bytes>', 'bytes per second and part at most')
-    .option('--wait', 'until it is whole')
-    .option('--request-id <id>', 'of an earlier run of this command: nothing is done twice')
-    .addHelpText('after', '\nExample:\n  schedctl backup create -d /mnt/backups/schedd --wait')
-    .action((options: CreateOptions, command: Command) =>
-      runCommand(command, (s) => create(s, options)),
-    )
-  backup
-    .command('list')
-    .description('list backups, the newest first')
-    .requiredOption(where, whereWords)
-    .action((options: Place, command: Command) => runCommand(command, (s) => listAll(s, options)))
-  backup
-    .command('verify <id>')
-    .description('read every byte of a backup and check it')
-    .requiredOption(where, whereWords)
-    .option('--wait', 'until it is verified, or found damaged')
-    .option('--request-id <id>', 'of an earlier run of this command')
-    .action((id: string, options: VerifyOptions, command: Command) =>
-      runCommand(command, (s) => verify(s, id, options)),
-    )
+export const backupCommands = [
+  command({
+    usage: 'create',
+    summary: 'back up every shard while the cluster runs',
+    options: {
+      ...locationOption,
+      '--rate <bytes>': 'maximum bytes per second for each shard',
+      ...flags.wait,
+      ...flags.requestId,
+    },
+    examples: ['backup create -d /mnt/backups/schedd --wait'],
+    async run(session, options) {
+      const { location } = options
+      const maxBytesPerSecond = String(numberOf(options.rate, '--rate') ?? 0)
+      const response = await session.write('CreateBackup', { location, maxBytesPerSecond })
+      if (response.backup) session.out.note(`backup/${response.backup.backupId} at ${location}`)
+      await followOperation(session, response, options)
+    },
+  }),
+  command({
+    usage: 'list',
+    summary: 'list backups, newest first',
+    options: locationOption,
+    run: ({ list }, { location }) => list(backupKind, 'ListBackups', 'backups', { location }),
+  }),
+  command({
+    usage: 'verify <id>',
+    summary: 'read and check every byte of a backup',
+    options: { ...locationOption, ...flags.wait, ...flags.requestId },
+    async run(session, options, backupId) {
+      const request = { backupId, location: options.location }
+      await followOperation(session, await session.write('VerifyBackup', request), options)
+    },
+  }),
+  registerRestore,
+]
+
+interface RestoreOptions {
+  readonly location: string
+  readonly config: string
+  readonly expireOverdue?: string
+}
+
+/** Runs without a session: the new cluster does not exist yet. */
+function registerRestore(backup: Command): void {
   backup
     .command('restore <id>')
-    .description('fill the empty data directory of a node of a new cluster; asks no cluster')
-    .requiredOption('-d, --location <directory>', 'where the backup is')
+    .description("restore into the empty data directory of a new cluster's node (offline)")
+    .requiredOption('-d, --location <directory>', 'directory that holds the backup')
     .requiredOption('-c, --config <file>', 'configuration of the node that will be started')
-    .option(
-      '--expire-overdue <time>',
-      'tasks that became due since the backup, until then, are EXPIRED and do not run',
-    )
+    .option('--expire-overdue <time>', 'expire tasks due between the backup and this time')
     .addHelpText(
       'after',
-      '\nOn each node of the new cluster, which has another name, before any is started:\n' +
+      '\nGive the new cluster a new name, and run this on every node before starting any:\n' +
         '  schedctl backup restore 20261127T132600Z-1a2b3c4d -d /mnt/backups/schedd -c schedd.yaml',
     )
-    .action((id: string, options: RestoreOptions) => restore(id, options))
+    .action(restore)
 }
 
-async function create(session: Session, options: CreateOptions): Promise<void> {
-  const { location, requestId, wait = false } = options
-  const maxBytesPerSecond = String(numberOf(options.rate, '--rate') ?? 0)
-  const request = { location, maxBytesPerSecond }
-  const answer = await session.call('CreateBackup', request, { requestId })
-  if (answer.backup !== null) session.out.note(`backup/${answer.backup.backupId} at ${location}`)
-  await followOperation(session, answer.operation, wait)
-}
-
-async function listAll(session: Session, { location }: Place): Promise<void> {
-  const { toJson } = await import('#proto')
-  const pages = pagesOf(async (page) => {
-    const { backups, nextPageToken } = await session.call('ListBackups', { location, ...page })
-    return { items: backups.map((one) => toJson('Backup', one) as Json), nextPageToken }
-  })
-  await session.out.list(backupKind, pages)
-}
-
-async function verify(session: Session, backupId: string, options: VerifyOptions): Promise<void> {
-  const { location, requestId, wait = false } = options
-  const { operation } = await session.call('VerifyBackup', { backupId, location }, { requestId })
-  await followOperation(session, operation, wait)
-}
-
-/** The same on every node, whenever it is restored: "now" is another time on each. */
+/** Accepts absolute times only: "now" would differ from node to node. */
 function sameTime(text: string): number {
   const reading = readTime(text)
   if (reading.ok) return reading.value
@@ -135,7 +99,6 @@ function sameTime(text: string): number {
   throw new UsageError(`--expire-overdue: ${reading.wrong}`, why, reading.mend)
 }
 
-/** Needs no cluster, and no settings: the new cluster is not there yet. */
 async function restore(backupId: string, options: RestoreOptions): Promise<void> {
   const { location, config, expireOverdue } = options
   const expireUntilMs = expireOverdue === undefined ? undefined : sameTime(expireOverdue)
@@ -155,8 +118,7 @@ async function restore(backupId: string, options: RestoreOptions): Promise<void>
         `${rows} rows; restore the other nodes, then start all of them\n`,
     )
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error)
-    process.stderr.write(`schedctl: the backup was not restored: ${message}\n`)
+    process.stderr.write(`schedctl: the backup was not restored: ${errorMessage(error)}\n`)
     const isUsage = error instanceof ConfigError || error instanceof UsageError
     process.exitCode = isUsage ? exitCodes.usage : exitCodes.failed
   }

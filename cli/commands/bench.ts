@@ -1,69 +1,59 @@
-// `schedctl bench`: a measured load on the cluster that runs, and nothing left of it.
+// `schedctl bench`: measures a running cluster under a load that leaves nothing behind.
 
 import { randomUUID } from 'node:crypto'
-import type { Command } from 'commander'
-import { clientSecurity } from '../client-security.ts'
+import { command, type Options } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { UsageError } from '../failure.ts'
 import type { LoadResult } from '../load-test.ts'
 import type { Json, Kind } from '../output.ts'
-import { runCommand, type Session } from '../session.ts'
-import { durationOf, numberOf } from '../task-options.ts'
+import { clientSecurity, openClient, type Session } from '../session.ts'
+import { durationOf } from '../times.ts'
+import { numberOf } from '../values.ts'
 
-interface BenchOptions {
-  readonly rate: string
-  readonly for: string
-  readonly size: string
-}
-
-/** It is for clusters that others use: what brings one to its knees is `npm run bench`. */
+/** Modest, because the cluster may be in use; `npm run bench` is the stress test. */
 const perSecondMax = 5_000
 const forMsMax = 600_000
 const payloadBytesMax = 65_536
 
-export function registerBench(program: Command): void {
-  program
-    .command('bench')
-    .description('measure the cluster with tasks of a namespace of its own, deleted afterwards')
-    .option('--rate <per second>', `tasks a second, up to ${perSecondMax}`, '100')
-    .option('--for <duration>', 'how long, up to 10m', '10s')
-    .option('--size <bytes>', 'payload of each task', '100')
-    .addHelpText('after', '\nExample:\n  schedctl bench --rate 500 --for 1m')
-    .action((options: BenchOptions, command: Command) =>
-      runCommand(command, (session) => bench(session, options)),
-    )
+const benchOptions = {
+  '--rate <per second>': { help: `tasks per second, up to ${perSecondMax}`, default: '100' },
+  '--for <duration>': { help: 'duration, up to 10m', default: '10s' },
+  '--size <bytes>': { help: 'payload size of each task', default: '100' },
 }
 
-async function bench(session: Session, options: BenchOptions): Promise<void> {
+export const benchCommand = command({
+  usage: 'bench',
+  summary: 'measure the cluster with tasks in a temporary namespace',
+  options: benchOptions,
+  examples: ['bench --rate 500 --for 1m'],
+  run: bench,
+})
+
+async function bench(session: Session, options: Options<typeof benchOptions>): Promise<void> {
   const perSecond = bounded(numberOf(options.rate, '--rate'), '--rate', perSecondMax)
   const forMs = bounded(durationOf(options.for, '--for'), '--for', forMsMax)
   const payloadBytes = bounded(numberOf(options.size, '--size'), '--size', payloadBytesMax)
-  const { endpoints, timeoutMs } = session.settings
-  const [{ SchedulerClient }, { LoadTest }] = await Promise.all([
-    import('#sdk'),
-    import('../load-test.ts'),
-  ])
+  const { endpoints } = session.settings
+  const { LoadTest } = await import('../load-test.ts')
   const namespace = `bench-${randomUUID().slice(0, 8)}`
   const seconds = forMs / 1_000
   session.out.note(
     `namespace ${namespace}: ${perSecond} tasks a second for ${seconds} s, run by this process; ` +
       'deleted afterwards. Ctrl-C ends it and cleans up.',
   )
-  // A client of its own: what cleans up has to work after Ctrl-C.
+  // A separate client, because the cleanup has to work after Ctrl-C.
   const security = clientSecurity(session.settings)
-  const client = new SchedulerClient({ endpoints, namespace, deadlineMs: timeoutMs, ...security })
+  const client = await openClient({ ...session.settings, namespace })
   let isInterrupted = false
   const pause = async (ms: number): Promise<boolean> => {
     isInterrupted ||= await session.interrupted(ms)
     return isInterrupted
   }
   try {
-    const test = new LoadTest(client, {
-      ...{ endpoints, namespace, perSecond, forMs, payloadBytes, security },
-    })
-    const result = await test.run(pause)
+    const load = { endpoints, namespace, perSecond, forMs, payloadBytes, security }
+    const result = await new LoadTest(client, load).run(pause)
     await session.out.one(benchKind, summaryOf(namespace, result))
-    for (const error of result.errors) session.out.note(`trouble: ${error}`)
+    for (const error of result.errors) session.out.note(`warning: ${error}`)
     if (isInterrupted) process.exitCode = exitCodes.interrupted
     else if (result.lost > 0) process.exitCode = exitCodes.failed
   } finally {
@@ -73,17 +63,17 @@ async function bench(session: Session, options: BenchOptions): Promise<void> {
 
 function bounded(value: number | undefined, option: string, max: number): number {
   if (value !== undefined && value >= 1 && value <= max) return value
-  throw new UsageError(`${option} can not be used`, `it has to be 1 to ${max}`, 'give another one')
+  throw new UsageError(`${option} is out of range`, `it must be 1 to ${max}`, 'give another value')
 }
 
 function summaryOf(namespace: string, result: LoadResult): Json {
-  const { created, lost, doubled, ackMs, latenessMs, readMs } = result
+  const { created, lost, doubled, ackMs, dispatchDelayMs, readMs } = result
   return {
     namespace,
     created,
     lost,
     doubled,
-    latenessMs: percentilesOf(latenessMs),
+    latenessMs: percentilesOf(dispatchDelayMs), // released name
     ackMs: percentilesOf(ackMs),
     readMs: percentilesOf(readMs),
   }
@@ -106,7 +96,7 @@ function percentilesOf(values: readonly number[]): Percentiles | undefined {
 const spanOf = (value: unknown): string => {
   if (value === undefined) return 'none'
   const { p50, p99, max } = value as Percentiles
-  return `${p50} ms half of them, ${p99} ms 99 %, ${max} ms the worst`
+  return `p50 ${p50} ms, p99 ${p99} ms, max ${max} ms`
 }
 
 const benchKind: Kind = {
@@ -117,7 +107,7 @@ const benchKind: Kind = {
     { header: 'CREATED', cell: (item) => String(item['created']) },
     { header: 'LOST', cell: (item) => String(item['lost']) },
     { header: 'DOUBLED', cell: (item) => String(item['doubled']) },
-    { header: 'LATENESS', cell: (item) => spanOf(item['latenessMs']) },
+    { header: 'LATENESS', cell: (item) => spanOf(item['latenessMs']) }, // released name
     { header: 'ACK', cell: (item) => spanOf(item['ackMs']) },
     { header: 'READ', cell: (item) => spanOf(item['readMs']) },
   ],
@@ -125,7 +115,7 @@ const benchKind: Kind = {
     ['Tasks', String(item['created'])],
     ['Lost', String(item['lost'])],
     ['Run twice', String(item['doubled'])],
-    ['Late by', spanOf(item['latenessMs'])],
+    ['Dispatch delay', spanOf(item['latenessMs'])], // released name
     ['Created in', spanOf(item['ackMs'])],
     ['Read in', spanOf(item['readMs'])],
   ],

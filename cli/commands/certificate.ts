@@ -1,137 +1,98 @@
-// `schedctl certificate …`: an authority of the cluster's own, and what it signs. Asks no node.
+// `schedctl certificate …`: creates a private CA and the certificates that it signs. Works offline.
 
 import { isIP } from 'node:net'
-import type { Command } from 'commander'
-import { collect } from '../collect.ts'
-import { UsageError } from '../failure.ts'
-import { runCommand, type Session } from '../session.ts'
-
-interface Options {
-  readonly directory: string
-  readonly days: string
-}
-
-interface OfCluster extends Options {
-  readonly cluster: string
-}
-
-interface OfNode extends OfCluster {
-  readonly host: readonly string[]
-}
+import { command, repeatable, required } from '../command.ts'
+import { errorMessage, UsageError } from '../failure.ts'
+import { Output } from '../output.ts'
 
 const daysMax = 36_500
 const nodeIdMax = 8_191
 
-export function registerCertificate(program: Command): void {
-  const certificate = program
-    .command('certificate')
-    .description('certificates for TLS, of an authority of your own (needs openssl)')
-  const directory = ['--directory <path>', 'where the files lie', 'certificates'] as const
-  const cluster = ['--cluster <name>', 'cluster.name of the configuration'] as const
-  certificate
-    .command('authority')
-    .description('make the authority: its key signs all others, keep it off the nodes')
-    .requiredOption(...cluster)
-    .option(...directory)
-    .option('--days <number>', 'how long it lasts', '3650')
-    .action((options: OfCluster, command: Command) =>
-      runCommand(command, (s) => makeAuthority(s, options)),
-    )
-  certificate
-    .command('node <id>')
-    .description('make the certificate of one node')
-    .requiredOption(...cluster)
-    .option('--host <name or address…>', 'by which clients reach it; repeatable', collect, [])
-    .option(...directory)
-    .option('--days <number>', 'how long it lasts', '365')
-    .action((id: string, options: OfNode, command: Command) =>
-      runCommand(command, (s) => makeNode(s, id, options)),
-    )
-  certificate
-    .command('client <name>')
-    .description('make a certificate that proves who a client is')
-    .option(...directory)
-    .option('--days <number>', 'how long it lasts', '365')
-    .action((name: string, options: Options, command: Command) =>
-      runCommand(command, (s) => makeClient(s, name, options)),
-    )
-}
+const clusterOption = { '--cluster <name>': required("cluster.name in the nodes' configuration") }
 
-async function makeAuthority(session: Session, options: OfCluster): Promise<void> {
-  const cluster = clusterOf(options)
-  const days = daysOf(options)
-  const { makeAuthority: make } = await import('#engine')
-  tell(
-    session,
-    done(() => make(options.directory, { cluster, days })),
-  )
-  session.out.note('whoever has the key can be every node and every client: keep it off the nodes')
-}
+const fileOptions = (days: string) => ({
+  '--directory <path>': { help: 'directory for the files', default: 'certificates' },
+  '--days <number>': { help: 'validity in days', default: days },
+})
 
-async function makeNode(session: Session, id: string, options: OfNode): Promise<void> {
-  const node = Number(id)
-  if (!Number.isInteger(node) || node < 1 || node > nodeIdMax) {
-    throw new UsageError(`"${id}" is no id of a node`, `ids are 1 to ${nodeIdMax}`, 'see node.id')
-  }
-  const wrong = options.host.find(
-    (host) => isIP(host) === 0 && !/^[A-Za-z0-9*.-]{1,253}$/.test(host),
-  )
-  if (wrong !== undefined) {
-    throw new UsageError(`--host: "${wrong}" is no host`, 'it has no port and no scheme', 'mend it')
-  }
-  const [cluster, days] = [clusterOf(options), daysOf(options)]
-  const { makeNodeCertificate: make } = await import('#engine')
-  const of = { cluster, node, hosts: options.host, days }
-  tell(
-    session,
-    done(() => make(options.directory, of)),
-  )
-  if (options.host.length > 0) return
-  session.out.note('without --host only nodes can use it: clients look for the host that they ask')
-}
+export const certificateCommands = [
+  command({
+    usage: 'authority',
+    summary: 'create the CA; keep its key off the nodes',
+    options: { ...clusterOption, ...fileOptions('3650') },
+    async run({ out }, { directory, cluster, days }) {
+      const subject = { cluster: clusterOf(cluster), days: daysOf(days) }
+      const { makeAuthority } = await import('#engine')
+      issue(out, () => makeAuthority(directory, subject))
+      out.note('this key can impersonate every node and every client: keep it off the nodes')
+    },
+  }),
+  command({
+    usage: 'node <id>',
+    summary: 'issue the certificate of a node',
+    options: {
+      ...clusterOption,
+      '--host <name or address…>': { ...repeatable('host that clients connect to'), default: [] },
+      ...fileOptions('365'),
+    },
+    async run({ out }, { directory, cluster, days, host }, id) {
+      const hosts = host.map(hostOf)
+      const subject = { node: nodeOf(id), hosts, cluster: clusterOf(cluster), days: daysOf(days) }
+      const { makeNodeCertificate } = await import('#engine')
+      issue(out, () => makeNodeCertificate(directory, subject))
+      if (hosts.length > 0) return
+      out.note('without --host only other nodes accept it: clients verify the host name')
+    },
+  }),
+  command({
+    usage: 'client <name>',
+    summary: 'issue a client certificate',
+    options: fileOptions('365'),
+    async run({ out }, { directory, days }, name) {
+      if (!/^[A-Za-z0-9][A-Za-z0-9._@-]{0,62}$/.test(name)) {
+        throw invalid(`"${name}" is not a valid name`, 'names have 1 to 63 of [A-Za-z0-9._@-]')
+      }
+      const subject = { name, days: daysOf(days) }
+      const { makeClientCertificate } = await import('#engine')
+      issue(out, () => makeClientCertificate(directory, subject))
+    },
+  }),
+]
 
-async function makeClient(session: Session, name: string, options: Options): Promise<void> {
-  if (!/^[A-Za-z0-9][A-Za-z0-9._@-]{0,62}$/.test(name)) {
-    throw new UsageError(`"${name}" is no name`, 'names have 1 to 63 of [A-Za-z0-9._@-]', 'mend it')
-  }
-  const days = daysOf(options)
-  const { makeClientCertificate: make } = await import('#engine')
-  tell(
-    session,
-    done(() => make(options.directory, { name, days })),
-  )
-}
-
-interface Files {
-  readonly certificateFile: string
-  readonly keyFile: string
-}
-
-function tell({ out }: Session, { certificateFile, keyFile }: Files): void {
-  out.line(certificateFile)
-  out.line(keyFile)
-}
-
-function done(make: () => Files): Files {
+function issue(out: Output, create: () => { certificateFile: string; keyFile: string }): void {
   try {
-    return make()
+    const { certificateFile, keyFile } = create()
+    out.line(`${certificateFile}\n${keyFile}`)
   } catch (error) {
-    const [what, remedy = 'look at the directory'] = (error as Error).message.split(': ')
-    throw new UsageError(what ?? '', 'nothing was made', remedy)
+    const [what = '', remedy = 'check the directory'] = errorMessage(error).split(': ')
+    throw new UsageError(what, 'nothing was created', remedy)
   }
 }
 
-function clusterOf({ cluster }: OfCluster): string {
+const invalid = (what: string, rule: string): UsageError => new UsageError(what, rule, 'correct it')
+
+function nodeOf(id: string): number {
+  const node = Number(id)
+  if (Number.isInteger(node) && node >= 1 && node <= nodeIdMax) return node
+  throw new UsageError(`"${id}" is not a node id`, `ids are 1 to ${nodeIdMax}`, 'see node.id')
+}
+
+function hostOf(host: string): string {
+  if (isIP(host) !== 0 || /^[A-Za-z0-9*.-]{1,253}$/.test(host)) return host
+  throw invalid(`--host: "${host}" is not a host`, 'a host has no port and no scheme')
+}
+
+function clusterOf(cluster: string): string {
   if (/^[a-z0-9][a-z0-9-]{0,62}$/.test(cluster)) return cluster
   throw new UsageError(
-    `--cluster: "${cluster}" is no name of a cluster`,
+    `--cluster: "${cluster}" is not a cluster name`,
     'names have 1 to 63 of [a-z0-9-]',
-    'give what cluster.name says in the configuration of the nodes',
+    "use cluster.name from the nodes' configuration",
   )
 }
 
-function daysOf({ days }: Options): number {
+function daysOf(days: string): number {
   const count = Number(days)
   if (Number.isInteger(count) && count >= 1 && count <= daysMax) return count
-  throw new UsageError(`--days: "${days}" is no number of days`, `1 to ${daysMax}`, 'mend it')
+  throw invalid(`--days: "${days}" is not a number of days`, `it must be 1 to ${daysMax}`)
 }

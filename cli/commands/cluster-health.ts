@@ -1,60 +1,47 @@
-// `schedctl cluster health`: whether all is well, in one look; scripts read the exit code.
-// Owns: what counts as trouble.  Does not: look (the asked node puts the picture together).
+// `schedctl cluster health`: the health checks on the cluster status, with an exit code for
+// scripts.
 
-import type { Command } from 'commander'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { MessageOutputs } from '#proto'
+import { command } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
-import { jsonOf } from '../message-json.ts'
-import { runCommand, type Session } from '../session.ts'
-import { durationOf } from '../task-options.ts'
-import { formatDuration } from '../times.ts'
+import { jsonOf } from '../output.ts'
+import type { Session } from '../session.ts'
+import { durationOf, formatDuration, msOf } from '../times.ts'
 
-/** Entries that a replica may be behind: it catches up with these in a moment. */
+/** A replica catches up with this many entries in a moment. */
 const lagMax = 10_000
 /** Clocks further apart than this are wrong. */
 const clockOffsetMsMax = 200
-/** What is due later than this waits for somebody. */
+/** A shard whose clock lags by more than this needs attention. */
 const shardLateMsMax = 5_000
 const diskFreeMin: number = 2 ** 30
-const lookEveryMs = 500
-/** More shards with the same trouble are counted. */
+const pollMs = 500
+/** More shards with the same problem are counted instead of named. */
 const shardsNamedMax = 3
 
-const examples = `
-Exit codes: 0 all is well, 1 something is wrong and everything is served, 6 something is not served.
+type Status = MessageOutputs['GetClusterStatusResponse']
 
-Examples:
-  schedctl cluster health
-  schedctl cluster health --wait 5m      # after a restart, before the next node`
-
-interface HealthOptions {
-  readonly wait?: string
-}
-
-export type Status = MessageOutputs['GetClusterStatusResponse']
-
-export interface Check {
+interface Check {
   readonly about: string
-  /** Empty: it is well. */
-  readonly troubles: readonly string[]
-  /** What is well. */
-  readonly words: string
-  /** Worth a line, though nobody has to wait for its end, nor be woken for it. */
+  /** Empty if the check passes. */
+  readonly problems: readonly string[]
+  /** Printed if the check passes. */
+  readonly summary: string
+  /** Printed, but they neither fail the check nor prolong --wait. */
   readonly warnings?: readonly string[]
 }
 
-export function registerHealth(cluster: Command): void {
-  cluster
-    .command('health')
-    .description('say whether all is well: majorities, replicas, nodes, versions, clocks, disks')
-    .option('--wait <duration>', 'until all is well, for so long at most')
-    .addHelpText('after', examples)
-    .action((options: HealthOptions, command: Command) =>
-      runCommand(command, (s) => health(s, options)),
-    )
-}
+export const healthCommand = command({
+  usage: 'health',
+  summary: 'check majorities, replicas, nodes, versions, clocks and disks',
+  options: { '--wait <duration>': 'wait up to this long for all checks to pass' },
+  examples: ['cluster health', 'cluster health --wait 5m   # between restarts of two nodes'],
+  notes: 'Exit codes: 0 healthy, 1 degraded but serving, 6 partly or fully unavailable.',
+  run: health,
+})
 
-async function health(session: Session, options: HealthOptions): Promise<void> {
+async function health(session: Session, options: { readonly wait?: string }): Promise<void> {
   const { out } = session
   const untilMs = performance.now() + (durationOf(options.wait, '--wait') ?? 0)
   for (;;) {
@@ -64,25 +51,25 @@ async function health(session: Session, options: HealthOptions): Promise<void> {
       return undefined
     })
     const checks = status === undefined ? [] : checksOf(status)
-    const isWell = status !== undefined && checks.every(({ troubles }) => troubles.length === 0)
-    if (status === undefined || (!isWell && !isLast)) {
-      await new Promise((resolve) => setTimeout(resolve, lookEveryMs))
+    const isHealthy = status !== undefined && checks.every(({ problems }) => problems.length === 0)
+    if (status === undefined || (!isHealthy && !isLast)) {
+      await sleep(pollMs)
       continue
     }
     const json = await jsonOf('GetClusterStatusResponse', status)
     if (!(await out.document(json))) for (const line of linesOf(checks)) out.line(line)
-    if (!isWell) process.exitCode = isServed(status) ? exitCodes.failed : exitCodes.unavailable
+    if (!isHealthy) process.exitCode = isServed(status) ? exitCodes.failed : exitCodes.unavailable
     return
   }
 }
 
-export function linesOf(checks: readonly Check[]): readonly string[] {
-  return checks.flatMap(({ about, troubles, words, warnings = [] }) => {
+function linesOf(checks: readonly Check[]): readonly string[] {
+  return checks.flatMap(({ about, problems, summary, warnings = [] }) => {
     const lines = [
-      ...troubles.map((trouble) => `!!  ${about.padEnd(9)} ${trouble}`),
+      ...problems.map((problem) => `!!  ${about.padEnd(9)} ${problem}`),
       ...warnings.map((warning) => `!   ${about.padEnd(9)} ${warning}`),
     ]
-    return lines.length === 0 ? [`ok  ${about.padEnd(9)} ${words}`] : lines
+    return lines.length === 0 ? [`ok  ${about.padEnd(9)} ${summary}`] : lines
   })
 }
 
@@ -93,34 +80,34 @@ const groupsOf = ({ directory, shards }: Status) => [
 
 const isServed = (status: Status): boolean => groupsOf(status).every(({ available }) => available)
 
-export function checksOf(status: Status): readonly Check[] {
+function checksOf(status: Status): readonly Check[] {
   const { nodes } = status
-  const away = nodes.filter(({ alive }) => !alive)
+  const down = nodes.filter(({ alive }) => !alive)
   return [
     majorities(status),
     replicas(status),
     {
       about: 'nodes',
-      words: `all ${nodes.length} answer`,
-      troubles: [
-        ...away.map((node) => `${nameOf(node)} is away${lackOf(status, node.nodeId)}`),
+      summary: `all ${nodes.length} are up`,
+      problems: [
+        ...down.map((node) => `${nameOf(node)} is down${lackOf(status, node.nodeId)}`),
         ...nodes.flatMap((node) => node.warnings.map((warning) => `${nameOf(node)}: ${warning}`)),
       ],
     },
     versions(status),
     clocks(status),
-    // While a running cluster is given its keys, node by node, each restart waits for the rest.
+    // Only warnings: --wait has to pass between the restarts that roll out access control.
     ...(status.accessWarnings.length > 0
-      ? [{ about: 'access', words: '', troubles: [], warnings: status.accessWarnings }]
+      ? [{ about: 'access', summary: '', problems: [], warnings: status.accessWarnings }]
       : []),
-    // Whoever restarts the nodes of a paused cluster waits for all that is well but this.
-    ...(status.paused ? [{ about: 'dispatch', words: pauseWords(status), troubles: [] }] : []),
+    // Not a problem: --wait has to pass between the restarts of a paused cluster.
+    ...(status.paused ? [{ about: 'dispatch', summary: pauseText(status), problems: [] }] : []),
     {
       about: 'disks',
-      words: 'each has room',
-      troubles: nodes
+      summary: 'all have enough free space',
+      problems: nodes
         .filter(({ alive, diskFreeBytes: free, diskUsedBytes: used }) => {
-          // A replica that is made anew lies beside the old one until it is whole.
+          // A replica that is being rebuilt needs space next to the old one.
           return alive && Number(used) > 0 && Number(free) < Math.max(diskFreeMin, Number(used))
         })
         .map((node) => {
@@ -131,16 +118,16 @@ export function checksOf(status: Status): readonly Check[] {
   ]
 }
 
-/** No trouble: whoever upgrades node by node waits for all that is well meanwhile. */
+/** Mixed versions pass, because a rolling upgrade uses --wait between nodes. */
 function versions({ nodes }: Status): Check {
   const running = nodes.filter(({ alive }) => alive).map(({ version }) => version)
   const all = [...new Set(running)].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
   const [first = 'nothing', ...others] = all
-  const words =
+  const summary =
     others.length === 0
       ? `all nodes run ${first}`
       : `nodes run ${all.join(' and ')}: an upgrade is under way`
-  return { about: 'versions', words, troubles: [] }
+  return { about: 'versions', summary, problems: [] }
 }
 
 function lackOf({ shards }: Status, node: number): string {
@@ -149,9 +136,9 @@ function lackOf({ shards }: Status, node: number): string {
   return `: ${shardsNamed(lacking)} ${lacking.length === 1 ? 'lacks' : 'lack'} a replica`
 }
 
-function pauseWords({ pause }: Status): string {
+function pauseText({ pause }: Status): string {
   const why = pause === null || pause.reason === '' ? '' : ` (${pause.reason})`
-  return `is paused${why}: nothing starts until "schedctl cluster resume" or the end that was given`
+  return `is paused${why}: nothing starts until "schedctl cluster resume" or the pause expires`
 }
 
 function majorities(status: Status): Check {
@@ -159,8 +146,8 @@ function majorities(status: Status): Check {
   const remedy = 'start the nodes; if they are lost for good, "schedctl cluster recover"'
   return {
     about: 'majority',
-    words: `the directory and all ${status.shards.length} shards have one, and a leader`,
-    troubles: together(lost, () => 'none').map(
+    summary: `the metadata group and all ${status.shards.length} shards have one, and a leader`,
+    problems: together(lost, () => 'none').map(
       ({ shards }) => `${shardsNamed(shards)} ${haveOf(shards)} none: ${remedy}`,
     ),
   }
@@ -168,23 +155,20 @@ function majorities(status: Status): Check {
 
 function replicas(status: Status): Check {
   const wanted = status.nodes.length === 1 ? 1 : status.replicationFactor
-  // A node that is away is told once, with the nodes, and not for each of its replicas.
-  const away = new Set(status.nodes.filter(({ alive }) => !alive).map(({ nodeId }) => nodeId))
+  // A node that is down is reported once, under "nodes", and not for each of its replicas.
+  const down = new Set(status.nodes.filter(({ alive }) => !alive).map(({ nodeId }) => nodeId))
   const groups = groupsOf(status)
-  // Beyond the voters of the directory nodes only follow it.
+  // Nodes beyond the metadata group's voters are learners by design.
   const few = groups.filter(({ shardId, replicas: all }) => shardId !== 0 && all.length < wanted)
   const found = groups.flatMap(({ shardId, replicas: all }) =>
     all
-      .filter(({ nodeId }) => !away.has(nodeId))
-      .map((replica) => ({ shardId, what: troubleOf(shardId, replica), on: replica.nodeId })),
+      .filter(({ nodeId }) => !down.has(nodeId))
+      .map((replica) => ({ shardId, what: problemOf(shardId, replica), on: replica.nodeId })),
   )
   return {
     about: 'replicas',
-    words:
-      away.size === 0
-        ? 'all are there, and none is behind'
-        : 'all others are there, and none is behind',
-    troubles: [
+    summary: `${down.size === 0 ? 'all' : 'all others'} are present and caught up`,
+    problems: [
       ...together(few, ({ replicas: all }) => String(all.length)).map(
         ({ shards, what }) =>
           `${shardsNamed(shards)} ${haveOf(shards)} ${what} of ${wanted} replicas`,
@@ -199,16 +183,16 @@ function replicas(status: Status): Check {
 
 type Replica = Status['shards'][number]['replicas'][number]
 
-/** What is wrong with one replica; '' for nothing. */
-function troubleOf(shardId: number, replica: Replica): string {
+/** Empty for a healthy replica. */
+function problemOf(shardId: number, replica: Replica): string {
   const { alive, role, lagEntries, installingSnapshot } = replica
   if (!alive) return 'does not answer'
-  if (installingSnapshot) return 'is made anew'
+  if (installingSnapshot) return 'is being rebuilt'
   if (role === 'REPLICA_ROLE_LEARNER' && shardId !== 0) return 'is new'
   return Number(lagEntries) > lagMax ? `is more than ${lagMax} entries behind` : ''
 }
 
-/** Shards of which the same is to say, in one line instead of one each. */
+/** Groups shards with the same problem, so that they share a line. */
 function together<Item extends { readonly shardId: number }>(
   items: readonly Item[],
   say: (item: Item) => string,
@@ -218,7 +202,6 @@ function together<Item extends { readonly shardId: number }>(
 
 const haveOf = ({ length }: readonly unknown[]): string => (length === 1 ? 'has' : 'have')
 
-/** By number while they are few. */
 function shardsNamed(shards: readonly { readonly shardId: number }[]): string {
   if (shards.length > shardsNamedMax) return `${shards.length} shards`
   return shards.map(({ shardId }) => groupName(shardId)).join(', ')
@@ -228,24 +211,20 @@ function clocks({ nodes, shards }: Status): Check {
   const off = nodes.flatMap((node) => {
     const ms = msOf(node.clockOffset)
     if (!node.alive || Math.abs(ms) <= clockOffsetMsMax) return []
-    return [`${nameOf(node)} is ${Math.round(ms)} ms off: look at what sets the time there`]
+    return [`${nameOf(node)} is ${Math.round(ms)} ms off: check its time synchronization`]
   })
   const late = shards.filter(
     ({ available, clockLag }) => available && msOf(clockLag) > shardLateMsMax,
   )
   const latestMs = Math.max(...late.map(({ clockLag }) => msOf(clockLag)))
-  const lateness = formatDuration(latestMs)
-  const one = late.length === 1 ? `is ${lateness} late` : `are late, by ${lateness} at most`
-  const troubles = late.length === 0 ? off : [...off, `${shardsNamed(late)} ${one}`]
-  return { about: 'clocks', words: 'they agree', troubles }
+  const delay = formatDuration(latestMs)
+  const one = late.length === 1 ? `is ${delay} late` : `are late, by ${delay} at most`
+  const problems = late.length === 0 ? off : [...off, `${shardsNamed(late)} ${one}`]
+  return { about: 'clocks', summary: 'they agree', problems }
 }
 
-const groupName = (shardId: number): string =>
-  shardId === 0 ? 'the directory' : `shard ${shardId}`
+export const groupName = (shardId: number): string =>
+  shardId === 0 ? 'the metadata group' : `shard ${shardId}`
 
 const nameOf = ({ nodeId, zone }: Status['nodes'][number]): string =>
   zone === '' ? `node ${nodeId}` : `node ${nodeId} (${zone})`
-
-function msOf(span: { readonly seconds: unknown; readonly nanos: number } | null): number {
-  return span === null ? 0 : Number(span.seconds) * 1_000 + span.nanos / 1e6
-}

@@ -1,131 +1,175 @@
 // `schedctl cluster …`: status, health, pause, resume, replicas, rebalance, finalize, recover.
 
-import type { Command } from 'commander'
 import type { MessageOutputs } from '#proto'
+import { command, type Options, required } from '../command.ts'
 import { UsageError } from '../failure.ts'
-import { clusterHealth, nodeColumns, shardColumns } from '../kinds.ts'
+import { flags, pauseEndOf } from '../flags.ts'
+import { list, nodeColumns, shardColumns, state } from '../kinds.ts'
 import { followOperation } from '../operation-wait.ts'
-import type { Json, Output } from '../output.ts'
-import { runCommand, type Session } from '../session.ts'
-import { registerFinalize } from './cluster-finalize.ts'
-import { registerHealth } from './cluster-health.ts'
-import { registerPause } from './cluster-pause.ts'
-import { registerRecover } from './cluster-recover.ts'
+import { jsonOf } from '../output.ts'
+import type { Session } from '../session.ts'
+import { groupName, healthCommand } from './cluster-health.ts'
+import { nodeIdOf } from './node.ts'
 
-export function registerCluster(program: Command): void {
-  const cluster = program.command('cluster').description('the cluster: nodes, shards, health')
-  cluster
-    .command('status')
-    .description('show health and nodes; with -o wide the shards, too')
-    .action((_: object, command: Command) => runCommand(command, status))
-  registerHealth(cluster)
-  registerPause(cluster)
-  registerFinalize(cluster)
-  registerRecover(cluster)
-  spreading(cluster.command('replicas <count>'))
-    .description('change how many replicas each shard has: 1, 3 or 5')
-    .addHelpText('after', '\nExample:\n  schedctl cluster replicas 5 --dry-run')
-    .action((count: string, options: RebalanceOptions, command: Command) =>
-      runCommand(command, (s) => changeReplicas(s, count, options)),
-    )
-  spreading(cluster.command('rebalance'))
-    .description('spread replicas over zones and nodes, and leaders over nodes')
-    .option('--leaders-only', 'no replica moves')
-    .action((options: RebalanceOptions, command: Command) =>
-      runCommand(command, (s) => rebalance(s, options)),
-    )
+const moveOptions = {
+  '--dry-run': 'show the planned moves without making them',
+  '--max-parallel <count>': { help: 'shards to change at the same time', default: '1' },
+  ...flags.wait,
+  ...flags.requestId,
 }
 
-type Planned = MessageOutputs['RebalanceClusterResponse']
-
-/** Of what is done shard by shard. */
-function spreading(command: Command): Command {
-  return command
-    .option('--dry-run', 'show what would change')
-    .option('--max-parallel <count>', 'shards that change at the same time', '1')
-    .option('--wait', 'until it is done')
-    .option('--request-id <id>', 'of an earlier run of this command: nothing is done twice')
+const recoverOptions = {
+  '--lost <nodes>': required('nodes that will never come back, comma-separated'),
+  '--dry-run': 'show the plan and the data that may be lost',
+  '--accept-loss': 'confirm the loss of data that only the lost nodes had',
+  ...flags.requestId,
 }
 
-interface RebalanceOptions {
-  readonly leadersOnly?: boolean
-  readonly dryRun?: boolean
-  readonly maxParallel: string
-  readonly wait?: boolean
-  readonly requestId?: string
-}
+export const clusterCommands = [
+  command({ usage: 'status', summary: 'show health and nodes; -o wide adds shards', run: status }),
+  healthCommand,
+  command({
+    usage: 'pause',
+    summary: 'stop starting tasks everywhere; new tasks are accepted and wait',
+    options: { ...flags.reason, ...flags.pauseEnd, ...flags.requestId },
+    examples: ['cluster pause --reason "the database is down" --for 30m', 'cluster resume'],
+    async run({ write, out }, options) {
+      const { until, suffix } = pauseEndOf(options)
+      const response = await write('PauseCluster', { reason: options.reason ?? '', until })
+      if (await out.document(await jsonOf('PauseClusterResponse', response))) return
+      out.line(`cluster paused${suffix}; attempts in flight continue`)
+      if (response.unheardNodeIds.length === 0) return
+      out.note(
+        `node ${response.unheardNodeIds.join(', ')} did not confirm the pause: if it is running, ` +
+          'it may start tasks until it learns of the pause',
+      )
+    },
+  }),
+  command({
+    usage: 'resume',
+    summary: 'start tasks again, slowly at first',
+    options: flags.requestId,
+    async run({ write, out }) {
+      await write('ResumeCluster', {})
+      if (await out.document({})) return
+      out.line('cluster resumed; waiting tasks start over the next few seconds')
+    },
+  }),
+  command({
+    usage: 'finalize',
+    summary: 'finish an upgrade: enable the features of the version that all nodes run',
+    options: { '--to <version>': 'refuse unless all nodes run this version', ...flags.requestId },
+    examples: ['cluster finalize --to 0.2.0'],
+    notes:
+      'This cannot be undone. Once a cluster has been finalized, the features of each newer\n' +
+      'version stay off until it is finalized too; until then every node can be rolled back.',
+    async run({ write, out }, { to: version = '' }) {
+      const response = await write('FinalizeUpgrade', { version })
+      if (await out.document(await jsonOf('FinalizeUpgradeResponse', response))) return
+      out.line(`the cluster now uses the features of schedd ${response.clusterVersion}`)
+    },
+  }),
+  command({
+    usage: 'recover',
+    summary: 'recover shards that have permanently lost a majority of their replicas',
+    options: recoverOptions,
+    examples: ['cluster recover --lost 1,2 --dry-run', 'cluster recover --lost 1,2 --accept-loss'],
+    notes: 'Only for nodes whose data is gone. If a node can be restarted, that loses nothing.',
+    run: recover,
+  }),
+  command({
+    usage: 'replicas <count>',
+    summary: 'change the replication factor: 1, 3 or 5',
+    options: moveOptions,
+    examples: ['cluster replicas 5 --dry-run'],
+    async run(session, { dryRun = false, ...options }, count) {
+      const maxParallel = positive(options.maxParallel)
+      const request = { replicationFactor: positive(count), dryRun, maxParallel }
+      await followMoves(session, await session.write('ChangeReplicationFactor', request), options)
+    },
+  }),
+  command({
+    usage: 'rebalance',
+    summary: 'spread replicas over zones and nodes, and leaders over nodes',
+    options: { ...moveOptions, '--leaders-only': 'move leaders but no replicas' },
+    async run(session, { leadersOnly = false, dryRun = false, ...options }) {
+      const request = { leadersOnly, dryRun, maxParallel: positive(options.maxParallel) }
+      await followMoves(session, await session.write('RebalanceCluster', request), options)
+    },
+  }),
+]
 
-async function rebalance(session: Session, options: RebalanceOptions): Promise<void> {
-  const { leadersOnly = false, dryRun = false, requestId } = options
-  const request = { leadersOnly, dryRun, maxParallel: countOf(options.maxParallel) }
-  await follow(session, await session.call('RebalanceCluster', request, { requestId }), options)
-}
-
-async function changeReplicas(
-  session: Session,
-  count: string,
-  options: RebalanceOptions,
-): Promise<void> {
-  const { dryRun = false, requestId } = options
-  const maxParallel = countOf(options.maxParallel)
-  const request = { replicationFactor: countOf(count), dryRun, maxParallel }
-  const answer = await session.call('ChangeReplicationFactor', request, { requestId })
-  await follow(session, answer, options)
-}
-
-function countOf(text: string): number {
+function positive(text: string): number {
   const count = Number(text)
   if (Number.isInteger(count) && count >= 1) return count
-  throw new UsageError(`"${text}" is not a count`, 'give 1 or more', 'see --help')
+  throw new UsageError(`"${text}" is not a count`, 'it must be 1 or more', 'see --help')
 }
 
-async function follow(
+type Plan = MessageOutputs['RebalanceClusterResponse']
+
+async function followMoves(
   session: Session,
-  { operation, moves }: Planned,
-  { wait = false }: RebalanceOptions,
+  plan: Plan,
+  options: Options<typeof flags.wait>,
 ): Promise<void> {
   const { out } = session
-  if (out.format === 'table' || out.format === 'wide') {
-    if (moves.length === 0) out.line('the cluster is well placed as it is')
-    for (const move of moves) out.line(`shard ${move.shardId}: ${wayOf(move)} (${move.reason})`)
+  if (out.isTable) {
+    if (plan.moves.length === 0) out.line('the cluster is already balanced')
+    for (const one of plan.moves) out.line(`shard ${one.shardId}: ${moveText(one)} (${one.reason})`)
   }
-  if (operation !== null) await followOperation(session, operation, wait)
+  if (plan.operation !== null) await followOperation(session, plan, options)
 }
 
-function wayOf(move: Planned['moves'][number]): string {
-  const { fromNodeId: from, toNodeId: to, leadership } = move
-  if (from === 0) return `a replica more, on node ${to}`
-  if (to === 0) return `a replica less, on node ${from}`
+function moveText({ fromNodeId: from, toNodeId: to, leadership }: Plan['moves'][number]): string {
+  if (from === 0) return `add a replica on node ${to}`
+  if (to === 0) return `remove the replica on node ${from}`
   return `${leadership ? 'leadership' : 'replica'} from node ${from} to node ${to}`
 }
 
-async function status(session: Session): Promise<void> {
-  const { out } = session
-  const answer = await session.call('GetClusterStatus', {})
-  const { toJson } = await import('#proto')
-  const json = toJson('GetClusterStatusResponse', answer) as Json
+async function status({ call, out }: Session): Promise<void> {
+  const response = await call('GetClusterStatus', {})
+  const json = await jsonOf('GetClusterStatusResponse', response)
   if (await out.document(json)) return
-  if (out.format !== 'name') printTables(out, json)
-  else for (const node of itemsOf(json['nodes'])) out.line(`node/${String(node['nodeId'])}`)
-}
-
-const itemsOf = (value: unknown): readonly Json[] => (value ?? []) as readonly Json[]
-
-const clusterName = ({ clusterId }: Json): string =>
-  typeof clusterId === 'string' ? `cluster ${clusterId}` : 'cluster'
-
-function printTables(out: Output, status: Json): void {
-  const nodes = itemsOf(status['nodes'])
-  const alive = nodes.filter((node) => node['alive'] === true).length
-  const shards = Number(status['shardCount'] ?? 0)
-  const copies = Number(status['replicationFactor'] ?? 0)
-  const health = clusterHealth(status, out.show)
-  const living = `${alive} of ${nodes.length} nodes alive`
-  out.line(`${clusterName(status)}: ${health}, ${living}, ${shards} shards × ${copies} replicas`)
-  for (const warning of (status['warnings'] ?? []) as readonly string[]) out.line(`! ${warning}`)
+  const { clusterId, nodes, shardCount, replicationFactor, warnings } = response
+  if (out.format === 'name') {
+    for (const { nodeId } of nodes) out.line(`node/${nodeId}`)
+    return
+  }
+  const name = `cluster ${clusterId}`.trimEnd()
+  const health = state('CLUSTER_HEALTH_', json['health'], out.show)
+  const alive = `${nodes.filter((node) => node.alive).length} of ${nodes.length} nodes alive`
+  out.line(`${name}: ${health}, ${alive}, ${shardCount} shards × ${replicationFactor} replicas`)
+  for (const warning of warnings) out.line(`! ${warning}`)
   out.line('')
-  out.table({ columns: nodeColumns }, nodes, [])
+  out.table({ columns: nodeColumns }, list(json['nodes']))
   if (out.format !== 'wide') return
   out.line('')
-  out.table({ columns: shardColumns }, itemsOf(status['shards']), [])
+  out.table({ columns: shardColumns }, list(json['shards']))
+}
+
+async function recover(
+  { write, out }: Session,
+  { lost, dryRun = false, acceptLoss = false }: Options<typeof recoverOptions>,
+): Promise<void> {
+  if (!dryRun && !acceptLoss) {
+    throw new UsageError(
+      'recovery loses the data that only the lost nodes had',
+      'nothing was done',
+      'review it with --dry-run, then pass --accept-loss',
+    )
+  }
+  const lostNodeIds = lost.split(',').map(nodeIdOf)
+  const response = await write('RecoverCluster', { lostNodeIds, dryRun, acceptLoss })
+  if (await out.document(await jsonOf('RecoverClusterResponse', response))) return
+  for (const { shardId, nodeId, empty, rebuiltNodeIds: others, loss } of response.groups) {
+    const rebuilt = others.length === 0 ? '' : `, rebuilt on node ${others.join(', ')}`
+    const how = empty ? `starts empty on node ${nodeId}` : `continues from node ${nodeId}${rebuilt}`
+    out.line(`${groupName(shardId)}: ${how}; may be lost: ${loss}`)
+  }
+  if (dryRun) return
+  out.note(
+    'the remaining nodes restart now; "schedctl cluster status" shows when they are ready. ' +
+      'Replace a lost node by starting it with an empty data directory, or remove it with ' +
+      '"schedctl node remove --force"',
+  )
 }

@@ -1,6 +1,4 @@
-// `schedctl completion <shell>`: what a shell loads so that the Tab key knows schedctl.
-// Owns: the command, and the hidden one that the shells call.  Does not: know what could be
-// written (completion/candidates.ts).
+// `schedctl completion <shell>`, and the hidden command that the completion scripts call.
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,16 +7,16 @@ import { Argument, type Command } from 'commander'
 const shells = ['bash', 'zsh', 'fish'] as const
 
 const help = `
-For this shell, and for all to come:
+To enable it:
   source <(schedctl completion bash)       # in ~/.bashrc
-  source <(schedctl completion zsh)        # in ~/.zshrc, behind compinit
+  source <(schedctl completion zsh)        # in ~/.zshrc, after compinit
   schedctl completion fish | source        # in ~/.config/fish/config.fish`
 
 export function registerCompletion(program: Command): void {
   program
     .command('completion')
-    .description('what a shell loads to complete commands, options and ids with Tab')
-    .addArgument(new Argument('<shell>', 'which one').choices(shells))
+    .description('print a shell script that completes commands, options and ids')
+    .addArgument(new Argument('<shell>', 'the shell').choices(shells))
     .addHelpText('after', help)
     .action((shell: string) => {
       const file = join(import.meta.dirname, '..', 'completion', `schedctl.${shell}`)

@@ -1,85 +1,63 @@
-// `schedctl export`, `apply`, `diff`: resources as text, to be kept in version control.
-// Owns: the commands, and how changes are shown.  Does not: read files (resource-files.ts), compare
-// (the server does).
+// `schedctl export`, `apply` and `diff`: resources as files, for version control.
 
-import type { Command } from 'commander'
 import type { Resource__Output, ResourceChange__Output } from '#proto'
 import type { SchedulerError } from '#sdk'
-import { collect } from '../collect.ts'
+import { command, type Options, repeatable } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
-import { UsageError } from '../failure.ts'
-import type { Json, Kind } from '../output.ts'
-import { runCommand, type Session } from '../session.ts'
-import { countOf } from '../task-options.ts'
+import { flags } from '../flags.ts'
+import { jsonListOf, type Kind } from '../output.ts'
+import type { Session } from '../session.ts'
+import { countOf, kebabCase, parseName } from '../values.ts'
 
-interface ExportOptions {
-  readonly kind?: readonly string[]
-  readonly selector?: string
+export const resourceKinds = ['QUEUE', 'CALENDAR', 'CONNECTION', 'SCHEDULE', 'NAMESPACE'] as const
+
+const exportOptions = {
+  '--kind <kind>': repeatable(resourceKinds.map(kebabCase).join(', ')),
+  ...flags.selector,
 }
 
-interface ApplyOptions {
-  readonly file: readonly string[]
-  readonly dryRun?: boolean
-  readonly prune?: string
-  readonly maxDeletions?: string
-  readonly requestId?: string
-}
+const fileOptions = {
+  '-f, --file <paths...>': {
+    ...repeatable('YAML or JSON files, applied together; - for stdin'),
+    isRequired: true,
+  },
+  '--prune <labels>': 'delete unlisted resources that have these labels and a kind in the files',
+  '--max-deletions <count>': 'refuse to delete more than this many (default: 10)',
+} as const
 
-export const kindNames = ['queue', 'calendar', 'connection', 'schedule', 'namespace'] as const
+type ApplyOptions = Options<typeof fileOptions & typeof flags.validate & typeof flags.requestId>
 
-export function registerConfigResources(program: Command): void {
-  program
-    .command('export')
-    .description('print queues, calendars, connections and schedules as "apply" takes them')
-    .option('--kind <kind>', `${kindNames.join(', ')}; repeat it for more`, collect)
-    .option('-l, --selector <labels>', 'only these, for example team=a')
-    .addHelpText('after', '\nExample:\n  schedctl export > cluster.yaml')
-    .action((options: ExportOptions, command: Command) =>
-      runCommand(command, (s) => exportAll(s, options)),
-    )
-  addFileOptions(program.command('apply').description('make resources be as a file says'))
-    .option('--dry-run', 'only say what would change')
-    .option('--request-id <id>', 'of an earlier run of this command')
-    .addHelpText('after', '\nExample:\n  schedctl apply -f cluster.yaml --prune from=git')
-    .action((options: ApplyOptions, command: Command) =>
-      runCommand(command, (s) => apply(s, options)),
-    )
-  addFileOptions(
-    program.command('diff').description('say what "apply" would change; exit code 1 if anything'),
-  ).action((options: ApplyOptions, command: Command) =>
-    runCommand(command, async (session) => {
+export const resourceFileCommands = [
+  command({
+    usage: 'export',
+    summary: 'print queues, calendars, connections and schedules for "apply"',
+    options: exportOptions,
+    examples: ['export > cluster.yaml'],
+    run: exportAll,
+  }),
+  command({
+    usage: 'apply',
+    summary: 'create and update resources to match files',
+    options: { ...fileOptions, '--dry-run': 'only show the changes', ...flags.requestId },
+    examples: ['apply -f cluster.yaml --prune from=git'],
+    run: apply,
+  }),
+  command({
+    usage: 'diff',
+    summary: 'show what "apply" would change; exit code 1 if there are changes',
+    options: fileOptions,
+    async run(session, options) {
       const changes = await applied(session, { ...options, dryRun: true })
       await show(session, changes)
       if (changes.some(isChange)) process.exitCode = exitCodes.failed
-    }),
-  )
-}
+    },
+  }),
+]
 
-function addFileOptions(command: Command): Command {
-  return command
-    .requiredOption(
-      '-f, --file <paths...>',
-      'YAML or JSON, as "export" prints it; - for stdin; all files are applied as one',
-    )
-    .option(
-      '--prune <labels>',
-      'delete what has these labels, is of a kind in the file, and is not',
-    )
-    .option('--max-deletions <count>', 'refuse to delete more; 10 if it is not given')
-}
-
-async function exportAll(session: Session, options: ExportOptions): Promise<void> {
+async function exportAll(session: Session, options: Options<typeof exportOptions>): Promise<void> {
   const { namespace, output } = session.settings
-  for (const kind of options.kind ?? []) {
-    if ((kindNames as readonly string[]).includes(kind)) continue
-    throw new UsageError(
-      `there is no kind "${kind}"`,
-      `there are ${kindNames.join(', ')}`,
-      'name one',
-    )
-  }
   const kinds = (options.kind ?? []).map(
-    (kind) => `RESOURCE_KIND_${kind.toUpperCase()}` as 'RESOURCE_KIND_QUEUE',
+    (kind) => `RESOURCE_KIND_${parseName(kind, '--kind', resourceKinds)}` as const,
   )
   const resources: Resource__Output[] = []
   let pageToken = ''
@@ -110,7 +88,7 @@ async function applied(
   session: Session,
   { file, dryRun = false, prune = '', maxDeletions, requestId }: ApplyOptions,
 ): Promise<readonly ResourceChange__Output[]> {
-  const { readResources, wrongIn } = await import('../resource-files.ts')
+  const { readResources, problemsError } = await import('../resource-files.ts')
   const { applyResources } = await import('#sdk')
   const given = await readResources(file)
   const request = {
@@ -122,14 +100,17 @@ async function applied(
   }
   try {
     const named = requestId === undefined ? request : { ...request, requestId }
-    return await applyResources((...asked) => session.call(...asked), named)
+    return await applyResources(session.call, named)
   } catch (error) {
     const { violations = [] } = error as Partial<SchedulerError>
-    const wrong = violations.map(({ field, description }) => {
+    const problems = violations.map(({ field, description }) => {
       const [, at = '', path = ''] = /^resources\[(\d+)\]\.?(.*)$/s.exec(field) ?? []
-      return { place: at === '' ? field : (given[Number(at)]?.placeOf(path) ?? field), description }
+      return {
+        location: at === '' ? field : (given[Number(at)]?.locationOf(path) ?? field),
+        description,
+      }
     })
-    throw wrong.length === 0 ? error : wrongIn(wrong)
+    throw problems.length === 0 ? error : problemsError(problems)
   }
 }
 
@@ -140,14 +121,7 @@ async function show(session: Session, changes: readonly ResourceChange__Output[]
   for (const { kind, resourceId, warnings } of changes) {
     for (const warning of warnings) out.note(`${nameOf(kind)}/${resourceId} ${warning}`)
   }
-  if (out.format !== 'table' && out.format !== 'wide') {
-    const { toJson } = await import('#proto')
-    async function* page(): AsyncGenerator<Json[]> {
-      yield changes.map((change) => toJson('ResourceChange', change) as Json)
-    }
-    await out.list(changeKind, page())
-    return
-  }
+  if (!out.isTable) return await out.list(changeKind, [await jsonListOf('ResourceChange', changes)])
   for (const change of changes.filter(isChange)) {
     const action = change.action.replace('CHANGE_ACTION_', '').toLowerCase()
     const failed = change.error === null ? '' : ` FAILED: ${change.error.message}`
@@ -162,10 +136,4 @@ async function show(session: Session, changes: readonly ResourceChange__Output[]
 const nameOf = (kind: ResourceChange__Output['kind']): string =>
   kind.replace('RESOURCE_KIND_', '').toLowerCase()
 
-const changeKind: Kind = {
-  name: 'change',
-  plural: 'changes',
-  idField: 'resourceId',
-  columns: [],
-  details: () => [],
-}
+const changeKind: Kind = { name: 'change', plural: 'changes', idField: 'resourceId', columns: [] }

@@ -1,54 +1,31 @@
 // `schedctl context …` and `schedctl config view`: named settings and where values come from.
 
 import { resolve } from 'node:path'
-import type { Command } from 'commander'
-import {
-  configPath,
-  type Configuration,
-  readConfiguration,
-  writeConfiguration,
-} from '../config-file.ts'
+import { command } from '../command.ts'
+import { configPath, readConfiguration, writeConfiguration } from '../config-file.ts'
 import { UsageError } from '../failure.ts'
 import { text } from '../kinds.ts'
 import type { Json, Kind } from '../output.ts'
-import { once } from '../pages.ts'
-import { runCommand, type Session } from '../session.ts'
-import type { GlobalFlags } from '../settings.ts'
+import type { Session } from '../session.ts'
+import { contextNamed, type GlobalFlags } from '../settings.ts'
 import { formatPairs } from '../table.ts'
-import { withoutUndefined } from '../task-options.ts'
+import { withoutUndefined } from '../values.ts'
 
-export function registerContext(program: Command): void {
-  const context = program.command('context').description('named settings: which cluster, how')
-  context
-    .command('list')
-    .description('list contexts; the current one has a star')
-    .action((_: object, command: Command) => runCommand(command, list))
-  context
-    .command('use <name>')
-    .description('make a context the current one')
-    .action((name: string, _: object, command: Command) => runCommand(command, (s) => use(s, name)))
-  context
-    .command('set <name>')
-    .description('store --endpoint, --namespace, and what else is given, under a name')
-    .action((name: string, _: object, command: Command) =>
-      runCommand(command, (s) => set(s, name, command.optsWithGlobals<GlobalFlags>())),
-    )
-  context
-    .command('delete <name>')
-    .description('forget a context')
-    .action((name: string, _: object, command: Command) =>
-      runCommand(command, (s) => remove(s, name)),
-    )
-  program
-    .command('config')
-    .description('the settings in force')
-    .command('view')
-    .description('show the settings in force')
-    .option('--show-origin', 'and where each comes from')
-    .action((options: { readonly showOrigin?: boolean }, command: Command) =>
-      runCommand(command, (s) => view(s, options.showOrigin === true)),
-    )
-}
+export const contextCommands = [
+  command({ usage: 'list', summary: 'list contexts; a star marks the current one', run: list }),
+  command({ usage: 'use <name>', summary: 'make a context the current one', run: use }),
+  command({ usage: 'set <name>', summary: 'save the given global options by name', run: set }),
+  command({ usage: 'delete <name>', summary: 'delete a context', run: remove }),
+]
+
+export const configCommands = [
+  command({
+    usage: 'view',
+    summary: 'show the effective settings',
+    options: { '--show-origin': 'also show where each value comes from' },
+    run: view,
+  }),
+]
 
 const contextKind: Kind = {
   name: 'context',
@@ -62,7 +39,6 @@ const contextKind: Kind = {
     { header: 'OUTPUT', cell: (one) => text(one['output']) },
     { header: 'TIMEOUT', cell: (one) => text(one['timeout']) },
   ],
-  details: () => [],
 }
 
 async function list({ out }: Session): Promise<void> {
@@ -73,18 +49,19 @@ async function list({ out }: Session): Promise<void> {
   })
   const remedy = '"schedctl context set <name> -e host:port" makes one'
   const none = `no contexts in ${configPath()}; ${remedy}`
-  await out.list(contextKind, once(items), none)
+  await out.list(contextKind, [items], none)
 }
 
-async function use({ out }: Session, name: string): Promise<void> {
+async function use({ out }: Session, _: object, name: string): Promise<void> {
   const configuration = await readConfiguration()
-  if (configuration.contexts[name] === undefined) throw noContext(name, configuration)
+  contextNamed(name, configuration)
   await writeConfiguration({ ...configuration, currentContext: name })
   out.line(`context/${name} is the current one`)
 }
 
-/** What was not given stays as it was. */
-async function set(session: Session, name: string, flags: GlobalFlags): Promise<void> {
+/** Settings that were not given keep their stored values. */
+async function set(session: Session, _: object, name: string): Promise<void> {
+  const flags = session.parsed.optsWithGlobals<GlobalFlags>()
   if (!/^[A-Za-z0-9_.-]{1,63}$/.test(name)) {
     throw new UsageError(
       `"${name}" is not a name for a context`,
@@ -119,31 +96,22 @@ async function set(session: Session, name: string, flags: GlobalFlags): Promise<
   session.out.note(`"schedctl context use ${name}" makes it the current one`)
 }
 
-/** Contexts are used from everywhere. */
+/** Absolute, because a context is used from any working directory. */
 function pathOf(file: string | undefined): string | undefined {
   return file === undefined || file === 'system' ? file : resolve(file)
 }
 
-async function remove({ out }: Session, name: string): Promise<void> {
+async function remove({ out }: Session, _: object, name: string): Promise<void> {
   const configuration = await readConfiguration()
-  if (configuration.contexts[name] === undefined) throw noContext(name, configuration)
-  const { [name]: _, ...contexts } = configuration.contexts
+  contextNamed(name, configuration)
+  const { [name]: _deleted, ...contexts } = configuration.contexts
   const { currentContext } = configuration
   const current = currentContext === undefined || currentContext === name ? {} : { currentContext }
   await writeConfiguration({ ...current, contexts })
   out.line(`context/${name} deleted`)
 }
 
-function noContext(name: string, { contexts }: Configuration): UsageError {
-  const names = Object.keys(contexts)
-  return new UsageError(
-    `there is no context "${name}"`,
-    names.length === 0 ? `${configPath()} has none` : `there are: ${names.join(', ')}`,
-    'name one of those, or make one with "schedctl context set"',
-  )
-}
-
-async function view({ out, settings }: Session, showOrigin: boolean): Promise<void> {
+async function view({ out, settings }: Session, { showOrigin = false }): Promise<void> {
   const { origins, contextName } = settings
   if (await out.document({ file: configPath(), context: contextName, settings: origins })) return
   const pairs = Object.entries(origins).map(([name, { value, origin }]): [string, string] => [

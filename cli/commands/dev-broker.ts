@@ -1,9 +1,11 @@
-// A Redis for `schedctl dev --demo`, if this machine has one: tasks end there as messages.
-// Owns: its process, and reading what comes.  Does not: install anything.
+// Starts a Redis for `schedctl dev --demo`, if one is installed, and reads the messages it
+// receives.
 
 import { type ChildProcess, spawn } from 'node:child_process'
-import { createServer } from 'node:net'
+import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
 import { createInterface } from 'node:readline'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { SchedulerClient, TaskInput } from '#sdk'
 
 const stream = 'demo'
@@ -23,7 +25,7 @@ export interface DevMessage {
   readonly dueMs: number
 }
 
-/** Undefined: there is no `redis-server` here, or it does not run. */
+/** Undefined if `redis-server` is not installed or does not start. */
 export async function startDevBroker(options: {
   readonly client: SchedulerClient
   readonly onMessage: (message: DevMessage) => void
@@ -31,13 +33,9 @@ export async function startDevBroker(options: {
   const port = await freePort()
   const args = ['--port', `${port}`, '--bind', '127.0.0.1', '--save', '', '--appendonly', 'no']
   const server = spawn('redis-server', args, { stdio: 'ignore' })
-  const isMissing = new Promise<boolean>((resolve) => {
-    server.once('error', () => resolve(true))
-    server.once('spawn', () => resolve(false))
-  })
-  if (await isMissing) return undefined
-  const isThere = await connected(options.client, port)
-  if (!isThere) {
+  const isSpawned = await once(server, 'spawn').then(Boolean, () => false)
+  if (!isSpawned) return undefined
+  if (!(await connected(options.client, port))) {
     server.kill()
     return undefined
   }
@@ -47,12 +45,13 @@ export async function startDevBroker(options: {
     target: { connection: connectionId, redisStream: { key: stream } },
     async stop(): Promise<void> {
       reader.stop()
-      await ended(server)
+      server.kill()
+      await once(server, 'close')
     },
   }
 }
 
-/** Names the broker to the cluster, and waits until a node reaches it. */
+/** Registers the connection, and waits until a node reaches the broker. */
 async function connected(client: SchedulerClient, port: number): Promise<boolean> {
   const addresses = [`127.0.0.1:${port}`]
   try {
@@ -64,12 +63,12 @@ async function connected(client: SchedulerClient, port: number): Promise<boolean
   for (let tries = 0; tries < startTries; tries += 1) {
     const { error } = await client.connections.test(connectionId)
     if (error === undefined) return true
-    await new Promise((resolve) => setTimeout(resolve, tryAgainMs))
+    await sleep(tryAgainMs)
   }
   return false
 }
 
-/** By the client that comes with the server: one process for each message or more. */
+/** Uses `redis-cli`, which ships with the server: one process per message. */
 function readMessages(
   port: number,
   onMessage: (message: DevMessage) => void,
@@ -123,19 +122,10 @@ function entryOf(text: string): { readonly id: string; readonly message: DevMess
   }
 }
 
-async function ended(server: ChildProcess): Promise<void> {
-  const closed = new Promise<void>((resolve) => server.once('close', () => resolve()))
-  server.kill()
-  await closed
-}
-
-function freePort(): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const probe = createServer()
-    probe.once('error', reject)
-    probe.listen(0, '127.0.0.1', () => {
-      const address = probe.address()
-      probe.close(() => resolve(typeof address === 'object' ? (address?.port ?? 0) : 0))
-    })
-  })
+async function freePort(): Promise<number> {
+  const probe = createServer().listen(0, '127.0.0.1')
+  await once(probe, 'listening')
+  const { port } = probe.address() as AddressInfo
+  await once(probe.close(), 'close')
+  return port
 }

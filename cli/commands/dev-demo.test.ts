@@ -1,4 +1,4 @@
-// If this breaks, the first thing a newcomer sees wraps, or greets with a lateness that is none.
+// If this breaks, the first thing a newcomer sees wraps, or shows downtime as dispatch delay.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

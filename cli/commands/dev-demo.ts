@@ -1,7 +1,5 @@
-// The live part of `schedctl dev --demo`: a receiver, a worker, a broker where there is one, some
-// tasks, a schedule, and every delivery as a line.
-// Owns: its HTTP server, worker and client.  Does not: pretend; what is shown was fired by the
-// cluster.
+// The demo of `schedctl dev --demo`: a receiver, a worker, a broker if available, some tasks and a
+// schedule. Every line that it prints is a real delivery by the cluster.
 
 import { createServer, type IncomingMessage, type Server } from 'node:http'
 import { styleText } from 'node:util'
@@ -13,10 +11,10 @@ const taskCount = 9
 const taskGapMs = 2_000
 const scheduleId = 'demo-every-5s'
 const scheduleEveryMs = 5_000
-/** Where schedctl looks when nobody says otherwise. */
+/** The endpoint that schedctl uses by default. */
 const defaultEndpoint = '127.0.0.1:7400'
 
-/** Then the head of the table comes again, with the address of the dashboard: it stays in sight. */
+/** The header and the dashboard's address are repeated, so that they stay on screen. */
 const rowsPerHead = 15
 
 export interface DemoOptions {
@@ -59,7 +57,7 @@ export async function runDemo(options: DemoOptions): Promise<{ stop(): Promise<v
   say(`registered ${taskCount} tasks, the first due in ${taskGapMs / 1_000} s`)
   say(
     existed
-      ? `the schedule "${scheduleId}" is still there from an earlier run: it goes on`
+      ? `the schedule "${scheduleId}" from an earlier run continues`
       : `created the schedule "${scheduleId}"`,
   )
   say('')
@@ -99,7 +97,7 @@ async function createTasks(
   if (failed?.error !== undefined) throw failed.error
 }
 
-/** Returns whether it was there already. */
+/** Returns whether the schedule already existed. */
 async function createSchedule(client: SchedulerClient, url: string): Promise<boolean> {
   try {
     await client.createSchedule({
@@ -128,7 +126,7 @@ function nextSteps(url: string, { pid, endpoints, dashboard }: DemoOptions): str
   ]
 }
 
-/** A line of a terminal has 80 columns: lateness takes the last nine. */
+/** Fits 80 columns, of which the dispatch delay takes the last nine. */
 const widths = [14, 9, 37, 9, 0] as const
 
 function row(cells: readonly string[]): string {
@@ -152,7 +150,7 @@ export interface Delivered {
   readonly dueMs: number
 }
 
-/** Returns what shows a delivery; `nowMs` is for tests. */
+/** Returns a function that prints a delivery; `nowMs` is for tests. */
 export function tableOf(
   { say, dashboard }: Pick<DemoOptions, 'say' | 'dashboard'>,
   nowMs: () => number = Date.now,
@@ -175,7 +173,7 @@ function line(
   { startedMs, nowMs }: { readonly startedMs: number; readonly nowMs: number },
 ): string {
   const arrived = new Date(nowMs).toISOString().slice(11, 23)
-  // Of an earlier run: how late it is says how long nothing ran, and nothing of the cluster.
+  // The delay of a task from an earlier run measures the downtime, not the cluster.
   if (dueMs < startedMs) return row([arrived, by, taskId, 'due while stopped'])
   const lateMs = nowMs - dueMs
   const colour = lateMs < 0 || lateMs > 1_000 ? 'red' : lateMs > 100 ? 'yellow' : 'green'

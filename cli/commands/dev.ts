@@ -1,9 +1,11 @@
 // `schedctl dev`: a three-node cluster on this machine, with `--demo` a receiver and live tasks.
-// Owns: nothing that outlives it but the data directory, which the next start finds again.
+// Only the data directory outlives it, and the next start reuses that.
 
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Command } from 'commander'
+import { errorMessage } from '../failure.ts'
 
 interface DevOptions {
   readonly nodes: string
@@ -12,16 +14,16 @@ interface DevOptions {
   readonly demo?: boolean
 }
 
-/** A node that ended by itself (or was killed to see what happens) comes back after this. */
-/** Behind the first port: where the demo's receiver listens. */
+/** The demo's receiver listens this far above the first port. */
 const demoPortOffset = 90
+/** A node that exits, or is killed as an experiment, is restarted after this. */
 const restartDelayMs = 10_000
 
 export function registerDev(program: Command): void {
   program
     .command('dev')
     .description('run a local cluster of three nodes')
-    .option('--nodes <count>', 'nodes', '3')
+    .option('--nodes <count>', 'number of nodes: 1, 3 or 5', '3')
     .option('--port <port>', 'first port; node i uses port + 10 i and the two after it', '7400')
     .option('--directory <path>', 'data directory', join('.schedd', 'dev'))
     .option('--demo', 'start a webhook receiver and fire tasks at it')
@@ -51,26 +53,27 @@ async function dev(options: DevOptions): Promise<number> {
     await Promise.race([cluster.start(), ended])
   } catch (error) {
     await cluster.close()
-    process.stderr.write(`the cluster did not start: ${messageOf(error)}\n`)
+    process.stderr.write(`the cluster did not start: ${errorMessage(error)}\n`)
     return 1
   }
   const dashboard = `http://${cluster.nodes[0]?.admin ?? ''}/`
   const stopped = { value: false }
   for (const node of cluster.processes) {
-    const { zone, client, admin } = cluster.nodes[node.id - 1] ?? {
-      zone: '',
-      client: '',
-      admin: '',
-    }
+    const { zone, client, admin } = cluster.nodes[node.id - 1] ?? {}
     say(`  node ${node.id}  ${zone}  grpc ${client}  http ${admin}  pid ${node.pid ?? '?'}`)
     watchNode({ node, say, stopped })
   }
   say(`  dashboard ${dashboard}`)
   let demo: { stop(): Promise<void> } | undefined
   try {
-    if (options.demo === true) demo = await startDemo(cluster, { say, port, dashboard })
+    if (options.demo === true) {
+      const { runDemo } = await import('./dev-demo.ts')
+      const { endpoints, processes } = cluster
+      const receiverPort = port + demoPortOffset
+      demo = await runDemo({ say, dashboard, endpoints, receiverPort, pid: processes[0]?.pid })
+    }
   } catch (error) {
-    // The nodes would be brought back for ever, by a process that does nothing else.
+    // Otherwise this process would keep restarting the nodes forever.
     stopped.value = true
     await cluster.close()
     process.stderr.write(`the demo did not start: ${whyOf(error, port + demoPortOffset)}\n`)
@@ -87,28 +90,6 @@ async function dev(options: DevOptions): Promise<number> {
   return 0
 }
 
-async function startDemo(
-  cluster: {
-    readonly endpoints: string[]
-    readonly processes: readonly { pid: number | undefined }[]
-  },
-  options: {
-    readonly say: (text: string) => void
-    readonly port: number
-    readonly dashboard: string
-  },
-): Promise<{ stop(): Promise<void> }> {
-  const { runDemo } = await import('./dev-demo.ts')
-  const pid = cluster.processes[0]?.pid
-  const { port, ...shown } = options
-  return await runDemo({
-    ...shown,
-    endpoints: cluster.endpoints,
-    receiverPort: port + demoPortOffset,
-    pid,
-  })
-}
-
 interface WatchedNode {
   readonly id: number
   readonly pid: number | undefined
@@ -117,7 +98,7 @@ interface WatchedNode {
   event(name: string): Promise<unknown>
 }
 
-/** Says when a node ends and brings it back, as an init system would. */
+/** Reports a node's exit and restarts it, as an init system would. */
 function watchNode(options: {
   readonly node: WatchedNode
   readonly say: (text: string) => void
@@ -129,14 +110,14 @@ function watchNode(options: {
     if (stopped.value) return
     const seconds = restartDelayMs / 1_000
     say(`  node ${node.id} ended (${how}); the others go on. It comes back in ${seconds} s`)
-    await new Promise((wait) => setTimeout(wait, restartDelayMs))
+    await sleep(restartDelayMs)
     if (stopped.value) return
     node.start()
     watchNode(options)
     await node.event('ready')
     say(`  node ${node.id} is back (pid ${node.pid ?? '?'}) and has caught up`)
   }
-  watch().catch((error: unknown) => say(`  node ${node.id}: ${messageOf(error)}`))
+  watch().catch((error: unknown) => say(`  node ${node.id}: ${errorMessage(error)}`))
 }
 
 function untilInterrupted(): Promise<void> {
@@ -153,12 +134,9 @@ function usage(message: string): number {
 
 function whyOf(error: unknown, receiverPort: number): string {
   const { code } = error as { readonly code?: string }
-  if (code !== 'EADDRINUSE') return messageOf(error)
+  if (code !== 'EADDRINUSE') return errorMessage(error)
   return (
     `port ${receiverPort} is taken, where it receives webhooks.\n` +
     'Is another one running? End it, or choose other ports with --port'
   )
 }
-
-const messageOf = (error: unknown): string =>
-  error instanceof Error ? error.message : String(error)

@@ -1,51 +1,70 @@
-// `schedctl events`: what happened, and with --watch what happens.
+// `schedctl events`, `watch` and `audit`: the event log, its live stream, and the audit log.
 
-import type { Command } from 'commander'
+import { command, type Options } from '../command.ts'
 import { UsageError } from '../failure.ts'
-import type { Json, Kind } from '../output.ts'
-import { eventKind } from '../resource-kinds.ts'
-import { runCommand, type Session } from '../session.ts'
-import { countOf } from '../task-options.ts'
+import { flags } from '../flags.ts'
+import type { Json } from '../output.ts'
+import { auditKind, eventKind } from '../resource-kinds.ts'
+import type { Session } from '../session.ts'
+import { countOf, withoutUndefined } from '../values.ts'
 
-interface EventOptions {
-  readonly watch?: boolean
-  readonly type?: string
-  readonly task?: string
-  readonly schedule?: string
-  readonly limit: string
-  readonly allNamespaces?: boolean
-  readonly resume?: string
+const eventOptions = {
+  '--type <types>': 'filter by types, for example task_failed,schedule_paused',
+  '--task <id>': 'only events of this task',
+  '--schedule <id>': 'only events of this schedule and its tasks',
+  ...flags.limit('100'),
+  '--resume <token>': 'when watching: continue after this token (from -o json)',
+  '-A, --all-namespaces': 'include all namespaces and the cluster itself',
 }
 
-export function registerEvents(program: Command): void {
-  const act = (options: EventOptions, command: Command): Promise<void> =>
-    runCommand(command, (s) => {
-      const limited = command.getOptionValueSource('limit') !== 'default'
-      const follows = options.watch === true || command.name() === 'watch'
-      return follows ? watch(s, options, limited) : list(s, options)
-    })
-  const events = program
-    .command('events')
-    .description('what happened, the newest first; with --watch what happens, as it does')
-    .option('-w, --watch', 'follow; Ctrl-C ends it')
-  addEventOptions(events).action(act)
-  const follow = program.command('watch').description('what happens, as it does: events --watch')
-  addEventOptions(follow)
-    .addHelpText('after', '\nExample:\n  schedctl watch --type task_failed,queue_paused')
-    .action(act)
-}
+type EventOptions = Options<typeof eventOptions>
 
-function addEventOptions(command: Command): Command {
-  return command
-    .option('--type <types>', 'only these, separated by commas: task_failed,schedule_paused')
-    .option('--task <id>', 'only about this task')
-    .option('--schedule <id>', 'only about this schedule and its tasks')
-    .option('--limit <count>', 'at most so many; followed: ends after them; 0: all', '100')
-    .option('--resume <token>', 'followed: go on behind this token (of -o json)')
-    .option('-A, --all-namespaces', 'of all namespaces, and of the cluster')
-}
+export const eventCommands = [
+  command({
+    usage: 'events',
+    summary: 'list recent events, newest first',
+    options: {
+      '-w, --watch': 'stream new events until Ctrl-C or a given --limit',
+      ...eventOptions,
+    },
+    async run(session, options) {
+      if (options.watch) return await watch(session, options)
+      await session.list(eventKind, 'ListEvents', 'events', {
+        namespace: options.allNamespaces ? '-' : session.namespace,
+        types: typesOf(options).map((type) => `EVENT_TYPE_${type}` as 'EVENT_TYPE_UNSPECIFIED'),
+        taskId: options.task ?? '',
+        scheduleId: options.schedule ?? '',
+      })
+    },
+  }),
+  command({
+    usage: 'watch',
+    summary: 'stream new events; same as "events --watch"',
+    options: eventOptions,
+    examples: ['watch --type task_failed,queue_paused'],
+    run: watch,
+  }),
+  command({
+    usage: 'audit',
+    summary: 'list the audit log, newest first',
+    options: {
+      '--actor <name>': 'filter by actor',
+      '--method <name>': 'filter by method or its prefix: QueueService/Pause',
+      '--resource <name>': 'filter by resource or its prefix: queues/mail',
+      ...flags.limit('100'),
+      '-A, --all-namespaces': 'include all namespaces and the cluster itself',
+    },
+    run: ({ list, namespace }, { actor = '', method = '', resource = '', allNamespaces }) =>
+      list(auditKind, 'ListAuditEvents', 'auditEvents', {
+        namespace: allNamespaces ? '' : namespace,
+        actor,
+        method: method === '' || method.startsWith('sched.') ? method : `sched.v1.${method}`,
+        resource,
+      }),
+  }),
+]
 
-/** What this version tells of. */
+/** The event types that this version emits. */
 export const eventTypes: readonly string[] = [
   ...['created', 'updated', 'claimed', 'started', 'retrying', 'completed', 'failed', 'cancelled'],
   ...['expired', 'skipped', 'redriven', 'overdue'],
@@ -77,46 +96,26 @@ function typesOf({ type = '' }: EventOptions): string[] {
   return names.map((name) => name.toUpperCase())
 }
 
-const namespaceOf = (session: Session, options: EventOptions): string =>
-  options.allNamespaces === true ? '-' : session.settings.namespace
-
-function limitOf({ limit }: EventOptions): number {
-  return countOf(limit, '--limit') || Number.POSITIVE_INFINITY
-}
-
-async function list(session: Session, options: EventOptions): Promise<void> {
-  const { toJson } = await import('#proto')
-  const max = limitOf(options)
-  async function* pages(): AsyncGenerator<Json[]> {
-    let pageToken = ''
-    let count = 0
-    do {
-      const answer = await session.call('ListEvents', {
-        namespace: namespaceOf(session, options),
-        types: typesOf(options).map((type) => `EVENT_TYPE_${type}` as 'EVENT_TYPE_UNSPECIFIED'),
-        taskId: options.task ?? '',
-        scheduleId: options.schedule ?? '',
-        pageToken,
-      })
-      const events = answer.events.slice(0, max - count)
-      count += events.length
-      pageToken = count < max ? answer.nextPageToken : ''
-      yield events.map((event) => toJson('Event', event) as Json)
-    } while (pageToken !== '')
+async function watch(session: Session, options: EventOptions): Promise<void> {
+  try {
+    await printStream(session, options)
+  } catch (error) {
+    // Ctrl-C is the normal end of a watch.
+    if (!session.signal.aborted) throw error
   }
-  await session.out.list(eventKind, pages())
 }
 
-async function watch(session: Session, options: EventOptions, limited: boolean): Promise<void> {
-  const max = limited ? limitOf(options) : Number.POSITIVE_INFINITY
-  const watched = session.watchEvents({
-    namespace: namespaceOf(session, options),
+async function printStream(session: Session, options: EventOptions): Promise<void> {
+  const isLimited = session.parsed.getOptionValueSource('limit') !== 'default'
+  const max = (isLimited && countOf(options.limit, '--limit')) || Number.POSITIVE_INFINITY
+  const watched = (await session.connect()).watchEvents({
+    namespace: options.allNamespaces ? '-' : session.namespace,
     types: typesOf(options),
-    ...(options.resume === undefined ? {} : { resumeToken: options.resume }),
+    signal: session.signal,
+    ...withoutUndefined({ resumeToken: options.resume }),
   })
-  const kind: Kind = eventKind
   let count = 0
-  let widths: readonly number[] = []
+  let widths: number[] = []
   for await (const { events, resumeToken } of watched) {
     const wanted = events
       .filter(({ taskId }) => options.task === undefined || taskId === options.task)
@@ -132,7 +131,7 @@ async function watch(session: Session, options: EventOptions, limited: boolean):
         resumeToken,
       }),
     )
-    widths = await session.out.more(kind, items, { widths, isFirst: count === 0 })
+    widths = await session.out.more(eventKind, items, widths)
     count += items.length
     if (count >= max) return
   }

@@ -1,56 +1,43 @@
-// `schedctl op …`: list, get, wait, cancel. Work that goes on after its command has ended.
+// `schedctl op …`: list, get, wait for and cancel long-running operations.
 
-import type { Command } from 'commander'
-import { jsonOf } from '../message-json.ts'
+import { command } from '../command.ts'
+import { flags } from '../flags.ts'
 import { followOperation } from '../operation-wait.ts'
-import { pagesOf } from '../pages.ts'
 import { operationKind } from '../resource-kinds.ts'
-import { runCommand, type Session } from '../session.ts'
 
-export function registerOperation(program: Command): void {
-  const op = program.command('op').description('operations: work on many tasks, with progress')
-  op.command('list')
-    .description('list operations of the namespace')
-    .option('-A, --all-namespaces', 'of all namespaces')
-    .action((options: { readonly allNamespaces?: boolean }, command: Command) =>
-      runCommand(command, (s) => list(s, options.allNamespaces === true)),
-    )
-  op.command('get <id>')
-    .description('show an operation')
-    .action((id: string, _: object, command: Command) => runCommand(command, (s) => get(s, id)))
-  op.command('wait <id>')
-    .description('follow an operation to its end; fails if it does')
-    .action((id: string, _: object, command: Command) => runCommand(command, (s) => wait(s, id)))
-  op.command('cancel <id>')
-    .description('stop an operation; what it has done stays done')
-    .action((id: string, _: object, command: Command) => runCommand(command, (s) => cancel(s, id)))
-}
-
-async function list(session: Session, all: boolean): Promise<void> {
-  const namespace = all ? '' : session.settings.namespace
-  const pages = pagesOf(async (page) => {
-    const request = { namespace, ...page }
-    const { operations, nextPageToken } = await session.call('ListOperations', request)
-    return {
-      items: await Promise.all(operations.map((one) => jsonOf('Operation', one))),
-      nextPageToken,
-    }
-  })
-  await session.out.list(operationKind, pages)
-}
-
-async function get(session: Session, operationId: string): Promise<void> {
-  const { operation } = await session.call('GetOperation', { operationId })
-  await session.out.one(operationKind, await jsonOf('Operation', operation))
-}
-
-async function wait(session: Session, operationId: string): Promise<void> {
-  const { operation } = await session.call('GetOperation', { operationId })
-  await followOperation(session, operation, true)
-}
-
-async function cancel(session: Session, operationId: string): Promise<void> {
-  const { operation } = await session.call('CancelOperation', { operationId })
-  const words = `operation/${operationId} cancelled; what it has done stays done`
-  await session.out.done(operationKind, await jsonOf('Operation', operation), words)
-}
+export const operationCommands = [
+  command({
+    usage: 'list',
+    summary: 'list the operations of the namespace',
+    options: flags.allNamespaces,
+    async run(session, { allNamespaces }) {
+      const namespace = allNamespaces ? '' : session.namespace
+      await session.list(operationKind, 'ListOperations', 'operations', { namespace })
+    },
+  }),
+  command({
+    usage: 'get <id>',
+    summary: 'show an operation',
+    async run({ call, show }, _, operationId) {
+      const { operation } = await call('GetOperation', { operationId })
+      await show(operationKind, operation)
+    },
+  }),
+  command({
+    usage: 'wait <id>',
+    summary: 'wait for an operation to finish; exit code 1 if it fails',
+    async run(session, _, operationId) {
+      const response = await session.call('GetOperation', { operationId })
+      await followOperation(session, response, { wait: true })
+    },
+  }),
+  command({
+    usage: 'cancel <id>',
+    summary: 'stop an operation; its changes so far are not undone',
+    async run({ call, done }, _, operationId) {
+      const { operation } = await call('CancelOperation', { operationId })
+      const summary = `operation/${operationId} cancelled; its changes so far are not undone`
+      await done(operationKind, operation, summary)
+    },
+  }),
+]

@@ -1,256 +1,210 @@
-// `schedctl queue …`: create, get, list, update, pause, resume, purge, delete, stats.
+// `schedctl queue …`: create, update, get, list, stats, pause, resume, purge, drain, delete.
 
-import { randomUUID } from 'node:crypto'
-import type { Command } from 'commander'
-import type { Queue__Output } from '#proto'
-import { live, sayTasks } from '../bulk-count.ts'
-import { UsageError } from '../failure.ts'
-import { addFieldOptions, fieldsOf } from '../field-options.ts'
-import { jsonOf } from '../message-json.ts'
+import { announceTasks, bulkLimitOptions, bulkOf } from '../bulk.ts'
+import { command } from '../command.ts'
+import { field, fieldsOf } from '../field-options.ts'
+import { assertChanges, flags, pauseEndOf } from '../flags.ts'
 import { followOperation } from '../operation-wait.ts'
-import type { Json } from '../output.ts'
-import { pagesOf } from '../pages.ts'
-import { pauseEndOf, type PauseOptions } from '../pause-options.ts'
-import { queueFields } from '../queue-options.ts'
+import { jsonOf } from '../output.ts'
 import { queueKind, queueStatsKind } from '../resource-kinds.ts'
-import { runCommand, type Session } from '../session.ts'
-import { numberOf } from '../task-options.ts'
+import type { Session } from '../session.ts'
+import { liveStates } from '../task-filter.ts'
 import { parseDuration } from '../times.ts'
-import { registerDrain } from './queue-drain.ts'
-import { registerKeys } from './queue-keys.ts'
 
-interface DefinitionOptions {
-  readonly etag?: string
-  readonly requestId?: string
-  readonly dryRun?: boolean
+const drainPollMs = 1_000
+
+const { text, number, count, limit, countLimit, duration, labels } = field
+const taskDefault = 'default for tasks that do not set it'
+
+const fields = {
+  '--description <text>': text('description', 'free-form description'),
+  '--label <key=value>': labels('labels', 'label for filtering'),
+  '--rate <per second>': limit(
+    'rate_limit.max_dispatches_per_second',
+    'maximum attempts started per second, across the cluster',
+  ),
+  '--burst <count>': count('rate_limit.max_burst_size', 'maximum attempts started in one burst'),
+  '--concurrency <count>': countLimit(
+    'rate_limit.max_concurrent_dispatches',
+    'maximum attempts in flight',
+  ),
+  '--key-rate <per second>': limit(
+    'default_key_limit.max_dispatches_per_second',
+    'default --rate of each concurrency key',
+  ),
+  '--key-concurrency <count>': countLimit(
+    'default_key_limit.max_concurrent_dispatches',
+    'default --concurrency of each concurrency key',
+  ),
+  '--max-tasks <count>': count('max_tasks', 'refuse new tasks while this many are waiting'),
+  '--max-attempts <count>': count('retry_policy.max_attempts', `${taskDefault}; counts the first`),
+  '--max-age <duration>': duration('retry_policy.max_age', taskDefault),
+  '--min-backoff <duration>': duration('retry_policy.min_backoff', taskDefault),
+  '--max-backoff <duration>': duration('retry_policy.max_backoff', taskDefault),
+  '--backoff-multiplier <factor>': number('retry_policy.backoff_multiplier', taskDefault),
+  '--attempt-timeout <duration>': duration('attempt_timeout', taskDefault),
+  '--start-deadline <duration>': duration('start_deadline', taskDefault),
+  '--jitter <duration>': duration('jitter.max', `${taskDefault}; the longest added delay`),
+  '--retention <duration>': duration('retention.max_age', 'how long to retain finished tasks'),
+  '--keep <count>': count('retention.max_count', 'maximum finished tasks to retain'),
+  '--dlq-retention <duration>': duration('dead_letter_policy.retention', 'dead letter retention'),
+  '--dlq-keep <count>': count('dead_letter_policy.max_count', 'newest dead letters to retain'),
+  '--overdue-after <duration>': duration('overdue_after', 'emit an event when a task is this late'),
 }
 
-interface StatsOptions {
-  readonly watch?: boolean
-  readonly interval?: string
-}
+const definitionOptions = { ...fields, ...flags.requestId, ...flags.validate }
 
-interface DeleteOptions {
-  readonly force?: boolean
-  readonly wait?: boolean
-  readonly ifExists?: boolean
-  readonly etag?: string
-  readonly requestId?: string
-}
+export const queueCommands = [
+  command({
+    usage: 'create <id>',
+    summary: 'create a queue',
+    options: definitionOptions,
+    examples: ['queue create mail --rate 50 --max-attempts 5'],
+    async run({ write, done, out, namespace }, { dryRun = false, ...options }, queueId) {
+      const queue = { namespace, queueId, ...fieldsOf(fields, options, { isNew: true }).message }
+      const response = await write('CreateQueue', { queue, validateOnly: dryRun })
+      if (dryRun) out.note(`queue ${queueId} would be created (dry run)`)
+      else await done(queueKind, response.queue, `queue/${queueId} created`)
+    },
+  }),
+  command({
+    usage: 'update <id>',
+    summary: 'change the given fields of a queue',
+    options: { ...definitionOptions, ...flags.etag },
+    async run({ write, done, out, namespace }, options, queueId) {
+      const { dryRun: validateOnly = false, etag = '' } = options
+      const { message, paths } = fieldsOf(fields, options)
+      assertChanges(paths, '--rate 10')
+      const queue = { ...message, namespace, queueId, etag }
+      const response = await write('UpdateQueue', { queue, updateMask: { paths }, validateOnly })
+      if (validateOnly) out.note(`queue ${queueId} would be changed (dry run)`)
+      else await done(queueKind, response.queue, `queue/${queueId} changed: ${paths.join(', ')}`)
+    },
+  }),
+  command({
+    usage: 'get <id>',
+    summary: 'show a queue',
+    async run({ call, show, namespace }, _, queueId) {
+      const { queue } = await call('GetQueue', { namespace, queueId, view: 'VIEW_FULL' })
+      await show(queueKind, queue)
+    },
+  }),
+  command({
+    usage: 'list',
+    summary: 'list queues',
+    options: flags.selector,
+    run: ({ list, namespace }, { selector = '' }) =>
+      list(queueKind, 'ListQueues', 'queues', { namespace, filter: { labelSelector: selector } }),
+  }),
+  command({
+    usage: 'stats <id>',
+    summary: 'show the backlog and throughput of a queue',
+    options: {
+      '-w, --watch': 'print a row at every interval until Ctrl-C',
+      '--interval <duration>': { help: 'time between rows', default: '2s' },
+    },
+    async run({ call, out, interrupted, namespace }, { watch, interval }, queueId) {
+      const intervalMs = parseDuration(interval, '--interval')
+      let widths: number[] = []
+      do {
+        const { stats } = await call('GetQueueStats', { namespace, queueId })
+        const row = { queueId, ...(await jsonOf('QueueStats', stats)) }
+        if (!watch) return await out.one(queueStatsKind, row)
+        widths = await out.more(queueStatsKind, [row], widths)
+      } while (!(await interrupted(intervalMs)))
+    },
+  }),
+  command({
+    usage: 'pause <id>',
+    summary: "stop starting the queue's tasks; new tasks are accepted and wait",
+    options: { ...flags.reason, ...flags.pauseEnd, ...flags.requestId },
+    examples: ['queue pause mail --reason "down" --for 10m'],
+    async run({ write, done, namespace }, { reason = '', ...options }, queueId) {
+      const { until, suffix } = pauseEndOf(options)
+      const { queue } = await write('PauseQueue', { namespace, queueId, reason, until })
+      await done(queueKind, queue, `queue/${queueId} paused${suffix}; attempts in flight continue`)
+    },
+  }),
+  command({
+    usage: 'resume <id>',
+    summary: "start the queue's tasks again",
+    options: flags.requestId,
+    async run({ write, done, namespace }, _, queueId) {
+      const { queue } = await write('ResumeQueue', { namespace, queueId })
+      await done(queueKind, queue, `queue/${queueId} resumed`)
+    },
+  }),
+  command({
+    usage: 'purge <id>',
+    summary: 'cancel every task that waits in a queue',
+    options: bulkLimitOptions,
+    async run(session, options, queueId) {
+      const request = { namespace: session.namespace, queueId, options: bulkOf(options) }
+      await announceCancellation(session, queueId)
+      await followOperation(session, await session.call('PurgeQueue', request), options)
+    },
+  }),
+  command({
+    usage: 'drain <id>',
+    summary: 'stop accepting new tasks; existing tasks still run',
+    options: { ...flags.reason, '--wait': 'wait until the queue is empty', ...flags.requestId },
+    examples: ['queue drain mail --reason "moves to mail-2" --wait'],
+    async run(session, { reason = '', wait }, queueId) {
+      const { write, done, out, namespace } = session
+      const { queue, scheduleIds } = await write('DrainQueue', { namespace, queueId, reason })
+      if (scheduleIds.length > 0) {
+        const remedy = 'pause or change them, or it will never be empty'
+        out.note(`schedules still send their runs to it: ${scheduleIds.join(', ')}; ${remedy}`)
+      }
+      if (wait) await untilEmpty(session, queueId)
+      const state = wait ? 'is empty' : 'is draining'
+      await done(queueKind, queue, `queue/${queueId} ${state} and takes no new tasks`)
+    },
+  }),
+  command({
+    usage: 'undrain <id>',
+    summary: 'accept new tasks again',
+    options: flags.requestId,
+    async run({ write, done, namespace }, _, queueId) {
+      const { queue } = await write('UndrainQueue', { namespace, queueId })
+      await done(queueKind, queue, `queue/${queueId} takes tasks again`)
+    },
+  }),
+  command({
+    usage: 'delete <id>',
+    summary: 'delete a queue that has no unfinished tasks',
+    options: {
+      '--force': 'cancel its tasks first, in an operation; new tasks are refused meanwhile',
+      ...flags.wait,
+      ...flags.ifExists,
+      ...flags.etag,
+      ...flags.requestId,
+    },
+    async run(session, options, queueId) {
+      const { write, out, namespace } = session
+      const { force = false, ifExists: allowMissing = false, etag = '' } = options
+      if (force) await announceCancellation(session, queueId)
+      const response = await write('DeleteQueue', { namespace, queueId, force, allowMissing, etag })
+      if (response.operation === null) out.line(`queue/${queueId} deleted`)
+      else await followOperation(session, response, options)
+    },
+  }),
+]
 
-interface PurgeOptions {
-  readonly dryRun?: boolean
-  readonly max?: string
-  readonly rate?: string
-  readonly wait?: boolean
-  readonly requestId?: string
-}
+const announceCancellation = (session: Session, queueId: string): Promise<void> =>
+  announceTasks(session, { queues: [queueId] }, { verb: 'cancels', states: liveStates })
 
-function addDefinitionOptions(command: Command): Command {
-  return addFieldOptions(command, queueFields)
-    .option('--request-id <id>', 'of an earlier run of this command: nothing is done twice')
-    .option('--dry-run', 'only check')
-}
-
-export function registerQueue(program: Command): void {
-  const queue = program.command('queue').description('queues: where tasks wait, and their limits')
-  addDefinitionOptions(queue.command('create <id>').description('create a queue'))
-    .addHelpText('after', '\nExample:\n  schedctl queue create mail --rate 50 --max-attempts 5')
-    .action((id: string, options: DefinitionOptions, command: Command) =>
-      runCommand(command, (s) => create(s, id, options)),
-    )
-  addDefinitionOptions(queue.command('update <id>').description('change what is named'))
-    .option('--etag <etag>', 'only if the queue is as it was then')
-    .action((id: string, options: DefinitionOptions, command: Command) =>
-      runCommand(command, (s) => update(s, id, options)),
-    )
-  queue
-    .command('get <id>')
-    .description('show a queue')
-    .action((id: string, _: object, command: Command) => runCommand(command, (s) => get(s, id)))
-  queue
-    .command('list')
-    .description('list queues')
-    .option('-l, --selector <labels>', 'only these, for example team=a,!old')
-    .action((options: { readonly selector?: string }, command: Command) =>
-      runCommand(command, (s) => list(s, options.selector ?? '')),
-    )
-  registerStates(queue)
-  registerDrain(queue)
-  registerDelete(queue)
-  registerKeys(queue)
-}
-
-function registerStates(queue: Command): void {
-  queue
-    .command('stats <id>')
-    .description('show what a queue is doing: how much waits, how fast it goes')
-    .option('-w, --watch', 'again and again, a row each, until Ctrl-C')
-    .option('--interval <duration>', 'between two rows', '2s')
-    .action((id: string, options: StatsOptions, command: Command) =>
-      runCommand(command, (s) => stats(s, id, options)),
-    )
-  queue
-    .command('pause <id>')
-    .description('start no task of it; tasks are taken in and wait')
-    .option('--reason <text>', 'why, for those who look later')
-    .option('--until <time>', 'it goes on by itself then')
-    .option('--for <duration>', 'it goes on by itself after this long')
-    .option('--request-id <id>', 'of an earlier run of this command')
-    .addHelpText('after', '\nExample:\n  schedctl queue pause mail --reason "down" --for 10m')
-    .action((id: string, options: PauseOptions, command: Command) =>
-      runCommand(command, (s) => pause(s, id, options)),
-    )
-  queue
-    .command('resume <id>')
-    .description('start tasks again')
-    .option('--request-id <id>', 'of an earlier run of this command')
-    .action((id: string, options: { readonly requestId?: string }, command: Command) =>
-      runCommand(command, (s) => resume(s, id, options.requestId)),
-    )
-  queue
-    .command('purge <id>')
-    .description('cancel every task that waits in it')
-    .option('--dry-run', 'only count')
-    .option('--max <count>', 'refuse if there are more')
-    .option('--rate <per second>', 'cancel no faster')
-    .option('--wait', 'follow it to its end')
-    .option('--request-id <id>', 'of an earlier run of this command')
-    .action((id: string, options: PurgeOptions, command: Command) =>
-      runCommand(command, (s) => purge(s, id, options)),
-    )
-}
-
-function registerDelete(queue: Command): void {
-  queue
-    .command('delete <id>')
-    .description('delete a queue that holds no task which has not ended')
-    .option('--force', 'cancel its tasks first; it takes none meanwhile')
-    .option('--wait', 'with --force: follow it to its end')
-    .option('--if-exists', 'it is no error if there is none')
-    .option('--etag <etag>', 'only if it is as it was then')
-    .option('--request-id <id>', 'of an earlier run of this command: nothing is done twice')
-    .action((id: string, options: DeleteOptions, command: Command) =>
-      runCommand(command, (s) => remove(s, id, options)),
-    )
-}
-
-async function create(
-  session: Session,
-  queueId: string,
-  options: DefinitionOptions,
-): Promise<void> {
-  const { namespace } = session.settings
-  const queue = { namespace, queueId, ...fieldsOf(queueFields, options, { isNew: true }).message }
-  const validateOnly = options.dryRun === true
-  const { requestId } = options
-  const answer = await session.call('CreateQueue', { queue, validateOnly }, { requestId })
-  if (validateOnly) session.out.note(`queue ${queueId} would be created (dry run: nothing was)`)
-  else await done(session, answer.queue, `queue/${queueId} created`)
-}
-
-async function update(
-  session: Session,
-  queueId: string,
-  options: DefinitionOptions,
-): Promise<void> {
-  const { message, paths } = fieldsOf(queueFields, options)
-  if (paths.length === 0) {
-    throw new UsageError(
-      'nothing to change',
-      'no option says what',
-      'name it, for example --rate 10',
-    )
+async function untilEmpty(session: Session, queueId: string): Promise<void> {
+  const { call, out, namespace } = session
+  let reported = -1
+  for (;;) {
+    const { stats } = await call('GetQueueStats', { namespace, queueId })
+    const counts = ['pendingCount', 'readyCount', 'inFlightCount', 'retryingCount'] as const
+    const left = counts.reduce((sum, name) => sum + Number(stats?.[name] ?? 0), 0)
+    if (left === 0) return
+    if (left !== reported) out.note(`${left === 1 ? '1 task is' : `${left} tasks are`} left in it`)
+    reported = left
+    // After Ctrl-C, the next call rejects.
+    await session.interrupted(drainPollMs)
   }
-  const { namespace } = session.settings
-  const validateOnly = options.dryRun === true
-  const named = { ...message, namespace, queueId, etag: options.etag ?? '' }
-  const request = { queue: named, updateMask: { paths }, validateOnly }
-  const answer = await session.call('UpdateQueue', request, { requestId: options.requestId })
-  if (validateOnly) session.out.note(`queue ${queueId} would be changed (dry run: it was not)`)
-  else await done(session, answer.queue, `queue/${queueId} changed: ${paths.join(', ')}`)
-}
-
-async function get(session: Session, queueId: string): Promise<void> {
-  const { namespace } = session.settings
-  const { queue } = await session.call('GetQueue', { namespace, queueId, view: 'VIEW_FULL' })
-  await session.out.one(queueKind, await jsonOf('Queue', queue))
-}
-
-async function stats(session: Session, queueId: string, options: StatsOptions): Promise<void> {
-  const { namespace } = session.settings
-  const { toJson } = await import('#proto')
-  const intervalMs = parseDuration(options.interval ?? '2s', '--interval')
-  const read = async (): Promise<Json> => {
-    const answer = await session.call('GetQueueStats', { namespace, queueId })
-    return { queueId, ...(toJson('QueueStats', answer.stats ?? {}) as Json) }
-  }
-  if (options.watch !== true) {
-    await session.out.one(queueStatsKind, await read())
-    return
-  }
-  let widths: readonly number[] = []
-  for (let isFirst = true; ; isFirst = false) {
-    widths = await session.out.more(queueStatsKind, [await read()], { widths, isFirst })
-    if (await session.interrupted(intervalMs)) return
-  }
-}
-
-async function list(session: Session, labelSelector: string): Promise<void> {
-  const { namespace } = session.settings
-  const pages = pagesOf(async (page) => {
-    const request = { namespace, ...page, filter: { labelSelector } }
-    const { queues, nextPageToken } = await session.call('ListQueues', request)
-    return { items: await Promise.all(queues.map((one) => jsonOf('Queue', one))), nextPageToken }
-  })
-  await session.out.list(queueKind, pages)
-}
-
-async function pause(session: Session, queueId: string, options: PauseOptions): Promise<void> {
-  const { namespace } = session.settings
-  const { until, words } = pauseEndOf(options)
-  const request = { namespace, queueId, reason: options.reason ?? '', until }
-  const { queue } = await session.call('PauseQueue', request, { requestId: options.requestId })
-  await done(session, queue, `queue/${queueId} paused${words}; attempts under way go on`)
-}
-
-async function resume(
-  session: Session,
-  queueId: string,
-  requestId: string | undefined,
-): Promise<void> {
-  const { namespace } = session.settings
-  const { queue } = await session.call('ResumeQueue', { namespace, queueId }, { requestId })
-  await done(session, queue, `queue/${queueId} resumed`)
-}
-
-async function purge(session: Session, queueId: string, options: PurgeOptions): Promise<void> {
-  const { namespace } = session.settings
-  const bulk = {
-    dryRun: options.dryRun === true,
-    maxAffected: options.max ?? '0',
-    maxPerSecond: options.rate === undefined ? 0 : (numberOf(options.rate, '--rate') ?? 0),
-    requestId: options.requestId ?? randomUUID(),
-  }
-  await sayTasks(session, ofQueue(queueId), { verb: 'cancels', dryRun: bulk.dryRun })
-  const request = { namespace, queueId, options: bulk }
-  const { operation } = await session.call('PurgeQueue', request)
-  await followOperation(session, operation, options.wait === true)
-}
-
-const ofQueue = (queueId: string) => ({ filter: { queues: [queueId] }, states: live })
-
-async function remove(session: Session, queueId: string, options: DeleteOptions): Promise<void> {
-  const { namespace } = session.settings
-  const { force = false, wait = false, ifExists: allowMissing = false, etag = '' } = options
-  if (force) await sayTasks(session, ofQueue(queueId), { verb: 'cancels' })
-  const request = { namespace, queueId, force, allowMissing, etag }
-  const { requestId } = options
-  const { operation } = await session.call('DeleteQueue', request, { requestId })
-  if (operation === null) session.out.line(`queue/${queueId} deleted`)
-  else await followOperation(session, operation, wait)
-}
-
-async function done(session: Session, queue: Queue__Output | null, words: string): Promise<void> {
-  await session.out.done(queueKind, await jsonOf('Queue', queue), words)
 }

@@ -1,118 +1,113 @@
-// `schedctl schedule times|occurrences|explain`: when it runs, what ran, and why or why not.
+// `schedctl schedule times|occurrences|explain` and `schedctl next`: past and future runs.
 
-import type { Command } from 'commander'
+import { command, type Options } from '../command.ts'
 import { UsageError } from '../failure.ts'
-import { explanationKind } from '../kinds.ts'
-import type { Json } from '../output.ts'
-import { limitedPages } from '../pages.ts'
+import { flags } from '../flags.ts'
+import { explanationKind, list } from '../kinds.ts'
+import { type Json, jsonListOf, jsonOf, type Kind, Output } from '../output.ts'
 import { matchingTimeKind, occurrenceKind } from '../schedule-kinds.ts'
-import {
-  addTimesOptions,
-  hasTimes,
-  nameOf,
-  timesOf,
-  type TimesOptions,
-} from '../schedule-options.ts'
-import { runCommand, type Session } from '../session.ts'
-import { countOf, durationOf, listOf } from '../task-options.ts'
-import { parseTime, spanOf } from '../times.ts'
-import { namingOptions } from './schedule-answers.ts'
+import { blameOptions, hasTimes, timesOf, timesOptions } from '../schedule-options.ts'
+import type { Session } from '../session.ts'
+import { wireStatesOf } from '../task-filter.ts'
+import { durationOf, spanOf, timestampOf } from '../times.ts'
+import { countOf, nameOf } from '../values.ts'
 
-interface MatchingOptions extends TimesOptions {
-  readonly count: string
-  readonly from?: string
-  readonly until?: string
-  readonly jitter?: string
-  readonly jitterMode?: string
+const countOption = { '--count <count>': { help: 'number of times to show', default: '10' } }
+
+const previewOptions = {
+  ...timesOptions,
+  ...countOption,
+  '--from <time>': 'start of the period (default: now)',
+  '--until <time>': 'end of the period, exclusive',
+  '--jitter <duration>': 'preview with this jitter',
+  '--jitter-mode <mode>': 'stable (default) or random',
 }
 
-interface ExplainOptions extends TimesOptions {
-  readonly id?: string
-  readonly at?: string
-  readonly horizon?: string
+export const scheduleReadCommands = [
+  command({
+    usage: 'times [id]',
+    alias: 'preview',
+    summary: 'show the next times of a schedule, or of an unsaved definition',
+    options: previewOptions,
+    examples: ['schedule times --cron "30 2 * * *" --tz Europe/Berlin --from 2027-03-26T00:00:00Z'],
+    run: times,
+  }),
+  command({
+    usage: 'occurrences <id>',
+    summary: 'list past runs and skipped occurrences with their reasons, newest first',
+    options: {
+      '--state <states>': 'filter by states, for example completed,skipped',
+      '--from <time>': 'nominal time at or after this',
+      '--until <time>': 'nominal time before this',
+      ...flags.limit('100'),
+      '--full': 'include payloads, metadata and results',
+    },
+    examples: ['schedule occurrences report --state skipped,failed'],
+    run: ({ list, namespace }, { state, from, until, full }, scheduleId) =>
+      list(occurrenceKind, 'ListOccurrences', 'tasks', {
+        namespace,
+        scheduleId,
+        states: wireStatesOf(state),
+        nominalTime: { from: timestampOf(from, '--from'), until: timestampOf(until, '--until') },
+        view: full ? 'VIEW_FULL' : 'VIEW_BASIC',
+      }),
+  }),
+  command({
+    usage: 'explain [id]',
+    summary: 'describe when a schedule runs, and why it did or did not run',
+    options: {
+      ...timesOptions,
+      '--at <time>': 'explain why it did or did not run at this time',
+      '--horizon <duration>': 'how far ahead to report special days (default: 366d)',
+      '--id <id>': 'id for an unsaved definition; it determines the value of H in cron',
+    },
+    examples: ['schedule explain report --at 2027-03-28T01:30:00Z'],
+    async run({ call, out, namespace }, options, id) {
+      const spec = await unsavedOf(id, options, 'explain')
+      const horizonMs = durationOf(options.horizon, '--horizon')
+      const response = await call('ExplainSchedule', {
+        namespace,
+        ...(spec === undefined
+          ? { scheduleId: id ?? '' }
+          : { schedule: { namespace, scheduleId: options.id ?? '', spec } }),
+        atTime: timestampOf(options.at, '--at'),
+        horizon: horizonMs === undefined ? null : spanOf(horizonMs),
+      }).catch(blameOptions)
+      const json = await jsonOf('ExplainScheduleResponse', response)
+      if (!out.isTable) return await out.one({ ...explanationKind, idField: 'summary' }, json)
+      out.line(response.summary)
+      printSection(out, explanationKind, list(json['explanations']))
+      printSection(out, matchingTimeKind, list(json['nextTimes']))
+    },
+  }),
+]
+
+export const nextCommand = command({
+  usage: 'next <cron>',
+  summary: 'show the next times of a cron expression; see also "schedule times"',
+  options: { '--tz, --time-zone <name>': { help: 'time zone', default: 'UTC' }, ...countOption },
+  examples: ["next '30 2 * * *' --tz Europe/Berlin --count 3"],
+  run: (session, options, cron) => times(session, { ...options, cron: [cron] }, undefined),
+})
+
+function printSection(out: Output, kind: Kind, items: readonly Json[]): void {
+  if (items.length === 0) return
+  out.line('')
+  out.table(kind, items)
 }
 
-interface OccurrenceOptions {
-  readonly state?: string
-  readonly from?: string
-  readonly until?: string
-  readonly limit: string
-  readonly full?: boolean
-}
-
-export function registerScheduleReads(schedule: Command): void {
-  addTimesOptions(
-    schedule
-      .command('times [id]')
-      .alias('preview')
-      .description('show the next times of a schedule, or of times that are not stored'),
-  )
-    .option('--count <count>', 'how many', '10')
-    .option('--from <time>', 'from this time on; without it now')
-    .option('--until <time>', 'up to this time, excluded')
-    .option('--jitter <duration>', 'as if its jitter were this')
-    .option('--jitter-mode <mode>', 'stable (default), random')
-    .addHelpText(
-      'after',
-      '\nExample:\n  schedctl schedule times --cron "30 2 * * *" --time-zone Europe/Berlin ' +
-        '--from 2027-03-26T00:00:00Z',
-    )
-    .action((id: string | undefined, options: MatchingOptions, command: Command) =>
-      runCommand(command, (s) => times(s, id, options)),
-    )
-  schedule
-    .command('occurrences <id>')
-    .description('list what ran and what did not, and why; the newest first')
-    .option('--state <states>', 'only these, separated by commas: completed,skipped')
-    .option('--from <time>', 'nominal times from this one on')
-    .option('--until <time>', 'nominal times before this one')
-    .option('--limit <count>', 'at most so many; 0: all', '100')
-    .option('--full', 'with payloads, metadata and results')
-    .addHelpText(
-      'after',
-      '\nExample:\n  schedctl schedule occurrences report --state skipped,failed',
-    )
-    .action((id: string, options: OccurrenceOptions, command: Command) =>
-      runCommand(command, (s) => occurrences(s, id, options)),
-    )
-  addTimesOptions(
-    schedule
-      .command('explain [id]')
-      .description('say what a schedule means, when it runs, and why it ran or did not'),
-  )
-    .option('--at <time>', 'why it ran at this time, or did not')
-    .option('--horizon <duration>', 'how far ahead special days are told; without it 366d')
-    .option('--id <id>', 'of one that is not stored: what H stands for depends on it')
-    .addHelpText(
-      'after',
-      '\nExample:\n  schedctl schedule explain report --at 2027-03-28T01:30:00Z',
-    )
-    .action((id: string | undefined, options: ExplainOptions, command: Command) =>
-      runCommand(command, (s) => explain(s, id, options)),
-    )
-}
-
-/** `schedctl next '0 2 * * *' --tz Europe/Zurich`: the question that is asked the most. */
-export function registerNext(program: Command): void {
-  program
-    .command('next <cron>')
-    .description('show the next times of a cron expression; "schedule times" knows more')
-    .option('--tz, --time-zone <name>', 'its time zone', 'UTC')
-    .option('--count <count>', 'how many', '10')
-    .addHelpText('after', "\nExample:\n  schedctl next '30 2 * * *' --tz Europe/Berlin --count 3")
-    .action((cron: string, { timeZone = 'UTC', count }: MatchingOptions, command: Command) =>
-      runCommand(command, (s) => times(s, undefined, { cron: [cron], timeZone, count })),
-    )
-}
-
-/** Times that are not stored, or undefined for an id. */
-async function unsavedOf(id: string | undefined, options: TimesOptions, what: string) {
+/** The unsaved definition in the options, or undefined if an id was given. */
+async function unsavedOf(
+  id: string | undefined,
+  options: Options<typeof timesOptions>,
+  what: string,
+) {
   const given = timesOf(options)
   if (id !== undefined && Object.keys(given).length > 0) {
     throw new UsageError(
       'give the id of a schedule, or times',
       'both were given',
-      `drop one; "schedctl schedule ${what} <id>" is about one that is stored`,
+      `drop one; "schedctl schedule ${what} <id>" uses the stored schedule`,
     )
   }
   if (id !== undefined) return undefined
@@ -127,17 +122,12 @@ async function unsavedOf(id: string | undefined, options: TimesOptions, what: st
   return wireTimesOf(given)
 }
 
-function timeOf(text: string | undefined, option: string) {
-  return text === undefined ? null : spanOf(parseTime(text, option).getTime())
-}
-
 async function times(
-  session: Session,
+  { call, out, namespace }: Session,
+  options: Options<typeof previewOptions>,
   id: string | undefined,
-  options: MatchingOptions,
 ): Promise<void> {
   const spec = await unsavedOf(id, options, 'times')
-  const { namespace } = session.settings
   const jitterMs = durationOf(options.jitter, '--jitter')
   const mode = nameOf(options.jitterMode, '--jitter-mode', ['STABLE', 'RANDOM']) ?? 'STABLE'
   const jitter =
@@ -146,90 +136,11 @@ async function times(
     namespace,
     ...(spec === undefined ? { scheduleId: id ?? '' } : { spec }),
     count: countOf(options.count, '--count') ?? 0,
-    startTime: timeOf(options.from, '--from'),
-    endTime: timeOf(options.until, '--until'),
+    startTime: timestampOf(options.from, '--from'),
+    endTime: timestampOf(options.until, '--until'),
     jitter,
   }
-  const answer = await namingOptions(session.call('ListScheduleMatchingTimes', request))
-  const { toJson } = await import('#proto')
-  async function* pages(): AsyncGenerator<Json[]> {
-    yield await Promise.resolve(answer.times.map((time) => toJson('MatchingTime', time) as Json))
-  }
-  await session.out.list(matchingTimeKind, pages())
-  if (answer.endReached) session.out.note('there are no later ones')
-}
-
-export const occurrenceStates = [
-  'PENDING',
-  'READY',
-  'CLAIMED',
-  'RUNNING',
-  'RETRYING',
-  'COMPLETED',
-  'FAILED',
-  'CANCELLED',
-  'EXPIRED',
-  'SKIPPED',
-] as const
-
-async function occurrences(
-  session: Session,
-  scheduleId: string,
-  options: OccurrenceOptions,
-): Promise<void> {
-  const { namespace } = session.settings
-  const { toJson } = await import('#proto')
-  const named = options.state === undefined ? [] : listOf(options.state, '--state')
-  const states = named.map(
-    (name) => `TASK_STATE_${nameOf(name, '--state', occurrenceStates) ?? 'SKIPPED'}` as const,
-  )
-  const nominalTime = {
-    from: timeOf(options.from, '--from'),
-    until: timeOf(options.until, '--until'),
-  }
-  const limit = countOf(options.limit, '--limit') ?? 0
-  const view = options.full === true ? 'VIEW_FULL' : 'VIEW_BASIC'
-  const pages = limitedPages(session, limit, async (page) => {
-    const request = { namespace, scheduleId, states, nominalTime, ...page, view } as const
-    const { tasks, nextPageToken } = await session.call('ListOccurrences', request)
-    return { items: tasks.map((task) => toJson('Task', task) as Json), nextPageToken }
-  })
-  await session.out.list(occurrenceKind, pages)
-}
-
-async function explain(
-  session: Session,
-  id: string | undefined,
-  options: ExplainOptions,
-): Promise<void> {
-  const spec = await unsavedOf(id, options, 'explain')
-  const { namespace } = session.settings
-  const horizonMs = durationOf(options.horizon, '--horizon')
-  const request = {
-    namespace,
-    ...(spec === undefined
-      ? { scheduleId: id ?? '' }
-      : { schedule: { namespace, scheduleId: options.id ?? '', spec } }),
-    atTime: timeOf(options.at, '--at'),
-    horizon: horizonMs === undefined ? null : spanOf(horizonMs),
-  }
-  const answer = await namingOptions(session.call('ExplainSchedule', request))
-  const { toJson } = await import('#proto')
-  const { out } = session
-  if (out.format !== 'table' && out.format !== 'wide') {
-    const json = toJson('ExplainScheduleResponse', answer) as Json
-    await out.one({ ...explanationKind, idField: 'summary' }, json)
-    return
-  }
-  out.line(answer.summary)
-  const told = answer.explanations.map((one) => toJson('Explanation', one) as Json)
-  if (told.length > 0) {
-    out.line('')
-    out.table(explanationKind, told, [])
-  }
-  const next = answer.nextTimes.map((one) => toJson('MatchingTime', one) as Json)
-  if (next.length > 0) {
-    out.line('')
-    out.table(matchingTimeKind, next, [])
-  }
+  const response = await call('ListScheduleMatchingTimes', request).catch(blameOptions)
+  await out.list(matchingTimeKind, [await jsonListOf('MatchingTime', response.times)])
+  if (response.endReached) out.note('there are no later ones')
 }

@@ -1,20 +1,22 @@
 // `schedctl serve` (and `schedd`): runs a node until SIGTERM or SIGINT.
 // Exit codes: 0 stopped, 1 failed, 77 the node was removed from its cluster, 78 the configuration
-// or what is in the data directory can not be used until somebody has mended it.
+// or the data directory is unusable until an operator repairs it.
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Command } from 'commander'
-import { beginWithOwnMemory } from '../own-memory.ts'
+import { errorMessage } from '../failure.ts'
+import { restartWithTunedMalloc } from '../malloc-tuning.ts'
 
 interface ServeOptions {
   readonly config: string
 }
 
-/** A start that lacks nothing but room on the disk is tried again after this. */
+/** A start that failed only because the disk is full is retried after this. */
 const fullDiskPauseMs = 10_000
-/** This much time, or a later signal, ends a stop that hangs. */
+/** A hanging shutdown is cut short after this, or by a later signal. */
 const stopMaxMs = 30_000
 /** Signals closer together than this are one. */
-const impatienceMs = 2_000
+const signalDebounceMs = 2_000
 
 export function registerServe(program: Command): void {
   program
@@ -27,9 +29,9 @@ export function registerServe(program: Command): void {
 }
 
 async function serve(options: ServeOptions): Promise<number> {
-  beginWithOwnMemory()
+  restartWithTunedMalloc()
   const { exitCodeOf, isFullDisk, loadConfig, restartExit, startNode } = await import('#engine')
-  // A node outlives whoever reads its output.
+  // A node keeps running when the reader of its output exits.
   for (const stream of [process.stdout, process.stderr]) {
     stream.removeAllListeners('error').on('error', () => {})
   }
@@ -37,12 +39,12 @@ async function serve(options: ServeOptions): Promise<number> {
     let running: Awaited<ReturnType<typeof startNode>> | undefined
     let stoppingSinceMs = 0
     const onSignal = (): void => {
-      // Still starting, perhaps waiting to be admitted: nothing is under way that has to be ended.
+      // Still starting, perhaps waiting to be admitted: there is nothing to shut down.
       if (running === undefined) process.exit(0)
       const nowMs = Date.now()
       // A terminal's Ctrl-C reaches the group, and a supervisor's SIGTERM follows at once: that is
       // one stop.
-      if (stoppingSinceMs > 0 && nowMs - stoppingSinceMs > impatienceMs) process.exit(1)
+      if (stoppingSinceMs > 0 && nowMs - stoppingSinceMs > signalDebounceMs) process.exit(1)
       if (stoppingSinceMs > 0) return
       stoppingSinceMs = nowMs
       setTimeout(() => process.exit(1), stopMaxMs).unref()
@@ -55,14 +57,14 @@ async function serve(options: ServeOptions): Promise<number> {
     }
     const config = loadConfig(options.config, process.env)
     const start = async (): Promise<typeof running> => {
-      for (let told = false; ; told = true) {
+      for (let isFirst = true; ; isFirst = false) {
         try {
           return await startNode(config)
         } catch (error) {
-          // Whoever frees some wants nothing but that the node goes on.
+          // The node starts as soon as an operator frees space.
           if (!isFullDisk(error)) throw error
-          if (!told) tellRefusal(error, 'It starts by itself when there is room.\n')
-          await new Promise((resolve) => setTimeout(resolve, fullDiskPauseMs))
+          if (isFirst) reportRefusal(error, 'It starts by itself when there is room.\n')
+          await sleep(fullDiskPauseMs)
         }
       }
     }
@@ -72,26 +74,23 @@ async function serve(options: ServeOptions): Promise<number> {
       code = (await running?.ended) ?? 1
       running = undefined
     }
-    // What is still open after a fatal error must not keep the process alive.
+    // Handles left open by a fatal error must not keep the process alive.
     process.exit(code)
   } catch (error) {
-    tellRefusal(error)
-    // Not by itself: a standard input that is watched would keep the process alive.
+    reportRefusal(error)
+    // Exit explicitly: a watched stdin would keep the process alive.
     process.exit(exitCodeOf(error))
   }
 }
 
-const messageOf = (error: unknown): string =>
-  error instanceof Error ? error.message : String(error)
-
-function tellRefusal(error: unknown, outlook = ''): void {
+function reportRefusal(error: unknown, outlook = ''): void {
   process.stderr.write(`${refusal(error)}${outlook}`)
-  process.stdout.write(`${JSON.stringify({ event: 'refused', error: messageOf(error) })}\n`)
+  process.stdout.write(`${JSON.stringify({ event: 'refused', error: errorMessage(error) })}\n`)
 }
 
-/** One line what, one line why and what to do. */
+/** The error, and advice if a port is taken. */
 function refusal(error: unknown): string {
-  const message = messageOf(error)
+  const message = errorMessage(error)
   const code = (error as { code?: string }).code ?? ''
   const taken = code === 'EADDRINUSE' || message.includes('EADDRINUSE')
   const advice = taken

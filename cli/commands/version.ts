@@ -1,34 +1,23 @@
-// `schedctl version`: of this client, and of each server if they answer.
+// `schedctl version`: the version of this build and of each node.
 
-import type { Command } from 'commander'
-import { runCommand, type Session } from '../session.ts'
-import { version } from '../version.ts'
+import { readFileSync } from 'node:fs'
+import { command } from '../command.ts'
+import { withoutUndefined } from '../values.ts'
 
-export function registerVersion(program: Command): void {
-  program
-    .command('version')
-    .description('versions of schedctl and of the nodes')
-    .option('--client', 'only of schedctl; asks no node')
-    .action((options: { readonly client?: boolean }, command: Command) =>
-      runCommand(command, (session) => printVersions(session, options.client === true)),
-    )
-}
+/** Two directories up, both in the sources and in dist/. */
+const manifest = readFileSync(new URL('../../package.json', import.meta.url), 'utf8')
 
-interface NodeVersion {
-  readonly nodeId: number
-  readonly version: string
-}
+export const version = (JSON.parse(manifest) as { readonly version: string }).version
 
-async function printVersions(session: Session, onlyClient: boolean): Promise<void> {
-  const nodes = onlyClient ? undefined : await nodeVersions(session)
-  const { out } = session
-  const answer = { client: version, ...(nodes === undefined ? {} : { nodes }) }
-  if (await out.document(answer)) return
-  out.line(`schedctl ${version}`)
-  for (const node of nodes ?? []) out.line(`node ${node.nodeId} ${node.version || 'unknown'}`)
-}
-
-async function nodeVersions(session: Session): Promise<readonly NodeVersion[]> {
-  const answer = await session.call('GetClusterStatus', { omitShards: true })
-  return answer.nodes.map(({ nodeId, version: ofNode }) => ({ nodeId, version: ofNode }))
-}
+export const versionCommand = command({
+  usage: 'version',
+  summary: 'show the versions of schedctl and of the nodes',
+  options: { '--client': 'show only the version of schedctl, without connecting' },
+  async run({ call, out }, { client }) {
+    const status = client ? undefined : await call('GetClusterStatus', { omitShards: true })
+    const nodes = status?.nodes.map((node) => ({ nodeId: node.nodeId, version: node.version }))
+    if (await out.document(withoutUndefined({ client: version, nodes }))) return
+    out.line(`schedctl ${version}`)
+    for (const node of nodes ?? []) out.line(`node ${node.nodeId} ${node.version || 'unknown'}`)
+  },
+})

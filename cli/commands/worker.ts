@@ -1,45 +1,27 @@
 // `schedctl worker …`: list.
 
-import type { Command } from 'commander'
-import { collect } from '../collect.ts'
+import { command, repeatable } from '../command.ts'
 import { list, map, text } from '../kinds.ts'
-import type { Json, Kind } from '../output.ts'
-import { pagesOf } from '../pages.ts'
-import { runCommand, type Session } from '../session.ts'
+import type { MessageKind } from '../output.ts'
 
-interface ListOptions {
-  readonly queue?: readonly string[]
-  readonly selector?: string
-}
-
-export function registerWorker(program: Command): void {
-  const worker = program.command('worker').description('workers that pull tasks')
-  worker
-    .command('list')
-    .description('list the workers that are connected, and what they have in flight')
-    .option('--queue <queue>', 'only those that take tasks of it; repeatable', collect)
-    .option('--selector <selector>', 'only those with such labels, as in task list')
-    .addHelpText('after', '\nExample:\n  schedctl worker list --queue mail -o wide')
-    .action((options: ListOptions, command: Command) =>
-      runCommand(command, (session) => listWorkers(session, options)),
-    )
-}
-
-async function listWorkers(session: Session, options: ListOptions): Promise<void> {
-  const { queue: queues = [], selector: labelSelector = '' } = options
-  const { namespace } = session.settings
-  const { toJson } = await import('#proto')
-  const pages = pagesOf(async (page) => {
-    const request = { ...page, namespace, queues: [...queues], labelSelector }
-    const { workers, nextPageToken } = await session.call('ListWorkers', request)
-    return { items: workers.map((worker) => toJson('Worker', worker) as Json), nextPageToken }
-  })
-  await session.out.list(workerKind, pages)
-}
+export const workerCommands = [
+  command({
+    usage: 'list',
+    summary: 'list connected workers and their attempts in flight',
+    options: {
+      '--queue <queue>': repeatable('only workers that pull from this queue'),
+      '--selector <selector>': 'filter by labels, as in "task list"',
+    },
+    examples: ['worker list --queue mail -o wide'],
+    run: ({ list, namespace }, { queue: queues = [], selector: labelSelector = '' }) =>
+      list(workerKind, 'ListWorkers', 'workers', { namespace, queues, labelSelector }),
+  }),
+]
 
 const words = (value: unknown): string => list(value).map(text).join(',')
 
-const workerKind: Kind = {
+const workerKind: MessageKind = {
+  message: 'Worker',
   name: 'worker',
   plural: 'workers',
   idField: 'workerId',
@@ -56,5 +38,4 @@ const workerKind: Kind = {
     { header: 'VERSION', wide: true, cell: (worker) => text(worker['clientVersion']) },
     { header: 'LABELS', wide: true, cell: (worker) => map(worker['labels']) },
   ],
-  details: () => [],
 }

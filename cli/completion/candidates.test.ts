@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, test } from 'node:test'
-import { createProgram } from '../program.ts'
+import { createProgram } from '../commands/program.ts'
 import { FakeNode } from '../testing/fake-node.ts'
 import { given, task } from '../testing/schedctl-process.ts'
 import { type Candidates, candidatesOf } from './candidates.ts'
@@ -77,7 +77,7 @@ test('ids that the command can take, by what is written of them', async () => {
   assert.deepEqual(await ids('shard transfer-leader 1 --to '), ['3'])
 })
 
-test('what is new has no id to be completed', async () => {
+test('create commands complete no ids', async () => {
   node.answers = { ListQueues: { queues: [{ queueId: 'mail' }] } }
   assert.deepEqual(await ids('queue create m'), [])
   assert.equal(node.calls.length, 0)

@@ -1,12 +1,10 @@
-// The values of options that can be told without asking anybody.
-// Owns: which option takes which.  Does not: have lists of its own; they are those by which the
-// commands judge what they are given.
+// Option values that can be completed without a cluster. The lists are the ones that the commands
+// validate against.
 
 import { weekdayNames } from '../commands/calendar.ts'
-import { kindNames as resourceKinds } from '../commands/config-resources.ts'
-import { kindNames as brokerKinds } from '../commands/connection.ts'
+import { resourceKinds } from '../commands/config-resources.ts'
+import { brokerKinds } from '../commands/connection.ts'
 import { eventTypes } from '../commands/events.ts'
-import { occurrenceStates } from '../commands/schedule-reads.ts'
 import { algorithms } from '../commands/secret.ts'
 import { scheduleStates } from '../schedule-filter.ts'
 import {
@@ -22,18 +20,17 @@ import { conflictNames } from '../task-extra-options.ts'
 import { failureKinds, taskStates, triggerSources } from '../task-filter.ts'
 import { methodNames } from '../task-options.ts'
 import { timeFormats } from '../times.ts'
+import { kebabCase } from '../values.ts'
 
-/** `NEXT_DAY` as people write it. */
-const written = (names: readonly string[]): string[] =>
-  names.map((name) => name.toLowerCase().replaceAll('_', '-'))
+const written = (names: readonly string[]): string[] => names.map(kebabCase)
 
-/** By the option's flags: of one command, of a group, or of all. */
+/** Keyed by the option's flags, optionally prefixed with a group or a command. */
 export const knownWords: Readonly<Record<string, readonly string[]>> = {
   '--output <format>': outputFormats,
   '--time-format <format>': timeFormats,
   '--state <states>': written(taskStates),
   'schedule --state <states>': written(scheduleStates),
-  'schedule occurrences --state <states>': written(occurrenceStates),
+  'schedule occurrences --state <states>': written(taskStates),
   '--failure <kinds>': written(failureKinds),
   '--source <sources>': written(triggerSources),
   '--method <method>': methodNames,
@@ -47,14 +44,14 @@ export const knownWords: Readonly<Record<string, readonly string[]>> = {
   '--type <types>': eventTypes,
   '--weekday <name>': weekdayNames,
   '--algorithm <name>': algorithms,
-  'connection --kind <kind>': brokerKinds,
-  'export --kind <kind>': resourceKinds,
+  'connection --kind <kind>': written(brokerKinds),
+  'export --kind <kind>': written(resourceKinds),
 }
 
-/** The nearest: what is said of a command goes before what is said of its group, or of all. */
+/** The most specific entry wins: command, then group, then global. */
 export function wordsOf(path: readonly string[], flags: string): readonly string[] {
   const long = flags.replace(/^-\w, /, '')
-  const places = [...path.map((_, index) => path.slice(0, path.length - index)), []]
-  const key = places.map((place) => [...place, long].join(' ')).find((one) => one in knownWords)
+  const scopes = [...path.map((_, index) => path.slice(0, path.length - index)), []]
+  const key = scopes.map((scope) => [...scope, long].join(' ')).find((one) => one in knownWords)
   return key === undefined ? [] : (knownWords[key] ?? [])
 }

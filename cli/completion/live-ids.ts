@@ -1,6 +1,5 @@
-// Ids that the cluster has now, for the word that is being written.
-// Owns: what is asked for each kind, and how long.  Does not: say why there is no answer: who
-// writes a command is not disturbed.
+// Completes ids by listing them from the cluster. Errors stay silent, so that they never interrupt
+// typing.
 
 import type { RequestOf, SchedulerClient } from '#sdk'
 import { openClient } from '../session.ts'
@@ -8,24 +7,23 @@ import type { Settings } from '../settings.ts'
 
 export interface Candidate {
   readonly text: string
-  /** For shells that show it beside. */
+  /** Description, for shells that show one. */
   readonly about: string
 }
 
 export interface Wanted {
   readonly typed: string
-  /** Of tasks: only in these states; empty: in any. */
+  /** Task states to include; empty for all. */
   readonly states: States
 }
 
 type States = NonNullable<NonNullable<RequestOf<'ListTasks'>['filter']>['states']>
 
-/** Longer than this nobody waits for a word. */
+/** Users do not wait longer than this for a completion. */
 const answerMsMax = 700
-/** More are not read. */
 const idsMax = 200
 
-interface Asked extends Wanted {
+interface Lookup extends Wanted {
   readonly client: SchedulerClient
   readonly namespace: string
 }
@@ -33,13 +31,13 @@ interface Asked extends Wanted {
 type Row = readonly [id: string | number, about: string]
 
 const few = { pageSize: idsMax } as const
-/** Old news will do: it needs no leader. */
+/** A stale read is good enough, and needs no leader. */
 const stale = { ...few, consistency: 'READ_CONSISTENCY_STALE' } as const
 
 const short = (prefix: string, name: string): string =>
   name.replace(prefix, '').toLowerCase().replaceAll('_', ' ')
 
-/** By the group of commands that is about them. */
+/** Keyed by command group. */
 const lists = {
   async task({ client, namespace, typed: taskIdPrefix, states }) {
     const filter = { taskIdPrefix, states }
@@ -103,13 +101,13 @@ const lists = {
     const { shards } = await client.call('ListShards', few)
     return shards.map(({ shardId, leaderNodeId }) => [shardId, `led by node ${leaderNodeId}`])
   },
-} as const satisfies Readonly<Record<string, (asked: Asked) => Promise<Row[]>>>
+} as const satisfies Readonly<Record<string, (lookup: Lookup) => Promise<Row[]>>>
 
 export type LiveKind = keyof typeof lists
 
 export const isLiveKind = (name: string): name is LiveKind => Object.hasOwn(lists, name)
 
-/** Empty if the cluster does not answer in time, or says no. */
+/** Empty if the cluster refuses or does not respond in time. */
 export async function liveIds(
   settings: Settings,
   kind: LiveKind,

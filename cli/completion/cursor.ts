@@ -1,27 +1,26 @@
-// Where in a command line the cursor is: which command, what was given, what is being written.
-// Owns: how words lead through the tree of commands.  Does not: know what could be written there.
+// Locates the cursor in a command line: the command, the options so far, and the word being typed.
 
 import type { Command, Option } from 'commander'
 
-export interface Place {
+export interface Cursor {
   readonly command: Command
-  /** Its name and those above it, without the program's: `['schedule', 'list']`. */
+  /** Command names without the program's: `['schedule', 'list']`. */
   readonly path: readonly string[]
   readonly given: ReadonlyMap<Option, string | true>
-  /** What was written beside commands and options. */
+  /** Positional arguments so far. */
   readonly operands: readonly string[]
-  /** Whose value is being written; undefined: a word of its own is. */
+  /** The option whose value is being typed, if any. */
   readonly option: Option | undefined
-  /** No option comes any more: `--` was written. */
+  /** True after `--`. */
   readonly isPastOptions: boolean
-  /** What the word begins with and keeps, as `--output=`. */
-  readonly kept: string
-  /** What is written so far of what is looked for. */
+  /** The start of the word that completion leaves alone, such as `--output=`. */
+  readonly prefix: string
+  /** The rest of the word, which candidates must start with. */
   readonly typed: string
 }
 
-/** `words` are those behind the program's name; the last one, maybe empty, is being written. */
-export function placeOf(program: Command, words: readonly string[]): Place {
+/** `words` follow the program name; the last one, possibly empty, is being typed. */
+export function cursorOf(program: Command, words: readonly string[]): Cursor {
   let command = program
   let open: Option | undefined
   let isPastOptions = false
@@ -40,13 +39,13 @@ export function placeOf(program: Command, words: readonly string[]): Place {
       else if (!isHelp(command, word)) operands.push(word)
     }
   }
-  const path = lineOf(command).map((one) => one.name())
-  const place = { command, path: path.slice(1), given, operands, isPastOptions }
-  return { ...place, ...writtenOf(place, open, words.at(-1) ?? '') }
+  const path = ancestryOf(command).map((one) => one.name())
+  const cursor = { command, path: path.slice(1), given, operands, isPastOptions }
+  return { ...cursor, ...writtenOf(cursor, open, words.at(-1) ?? '') }
 }
 
-type Before = Pick<Place, 'command' | 'isPastOptions'>
-type Written = Pick<Place, 'option' | 'kept' | 'typed'>
+type Before = Pick<Cursor, 'command' | 'isPastOptions'>
+type Written = Pick<Cursor, 'option' | 'prefix' | 'typed'>
 
 function writtenOf(
   { command, isPastOptions }: Before,
@@ -56,16 +55,16 @@ function writtenOf(
   const equals = word.indexOf('=')
   const isOption = !isPastOptions && word.startsWith('-')
   if (open !== undefined && !(open.optional && isOption)) {
-    return { option: open, kept: '', typed: word }
+    return { option: open, prefix: '', typed: word }
   }
   if (isOption && equals > 0) {
     const option = optionOf(command, word.slice(0, equals))
-    return { option, kept: word.slice(0, equals + 1), typed: word.slice(equals + 1) }
+    return { option, prefix: word.slice(0, equals + 1), typed: word.slice(equals + 1) }
   }
-  return { option: undefined, kept: '', typed: word }
+  return { option: undefined, prefix: '', typed: word }
 }
 
-/** Gives back the option if its value is the next word. */
+/** Returns the option if its value is the next word. */
 function takeOption(
   command: Command,
   word: string,
@@ -80,12 +79,12 @@ function takeOption(
 }
 
 /** The command and all above it, the program first. */
-export function lineOf(command: Command): readonly Command[] {
-  return command.parent === null ? [command] : [...lineOf(command.parent), command]
+export function ancestryOf(command: Command): readonly Command[] {
+  return command.parent === null ? [command] : [...ancestryOf(command.parent), command]
 }
 
 function optionOf(command: Command, name: string): Option | undefined {
-  return lineOf(command)
+  return ancestryOf(command)
     .flatMap(({ options }) => options)
     .findLast(({ short, long }) => name === short || name === long)
 }
@@ -94,6 +93,6 @@ function commandOf({ commands }: Command, word: string): Command | undefined {
   return commands.find((one) => one.name() === word || one.aliases().includes(word))
 }
 
-/** `schedctl help task`: what follows are commands, as without it. */
+/** In `schedctl help task`, the words after `help` are still commands. */
 const isHelp = ({ commands }: Command, word: string): boolean =>
   word === 'help' && commands.length > 0

@@ -6,11 +6,11 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 
-const module = pathToFileURL(join(import.meta.dirname, 'own-memory.ts')).href
+const module = pathToFileURL(join(import.meta.dirname, 'malloc-tuning.ts')).href
 const script = `
-  import { beginWithOwnMemory } from ${JSON.stringify(module)}
+  import { restartWithTunedMalloc } from ${JSON.stringify(module)}
   console.log('begins')
-  beginWithOwnMemory()
+  restartWithTunedMalloc()
   console.log(process.env.GLIBC_TUNABLES, process.argv.slice(1).join(' '), process.env.OTHER)
 `
 
@@ -26,7 +26,7 @@ function run(env: NodeJS.ProcessEnv): string[] {
   return ran.stdout.trim().split('\n')
 }
 
-test('a process begins once more, with the settings and everything that it had', () => {
+test('the process re-executes with the tunables and its arguments', () => {
   const settings = 'glibc.malloc.hugetlb=1:glibc.malloc.arena_max=1'
   assert.deepEqual(run({}), ['begins', 'begins', `${settings} serve --config a b kept`])
 })

@@ -1,0 +1,174 @@
+// The command tree of schedctl and its global options.
+// Does not: load gRPC, the SDK or the engine; commands load them when they run.
+
+import { Command, CommanderError } from 'commander'
+import { guardArguments } from '../arguments.ts'
+import { group, type Registration } from '../command.ts'
+import { exitCodes } from '../exit-codes.ts'
+import { failureOf } from '../failure.ts'
+import { reportFailure } from '../session.ts'
+import { outputFormats } from '../settings.ts'
+import { readTimesIn, timeFormats } from '../times.ts'
+import { backupCommands } from './backup.ts'
+import { benchCommand } from './bench.ts'
+import { calendarCommands } from './calendar.ts'
+import { certificateCommands } from './certificate.ts'
+import { clusterCommands } from './cluster.ts'
+import { registerCompletion } from './completion.ts'
+import { resourceFileCommands } from './config-resources.ts'
+import { connectionCommands } from './connection.ts'
+import { configCommands, contextCommands } from './context.ts'
+import { credentialCommands } from './credential.ts'
+import { deadLetterCommands } from './dead-letter.ts'
+import { registerDev } from './dev.ts'
+import { eventCommands } from './events.ts'
+import { keyCommands, subjectCommands, whoamiCommand } from './key.ts'
+import { namespaceCommands } from './namespace.ts'
+import { nodeCommands } from './node.ts'
+import { operationCommands } from './operation.ts'
+import { queueKeyCommands } from './queue-keys.ts'
+import { queueCommands } from './queue.ts'
+import { scheduleControlCommands } from './schedule-control.ts'
+import { nextCommand, scheduleReadCommands } from './schedule-reads.ts'
+import { scheduleCommands } from './schedule.ts'
+import { secretCommands } from './secret.ts'
+import { registerServe } from './serve.ts'
+import { shardCommands } from './shard.ts'
+import { targetCommands } from './target.ts'
+import { taskBulkCommands } from './task-bulk.ts'
+import { taskReadCommands } from './task-reads.ts'
+import { taskCommands } from './task.ts'
+import { version, versionCommand } from './version.ts'
+import { workerCommands } from './worker.ts'
+
+/** In --help order. */
+const commands: readonly Registration[] = [
+  group({ usage: 'task', summary: 'create, inspect, change and cancel tasks' }, [
+    ...taskCommands,
+    ...taskBulkCommands,
+    ...taskReadCommands,
+  ]),
+  group({ usage: 'schedule', summary: 'manage recurring tasks' }, [
+    ...scheduleCommands,
+    ...scheduleControlCommands,
+    ...scheduleReadCommands,
+  ]),
+  nextCommand,
+  group({ usage: 'queue', summary: 'manage queues and their limits' }, [
+    ...queueCommands,
+    ...queueKeyCommands,
+  ]),
+  group({ usage: 'dlq', summary: 'manage dead letters (FAILED tasks)' }, deadLetterCommands),
+  group({ usage: 'calendar', summary: 'manage sets of days for schedules' }, calendarCommands),
+  group(
+    { usage: 'certificate', summary: 'issue TLS certificates from your own CA (needs openssl)' },
+    certificateCommands,
+  ),
+  group(
+    { usage: 'connection', alias: 'conn', summary: 'manage connections to message brokers' },
+    connectionCommands,
+  ),
+  group({ usage: 'target', summary: 'disable webhook URLs and rate-limit hosts' }, targetCommands),
+  group({ usage: 'ns', summary: 'manage namespaces (tenants) and quotas' }, namespaceCommands),
+  group({ usage: 'key', summary: 'manage API keys and their roles' }, keyCommands),
+  group({ usage: 'subject', summary: 'manage the roles of client certificates' }, subjectCommands),
+  whoamiCommand,
+  group({ usage: 'secret', summary: 'manage webhook signing secrets' }, secretCommands),
+  group(
+    { usage: 'credential', summary: 'manage credentials for webhooks and brokers' },
+    credentialCommands,
+  ),
+  group({ usage: 'op', summary: 'track long-running operations' }, operationCommands),
+  ...resourceFileCommands,
+  ...eventCommands,
+  group({ usage: 'cluster', summary: 'inspect and operate the cluster' }, clusterCommands),
+  group({ usage: 'node', summary: 'manage the nodes of the cluster' }, nodeCommands),
+  group({ usage: 'worker', summary: 'inspect workers that pull tasks' }, workerCommands),
+  group({ usage: 'shard', summary: 'manage shards; shard 0 is the metadata group' }, shardCommands),
+  group({ usage: 'backup', summary: 'back up and restore the whole cluster' }, backupCommands),
+  benchCommand,
+  group({ usage: 'context', summary: 'manage named connection settings' }, contextCommands),
+  group({ usage: 'config', summary: 'inspect the settings of schedctl' }, configCommands),
+  registerCompletion,
+  versionCommand,
+  registerServe,
+  registerDev,
+]
+
+const ofEveryCommand = `
+Global options:
+  -e, --endpoint <host:port,…>  nodes to connect to
+  -n, --namespace <name>        namespace
+  -o, --output <format>         ${outputFormats.join('|')}
+  "schedctl --help" lists all of them.`
+
+export function createProgram(): Command {
+  const program = new Command('schedctl')
+    .description('schedd: a clustered task scheduler')
+    .version(version, '--version', 'print the version')
+    .option('-e, --endpoint <host:port,…>', 'nodes to connect to (SCHEDCTL_ENDPOINTS)')
+    .option('-n, --namespace <name>', 'namespace (SCHEDCTL_NAMESPACE)')
+    .option('-o, --output <format>', `${outputFormats.join('|')} (SCHEDCTL_OUTPUT)`)
+    .option('--timeout <duration>', 'timeout per call, including retries (SCHEDCTL_TIMEOUT)')
+    .option('--context <name>', 'named settings to use (SCHEDCTL_CONTEXT)')
+    .option('--time-format <format>', `${timeFormats.join('|')} (SCHEDCTL_TIME_FORMAT)`)
+    .option('--columns <names>', 'columns of a table, separated by commas')
+    .option('--no-headers', 'omit the header row of tables')
+    .option('--authority <file>', 'CA certificate for TLS, or "system" (SCHEDCTL_AUTHORITY)')
+    .option('--certificate <file>', 'client certificate (SCHEDCTL_CERTIFICATE)')
+    .option('--certificate-key <file>', 'client private key (SCHEDCTL_CERTIFICATE_KEY)')
+    .option('--api-key-file <file>', 'API key (SCHEDCTL_API_KEY_FILE, or set SCHEDCTL_API_KEY)')
+    .option('-v, --verbose', 'log each call and its duration to stderr')
+    .helpCommand('help [command]', 'show help for a command')
+    .showHelpAfterError('(add --help for usage)')
+    .addHelpText('afterAll', ({ command }) => (command.parent === null ? '' : ofEveryCommand))
+    .exitOverride()
+    .configureOutput({
+      outputError: (text, write) => write(`${text}${elsewhere(program, text)}`),
+    })
+  for (const register of commands) register(program)
+  addTimeZones(program)
+  guardArguments(program)
+  return program
+}
+
+/** Adds --time-zone to every command that takes a time and does not have it yet. */
+function addTimeZones(program: Command): void {
+  program.hook('preAction', (_, command) => {
+    readTimesIn(command.opts<{ timeZone?: string }>().timeZone)
+  })
+  const visit = (command: Command): void => {
+    const takesTimes = command.options.some(({ flags }) => flags.endsWith(' <time>'))
+    const hasZone = command.options.some(({ long }) => long === '--time-zone')
+    if (takesTimes && !hasZone) {
+      command.option('--tz, --time-zone <name>', 'zone for times without an offset: Europe/Berlin')
+    }
+    for (const one of command.commands) visit(one)
+  }
+  visit(program)
+}
+
+/** Suggests `task explain` for the unknown command `explain`. */
+function elsewhere(program: Command, error: string): string {
+  const name = /^error: unknown command '(.+)'/.exec(error)?.[1]
+  const found = program.commands.flatMap((group) =>
+    group.commands
+      .filter((command) => command.name() === name)
+      .map((command) => `schedctl ${group.name()} ${command.name()}`),
+  )
+  return found.length === 0 ? '' : `(try ${found.slice(0, 5).join(', ')})\n`
+}
+
+/** Parses and runs; the exit code is in process.exitCode. */
+export async function runProgram(): Promise<void> {
+  try {
+    await createProgram().parseAsync()
+  } catch (error) {
+    if (error instanceof CommanderError) {
+      // Help and --version arrive as errors with exit code 0. Commander has printed the message.
+      process.exitCode = error.exitCode === 0 ? exitCodes.ok : exitCodes.usage
+      return
+    }
+    reportFailure(failureOf(error, []))
+  }
+}

@@ -1,0 +1,233 @@
+// `schedctl schedule pause|resume|delete`, by id or by filter, and `trigger|backfill`.
+
+import { announce, bulkOf, bulkOptions } from '../bulk.ts'
+import { command, type Options, repeatable } from '../command.ts'
+import { exitCodes } from '../exit-codes.ts'
+import { UsageError } from '../failure.ts'
+import { flags, overridesOf, pauseEndOf } from '../flags.ts'
+import { enumName, taskKind } from '../kinds.ts'
+import { followOperation } from '../operation-wait.ts'
+import { mapOf } from '../pairs.ts'
+import { filterHelp, type ScheduleFilter, scheduleFilterOf } from '../schedule-filter.ts'
+import { scheduleKind } from '../schedule-kinds.ts'
+import { overlapHelp, overlapNames } from '../schedule-options.ts'
+import type { Session } from '../session.ts'
+import { timestampOf } from '../times.ts'
+import { countOf, nameOf, numberOf, withoutUndefined } from '../values.ts'
+import { nextRunText } from './schedule.ts'
+import { noteInFlight } from './task.ts'
+
+const selectOptions = {
+  '--filter <field=value>': repeatable('select by a field, in a bulk operation'),
+  '--all': 'select all schedules of the namespace, in a bulk operation',
+  ...bulkOptions,
+  ...flags.etag,
+}
+
+type SelectOptions = Options<typeof selectOptions>
+
+const runOptions = {
+  '--overlap <policy>': `override the overlap policy: ${overlapHelp}`,
+  ...flags.overrides,
+  '--queue <queue>': 'override the queue',
+  '--priority <0-9>': 'override the priority',
+  '--metadata <key=value>': repeatable('add metadata'),
+  ...flags.requestId,
+}
+
+const exampleRange = '--from 2027-01-01T00:00:00Z --until 2027-02-01T00:00:00Z'
+
+export const scheduleControlCommands = [
+  command({
+    usage: 'pause [ids...]',
+    summary: 'pause schedules; their occurrences are SKIPPED',
+    options: { ...selectOptions, ...flags.pauseEnd },
+    examples: [
+      'schedule pause report --reason "down" --for 10m',
+      'schedule pause --filter queue=mail --dry-run',
+    ],
+    notes: filterHelp,
+    async run(session, options, ids) {
+      const { call, write, done, namespace } = session
+      const filter = selectionOf(ids, options)
+      const { until, suffix } = pauseEndOf(options)
+      if (filter !== undefined) {
+        const request = { ...(await prepareBulk(session, filter, options, 'pauses')), until }
+        return await followOperation(session, await call('BulkPauseSchedules', request), options)
+      }
+      if (options.dryRun) return await preview(session, ids, 'paused')
+      const { reason = '', etag = '' } = options
+      for (const scheduleId of ids) {
+        const request = { namespace, scheduleId, reason, until, etag }
+        const { schedule } = await write('PauseSchedule', request)
+        const summary = `schedule/${scheduleId} paused${suffix}; runs in progress continue`
+        await done(scheduleKind, schedule, summary)
+      }
+    },
+  }),
+  command({
+    usage: 'resume [ids...]',
+    summary: 'resume paused schedules',
+    options: { ...selectOptions, '--catch-up': 'apply the catch-up policy to the paused period' },
+    examples: [
+      'schedule resume report --catch-up --dry-run',
+      'schedule resume --filter queue=mail --rate 10',
+    ],
+    notes: filterHelp,
+    async run(session, options, ids) {
+      const { call, write, done, out, namespace } = session
+      const filter = selectionOf(ids, options)
+      const { catchUp = false, etag = '', dryRun = false } = options
+      if (filter !== undefined) {
+        const request = { ...(await prepareBulk(session, filter, options, 'resumes')), catchUp }
+        return await followOperation(session, await call('BulkResumeSchedules', request), options)
+      }
+      for (const scheduleId of ids) {
+        const request = { namespace, scheduleId, catchUp, validateOnly: dryRun, etag }
+        const { schedule, releasedCount } = await write('ResumeSchedule', request)
+        const released = releasedCount === 1 ? 'one occurrence' : `${releasedCount} occurrences`
+        const outcome = dryRun
+          ? `would be resumed (dry run); ${released} would run`
+          : `resumed${nextRunText(out, schedule)}; ${released} will run`
+        await done(scheduleKind, schedule, `schedule/${scheduleId} ${outcome} as a result`)
+      }
+    },
+  }),
+  command({
+    usage: 'delete [ids...]',
+    summary: 'delete schedules; their tasks remain',
+    options: { ...selectOptions, '--cancel-tasks': 'cancel unfinished tasks', ...flags.ifExists },
+    examples: ['schedule delete report', 'schedule delete --filter state=completed --wait'],
+    notes: filterHelp,
+    async run(session, options, ids) {
+      const { call, write, out, namespace } = session
+      const filter = selectionOf(ids, options)
+      const { cancelTasks = false, ifExists: allowMissing = false, etag = '' } = options
+      if (filter !== undefined) {
+        const request = { ...(await prepareBulk(session, filter, options, 'deletes')), cancelTasks }
+        return await followOperation(session, await call('BulkDeleteSchedules', request), options)
+      }
+      if (options.dryRun) return await preview(session, ids, 'deleted')
+      for (const scheduleId of ids) {
+        const request = { namespace, scheduleId, cancelTasks, allowMissing, etag }
+        const response = await write('DeleteSchedule', request)
+        const cancelled = cancelTasks ? `; ${response.cancelledCount} tasks cancelled` : ''
+        out.line(`schedule/${scheduleId} deleted${cancelled}`)
+        noteInFlight(out, response, 'is being aborted')
+      }
+    },
+  }),
+  command({
+    usage: 'trigger <id>',
+    summary: 'run a schedule now, even if it is paused',
+    options: { ...runOptions, '--nominal-time <time>': 'time the run stands for (default: now)' },
+    examples: [`schedule trigger report --data '{"again":true}'`],
+    notes: 'Exit code 1 if the overlap policy skips the run.',
+    async run({ write, done, namespace }, options, scheduleId) {
+      const nominalTime = timestampOf(options.nominalTime, '--nominal-time')
+      const request = { namespace, scheduleId, nominalTime, ...(await runFieldsOf(options)) }
+      const { task } = await write('TriggerSchedule', request)
+      const state = enumName('TASK_STATE_', task?.state)
+      const reason = state === 'SKIPPED' ? ` (${enumName('SKIP_REASON_', task?.skipReason)})` : ''
+      const outcome = `task/${task?.taskId ?? ''} ${state}${reason}`
+      await done(taskKind, task, `schedule/${scheduleId} triggered: ${outcome}`)
+      if (state === 'SKIPPED') process.exitCode = exitCodes.failed
+    },
+  }),
+  command({
+    usage: 'backfill <id>',
+    summary: 'run the occurrences of a past period that did not run, in an operation',
+    options: {
+      ...runOptions,
+      '--from <time>': 'first nominal time, inclusive',
+      '--until <time>': 'last nominal time, exclusive; not in the future',
+      '--rate <per second>': 'tasks created per second (default: 10)',
+      '--max <count>': 'refuse if there are more occurrences (default: 10000)',
+      '--newest-first': 'start with the newest occurrence',
+      '--dry-run': 'count the occurrences without running them',
+      ...flags.wait,
+    },
+    examples: [`schedule backfill report ${exampleRange}`],
+    async run(session, { from, until, ...options }, scheduleId) {
+      if (from === undefined || until === undefined) {
+        throw new UsageError(
+          `a backfill needs --${from === undefined ? 'from' : 'until'}`,
+          'it runs the occurrences from --from up to --until',
+          `give both, for example ${exampleRange}`,
+        )
+      }
+      const response = await session.write('BackfillSchedule', {
+        namespace: session.namespace,
+        scheduleId,
+        startTime: timestampOf(from, '--from'),
+        endTime: timestampOf(until, '--until'),
+        ...(await runFieldsOf(options)),
+        maxPerSecond: numberOf(options.rate, '--rate') ?? 0,
+        maxAffected: countOf(options.max, '--max') ?? 0,
+        dryRun: options.dryRun === true,
+        newestFirst: options.newestFirst === true,
+      })
+      await followOperation(session, response, options)
+    },
+  }),
+]
+
+/** The filter, or undefined if ids were given. */
+function selectionOf(ids: readonly string[], options: SelectOptions): ScheduleFilter | undefined {
+  const filter = scheduleFilterOf(options) ?? (options.all ? {} : undefined)
+  if (ids.length > 0 === (filter !== undefined)) {
+    throw new UsageError(
+      'select schedules either by id or by filter',
+      ids.length > 0 ? 'ids and a filter were given' : 'neither ids nor --filter were given',
+      'name ids, or give --filter field=value, or --all',
+    )
+  }
+  if (filter === undefined) {
+    const given = (['max', 'rate', 'wait'] as const).find((name) => options[name] !== undefined)
+    if (given !== undefined) {
+      throw new UsageError(
+        `--${given} is for --filter`,
+        'ids are changed one by one, at once',
+        `drop --${given}, or give --filter instead of ids`,
+      )
+    }
+  }
+  if (options.etag !== undefined && ids.length !== 1) {
+    throw new UsageError('--etag needs exactly one id', `${ids.length} were given`, 'give one id')
+  }
+  return filter
+}
+
+/** Prints the number of matches and returns the request. */
+async function prepareBulk(
+  session: Session,
+  filter: ScheduleFilter,
+  options: SelectOptions,
+  verb: string,
+) {
+  const request = { namespace: session.namespace, filter }
+  await announce(session, { verb, noun: 'schedule' }, () => session.call('CountSchedules', request))
+  return { ...request, options: bulkOf(options) }
+}
+
+/** A dry run with ids shows the schedules that they name. */
+async function preview(session: Session, ids: readonly string[], verb: string): Promise<void> {
+  const { call, done, namespace } = session
+  for (const scheduleId of ids) {
+    const { schedule } = await call('GetSchedule', { namespace, scheduleId })
+    await done(scheduleKind, schedule, `schedule/${scheduleId} would be ${verb} (dry run)`)
+  }
+}
+
+async function runFieldsOf(options: Options<typeof runOptions>) {
+  const { data, url, queue, label } = options
+  const overlap = nameOf(options.overlap, '--overlap', overlapNames) ?? 'UNSPECIFIED'
+  const overlapPolicy = `OVERLAP_POLICY_${overlap}` as const
+  const priority = countOf(options.priority, '--priority', { min: 0, max: 9 })
+  const metadata = mapOf(options.metadata, '--metadata')
+  const hasOverrides = (data ?? url ?? queue ?? label ?? metadata ?? priority) !== undefined
+  const overrides = hasOverrides
+    ? { ...(await overridesOf(options)), ...withoutUndefined({ metadata, queue, priority }) }
+    : null
+  return { overlapPolicy, overrides }
+}

@@ -1,0 +1,140 @@
+// `schedctl task cancel|run|delete`, by id or by filter, and `schedctl task label`.
+
+import type { TaskState } from '#sdk'
+import { announceTasks, bulkOf, bulkOptions, isByFilter } from '../bulk.ts'
+import { command, type Options, repeatable } from '../command.ts'
+import { assertChanges } from '../flags.ts'
+import { enumName, taskKind } from '../kinds.ts'
+import { followOperation } from '../operation-wait.ts'
+import { mapOf } from '../pairs.ts'
+import type { Session } from '../session.ts'
+import {
+  endedStates,
+  liveStates,
+  taskFilterOf,
+  taskFilterOptions,
+  taskStates,
+} from '../task-filter.ts'
+import { noteInFlight } from './task.ts'
+
+const selection = { noun: 'task', filters: taskFilterOptions }
+const selectOptions = { ...taskFilterOptions, '--all': 'select all tasks', ...bulkOptions }
+const idOrFilterOptions = {
+  ...selectOptions,
+  '--etag <etag>': 'proceed only if the task still has this etag (ids only)',
+}
+
+const waitingStates = ['PENDING', 'RETRYING'] as const
+
+export const taskBulkCommands = [
+  command({
+    usage: 'cancel [ids...]',
+    summary: 'cancel tasks, so that no further attempt starts',
+    options: idOrFilterOptions,
+    examples: ['task cancel order-1', 'task cancel --queue mail --dry-run'],
+    async run(session, options, ids) {
+      const { call, write, done, out, namespace } = session
+      if (isByFilter(ids, options, selection)) {
+        const request = await prepareBulk(session, options, 'cancels', liveStates)
+        return await followOperation(session, await call('BulkCancelTasks', request), options)
+      }
+      if (options.dryRun) return await preview(session, ids, 'cancelled', liveStates)
+      const { etag = '', reason = '' } = options
+      for (const taskId of ids) {
+        const response = await write('CancelTask', { namespace, taskId, etag, reason })
+        const state = enumName('TASK_STATE_', response.task?.state)
+        const hadEnded = ['COMPLETED', 'FAILED', 'EXPIRED', 'SKIPPED'].includes(state)
+        const outcome = hadEnded ? `had already ended: ${state}` : 'cancelled'
+        await done(taskKind, response.task, `task/${taskId} ${outcome}`)
+        noteInFlight(out, response, 'continues until it is aborted')
+      }
+    },
+  }),
+  command({
+    usage: 'run [ids...]',
+    summary: 'make waiting tasks due now',
+    options: idOrFilterOptions,
+    examples: ['task run order-1', 'task run -l team=a --rate 50 --wait'],
+    async run(session, options, ids) {
+      const { call, write, done, namespace } = session
+      if (isByFilter(ids, options, selection)) {
+        const request = await prepareBulk(session, options, 'runs', waitingStates)
+        return await followOperation(session, await call('BulkRunTasks', request), options)
+      }
+      if (options.dryRun) return await preview(session, ids, 'made due now', waitingStates)
+      for (const taskId of ids) {
+        const { task } = await write('RunTask', { namespace, taskId, etag: options.etag ?? '' })
+        await done(taskKind, task, `task/${taskId} is due now`)
+      }
+    },
+  }),
+  command({
+    usage: 'delete [ids...]',
+    summary: 'delete the records of finished tasks',
+    options: {
+      ...idOrFilterOptions,
+      '--force': 'cancel unfinished tasks first (ids only)',
+      '--allow-missing': 'succeed even if a task does not exist (ids only)',
+    },
+    examples: ['task delete order-1 --force', 'task delete --state completed --ended-until now'],
+    async run(session, options, ids) {
+      const { call, write, out, namespace } = session
+      if (isByFilter(ids, options, selection)) {
+        const request = await prepareBulk(session, options, 'deletes', endedStates)
+        return await followOperation(session, await call('BulkDeleteTasks', request), options)
+      }
+      const { etag = '', force = false, allowMissing = false, dryRun } = options
+      if (dryRun) return await preview(session, ids, 'deleted', force ? taskStates : endedStates)
+      for (const taskId of ids) {
+        const response = await write('DeleteTask', { namespace, taskId, etag, force, allowMissing })
+        out.note(`task/${taskId} deleted`)
+        noteInFlight(out, response, 'is being aborted')
+      }
+    },
+  }),
+  command({
+    usage: 'label',
+    summary: 'set or remove labels of many tasks',
+    options: {
+      ...selectOptions,
+      '--set <key=value>': repeatable('label to set'),
+      '--remove <key>': repeatable('label to remove'),
+    },
+    examples: ['task label --queue mail --set team=a --remove old --wait'],
+    async run(session, { set = [], remove = [], ...options }) {
+      isByFilter([], options, selection)
+      assertChanges([...set, ...remove], '--set team=a or --remove old')
+      const setLabels = mapOf(set, '--set') ?? {}
+      const bulk = await prepareBulk(session, options, 'changes labels of', liveStates)
+      const request = { ...bulk, setLabels, removeLabels: remove }
+      await followOperation(session, await session.call('BulkUpdateTaskLabels', request), options)
+    },
+  }),
+]
+
+/** Prints the number of matches and returns the request. */
+async function prepareBulk(
+  session: Session,
+  options: Options<typeof selectOptions>,
+  verb: string,
+  states: readonly TaskState[],
+) {
+  const filter = await taskFilterOf(options)
+  await announceTasks(session, filter, { verb, states })
+  return { namespace: session.namespace, filter, options: bulkOf(options) }
+}
+
+/** A dry run with ids shows each task, and whether its state allows the change. */
+async function preview(
+  { call, done, namespace }: Session,
+  ids: readonly string[],
+  verb: string,
+  states: readonly string[],
+): Promise<void> {
+  for (const taskId of ids) {
+    const { task } = await call('GetTask', { namespace, taskId })
+    const state = enumName('TASK_STATE_', task?.state)
+    const would = states.includes(state) ? 'would' : 'would not'
+    await done(taskKind, task, `task/${taskId}, ${state}, ${would} be ${verb} (dry run)`)
+  }
+}

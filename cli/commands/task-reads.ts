@@ -1,0 +1,110 @@
+// `schedctl task get|list|count|attempts|wait|explain|result`.
+
+import type { MessageOutputs } from '#proto'
+import { command } from '../command.ts'
+import { exitCodes } from '../exit-codes.ts'
+import { flags } from '../flags.ts'
+import {
+  attemptKind,
+  countKind,
+  enumName,
+  explanationKind,
+  resultKind,
+  taskKind,
+} from '../kinds.ts'
+import { jsonListOf } from '../output.ts'
+import { taskFilterOf, taskFilterOptions, wireStatesOf } from '../task-filter.ts'
+import { parseDuration, spanOf } from '../times.ts'
+
+/** One long poll; well below the default timeout of a call. */
+const pollMs = 3_000
+
+export const taskReadCommands = [
+  command({
+    usage: 'get <id>',
+    summary: 'show a task',
+    async run({ call, show, namespace }, _, taskId) {
+      const { task } = await call('GetTask', { namespace, taskId })
+      await show(taskKind, task)
+    },
+  }),
+  command({
+    usage: 'list',
+    summary: 'list tasks',
+    options: {
+      ...taskFilterOptions,
+      ...flags.limit('500'),
+      '--full': 'include payloads, headers, metadata and results',
+    },
+    examples: [
+      'task list --state failed --status 5xx --ended-from "2027-01-31T00:00:00Z"',
+      'task list -l team=a --due-until "in 1h" -o wide',
+    ],
+    async run({ list, namespace }, options) {
+      const filter = await taskFilterOf(options)
+      const view = options.full ? 'VIEW_FULL' : 'VIEW_BASIC'
+      await list(taskKind, 'ListTasks', 'tasks', { namespace, filter, view })
+    },
+  }),
+  command({
+    usage: 'count',
+    summary: 'count tasks by state',
+    options: taskFilterOptions,
+    examples: ['task count --queue mail --state ready,retrying'],
+    async run({ call, out, checkNamespace, namespace }, options) {
+      const filter = await taskFilterOf(options)
+      const { count, byState, lowerBound } = await call('CountTasks', { namespace, filter })
+      if (count === '0') await checkNamespace()
+      const rows = [...(await jsonListOf('TaskStateCount', byState)), { state: 'ALL', count }]
+      await out.list(countKind, [rows])
+      if (lowerBound) out.note('these are lower bounds: counting stopped at a limit')
+    },
+  }),
+  command({
+    usage: 'attempts <id>',
+    summary: 'list the attempts of a task',
+    run: ({ list, namespace }, _, taskId) =>
+      list(attemptKind, 'ListAttempts', 'attempts', { namespace, taskId, view: 'VIEW_FULL' }),
+  }),
+  command({
+    usage: 'wait <id>',
+    summary: 'wait until a task ends or reaches a state',
+    options: {
+      '--for <duration>': { help: 'how long to wait, at most 5m', default: '30s' },
+      '--state <states>': 'states to wait for, comma-separated',
+    },
+    examples: ['task wait order-1 --for 2m'],
+    async run({ call, show, out, namespace }, options, taskId) {
+      const untilMs = Date.now() + parseDuration(options.for, '--for')
+      const states = wireStatesOf(options.state)
+      let response: MessageOutputs['WaitTaskResponse']
+      do {
+        const timeout = spanOf(Math.max(0, Math.min(untilMs - Date.now(), pollMs)))
+        response = await call('WaitTask', { namespace, taskId, timeout, states })
+      } while (response.timedOut && Date.now() < untilMs)
+      await show(taskKind, response.task)
+      if (!response.timedOut) return
+      const state = enumName('TASK_STATE_', response.task?.state)
+      out.note(`task ${taskId} is still ${state} after ${options.for}`)
+      process.exitCode = exitCodes.deadline
+    },
+  }),
+  command({
+    usage: 'explain <id>',
+    summary: 'explain why a task has or has not run',
+    examples: ['task explain order-1'],
+    async run({ call, out, namespace }, _, taskId) {
+      const { explanations } = await call('ExplainTask', { namespace, taskId })
+      await out.list(explanationKind, [await jsonListOf('Explanation', explanations)])
+    },
+  }),
+  command({
+    usage: 'result <id>',
+    summary: 'show the result of a COMPLETED task',
+    examples: ['task result order-1 -o json'],
+    async run({ call, show, namespace }, _, taskId) {
+      const { result } = await call('GetTaskResult', { namespace, taskId })
+      await show(resultKind, result)
+    },
+  }),
+]

@@ -1,0 +1,21 @@
+// Tunes glibc's malloc for a node's process. V8 is tuned in engine/node/heap.ts.
+// The first touch of a page is expensive, above all on virtual machines (measured: 9 µs, a tenth of
+// the cost of a task), and LevelDB and Node allocate new pages all the time. So memory comes in
+// huge pages of 2 MiB, and all threads share one arena: a third less CPU for libuv's threads
+// (docs/performance.md, "A page that is touched").
+
+const variable = 'GLIBC_TUNABLES'
+const settings = 'glibc.malloc.hugetlb=1:glibc.malloc.arena_max=1'
+
+/**
+ * glibc reads its tunables only at startup, so this re-executes the process with them set. Does
+ * nothing if the variable is already set, also by the operator. Other C libraries ignore it.
+ */
+export function restartWithTunedMalloc(): void {
+  const { execPath, execArgv, argv, env, platform } = process
+  if (platform !== 'linux' || env[variable] !== undefined) return
+  process.execve?.(execPath, [execPath, ...execArgv, ...argv.slice(1)], {
+    ...env,
+    [variable]: settings,
+  })
+}
