@@ -1,4 +1,4 @@
-// If this breaks: the dashboard says something else than what is so.
+// If this breaks: the dashboard misreports the state of the cluster.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -14,7 +14,7 @@ interface Shown {
   readonly receiver: Receiver
 }
 
-test('the dashboard says what is so', async (t) => {
+test('the dashboard shows the true state', async (t) => {
   const browser = await browserFor(t)
   if (browser === undefined) return
   const { cluster, client, receiver } = await startFixture(t, {
@@ -33,12 +33,13 @@ test('the dashboard says what is so', async (t) => {
   const check = async (name: string, look: (shown: Shown) => Promise<void>): Promise<void> => {
     await t.test(name, async () => await look(shown))
   }
-  await check('what is typed arrives as what it is, and what came back is shown', typed)
+  await check('payloads get their content type, and responses are shown', typed)
   await check('queues have their numbers, all of them', queues)
   await check('a run that is skipped says so, and why', skipped)
-  await check('what failed is followed on every page of it, and Back leads back', pages)
-  await check('what waits is shown as it comes', order)
-  await check('what is not there is said to be missing', missing)
+  await check('every page of dead letters is live, and Back restores the position', pages)
+  await check('waiting tasks are sorted by due time', order)
+  await check('a missing namespace or task is reported', missing)
+  await check('the events page does not show the cached response of another view', events)
 })
 
 async function typed({ page, receiver }: Shown): Promise<void> {
@@ -51,18 +52,18 @@ async function typed({ page, receiver }: Shown): Promise<void> {
     await page.goto('/#/default/tasks')
     await page.getByRole('button', { name: 'New task' }).click()
     await form.getByLabel('Id').fill(id)
-    await form.getByLabel('Address').fill(receiver.url)
+    await form.getByLabel('URL').fill(receiver.url)
     await form.getByLabel('Payload').fill(payload)
-    await form.getByRole('button', { name: 'Register it' }).click()
+    await form.getByRole('button', { name: 'Create' }).click()
     await page.getByRole('cell', { name: answer }).waitFor()
   }
   await page.goto('/#/default/schedules')
   await page.getByRole('button', { name: 'New schedule' }).click()
   await form.getByLabel('Id').fill('typed')
   await form.getByLabel('When').fill('every 1s')
-  await form.getByLabel('Address').fill(receiver.url)
+  await form.getByLabel('URL').fill(receiver.url)
   await form.getByLabel('Payload').fill('{"a":1}')
-  await form.getByRole('button', { name: 'Make it' }).click()
+  await form.getByRole('button', { name: 'Create' }).click()
   await page
     .getByRole('link', { name: /^typed@/ })
     .last()
@@ -95,11 +96,11 @@ async function skipped({ page, client, receiver }: Shown): Promise<void> {
   await page.goto('/#/default/schedules/slow')
   const run = page.getByRole('button', { name: 'Run now' })
   await run.click()
-  await page.getByText('A run is made, beside its times.').waitFor()
+  await page.getByText('Extra run started.').waitFor()
   await run.click()
-  await page.getByText('No run is made: the run before was not over.').waitFor()
+  await page.getByText('Run skipped: the previous run had not finished.').waitFor()
   const row = page.getByRole('row', { name: /skipped/ })
-  await row.getByText('the run before was not over').waitFor()
+  await row.getByText('the previous run had not finished').waitFor()
   assert.equal(await row.getByRole('link').count(), 0)
 }
 
@@ -140,8 +141,8 @@ async function order({ page, client, receiver }: Shown): Promise<void> {
     ids.map((taskId) => ({ taskId, webhook: receiver.url, delayMs: 9 * 3_600_000 })),
   )
   await page.goto('/#/default/tasks')
-  await page.getByRole('link', { name: 'what runs next' }).click()
-  await page.getByText('The next one first.').waitFor()
+  await page.getByRole('link', { name: 'upcoming tasks' }).click()
+  await page.getByText('Sorted by due time.').waitFor()
   const shown = await page.getByRole('link', { name: /^order-/ }).allTextContents()
   assert.deepEqual(shown, ['order-1', 'order-3', 'order-0', 'order-2'])
 }
@@ -152,4 +153,13 @@ async function missing({ page }: Shown): Promise<void> {
   assert.equal(await page.getByRole('main').getByText('0').count(), 0)
   await page.goto('/#/default/tasks/100%')
   await page.getByRole('alert').waitFor()
+}
+
+async function events({ page, client }: Shown): Promise<void> {
+  // This name is also the cache key of the cluster page.
+  await client.call('CreateNamespace', { namespace: { namespace: 'cluster' } })
+  await page.goto('/#/cluster/cluster')
+  await page.getByRole('heading', { name: 'Nodes' }).waitFor()
+  await page.getByRole('link', { name: 'Events' }).click()
+  await page.getByRole('heading', { name: 'Audit log' }).waitFor()
 }

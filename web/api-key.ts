@@ -1,47 +1,48 @@
-// The API key of whoever is signed in, for all tabs of this page.
-// Owns: where it is kept: in the tabs, which tell each other, and never on the disk, so that it is
-// gone with the last tab. Signing out in one signs out in all.  Does not: know whether it is good.
+// The signed-in user's API key. Tabs share it over a BroadcastChannel and never write it to disk,
+// so it is gone with the last tab. Signing out in one tab signs out in all.
 
-const place = 'schedd-api-key'
+const storageKey = 'schedd-api-key'
 
-type Told = { readonly type: 'wanted' | 'left' } | { readonly type: 'key'; readonly key: string }
+type TabMessage =
+  | { readonly type: 'wanted' | 'left' }
+  | { readonly type: 'key'; readonly key: string }
 
-/** Only pages of the same node hear it. */
-const tabs = new BroadcastChannel(place)
+/** Reaches only pages from the same node. */
+const tabs = new BroadcastChannel(storageKey)
 
-/** Told when another tab has signed in or out. */
+/** Fires when another tab signs in or out. */
 export const keyChanges = new EventTarget()
 
-export const apiKey = (): string => sessionStorage.getItem(place) ?? ''
+export const apiKey = (): string => sessionStorage.getItem(storageKey) ?? ''
 
-export function keepKey(key: string): void {
-  if (key === '') sessionStorage.removeItem(place)
-  else sessionStorage.setItem(place, key)
+export function storeKey(key: string): void {
+  if (key === '') sessionStorage.removeItem(storageKey)
+  else sessionStorage.setItem(storageKey, key)
 }
 
-/** For the other tabs, once the cluster has accepted it. */
+/** Call once the cluster has accepted the key. */
 export function shareKey(): void {
-  if (apiKey() !== '') tell({ type: 'key', key: apiKey() })
+  if (apiKey() !== '') broadcast({ type: 'key', key: apiKey() })
 }
 
 export function leave(): void {
-  keepKey('')
-  tell({ type: 'left' })
+  storeKey('')
+  broadcast({ type: 'left' })
 }
 
-function tell(told: Told): void {
-  tabs.postMessage(told)
+function broadcast(message: TabMessage): void {
+  tabs.postMessage(message)
 }
 
-tabs.addEventListener('message', ({ data }: MessageEvent<Told>) => {
+tabs.addEventListener('message', ({ data }: MessageEvent<TabMessage>) => {
   if (data.type === 'wanted') {
     shareKey()
     return
   }
   const key = data.type === 'key' ? data.key : ''
   if (key === apiKey()) return
-  keepKey(key)
+  storeKey(key)
   keyChanges.dispatchEvent(new Event('change'))
 })
 
-if (apiKey() === '') tell({ type: 'wanted' })
+if (apiKey() === '') broadcast({ type: 'wanted' })

@@ -1,12 +1,11 @@
-// Calls of the REST API on the node that the page came from.
-// Owns: how errors are told.  Does not: know which calls there are, keep the key (api-key.ts).
+// The client for the REST API of the node that served the page.
 
 import type { MessageOutputs } from '#proto/messages'
 import { apiKey } from './api-key.ts'
 import type { Message } from './messages.ts'
 
 export class ApiError extends Error {
-  /** As gRPC names it, such as `NOT_FOUND`. */
+  /** The gRPC status name, such as `NOT_FOUND`. */
   readonly status: string
 
   constructor(status: string, message: string) {
@@ -15,18 +14,15 @@ export class ApiError extends Error {
   }
 }
 
-/** Told when the cluster does not know the caller any more, such as after its key was revoked. */
-export const strangers = new EventTarget()
+/** Fires `changed` after each successful POST or DELETE, and `unauthenticated` after a 401. */
+export const apiEvents = new EventTarget()
 
-/** Told when something was asked for that may have changed what is shown everywhere. */
-export const deeds = new EventTarget()
-
-/** A path of the API; each value is one segment of it, whatever it contains. */
+/** Builds an API path, escaping each value as one segment. */
 export function path(texts: TemplateStringsArray, ...values: readonly string[]): string {
   return texts.map((text, i) => text + encodeURIComponent(values[i] ?? '')).join('')
 }
 
-/** By the names of fields, with dots into messages; several values repeat a field. */
+/** Keyed by dotted field path; an array repeats the field. */
 export type Query = Readonly<Record<string, string | readonly string[]>>
 
 export async function get<Name extends keyof MessageOutputs>(
@@ -50,6 +46,12 @@ export async function post<Name extends keyof MessageOutputs>(
   return (await call('POST', at, { headers, body: JSON.stringify(request) })) as Message<Name>
 }
 
+/** Returns an action that calls a custom method, such as `…:pause`, and yields `notice`. */
+export const invoke = (at: string, notice: string) => async (): Promise<string> => {
+  await post(at, { requestId: newRequestId() })
+  return notice
+}
+
 export async function remove(at: string, query: Query = {}): Promise<void> {
   const fields = new URLSearchParams(query as Readonly<Record<string, string>>)
   await call('DELETE', `${at}?${fields}`, {})
@@ -59,18 +61,18 @@ async function call(method: string, at: string, init: RequestInit): Promise<obje
   const key = apiKey()
   const headers = new Headers(init.headers)
   if (key !== '') headers.set('authorization', `Bearer ${key}`)
-  const answer = await fetch(at, { ...init, method, headers })
-  const told = (await answer.json().catch(() => ({}))) as { readonly error?: ToldError }
-  if (answer.ok) {
-    if (method !== 'GET') deeds.dispatchEvent(new Event('done'))
-    return told
+  const response = await fetch(at, { ...init, method, headers })
+  const body = (await response.json().catch(() => ({}))) as { readonly error?: ErrorBody }
+  if (response.ok) {
+    if (method !== 'GET') apiEvents.dispatchEvent(new Event('changed'))
+    return body
   }
-  if (answer.status === 401) strangers.dispatchEvent(new Event('unknown'))
-  const { status = 'UNKNOWN', message = `the node answered ${answer.status}` } = told.error ?? {}
-  throw new ApiError(status, `${message}${fieldsOf(told.error)}`)
+  if (response.status === 401) apiEvents.dispatchEvent(new Event('unauthenticated'))
+  const { status = 'UNKNOWN', message = `the node answered ${response.status}` } = body.error ?? {}
+  throw new ApiError(status, `${message}${fieldsOf(body.error)}`)
 }
 
-interface ToldError {
+interface ErrorBody {
   readonly status?: string
   readonly message?: string
   readonly details?: readonly {
@@ -78,15 +80,15 @@ interface ToldError {
   }[]
 }
 
-/** What is wrong with which field, where the message does not say it. */
-function fieldsOf({ message = '', details = [] }: ToldError = {}): string {
+/** The field violations that the message does not already mention. */
+function fieldsOf({ message = '', details = [] }: ErrorBody = {}): string {
   const wrong = details
     .flatMap(({ fieldViolations = [] }) => fieldViolations)
     .filter(({ description }) => !message.includes(description))
   return wrong.map(({ field, description }) => `\n${field}: ${description}`).join('')
 }
 
-/** Names a request, so that sending it again does nothing twice. */
+/** An idempotency key. */
 export function newRequestId(): string {
   // Not randomUUID: browsers have that only where the page came over TLS.
   const bytes = crypto.getRandomValues(new Uint8Array(16))

@@ -1,20 +1,17 @@
-// What holds everything up, told on every page: a pause of the cluster or the namespace, a shard
-// that does not work, a namespace that is not there.
+// Banners on every page: a paused cluster or namespace, an unavailable shard, a missing namespace.
 
-import { h } from 'preact'
-import { useEffect } from 'preact/hooks'
-import { ApiError, deeds, get, path } from './api.ts'
+import { type ComponentChildren, h } from 'preact'
+import { ApiError, apiEvents, get, path } from './api.ts'
 import { pauseText, pill } from './controls.ts'
-import type { Drawn } from './drawn.ts'
 import { word } from './format.ts'
-import { type Live, useLive } from './live.ts'
+import { type Live, useEvent, useLive } from './live.ts'
 import type { Message } from './messages.ts'
 import { linkTo, type Route } from './route.ts'
 import type { Session } from './session.ts'
 
 type Status = Message<'GetClusterStatusResponse'>
 
-/** Undefined for those who may not see the cluster. */
+/** The value is undefined for users who may not view the cluster. */
 type Known = Pick<Live<Status | undefined>, 'value' | 'error'>
 
 export function useStatus(session: Session): Known {
@@ -24,18 +21,13 @@ export function useStatus(session: Session): Known {
     const at = '/v1/cluster/status'
     return mayLook ? await get<'GetClusterStatusResponse'>(at, query, signal) : undefined
   })
-  const { reload } = live
-  useEffect(() => {
-    // Who pauses everything sees at once that it is so.
-    const look = (): void => void reload()
-    deeds.addEventListener('done', look)
-    return () => deeds.removeEventListener('done', look)
-  }, [reload])
+  // The banner appears as soon as the user pauses the cluster.
+  useEvent(apiEvents, 'changed', live.reload)
   return live
 }
 
-/** One word for all of it: it is well only while tasks start. */
-export function health({ value, error }: Known, route: Route): Drawn {
+/** The cluster's state in one word; it is "ok" only while tasks can start. */
+export function health({ value, error }: Known, route: Route): ComponentChildren {
   if (value === undefined && error === undefined) return null
   const working = word(value?.health, 'CLUSTER_HEALTH')
   const isPaused = value?.paused === true && working !== 'unavailable'
@@ -44,10 +36,10 @@ export function health({ value, error }: Known, route: Route): Drawn {
   return h('a', { href: linkTo(route, { page: 'cluster' }), class: 'health', title }, pill(state))
 }
 
-export function clusterBanner({ value }: Known, route: Route): Drawn {
+export function clusterBanner({ value }: Known, route: Route): ComponentChildren {
   const to = h('a', { href: linkTo(route, { page: 'cluster' }) }, 'the cluster')
   if (value?.health === 'CLUSTER_HEALTH_UNAVAILABLE') {
-    const text = 'A part of the cluster does not work: tasks in it wait. See '
+    const text = 'Part of the cluster is unavailable, and its tasks are waiting. See '
     return h('p', { class: 'trouble banner', role: 'alert' }, text, to)
   }
   if (value?.paused !== true) return null
@@ -62,11 +54,11 @@ export function clusterBanner({ value }: Known, route: Route): Drawn {
   )
 }
 
-/** What is shown of a namespace, and before it what holds the whole of it up. */
+/** Renders a namespace's page, below a banner if the namespace is paused. */
 export function InNamespace(props: {
   readonly namespace: string
-  readonly children?: Drawn
-}): Drawn {
+  readonly children?: ComponentChildren
+}): ComponentChildren {
   const { namespace, children } = props
   const { value } = useLive(`namespace ${namespace}`, 5_000, async (signal) => {
     const at = path`/v1/namespaces/${namespace}`
@@ -83,6 +75,6 @@ export function InNamespace(props: {
     return h('p', { class: 'trouble banner', role: 'alert' }, text)
   }
   if (value !== 'paused') return children
-  const text = `The namespace ${namespace} is paused: no task of it starts.`
+  const text = `The namespace ${namespace} is paused: none of its tasks start.`
   return [h('p', { class: 'warning banner', role: 'status' }, text), children]
 }

@@ -1,15 +1,14 @@
-// A chart over time. Owns: the canvas and its size.  Does not: ask for values.
+// A time series chart, drawn by uPlot.
 
-import { h } from 'preact'
+import { type ComponentChildren, h } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import Plot from 'uplot'
-import type { Drawn } from './drawn.ts'
 
 export interface Line {
   readonly name: string
   /** A colour of style.css, such as `good`. */
   readonly tone: string
-  /** One for each time; null: there is none. */
+  /** One per time; null for a gap. */
   readonly values: readonly (number | null)[]
 }
 
@@ -24,19 +23,19 @@ export interface ChartProps {
 }
 
 const heightPx = 180
-/** As uPlot counts them: its names are gone when it runs. */
+/** uPlot's const enum does not exist at run time. */
 const logarithmic = 3 as unknown as Plot.Scale.Distr
 
-export function Chart(props: ChartProps): Drawn {
+export function Chart(props: ChartProps): ComponentChildren {
   const { title, times, lines } = props
-  const place = useRef<HTMLDivElement>(null)
+  const container = useRef<HTMLDivElement>(null)
   const plot = useRef<Plot>(null)
   const data = [times, ...lines.map(({ values }) => values)] as unknown as Plot.AlignedData
   const newest = useRef(data)
   newest.current = data
   const look = lines.map(({ name, tone }) => `${name} ${tone}`).join()
   useEffect(() => {
-    const element = place.current
+    const element = container.current
     if (element === null) return
     const draw = (): void => {
       plot.current?.destroy()
@@ -61,7 +60,7 @@ export function Chart(props: ChartProps): Drawn {
     'section',
     { class: 'card chart' },
     h('h2', null, title),
-    h('div', { ref: place, class: 'plot', role: 'img', 'aria-label': title }),
+    h('div', { ref: container, class: 'plot', role: 'img', 'aria-label': title }),
   )
 }
 
@@ -73,7 +72,7 @@ function optionsOf(
   { lines, format, isLogarithmic = false }: ChartProps,
   element: HTMLElement,
 ): Plot.Options {
-  // A canvas wants colours worked out: the element takes each on for a moment.
+  // A canvas cannot use CSS variables, so each colour is resolved through the element.
   const colour = (name: string): string => {
     element.style.color = `var(--${name})`
     return getComputedStyle(element).color

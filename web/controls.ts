@@ -1,13 +1,13 @@
-// What all pages are made of: tables, tiles, states, buttons that do something.
-// Functions in lower case draw; those with a capital letter keep something of their own.
+// The building blocks of all pages: layout, tables, tiles, state pills and action buttons.
+// Lower-case functions are stateless; capitalized ones are components with state.
 
-import { h } from 'preact'
+import { type ComponentChildren, h } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { ApiError } from './api.ts'
-import type { Drawn } from './drawn.ts'
 import { fromNow } from './format.ts'
 import type { Message } from './messages.ts'
 import { notify } from './notices.ts'
+import { linkTo, type Route } from './route.ts'
 
 // ---------------------------------------------------------------------------------------- states
 
@@ -36,18 +36,18 @@ const tones: Readonly<Record<string, string>> = {
   leaving: 'warn',
 }
 
-export function pill(state: string): Drawn {
+export function pill(state: string): ComponentChildren {
   return h('span', { class: `pill ${tones[state] ?? ''}` }, state)
 }
 
-/** A time as one asks for it: how far away, and on the pointer when exactly. */
-export function when(time: string | undefined): Drawn {
+/** A relative time, with the exact one as its tooltip. */
+export function when(time: string | undefined): ComponentChildren {
   if (time === undefined) return '–'
   const exact = `${new Date(time).toLocaleString()}\n${time}`
   return h('time', { dateTime: time, title: exact }, fromNow(time, Date.now()))
 }
 
-export function exactly(time: string | undefined): Drawn {
+export function exactly(time: string | undefined): ComponentChildren {
   if (time === undefined) return '–'
   const text = new Date(time).toLocaleString(undefined, {
     dateStyle: 'medium',
@@ -56,8 +56,8 @@ export function exactly(time: string | undefined): Drawn {
   return h('time', { dateTime: time, title: time }, text)
 }
 
-/** Why, by whom and since when; undefined: it is not paused. */
-export function pauseText(pause: Message<'PauseInfo'> | undefined): Drawn {
+/** The reason, author and time of a pause; undefined if there is none. */
+export function pauseText(pause: Message<'PauseInfo'> | undefined): ComponentChildren {
   if (pause === undefined) return undefined
   const { reason = '', pausedBy = '', pauseTime, until } = pause
   return [
@@ -72,33 +72,49 @@ export function pauseText(pause: Message<'PauseInfo'> | undefined): Drawn {
 
 // ---------------------------------------------------------------------------------------- blocks
 
-export interface Column<Row> {
+export function page(
+  title: ComponentChildren,
+  actions: ComponentChildren,
+  ...content: ComponentChildren[]
+): ComponentChildren {
+  return h('div', { class: 'page' }, h('header', null, h('h1', null, title), actions), ...content)
+}
+
+export function pendingPage(error: ApiError | undefined): ComponentChildren {
+  return h('div', { class: 'page' }, errorAlert(error) ?? loading())
+}
+
+export const sideBySide = (...cards: ComponentChildren[]): ComponentChildren =>
+  h('div', { class: 'columns' }, ...cards)
+
+export function resourceLink(route: Route, page: string, id = ''): ComponentChildren {
+  return h('a', { href: linkTo(route, { page, id }) }, id)
+}
+
+interface Column<Row> {
   readonly title: string
-  readonly cell: (row: Row) => Drawn
-  /** Numbers stand at the right. */
+  readonly cell: (row: Row) => ComponentChildren
+  /** Right-aligned. */
   readonly isNumber?: boolean
-  /** Breaks into lines where there is no room. */
+  /** Wraps when space is short. */
   readonly isLong?: boolean
 }
 
 export function table<Row>(
   rows: readonly Row[],
+  { keyOf, none }: { readonly keyOf: (row: Row) => unknown; readonly none: ComponentChildren },
   columns: readonly Column<Row>[],
-  { keyOf, none }: { readonly keyOf: (row: Row) => string; readonly none: Drawn },
-): Drawn {
+): ComponentChildren {
   if (rows.length === 0) return h('p', { class: 'none' }, none)
   const classOf = ({ isNumber, isLong }: Column<Row>): string =>
     [isNumber === true ? 'number' : '', isLong === true ? 'long' : ''].join(' ').trim()
   const head = columns.map((column) => h('th', { class: classOf(column) }, column.title))
-  const body = rows.map((row) =>
-    h(
-      'tr',
-      { key: keyOf(row) },
-      columns.map((column) =>
-        h('td', { class: classOf(column), 'data-title': column.title }, column.cell(row)),
-      ),
-    ),
-  )
+  const cell = (row: Row, column: Column<Row>): ComponentChildren =>
+    h('td', { class: classOf(column), 'data-title': column.title }, column.cell(row))
+  const body = rows.map((row) => {
+    const cells = columns.map((column) => cell(row, column))
+    return h('tr', { key: keyOf(row) }, cells)
+  })
   const size = columns.length > 5 ? 'wide' : columns.length > 3 ? 'middling' : ''
   return h(
     'div',
@@ -107,11 +123,11 @@ export function table<Row>(
   )
 }
 
-/** Characters of a text that a table shows without being asked. */
+/** Characters that a table cell shows before it is expanded. */
 const shownMax = 140
 
-/** A text of any length: its beginning, and a press on it shows the rest. */
-export function longText(text: string | undefined): Drawn {
+/** Shows the start of a long text; a click expands it. */
+export function longText(text: string | undefined): ComponentChildren {
   if (text === undefined || text.length <= shownMax) return text
   return h(
     'details',
@@ -121,55 +137,54 @@ export function longText(text: string | undefined): Drawn {
   )
 }
 
-export function card(title: Drawn, ...content: Drawn[]): Drawn {
+export function card(title: ComponentChildren, ...content: ComponentChildren[]): ComponentChildren {
   return h('section', { class: 'card' }, h('h2', null, title), ...content)
 }
 
-/** Names and values, one below the other; those without a value are left out. */
-export function facts(list: readonly (readonly [name: string, value: Drawn])[]): Drawn {
-  const told = list.filter(([, value]) => value !== undefined && value !== '')
-  return h(
-    'dl',
-    null,
-    told.map(([name, value]) => [h('dt', null, name), h('dd', null, value)]),
-  )
+/** A definition list; entries without a value are omitted. */
+export function details(
+  list: readonly (readonly [name: string, value: ComponentChildren])[],
+): ComponentChildren {
+  const rows = list
+    .filter(([, value]) => value !== undefined && value !== '')
+    .map(([name, value]) => [h('dt', null, name), h('dd', null, value)])
+  return h('dl', null, rows)
 }
 
-export function tile(name: string, value: Drawn, note: Drawn = '', tone = ''): Drawn {
-  return h(
-    'div',
-    { class: `tile ${tone}` },
-    h('span', { class: 'name' }, name),
-    h('strong', null, value),
-    h('span', { class: 'note' }, note),
-  )
+export function tile(
+  href: string,
+  name: string,
+  value: ComponentChildren,
+  tone = '',
+): ComponentChildren {
+  const content = [h('span', { class: 'name' }, name), h('strong', null, value)]
+  return h('a', { key: name, href }, h('div', { class: `tile ${tone}` }, content))
 }
 
-/** Why something can not be shown; nothing if it can. */
-export function trouble(error: ApiError | undefined): Drawn {
+export function errorAlert(error: ApiError | undefined): ComponentChildren {
   return error === undefined ? null : h('p', { class: 'trouble', role: 'alert' }, error.message)
 }
 
-export const waiting = (): Drawn => h('p', { class: 'none' }, 'asking the cluster …')
+export const loading = (): ComponentChildren => h('p', { class: 'none' }, 'Loading …')
 
 // ---------------------------------------------------------------------------------------- actions
 
 export interface ActionProps {
   readonly label: string
-  /** What it does, where the label is a mark. */
+  /** The accessible name, if the label is a symbol. */
   readonly name?: string
-  /** What came of it, for people. */
+  /** Resolves to the notice to show. */
   readonly act: () => Promise<string>
-  /** The button waits for it, so that nobody presses on what is no longer so. */
+  /** The button stays disabled until this settles, so that no one acts on stale state. */
   readonly after?: () => void | Promise<void>
-  /** Asked before; it may have to be found out. Absent: it is done at once. */
+  /** The confirmation prompt, possibly computed. Without one, the action runs at once. */
   readonly question?: string | (() => Promise<string>)
   readonly isDangerous?: boolean
   readonly isQuiet?: boolean
 }
 
-/** A button that can not be pressed twice, asks first if it has to, and says what came of it. */
-export function Action(props: ActionProps): Drawn {
+/** A button that prevents double clicks, asks for confirmation, and reports the outcome. */
+export function Action(props: ActionProps): ComponentChildren {
   const { label, name = label, question, isDangerous = false, isQuiet = false } = props
   const [isBusy, setBusy] = useState(false)
   const [asked, setAsked] = useState('')
@@ -189,34 +204,23 @@ export function Action(props: ActionProps): Drawn {
   const named = name === label ? {} : { 'aria-label': name, title: name }
   const button = h('button', { class: look, disabled: isBusy, onClick: press, ...named }, label)
   if (asked === '') return button
-  return h(
-    'span',
+  const close = (): void => setAsked('')
+  const footer = h(
+    'footer',
     null,
-    button,
-    h(
-      Dialog,
-      { title: name, close: () => setAsked('') },
-      h('p', null, asked),
-      h(
-        'footer',
-        null,
-        h('button', { class: 'quiet', onClick: () => setAsked('') }, 'Leave it'),
-        h('button', { class: isDangerous ? 'dangerous' : 'main', onClick: act }, name),
-      ),
-    ),
+    h('button', { class: 'quiet', onClick: close }, 'Go back'),
+    h('button', { class: isDangerous ? 'dangerous' : 'main', onClick: act }, name),
   )
+  return h('span', null, button, h(Dialog, { title: name, close }, h('p', null, asked), footer))
 }
 
-/** In front of everything; Escape closes it. */
-export function Dialog({
-  title,
-  close,
-  children,
-}: {
+/** A modal dialog; Escape closes it. */
+export function Dialog(props: {
   readonly title: string
   readonly close: () => void
-  readonly children?: Drawn
-}): Drawn {
+  readonly children?: ComponentChildren
+}): ComponentChildren {
+  const { title, close, children } = props
   const element = useRef<HTMLDialogElement>(null)
   useEffect(() => element.current?.showModal(), [])
   return h(

@@ -1,12 +1,10 @@
-// Forms in front of the page: fields, what is wrong with them, and one button that sends.
-// Owns: that pressing it again after a lost answer does nothing twice.  Does not: check values;
-// the cluster does, and names the field.
+// Modal forms. Submitting again after a lost response is idempotent.
+// Does not: validate values; the cluster does, and names the field.
 
-import { h } from 'preact'
+import { type ComponentChildren, h } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import { newRequestId } from './api.ts'
 import { Dialog } from './controls.ts'
-import type { Drawn } from './drawn.ts'
 import { notify } from './notices.ts'
 
 export type Values = Readonly<Record<string, string>>
@@ -18,7 +16,7 @@ export interface Field {
   /** Several lines. */
   readonly isLong?: boolean
   readonly choices?: readonly string[]
-  /** Shown only then. */
+  /** The field is shown only while this holds. */
   readonly isFor?: (values: Values) => boolean
 }
 
@@ -28,30 +26,30 @@ export interface FormProps {
   readonly fields: readonly Field[]
   readonly initial?: Values
   readonly close: () => void
-  /** Returns what came of it, for people. */
+  /** Resolves to the notice to show. */
   readonly send: (values: Values, requestId: string) => Promise<string>
-  /** Drawn below the fields, from what they say. */
-  readonly preview?: (values: Values) => Drawn
+  /** Rendered below the fields. */
+  readonly preview?: (values: Values) => ComponentChildren
 }
 
-/** What was written into a form that Escape closed: it is there again when the form is. */
+/** The values of forms closed with Escape, restored when they reopen. */
 const drafts = new Map<string, Values>()
 
-/** For who signs in next. */
+/** The next user to sign in must not see them. */
 export const forgetDrafts = (): void => drafts.clear()
 
-export function Form(props: FormProps): Drawn {
+export function Form(props: FormProps): ComponentChildren {
   const { title, button, fields, close, send, preview } = props
   const draft = `${location.hash} ${title}`
   const [values, setValues] = useState<Values>(drafts.get(draft) ?? props.initial ?? {})
   const [wrong, setWrong] = useState('')
   const [isBusy, setBusy] = useState(false)
-  // One id for as long as the form says the same: the cluster knows a repetition by it.
+  // The request id changes only with the values, so that the cluster recognizes a retry.
   const request = useRef({ id: newRequestId(), of: '' })
   const submit = (event: Event): void => {
     event.preventDefault()
-    const said = JSON.stringify(values)
-    if (request.current.of !== said) request.current = { id: newRequestId(), of: said }
+    const serialized = JSON.stringify(values)
+    if (request.current.of !== serialized) request.current = { id: newRequestId(), of: serialized }
     setBusy(true)
     send(values, request.current.id)
       .then(
@@ -97,18 +95,13 @@ function fieldOf(
   { name, label, hint = '', isLong = false, choices }: Field,
   value: string,
   set: (name: string, value: string) => void,
-): Drawn {
+): ComponentChildren {
   const follow = (event: Event): void => set(name, (event.currentTarget as HTMLInputElement).value)
   const own = { name, value, onInput: follow }
-  const control =
-    choices !== undefined
-      ? h(
-          'select',
-          own,
-          choices.map((choice) => h('option', { key: choice }, choice)),
-        )
-      : isLong
-        ? h('textarea', { ...own, rows: 5, spellcheck: false })
-        : h('input', { ...own, placeholder: hint })
+  const options = choices?.map((choice) => h('option', { key: choice }, choice))
+  const input = isLong
+    ? h('textarea', { ...own, rows: 5, spellcheck: false })
+    : h('input', { ...own, placeholder: hint })
+  const control = options === undefined ? input : h('select', own, options)
   return h('label', { key: name }, h('span', null, label), control)
 }

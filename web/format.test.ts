@@ -4,13 +4,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { mergeSteps } from './activity-steps.ts'
 import * as format from './format.ts'
+import { specText, targetText } from './format.ts'
 import { linkTo, parseRoute } from './route.ts'
-import { specOf } from './schedule-times.ts'
-import { specText } from './spec-text.ts'
-import { targetText } from './target-text.ts'
-import { stateTiles } from './task-counts.ts'
-import { nextFirst } from './task-order.ts'
-import { timeOf } from './task-time.ts'
+import { nextFirst, stateTiles } from './task-summary.ts'
+import { specOf, timeOf } from './time-input.ts'
 
 test('spans have at most two units and are never longer than they are', () => {
   const told = [0, 999, 1_500, 10_999, 61_000, 3_600_000, 3_661_000, 90_061_000].map(format.span)
@@ -24,7 +21,7 @@ test('spans have at most two units and are never longer than they are', () => {
 test('payloads come back as they were written, whatever they are', () => {
   assert.equal(format.payload(format.toBase64('{"name":"Zoë"}')), '{\n  "name": "Zoë"\n}')
   assert.equal(format.payload(format.toBase64('no json')), 'no json')
-  assert.equal(format.payload(btoa('\u00ff\u00fe\u0000')), '3 B that are no text')
+  assert.equal(format.payload(btoa('\u00ff\u00fe\u0000')), '3 B of binary data')
   assert.equal(format.payload(undefined), '')
 })
 
@@ -93,7 +90,7 @@ test('tiles add up the states that they stand for', () => {
     { state: 'TASK_STATE_CLAIMED', count: '2' },
     { state: 'TASK_STATE_RUNNING', count: '3' },
   ])
-  assert.equal(tiles.find(({ name }) => name === 'under way')?.amount, 5)
+  assert.equal(tiles.find(({ name }) => name === 'in flight')?.amount, 5)
   assert.equal(tiles.find(({ name }) => name === 'pending')?.amount, 0)
 })
 

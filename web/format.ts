@@ -1,4 +1,6 @@
-// Times, spans, counts and payloads as people read them. Pure.
+// Formats times, durations, counts, payloads, targets and schedules for display. Pure.
+
+import type { Message, Task } from './messages.ts'
 
 const secondMs = 1_000
 const minuteMs = 60 * secondMs
@@ -35,12 +37,12 @@ export function durationMs(text: string | undefined): number {
   return Math.round(Number.parseFloat(text ?? '0') * secondMs)
 }
 
-/** Such as `12,345`, from what JSON has as a text. */
+/** Such as `12,345`. ProtoJSON sends 64-bit integers as strings. */
 export function count(value: string | number | undefined): string {
   return Number(value ?? 0).toLocaleString('en')
 }
 
-/** Such as `1.3M`, for places without room. */
+/** Such as `1.3M`, where space is short. */
 export function shortCount(value: string | number | undefined): string {
   const number = Number(value ?? 0)
   if (number < 10_000) return count(number)
@@ -55,13 +57,13 @@ export function bytes(value: string | number | undefined): string {
   return `${number < 10 && unit > 0 ? number.toFixed(1) : Math.round(number)} ${units[unit]}`
 }
 
-/** `TASK_STATE_READY` and `TASK_STATE` are `ready`; '' for what is not set. */
+/** `TASK_STATE_READY` with the prefix `TASK_STATE` is `ready`; empty if unset. */
 export function word(value: string | undefined, prefix: string): string {
   if (value === undefined || value.endsWith('_UNSPECIFIED')) return ''
   return value.replace(`${prefix}_`, '').toLowerCase().replaceAll('_', ' ')
 }
 
-/** Of bytes in base64: JSON set out, other text as it is, and of anything else how much it is. */
+/** Decodes base64: JSON is indented, other text is unchanged, and binary data shows its size. */
 export function payload(base64: string | undefined): string {
   if (base64 === undefined || base64 === '') return ''
   const raw = Uint8Array.from(atob(base64), (char) => char.charCodeAt(0))
@@ -69,7 +71,7 @@ export function payload(base64: string | undefined): string {
   try {
     text = new TextDecoder('utf-8', { fatal: true }).decode(raw)
   } catch {
-    return `${bytes(raw.length)} that are no text`
+    return `${bytes(raw.length)} of binary data`
   }
   try {
     return JSON.stringify(JSON.parse(text), null, 2)
@@ -80,4 +82,45 @@ export function payload(base64: string | undefined): string {
 
 export function toBase64(text: string): string {
   return btoa(String.fromCharCode(...new TextEncoder().encode(text)))
+}
+
+const skipTexts: Readonly<Record<string, string>> = {
+  overlap: 'the previous run had not finished',
+  paused: 'the schedule, its queue or its namespace was paused',
+  'catchup window': 'missed, and outside the catch-up window',
+  'catchup limit': 'missed, and over the catch-up limit',
+  'catchup policy': 'missed, and skipped by the catch-up policy',
+  'buffer full': 'too many runs were waiting',
+  calendar: 'a calendar or an exclusion leaves it out',
+  'dst gap': 'the clocks skipped this time',
+  quota: 'a quota of the namespace was used up',
+  'schedule ended': 'the schedule had ended',
+}
+
+export function skipText(reason: Task['skipReason']): string {
+  const name = word(reason, 'SKIP_REASON')
+  return skipTexts[name] ?? name
+}
+
+export function specText(spec: Message<'ScheduleSpec'> | undefined): string {
+  const { cron = [], intervals = [], rrules = [], times = [], timeZone = '' } = spec ?? {}
+  const parts = [
+    ...cron,
+    ...intervals.map(({ every }) => `every ${span(durationMs(every))}`),
+    ...rrules,
+    ...(times.length === 0 ? [] : [`${times.length} times`]),
+  ]
+  const zone = timeZone === '' || cron.length + rrules.length === 0 ? '' : ` (${timeZone})`
+  return parts.join(', ') + zone
+}
+
+export function targetText(target: Message<'Target'> | undefined): string {
+  const { webhook, queue, worker } = target ?? {}
+  if (webhook !== undefined) return (webhook.url ?? '').replace(/^https?:\/\//, '')
+  if (worker !== undefined) return `worker ${worker.handler ?? ''}`.trim()
+  if (queue === undefined) return ''
+  const { rabbitmq, nats, redisStream, kafka, sqs } = queue
+  const destination =
+    rabbitmq?.routingKey ?? nats?.subject ?? redisStream?.key ?? kafka?.topic ?? sqs?.queueUrl ?? ''
+  return `${queue.connection ?? ''} ${destination}`.trim()
 }

@@ -1,82 +1,77 @@
-// What is shown is asked for again and again while somebody looks.
-// Owns: when, and the last answers, so that a page one comes back to stands there at once.
-// Does not: know what is asked.
+// Polls the API while the page is visible, and caches the last responses, so that a revisited page
+// renders at once.
 
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks'
 import { ApiError } from './api.ts'
 
 export interface Live<T> {
-  /** Undefined until the first answer; the last one while later ones fail. */
+  /** Undefined until the first response; the last good one while later polls fail. */
   readonly value: T | undefined
-  /** Why the newest try failed. */
+  /** The error of the latest poll. */
   readonly error: ApiError | undefined
-  /** Asks now; resolves when the answer is drawn. */
+  /** Polls now; resolves when the response has arrived. */
   readonly reload: () => Promise<void>
 }
 
-/** Answers that are kept for whoever comes back. */
-const keptMax = 30
-const kept = new Map<string, unknown>()
+const cachedMax = 30
+const cache = new Map<string, unknown>()
 
-function keep(question: string, value: unknown): void {
-  kept.delete(question)
-  kept.set(question, value)
-  const [oldest = ''] = kept.keys()
-  if (kept.size > keptMax) kept.delete(oldest)
+function remember(key: string, value: unknown): void {
+  cache.delete(key)
+  cache.set(key, value)
+  const [oldest = ''] = cache.keys()
+  if (cache.size > cachedMax) cache.delete(oldest)
 }
 
-/** For who signs in next: it may see something else. */
-export function forgetAnswers(): void {
-  kept.clear()
+/** The next user to sign in may have other permissions. */
+export function clearCache(): void {
+  cache.clear()
 }
 
-/**
- * `question` names what is asked, and nothing else on any page does: when it changes, what was
- * there before is not shown any more. Nothing is asked while the page is hidden.
- */
+/** `key` must be unique across all pages. When it changes, the old value is no longer shown. */
 export function useLive<T>(
-  question: string,
+  key: string,
   everyMs: number,
   load: (signal: AbortSignal) => Promise<T>,
 ): Live<T> {
   const [state, setState] = useState<Omit<Live<T>, 'reload'> & { readonly of: string }>({
-    of: question,
+    of: key,
     value: undefined,
     error: undefined,
   })
   const newest = useRef(load)
   newest.current = load
-  const ask = useRef(async () => {})
+  const poll = useRef(async () => {})
   useEffect(() => {
     const stop = new AbortController()
     let timer = 0
     let isWanted = false
-    let asking: Promise<void> | undefined
+    let polling: Promise<void> | undefined
     const once = async (): Promise<void> => {
       isWanted = true
-      asking ??= askAll().finally(() => (asking = undefined))
-      await asking
+      polling ??= pollWhileWanted().finally(() => (polling = undefined))
+      await polling
     }
-    const askAll = async (): Promise<void> => {
+    const pollWhileWanted = async (): Promise<void> => {
       clearTimeout(timer)
       while (isWanted && !document.hidden && !stop.signal.aborted) {
         isWanted = false
-        const told = await newest.current(stop.signal).then(
+        const result = await newest.current(stop.signal).then(
           (value) => ({ value, error: undefined }),
           (error: unknown) => ({ error: asApiError(error) }),
         )
         if (stop.signal.aborted) return
-        if (told.error === undefined) keep(question, told.value)
-        // What was seen last stays while the node does not answer.
+        if (result.error === undefined) remember(key, result.value)
+        // The last value stays on screen while the node is unreachable.
         setState((before) => ({
-          of: question,
-          value: before.of === question ? before.value : (kept.get(question) as T | undefined),
-          ...told,
+          of: key,
+          value: before.of === key ? before.value : (cache.get(key) as T | undefined),
+          ...result,
         }))
       }
       timer = window.setTimeout(() => void once(), everyMs)
     }
-    ask.current = once
+    poll.current = once
     const look = (): void => void once()
     look()
     document.addEventListener('visibilitychange', look)
@@ -85,19 +80,23 @@ export function useLive<T>(
       clearTimeout(timer)
       stop.abort()
     }
-  }, [question, everyMs])
-  const reload = useCallback(() => ask.current(), [])
-  const isOld = state.of !== question
-  const value = isOld || state.value === undefined ? (kept.get(question) as T) : state.value
+  }, [key, everyMs])
+  const reload = useCallback(() => poll.current(), [])
+  const isOld = state.of !== key
+  const value = isOld || state.value === undefined ? (cache.get(key) as T) : state.value
   return { value, error: isOld ? undefined : state.error, reload }
+}
+
+export function useEvent(target: EventTarget, type: string, listener: () => unknown): void {
+  useEffect(() => {
+    target.addEventListener(type, listener)
+    return () => target.removeEventListener(type, listener)
+  }, [target, type, listener])
 }
 
 function asApiError(error: unknown): ApiError {
   if (error instanceof ApiError) return error
-  // So `fetch` says that nobody answered.
-  const isAway = error instanceof TypeError
-  if (isAway) {
-    return new ApiError('UNAVAILABLE', 'this node does not answer; the page goes on trying')
-  }
+  // `fetch` reports a network failure as a TypeError.
+  if (error instanceof TypeError) return new ApiError('UNAVAILABLE', 'Node unreachable; retrying …')
   return new ApiError('UNKNOWN', (error as Error).message)
 }

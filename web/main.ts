@@ -1,15 +1,13 @@
-// The dashboard: what every node serves on its admin port for people who run tasks or the cluster.
-// Owns: the frame of the page, and signing in.  Does not: draw what is in it (pages/).
+// The dashboard that every node serves on its admin port: the page frame, navigation and sign-in.
 
-import { h, render } from 'preact'
+import { type ComponentChildren, h, render } from 'preact'
 import { useCallback, useEffect, useState } from 'preact/hooks'
-import { apiKey, keepKey, keyChanges, leave, shareKey } from './api-key.ts'
-import { ApiError, get, strangers } from './api.ts'
+import { apiKey, keyChanges, leave, shareKey, storeKey } from './api-key.ts'
+import { ApiError, apiEvents, get } from './api.ts'
 import { clusterBanner, health, InNamespace, useStatus } from './banner.ts'
-import { trouble, waiting } from './controls.ts'
-import type { Drawn } from './drawn.ts'
+import { errorAlert, loading } from './controls.ts'
 import { forgetDrafts } from './form.ts'
-import { forgetAnswers, useLive } from './live.ts'
+import { clearCache, useEvent, useLive } from './live.ts'
 import { Notices } from './notices.ts'
 import { Cluster } from './pages/cluster.ts'
 import { DeadLetters } from './pages/dead-letters.ts'
@@ -25,8 +23,8 @@ import { openSession, type PageProps, type Session } from './session.ts'
 
 interface Page {
   readonly title: string
-  readonly list: (props: PageProps) => Drawn
-  readonly one?: (props: PageProps) => Drawn
+  readonly list: (props: PageProps) => ComponentChildren
+  readonly one?: (props: PageProps) => ComponentChildren
 }
 
 const home: Page = { title: 'Overview', list: Overview }
@@ -41,7 +39,7 @@ const pages: Readonly<Record<string, Page>> = {
   cluster: { title: 'Cluster', list: Cluster },
 }
 
-function App(): Drawn {
+function App(): ComponentChildren {
   const route = useRoute()
   const [session, setSession] = useState<Session>()
   const [error, setError] = useState<ApiError>()
@@ -49,9 +47,9 @@ function App(): Drawn {
     const key = apiKey()
     openSession().then(
       (opened) => {
-        // Another tab may have told a key meanwhile; that one is asked about next.
+        // Another tab may have shared a key meanwhile; that one is checked next.
         if (key !== apiKey()) return
-        forgetAnswers()
+        clearCache()
         forgetDrafts()
         shareKey()
         setError(undefined)
@@ -65,21 +63,15 @@ function App(): Drawn {
       (reason: unknown) => {
         if (key !== apiKey()) return
         const isKnown = reason instanceof ApiError
-        setError(isKnown ? reason : new ApiError('UNAVAILABLE', 'this node does not answer'))
+        setError(isKnown ? reason : new ApiError('UNAVAILABLE', 'This node is unreachable.'))
       },
     )
   }, [])
   useEffect(open, [open])
-  useEffect(() => {
-    keyChanges.addEventListener('change', open)
-    return () => keyChanges.removeEventListener('change', open)
-  }, [open])
-  useEffect(() => {
-    const text = 'The cluster does not know this key any more.'
-    const refuse = (): void => setError(new ApiError('UNAUTHENTICATED', text))
-    strangers.addEventListener('unknown', refuse)
-    return () => strangers.removeEventListener('unknown', refuse)
-  }, [])
+  useEvent(keyChanges, 'change', open)
+  useEvent(apiEvents, 'unauthenticated', () =>
+    setError(new ApiError('UNAUTHENTICATED', 'This API key is no longer valid.')),
+  )
   useEffect(() => {
     document.title = `${route.id || (pages[route.page] ?? home).title} · schedd`
   }, [route])
@@ -88,11 +80,11 @@ function App(): Drawn {
     return h(
       'main',
       { class: 'alone' },
-      trouble(error),
+      errorAlert(error),
       h('button', { onClick: open }, 'Try again'),
     )
   }
-  if (session === undefined) return h('main', { class: 'alone' }, waiting())
+  if (session === undefined) return h('main', { class: 'alone' }, loading())
   const signOut = (): void => {
     leave()
     setSession(undefined)
@@ -101,7 +93,7 @@ function App(): Drawn {
   return h(Frame, { route, session, signOut })
 }
 
-function Frame(props: PageProps & { readonly signOut: () => void }): Drawn {
+function Frame(props: PageProps & { readonly signOut: () => void }): ComponentChildren {
   const { route, session } = props
   const status = useStatus(session)
   return h(
@@ -113,7 +105,7 @@ function Frame(props: PageProps & { readonly signOut: () => void }): Drawn {
   )
 }
 
-function contentOf(route: Route, session: Session): Drawn {
+function contentOf(route: Route, session: Session): ComponentChildren {
   const { namespace } = route
   if (!session.sees(namespace)) {
     const others = session.namespaces.map((name) =>
@@ -122,8 +114,8 @@ function contentOf(route: Route, session: Session): Drawn {
     return h(
       'div',
       { class: 'page' },
-      h('p', { class: 'trouble', role: 'alert' }, `This key shows nothing of "${namespace}".`),
-      others.length === 0 ? null : h('p', { class: 'actions' }, 'It is for:', others),
+      h('p', { class: 'trouble', role: 'alert' }, `This key has no access to "${namespace}".`),
+      others.length === 0 ? null : h('p', { class: 'actions' }, 'Available namespaces:', others),
     )
   }
   const page = pages[route.page] ?? home
@@ -135,7 +127,9 @@ function contentOf(route: Route, session: Session): Drawn {
   )
 }
 
-function Side(props: PageProps & { readonly signOut: () => void; readonly health: Drawn }): Drawn {
+function Side(
+  props: PageProps & { readonly signOut: () => void; readonly health: ComponentChildren },
+): ComponentChildren {
   const { route, session, signOut } = props
   const links = Object.entries(pages).map(([page, { title }]) => {
     const isHere = page === route.page
@@ -155,7 +149,7 @@ function Side(props: PageProps & { readonly signOut: () => void; readonly health
   )
 }
 
-function NamespaceChoice({ route, session }: PageProps): Drawn {
+function NamespaceChoice({ route, session }: PageProps): ComponentChildren {
   const seesAll = session.may('VIEWER')
   const { value } = useLive('namespaces', 30_000, async (signal) => {
     if (!seesAll) return session.namespaces
@@ -173,12 +167,12 @@ function NamespaceChoice({ route, session }: PageProps): Drawn {
   return h('select', { ...look, onChange: choose }, options)
 }
 
-function SignIn(props: { readonly open: () => void; readonly error: ApiError }): Drawn {
+function SignIn(props: { readonly open: () => void; readonly error: ApiError }): ComponentChildren {
   const { open, error } = props
   const [key, setKey] = useState('')
   const submit = (event: Event): void => {
     event.preventDefault()
-    keepKey(key.trim())
+    storeKey(key.trim())
     open()
   }
   return h(
@@ -201,13 +195,9 @@ function SignIn(props: { readonly open: () => void; readonly error: ApiError }):
         }),
       ),
       h('button', { class: 'main' }, 'Sign in'),
-      apiKey() === '' ? null : trouble(error),
+      apiKey() === '' ? null : errorAlert(error),
     ),
-    h(
-      'p',
-      { class: 'note' },
-      'The key is kept in the tabs of this page, until the last one is closed.',
-    ),
+    h('p', { class: 'note' }, 'The key is forgotten when you close the last tab of this page.'),
   )
 }
 

@@ -1,6 +1,5 @@
-// The API's messages as its JSON has them: what the generated types say, with times and durations
-// as texts and unset fields left out.
-// Owns: that rule.  Does not: list messages; proto/ does.
+// The ProtoJSON form of the generated message types: times, durations and bytes are strings, and
+// unset fields are omitted.
 
 import type { MessageOutputs } from '#proto/messages'
 

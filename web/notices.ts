@@ -1,8 +1,7 @@
-// What came of what somebody did: a line at the edge of the page that goes by itself.
+// Toast notifications that report the outcome of an action.
 
-import { h } from 'preact'
+import { type ComponentChildren, h } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import type { Drawn } from './drawn.ts'
 
 interface Notice {
   readonly id: number
@@ -21,7 +20,7 @@ export function notify(text: string, isBad = false): void {
   const id = nextId
   nextId += 1
   show([...notices, { id, text, isBad }].slice(-shownMax))
-  // What went wrong stays until it is put away.
+  // Errors stay until they are dismissed.
   if (!isBad) setTimeout(() => dismiss(id), shownMs)
 }
 
@@ -34,7 +33,7 @@ function show(next: readonly Notice[]): void {
   for (const watch of watchers) watch()
 }
 
-export function Notices(): Drawn {
+export function Notices(): ComponentChildren {
   const [, redraw] = useState(0)
   useEffect(() => {
     const watch = (): void => redraw((times) => times + 1)

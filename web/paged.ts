@@ -1,80 +1,100 @@
-// Lists that come in pages, one of them at a time: all that is shown follows what happens. The
-// address says which page it is, so that Back leads to the one before.
-// Owns: going from page to page.  Does not: draw the list.
+// Paged, searchable lists. One page is shown and polled at a time. The page and the search terms
+// are part of the URL, so that Back returns to the previous page.
 
-import { h } from 'preact'
-import type { ApiError } from './api.ts'
-import type { Drawn } from './drawn.ts'
+import { type ComponentChildren, h } from 'preact'
+import type { MessageOutputs } from '#proto/messages'
+import { type ApiError, get, type Query } from './api.ts'
+import { errorAlert, loading } from './controls.ts'
 import { count } from './format.ts'
 import { useLive } from './live.ts'
-import { linkTo, type Route } from './route.ts'
+import type { Message } from './messages.ts'
+import { go, linkTo, type Route } from './route.ts'
 
 interface Page {
   readonly nextPageToken?: string
 }
 
 export interface Paged<Item> {
-  /** Undefined: there is no answer yet. */
+  /** Undefined until the first response. */
   readonly items: readonly Item[] | undefined
   readonly error: ApiError | undefined
   readonly reload: () => Promise<void>
-  /** Where one is, and the ways on and back; nothing if the first page is all there is. */
-  readonly pager: Drawn
+  /** The position and the page links; null if there is only one page. */
+  readonly pager: ComponentChildren
 }
 
 const everyMs = 3_000
-/** A page without items only says where to go on; so many are passed over at a time. */
+const pageSize = '100'
+/** The server may return empty pages with a next token; up to this many are skipped per poll. */
 const emptyMax = 10
 
-/** By token: the address of the page from which somebody went on to it. */
+/** Maps a page token to the URL of the page before it. */
 const cameFrom = new Map<string, string>()
 
-/** `load` gets '' for the first page; `name` tells the lists apart. */
-export function usePages<P extends Page, Item>(
-  { name, route }: { readonly name: string; readonly route: Route },
-  of: {
-    readonly load: (pageToken: string, signal?: AbortSignal) => Promise<P>
-    readonly itemsOf: (page: P) => readonly Item[] | undefined
-  },
+export function usePages<Name extends keyof MessageOutputs, Item>(
+  route: Route,
+  at: string,
+  filter: Query,
+  itemsOf: (page: Message<Name>) => readonly Item[] | undefined,
 ): Paged<Item> {
-  const { load, itemsOf } = of
-  const { namespace, query } = route
+  const load = async (pageToken: string, signal: AbortSignal) => {
+    const page = await get<Name>(at, { ...filter, pageSize, pageToken }, signal)
+    return { items: itemsOf(page) ?? [], next: (page as Page).nextPageToken ?? '' }
+  }
+  const { query } = route
   const { page: token = '', row = '1' } = query
-  const question = JSON.stringify([name, namespace, query])
-  const { value, error, reload } = useLive(question, everyMs, async (signal) => {
+  const key = JSON.stringify([at, query])
+  const { value, error, reload } = useLive(key, everyMs, async (signal) => {
     let page = await load(token, signal)
-    for (let i = 0; i < emptyMax && (itemsOf(page) ?? []).length === 0; i += 1) {
-      if ((page.nextPageToken ?? '') === '') break
-      page = await load(page.nextPageToken ?? '', signal)
+    for (let i = 0; i < emptyMax && page.items.length === 0 && page.next !== ''; i += 1) {
+      page = await load(page.next, signal)
     }
     return page
   })
-  const items = value === undefined ? undefined : (itemsOf(value) ?? [])
-  const next = value?.nextPageToken ?? ''
+  const { items, next = '' } = value ?? {}
   if (token === '' && next === '') return { items, error, reload, pager: null }
   const first = Number(row) || 1
   const last = first + (items?.length ?? 0)
   const to = (page: string, at: number): string =>
     linkTo(route, { query: { ...query, page, row: page === '' ? '' : String(at) } })
   const here = to(token, first)
-  const link = (text: string, href: string | undefined): Drawn =>
-    href === undefined ? null : h('a', { class: 'button', href }, text)
+  const link = (
+    text: string,
+    href: string | undefined,
+    onClick = (): unknown => null,
+  ): ComponentChildren =>
+    href === undefined ? null : h('a', { class: 'button', href, onClick }, text)
   const pager = h(
     'div',
     { class: 'pager', role: 'navigation', 'aria-label': 'Pages' },
     h('span', { class: 'note' }, last === first ? '' : `${count(first)} to ${count(last - 1)}`),
     token === '' ? null : link('First page', to('', 1)),
     link('Previous page', cameFrom.get(token)),
-    next === ''
-      ? null
-      : h(
-          'a',
-          { class: 'button', href: to(next, last), onClick: () => cameFrom.set(next, here) },
-          'Next page',
-        ),
+    next === '' ? null : link('Next page', to(next, last), () => cameFrom.set(next, here)),
   )
   return { items, error, reload, pager }
 }
 
-/** What another question begins with: its first page. */
+export function pagedCard<Item>(
+  { items, error, pager }: Paged<Item>,
+  render: (items: readonly Item[]) => ComponentChildren,
+): ComponentChildren {
+  if (items === undefined) return errorAlert(error) ?? loading()
+  return [errorAlert(error), h('div', { class: 'card' }, render(items), pager)]
+}
+
+/** A changed filter starts again on the first page. */
 export const firstPage = { page: '', row: '' } as const
+
+export function searchField(route: Route, name: string, label: string): ComponentChildren {
+  const { query } = route
+  return h('input', {
+    key: name,
+    type: 'search',
+    placeholder: label,
+    'aria-label': label,
+    value: query[name] ?? '',
+    onChange: (event) =>
+      go(route, { query: { ...query, ...firstPage, [name]: event.currentTarget.value.trim() } }),
+  })
+}

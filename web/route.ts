@@ -1,12 +1,11 @@
-// Where one is, as the address says: `#/NAMESPACE/PAGE/ID?filter`. So pages can be kept and sent.
-// Owns: reading and writing it.  Does not: know which pages there are.
+// Hash routing: `#/NAMESPACE/PAGE/ID?filter`, so that pages can be bookmarked and shared.
 
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 
 export interface Route {
   readonly namespace: string
   readonly page: string
-  /** '' : the list. */
+  /** Empty for the list. */
   readonly id: string
   readonly query: Readonly<Record<string, string>>
 }
@@ -24,7 +23,7 @@ export function parseRoute(hash: string): Route {
   }
 }
 
-/** Somebody may have written a bare `%`: it stands for itself. */
+/** A bare `%` that a user typed is taken literally. */
 function decoded(text: string): string {
   try {
     return decodeURIComponent(text)
@@ -33,13 +32,13 @@ function decoded(text: string): string {
   }
 }
 
-/** The address of a route; what it does not say is as in `from`, but for id and query. */
+/** The URL of a route. The namespace and the page default to those of `from`. */
 export function linkTo(from: Route, to: Partial<Route>): string {
   const { namespace, page, id, query } = { ...from, id: '', query: {}, ...to }
-  const told = Object.entries(query).filter(([, value]) => value !== '')
-  const search = told.length === 0 ? '' : `?${new URLSearchParams(told)}`
-  const place = [namespace, page, ...(id === '' ? [] : [id])].map(encodeURIComponent).join('/')
-  return `#/${place}${search}`
+  const fields = Object.entries(query).filter(([, value]) => value !== '')
+  const search = fields.length === 0 ? '' : `?${new URLSearchParams(fields)}`
+  const path = [namespace, page, ...(id === '' ? [] : [id])].map(encodeURIComponent).join('/')
+  return `#/${path}${search}`
 }
 
 export function go(from: Route, to: Partial<Route>): void {
@@ -50,24 +49,24 @@ export function useRoute(): Route {
   const [route, setRoute] = useState(() => parseRoute(location.hash))
   const leftAt = useRef(new Map<number, number>())
   useEffect(() => {
-    const places = leftAt.current
-    // The browser would go there before the page is drawn.
+    const positions = leftAt.current
+    // The browser would restore the position before the page is rendered.
     history.scrollRestoration = 'manual'
-    let here = entryNumber(places.size)
+    let here = entryNumber(positions.size)
     const follow = (): void => {
-      places.set(here, scrollY)
-      here = entryNumber(places.size)
+      positions.set(here, scrollY)
+      here = entryNumber(positions.size)
       setRoute(parseRoute(location.hash))
     }
     addEventListener('hashchange', follow)
     return () => removeEventListener('hashchange', follow)
   }, [])
-  // Back leads to where one was, anything else to the top.
+  // Back restores the scroll position; any other navigation scrolls to the top.
   useLayoutEffect(() => scrollTo(0, leftAt.current.get(entryNumber(-1)) ?? 0), [route])
   return route
 }
 
-/** Of the entry of the browser's history; one that has none gets this. */
+/** The number of the current history entry; an unnumbered entry gets `next`. */
 function entryNumber(next: number): number {
   const state = history.state as { readonly entry?: number } | null
   if (state?.entry !== undefined || next < 0) return state?.entry ?? -1

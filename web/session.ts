@@ -1,9 +1,9 @@
-// Who looks at the page, and what they may do. A page without a key shows everything to everybody
-// where the cluster does not ask for one.
-// Owns: that answer.  Does not: protect anything; the cluster checks each call.
+// The signed-in user and their roles. Without access control, every visitor has every role.
+// Does not: enforce anything; the cluster checks each call.
 
 import { get } from './api.ts'
 import type { Message } from './messages.ts'
+import type { Route } from './route.ts'
 
 type Caller = Message<'GetCallerResponse'>
 type Role = 'VIEWER' | 'EDITOR' | 'ADMIN' | 'OPERATOR'
@@ -19,7 +19,7 @@ export class Session {
     this.grants = grants
   }
 
-  /** Without a namespace: in all of them, and the cluster. */
+  /** Without a namespace: whether the role covers all namespaces and the cluster. */
   may(role: Role, namespace?: string): boolean {
     return this.grants.some((grant) => {
       if (grant.namespace !== undefined && grant.namespace !== namespace) return false
@@ -28,12 +28,11 @@ export class Session {
     })
   }
 
-  /** Whether it may do anything at all there. */
   sees(namespace: string): boolean {
     return this.may('VIEWER', namespace)
   }
 
-  /** Namespaces that it was given something in by name. */
+  /** The namespaces that the grants name explicitly. */
   get namespaces(): string[] {
     return this.grants.flatMap(({ namespace }) => (namespace === undefined ? [] : [namespace]))
   }
@@ -43,8 +42,7 @@ export async function openSession(): Promise<Session> {
   return new Session(await get<'GetCallerResponse'>('/v1/caller'))
 }
 
-/** What every page is given. */
 export interface PageProps {
-  readonly route: import('./route.ts').Route
+  readonly route: Route
   readonly session: Session
 }

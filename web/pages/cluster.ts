@@ -1,9 +1,18 @@
-// The cluster: is all well, its nodes, and where each shard's replicas are and who leads.
+// The cluster page: health, nodes, and the replicas and leader of each shard.
 
-import { h } from 'preact'
-import { get, newRequestId, path, post } from '../api.ts'
-import { Action, card, pill, table, trouble, waiting, when } from '../controls.ts'
-import type { Drawn } from '../drawn.ts'
+import { type ComponentChildren, h } from 'preact'
+import { get, invoke, newRequestId, path, post } from '../api.ts'
+import {
+  Action,
+  card,
+  errorAlert,
+  page,
+  pendingPage,
+  pill,
+  sideBySide,
+  table,
+  when,
+} from '../controls.ts'
 import { bytes, count, durationMs, span, word } from '../format.ts'
 import { useLive } from '../live.ts'
 import type { Message } from '../messages.ts'
@@ -12,13 +21,13 @@ import type { PageProps } from '../session.ts'
 type Node = Message<'Node'>
 type Shard = Message<'Shard'>
 
-/** Of the cluster itself. */
+/** The events of the cluster itself. */
 const types = [
   ...['LEADER_CHANGED', 'NODE_UP', 'NODE_DOWN', 'CLOCK_SKEW'],
   ...['CLUSTER_PAUSED', 'CLUSTER_RESUMED'],
 ].map((type) => `EVENT_TYPE_${type}`)
 
-export function Cluster({ session }: PageProps): Drawn {
+export function Cluster({ session }: PageProps): ComponentChildren {
   const { value, error, reload } = useLive('cluster', 3_000, async (signal) => {
     const [status, { operations = [] }, { events = [] }] = await Promise.all([
       get<'GetClusterStatusResponse'>('/v1/cluster/status', {}, signal),
@@ -27,40 +36,29 @@ export function Cluster({ session }: PageProps): Drawn {
     ])
     return { status, operations, events }
   })
-  if (value === undefined) return h('div', { class: 'page' }, trouble(error) ?? waiting())
+  if (value === undefined) return pendingPage(error)
   const { status, operations, events } = value
   const { nodes = [], shards = [], directory = {}, warnings = [] } = status
   const mayChange = session.may('OPERATOR')
-  return h(
-    'div',
-    { class: 'page' },
-    h(
-      'header',
-      null,
-      h('h1', null, status.clusterId, ' ', pill(word(status.health, 'CLUSTER_HEALTH'))),
-      h('span', { class: 'note' }, `schedd ${status.clusterVersion}`),
-      mayChange ? dispatchOf(status, reload) : '',
-    ),
-    trouble(error),
+  const version = h('span', { class: 'note' }, `schedd ${status.clusterVersion}`)
+  return page(
+    [status.clusterId, ' ', pill(word(status.health, 'CLUSTER_HEALTH'))],
+    [version, mayChange ? dispatchOf(status, reload) : ''],
+    errorAlert(error),
     warningBox(warnings),
     card('Nodes', nodeTable(nodes, mayChange ? reload : undefined)),
     card(
-      `Shards: ${shards.length} and the directory, ${status.replicationFactor} replicas each`,
+      `Shards: ${shards.length} and the metadata group, ${status.replicationFactor} replicas each`,
       shardMap([directory, ...shards], nodes, mayChange ? reload : undefined),
     ),
-    h(
-      'div',
-      { class: 'columns' },
-      card('Operations', operationTable(operations)),
-      card('What happened', eventTable(events)),
-    ),
+    sideBySide(card('Operations', operationTable(operations)), card('Events', eventTable(events))),
   )
 }
 
-/** One cause may have many: the first ones say what it is. */
+/** One cause can produce many warnings; the first few identify it. */
 const warningsShown = 3
 
-function warningBox(warnings: readonly string[]): Drawn {
+function warningBox(warnings: readonly string[]): ComponentChildren {
   if (warnings.length === 0) return null
   const lines = warnings.map((warning) => h('li', { key: warning }, warning))
   const more = lines.slice(warningsShown)
@@ -80,88 +78,78 @@ function dispatchOf(
 ) {
   const requestId = newRequestId()
   if (paused) {
-    const act = async (): Promise<string> => {
-      await post<'ResumeClusterResponse'>('/v1/cluster:resume', { requestId })
-      return 'What has waited starts over some seconds.'
-    }
-    return h(Action, { label: 'Start tasks again', act, after })
+    const act = invoke('/v1/cluster:resume', 'Waiting tasks start over the next few seconds.')
+    return h(Action, { label: 'Resume cluster', act, after })
   }
   const act = async (): Promise<string> => {
     const reason = 'on the dashboard'
     const at = '/v1/cluster:pause'
     const { unheardNodeIds = [] } = await post<'PauseClusterResponse'>(at, { reason, requestId })
     return unheardNodeIds.length === 0
-      ? 'No task starts now.'
-      : `Node ${unheardNodeIds.join(', ')} did not say that it heeds the pause.`
+      ? 'Cluster paused.'
+      : `Node ${unheardNodeIds.join(', ')} did not confirm the pause.`
   }
   const question =
-    'No task starts, on any node and in any namespace, until somebody resumes. Tasks are taken ' +
-    'in and wait; what has begun goes on.'
-  return h(Action, { label: 'Pause everything', isDangerous: true, question, act, after })
+    'No task will start, on any node or in any namespace, until the cluster is resumed. New ' +
+    'tasks are accepted and wait; attempts in flight continue.'
+  return h(Action, { label: 'Pause cluster', isDangerous: true, question, act, after })
 }
 
 // ----------------------------------------------------------------------------------------- nodes
 
-function nodeTable(nodes: readonly Node[], changed: (() => Promise<void>) | undefined): Drawn {
-  const state = ({ alive = false, state }: Node): Drawn =>
+function nodeTable(
+  nodes: readonly Node[],
+  changed: (() => Promise<void>) | undefined,
+): ComponentChildren {
+  const state = ({ alive = false, state }: Node): ComponentChildren =>
     pill(alive ? word(state, 'NODE_STATE') : 'unavailable')
   const clock = ({ clockOffset }: Node): string => {
     const ms = durationMs(clockOffset)
     return `${ms < 0 ? '−' : ''}${span(Math.abs(ms))}`
   }
-  return table(
-    nodes,
-    [
-      { title: 'Node', cell: ({ nodeId, name = '' }) => `${nodeId} ${name}`.trim() },
-      { title: 'State', cell: state },
-      { title: 'Zone', cell: ({ zone }) => zone },
-      { title: 'Leads', isNumber: true, cell: ({ leaderCount = 0 }) => leaderCount },
-      { title: 'Replicas', isNumber: true, cell: ({ replicaCount = 0 }) => replicaCount },
-      {
-        title: 'Attempts',
-        isNumber: true,
-        cell: ({ attemptCount = 0, attemptSlots = 0 }) => `${attemptCount} / ${attemptSlots}`,
-      },
-      { title: 'Memory', isNumber: true, cell: ({ memoryBytes }) => bytes(memoryBytes) },
-      { title: 'Disk', isNumber: true, cell: ({ diskUsedBytes }) => bytes(diskUsedBytes) },
-      { title: 'Free', isNumber: true, cell: ({ diskFreeBytes }) => bytes(diskFreeBytes) },
-      { title: 'Clock off by', isNumber: true, cell: clock },
-      { title: 'Up since', cell: ({ startTime }) => when(startTime) },
-      ...(changed === undefined
-        ? []
-        : [{ title: '', cell: (node: Node) => drainOf(node, changed) }]),
-    ],
-    { keyOf: ({ nodeId }) => String(nodeId), none: 'There is no node.' },
-  )
+  return table(nodes, { keyOf: (row) => row.nodeId, none: 'No nodes.' }, [
+    { title: 'Node', cell: ({ nodeId, name = '' }) => `${nodeId} ${name}`.trim() },
+    { title: 'State', cell: state },
+    { title: 'Zone', cell: ({ zone }) => zone },
+    { title: 'Leads', isNumber: true, cell: ({ leaderCount = 0 }) => leaderCount },
+    { title: 'Replicas', isNumber: true, cell: ({ replicaCount = 0 }) => replicaCount },
+    {
+      title: 'Attempts',
+      isNumber: true,
+      cell: ({ attemptCount = 0, attemptSlots = 0 }) => `${attemptCount} / ${attemptSlots}`,
+    },
+    { title: 'Memory', isNumber: true, cell: ({ memoryBytes }) => bytes(memoryBytes) },
+    { title: 'Disk', isNumber: true, cell: ({ diskUsedBytes }) => bytes(diskUsedBytes) },
+    { title: 'Free', isNumber: true, cell: ({ diskFreeBytes }) => bytes(diskFreeBytes) },
+    { title: 'Clock offset', isNumber: true, cell: clock },
+    { title: 'Up since', cell: ({ startTime }) => when(startTime) },
+    ...(changed === undefined ? [] : [{ title: '', cell: (node: Node) => drainOf(node, changed) }]),
+  ])
 }
 
-function drainOf({ nodeId, state }: Node, after: () => Promise<void>): Drawn {
+function drainOf({ nodeId, state }: Node, after: () => Promise<void>): ComponentChildren {
   const at = path`/v1/cluster/nodes/${String(nodeId)}`
-  const say = (verb: string, done: string) => async (): Promise<string> => {
-    await post<'DrainNodeResponse'>(`${at}:${verb}`, { requestId: newRequestId() })
-    return done
-  }
   if (state === 'NODE_STATE_ACTIVE') {
-    const question = `Node ${nodeId} gives its leaderships away, so that it can be stopped.`
-    const act = say('drain', `Node ${nodeId} gives its leaderships away.`)
+    const question = `Node ${nodeId} will hand over all leadership, so that it can be stopped.`
+    const act = invoke(`${at}:drain`, `Node ${nodeId} is draining.`)
     return h(Action, { label: 'Drain', isQuiet: true, question, act, after })
   }
-  const act = say('undrain', `Node ${nodeId} takes leaderships again.`)
-  return h(Action, { label: 'End the drain', isQuiet: true, act, after })
+  const act = invoke(`${at}:undrain`, `Node ${nodeId} may lead again.`)
+  return h(Action, { label: 'Undrain', isQuiet: true, act, after })
 }
 
 // ---------------------------------------------------------------------------------------- shards
 
-/** A line for each node, a column for each shard. */
+/** One row per node, one column per shard. */
 function shardMap(
   shards: readonly Shard[],
   nodes: readonly Node[],
   changed: (() => Promise<void>) | undefined,
-): Drawn {
-  const nameOf = ({ shardId = 0 }: Shard): string => (shardId === 0 ? 'dir' : String(shardId))
+): ComponentChildren {
+  const nameOf = ({ shardId = 0 }: Shard): string => (shardId === 0 ? 'meta' : String(shardId))
   const head = shards.map((shard) => {
     const tone = shard.available === true ? '' : 'bad'
-    return h('th', { key: nameOf(shard), class: tone, title: factsOf(shard) }, nameOf(shard))
+    return h('th', { key: nameOf(shard), class: tone, title: tooltipOf(shard) }, nameOf(shard))
   })
   const lines = nodes.map((node) => {
     const cells = shards.map((shard) =>
@@ -178,43 +166,47 @@ function shardMap(
       h('thead', null, h('tr', null, h('th', null), head)),
       h('tbody', null, lines),
     ),
-    h('p', { class: 'note' }, '◆ leads · ● votes · ○ only follows · × does not answer'),
+    h('p', { class: 'note' }, '◆ leader · ● voter · ○ learner · × unreachable'),
   )
 }
 
-function factsOf(shard: Shard): string {
+function tooltipOf(shard: Shard): string {
   const { liveTaskCount, readyCount, leaseCount, term, commitIndex, clockLag } = shard
   return [
-    `${count(liveTaskCount)} tasks, ${count(readyCount)} due, ${count(leaseCount)} under way`,
+    `${count(liveTaskCount)} tasks, ${count(readyCount)} due, ${count(leaseCount)} in flight`,
     `term ${term ?? 0}, ${count(commitIndex)} entries committed`,
     `its clock is ${span(durationMs(clockLag))} behind`,
   ].join('\n')
 }
 
-function replicaOf(shard: Shard, node: Node, changed: (() => Promise<void>) | undefined): Drawn {
+function replicaOf(
+  shard: Shard,
+  node: Node,
+  changed: (() => Promise<void>) | undefined,
+): ComponentChildren {
   const replica = shard.replicas?.find(({ nodeId }) => nodeId === node.nodeId)
   if (replica === undefined) return ''
   const { role, alive = false, lagEntries = '0', installingSnapshot = false } = replica
-  if (!alive) return h('span', { class: 'replica bad', title: 'does not answer' }, '×')
+  if (!alive) return h('span', { class: 'replica bad', title: 'unreachable' }, '×')
   if (role === 'REPLICA_ROLE_LEADER') {
-    return h('span', { class: 'replica leads', title: 'leads' }, '◆')
+    return h('span', { class: 'replica leads', title: 'leader' }, '◆')
   }
   const behind = installingSnapshot
     ? 'is being sent a snapshot'
     : `${count(lagEntries)} entries behind`
   if (role === 'REPLICA_ROLE_LEARNER') {
-    return h('span', { class: 'replica', title: `only follows; ${behind}` }, '○')
+    return h('span', { class: 'replica', title: `learner; ${behind}` }, '○')
   }
   if (changed === undefined) return h('span', { class: 'replica', title: behind }, '●')
   const { shardId = 0 } = shard
   const { nodeId } = node
   const at = path`/v1/cluster/shards/${String(shardId)}:transferLeader`
-  const place = shardId === 0 ? 'the directory' : `shard ${shardId}`
+  const group = shardId === 0 ? 'the metadata group' : `shard ${shardId}`
   return h(Action, {
     label: '●',
-    name: `Have node ${nodeId} lead ${place}`,
+    name: `Make node ${nodeId} the leader of ${group}`,
     isQuiet: true,
-    question: `Node ${nodeId} is to lead ${place}.`,
+    question: `Node ${nodeId} will become the leader of ${group}.`,
     after: changed,
     act: async () => {
       const request = { targetNodeId: nodeId, requestId: newRequestId() }
@@ -226,35 +218,31 @@ function replicaOf(shard: Shard, node: Node, changed: (() => Promise<void>) | un
 
 // ------------------------------------------------------------------------------------ operations
 
-function operationTable(operations: readonly Message<'Operation'>[]): Drawn {
+function operationTable(operations: readonly Message<'Operation'>[]): ComponentChildren {
   return table(
     operations,
+    { keyOf: (row) => row.operationId, none: 'None in the last seven days.' },
     [
       {
-        title: 'What',
+        title: 'Type',
         cell: ({ kind, dryRun }) =>
-          `${word(kind, 'OPERATION_KIND')}${dryRun === true ? ', counted only' : ''}`,
+          `${word(kind, 'OPERATION_KIND')}${dryRun === true ? ' (dry run)' : ''}`,
       },
       { title: 'State', cell: ({ state }) => pill(word(state, 'OPERATION_STATE')) },
-      { title: 'Begun', cell: ({ createTime }) => when(createTime) },
+      { title: 'Started', cell: ({ createTime }) => when(createTime) },
       { title: 'Done', isNumber: true, cell: ({ succeededCount }) => count(succeededCount) },
-      { title: 'Of', isNumber: true, cell: ({ totalCount }) => count(totalCount) },
+      { title: 'Total', isNumber: true, cell: ({ totalCount }) => count(totalCount) },
       { title: 'Failed', isNumber: true, cell: ({ failedCount }) => count(failedCount) },
       { title: 'By', cell: ({ createdBy }) => createdBy },
       { title: '', isLong: true, cell: ({ detail, error }) => error?.message ?? detail },
     ],
-    { keyOf: ({ operationId = '' }) => operationId, none: 'None in the last seven days.' },
   )
 }
 
-function eventTable(events: readonly Message<'Event'>[]): Drawn {
-  return table(
-    events,
-    [
-      { title: 'When', cell: ({ time }) => when(time) },
-      { title: 'What', cell: ({ type }) => word(type, 'EVENT_TYPE') },
-      { title: '', isLong: true, cell: ({ message }) => message },
-    ],
-    { keyOf: ({ eventId = '' }) => eventId, none: 'Nothing within the last hour.' },
-  )
+function eventTable(events: readonly Message<'Event'>[]): ComponentChildren {
+  return table(events, { keyOf: (row) => row.eventId, none: 'No events in the last hour.' }, [
+    { title: 'When', cell: ({ time }) => when(time) },
+    { title: 'Type', cell: ({ type }) => word(type, 'EVENT_TYPE') },
+    { title: '', isLong: true, cell: ({ message }) => message },
+  ])
 }

@@ -1,24 +1,19 @@
-// What has failed for good: why, and how to have it tried again, one by one or all of it.
+// The dead letters page: permanently failed tasks, to retry one by one or in bulk.
 
-import { h } from 'preact'
-import { get, newRequestId, path, post } from '../api.ts'
-import { Action, longText, table, trouble, waiting, when } from '../controls.ts'
-import type { Drawn } from '../drawn.ts'
-import { count, word } from '../format.ts'
+import { type ComponentChildren, h } from 'preact'
+import { invoke, newRequestId, path, post } from '../api.ts'
+import { Action, longText, page, resourceLink, table, when } from '../controls.ts'
+import { count, targetText, word } from '../format.ts'
 import type { Message } from '../messages.ts'
-import { usePages } from '../paged.ts'
-import { linkTo, type Route } from '../route.ts'
-import { searchField } from '../search-field.ts'
+import { pagedCard, searchField, usePages } from '../paged.ts'
+import type { Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
-import { targetText } from '../target-text.ts'
 
 type DeadLetter = Message<'DeadLetter'>
 
-const pageSize = '100'
-
 const idOf = ({ task }: DeadLetter): string => task?.taskId ?? ''
 
-export function DeadLetters({ route, session }: PageProps): Drawn {
+export function DeadLetters({ route, session }: PageProps): ComponentChildren {
   const { namespace, query } = route
   const at = path`/v1/namespaces/${namespace}/deadLetters`
   const filter = {
@@ -26,52 +21,36 @@ export function DeadLetters({ route, session }: PageProps): Drawn {
     errorContains: query['error'] ?? '',
     queues: (query['queue'] ?? '') === '' ? [] : [query['queue'] ?? ''],
   }
-  const asked = Object.entries(filter).map(([name, of]) => [`filter.${name}`, of] as const)
-  const { items, error, reload, pager } = usePages(
-    { name: 'dead letters', route },
-    {
-      load: (pageToken, signal) =>
-        get<'ListDeadLettersResponse'>(
-          at,
-          { ...Object.fromEntries(asked), pageSize, pageToken },
-          signal,
-        ),
-      itemsOf: ({ deadLetters }) => deadLetters,
-    },
+  const terms = Object.entries(filter).map(([name, of]) => [`filter.${name}`, of] as const)
+  const paged = usePages<'ListDeadLettersResponse', DeadLetter>(
+    route,
+    at,
+    Object.fromEntries(terms),
+    ({ deadLetters }) => deadLetters,
   )
+  const { items = [], reload: after } = paged
   const mayChange = session.may('EDITOR', namespace)
   const fields = [
     searchField(route, 'queue', 'queue'),
     searchField(route, 'target', 'host, connection or worker/…'),
     searchField(route, 'error', 'error contains'),
   ]
-  return h(
-    'div',
-    { class: 'page' },
-    h(
-      'header',
-      null,
-      h('h1', null, 'Dead letters'),
-      session.may('ADMIN', namespace) && items !== undefined && items.length > 0
-        ? allOf({ at, filter, after: reload })
-        : null,
-    ),
+  return page(
+    'Dead letters',
+    session.may('ADMIN', namespace) && items.length > 0 ? retryAll({ at, filter, after }) : null,
     h('div', { class: 'filter' }, h('div', { class: 'fields' }, fields)),
-    trouble(error),
-    items === undefined
-      ? error === undefined && waiting()
-      : h('div', { class: 'card' }, letterTable(items, { route, mayChange, after: reload }), pager),
+    pagedCard(paged, (rows) => letterTable(rows, { route, mayChange, after })),
   )
 }
 
-/** Ten a second, so that what made them fail is not overrun; it says how many there are first. */
-function allOf(of: {
+/** Counts first, then retries ten per second, so that a recovering receiver is not overrun. */
+function retryAll(of: {
   readonly at: string
   readonly filter: Readonly<Record<string, string | readonly string[]>>
   readonly after: () => Promise<void>
-}): Drawn {
+}): ComponentChildren {
   const { at, after } = of
-  // Without a filter all are meant, as the question says; empty parts of one would be refused.
+  // The server refuses empty filter fields. No filter selects all, as the prompt's count shows.
   const given = Object.entries(of.filter).filter(([, value]) => value.length > 0)
   const filter = Object.fromEntries(given)
   const redrive = async (dryRun: boolean): Promise<Message<'Operation'>> => {
@@ -80,16 +59,16 @@ function allOf(of: {
     return answer.operation ?? {}
   }
   return h(Action, {
-    label: 'Try all again',
+    label: 'Retry all',
     question: async () => {
       const { succeededCount } = await redrive(true)
-      const many = `${count(succeededCount)} that match the filter`
-      return `${many} are started anew, ten a second, with fresh attempts.`
+      const many = `Dead letters that match the filter: ${count(succeededCount)}.`
+      return `${many} They will be retried, ten per second, with fresh attempts.`
     },
     after,
     act: async () => {
       const { operationId } = await redrive(false)
-      return `They are tried again, as operation ${operationId}.`
+      return `Retrying, as operation ${operationId}.`
     },
   })
 }
@@ -97,36 +76,21 @@ function allOf(of: {
 function letterTable(
   rows: readonly DeadLetter[],
   how: { readonly route: Route; readonly mayChange: boolean; readonly after: () => Promise<void> },
-): Drawn {
+): ComponentChildren {
   const { route, mayChange, after } = how
-  const retry = (row: DeadLetter): Drawn => {
-    // As on the task's own page: who may try it again there may do it here.
+  const retry = (row: DeadLetter): ComponentChildren => {
+    // The same call as on the task's page, so that it needs the same role.
     const at = path`/v1/namespaces/${route.namespace}/tasks/${idOf(row)}:retry`
-    return h(Action, {
-      label: 'Try again',
-      isQuiet: true,
-      after,
-      act: async () => {
-        await post<'RetryTaskResponse'>(at, { requestId: newRequestId() })
-        return `${idOf(row)} is tried again.`
-      },
-    })
+    const act = invoke(at, `Retrying ${idOf(row)}.`)
+    return h(Action, { label: 'Retry', isQuiet: true, after, act })
   }
-  return table(
-    rows,
-    [
-      {
-        title: 'Task',
-        isLong: true,
-        cell: (row) => h('a', { href: linkTo(route, { page: 'tasks', id: idOf(row) }) }, idOf(row)),
-      },
-      { title: 'Since', cell: ({ deadLetterTime }) => when(deadLetterTime) },
-      { title: 'Queue', isLong: true, cell: ({ task }) => task?.queue },
-      { title: 'Target', isLong: true, cell: ({ task }) => targetText(task?.target) },
-      { title: 'Reason', isLong: true, cell: ({ reason }) => word(reason, 'DEAD_LETTER_REASON') },
-      { title: 'Last error', isLong: true, cell: ({ task }) => longText(task?.lastError?.message) },
-      ...(mayChange ? [{ title: '', cell: retry }] : []),
-    ],
-    { keyOf: idOf, none: 'Nothing has failed for good.' },
-  )
+  return table(rows, { keyOf: idOf, none: 'No dead letters.' }, [
+    { title: 'Task', isLong: true, cell: (row) => resourceLink(route, 'tasks', idOf(row)) },
+    { title: 'Since', cell: ({ deadLetterTime }) => when(deadLetterTime) },
+    { title: 'Queue', isLong: true, cell: ({ task }) => task?.queue },
+    { title: 'Target', isLong: true, cell: ({ task }) => targetText(task?.target) },
+    { title: 'Reason', isLong: true, cell: ({ reason }) => word(reason, 'DEAD_LETTER_REASON') },
+    { title: 'Last error', isLong: true, cell: ({ task }) => longText(task?.lastError?.message) },
+    ...(mayChange ? [{ title: '', cell: retry }] : []),
+  ])
 }

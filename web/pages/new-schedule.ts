@@ -1,26 +1,28 @@
-// A form for a schedule, which says what the times mean while one writes them.
+// The form for a new schedule, with a live preview of its times.
 
-import { h } from 'preact'
+import { type ComponentChildren, h } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { path, post } from '../api.ts'
-import { trouble } from '../controls.ts'
-import type { Drawn } from '../drawn.ts'
+import { errorAlert } from '../controls.ts'
 import { type Field, Form, type Values } from '../form.ts'
 import { useLive } from '../live.ts'
 import { go, type Route } from '../route.ts'
-import { specOf } from '../schedule-times.ts'
+import { specOf } from '../time-input.ts'
 import { targetFields, workOf } from './new-task.ts'
 import { nextTimes } from './schedule.ts'
 
 const fields: readonly Field[] = [
-  { name: 'id', label: 'Id', hint: 'empty: the cluster makes one' },
+  { name: 'id', label: 'Id', hint: 'generated if empty' },
   { name: 'times', label: 'When', hint: '0 2 * * *, @hourly, or every 30s' },
   { name: 'zone', label: 'Time zone', hint: 'UTC' },
   { name: 'queue', label: 'Queue', hint: 'default' },
   ...targetFields,
 ]
 
-export function NewSchedule(props: { readonly route: Route; readonly close: () => void }): Drawn {
+export function NewSchedule(props: {
+  readonly route: Route
+  readonly close: () => void
+}): ComponentChildren {
   const { route, close } = props
   const { namespace } = route
   const send = async (values: Values, requestId: string): Promise<string> => {
@@ -33,18 +35,18 @@ export function NewSchedule(props: { readonly route: Route; readonly close: () =
     const made = await post<'CreateScheduleResponse'>(at, { schedule, requestId })
     const id = made.schedule?.scheduleId ?? ''
     go(route, { page: 'schedules', id })
-    return `The schedule ${id} is there.`
+    return `Schedule ${id} created.`
   }
-  // The reader's own zone is what most times are meant in.
+  // Most users mean their own time zone.
   const zone = Intl.DateTimeFormat().resolvedOptions().timeZone
-  const preview = (values: Values): Drawn => h(Preview, { namespace, values })
+  const preview = (values: Values): ComponentChildren => h(Preview, { namespace, values })
   const initial = { kind: 'webhook', zone }
   const title = 'New schedule'
-  return h(Form, { title, button: 'Make it', fields, initial, close, send, preview })
+  return h(Form, { title, button: 'Create', fields, initial, close, send, preview })
 }
 
 const againMs = 60_000
-/** Without a key for so long, somebody has written what is meant. */
+/** Debounce: the preview waits this long after the last keystroke. */
 const settledMs = 300
 
 function useSettled(values: Values): Values {
@@ -56,7 +58,10 @@ function useSettled(values: Values): Values {
   return settled
 }
 
-function Preview(props: { readonly namespace: string; readonly values: Values }): Drawn {
+function Preview(props: {
+  readonly namespace: string
+  readonly values: Values
+}): ComponentChildren {
   const { namespace, values } = props
   const { times = '', zone = '' } = useSettled(values)
   const { value, error } = useLive(`preview ${times} ${zone}`, againMs, async () => {
@@ -66,7 +71,7 @@ function Preview(props: { readonly namespace: string; readonly values: Values })
     const schedule = { spec: specOf({ times, zone }), taskTemplate: { target } }
     return await post<'ExplainScheduleResponse'>(at, { schedule })
   })
-  if (error !== undefined) return trouble(error)
+  if (error !== undefined) return errorAlert(error)
   if (value === undefined) return null
   return h(
     'div',

@@ -1,35 +1,42 @@
-// A form for one task. Owns: its fields, and the request that they make.
+// The form for a new task.
 
-import { h } from 'preact'
+import { type ComponentChildren, h } from 'preact'
 import { path, post } from '../api.ts'
-import type { Drawn } from '../drawn.ts'
 import { type Field, Form, type Values } from '../form.ts'
 import { toBase64 } from '../format.ts'
 import { go, type Route } from '../route.ts'
-import { timeOf } from '../task-time.ts'
+import { timeOf } from '../time-input.ts'
 
 const isWorker = ({ kind }: Values): boolean => kind === 'worker'
 
 export const targetFields: readonly Field[] = [
-  { name: 'kind', label: 'Goes to', choices: ['webhook', 'worker'] },
+  { name: 'kind', label: 'Target', choices: ['webhook', 'worker'] },
   {
     name: 'url',
-    label: 'Address',
+    label: 'URL',
     hint: 'https://example.com/hook',
     isFor: (values) => !isWorker(values),
   },
-  { name: 'handler', label: 'Handler', hint: 'empty: the only one', isFor: isWorker },
+  {
+    name: 'handler',
+    label: 'Handler',
+    hint: 'optional if the worker has only one',
+    isFor: isWorker,
+  },
   { name: 'payload', label: 'Payload', isLong: true },
 ]
 
 const fields: readonly Field[] = [
-  { name: 'id', label: 'Id', hint: 'empty: the cluster makes one' },
+  { name: 'id', label: 'Id', hint: 'generated if empty' },
   { name: 'at', label: 'When', hint: '10s, 5m, 2h, or 2027-01-31 15:00; empty: now' },
   { name: 'queue', label: 'Queue', hint: 'default' },
   ...targetFields,
 ]
 
-export function NewTask(props: { readonly route: Route; readonly close: () => void }): Drawn {
+export function NewTask(props: {
+  readonly route: Route
+  readonly close: () => void
+}): ComponentChildren {
   const { route, close } = props
   const { namespace } = route
   const send = async (values: Values, requestId: string): Promise<string> => {
@@ -43,13 +50,13 @@ export function NewTask(props: { readonly route: Route; readonly close: () => vo
     const made = await post<'CreateTaskResponse'>(at, { task, requestId })
     const id = made.task?.taskId ?? ''
     go(route, { page: 'tasks', id })
-    return `The task ${id} is registered.`
+    return `Task ${id} created.`
   }
   const initial = { kind: 'webhook' }
-  return h(Form, { title: 'New task', button: 'Register it', fields, initial, close, send })
+  return h(Form, { title: 'New task', button: 'Create', fields, initial, close, send })
 }
 
-/** Where it goes and with what, of tasks and templates alike. */
+/** The target and payload of a task or a task template. */
 export function workOf(values: Values): object {
   const target = isWorker(values)
     ? { worker: { handler: values['handler'] ?? '' } }
@@ -59,7 +66,6 @@ export function workOf(values: Values): object {
   return { target, payload: toBase64(text), ...(contentType === '' ? {} : { contentType }) }
 }
 
-/** What the receiver is told of a text that somebody typed. */
 function contentTypeOf(text: string): string {
   if (text === '') return ''
   try {

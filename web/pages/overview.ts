@@ -1,75 +1,79 @@
-// The first look: is all well, what is going on, what comes next, what went wrong.
+// The overview page: task counts, activity charts, next runs and latest failures.
 
-import { h } from 'preact'
+import { type ComponentChildren, h } from 'preact'
 import { useRef } from 'preact/hooks'
 import { mergeSteps, type Step } from '../activity-steps.ts'
 import { get, path } from '../api.ts'
 import { Chart } from '../chart.ts'
-import { card, longText, table, tile, trouble, waiting, when } from '../controls.ts'
-import type { Drawn } from '../drawn.ts'
+import {
+  card,
+  errorAlert,
+  loading,
+  longText,
+  page,
+  resourceLink,
+  sideBySide,
+  table,
+  tile,
+  when,
+} from '../controls.ts'
 import { count, durationMs, shortCount, span, word } from '../format.ts'
 import { useLive } from '../live.ts'
 import type { Message, Task } from '../messages.ts'
 import { linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
-import { stateTiles } from '../task-counts.ts'
+import { stateTiles } from '../task-summary.ts'
 
-export function Overview({ route, session }: PageProps): Drawn {
-  return h(
-    'div',
-    { class: 'page' },
-    h('header', null, h('h1', null, 'Overview')),
+export function Overview({ route, session }: PageProps): ComponentChildren {
+  return page(
+    'Overview',
+    null,
     h(Counts, { route }),
     session.may('VIEWER') ? h(Charts, {}) : null,
-    h('div', { class: 'columns' }, h(NextRuns, { route }), h(LastFailures, { route })),
+    sideBySide(h(NextRuns, { route }), h(LastFailures, { route })),
   )
 }
 
-function Counts({ route }: { readonly route: Route }): Drawn {
+function Counts({ route }: { readonly route: Route }): ComponentChildren {
   const { namespace } = route
   const { value, error } = useLive(`counts ${namespace}`, 3_000, async (signal) => {
     const at = path`/v1/namespaces/${namespace}/tasks:count`
     return await get<'CountTasksResponse'>(at, {}, signal)
   })
-  if (value === undefined) return h('div', null, trouble(error) ?? waiting())
+  if (value === undefined) return h('div', null, errorAlert(error) ?? loading())
   const tiles = stateTiles(value.byState ?? []).map(({ name, states, amount, tone }) => {
     const isDead = states.join() === 'FAILED'
     const to = isDead
       ? { page: 'dead-letters' }
       : { page: 'tasks', query: { states: states.join() } }
-    return h(
-      'a',
-      { key: name, href: linkTo(route, to) },
-      tile(name, shortCount(amount), '', amount > 0 ? tone : ''),
-    )
+    return tile(linkTo(route, to), name, shortCount(amount), amount > 0 ? tone : '')
   })
-  return h('div', null, trouble(error), h('div', { class: 'tiles' }, tiles))
+  return h('div', null, errorAlert(error), h('div', { class: 'tiles' }, tiles))
 }
 
-function Charts(): Drawn {
+function Charts(): ComponentChildren {
   const steps = useRef<readonly Step[]>([])
   const stepMs = useRef(10_000)
   const { error } = useLive('activity', 5_000, async (signal) => {
-    // The last two may have been counted further since.
+    // The counts of the last two steps may have grown since.
     const since = steps.current.at(-2)?.startTime ?? ''
-    const told = await get<'GetActivityResponse'>('/v1/cluster/activity', { since }, signal)
-    steps.current = since === '' ? (told.steps ?? []) : mergeSteps(steps.current, told.steps ?? [])
-    stepMs.current = durationMs(told.step)
+    const fresh = await get<'GetActivityResponse'>('/v1/cluster/activity', { since }, signal)
+    steps.current =
+      since === '' ? (fresh.steps ?? []) : mergeSteps(steps.current, fresh.steps ?? [])
+    stepMs.current = durationMs(fresh.step)
     return steps.current.length
   })
-  // The last one is not over: it would look like a fall.
+  // The last step is incomplete, and would look like a drop.
   const whole = steps.current.slice(0, -1)
   const times = whole.map(({ startTime = '' }) => Date.parse(startTime) / 1_000)
   const rate = (value: string | undefined): number => (Number(value ?? 0) * 1_000) / stepMs.current
-  const lateness = (value: string | undefined): number | null =>
+  const delayOf = (value: string | undefined): number | null =>
     value === undefined ? null : Math.max(1, durationMs(value))
   return h(
     'div',
     null,
-    trouble(error),
-    h(
-      'div',
-      { class: 'columns' },
+    errorAlert(error),
+    sideBySide(
       h(Chart, {
         title: 'Attempts per second, whole cluster',
         times,
@@ -77,17 +81,17 @@ function Charts(): Drawn {
         lines: [
           { name: 'started', tone: 'accent', values: whole.map((s) => rate(s.startedCount)) },
           { name: 'failed', tone: 'bad', values: whole.map((s) => rate(s.failedCount)) },
-          { name: 'tasks made', tone: 'muted', values: whole.map((s) => rate(s.createdCount)) },
+          { name: 'tasks created', tone: 'muted', values: whole.map((s) => rate(s.createdCount)) },
         ],
       }),
       h(Chart, {
-        title: 'From due to sent, whole cluster',
+        title: 'Dispatch delay, whole cluster',
         times,
         format: span,
         isLogarithmic: true,
         lines: [
-          { name: 'median', tone: 'accent', values: whole.map((s) => lateness(s.latencyP50)) },
-          { name: '99 %', tone: 'warn', values: whole.map((s) => lateness(s.latencyP99)) },
+          { name: 'median', tone: 'accent', values: whole.map((s) => delayOf(s.latencyP50)) },
+          { name: 'p99', tone: 'warn', values: whole.map((s) => delayOf(s.latencyP99)) },
         ],
       }),
     ),
@@ -96,7 +100,7 @@ function Charts(): Drawn {
 
 const listed = 6
 
-function NextRuns({ route }: { readonly route: Route }): Drawn {
+function NextRuns({ route }: { readonly route: Route }): ComponentChildren {
   const { namespace } = route
   const { value, error } = useLive(`next ${namespace}`, 5_000, async (signal) => {
     const query = {
@@ -108,25 +112,20 @@ function NextRuns({ route }: { readonly route: Route }): Drawn {
     return (await get<'ListSchedulesResponse'>(at, query, signal)).schedules ?? []
   })
   const idOf = ({ scheduleId = '' }: Message<'Schedule'>): string => scheduleId
-  const list = (rows: readonly Message<'Schedule'>[]): Drawn =>
-    table(
-      rows,
-      [
-        {
-          title: 'Schedule',
-          isLong: true,
-          cell: (row) =>
-            h('a', { href: linkTo(route, { page: 'schedules', id: idOf(row) }) }, idOf(row)),
-        },
-        { title: 'Next run', cell: ({ nextRunTime }) => when(nextRunTime) },
-        { title: 'Runs', isNumber: true, cell: ({ stats }) => count(stats?.runCount) },
-      ],
-      { keyOf: idOf, none: 'No schedule is active.' },
-    )
-  return card('Next runs', trouble(error), value === undefined ? null : list(value))
+  const list = (rows: readonly Message<'Schedule'>[]): ComponentChildren =>
+    table(rows, { keyOf: idOf, none: 'No schedule is active.' }, [
+      {
+        title: 'Schedule',
+        isLong: true,
+        cell: (one) => resourceLink(route, 'schedules', idOf(one)),
+      },
+      { title: 'Next run', cell: ({ nextRunTime }) => when(nextRunTime) },
+      { title: 'Runs', isNumber: true, cell: ({ stats }) => count(stats?.runCount) },
+    ])
+  return card('Next runs', errorAlert(error), value === undefined ? null : list(value))
 }
 
-function LastFailures({ route }: { readonly route: Route }): Drawn {
+function LastFailures({ route }: { readonly route: Route }): ComponentChildren {
   const { namespace } = route
   const { value, error } = useLive(`dead ${namespace}`, 5_000, async (signal) => {
     const at = path`/v1/namespaces/${namespace}/deadLetters`
@@ -134,25 +133,16 @@ function LastFailures({ route }: { readonly route: Route }): Drawn {
     return (answer.deadLetters ?? []).flatMap(({ task }) => (task === undefined ? [] : [task]))
   })
   const idOf = ({ taskId = '' }: Task): string => taskId
-  const list = (rows: readonly Task[]): Drawn =>
-    table(
-      rows,
-      [
-        {
-          title: 'Task',
-          isLong: true,
-          cell: (row) =>
-            h('a', { href: linkTo(route, { page: 'tasks', id: idOf(row) }) }, idOf(row)),
-        },
-        { title: 'Failed', cell: ({ endTime }) => when(endTime) },
-        {
-          title: 'Why',
-          isLong: true,
-          cell: ({ lastError, endReason }) =>
-            longText(lastError?.message) ?? word(endReason, 'END_REASON'),
-        },
-      ],
-      { keyOf: idOf, none: 'Nothing has failed for good.' },
-    )
-  return card('Latest dead letters', trouble(error), value === undefined ? null : list(value))
+  const list = (rows: readonly Task[]): ComponentChildren =>
+    table(rows, { keyOf: idOf, none: 'No dead letters.' }, [
+      { title: 'Task', isLong: true, cell: (row) => resourceLink(route, 'tasks', idOf(row)) },
+      { title: 'Failed', cell: ({ endTime }) => when(endTime) },
+      {
+        title: 'Reason',
+        isLong: true,
+        cell: ({ lastError, endReason }) =>
+          longText(lastError?.message) ?? word(endReason, 'END_REASON'),
+      },
+    ])
+  return card('Latest dead letters', errorAlert(error), value === undefined ? null : list(value))
 }

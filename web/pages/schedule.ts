@@ -1,33 +1,31 @@
-// One schedule: what it means, when it runs next, what became of its times.
+// The page of one schedule: its definition, next times and recent runs.
 
-import { h } from 'preact'
-import { get, newRequestId, path, post, remove } from '../api.ts'
+import { type ComponentChildren, h } from 'preact'
+import { get, invoke, newRequestId, path, post, remove } from '../api.ts'
 import {
   Action,
   card,
+  details,
+  errorAlert,
   exactly,
-  facts,
+  page,
   pauseText,
+  pendingPage,
   pill,
-  trouble,
-  waiting,
+  sideBySide,
   when,
 } from '../controls.ts'
-import type { Drawn } from '../drawn.ts'
-import { count, word } from '../format.ts'
+import { count, skipText, specText, targetText, word } from '../format.ts'
 import { useLive } from '../live.ts'
 import type { Message } from '../messages.ts'
 import { go, linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
-import { skipText } from '../skip-text.ts'
-import { specText } from '../spec-text.ts'
-import { targetText } from '../target-text.ts'
 import { explained, labelText } from './task.ts'
 import { taskTable } from './tasks.ts'
 
 type Schedule = Message<'Schedule'>
 
-export function SchedulePage({ route, session }: PageProps): Drawn {
+export function SchedulePage({ route, session }: PageProps): ComponentChildren {
   const { namespace, id } = route
   const at = path`/v1/namespaces/${namespace}/schedules/${id}`
   const { value, error, reload } = useLive(at, 3_000, async (signal) => {
@@ -39,37 +37,29 @@ export function SchedulePage({ route, session }: PageProps): Drawn {
     ])
     return { schedule, tasks, meaning }
   })
-  if (value === undefined) return h('div', { class: 'page' }, trouble(error) ?? waiting())
+  if (value === undefined) return pendingPage(error)
   const { schedule, tasks, meaning } = value
   const actions = session.may('EDITOR', namespace)
     ? actionsOf({ at, schedule, after: reload, gone: () => go(route, { page: 'schedules' }) })
     : null
-  return h(
-    'div',
-    { class: 'page' },
-    h(
-      'header',
-      null,
-      h('h1', null, id, ' ', pill(word(schedule.state, 'SCHEDULE_STATE'))),
-      actions,
-    ),
-    trouble(error),
+  return page(
+    [id, ' ', pill(word(schedule.state, 'SCHEDULE_STATE'))],
+    actions,
+    errorAlert(error),
     h('p', { class: 'summary' }, meaning.summary),
-    h(
-      'div',
-      { class: 'columns' },
-      card('What it is', whatItIs(schedule, route)),
+    sideBySide(
+      card('Details', detailsOf(schedule, route)),
       card('Next times', nextTimes(meaning.nextTimes ?? []), explained(meaning.explanations ?? [])),
     ),
-    card('Its runs, the newest first', taskTable(tasks, route, true)),
+    card('Recent runs', taskTable(tasks, route, true)),
   )
 }
 
-function whatItIs(schedule: Schedule, route: Route): Drawn {
+function detailsOf(schedule: Schedule, route: Route): ComponentChildren {
   const { stats = {}, taskTemplate, pause } = schedule
   const query = { schedule: schedule.scheduleId ?? '', states: 'FAILED' }
   const failed = h('a', { href: linkTo(route, { page: 'tasks', query }) }, count(stats.failedCount))
-  return facts([
+  return details([
     ['When', specText(schedule.spec)],
     ['Target', targetText(taskTemplate?.target)],
     ['Queue', taskTemplate?.queue],
@@ -82,11 +72,11 @@ function whatItIs(schedule: Schedule, route: Route): Drawn {
     ['Overlap', word(schedule.overlapPolicy, 'OVERLAP_POLICY') || 'skip'],
     ['Labels', labelText(schedule.labels ?? {})],
     ['Description', schedule.description],
-    ['Made', exactly(schedule.createTime)],
+    ['Created', exactly(schedule.createTime)],
   ])
 }
 
-export function nextTimes(times: readonly Message<'MatchingTime'>[]): Drawn {
+export function nextTimes(times: readonly Message<'MatchingTime'>[]): ComponentChildren {
   return h(
     'ol',
     { class: 'times' },
@@ -97,7 +87,13 @@ export function nextTimes(times: readonly Message<'MatchingTime'>[]): Drawn {
         'li',
         { key: nominalTime, class: why === '' ? '' : 'skipped' },
         h('span', null, text),
-        h('span', { class: 'note' }, when(nominalTime), why === '' ? '' : `, not: ${why} `, note),
+        h(
+          'span',
+          { class: 'note' },
+          when(nominalTime),
+          why === '' ? '' : `, skipped: ${why} `,
+          note,
+        ),
       )
     }),
   )
@@ -106,8 +102,8 @@ export function nextTimes(times: readonly Message<'MatchingTime'>[]): Drawn {
 async function trigger(at: string): Promise<string> {
   const request = { requestId: newRequestId() }
   const { task } = await post<'TriggerScheduleResponse'>(`${at}:trigger`, request)
-  if (task?.state !== 'TASK_STATE_SKIPPED') return 'A run is made, beside its times.'
-  throw new Error(`No run is made: ${skipText(task.skipReason)}.`)
+  if (task?.state !== 'TASK_STATE_SKIPPED') return 'Extra run started.'
+  throw new Error(`Run skipped: ${skipText(task.skipReason)}.`)
 }
 
 function actionsOf(of: {
@@ -115,28 +111,24 @@ function actionsOf(of: {
   readonly schedule: Schedule
   readonly after: () => Promise<void>
   readonly gone: () => void
-}): Drawn {
+}): ComponentChildren {
   const { at, schedule, after, gone } = of
-  const say = (verb: string, done: string) => async (): Promise<string> => {
-    await post<'PauseScheduleResponse'>(`${at}:${verb}`, { requestId: newRequestId() })
-    return done
-  }
   const isPaused = schedule.state === 'SCHEDULE_STATE_PAUSED'
   return h(
     'span',
     { class: 'actions' },
     h(Action, { label: 'Run now', after, act: () => trigger(at) }),
     isPaused
-      ? h(Action, { label: 'Resume', after, act: say('resume', 'It goes on.') })
-      : h(Action, { label: 'Pause', after, act: say('pause', 'It makes no runs until resumed.') }),
+      ? h(Action, { label: 'Resume', after, act: invoke(`${at}:resume`, 'Schedule resumed.') })
+      : h(Action, { label: 'Pause', after, act: invoke(`${at}:pause`, 'Schedule paused.') }),
     h(Action, {
       label: 'Delete',
       isDangerous: true,
-      question: 'It will make no more runs. Those that are made already still run.',
+      question: 'The schedule will create no more runs. Its existing tasks will still run.',
       act: async () => {
         await remove(at, { requestId: newRequestId() })
         gone()
-        return 'It is deleted.'
+        return 'Schedule deleted.'
       },
     }),
   )

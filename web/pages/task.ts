@@ -1,32 +1,32 @@
-// One task: what it is, what became of each attempt, what it waits for, and what one can do.
+// The page of one task: details, explanation, attempts and actions.
 
-import { h } from 'preact'
+import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
 import { get, newRequestId, path, post } from '../api.ts'
 import {
   Action,
   card,
+  details,
+  errorAlert,
   exactly,
-  facts,
   longText,
+  page,
+  pendingPage,
   pill,
+  resourceLink,
+  sideBySide,
   table,
-  trouble,
-  waiting,
   when,
 } from '../controls.ts'
-import type { Drawn } from '../drawn.ts'
 import { Form } from '../form.ts'
-import { durationMs, payload, span, word } from '../format.ts'
+import { durationMs, payload, skipText, span, targetText, word } from '../format.ts'
 import { useLive } from '../live.ts'
 import type { Message, Task } from '../messages.ts'
-import { linkTo, type Route } from '../route.ts'
+import type { Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
-import { skipText } from '../skip-text.ts'
-import { targetText } from '../target-text.ts'
-import { timeOf } from '../task-time.ts'
+import { timeOf } from '../time-input.ts'
 
-export function TaskPage({ route, session }: PageProps): Drawn {
+export function TaskPage({ route, session }: PageProps): ComponentChildren {
   const { namespace, id } = route
   const at = path`/v1/namespaces/${namespace}/tasks/${id}`
   const { value, error, reload } = useLive(at, 2_000, async (signal) => {
@@ -37,66 +37,51 @@ export function TaskPage({ route, session }: PageProps): Drawn {
     ])
     return { task: task ?? {}, attempts, explanations }
   })
-  if (value === undefined) return h('div', { class: 'page' }, trouble(error) ?? waiting())
+  if (value === undefined) return pendingPage(error)
   const { task, attempts, explanations } = value
   const mayChange = session.may('EDITOR', namespace)
-  return h(
-    'div',
-    { class: 'page' },
-    h(
-      'header',
-      null,
-      h('h1', null, id, ' ', pill(word(task.state, 'TASK_STATE'))),
-      mayChange ? h(Actions, { at, task, after: reload }) : null,
-    ),
-    trouble(error),
-    h(
-      'div',
-      { class: 'columns' },
-      card('What it is', whatItIs(task, route)),
-      card('What happens', explained(explanations)),
-    ),
+  return page(
+    [id, ' ', pill(word(task.state, 'TASK_STATE'))],
+    mayChange ? h(Actions, { at, task, after: reload }) : null,
+    errorAlert(error),
+    sideBySide(card('Details', detailsOf(task, route)), card('Status', explained(explanations))),
     card('Attempts', attemptTable(attempts)),
     mayChange
       ? [
           card('Payload', text(payload(task.payload))),
           task.result === undefined ? null : card('Result', text(payload(task.result.data))),
         ]
-      : h('p', { class: 'none' }, 'Payloads and results are shown to those who may change tasks.'),
+      : h('p', { class: 'none' }, 'Viewing payloads and results requires the editor role.'),
   )
 }
 
-/** Without a bound of their own the age of the task ends them. */
+/** Without a maximum, only the task's age limits its attempts. */
 function attemptsText({ attemptCount = 0, retryPolicy, redriveCount = 0 }: Task): string {
   const { maxAttempts = 0 } = retryPolicy ?? {}
-  const isAnew = redriveCount > 0 && maxAttempts > 0
-  if (isAnew) return `${attemptCount}, at most ${maxAttempts} since it was last tried again`
+  const isRedriven = redriveCount > 0 && maxAttempts > 0
+  if (isRedriven) return `${attemptCount}, at most ${maxAttempts} since the last manual retry`
   return maxAttempts > 0 ? `${attemptCount} of ${maxAttempts}` : `${attemptCount}`
 }
 
-const text = (content: string): Drawn =>
-  content === '' ? h('p', { class: 'none' }, 'It is empty.') : h('pre', null, content)
+const text = (content: string): ComponentChildren =>
+  content === '' ? h('p', { class: 'none' }, 'Empty.') : h('pre', null, content)
 
-function whatItIs(task: Task, route: Route): Drawn {
+function detailsOf(task: Task, route: Route): ComponentChildren {
   const { scheduleId, labels = {} } = task
-  const schedule =
-    scheduleId === undefined
-      ? undefined
-      : h('a', { href: linkTo(route, { page: 'schedules', id: scheduleId }) }, scheduleId)
-  return facts([
+  return details([
     ['Target', targetText(task.target)],
     ['Queue', task.queue],
-    ['Schedule', schedule],
+    ['Schedule', scheduleId && resourceLink(route, 'schedules', scheduleId)],
     ['Due', exactly(task.scheduleTime)],
     ['Next attempt', task.nextAttemptTime === undefined ? undefined : when(task.nextAttemptTime)],
     ['Ended', task.endTime === undefined ? undefined : exactly(task.endTime)],
-    ['Because', skipText(task.skipReason) || word(task.endReason, 'END_REASON')],
+    ['Reason', skipText(task.skipReason) || word(task.endReason, 'END_REASON')],
     ['Attempts', attemptsText(task)],
     ['Priority', task.priority],
-    ['Made', exactly(task.createTime)],
+    ['Created', exactly(task.createTime)],
     ['Labels', labelText(labels)],
     ['Shard', task.shard],
-    ['Gone', task.expireTime === undefined ? undefined : when(task.expireTime)],
+    ['Deleted after', task.expireTime === undefined ? undefined : when(task.expireTime)],
   ])
 }
 
@@ -106,7 +91,7 @@ export function labelText(labels: Readonly<Record<string, string | undefined>>):
     .join(', ')
 }
 
-export function explained(explanations: readonly Message<'Explanation'>[]): Drawn {
+export function explained(explanations: readonly Message<'Explanation'>[]): ComponentChildren {
   return h(
     'ol',
     { class: 'story' },
@@ -116,48 +101,36 @@ export function explained(explanations: readonly Message<'Explanation'>[]): Draw
   )
 }
 
-function attemptTable(attempts: readonly Message<'Attempt'>[]): Drawn {
+function attemptTable(attempts: readonly Message<'Attempt'>[]): ComponentChildren {
   const between = (from: string | undefined, to: string | undefined): string =>
     from === undefined || to === undefined ? '–' : span(Date.parse(to) - Date.parse(from))
-  return table(
-    attempts,
-    [
-      { title: '#', isNumber: true, cell: ({ attemptNumber }) => attemptNumber },
-      { title: 'Sent', cell: ({ startTime, grantTime }) => exactly(startTime ?? grantTime) },
-      {
-        title: 'Late',
-        isNumber: true,
-        cell: ({ dueTime, startTime, grantTime }) => between(dueTime, startTime ?? grantTime),
-      },
-      {
-        title: 'Took',
-        isNumber: true,
-        cell: (a) => between(a.startTime ?? a.grantTime, a.endTime),
-      },
-      { title: 'By', cell: ({ executor }) => executor },
-      {
-        title: 'Outcome',
-        cell: ({ outcome }) => pill(word(outcome, 'ATTEMPT_OUTCOME') || 'running'),
-      },
-      {
-        title: 'Answer',
-        isLong: true,
-        cell: answerOf,
-      },
-    ],
-    { keyOf: ({ attemptNumber }) => String(attemptNumber), none: 'None has started yet.' },
-  )
+  return table(attempts, { keyOf: (row) => row.attemptNumber, none: 'No attempts yet.' }, [
+    { title: '#', isNumber: true, cell: ({ attemptNumber }) => attemptNumber },
+    { title: 'Sent', cell: ({ startTime, grantTime }) => exactly(startTime ?? grantTime) },
+    {
+      title: 'Delay',
+      isNumber: true,
+      cell: ({ dueTime, startTime, grantTime }) => between(dueTime, startTime ?? grantTime),
+    },
+    { title: 'Took', isNumber: true, cell: (a) => between(a.startTime ?? a.grantTime, a.endTime) },
+    { title: 'By', cell: ({ executor }) => executor },
+    {
+      title: 'Outcome',
+      cell: ({ outcome }) => pill(word(outcome, 'ATTEMPT_OUTCOME') || 'running'),
+    },
+    { title: 'Response', isLong: true, cell: answerOf },
+  ])
 }
 
-/** What is told of it, and what the receiver itself said. */
-function answerOf({ error, result, retryAfter }: Message<'Attempt'>): Drawn {
-  const wait = retryAfter === undefined ? '' : `; asked for ${span(durationMs(retryAfter))}`
+/** The status and error of an attempt, and the receiver's response body. */
+function answerOf({ error, result, retryAfter }: Message<'Attempt'>): ComponentChildren {
+  const wait = retryAfter === undefined ? '' : `; retry after ${span(durationMs(retryAfter))}`
   const status = error?.httpStatus ?? result?.httpStatus ?? ''
-  const told = `${status} ${error?.message ?? ''}${wait}`.trim()
-  const said = payload(result?.data)
-  if (said === '') return [longText(told), result?.receipt]
-  const cut = result?.truncated === true ? '\n… (the rest was not kept)' : ''
-  return [told, h('pre', { class: 'answer' }, said, cut)]
+  const summary = `${status} ${error?.message ?? ''}${wait}`.trim()
+  const body = payload(result?.data)
+  if (body === '') return [longText(summary), result?.receipt]
+  const cut = result?.truncated === true ? '\n… (truncated)' : ''
+  return [summary, h('pre', { class: 'answer' }, body, cut)]
 }
 
 const over = /COMPLETED|CANCELLED|EXPIRED|SKIPPED/
@@ -166,17 +139,17 @@ function Actions(props: {
   readonly at: string
   readonly task: Task
   readonly after: () => Promise<void>
-}): Drawn {
+}): ComponentChildren {
   const { at, task, after } = props
   const [moves, setMoves] = useState(false)
   const state = task.state ?? ''
-  const say = (verb: string, done: string) => async (): Promise<string> => {
+  const action = (verb: string, done: string) => async (): Promise<string> => {
     const answer = await post<'CancelTaskResponse'>(`${at}:${verb}`, { requestId: newRequestId() })
     const attempt = answer.inFlightAttempt?.attemptNumber
-    return attempt === undefined ? done : `${done} Attempt ${attempt} was under way already.`
+    return attempt === undefined ? done : `${done} Attempt ${attempt} was already in flight.`
   }
   if (state.endsWith('FAILED')) {
-    return h(Action, { label: 'Try again', after, act: say('retry', 'It is tried again.') })
+    return h(Action, { label: 'Retry', after, act: action('retry', 'Retrying the task.') })
   }
   if (over.test(state)) return null
   const isWaiting = /PENDING|RETRYING/.test(state)
@@ -185,28 +158,28 @@ function Actions(props: {
     { class: 'actions' },
     isWaiting
       ? [
-          h(Action, { label: 'Run now', after, act: say('run', 'It is due now.') }),
-          h('button', { onClick: () => setMoves(true) }, 'Move'),
+          h(Action, { label: 'Run now', after, act: action('run', 'The task is due now.') }),
+          h('button', { onClick: () => setMoves(true) }, 'Reschedule'),
         ]
       : null,
     h(Action, {
-      label: 'Cancel it',
+      label: 'Cancel task',
       isDangerous: true,
-      question: 'It will not run any more. This can not be taken back.',
-      act: say('cancel', 'It is cancelled.'),
+      question: 'The task will not run again. This cannot be undone.',
+      act: action('cancel', 'Task cancelled.'),
       after,
     }),
     moves
       ? h(Form, {
-          title: 'Move the task',
-          button: 'Move it',
+          title: 'Reschedule task',
+          button: 'Reschedule',
           fields: [{ name: 'at', label: 'To', hint: '10s, 5m, 2h, or 2027-01-31 15:00' }],
           close: () => setMoves(false),
           send: async (values, requestId) => {
             const request = { ...timeOf(values['at'] ?? ''), requestId }
             await post<'RescheduleTaskResponse'>(`${at}:reschedule`, request)
             await after()
-            return 'It has its new time.'
+            return 'Task rescheduled.'
           },
         })
       : null,

@@ -1,20 +1,24 @@
-// Tasks of a namespace, found by what they are, and a form for new ones.
+// The task list and its filters.
 
-import { h } from 'preact'
+import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
-import { get, path, type Query } from '../api.ts'
-import { longText, pill, table, trouble, waiting, when } from '../controls.ts'
-import type { Drawn } from '../drawn.ts'
-import { word } from '../format.ts'
+import { path, type Query } from '../api.ts'
+import {
+  errorAlert,
+  loading,
+  longText,
+  page,
+  pill,
+  resourceLink,
+  table,
+  when,
+} from '../controls.ts'
+import { skipText, targetText, word } from '../format.ts'
 import type { Task } from '../messages.ts'
-import { firstPage, usePages } from '../paged.ts'
+import { firstPage, searchField, usePages } from '../paged.ts'
 import { go, linkTo, type Route } from '../route.ts'
-import { searchField } from '../search-field.ts'
 import type { PageProps } from '../session.ts'
-import { skipText } from '../skip-text.ts'
-import { targetText } from '../target-text.ts'
-import { stateNamed } from '../task-counts.ts'
-import { nextFirst } from '../task-order.ts'
+import { nextFirst, stateNamed } from '../task-summary.ts'
 import { NewTask } from './new-task.ts'
 
 const states = [
@@ -22,18 +26,15 @@ const states = [
   ...['COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED', 'SKIPPED'],
 ] as const
 
-const pageSize = '100'
-
-export function Tasks({ route, session }: PageProps): Drawn {
+export function Tasks({ route, session }: PageProps): ComponentChildren {
   const [isNew, setNew] = useState(false)
   const { namespace } = route
   const add = session.may('EDITOR', namespace)
     ? h('button', { class: 'main', onClick: () => setNew(true) }, 'New task')
     : null
-  return h(
-    'div',
-    { class: 'page' },
-    h('header', null, h('h1', null, 'Tasks'), add),
+  return page(
+    'Tasks',
+    add,
     h(Filter, { route }),
     h(TaskList, { key: JSON.stringify([namespace, route.query]), route }),
     isNew ? h(NewTask, { route, close: () => setNew(false) }) : null,
@@ -42,7 +43,7 @@ export function Tasks({ route, session }: PageProps): Drawn {
 
 // ---------------------------------------------------------------------------------------- filter
 
-function Filter({ route }: { readonly route: Route }): Drawn {
+function Filter({ route }: { readonly route: Route }): ComponentChildren {
   const { query } = route
   const chosen = (query['states'] ?? '').split(',').filter((state) => state !== '')
   const change = (more: Readonly<Record<string, string>>): void =>
@@ -86,7 +87,7 @@ function filterOf({ query }: Route): Query {
   }
 }
 
-/** Of these the cluster knows which is next, as long as nothing else is asked for. */
+/** The cluster can sort these states by due time, as long as no other filter is set. */
 const waitingStates: readonly string[] = ['PENDING', 'READY', 'RETRYING']
 
 function isInOrder({ query }: Route): boolean {
@@ -97,75 +98,68 @@ function isInOrder({ query }: Route): boolean {
   return onlyWaiting && hasFirst && Object.values(others).every((text) => text === '')
 }
 
-/** In which order the list is, and where there is another one. */
-function orderNote(route: Route): Drawn {
-  if (isInOrder(route)) return h('p', { class: 'note' }, 'The next one first.')
+/** States the order of the list, and links to the lists that are sorted. */
+function orderNote(route: Route): ComponentChildren {
+  if (isInOrder(route)) return h('p', { class: 'note' }, 'Sorted by due time.')
   const query = { states: waitingStates.join() }
   return h(
     'p',
     { class: 'note' },
-    'In no order of time. In order are ',
-    h('a', { href: linkTo(route, { query }) }, 'what runs next'),
+    'Not sorted by time. For sorted lists, see ',
+    h('a', { href: linkTo(route, { query }) }, 'upcoming tasks'),
     ' and ',
-    h('a', { href: linkTo(route, { page: 'dead-letters' }) }, 'what failed last'),
+    h('a', { href: linkTo(route, { page: 'dead-letters' }) }, 'latest failures'),
     '.',
   )
 }
 
 // ------------------------------------------------------------------------------------------ list
 
-function TaskList({ route }: { readonly route: Route }): Drawn {
+function TaskList({ route }: { readonly route: Route }): ComponentChildren {
   const { namespace } = route
   const at = path`/v1/namespaces/${namespace}/tasks`
   const orderBy = isInOrder(route) ? 'next_attempt_time' : ''
-  const asked = { ...filterOf(route), pageSize, orderBy }
-  const { items, error, pager } = usePages(
-    { name: 'tasks', route },
-    {
-      load: (pageToken, signal) => get<'ListTasksResponse'>(at, { ...asked, pageToken }, signal),
-      itemsOf: ({ tasks }) => tasks,
-    },
-  )
-  if (items === undefined) return h('div', null, trouble(error) ?? waiting())
-  // All of a short list can be put in order here.
+  const query = { ...filterOf(route), orderBy }
+  const paged = usePages<'ListTasksResponse', Task>(route, at, query, ({ tasks }) => tasks)
+  const { items, error, pager } = paged
+  if (items === undefined) return h('div', null, errorAlert(error) ?? loading())
+  // A list that fits on one page can be sorted here.
   const isWhole = pager === null
   const rows = isWhole && orderBy === '' ? nextFirst(items) : items
   const note = isWhole ? null : orderNote(route)
-  return h('div', { class: 'card' }, trouble(error), note, taskTable(rows, route), pager)
+  return h('div', { class: 'card' }, errorAlert(error), note, taskTable(rows, route), pager)
 }
 
 const isSkipped = (state: Task['state']): boolean => state === 'TASK_STATE_SKIPPED'
 
-function whyOf({ skipReason, lastError }: Task): Drawn {
+function whyOf({ skipReason, lastError }: Task): ComponentChildren {
   return skipReason === undefined ? longText(lastError?.message) : skipText(skipReason)
 }
 
-export function taskTable(rows: readonly Task[], route: Route, ofSchedule = false): Drawn {
+export function taskTable(
+  rows: readonly Task[],
+  route: Route,
+  ofSchedule = false,
+): ComponentChildren {
   const idOf = ({ taskId = '' }: Task): string => taskId
-  return table(
-    rows,
-    [
-      {
-        title: 'Task',
-        isLong: true,
-        cell: (row) =>
-          // Times that a schedule skips are worked out, not all of them are tasks.
-          ofSchedule && isSkipped(row.state)
-            ? idOf(row)
-            : h('a', { href: linkTo(route, { page: 'tasks', id: idOf(row) }) }, idOf(row)),
-      },
-      { title: 'State', cell: ({ state }) => pill(word(state, 'TASK_STATE')) },
-      {
-        title: 'Due or ended',
-        cell: ({ state, endTime, nextAttemptTime, scheduleTime }) =>
-          // What was skipped may have been written down long after its time.
-          when(isSkipped(state) ? scheduleTime : (endTime ?? nextAttemptTime ?? scheduleTime)),
-      },
-      { title: 'Queue', isLong: true, cell: ({ queue }) => queue },
-      { title: 'Target', isLong: true, cell: ({ target }) => targetText(target) },
-      { title: 'Attempts', isNumber: true, cell: ({ attemptCount = 0 }) => attemptCount },
-      { title: 'Why', isLong: true, cell: whyOf },
-    ],
-    { keyOf: idOf, none: 'No task is like that.' },
-  )
+  return table(rows, { keyOf: idOf, none: 'No matching tasks.' }, [
+    {
+      title: 'Task',
+      isLong: true,
+      cell: (row) =>
+        // Skipped occurrences are computed; not all of them exist as tasks.
+        ofSchedule && isSkipped(row.state) ? idOf(row) : resourceLink(route, 'tasks', idOf(row)),
+    },
+    { title: 'State', cell: ({ state }) => pill(word(state, 'TASK_STATE')) },
+    {
+      title: 'Due or ended',
+      cell: ({ state, endTime, nextAttemptTime, scheduleTime }) =>
+        // A skip may be recorded long after its scheduled time.
+        when(isSkipped(state) ? scheduleTime : (endTime ?? nextAttemptTime ?? scheduleTime)),
+    },
+    { title: 'Queue', isLong: true, cell: ({ queue }) => queue },
+    { title: 'Target', isLong: true, cell: ({ target }) => targetText(target) },
+    { title: 'Attempts', isNumber: true, cell: ({ attemptCount = 0 }) => attemptCount },
+    { title: 'Reason', isLong: true, cell: whyOf },
+  ])
 }

@@ -1,19 +1,19 @@
-// Tasks by state, as few numbers as one can take in at a glance. Pure.
+// Summarizes tasks for display: counts grouped into tiles, and the order of a list. Pure.
 
-import type { Message, TaskState } from './messages.ts'
+import type { Message, Task, TaskState } from './messages.ts'
 
 export interface StateTile {
   readonly name: string
   readonly states: readonly string[]
   readonly amount: number
-  /** If there are any. */
+  /** Applies only if the amount is above 0. */
   readonly tone: string
 }
 
 const groups: readonly (readonly [name: string, states: readonly string[], tone: string])[] = [
   ['pending', ['PENDING'], ''],
   ['due and waiting', ['READY'], 'busy'],
-  ['under way', ['CLAIMED', 'RUNNING'], 'busy'],
+  ['in flight', ['CLAIMED', 'RUNNING'], 'busy'],
   ['retrying', ['RETRYING'], 'warn'],
   ['dead letters', ['FAILED'], 'bad'],
   ['completed', ['COMPLETED'], 'good'],
@@ -30,4 +30,15 @@ export function stateTiles(counts: readonly Message<'TaskStateCount'>[]): StateT
 /** `READY` as the API names it. */
 export function stateNamed(name: string): TaskState {
   return `TASK_STATE_${name}` as TaskState
+}
+
+/** Upcoming tasks, soonest first; then finished tasks, latest first. */
+export function nextFirst(tasks: readonly Task[]): Task[] {
+  return tasks.toSorted((a, b) => rankOf(a) - rankOf(b))
+}
+
+function rankOf({ endTime, nextAttemptTime, scheduleTime }: Task): number {
+  // Later than any task can be due.
+  if (endTime !== undefined) return 2 ** 52 - Date.parse(endTime)
+  return Date.parse(nextAttemptTime ?? scheduleTime ?? '') || 0
 }
