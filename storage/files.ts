@@ -84,7 +84,6 @@ export function writeSynced(file: string, text: string, mode = 0o666): void {
 
 // The callback API, measured against FileHandle: 235 µs instead of 282 µs for a write and datasync
 // of 1 kB. Synchronous calls take 178 µs, but a throttled disk would then stop the heartbeats.
-const open = promisify(fs.open)
 const read = promisify(fs.read)
 const fstat = promisify(fs.fstat)
 const fdatasync = promisify(fs.fdatasync)
@@ -93,6 +92,11 @@ const close = promisify(fs.close)
 
 const openFlags = { create: 'w+', update: 'r+', read: 'r' } as const
 const { O_WRONLY, O_DSYNC } = fs.constants
+
+/** Looks `fs.open` up on each call, so that a simulation can detect access to the real disk. */
+function open(path: string, flags: string | number): Promise<number> {
+  return promisify(fs.open)(path, flags, 0o600)
+}
 
 export const nodeFiles: FilePort = {
   async makeDirectory(path) {
@@ -105,7 +109,7 @@ export const nodeFiles: FilePort = {
   },
   list: (directory) => fs.promises.readdir(directory),
   async open(path, mode) {
-    const file = openedFile(await open(path, openFlags[mode], 0o600))
+    const file = openedFile(await open(path, openFlags[mode]))
     // Elsewhere the flag is unknown, or promises less than a sync.
     if (mode === 'read' || process.platform !== 'linux') return file
     try {

@@ -227,7 +227,7 @@ test('staged rows that changed on disk are never installed (STORAGE-14)', async 
   await assert.rejects(installStaged(store, group1, small), StateDamageError)
   await store.close()
   const reopened = await openStateStore(directory)
-  assert.deepEqual(await recoverInstalls(reopened, small), { installed: [], staged: [] })
+  assert.deepEqual(await recoverInstalls(reopened, small), { staged: [] })
   assert.match(reopened.damagedGroups[0]?.reason ?? '', /group 1 changed on disk/)
   assert.deepEqual(await readAll(reopened, groupRange(group1)), [])
   assert.deepEqual(await readAll(reopened, stagedRange(group1)), [])

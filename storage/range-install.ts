@@ -238,32 +238,26 @@ export async function discardStaged(store: StateStore, group: GroupId): Promise<
 export async function recoverInstalls(
   store: StateStore,
   options: InstallOptions = defaults,
-): Promise<{
-  readonly installed: readonly StagedRange[]
-  readonly staged: readonly StagedRange[]
-}> {
-  const installed: StagedRange[] = []
+): Promise<{ readonly staged: readonly StagedRange[] }> {
   const staged: StagedRange[] = []
   const kept = new Set<GroupId>()
   for (const marker of await readMarkers(store)) {
-    if (marker.state !== 'installing') kept.add(marker.group)
+    if (marker.state === 'installing') await finishInstall(store, marker.group, options)
+    else kept.add(marker.group)
     if (marker.state === 'staged') staged.push(marker)
-    else if (marker.state === 'partial') continue
-    else if (await finishInstall(store, marker.group, options)) installed.push(marker)
   }
   await clearRemains(store, kept)
-  return { installed, staged }
+  return { staged }
 }
 
-/** False: the staged rows are damaged and the live ones half replaced, so the group is lost. */
+/** If the staged rows are damaged the group is lost, since its live rows are half replaced. */
 async function finishInstall(
   store: StateStore,
   group: GroupId,
   options: InstallOptions,
-): Promise<boolean> {
+): Promise<void> {
   try {
     await installStaged(store, group, options)
-    return true
   } catch (error) {
     if (!(error instanceof StateDamageError) || store.failure !== undefined) throw error
     const batch = store.batch()
@@ -272,7 +266,6 @@ async function finishInstall(
     await store.write(batch)
     await store.clear(stagedRange(group))
     await store.clear(groupRange(group))
-    return false
   }
 }
 

@@ -73,7 +73,7 @@ test('a stream goes on behind its last chunk, wherever it broke (STORAGE-25)', a
       assert.equal(readStaged(store, group1), undefined, 'a part is no snapshot')
       await store.close()
       store = await openStateStore(directory)
-      assert.deepEqual(await recoverInstalls(store, options), { installed: [], staged: [] })
+      assert.deepEqual(await recoverInstalls(store, options), { staged: [] })
       first = stagedChunks(store, group1, 'one')
       assert.equal(first, answer.chunks)
     }

@@ -370,7 +370,7 @@ test('a scrub passes over a store that is written and compacted meanwhile', asyn
   await store.close()
 })
 
-test('a database whose making was cut off is begun anew, if it never held anything', async (t) => {
+test('a half-created database is created again, if it never held anything', async (t) => {
   // If this breaks, a power loss at its first start leaves a node down; or a lost state for a new.
   const halfMade = (): string => {
     const folder = temporaryDirectory(t)

@@ -47,7 +47,7 @@ export function readLogFile(bytes: Buffer, file: string, keptBytes = Infinity): 
   }
 }
 
-/** The first parts, until there are so many bytes. */
+/** Joins the leading parts that cover `keptBytes`. */
 function joined(parts: readonly Buffer[], keptBytes: number): Buffer {
   let count = 1
   let bytes = parts[0]?.length ?? 0

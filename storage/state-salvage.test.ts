@@ -72,7 +72,7 @@ async function rowsIn(store: StateStore, group: GroupId): Promise<string> {
   return (await readAll(store, groupRange(group))).join('\n')
 }
 
-async function writeFact(store: StateStore, name: string, value: string): Promise<void> {
+async function writeEntry(store: StateStore, name: string, value: string): Promise<void> {
   const batch = store.batch()
   batch.put(nodeMetadataKey(name), Buffer.from(value))
   await store.write(batch)
@@ -99,8 +99,8 @@ async function sampleOf(t: TestContext, seed: number): Promise<Sample> {
   for (let session = 0; session < 4; session += 1) {
     const store = await openIn(folder)
     if (session === 0) {
-      await writeFact(store, 'incarnation', '4711')
-      for (const group of groups) await writeFact(store, ownEntry(group), '1')
+      await writeEntry(store, 'incarnation', '4711')
+      for (const group of groups) await writeEntry(store, ownEntry(group), '1')
     }
     for (let n = 0; n < 25; n += 1) {
       const group = prng.pick(groups)
@@ -236,7 +236,7 @@ test('a damaged block loses the groups of its keys and no others (STORAGE-23)', 
   const folder = temporaryDirectory(t)
   let store = await openPlain(folder)
   for (const group of groups) {
-    await writeFact(store, ownEntry(group), '1')
+    await writeEntry(store, ownEntry(group), '1')
     const batch = store.batch()
     for (let i = 0; i < 400; i += 1) {
       batch.put(taskKey(group, `a/${1000 + i}`), Buffer.alloc(100, `find ${group} `))
@@ -312,8 +312,8 @@ test("the node's metadata outlive the state, and the state their second home (ST
   await isWhole(withoutFile)
   const young = temporaryDirectory(t)
   const store = await openIn(young)
-  await writeFact(store, 'incarnation', '4711')
-  for (const group of groups) await writeFact(store, ownEntry(group), '1')
+  await writeEntry(store, 'incarnation', '4711')
+  for (const group of groups) await writeEntry(store, ownEntry(group), '1')
   await store.close()
   rmSync(stateIn(young), { recursive: true })
   await isWhole(young)
@@ -339,7 +339,7 @@ test("the node's metadata outlive the state, and the state their second home (ST
   assert.equal(existsSync(`${stateIn(both)}.damaged-1`), false, 'nothing was changed')
 })
 
-test('who has read a damaged value looks at everything at its next start (STORAGE-7)', async (t) => {
+test('after a damaged value was read, the next start checks everything (STORAGE-7)', async (t) => {
   // If this breaks, a node stops at the same value again and again, and its peers rebuild nothing.
   const folder = temporaryDirectory(t)
   const open = (): Promise<StateStore> =>
@@ -351,7 +351,7 @@ test('who has read a damaged value looks at everything at its next start (STORAG
   let store = await open()
   const two = [groupId(1), groupId(2)]
   for (const group of two) {
-    await writeFact(store, ownEntry(group), '1')
+    await writeEntry(store, ownEntry(group), '1')
     const batch = store.batch()
     for (let i = 0; i < 400; i += 1) {
       batch.put(taskKey(group, `a/${1000 + i}`), Buffer.alloc(100, `find ${group} `))
@@ -392,7 +392,7 @@ test('a staged snapshot is saved with its group, or dropped, or loses it', async
   const folder = temporaryDirectory(t)
   const [waiting, moving, clean] = [groupId(1), groupId(2), groupId(3)]
   let store = await openPlain(folder)
-  for (const group of [waiting, moving, clean]) await writeFact(store, ownEntry(group), '1')
+  for (const group of [waiting, moving, clean]) await writeEntry(store, ownEntry(group), '1')
   const batch = store.batch()
   for (const [group, state] of [
     [waiting, 1],
@@ -441,7 +441,7 @@ test('a state that could not be saved is saved by the next try of the same proce
   // If this breaks, a node that waits for room on its disk meets its own lock, and ends.
   const folder = temporaryDirectory(t)
   const store = await openIn(folder)
-  await writeFact(store, ownEntry(groups[1] as GroupId), '1')
+  await writeEntry(store, ownEntry(groups[1] as GroupId), '1')
   await store.close()
   const backup = await readMetadataCopy(metadataCopyIn(folder))
   assert.ok(backup !== undefined)

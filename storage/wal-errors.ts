@@ -52,7 +52,7 @@ export class WalReadError extends Error {
   constructor(directory: string, cause: unknown) {
     super(
       `the write-ahead log in ${directory} could not be read: ${messageOf(cause)}. Nothing was` +
-        ' changed: mend what it says, then start the node',
+        ' changed: fix the cause, then start the node',
       { cause },
     )
   }

@@ -11,7 +11,7 @@ import { entryRowBytes } from './values.ts'
 import type { Trail } from './wal-format.ts'
 import type { WalPart } from './wal-parts.ts'
 
-/** The segment of entries that a checkpoint vouches for but that no segment has shown yet. */
+/** The segment of entries that a checkpoint lists but that recovery has not found yet. */
 export const missingSegment = 0
 
 /** Live entries [from, until) of one group, all in one segment and of one term. */
@@ -221,7 +221,7 @@ function problemOfPart(ledger: GroupLedger, part: WalPart): string | undefined {
     case 'release':
       return problemOfRelease(ledger, part.snapshot)
     case 'checkpoint':
-      // The oldest segment's checkpoint is the beginning. All others are compared, not applied.
+      // The oldest segment's checkpoint is the initial state. All others are compared, not applied.
       return ledger.runs.length > 0 || ledger.snapshot.index > 0 ? 'a second beginning' : undefined
     case 'erased':
     case 'damaged':

@@ -33,7 +33,7 @@ export async function restartLog(place: QuarantineOptions, recovery: Recovery): 
   const aside = await sequencesIn(files, directory, damagedSuffix)
   const sequence = Math.max(0, ...old, ...aside) + 1
   const nextNumber = Math.max(recovery.nextNumber, (recovery.endMarker?.number ?? 0) + 1)
-  // A segment that ends nothing (`end` 0) and is not the first is a new beginning.
+  // `end` 0 in any segment but the first marks a restart of the log.
   const previous = { end: 0, crc: 0, nextNumber }
   const { growthBytes } = place
   const mark = place.newMark()

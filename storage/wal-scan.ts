@@ -4,7 +4,7 @@
 // last segment, because rounds are written one at a time (HOST-2), each as one frame, and a new
 // segment gets its name only when it is on disk with its checkpoint. Hence (PITFALL-21):
 //   torn  no valid frame from some offset of the last segment on: that round was never acknowledged
-//   lost  everything else: a bad frame in an older segment, a valid frame behind a bad one, a gap
+//   lost  everything else: a bad frame in an older segment, a valid frame after a bad one, a gap
 //         in the segments, a header that is not valid, a file shorter than it was
 //   contradiction  valid data that does not continue the chain: the files come from different
 //         logs, and there is no way to tell which one is this node's
@@ -75,7 +75,7 @@ export interface ScanResult {
   readonly tail: RecoveredTail | undefined
   /** The frame that would come next, as far as the files tell. */
   readonly nextNumber: number
-  /** Segments from before a new beginning. */
+  /** Segments from before the last restart of the log. */
   readonly abandoned: readonly number[]
 }
 
@@ -307,7 +307,7 @@ class Scan {
 /**
  * The size a segment has, at least, once a frame ending at `end` is durable. Half a step is always
  * free, so that a frame up to that size lies wholly within the size made durable before it: a file
- * that ends within or right behind such a frame was cut.
+ * that ends within or right after such a frame was cut.
  */
 export function preallocatedSize(end: number, growthBytes: number): number {
   if (growthBytes === 0) return end

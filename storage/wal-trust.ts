@@ -19,7 +19,7 @@ import type { Defect, FoundFrame, Loss, ScanListener, ScanResult } from './wal-s
 
 interface Suspicion {
   readonly reason: string
-  /** No later checkpoint can mend it. */
+  /** No later checkpoint can clear it. */
   readonly isFinal: boolean
 }
 
@@ -253,7 +253,7 @@ export class LogVerifier implements ScanListener {
     return damaged
   }
 
-  // ---------------------------------------------------------------------------------------- leaves
+  // --------------------------------------------------------------------------------------- lookups
 
   #until(group: GroupId): number {
     return this.#vouchedUntil.get(group) ?? this.#baseline

@@ -55,7 +55,7 @@ export const walDefaults = {
 type Settings = Required<WalOptions>
 
 /** Quarantines in one opening. Damage that persists beyond them means a dying disk. */
-const beginningsMax = 3
+const restartsMax = 3
 
 /** Opens the log: quarantines damage, erases a torn round and syncs the recovered data. */
 export async function openWal(options: WalOptions): Promise<LogStore> {
@@ -77,11 +77,13 @@ export async function openWal(options: WalOptions): Promise<LogStore> {
 /** Recovers the log, first quarantining any damage. */
 async function recoverIntact(settings: Settings): Promise<Recovery> {
   const { files, directory } = settings
-  for (let beginnings = 0; ; beginnings += 1) {
-    const recovery = await guardReads(directory, () => recover(files, directory))
+  for (let restarts = 0; ; restarts += 1) {
+    const recovery = await recover(files, directory).catch((error: unknown) => {
+      throw isOurs(error) ? error : new WalReadError(directory, error)
+    })
     const { finding, damaged } = recovery
     if (finding === undefined) return recovery
-    if (beginnings === beginningsMax) {
+    if (restarts === restartsMax) {
       const groups = damaged.map(({ group }) => group)
       throw new WalDamageError({ file: directory, offset: 0, groups, what: finding })
     }
@@ -93,14 +95,6 @@ async function recoverIntact(settings: Settings): Promise<Recovery> {
 async function removeUnfinished(files: FilePort, directory: string): Promise<void> {
   for (const sequence of await sequencesIn(files, directory, unfinishedSuffix)) {
     await files.remove(join(directory, segmentName(sequence) + unfinishedSuffix))
-  }
-}
-
-async function guardReads<T>(directory: string, act: () => Promise<T>): Promise<T> {
-  try {
-    return await act()
-  } catch (error) {
-    throw isOurs(error) ? error : new WalReadError(directory, error)
   }
 }
 

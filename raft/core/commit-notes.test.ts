@@ -49,7 +49,7 @@ test('and by the next entry, if it comes first', () => {
   assert.deepEqual(commits(sent(finish(node))), [2, 2])
 })
 
-test('a change of members is told at once in any case: who leaves hears nothing later', () => {
+test('a membership commit is announced at once: a removed node hears nothing later', () => {
   const node = lead(false)
   const changes = [{ action: 'addLearner', node: nodeId(4) }] as const
   assert.ok(node.proposeMembership({ changes, transition: 'auto' }).ok)

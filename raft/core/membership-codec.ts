@@ -54,7 +54,7 @@ function putNode(bytes: number[], node: NodeId): void {
     little.push(rest % 256)
     rest = Math.floor(rest / 256)
   }
-  bytes.push(...little.reverse())
+  bytes.push(...little.toReversed())
 }
 
 /** For bytes that {@link encodeMembershipEntry} made; anything else is damage and asserts. */

@@ -91,7 +91,7 @@ test('INFLIGHT-1: the window ends at its messages or its bytes, and opens as ack
   assert.equal(byBytes.count, 0)
 })
 
-test('who answers is alive at any moment, also right after a quorum check', () => {
+test('a responsive peer is live at any moment, also right after a quorum check', () => {
   // If this breaks, whoever looks in step with the check sees nobody, each time.
   const peer = replicating(5)
   peer.recentActive = true

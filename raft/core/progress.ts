@@ -53,7 +53,7 @@ export class Progress {
   }
 
   becomeProbe(): void {
-    // After a delivered snapshot the follower is expected right behind it.
+    // After a delivered snapshot the follower should continue right after its index.
     const afterSnapshot = this.#state === 'snapshot' ? this.snapshotIndex + 1 : 1
     this.next = logIndex(Math.max(this.match + 1, afterSnapshot))
     this.#enter('probe')

@@ -114,7 +114,7 @@ function leadNewMembers(raft: RaftState): void {
   releaseReads(raft)
 }
 
-/** Once: the entry that leaves the joint state is itself the pending change (PITFALL-10). */
+/** Appends the entry only once, because it becomes the pending change itself (PITFALL-10). */
 export function leaveJointIfDue(raft: RaftState): void {
   if (raft.leadership === undefined || !raft.membership.autoLeave) return
   if (!mayChangeMembership(raft)) return

@@ -76,7 +76,7 @@ export class PendingReads {
     return this.#registered.length > 0
   }
 
-  /** This replica itself vouches for every read up to now. */
+  /** The leader counts for its own quorum in every context so far. */
   get ownContext(): number {
     return this.#openContext
   }
@@ -86,7 +86,7 @@ export class PendingReads {
     return this.#openContext - 1
   }
 
-  /** The context for a heartbeat that leaves now; a `fresh` one was never sent before. */
+  /** The context for a heartbeat sent now; a `fresh` one was never sent before. */
   closeContext(fresh: boolean): number {
     if (fresh || this.hasUnsent) this.#openContext++
     return this.#openContext - 1

@@ -56,7 +56,7 @@ test('after a split vote one of them asks again, before any timer ends', async (
   }
 })
 
-test('who lacks entries lets the next one ask', async (t) => {
+test('a voter that lacks entries yields to the next one', async (t) => {
   for (const position of [0, 1]) {
     const trio = await startTrio(t)
     const dead = trio.leader()
@@ -70,7 +70,7 @@ test('who lacks entries lets the next one ask', async (t) => {
   }
 })
 
-test('a leader that still is heard stays, whoever can not reach it (HOST-10)', async (t) => {
+test('a live leader stays, even if one voter cannot reach it (HOST-10)', async (t) => {
   const trio = await startTrio(t)
   const leader = trio.leader()
   const { term } = leader.core

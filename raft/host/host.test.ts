@@ -151,7 +151,7 @@ test('what is proposed in front of a round does not wait for the next one', limi
   trio.check()
 })
 
-test('who asks again when it is called is called again, though no time passes', async (t) => {
+test('a callback that queues itself again runs again, though no time passes', async (t) => {
   const trio = new PacedTrio(1)
   t.after(() => trio.stop())
   await trio.settle()
@@ -166,7 +166,7 @@ test('who asks again when it is called is called again, though no time passes', 
   assert.equal(calls, 3)
 })
 
-test('who asks a host that has stopped is called all the same', limits, async (t) => {
+test('a callback queued on a stopped host still runs', limits, async (t) => {
   const trio = startTrio(t)
   const leader = await applied(trio, 'first')
   const called = new Promise<void>((resolve) => leader.handle.beforeRound(resolve))
@@ -293,7 +293,7 @@ test('a machine that loads records holds its own apply back, nothing else', limi
   trio.check()
 })
 
-test('who lags behind the log is sent a snapshot, and goes on from there', limits, async (t) => {
+test('a lagging follower gets a snapshot, and continues from it', limits, async (t) => {
   const trio = startTrio(t)
   const leader = await applied(trio, 'first')
   await applyEverywhere(trio, 1)
@@ -403,7 +403,7 @@ test(
   },
 )
 
-test('a snapshot that broke off goes on, it does not begin anew (HOST-9)', limits, async (t) => {
+test('an interrupted snapshot resumes instead of restarting (HOST-9)', limits, async (t) => {
   const trio = startTrio(t)
   const leader = await applied(trio, 'first')
   await applyEverywhere(trio, 1)

@@ -2,7 +2,7 @@
 // peer.
 
 import { assert } from '#base/assert'
-import { type GroupId, type LogIndex, type NodeId, nodeOf } from '#base/brand'
+import { type GroupId, type NodeId, nodeOf } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
 import type {
   MembershipChange,
@@ -291,7 +291,7 @@ export class Host {
       status: () => core.status(),
       appliedMeta(): SnapshotMeta | undefined {
         if (group.installing) return undefined
-        const index = core.applied as LogIndex
+        const index = core.applied
         const term = core.termAt(index)
         const membership = core.membershipAt(index)
         assert(term !== undefined, 'the term of the applied index is known')

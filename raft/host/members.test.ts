@@ -78,7 +78,7 @@ const asksForVote = (to: NodeId): PeerMessage => ({
   lastTerm: 4 as Term,
 })
 
-test('what is said to a former member of a node reaches nobody', async (t) => {
+test('messages to a former member of a node are dropped', async (t) => {
   const { core, disk, left, handler } = startMember(t, present, nobody)
   handler.onMessages(one, [{ group: group1, message: asksForVote(former) }])
   for (let turns = 0; turns < 20; turns += 1) await nextTurn()
@@ -133,7 +133,7 @@ test('a connection that broke counts for the member that lives on that node', as
   assert.equal(state(), 'probe', 'what was sent ahead has to be asked for again')
 })
 
-test('who is the only voter knows it: it need not wait for an election', (t) => {
+test('a sole voter need not wait for an election', (t) => {
   const alone = startMember(t, present, { ...nobody, voters: [present] })
   assert.equal(alone.handle.isOnlyVoter, true)
   const [two, leaving] = [

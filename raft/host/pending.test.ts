@@ -284,7 +284,7 @@ test('a read is ready only when what it may see is applied, and answered once (H
   )
 })
 
-test('who was answered is not kept in memory by those that still wait', async () => {
+test('a settled proposal is not retained by those that still wait', async () => {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as () => void
   const pending = new PendingProposals()

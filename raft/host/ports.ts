@@ -155,9 +155,9 @@ export interface NodeBeat {
 /** May lose and reorder messages, and drops them when its queue is full. Raft recovers. */
 export interface Transport {
   start(handler: TransportHandler): void
-  /** Queues for `to`; leaves with `flush()`. */
+  /** Queues for `to` until `flush()`. */
   send(to: NodeId, group: GroupId, message: PeerMessage): void
-  /** Queues for the node `to`; leaves with `flush()`. */
+  /** Queues for the node `to` until `flush()`. */
   sendBeat(to: NodeId, beat: NodeBeat): void
   /** Sends what is queued, one frame per peer. */
   flush(): void

@@ -30,7 +30,7 @@ function beat(trio: PacedTrio, to: TrioNode, from: NodeId, sent: NodeBeat): void
   trio.network.handlers.get(to.id)?.onBeat(from, sent)
 }
 
-test('who has nothing to do sleeps: no message, no round, no election', async (t) => {
+test('an idle group sleeps: no message, no round, no election', async (t) => {
   const trio = await startTrio(t)
   await propose(trio.leader(), 'a')
   const leader = await trio.asleep()
@@ -236,7 +236,7 @@ test('the leadership of a sleeping group can be handed over', async (t) => {
   await trio.asleep()
 })
 
-test('whatever happens, who sleeps is settled; at the end all agree and sleep', async (t) => {
+test('under any faults only settled replicas sleep; at the end all agree and sleep', async (t) => {
   for (let seed = 1; seed <= 30; seed += 1) {
     const prng = createPrng(seed)
     const trio = await startTrio(t, seed)

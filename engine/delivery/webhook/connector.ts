@@ -5,6 +5,7 @@
 
 import { connect as connectSocket, isIP, type LookupFunction, type Socket } from 'node:net'
 import { buildConnector } from 'undici'
+import { memoized } from '#engine/kernel/caches'
 import { type AddressGuard, AddressRefused } from '../address-guard.ts'
 import type { Resolve } from '../resolver.ts'
 import type { ClientCertificate } from './destination.ts'
@@ -71,14 +72,9 @@ export function createConnector(options: {
       })
       opening.add(socket)
     }
-  const byCertificate = new WeakMap<ClientCertificate, buildConnector.connector>()
   return {
     connect: connectBy(secured()),
-    connectAs(certificate) {
-      const known = byCertificate.get(certificate) ?? connectBy(secured(certificate))
-      byCertificate.set(certificate, known)
-      return known
-    },
+    connectAs: memoized((certificate) => connectBy(secured(certificate))),
     stop() {
       for (const socket of opening) socket.destroy(new Error('the node is stopping'))
     },

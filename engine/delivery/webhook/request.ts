@@ -3,9 +3,10 @@
 import type { Clock } from '#base/clock'
 import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { CredentialMaterial, SecretSource } from '#engine/catalog/secrets/secret-source'
+import { memoized } from '#engine/kernel/caches'
 import type { AttemptReport, WebhookAttempt } from '../attempt.ts'
 import { credentialHeader, proofOf, setHeader } from './authentication.ts'
-import { type ClientCertificate, createDestinations, type Destination } from './destination.ts'
+import { createDestinations, type Destination } from './destination.ts'
 import type { OauthClient } from './oauth-tokens.ts'
 import { reportTokenHeader, requestHeaders } from './request-headers.ts'
 
@@ -31,12 +32,17 @@ export interface PreparerOptions {
 
 export function createPreparer(parts: PreparerOptions): Prepare {
   const destinationOf = createDestinations()
-  const certificateOf = createCertificates()
+  let certificateCount = 0
+  // One certificate per version of a credential, because its id selects the connection pool.
+  const certificateOf = memoized((material: Extract<CredentialMaterial, { type: 'tls' }>) => {
+    const { certificatePem: cert, privateKeyPem: key, caPem: ca } = material
+    return { id: ++certificateCount, cert, key, ca }
+  })
   return (attempt) => {
     const destination = destinationOf(attempt.webhook.url)
     if (destination.refusal !== '') return refused(destination, destination.refusal)
     const proof = proofOf(parts.secrets, attempt, destination)
-    // An operator can mend it while the task waits for its next attempt.
+    // An operator can fix the cause while the task waits for its next attempt.
     if (typeof proof === 'string') return refused(destination, proof, 'FAILED_RETRYABLE')
     const headers = requestHeaders(attempt, parts.clock.wallMs(), proof.keys)
     if (typeof headers === 'string') return refused(destination, headers)
@@ -64,21 +70,4 @@ function refused(
   outcome: AttemptReport['outcome'] = 'FAILED_PERMANENT',
 ): PreparedRequest {
   return { destination, headers: [], refusal: { outcome, error } }
-}
-
-/** One certificate object per version of a credential, because it keys the connection pool. */
-function createCertificates(): (
-  material: Extract<CredentialMaterial, { type: 'tls' }>,
-) => ClientCertificate {
-  const known = new WeakMap<CredentialMaterial, ClientCertificate>()
-  let count = 0
-  return (material) => {
-    const seen = known.get(material)
-    if (seen !== undefined) return seen
-    count += 1
-    const { certificatePem: cert, privateKeyPem: key, caPem: ca } = material
-    const certificate = { id: count, cert, key, ca }
-    known.set(material, certificate)
-    return certificate
-  }
 }

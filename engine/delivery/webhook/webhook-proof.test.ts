@@ -65,7 +65,7 @@ test('requests are signed by the secret they name, or by `default`, or not at al
   for (const { headers, body } of seen) {
     const id = headers['webhook-id']
     assert.equal(id, 'a%2Eb', 'a full stop would blur where the id ends')
-    const signed = `${String(id)}.${String(headers['webhook-timestamp'])}.${body}`
+    const signed = `${id}.${String(headers['webhook-timestamp'])}.${body}`
     const expected = createHmac('sha256', key).update(signed).digest('base64')
     assert.equal(headers['webhook-signature'], `v1,${expected}`)
   }
@@ -193,7 +193,7 @@ async function tokenServer(t: TestContext, answer: (count: number) => object) {
   return { asked, secrets: secretsOf({ mine: open(client) }) }
 }
 
-test('a token is fetched once for many, and anew after an answer 401, once', async (t) => {
+test('a token is fetched once for many, and once more after a 401', async (t) => {
   const { asked, secrets } = await tokenServer(t, (count) => ({
     access_token: `t${count}`,
     expires_in: 3_600,
