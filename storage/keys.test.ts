@@ -29,7 +29,7 @@ const anyKey: fc.Arbitrary<keys.StateKey> = fc
     fc.record({ type: fc.constant('meta' as const), group }),
     fc.record({ type: fc.constant('schedule' as const), group, key: text }),
     fc.record({ type: fc.constant('task' as const), group, key: text }),
-    fc.record({ type: fc.constant('facet' as const), group, facet: u53, number: u53 }),
+    fc.record({ type: fc.constant('index' as const), group, term: u53, number: u53 }),
     fc.record({
       type: fc.constant('events' as const),
       group,
@@ -64,8 +64,8 @@ function build(key: keys.StateKey): Uint8Array {
       return keys.eventsKey(key.group, key)
     case 'audit':
       return keys.auditKey(key.group, key)
-    case 'facet':
-      return keys.indexEntryKey(key.group, key.facet, key.number)
+    case 'index':
+      return keys.indexEntryKey(key.group, key.term, key.number)
     case 'staged':
       return keys.stagedKey(key.group, key.row)
     case 'counts':
@@ -100,8 +100,8 @@ function tupleOf(key: keys.StateKey): readonly Field[] {
       return [key.group, 'v', key.index, key.atMs, key.count]
     case 'audit':
       return [key.group, 'a', key.index, key.place]
-    case 'facet':
-      return [key.group, 'x', key.facet, key.number]
+    case 'index':
+      return [key.group, 'x', key.term, key.number]
     case 'staged':
       return [key.group + 0x8000]
     case 'counts':

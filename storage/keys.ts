@@ -60,7 +60,7 @@ const kinds = {
   schedule: 0x73,
   task: 0x74,
   events: 0x76,
-  facet: 0x78,
+  index: 0x78,
 } as const
 const nodeKinds = { counts: 0x62, install: 0x69, metadata: 0x6e } as const
 
@@ -70,7 +70,7 @@ type GroupKeyFields =
   | { type: 'dead'; queueHash: number; endedMs: number; number: number }
   | { type: 'due'; dueMs: number; number: number }
   | { type: 'events'; index: number; atMs: number; count: number }
-  | { type: 'facet'; facet: number; number: number }
+  | { type: 'index'; term: number; number: number }
   | { type: 'install' }
   | { type: 'lease'; number: number }
   | { type: 'meta' }
@@ -173,9 +173,9 @@ export function eventsRange(group: GroupId, fromIndex: number = 0): KeyRange {
 }
 
 /** Task `number` has this index term. The value is the task's key, as in the lease index. */
-export function indexEntryKey(group: GroupId, facet: number, number: number): Uint8Array {
-  const key = allocateKey(group, kinds.facet, 16)
-  writeNumber(key, headBytes, facet)
+export function indexEntryKey(group: GroupId, term: number, number: number): Uint8Array {
+  const key = allocateKey(group, kinds.index, 16)
+  writeNumber(key, headBytes, term)
   writeNumber(key, headBytes + 8, number)
   return key
 }
@@ -238,12 +238,10 @@ export function nodeMetadataKey(name: string): Uint8Array {
 
 /** Name of the entry that holds this node's member id in a group. */
 export const memberFact = (group: GroupId): string => `member/${group}`
-/** Older versions wrote only that the node takes part. */
-export const startedFact = (group: GroupId): string => `started/${group}`
 
 /** The group that such an entry names. These entries identify the groups of a lost state. */
 export function groupOfEntry(name: string): GroupId | undefined {
-  const group = /^(?:member|started)\/(\d+)$/.exec(name)?.[1]
+  const group = /^member\/(\d+)$/.exec(name)?.[1]
   return group === undefined ? undefined : (Number(group) as GroupId)
 }
 
@@ -286,15 +284,15 @@ export function leaseRange(group: GroupId): KeyRange {
 }
 
 /** Tasks with an index term, by ascending number, from `fromNumber` on. */
-export function indexTermRange(group: GroupId, facet: number, fromNumber: number = 0): KeyRange {
-  const until = allocateKey(group, kinds.facet, 8)
-  writeNumber(until, headBytes, facet + 1)
-  return { from: indexEntryKey(group, facet, fromNumber), until }
+export function indexTermRange(group: GroupId, term: number, fromNumber: number = 0): KeyRange {
+  const until = allocateKey(group, kinds.index, 8)
+  writeNumber(until, headBytes, term + 1)
+  return { from: indexEntryKey(group, term, fromNumber), until }
 }
 
 /** Every row of the task index. */
 export function indexEntriesRange(group: GroupId): KeyRange {
-  return rangeOfKind(group, kinds.facet)
+  return rangeOfKind(group, kinds.index)
 }
 
 /** Dead letters of a queue, newest first, from a position on. */
@@ -352,7 +350,7 @@ function parseGroupKey(key: Buffer, group: GroupId, kind: number): StateKey | un
     const number = key.length === headBytes + 8 ? readNumber(key, headBytes) : undefined
     return number === undefined ? undefined : { type: 'lease', group, number }
   }
-  if (kind === kinds.facet) return parseIndexEntryKey(key, group)
+  if (kind === kinds.index) return parseIndexEntryKey(key, group)
   if (kind === kinds.events) return parseEventsKey(key, group)
   if (kind === kinds.audit) return parseAuditKey(key, group)
   if (kind === kinds.dead) return parseDeadKey(key, group)
@@ -400,10 +398,10 @@ function parseAuditKey(key: Buffer, group: GroupId): StateKey | undefined {
 
 function parseIndexEntryKey(key: Buffer, group: GroupId): StateKey | undefined {
   if (key.length !== headBytes + 16) return undefined
-  const facet = readNumber(key, headBytes)
+  const term = readNumber(key, headBytes)
   const number = readNumber(key, headBytes + 8)
-  if (facet === undefined || number === undefined) return undefined
-  return { type: 'facet', group, facet, number }
+  if (term === undefined || number === undefined) return undefined
+  return { type: 'index', group, term, number }
 }
 
 // ------------------------------------------------------------------------------------ index values
@@ -460,5 +458,5 @@ function dueFrom(group: GroupId, dueMs: number): Uint8Array {
 /** Undefined unless `bytes` is a key of the secondary index. */
 export function indexEntryOf(bytes: Uint8Array): { term: number; number: number } | undefined {
   const key = parseKey(bytes)
-  return key?.type === 'facet' ? { term: key.facet, number: key.number } : undefined
+  return key?.type === 'index' ? key : undefined
 }
