@@ -69,8 +69,8 @@ function withMember(field: protobuf.Field, into: Message, value: unknown): Messa
   const { name, partOf } = field
   // A oneof of one member is how protobuf writes `optional`.
   if (partOf === null || partOf.oneof.length === 1) {
-    const unset = unsetMessage(field.parent as protobuf.Type)
-    return withValue(into, name, value === undefined ? unset[name] : value)
+    if (value !== undefined) return withValue(into, name, value)
+    return withValue(into, name, unsetMessage(field.parent as protobuf.Type)[name])
   }
   const others = partOf.oneof.reduce((left, member) => withValue(left, member, undefined), into)
   const isSet = value !== undefined && value !== null

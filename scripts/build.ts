@@ -54,7 +54,7 @@ function emptyDist(): string {
   return ''
 }
 
-/** What is started by its name, or imported by who installs it. */
+/** Entry points: programs, threads, and modules that users import. */
 const entries = [
   'cli/main.js',
   'engine/delivery/webhook/webhook-thread-main.js',
@@ -74,7 +74,7 @@ function removeTestTools(): string {
   for (const module of left) {
     for (const ending of ['.js', '.d.ts']) rmSync(join(dist, module + ending), { force: true })
   }
-  for (const folder of globSync('**/', { cwd: dist }).sort().reverse()) {
+  for (const folder of globSync('**/', { cwd: dist }).sort().toReversed()) {
     if (readdirSync(join(dist, folder)).length === 0) rmdirSync(join(dist, folder))
   }
   return `${left.length} modules`
@@ -121,7 +121,7 @@ function writePackage(): string {
   writeFileSync(join(dist, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
   cpSync(join(root, 'LICENSE'), join(dist, 'LICENSE'))
   writeStartFile('schedctl', '')
-  // A node begins twice (cli/own-memory.ts), the second time with all arguments of the first.
+  // A node starts twice (cli/own-memory.ts), the second time with all arguments of the first.
   writeStartFile(
     'schedd',
     "  if (process.argv[2] !== 'serve') process.argv.splice(2, 0, 'serve')\n",
@@ -132,7 +132,7 @@ function writePackage(): string {
 /** Packages without which a node delivers no messages to brokers. */
 export const brokerDrivers = /^(@aws-sdk|@nats-io|@platformatic)\/|^(ioredis|rabbitmq-client)$/
 
-/** Drivers of brokers: whoever needs one installs it, and is told which version fits. */
+/** Broker drivers are optional peer dependencies: operators install the ones they need. */
 function optionalDrivers(dependencies: Readonly<Record<string, string>>): object {
   const drivers = Object.entries(dependencies).filter(([name]) => brokerDrivers.test(name))
   return {
@@ -197,7 +197,9 @@ function readJson(path: string): unknown {
 
 if (import.meta.main) {
   const startedAt = performance.now()
-  const green = await runSteps(buildSteps())
-  console.log(`\n${green ? 'built dist/' : 'RED'} after ${seconds(performance.now() - startedAt)}`)
-  process.exitCode = green ? 0 : 1
+  const passed = await runSteps(buildSteps())
+  console.log(
+    `\n${passed ? 'built dist/' : 'FAILED'} after ${seconds(performance.now() - startedAt)}`,
+  )
+  process.exitCode = passed ? 0 : 1
 }

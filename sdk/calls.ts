@@ -94,9 +94,7 @@ export class Calls {
     itemsOf: (page: ResponseOf<M>) => readonly Item[],
   ): AsyncGenerator<Item, void, undefined> {
     // The compiler cannot follow the message types of a generic method through a spread.
-    const all = pages<object>((next) =>
-      this.call(name, { ...(request as object), ...next } as never, options),
-    )
+    const all = pages<object>((next) => this.call(name, { ...request, ...next } as never, options))
     for await (const page of all) yield* itemsOf(page as never)
   }
 

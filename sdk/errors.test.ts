@@ -116,7 +116,7 @@ test('unknown stays unknown unless the last answer is for good', () => {
 
 test('a value that can not be written is the caller’s mistake, not an error of the server', () => {
   const details = 'Request message serialization failure: no such enum value: TASK_STATE_FAILD'
-  const error = errorOfCall({ code: 13, details }, { endpoint: 'a', requestId: 'r' } as never)
+  const error = errorOfCall({ code: 13, details }, { endpoint: 'a', requestId: 'r' })
   assert.equal(error.code, 'INVALID_ARGUMENT')
   assert.match(error.message, /TASK_STATE_FAILD/)
 })

@@ -10,18 +10,25 @@ export type Check = (value: unknown, field: string) => void
 /** A check for every field of T. */
 export type Fields<T> = { readonly [K in keyof Required<T>]: Check }
 
-function scalar(isValid: (value: unknown) => boolean, problem: string): Check {
-  return (value, field) => {
-    if (!isValid(value)) throw invalidArgument(field, `${shown(value)} ${problem}`)
-  }
-}
-
 export const text: Check = (value, field) => {
   if (typeof value !== 'string') throw invalidArgument(field, `${shown(value)} is not a text`)
 }
-export const whole = scalar(Number.isSafeInteger, 'is not a whole number')
-export const number = scalar(Number.isFinite, 'is not a number')
-export const flag = scalar((value) => typeof value === 'boolean', 'is neither true nor false')
+
+export const whole: Check = (value, field) => {
+  if (!Number.isSafeInteger(value)) {
+    throw invalidArgument(field, `${shown(value)} is not a whole number`)
+  }
+}
+
+export const number: Check = (value, field) => {
+  if (!Number.isFinite(value)) throw invalidArgument(field, `${shown(value)} is not a number`)
+}
+
+export const flag: Check = (value, field) => {
+  if (typeof value !== 'boolean') {
+    throw invalidArgument(field, `${shown(value)} is neither true nor false`)
+  }
+}
 
 /** Checked where it is used: times and durations by wire-values.ts, payloads by task-codec.ts. */
 export const elsewhere: Check = () => {}

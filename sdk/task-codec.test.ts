@@ -268,7 +268,7 @@ test('a task for workers is one, and has no webhook', () => {
 
 const refusalOf = (input: object): string => {
   try {
-    wireTaskOf({ webhook, ...input } as TaskInput)
+    wireTaskOf({ webhook, ...input })
   } catch (error) {
     assert.ok(error instanceof SchedulerError, String(error))
     return error.message
@@ -332,6 +332,6 @@ test('a payload that JSON would empty is refused, not sent as {}', () => {
     assert.throws(() => wireTaskOf({ webhook, payload } as TaskInput), message)
   }
   const bytes = new Uint8Array([1, 2])
-  assert.deepEqual(wireTaskOf({ webhook, payload: bytes.buffer } as TaskInput).payload, bytes)
+  assert.deepEqual(wireTaskOf({ webhook, payload: bytes.buffer }).payload, bytes)
   assert.equal(String(wireTaskOf({ webhook, payload: {} }).payload), '{}')
 })

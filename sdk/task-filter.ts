@@ -93,7 +93,7 @@ export function filterOf(options: TaskFilterOptions): TaskFilter {
 export function checkBulkFilter(filter: object): void {
   const parts = Object.entries(filter)
   const isEmpty = (value: unknown): boolean =>
-    value === undefined || value === null || value === 0 || String(value as string).trim() === ''
+    value === undefined || value === null || value === 0 || [value].join().trim() === ''
   if (parts.length === 0 || !parts.every(([, value]) => isEmpty(value))) return
   const names = parts.map(([name]) => name).join(', ')
   throw invalidArgument(names, 'says nothing: give a value, or {} as the filter to mean all')

@@ -67,13 +67,13 @@ export function msOf(value: WireTime | null | undefined): number | undefined {
 type Short<P extends string, V> = V extends `${P}${infer N}` ? Exclude<N, 'UNSPECIFIED'> : never
 
 /** `TASK_STATE_PENDING` → `PENDING`. A value newer than this client is returned as its number. */
-export function shortName<P extends string, V extends string>(prefix: P, value: V): Short<P, V> {
-  const text = String(value as string | number)
+export function shortName<P extends string, V>(prefix: P, value: V): Short<P, V> {
+  const text = String(value)
   return (text.startsWith(prefix) ? text.slice(prefix.length) : text) as Short<P, V>
 }
 
 /** Like {@link shortName}, but undefined for the unspecified value. */
-export function optionalName<P extends string, V extends string>(prefix: P, value: V) {
+export function optionalName<P extends string, V>(prefix: P, value: V) {
   const name = shortName(prefix, value)
   return name === 'UNSPECIFIED' ? undefined : name
 }

@@ -16,9 +16,9 @@ import { defaultBatchLimits, securityFields } from './options.ts'
 import { defaultRetryPolicy, delayMs } from './retry.ts'
 import { securityOf, type SecurityOptions } from './security.ts'
 import { elsewhere, shape } from './shape.ts'
-import { wireDuration } from './wire-values.ts'
+import { shortName, wireDuration } from './wire-values.ts'
 import { type Handlers, WorkerAttempt } from './worker-attempt.ts'
-import { type AbortCause, fallbackOutcome } from './worker-outcomes.ts'
+import { fallbackOutcome } from './worker-outcomes.ts'
 import {
   type Assignment,
   type HeldLease,
@@ -234,7 +234,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   private revoked({ taskId, leaseToken, reason }: Revocation): void {
     const attempt = this.attempts.get(`${taskId} ${leaseToken}`)
     if (attempt === undefined) return
-    const cause = String(reason).replace('REVOCATION_REASON_', '') as AbortCause
+    const cause = shortName('REVOCATION_REASON_', reason)
     // REPLACED only asks the handler to finish; the lease stays valid.
     if (cause !== 'REPLACED') attempt.isRevoked = true
     attempt.abort(cause)

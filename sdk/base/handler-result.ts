@@ -135,7 +135,7 @@ async function partOf(
 export function omissionNote(error: unknown): string {
   let why = 'it can not be written'
   try {
-    why = error instanceof Error ? String(error.message) : String(error)
+    why = String(error instanceof Error ? error.message : error)
   } catch {
     // Even converting the error to a string threw.
   }

@@ -32,7 +32,7 @@ async function readChunks(source: Chunks, bytesMax: number): Promise<Uint8Array>
     if (length > bytesMax) throw new Refusal(413, `the body is longer than ${bytesMax} bytes`)
     chunks.push(chunk)
   }
-  return Buffer.concat(chunks)
+  return chunks.length === 1 ? (chunks[0] as Uint8Array) : Buffer.concat(chunks)
 }
 
 /** `next` receives errors in this process's own setup, as with Express middleware. */

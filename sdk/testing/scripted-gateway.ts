@@ -83,7 +83,7 @@ export class ScriptedGateway {
     const pollTasks = (call: ServerDuplexStream<Request, object>): void => {
       gateway.streams.push(new ScriptedStream(call, ttlMs))
     }
-    gateway.server.addService(serviceDefinition('WorkerService'), { PollTasks: pollTasks } as never)
+    gateway.server.addService(serviceDefinition('WorkerService'), { PollTasks: pollTasks })
     const port = await new Promise<number>((resolve, reject) => {
       const credentials = ServerCredentials.createInsecure()
       gateway.server.bindAsync('127.0.0.1:0', credentials, (error, bound) =>
