@@ -1,4 +1,4 @@
-// Proves that what was built runs from where it lies, and names nothing that stays behind.
+// Smoke tests: the build runs from dist/, and refers to nothing outside it.
 // Owns: the checks of a finished dist/.  Does not: build it.
 
 import { existsSync, globSync, readFileSync } from 'node:fs'
@@ -13,9 +13,9 @@ export function smokeSteps(dist: string): Step[] {
     { name: 'no sources named', again, run: async () => noSourcesNamed(dist) },
     { name: 'modules load', again, run: () => modulesLoad(dist) },
     { name: 'client needs only what it declares', again, run: async () => clientIsWhole(dist) },
-    { name: 'the dashboard is there', again, run: () => dashboardIsThere(dist) },
+    { name: 'the dashboard loads', again, run: () => dashboardLoads(dist) },
     { name: 'schedctl starts', again, run: () => toolStarts(dist) },
-    { name: 'completion scripts are there', again, run: () => completionIsThere(dist) },
+    { name: 'completion scripts exist', again, run: () => completionWorks(dist) },
   ]
 }
 
@@ -74,9 +74,9 @@ function packageName(specifier: string): string {
 }
 
 /** As a browser asks for it: its page, and the script that this names. */
-async function dashboardIsThere(dist: string): Promise<StepResult> {
+async function dashboardLoads(dist: string): Promise<StepResult> {
   const script = `
-    const { Dashboard } = await import(${JSON.stringify(join(dist, 'engine', 'dashboard.js'))})
+    const { Dashboard } = await import(${JSON.stringify(join(dist, 'engine/node/dashboard.js'))})
     const dashboard = new Dashboard()
     for (const path of ['/', '/ui/main.js', '/ui/lib/preact.js']) {
       if (!(await dashboard.read(path))) throw new Error('there is no ' + path)
@@ -93,7 +93,7 @@ async function toolStarts(dist: string): Promise<StepResult> {
   return { ok: false, output: `schedctl --version: exit code ${ran.code}, said: ${said}` }
 }
 
-async function completionIsThere(dist: string): Promise<StepResult> {
+async function completionWorks(dist: string): Promise<StepResult> {
   const tool = join(dist, 'bin', 'schedctl.js')
   for (const shell of ['bash', 'zsh', 'fish']) {
     const { code, output } = await runCommand(process.execPath, [tool, 'completion', shell])

@@ -121,7 +121,7 @@ function writePackage(): string {
   writeFileSync(join(dist, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
   cpSync(join(root, 'LICENSE'), join(dist, 'LICENSE'))
   writeStartFile('schedctl', '')
-  // A node starts twice (cli/own-memory.ts), the second time with all arguments of the first.
+  // A node starts twice (cli/malloc-tuning.ts), the second time with all arguments of the first.
   writeStartFile(
     'schedd',
     "  if (process.argv[2] !== 'serve') process.argv.splice(2, 0, 'serve')\n",

@@ -92,8 +92,8 @@ export function filterOf(options: TaskFilterOptions): TaskFilter {
 /** Refuses a bulk filter with only empty values, likely from unset variables. `{}` means all. */
 export function checkBulkFilter(filter: object): void {
   const parts = Object.entries(filter)
-  const isEmpty = (value: unknown): boolean =>
-    value === undefined || value === null || value === 0 || [value].join().trim() === ''
+  const isEmpty = (value: string | number | readonly string[] | null | undefined): boolean =>
+    value === undefined || value === null || value === 0 || String(value).trim() === ''
   if (parts.length === 0 || !parts.every(([, value]) => isEmpty(value))) return
   const names = parts.map(([name]) => name).join(', ')
   throw invalidArgument(names, 'says nothing: give a value, or {} as the filter to mean all')
