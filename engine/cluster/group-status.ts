@@ -3,21 +3,18 @@
 
 import { type GroupId, memberId, type NodeId } from '#base/brand'
 import { type Topology, wantedIn } from './metadata/topology.ts'
-import type { NodeCalls } from './node-calls.ts'
-import type { GroupReport } from './node-status.ts'
+import type { GroupReport, NodeReport } from './node-status.ts'
 
 /** By group; absent if no leader answered. */
 export type ReportedGroupStatus = ReadonlyMap<number, GroupReport>
 
 export async function reportedGroupStatus(
-  cluster: Pick<NodeCalls, 'facts'> | Pick<NodeCalls, 'tryCall'>,
+  cluster: {
+    tryCall(to: number, name: 'status', request: object): Promise<NodeReport | undefined>
+  },
   nodes: readonly number[],
 ): Promise<ReportedGroupStatus> {
-  const answers = await Promise.all(
-    nodes.map((node) =>
-      'tryCall' in cluster ? cluster.tryCall(node, 'status', {}) : cluster.facts(node as NodeId),
-    ),
-  )
+  const answers = await Promise.all(nodes.map((node) => cluster.tryCall(node, 'status', {})))
   const status = new Map<number, GroupReport>()
   for (const report of answers.flatMap((answer) => answer?.groups ?? [])) {
     // A deposed leader that does not know it yet has a lower term.

@@ -118,46 +118,6 @@ export class NodeCalls {
     if (!Object.hasOwn(this.handlers, name)) throw unknownCall()
     return pack((await this.call(this.self, name as Name, request)) ?? {})
   }
-
-  // Deprecated wrappers begin.
-  facts(node: NodeId): Promise<NodeReport | undefined> {
-    return this.tryCall(node, 'status', {})
-  }
-  transfer(node: NodeId, group: GroupId, target: NodeId): Promise<Answer<'transfer'>> {
-    return this.call(node, 'transfer', { group, target })
-  }
-  digests(node: NodeId, group: GroupId, from: number): Promise<DigestAnswer> {
-    return this.call(node, 'digests', { group, from })
-  }
-  activity(
-    node: NodeId,
-    groups: readonly number[],
-    from: number,
-  ): Promise<ActivityAnswer | undefined> {
-    return this.tryCall(node, 'activity', { groups, from })
-  }
-  backup(node: NodeId, order: PartOrder): Promise<PartState> {
-    return this.call(node, 'backup', { order })
-  }
-  scrub(node: NodeId, job: string): Promise<ScrubState> {
-    return this.call(node, 'scrub', { job })
-  }
-  compact(node: NodeId, group: number): Promise<Answer<'compact'>> {
-    return this.call(node, 'compact', { group })
-  }
-  orderRecovery(node: NodeId, order: RecoveryOrder | undefined): Promise<void> {
-    return this.call(node, 'recover', { order })
-  }
-  restart(node: NodeId): Promise<void> {
-    return this.call(node, 'restart', {})
-  }
-  heedPause(node: NodeId, timeoutMs: number): Promise<void> {
-    return this.call(node, 'pauseBarrier', { timeoutMs }, timeoutMs)
-  }
-  async workers(node: NodeId): Promise<readonly object[]> {
-    return (await this.tryCall(node, 'workers', {}))?.workers ?? []
-  }
-  // Deprecated wrappers end.
 }
 
 export function unknownCall(): SchedulerError {

@@ -158,7 +158,6 @@ export interface ListAnswer {
 export interface EventsAnswer extends FoundEvents {
   /** The current record of each event's task, in order; undefined if there is none. */
   readonly tasks: readonly (TaskRecord | undefined)[]
-  readonly schedules?: readonly []
   readonly clockMs: number
 }
 

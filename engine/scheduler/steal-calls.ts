@@ -18,7 +18,6 @@ export interface StealRequest {
 export interface StealAnswer {
   /** Granted to the session, as they are now. */
   readonly tasks: readonly TaskRecord[]
-  readonly schedules?: readonly []
   /** Shard time of the answer. */
   readonly clockMs: number
   readonly hasMore: boolean

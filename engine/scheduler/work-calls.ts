@@ -47,8 +47,6 @@ export interface AwaitWorkRequest {
 export type GoneReason = 'CANCELLED' | 'TERMINATED' | 'LEASE_LOST' | 'REPLACED'
 
 export interface AwaitWorkAnswer {
-  readonly tasks?: readonly []
-  readonly schedules?: readonly []
   /** Indexes of the requested interests that have waiting work. */
   readonly waiting: readonly number[]
   readonly gone: readonly (HeldTask & { readonly reason: GoneReason })[]
@@ -74,7 +72,6 @@ export interface LeaseWorkRequest {
 export interface LeaseWorkAnswer {
   /** Each task's lease names its session. */
   readonly tasks: readonly TaskRecord[]
-  readonly schedules?: readonly []
   /** More may wait: a bound was met first. */
   readonly isCut: boolean
   /** Shard time of the answer. */
@@ -109,7 +106,6 @@ export interface StandingLease extends HeldTask {
 export interface TouchWorkAnswer {
   /** The current task of each touch, then of each result. */
   readonly tasks: readonly (TaskRecord | undefined)[]
-  readonly schedules?: readonly []
   readonly sessions: readonly {
     readonly isAlive: boolean
     readonly ttlMs: number

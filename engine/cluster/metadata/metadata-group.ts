@@ -15,13 +15,7 @@ import type { GroupHandle, Host } from '#raft/host'
 import type { StateStore } from '#storage'
 import type { ReportedGroupStatus } from '../group-status.ts'
 import { FailureDetector } from './failure-detector.ts'
-import {
-  allowNewFields,
-  assertKnown,
-  type Known,
-  type KnownLevels,
-  receivingNodes,
-} from './feature-levels.ts'
+import { allowNewFields, assertKnown, type KnownLevels, receivingNodes } from './feature-levels.ts'
 import { JournalWriter } from './journal-writer.ts'
 import { metadataEvent } from './journal.ts'
 import { MetadataClient, type MetadataClientOptions } from './metadata-client.ts'
@@ -113,7 +107,7 @@ export class MetadataGroup {
     machine.bind(this.handle)
     this.client = new MetadataClient({
       ...{ machine, handle: this.handle, clock, askLeader },
-      assertKnown: (type) => this.assertKnown(type),
+      assertKnown: (type) => assertKnown(this.levels, type),
     })
     const { client, leads } = this
     this.notes = new JournalWriter({ client, clock, warn })
@@ -138,11 +132,6 @@ export class MetadataGroup {
 
   get state(): Topology {
     return this.machine.state
-  }
-
-  /** Throws NODE_TOO_OLD if a node does not know such a command (TOPOLOGY-13). */
-  assertKnown(type: Known): void {
-    assertKnown(this.levels, type)
   }
 
   /** Nodes that may receive an entry proposed now. */

@@ -4,11 +4,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type GroupId, memberId, type NodeId } from '#base/brand'
-import { invitationOf, isLeaving, type MoveCommand } from './moves.ts'
+import type { MoveCommand } from './moves.ts'
 import { type AdmissionCommand, applyTopology } from './topology-commands.ts'
 import {
   emptyTopology,
   foundersOf,
+  invitationOf,
+  isLeaving,
   type Topology,
   type TopologyChange,
   wantedIn,

@@ -27,7 +27,7 @@ import {
   withNumber,
 } from './topology.ts'
 
-export { hasTraceOf, invitationOf, isLeaving }
+export { isLeaving }
 
 export type MoveCommand =
   /** If repeated before the node joins, the newer invitation wins. */

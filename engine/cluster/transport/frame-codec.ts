@@ -25,14 +25,9 @@ const frameMessagesTag = (4 << 3) | 2
 const messageEntriesTag = (6 << 3) | 2
 const entryPayloadTag = (4 << 3) | 2
 
-const frameCodec = internalCodec('RaftFrame') as Codec<WireFrame>
-const messageCodec = internalCodec('RaftMessage') as Codec<WireMessage>
-const entryCodec = internalCodec('Entry') as Codec<WireEntry>
-
-export interface Codec<T> {
-  readonly encode: (value: T) => Buffer
-  readonly decode: (bytes: Uint8Array) => T
-}
+const frameCodec = internalCodec<WireFrame>('RaftFrame')
+const messageCodec = internalCodec<WireMessage>('RaftMessage')
+const entryCodec = internalCodec<WireEntry>('Entry')
 
 export const decodeFrame: (bytes: Uint8Array) => WireFrame = frameCodec.decode
 

@@ -4,7 +4,7 @@ import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js'
 import type { NodeId } from '#base/brand'
 import { internalCodec } from '#proto'
 import type { GroupMessage, NodeBeat } from '#raft/host/ports'
-import type { Codec, WireFrame } from './frame-codec.ts'
+import type { WireFrame } from './frame-codec.ts'
 import { beatFromWire } from './heartbeat-codec.ts'
 import { messageFromWire, type WireSnapshotMeta } from './raft-codec.ts'
 
@@ -95,9 +95,13 @@ export interface WireSnapshotResult {
 
 type MessageName = Parameters<typeof internalCodec>[0]
 
-function method<Q, A>(name: string, from: MessageName, to: MessageName): MethodDefinition<Q, A> {
-  const request = internalCodec(from) as unknown as Codec<Q>
-  const response = internalCodec(to) as unknown as Codec<A>
+function method<Q extends object, A extends object>(
+  name: string,
+  from: MessageName,
+  to: MessageName,
+): MethodDefinition<Q, A> {
+  const request = internalCodec<Q>(from)
+  const response = internalCodec<A>(to)
   return {
     path: `/sched.internal.v1.PeerService/${name}`,
     requestStream: name === 'InstallSnapshot',
