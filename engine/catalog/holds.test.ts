@@ -9,7 +9,7 @@ import { clusterScope, Holds } from './holds.ts'
 import { SoloTable } from './testing/solo-table.ts'
 
 function put(store: SoloTable, kind: 'namespace' | 'queue', key: string, message: object): void {
-  const value = apiCodec(kind === 'namespace' ? 'Namespace' : 'Queue').encode(message as never)
+  const value = apiCodec(kind === 'namespace' ? 'Namespace' : 'Queue').encode(message)
   const expected = store.table.get(kind, key) === undefined ? 'absent' : 'any'
   const set = { changes: [{ kind, key, expected, value } as const], requestHash: 0, atMs: 1 }
   assert.ok(store.table.apply(set).ok)

@@ -1,5 +1,6 @@
 // Builds the attempt that an executor runs from a leased task.
 
+import { isUtf8 } from 'node:buffer'
 import type { Attempt, Content, MessageDestination, WebhookRequest } from '#engine/delivery/attempt'
 import {
   httpMethods,
@@ -10,7 +11,6 @@ import {
 import { payloadOf } from '#engine/shard/task-output'
 import { idOf, namespaceOf, type TaskRecord } from '#machine'
 import { apiLimits } from '#proto'
-import { filledIn } from './payload-template.ts'
 
 /** The attempt that the task's lease allows, or why it can never be made. */
 export function attemptOf(task: TaskRecord, spec: Spec, shard: number): Attempt | string {
@@ -72,4 +72,29 @@ function destinationOf(message: SpecMessage, orderingKey: string): MessageDestin
 function responseBytesOf(requested: number): number {
   if (requested === 0) return apiLimits.responseBytesDefault
   return Math.max(0, Math.min(requested, apiLimits.responseBytesMax))
+}
+
+export interface TemplateValues {
+  readonly taskId: string
+  readonly attempt: number
+  readonly scheduleId: string
+  readonly scheduledMs: number
+}
+
+const namePattern = /\{\{(task_id|attempt|schedule_id|scheduled_time)\}\}/g
+
+/**
+ * Fills in placeholders such as `{{attempt}}`; unknown ones stay. Undefined: the payload is not
+ * UTF-8. None of the values needs escaping within JSON.
+ */
+export function filledIn(payload: Uint8Array, values: TemplateValues): Uint8Array | undefined {
+  if (!isUtf8(payload)) return undefined
+  const byName: Readonly<Record<string, () => string>> = {
+    task_id: () => values.taskId,
+    attempt: () => String(values.attempt),
+    schedule_id: () => values.scheduleId,
+    scheduled_time: () => new Date(values.scheduledMs).toISOString(),
+  }
+  const text = Buffer.from(payload).toString()
+  return Buffer.from(text.replace(namePattern, (all, name: string) => byName[name]?.() ?? all))
 }

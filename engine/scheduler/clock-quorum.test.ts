@@ -177,8 +177,7 @@ test('a sample that is too old counts no more; without a majority nothing is app
   world.pass(1)
   assert.equal(world.quorum.approvedMs(world.voters), undefined, 'too old')
   world.ping(2, { outMs: 0, backMs: 0 })
-  world.quorum.forget(3 as NodeId)
-  assert.equal(world.quorum.approvedMs(world.voters), undefined, 'forgotten')
+  assert.notEqual(world.quorum.approvedMs(world.voters), undefined, 'a fresh sample counts')
 })
 
 test('a clock that was set back is believed at once', () => {
@@ -225,7 +224,6 @@ test('CLOCK-3: a clock that is minutes off is kept near to what a majority shows
     }
   }
   for (const aheadMs of [0, 300, -300, 288_000, -288_000]) {
-    for (const peer of [2, 3] as NodeId[]) quorum.forget(peer)
     askAll(clock.wallMs() - aheadMs)
     const errorMs = kept.wallMs() - (clock.wallMs() - aheadMs)
     const expectedMs = Math.min(Math.max(aheadMs, 0), clockErrorMaxMs)

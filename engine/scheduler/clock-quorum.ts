@@ -79,11 +79,6 @@ export class ClockQuorum {
     this.best.delete(peer)
   }
 
-  forget(peer: NodeId): void {
-    this.samples.delete(peer)
-    this.best.delete(peer)
-  }
-
   /** The latest time that a majority of `voters` has reached; undefined: too few are known. */
   approvedMs(voters: readonly NodeId[]): number | undefined {
     const nowMs = this.clock.monotonicMs()

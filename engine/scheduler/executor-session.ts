@@ -66,7 +66,7 @@ export class ExecutorSession {
   /** By task number. */
   private readonly running = new SlotMap<number, Running>()
   private results: AttemptResult[] = []
-  /** Results on their way to the shard. */
+  /** Results in a report that is in flight. */
   private readonly reporting = new Set<AttemptResult>()
   private readonly trust = new SessionDeadline()
   private renewedAtMs = Number.NEGATIVE_INFINITY
@@ -198,21 +198,7 @@ export class ExecutorSession {
   }
 
   private finish(task: number, token: number, report: AttemptReport): void {
-    this.results.push({
-      task,
-      token,
-      outcome: report.outcome,
-      status: report.status,
-      error: report.error,
-      response: report.response,
-      startedAtMs: report.startedAtMs,
-      endedAtMs: report.endedAtMs,
-      retryAfterMs: report.retryAfterMs,
-      jitter: this.o.random(),
-      ...(report.details === undefined ? {} : { details: report.details }),
-      ...(report.backoffMs === undefined ? {} : { backoffMs: report.backoffMs }),
-      ...(report.agesAnew === true ? { agesAnew: true } : {}),
-    })
+    this.results.push({ task, token, jitter: this.o.random(), ...report })
     this.o.onResult()
   }
 

@@ -15,7 +15,7 @@ import { clockLagMaxMs, ExecutorSession } from './executor-session.ts'
 import { LeaderScheduler } from './leader-scheduler.ts'
 import { GrantLimits } from './limits/grant-limits.ts'
 import type { LimitView, PlaceLimit } from './limits/limit-view.ts'
-import { RateLimiterHome } from './limits/rate-limiter-home.ts'
+import { RateLimiterHome } from './limits/rate-limiter.ts'
 import { limitWaitList } from './limits/wait-list-names.ts'
 import { plainSources, ScheduleCache } from './schedules/schedule-times.ts'
 

@@ -251,8 +251,14 @@ export class LeaderScheduler {
       const stale = machine.sessionLeaseCount > 0 && nowMs - machine.clockMs >= clockLagMaxMs
       if (due || stale || plan.commands.length > 0) {
         this.advancedAtMs = plan.startedMs
-        const sparesSessions = this.sparesAt(nowMs, plan)
-        const advance = { type: 'AdvanceClock', clockMs: nowMs, sparesSessions } as const
+        const { spares, jumps } = afterAdvance(this.jumps, {
+          from: machine.clockMs,
+          to: { clockMs: nowMs, atMs: plan.startedMs },
+          ttlMs: this.ttlMs,
+          lossMaxMs: clockLagMaxMs,
+        })
+        plan.jumps = jumps
+        const advance = { type: 'AdvanceClock', clockMs: nowMs, sparesSessions: spares } as const
         plan.commands.unshift(commandToFields(advance))
         plan.reportAt += 1
         if (plan.grantAt >= 0) plan.grantAt += 1
@@ -288,18 +294,6 @@ export class LeaderScheduler {
     const { session, work, surplus } = this.o
     const openedMs = Math.max(work?.longestTtlMs ?? 0, surplus?.longestTtlMs ?? 0)
     return Math.max(session.ttlMs, this.inheritedTtlMs, openedMs)
-  }
-
-  /** LEADER-5. */
-  private sparesAt(clockMs: number, plan: Plan): boolean {
-    const { spares, jumps } = afterAdvance(this.jumps, {
-      from: this.o.replica.machine.clockMs,
-      to: { clockMs, atMs: plan.startedMs },
-      ttlMs: this.ttlMs,
-      lossMaxMs: clockLagMaxMs,
-    })
-    plan.jumps = jumps
-    return spares
   }
 
   private planGrants(plan: Plan, asOfMs: number): void {
@@ -351,15 +345,10 @@ export class LeaderScheduler {
     const taken: TaskRecord[] = []
     const isOverBudget = (): boolean => this.o.hosts?.isOverBudget === true
     let batchSize = firstBatchSize
-    for (
-      let examined = 0;
-      taken.length < slots && examined < holdsPerStepMax && !isOverBudget();
-    ) {
-      const some = machine.takeReady(
-        Math.min(batchSize, slots - taken.length),
-        asOfMs,
-        this.agingMsOf,
-      )
+    let examined = 0
+    while (taken.length < slots && examined < holdsPerStepMax && !isOverBudget()) {
+      const count = Math.min(batchSize, slots - taken.length)
+      const some = machine.takeReady(count, asOfMs, this.agingMsOf)
       if (some.length === 0) return taken
       examined += some.length
       batchSize *= 2
@@ -377,9 +366,9 @@ export class LeaderScheduler {
           if (isHostWaitList(waitList)) this.waitTimeouts?.note(task, asOfMs)
         }
       }
-      for (const key of behind.reverse()) machine.putBackReady(key)
+      for (const key of behind.toReversed()) machine.putBackReady(key)
     }
-    // More may be ready than one step looks at.
+    // More tasks may be ready than one step examines.
     if (taken.length < slots) this.o.wakeAt(this.o.clock.wallMs() + (this.o.hosts?.restMs ?? 1))
     return taken
   }

@@ -5,24 +5,8 @@ import type { AttemptRules, RetryAction, RetryRule } from '#engine/delivery/retr
 import { durationMs } from '#engine/kernel/wire-time'
 import type { Spec, SpecRetry } from '#engine/shard/codec/task-spec'
 import { isUndelivered } from '#engine/shard/task-output'
-import type { FailureKind, TaskRecord } from '#machine'
+import { failureKinds, type TaskRecord } from '#machine'
 import { apiLimits } from '#proto'
-
-/** By their numbers in sched.v1.FailureKind. */
-const kinds: readonly FailureKind[] = [
-  'NONE',
-  'HTTP_STATUS',
-  'TIMEOUT',
-  'CONNECT',
-  'DNS',
-  'TLS',
-  'BLOCKED',
-  'BROKER',
-  'WORKER',
-  'LEASE_LOST',
-  'CONFIGURATION',
-  'TARGET_DISABLED',
-]
 
 /** By their numbers in sched.v1.RetryAction; unspecified: RETRY. */
 const actions: readonly RetryAction[] = [
@@ -57,7 +41,8 @@ export function rulesOf({ retryPolicy }: Spec): AttemptRules {
 function ruleOf(rule: SpecRetry['rules'][number]): RetryRule {
   return {
     statuses: rule.httpStatuses.map(({ first, last }) => ({ first, last: last || first })),
-    kinds: rule.kinds.map((code) => kinds[code] ?? 'NONE'),
+    // The stored numbers are those of sched.v1.FailureKind.
+    kinds: rule.kinds.map((code) => failureKinds[code] ?? 'NONE'),
     errorTypes: rule.errorTypes,
     action: actions[rule.action] ?? 'RETRY',
     backoffMs: durationMs(rule.backoff),

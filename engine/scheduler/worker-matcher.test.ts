@@ -26,7 +26,12 @@ test('webhooks that fill the executor of the node hold up no worker', async (t) 
   for (const id of ['a', 'b', 'c']) await createWork(shard, id, toWebhook)
   await createWork(shard, 'work')
   await until(() => replica.machine.readyCount > 0 || replica.machine.waitLists().length > 0)
-  const { waiting } = await desk.await({ interests, leases: [], after: undefined, waitMs: 1_000 })
+  const { waiting } = await desk.await({
+    interests,
+    leases: [],
+    after: undefined,
+    waitMs: 1_000,
+  })
   assert.deepEqual(waiting, [0])
   const { tasks } = await desk.lease({ orders: [order] }, 1_000)
   assert.deepEqual(

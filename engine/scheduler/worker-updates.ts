@@ -54,7 +54,7 @@ export function planTouch(
     const { key, report } = reported
     const { sessionIds, task } = leaseOf(machine, reported)
     const record = task === 0 ? undefined : machine.readTask(key)
-    const sent = record === undefined ? [] : [resultOf(record, report, of.random())]
+    const sent = record === undefined ? [] : [workerResult(record, report, of.random())]
     for (const { error, response } of sent) bytes += itemBytes + error.length + response.length
     return put(sessionIds, (sessionId) => ({ type: 'CompleteAttempts', sessionId, results: sent }))
   })
@@ -113,25 +113,11 @@ function standing(machine: Machine, sessionId: number): StandingLease[] {
   })
 }
 
-/** `jitter` in [0, 65536): spreads the backoff. */
-function resultOf(task: TaskRecord, sent: AttemptReport, jitter: number): AttemptResult {
-  const report = judged(task, sent)
-  return {
-    task: task.number,
-    token: task.lease?.token ?? 0,
-    outcome: report.outcome,
-    status: report.status,
-    error: report.error,
-    response: report.response,
-    startedAtMs: task.lease?.startedAtMs ?? task.lease?.grantedAtMs ?? report.startedAtMs,
-    endedAtMs: report.endedAtMs,
-    retryAfterMs: report.retryAfterMs,
-    jitter,
-    ...(report.details === undefined ? {} : { details: report.details }),
-    ...(report.backoffMs === undefined ? {} : { backoffMs: report.backoffMs }),
-    ...(report.resetsAttempts === true ? { resetsAttempts: true } : {}),
-    ...(report.agesAnew === true ? { agesAnew: true } : {}),
-  }
+/** `jitter`, in [0, 65536), spreads the backoff. */
+function workerResult(task: TaskRecord, report: AttemptReport, jitter: number): AttemptResult {
+  const { number, lease } = task
+  const startedAtMs = lease?.startedAtMs ?? lease?.grantedAtMs ?? report.startedAtMs
+  return { ...judged(task, report), task: number, token: lease?.token ?? 0, startedAtMs, jitter }
 }
 
 function judged(task: TaskRecord, report: AttemptReport): AttemptReport {

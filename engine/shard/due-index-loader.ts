@@ -9,7 +9,7 @@ import type { TaskSource } from './state-rows.ts'
 export const windowAheadMs = 60_000
 export const windowStepMs = 60_000
 
-export class DueWindow {
+export class DueIndexLoader {
   private readonly source: TaskSource
   private loading: Promise<void> | undefined
   private closed = false

@@ -200,8 +200,8 @@ export class EventLog {
   }
 
   private *newestFirst(): Generator<ShardEvent> {
-    yield* [...this.inMemory(0)].reverse()
-    for (const row of this.rowsOnDisk.toReversed()) yield* this.eventsOf(row).reverse()
+    yield* [...this.inMemory(0)].toReversed()
+    for (const row of this.rowsOnDisk.toReversed()) yield* this.eventsOf(row).toReversed()
   }
 
   private get rowsOnDisk(): readonly Row[] {

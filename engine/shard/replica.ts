@@ -23,7 +23,7 @@ import { keys, stagedChunks, type StateBatch, type StateStore } from '#storage'
 import { decodeBatch } from './codec/command-codec.ts'
 import { decodeMeta, decodeTask, type StoredMeta } from './codec/record-codec.ts'
 import { DigestRing } from './digest-ring.ts'
-import { DueWindow } from './due-index-loader.ts'
+import { DueIndexLoader } from './due-index-loader.ts'
 import { EndedRuns } from './ended-runs.ts'
 import { EventLog } from './event-log.ts'
 import { FlushTurns } from './flush-scheduler.ts'
@@ -74,7 +74,7 @@ export class ShardReplica implements StateMachine {
   private readonly onFatal: (error: unknown) => void
   private readonly flushTurns: FlushTurns
   private current!: Machine
-  private window!: DueWindow
+  private window!: DueIndexLoader
   private stored!: StoredMeta
   private handle: GroupHandle | undefined
   private resume: () => void = () => {}
@@ -152,7 +152,11 @@ export class ShardReplica implements StateMachine {
     // A restored state can be compared at once, without waiting for the next entry.
     if (appliedIndex > 0) this.digests.note(appliedIndex, this.current.digest)
     this.eventLog = await EventLog.open(this.store, this.group, appliedIndex)
-    this.window = new DueWindow({ store: this.store, group: this.group, machine: this.current })
+    this.window = new DueIndexLoader({
+      store: this.store,
+      group: this.group,
+      machine: this.current,
+    })
     this.watch(this.window.keepAhead(Math.max(this.current.clockMs, this.clock.wallMs())))
   }
 

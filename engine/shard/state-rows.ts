@@ -81,18 +81,21 @@ function encodeChange(batch: StateBatch, group: GroupId, change: RecordChange): 
       batch.put(keys.leaseKey(group, putDue.number), keys.encodeLeaseValue(putDue.key))
     }
   }
-  const { type, key, record } = change
+  const { key } = change
   if (change.type === 'task') {
+    const { stored, record } = change
     indexChange(batch, group, change)
-    for (const row of deadKeys(group, deadRowOf(key, change.stored))) batch.del(row)
-    for (const row of deadKeys(group, deadRowOf(key, change.record))) {
+    for (const row of deadKeys(group, deadRowOf(key, stored))) batch.del(row)
+    for (const row of deadKeys(group, deadRowOf(key, record))) {
       batch.put(row, keys.encodeLeaseValue(key))
     }
+    writeRow(batch, keys.taskKey(group, key), record && encodeTask(record))
+  } else if (change.type === 'schedule') {
+    writeRow(batch, keys.scheduleKey(group, key), change.record && encodeSchedule(change.record))
+  } else {
+    const value = change.record && encodeReservation(change.record)
+    writeRow(batch, keys.reservationKey(group, key), value)
   }
-  if (type === 'task') writeRow(batch, keys.taskKey(group, key), record && encodeTask(record))
-  else if (type === 'schedule') {
-    writeRow(batch, keys.scheduleKey(group, key), record && encodeSchedule(record))
-  } else writeRow(batch, keys.reservationKey(group, key), record && encodeReservation(record))
 }
 
 function writeRow(batch: StateBatch, key: Uint8Array, value: Uint8Array | undefined): void {
@@ -104,9 +107,9 @@ function writeRow(batch: StateBatch, key: Uint8Array, value: Uint8Array | undefi
 function deadKeys(group: GroupId, row: DeadRow | undefined): Uint8Array[] {
   if (row === undefined) return []
   const { namespace, queue, endedAtMs: endedMs, number } = row
-  return [queue, allQueues].map((of) => {
-    return keys.deadKey(group, { queueHash: deadQueueHash(namespace, of), endedMs, number })
-  })
+  return [queue, allQueues].map((of) =>
+    keys.deadKey(group, { queueHash: deadQueueHash(namespace, of), endedMs, number }),
+  )
 }
 
 /** Stands for every queue of a namespace in the index of dead letters; no queue has this name. */

@@ -1,14 +1,14 @@
 // Long polls on a task's state, woken by the entry that changes the task.
 //   WAIT-1. A waiter is answered once: by the awaited change, its timeout, or shutdown.
 
-import type { Clock, Timer } from '#base/clock'
+import type { Clock } from '#base/clock'
 import { overloaded } from '#engine/kernel/errors'
 import type { Machine, TaskRecord } from '#machine'
 
 /** Callers that wait on one shard at the same time. */
 export const waitersMax = 10_000
 /** The polling interval for READY, which a task reaches without a change of its record. */
-const readyLookMs = 100
+const readyPollMs = 100
 
 export interface TaskWait {
   readonly key: string
@@ -17,16 +17,11 @@ export interface TaskWait {
   readonly maxMs: number
 }
 
-interface Waiter {
-  readonly wait: TaskWait
-  readonly done: () => void
-  readonly timer: Timer
-}
-
 export class TaskWaits {
   private readonly machineOf: () => Machine
   private readonly clock: Clock
-  private readonly byKey = new Map<string, Set<Waiter>>()
+  /** By task key: a check for each waiter, which wakes it if its wait is over. */
+  private readonly byKey = new Map<string, Set<() => void>>()
   private count = 0
 
   /** `machineOf` is a function, because installing a snapshot replaces the machine. */
@@ -41,18 +36,16 @@ export class TaskWaits {
     for (;;) {
       const leftMs = untilMs - this.clock.monotonicMs()
       if (this.isOver(wait) || leftMs <= 0) return
-      const looksMs = wait.states.includes('READY') ? readyLookMs : leftMs
-      await this.change({ ...wait, maxMs: Math.min(looksMs, leftMs) })
+      await this.change(
+        wait,
+        wait.states.includes('READY') ? Math.min(readyPollMs, leftMs) : leftMs,
+      )
     }
   }
 
   /** Called in the turn in which an entry was applied. */
   touched(keys: readonly string[]): void {
-    for (const key of keys) {
-      for (const waiter of this.byKey.get(key) ?? []) {
-        if (this.isOver(waiter.wait)) this.end(waiter)
-      }
-    }
+    for (const key of keys) for (const check of this.byKey.get(key) ?? []) check()
   }
 
   private isOver({ key, states }: TaskWait): boolean {
@@ -61,29 +54,26 @@ export class TaskWaits {
     return task === undefined || states.includes(machine.stateOf(task))
   }
 
-  private change(wait: TaskWait): Promise<void> {
+  private async change(wait: TaskWait, timeoutMs: number): Promise<void> {
     if (this.count >= waitersMax) {
       throw overloaded('waitersMax', `${this.count} callers wait on this shard already`, 1_000)
     }
-    return new Promise((resolve) => {
-      const timer = this.clock.after(wait.maxMs, () => this.end(waiter))
-      const waiter: Waiter = { wait, done: resolve, timer }
-      this.count += 1
-      this.byKey.set(wait.key, (this.byKey.get(wait.key) ?? new Set<Waiter>()).add(waiter))
-      this.machineOf().watch(wait.key)
-    })
-  }
-
-  private end(waiter: Waiter): void {
-    const { key } = waiter.wait
-    const others = this.byKey.get(key)
-    if (others?.delete(waiter) !== true) return
-    this.count -= 1
-    waiter.timer.cancel()
-    if (others.size === 0) {
-      this.byKey.delete(key)
-      this.machineOf().unwatch(key)
+    const { key } = wait
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const timer = this.clock.after(timeoutMs, resolve)
+    const check = (): void => {
+      if (this.isOver(wait)) resolve()
     }
-    waiter.done()
+    const checks = this.byKey.get(key) ?? new Set<() => void>()
+    this.byKey.set(key, checks.add(check))
+    this.machineOf().watch(key)
+    this.count += 1
+    await promise
+    this.count -= 1
+    timer.cancel()
+    checks.delete(check)
+    if (checks.size > 0) return
+    this.byKey.delete(key)
+    this.machineOf().unwatch(key)
   }
 }

@@ -4,6 +4,7 @@
 import type { TestContext } from 'node:test'
 import { ClockQuorum } from '#engine/scheduler/clock-quorum'
 import { ExecutorSession } from '#engine/scheduler/executor-session'
+import type { LeaderSchedulerOptions } from '#engine/scheduler/leader-options'
 import { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
 import { LocalShard } from '#engine/scheduler/local-shard'
 import { plainSources, ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
@@ -14,12 +15,12 @@ import { type Command, plainDefinition, type TaskDefinition } from '#machine'
 import { soloGroup, soloNode } from './solo-group.ts'
 import { anyDefinition, type SoloShard, startSoloShard } from './solo-shard.ts'
 
-const unheld = {
+const unheld: LeaderSchedulerOptions['holds'] = {
   placeOf: () => undefined,
   isHeld: () => false,
   nextEndMs: Number.POSITIVE_INFINITY,
 }
-const unlimited = {
+const unlimited: LeaderSchedulerOptions['limits'] = {
   reset: () => {},
   begin: () => {},
   placesOf: () => [],
@@ -68,7 +69,16 @@ export async function startSoloMatcher(
     },
   }
   const duties: LeaderScheduler = new LeaderScheduler({
-    ...{ handle, replica, proposer, session, clock, work: desk, holds: unheld, limits: unlimited },
+    ...{
+      handle,
+      replica,
+      proposer,
+      session,
+      clock,
+      work: desk,
+      holds: unheld,
+      limits: unlimited,
+    },
     clocks: new ClockQuorum(soloNode, clock),
     slots,
     currentSession: () => 5,

@@ -65,7 +65,7 @@ export const catalogMutants: readonly Mutant[] = [
   },
   {
     id: 'paused-queue-granted',
-    rule: 'D1',
+    rule: 'pauses',
     file: 'engine/catalog/holds.ts',
     find: '    if (scopes.has(scope)) return scope\n',
     replace: '',

@@ -47,7 +47,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'bank-of-before',
     rule: 'LIMIT-3',
-    file: 'engine/scheduler/limits/rate-limiter-home.ts',
+    file: 'engine/scheduler/limits/rate-limiter.ts',
     find: '    this.limiter = undefined\n',
     replace: '',
     harm: 'a home that leads again divides by what it knew before another one led',
@@ -181,8 +181,8 @@ export const schedulerMutants: readonly Mutant[] = [
     id: 'sparing-lost-with-entry',
     rule: 'LEADER-5',
     file: 'engine/scheduler/leader-scheduler.ts',
-    find: 'plan.jumps = jumps\n    return spares',
-    replace: 'this.jumps = jumps\n    return spares',
+    find: 'plan.jumps = jumps',
+    replace: 'this.jumps = jumps',
     harm: 'a new leader whose first entry is dropped sends again everything that runs',
   },
   {

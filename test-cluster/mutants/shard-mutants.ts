@@ -83,7 +83,7 @@ export const shardMutants: readonly Mutant[] = [
   },
   {
     id: 'answers-mixed-up',
-    rule: 'H3',
+    rule: 'HOST-3',
     file: 'engine/shard/proposer.ts',
     find: 'batch.length === 1 ? outcomes : outcomes.slice(from, until)',
     replace: 'batch.length === 1 ? outcomes : outcomes.slice(0, until - from)',
@@ -152,7 +152,7 @@ export const shardMutants: readonly Mutant[] = [
   },
   {
     id: 'page-of-new-leader-misses',
-    rule: 'X2',
+    rule: 'INDEX-2',
     file: 'engine/shard/replica.ts',
     find: 'if (this.stored.shard.appliedTerm !== this.term) await this.written()',
     replace: '',

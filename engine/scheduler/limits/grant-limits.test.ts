@@ -14,8 +14,7 @@ import {
   tryStart,
 } from '../testing/limit-simulation.ts'
 import { GrantLimits } from './grant-limits.ts'
-import { RateLimiterHome } from './rate-limiter-home.ts'
-import { allowanceLimits } from './rate-limiter.ts'
+import { allowanceLimits, RateLimiterHome } from './rate-limiter.ts'
 
 const { queue: place } = playPlaces
 const home = 1 as GroupId

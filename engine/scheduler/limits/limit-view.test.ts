@@ -14,7 +14,7 @@ const messages = {
 } as const
 
 function put(store: SoloTable, kind: keyof typeof messages, key: string, message: object): void {
-  const value = apiCodec(messages[kind]).encode(message as never)
+  const value = apiCodec(messages[kind]).encode(message)
   const expected = store.table.get(kind, key) === undefined ? 'absent' : 'any'
   const set = { changes: [{ kind, key, expected, value } as const], requestHash: 0, atMs: 1 }
   assert.ok(store.table.apply(set).ok)

@@ -6,7 +6,8 @@
 //   LIMIT-3. A new limiter issues no share while shares of its predecessor may still be valid.
 //   LIMIT-14. A slow start continues across a failover of the home: shards remember its progress.
 
-import type { LimitedPlace, PlaceLimit } from './limit-view.ts'
+import type { Clock } from '#base/clock'
+import type { LimitedPlace, LimitView, PlaceLimit } from './limit-view.ts'
 
 export const allowanceLimits = {
   /** Tokens and concurrency shares are valid this long after their request. */
@@ -233,4 +234,44 @@ function filled(bucket: Bucket, limit: PlaceLimit, nowMs: number): number {
   const middleMs = bucket.filledMs + sinceMs / 2 - bucket.rampFromMs
   const grown = slowStartMs === 0 ? 1 : Math.min(1, 0.1 + (0.9 * middleMs) / slowStartMs)
   return (ratePerSecond * grown * sinceMs) / 1_000
+}
+
+export interface AllowanceRequest {
+  /** The requesting shard. */
+  readonly shard: number
+  readonly asks: readonly AllowanceAsk[]
+}
+
+const unlimited: PlaceLimit = {
+  ratePerSecond: Number.POSITIVE_INFINITY,
+  burst: 1,
+  concurrentMax: Number.POSITIVE_INFINITY,
+  slowStartMs: 0,
+}
+
+/** Serves the scopes whose home is this shard, with a new limiter for each leadership. */
+export class RateLimiterHome {
+  private readonly view: Pick<LimitView, 'limitOf'>
+  private readonly clock: Clock
+  private limiter: DistributedRateLimiter | undefined
+
+  constructor(view: Pick<LimitView, 'limitOf'>, clock: Clock) {
+    this.view = view
+    this.clock = clock
+  }
+
+  /** Called when the leadership changes: another leader may have issued unknown allowances. */
+  reset(): void {
+    this.limiter = undefined
+  }
+
+  /** Only while this replica leads. */
+  answer({ shard, asks }: AllowanceRequest): Allowance[] {
+    const nowMs = this.clock.monotonicMs()
+    this.limiter ??= new DistributedRateLimiter(nowMs)
+    const { limiter } = this
+    return asks
+      .slice(0, allowanceLimits.asksMax)
+      .map((ask) => limiter.give(shard, ask, this.view.limitOf(ask.place) ?? unlimited, nowMs))
+  }
 }

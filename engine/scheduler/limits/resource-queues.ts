@@ -1,5 +1,4 @@
-// Wait lists in front of circuit breakers (delivery/circuit-breaker.ts), by host or concurrency
-// key.
+// Wait lists in front of the circuit breakers of hosts and concurrency keys.
 // Owns: the permits of this shard's attempts, from the planning of a grant to the end of its lease.
 //   LIMIT-10. A task waits for its host in that host's own wait list, where it blocks no other
 //       task, and is released once, when the host has room for it.

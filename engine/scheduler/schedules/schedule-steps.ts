@@ -102,8 +102,9 @@ class StepPlanner {
     const { nowMs, runsMax, looksMax } = this.bounds
     let timeMs = this.schedule.nextNominalMs
     const isDue = timeMs !== 0 && timeMs <= nowMs
-    timeMs = isDue ? this.underCurrentRules(timeMs) : this.nextAfter(this.settledMs)
-    while (isDue && timeMs !== 0 && timeMs <= nowMs) {
+    if (!isDue) return this.stepTo(this.nextAfter(this.settledMs))
+    timeMs = this.underCurrentRules(timeMs)
+    while (timeMs !== 0 && timeMs <= nowMs) {
       if (this.runs >= runsMax || this.looks >= looksMax) break
       if (!this.skipExcluded(timeMs)) break
       this.decide(timeMs)

@@ -10,29 +10,17 @@ import {
   type VisibleTaskState,
   workerWaitList,
 } from '#machine'
+import type { MessageOutputs } from '#proto'
 import type { LimitKind } from '../limits/grant-limits.ts'
 import type { HostDelay } from '../limits/host-delays.ts'
 import type { LimitedPlace } from '../limits/limit-view.ts'
 import { limitedAt } from '../limits/wait-list-names.ts'
 
-/** As a BlockReason of the API. */
-export type HoldReason =
-  | 'CLUSTER_PAUSED'
-  | 'NAMESPACE'
-  | 'QUEUE_PAUSED'
-  | 'KEY_PAUSED'
-  | 'QUEUE_RATE'
-  | 'QUEUE_CONCURRENCY'
-  | 'KEY_RATE'
-  | 'KEY_CONCURRENCY'
-  | 'KEY_THROTTLED'
-  | 'ORDERING'
-  | 'NO_WORKER'
-  | 'CIRCUIT_OPEN'
-  | 'HOST_THROTTLED'
-  | 'HOST_BUSY'
-  | 'HOST_RATE'
-  | 'HOST_CONCURRENCY'
+type Unprefixed<Name> = Name extends `BLOCK_REASON_${infer Reason}` ? Reason : never
+type BlockReason = Unprefixed<MessageOutputs['Task']['blockedBy'][number]>
+
+/** The API's block reasons that have a wait list. */
+export type HoldReason = Exclude<BlockReason, 'UNSPECIFIED' | 'CAPACITY' | 'OVERLAP'>
 
 /** The state of limits and circuit breakers, which only the leader knows. */
 export interface WaitReasons {

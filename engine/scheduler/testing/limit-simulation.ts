@@ -10,8 +10,12 @@ import { anyDefinition } from '#engine/testing/solo-shard'
 import type { TaskRecord } from '#machine'
 import { GrantLimits, type GrantLimitsOptions } from '../limits/grant-limits.ts'
 import type { PlaceLimit } from '../limits/limit-view.ts'
-import { RateLimiterHome } from '../limits/rate-limiter-home.ts'
-import { type Allowance, type AllowanceAsk, allowanceLimits } from '../limits/rate-limiter.ts'
+import {
+  type Allowance,
+  type AllowanceAsk,
+  allowanceLimits,
+  RateLimiterHome,
+} from '../limits/rate-limiter.ts'
 
 const home = 1 as GroupId
 /** Of the shards, the one that is the home of every place. */

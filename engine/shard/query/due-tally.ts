@@ -32,7 +32,7 @@ export interface DueOfQueue {
 
 const nothingDue: DueOfQueue = { pending: 0, retrying: 0, oldestMs: Number.POSITIVE_INFINITY }
 
-interface Look {
+interface CachedCount {
   /** When the cached result expires. */
   untilMs: number
   readonly machine: Machine
@@ -42,7 +42,7 @@ interface Look {
 export class DueTally {
   private readonly clock: Clock
   private readonly machine: () => Machine
-  private last: Look | undefined
+  private last: CachedCount | undefined
 
   constructor(machine: () => Machine, clock: Clock) {
     this.machine = machine
@@ -66,17 +66,17 @@ export class DueTally {
       { keys: sample.free, all: sample.freeCount },
       { keys: sample.held, all: sample.heldCount },
     ])
-    const looked = sample.free.length + sample.held.length
-    if (looked <= tallyLimits.freshMax) {
+    const readCount = sample.free.length + sample.held.length
+    if (readCount <= tallyLimits.freshMax) {
       this.last = undefined
       return await found
     }
-    const look: Look = { untilMs: Number.POSITIVE_INFINITY, machine, found }
+    const look: CachedCount = { untilMs: Number.POSITIVE_INFINITY, machine, found }
     this.last = look
     await found
     const tookMs = this.clock.monotonicMs() - nowMs
     const { ageMsPerKey, restPerLook } = tallyLimits
-    const restMs = Math.max(looked * ageMsPerKey, tookMs * restPerLook)
+    const restMs = Math.max(readCount * ageMsPerKey, tookMs * restPerLook)
     look.untilMs = this.clock.monotonicMs() + restMs
     return await found
   }
@@ -86,12 +86,12 @@ export class DueTally {
     parts: readonly { readonly keys: readonly string[]; readonly all: number }[],
   ): Promise<ReadonlyMap<string, DueOfQueue>> {
     const found = new Map<string, DueOfQueue>()
-    let looked = 0
+    let readCount = 0
     for (const { keys, all } of parts) {
       const weight = keys.length === 0 ? 1 : all / keys.length
       for (const key of keys) {
-        looked += 1
-        if (looked % tallyLimits.sliceMax === 0) await this.rest(looked)
+        readCount += 1
+        if (readCount % tallyLimits.sliceMax === 0) await this.rest(readCount)
         const task = machine.readTask(key)
         if (task !== undefined && machine.stateOf(task) === 'READY') add(found, task, weight)
       }
@@ -104,8 +104,8 @@ export class DueTally {
   }
 
   /** A large count means a burst, which needs the CPU more. */
-  private async rest(looked: number): Promise<void> {
-    if (looked > tallyLimits.freshMax) await pause(this.clock, tallyLimits.sliceRestMs)
+  private async rest(readCount: number): Promise<void> {
+    if (readCount > tallyLimits.freshMax) await pause(this.clock, tallyLimits.sliceRestMs)
     else await nextTurn(this.clock)
   }
 }

@@ -1,6 +1,6 @@
 // Lists a schedule's occurrence records, the newest first. Their keys sort by nominal time.
 
-import { occurrenceKey, type TaskRecord } from '#machine'
+import { type Machine, occurrenceKey, type TaskRecord } from '#machine'
 import { keys } from '#storage'
 import type { TaskSource } from './task-scan.ts'
 
@@ -37,7 +37,7 @@ export async function scanOccurrences(
   for await (const page of store.scan({ from, until, reverse: true, limitRows: limit })) {
     for (const row of page) {
       scanned += 1
-      const task = occurrenceOf(source, scheduleKey, row.key)
+      const task = readRun(source.machine, scheduleKey, row.key)
       if (task !== undefined) tasks.push(task)
     }
   }
@@ -55,7 +55,7 @@ async function coverOf(
   const until = keys.taskKey(group, `${scheduleKey}A`)
   for await (const page of store.scan({ from, until, limitRows: coverRowsMax })) {
     for (const row of page) {
-      const task = occurrenceOf(source, scheduleKey, row.key)
+      const task = readRun(source.machine, scheduleKey, row.key)
       const run = task?.origin?.run
       if (run === undefined || run.source === 'MANUAL' || run.source === 'BACKFILL') continue
       // Occurrences are decided in order, so only the first one can span the bound.
@@ -66,11 +66,7 @@ async function coverOf(
   return undefined
 }
 
-function occurrenceOf(
-  { machine }: TaskSource,
-  scheduleKey: string,
-  row: Uint8Array,
-): TaskRecord | undefined {
+function readRun(machine: Machine, scheduleKey: string, row: Uint8Array): TaskRecord | undefined {
   const parsed = keys.parseKey(row)
   if (parsed?.type !== 'task') return undefined
   const task = machine.readTask(parsed.key)

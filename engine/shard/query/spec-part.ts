@@ -1,6 +1,8 @@
 // Reads single fields (target, labels, payload length) from an encoded task spec. A full decode
 // costs 1.4 µs for a small task and copies the payload. Malformed bytes yield empty values.
 
+import { compareBytes } from '#base/order'
+
 interface SearchedPart {
   /** As `target` of a filter names it. */
   readonly target: string
@@ -57,17 +59,11 @@ let lastName = ''
 /** A connection or a host; '' : neither. */
 function targetNameOf(target: Uint8Array | undefined): string {
   if (target === undefined) return ''
-  if (!isSame(target, lastTarget)) {
+  if (compareBytes(target, lastTarget) !== 0) {
     lastName = connectionIn(target) || hostOf(urlIn(target))
     lastTarget = new Uint8Array(target) // a copy: `slice` of a Buffer is none
   }
   return lastName
-}
-
-function isSame(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false
-  for (let at = 0; at < a.length; at += 1) if (a[at] !== b[at]) return false
-  return true
 }
 
 function connectionIn(target: Uint8Array | undefined): string {
