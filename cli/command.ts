@@ -85,7 +85,7 @@ interface CommandSpec<Usage extends string, Table> extends Heading<Usage> {
 /** Adds a command to its parent. */
 export type Registration = (parent: Command) => void
 
-export function command<Usage extends string, Table extends OptionTable = Record<never, string>>(
+export function command<Usage extends string, Table extends OptionTable>(
   spec: CommandSpec<Usage, Table>,
 ): Registration {
   return (parent) => {

@@ -7,7 +7,7 @@ import { parseDuration, type TimeFormat, timeFormats } from './times.ts'
 export const outputFormats = ['table', 'wide', 'json', 'jsonl', 'yaml', 'name'] as const
 export type OutputFormat = (typeof outputFormats)[number]
 
-/** What `schedctl dev` listens on. */
+/** The addresses of `schedctl dev`. */
 const defaultEndpoints = '127.0.0.1:7400,127.0.0.1:7410,127.0.0.1:7420'
 
 export interface GlobalFlags extends Omit<Context, 'endpoints'> {

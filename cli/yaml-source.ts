@@ -65,7 +65,7 @@ export class Source {
       }
       const { contents } = document
       const isNothing = isScalar(contents) && contents.value === null && !contents.source
-      return contents === null || isNothing ? [] : [new Source(lines, document as Document)]
+      return contents === null || isNothing ? [] : [new Source(lines, document)]
     })
   }
 

@@ -143,7 +143,7 @@ async function everyPage(page: Page): Promise<void> {
     await page.setViewportSize({ width, height: 800 })
     await page.goto(`/#/default/${place}`)
     await page.locator('.page .card, .page .tiles').first().waitFor()
-    const found = (await page.evaluate(look)) as Look
+    const found = await page.evaluate<Look>(look)
     assert.deepEqual(found.nameless, [], place)
     assert.deepEqual(found.cut, [], `${place} at ${width} px`)
     assert.ok(found.scrollWidth <= found.clientWidth, `${place} is ${found.scrollWidth} px wide`)

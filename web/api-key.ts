@@ -31,6 +31,7 @@ export function leave(): void {
 }
 
 function broadcast(message: TabMessage): void {
+  // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a channel takes none
   tabs.postMessage(message)
 }
 

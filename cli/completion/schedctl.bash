@@ -2,7 +2,7 @@
 _schedctl() {
   local line=${COMP_LINE:0:COMP_POINT} word last=-1 i found
   local words=()
-  # Bash parts words at "=" and ":", too. What no space parts belongs together.
+  # Bash also splits words at "=" and ":"; rejoin the parts that no space separates.
   for ((i = 0; i <= COMP_CWORD; i++)); do
     word=${COMP_WORDS[i]}
     if [[ $i == 0 || $line == [[:space:]]* ]]; then
