@@ -11,12 +11,12 @@ import { ConnectionRegistry } from './connection-registry.ts'
 
 const kind = 'CONNECTION_KIND_REDIS'
 
-async function put(door: SoloTable, message: MessageInputs['Connection']): Promise<void> {
+async function put(store: SoloTable, message: MessageInputs['Connection']): Promise<void> {
   const connection = { namespace: 'default', connectionId: 'a', kind, ...message } as const
   const value = apiCodec('Connection').encode(connection)
   const key = 'default/a'
-  const expected = door.table.get('connection', key) === undefined ? 'absent' : 'any'
-  await door.change({
+  const expected = store.table.get('connection', key) === undefined ? 'absent' : 'any'
+  await store.change({
     changes: [{ kind: 'connection', key, expected, value }],
     requestHash: 0,
     atMs: 1,
@@ -24,37 +24,37 @@ async function put(door: SoloTable, message: MessageInputs['Connection']): Promi
 }
 
 function bookOf(credentials: Record<string, OpenCredential> = {}) {
-  const door = new SoloTable()
+  const store = new SoloTable()
   const book = new ConnectionRegistry({
     clock: systemClock,
-    resources: () => door.table,
+    resources: () => store.table,
     allowNetworks: ['127.0.0.0/8'],
     secrets: { credential: (_, id) => credentials[id] },
   })
-  return { door, book }
+  return { store, book }
 }
 
 test('settings are the same object until something about them changes (BROKER-7)', async () => {
-  const { door, book } = bookOf()
+  const { store, book } = bookOf()
   assert.equal(book.settingsOf('default', 'a'), 'there is no connection default/a')
-  await put(door, { addresses: ['127.0.0.1:1'] })
+  await put(store, { addresses: ['127.0.0.1:1'] })
   const first = book.settingsOf('default', 'a')
   assert.equal(typeof first, 'object')
-  await put(door, { addresses: ['127.0.0.1:1'], description: 'another' })
+  await put(store, { addresses: ['127.0.0.1:1'], description: 'another' })
   assert.equal(book.settingsOf('default', 'a'), first)
-  await put(door, { addresses: ['127.0.0.1:2'] })
+  await put(store, { addresses: ['127.0.0.1:2'] })
   assert.notEqual(book.settingsOf('default', 'a'), first)
 })
 
 test('a credential goes only where it may, and only if a broker can use it', async () => {
   const basic = { type: 'basic', username: 'u', password: 'p' } as const
-  const { door, book } = bookOf({
+  const { store, book } = bookOf({
     inner: { allowedHosts: ['*.internal', '127.0.0.1'], material: basic },
     other: { allowedHosts: ['elsewhere'], material: basic },
     header: { allowedHosts: [], material: { type: 'header', name: 'x', value: 'y' } },
   })
   const settingsWith = async (credential: string) => {
-    await put(door, { addresses: ['127.0.0.1:1', 'mq.internal:1'], credential })
+    await put(store, { addresses: ['127.0.0.1:1', 'mq.internal:1'], credential })
     const settings = book.settingsOf('default', 'a')
     return typeof settings === 'string' ? settings : JSON.stringify(settings.credential)
   }

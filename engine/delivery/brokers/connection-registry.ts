@@ -1,23 +1,24 @@
-// The connections of all namespaces as this node knows them, ready to be opened.
-// Owns: settings that stay the same object while nothing about them changes, and the test of a
-// connection.  Does not: keep publishers (publish-queue.ts), know secrets (they are given).
+// The broker connections of all namespaces as settings that are ready to open, and TestConnection.
+// The settings stay the same object until the connection or its credential changes.
 
 import type { Clock } from '#base/clock'
-import { type BrokerAddress, type BrokerKind, parseAddress } from '#engine/catalog/broker-kinds'
+import { parseAddress } from '#engine/catalog/broker-kinds'
 import { kindOf } from '#engine/catalog/connection-record'
 import type { ResourceReader } from '#engine/catalog/resource-store'
-import { type ConnectionMessage, ResourceView } from '#engine/catalog/resource-view'
+import { ResourceView } from '#engine/catalog/resource-view'
 import type { SecretSource } from '#engine/catalog/secrets/secret-source'
+import { joinKey, type QualifiedName } from '#machine'
 import { createAddressGuard } from '../address-guard.ts'
 import { createResolver, type Resolve, resolveBySystem } from '../resolver.ts'
-import { brokerCredential } from './broker-credential.ts'
+import { isWithin } from '../webhook/authentication.ts'
+import { ignore } from './driver-support.ts'
 import { loadDriver } from './drivers.ts'
-import { createEndpoints, type EndpointSource } from './endpoints.ts'
-import type { LineSource } from './message-executor.ts'
+import { createEndpoints, openFirst } from './endpoints.ts'
+import type { SettingsSource } from './message-executor.ts'
 import type { PublishQueueSettings } from './publish-queue.ts'
-import { OpenError, type Publisher } from './publisher.ts'
+import { type BrokerCredential, messageOf, OpenError } from './publisher.ts'
 
-export interface ConnectionRegistryOptions {
+interface ConnectionRegistryOptions {
   readonly clock: Clock
   readonly resources: () => ResourceReader
   /** Networks that brokers may be in although they are private, as CIDR. */
@@ -27,18 +28,18 @@ export interface ConnectionRegistryOptions {
 }
 
 interface Known {
-  /** Of the resources when it was looked at last; a snapshot brings another table. */
+  /** The resources' generation at the last check. A snapshot replaces the table. */
   generation: number
   table: ResourceReader
-  /** Everything that the settings are made of. */
-  readonly words: string
+  /** Everything that the settings depend on. */
+  readonly signature: string
   readonly settings: PublishQueueSettings
 }
 
 /** A test opens a connection of its own. */
 const testTimeoutMsMax = 10_000
 
-export class ConnectionRegistry implements LineSource {
+export class ConnectionRegistry implements SettingsSource {
   private readonly o: ConnectionRegistryOptions
   private readonly view: ResourceView
   private readonly known = new Map<string, Known>()
@@ -58,7 +59,7 @@ export class ConnectionRegistry implements LineSource {
   }
 
   settingsOf(namespace: string, id: string): PublishQueueSettings | string {
-    const key = `${namespace}/${id}`
+    const key = joinKey(namespace, id)
     const table = this.o.resources()
     const { generation } = table
     const known = this.known.get(key)
@@ -69,7 +70,9 @@ export class ConnectionRegistry implements LineSource {
       this.known.delete(key)
       return `there is no connection ${key}`
     }
-    const addresses = addressesOf(kind, message)
+    // The addresses were validated when the connection was saved.
+    const parsed = message.addresses.map((address) => parseAddress(kind, address, message.tls))
+    const addresses = parsed.filter((address) => typeof address !== 'string')
     const hosts = addresses.map(({ host }) => host)
     const credential =
       message.credential === ''
@@ -77,8 +80,8 @@ export class ConnectionRegistry implements LineSource {
         : brokerCredential(this.o.secrets, { namespace, id: message.credential }, hosts)
     if (typeof credential === 'string') return `connection ${key}: ${credential}`
     const { tls, options } = message
-    const words = JSON.stringify([kind, addresses, tls, options, credential])
-    if (known?.words === words) {
+    const signature = JSON.stringify([kind, addresses, tls, options, credential])
+    if (known?.signature === signature) {
       known.generation = generation
       known.table = table
       return known.settings
@@ -86,56 +89,52 @@ export class ConnectionRegistry implements LineSource {
     const settings: PublishQueueSettings = {
       name: `connection ${key}`,
       driver: () => loadDriver(kind),
-      endpoints: this.endpointsOf(addresses),
+      endpoints: createEndpoints({ addresses, resolve: this.resolve, guard: this.guard }),
       tls,
       credential,
       options,
     }
-    this.known.set(key, { generation, table, words, settings })
+    this.known.set(key, { generation, table, signature, settings })
     return settings
   }
 
-  private endpointsOf(addresses: readonly BrokerAddress[]): EndpointSource {
-    return createEndpoints({ addresses, resolve: this.resolve, guard: this.guard })
-  }
-
-  /** Connects and publishes nothing. Rejects with the reason if that fails. */
-  async test(
-    name: { readonly namespace: string; readonly id: string },
-    timeoutMs: number,
-  ): Promise<{ readonly serverVersion: string }> {
+  /** Connects without publishing. Rejects with the reason if that fails. */
+  async test(name: QualifiedName, timeoutMs: number): Promise<{ readonly serverVersion: string }> {
     const settings = this.settingsOf(name.namespace, name.id)
     if (typeof settings === 'string') throw new OpenError('CONFIGURATION', settings)
     const driver = await settings.driver()
     const endpoints = await settings.endpoints.list()
-    let first: unknown
-    for (const endpoint of endpoints) {
-      try {
-        const publisher: Publisher = await driver.open({
-          ...settings,
-          endpoint,
-          openTimeoutMs: Math.min(timeoutMs / endpoints.length, testTimeoutMsMax),
-          isRefused: settings.endpoints.isRefused,
-          onLost: ignore,
-          onLeaving: ignore,
-          onBlocked: ignore,
-        })
-        publisher.close()
-        return publisher
-      } catch (error) {
-        first ??= error
-      }
-    }
-    throw first
+    const openTimeoutMs = Math.min(timeoutMs / endpoints.length, testTimeoutMsMax)
+    const { isRefused } = settings.endpoints
+    const listeners = { onLost: ignore, onLeaving: ignore, onBlocked: ignore }
+    const publisher = await openFirst(endpoints, (endpoint) =>
+      driver.open({ ...settings, ...listeners, endpoint, openTimeoutMs, isRefused }),
+    )
+    publisher.close()
+    return publisher
   }
 }
 
-/** Those that were accepted are right. */
-function addressesOf(kind: BrokerKind, { addresses, tls }: ConnectionMessage): BrokerAddress[] {
-  return addresses.flatMap((address) => {
-    const parsed = parseAddress(kind, address, tls)
-    return typeof parsed === 'string' ? [] : [parsed]
-  })
+/** A credential of the namespace for these broker hosts, or the reason why it can not be used. */
+function brokerCredential(
+  secrets: Pick<SecretSource, 'credential'>,
+  { namespace, id }: QualifiedName,
+  hosts: readonly string[],
+): BrokerCredential | string {
+  let opened: ReturnType<SecretSource['credential']>
+  try {
+    opened = secrets.credential(namespace, id)
+  } catch (error) {
+    return `the credential ${id} can not be opened (${messageOf(error)})`
+  }
+  if (opened === undefined) return `there is no credential ${id} in namespace ${namespace}`
+  const { material, allowedHosts } = opened
+  const isAllowed = (host: string): boolean =>
+    allowedHosts.some((allowed) => isWithin(host.toLowerCase(), allowed))
+  const foreign = allowedHosts.length === 0 ? undefined : hosts.find((host) => !isAllowed(host))
+  if (foreign !== undefined) return `the credential ${id} must not be sent to ${foreign}`
+  if (material.type === 'oauth' || material.type === 'header') {
+    return `the credential ${id} is of the kind ${material.type}, which no broker takes`
+  }
+  return material
 }
-
-function ignore(): void {}

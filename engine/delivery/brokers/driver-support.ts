@@ -1,49 +1,68 @@
-// What the drivers do alike.
-// Owns: TLS by a connection's option `ca` and its credential, and what is said of a broker that can
-// not be reached, and of a message that nobody waits for.
+// Code that the broker drivers share: TLS options, connection errors and batching.
 
 import { isIP } from 'node:net'
 import type { ConnectionOptions } from 'node:tls'
 import { failureOf } from '../failures.ts'
-import { OpenError, type OutgoingMessage, type PublisherOptions, unwanted } from './publisher.ts'
+import {
+  OpenError,
+  type OutgoingMessage,
+  type PublisherOptions,
+  type Receipt,
+  unwanted,
+} from './publisher.ts'
 
-/** The name is checked, though the address is connected to. */
-export function tlsOptions({
-  endpoint,
-  credential,
-  options,
-}: Pick<PublisherOptions, 'endpoint' | 'credential' | 'options'>): ConnectionOptions {
+/** The certificate is checked against the host name, although the driver connects by address. */
+export function tlsOptions({ endpoint, credential, options }: PublisherOptions): ConnectionOptions {
   const own = credential?.type === 'tls' ? credential : undefined
   const ca = own?.caPem || options['ca']
   return {
     ...(isIP(endpoint.host) === 0 ? { servername: endpoint.host } : {}),
     ...(own === undefined ? {} : { cert: own.certificatePem, key: own.privateKeyPem }),
-    // Without one the authorities of the process hold, and NODE_EXTRA_CA_CERTS.
+    // Without one, the CAs of the process apply, including NODE_EXTRA_CA_CERTS.
     ...(ca === undefined ? {} : { ca }),
   }
 }
 
-/** As a webhook's connection would tell it. */
+/** The broker refused the credential or its permissions. */
+export function notAdmitted(place: string, why: string, cause: unknown): OpenError {
+  return new OpenError('CONFIGURATION', `${place} does not let us in (${why})`, cause)
+}
+
+/** Classified and worded like the connection failure of a webhook. */
 export function unreachable(error: unknown, place: string): OpenError {
   const cause = error instanceof Error ? error : new Error(String(error))
   const failure = failureOf(rootOf(cause), { place, wasSent: false })
   return new OpenError(failure.kind, failure.error.replace(/^never sent: /, ''), cause)
 }
 
-/** Libraries wrap the error that says something. */
+/** Libraries wrap the informative error. */
 function rootOf(error: Error): Error {
   let root = error
   for (let depth = 0; depth < 5 && root.cause instanceof Error; depth += 1) root = root.cause
   return root
 }
 
-/** A message that waits in its driver for others. */
+/** A message that waits in its driver to be batched. */
 export interface Held {
   readonly message: OutgoingMessage
+  readonly bytes: number
+  readonly resolve: (receipt: Receipt) => void
   readonly reject: (error: unknown) => void
 }
 
-/** Asked of each message of a batch right before it is sent (BROKER-10); false: it was told so. */
+/** Removes the next batch. An oversized message goes alone: the broker may accept it. */
+export function takeBatch<T extends Held>(waiting: T[], countMax: number, bytesMax: number): T[] {
+  let bytes = 0
+  const end = waiting.findIndex((entry, i) => {
+    bytes += entry.bytes
+    return i === countMax || bytes > bytesMax
+  })
+  return waiting.splice(0, end === -1 ? waiting.length : Math.max(end, 1))
+}
+
+export function ignore(): void {}
+
+/** Call for each message right before its batch is sent (BROKER-10). False: it was rejected. */
 export function mayLeave({ message, reject }: Held): boolean {
   const isLeaving = message.tryLeave()
   if (!isLeaving) reject(unwanted())

@@ -1,7 +1,7 @@
-// Which packages speak which protocol, loaded when the first connection of their kind is used.
-// Owns: the list, and what is said when one is missing (decision 16).
+// The broker drivers and their optional packages, loaded at first use (decision 16).
 
 import type { BrokerKind } from '#engine/catalog/broker-kinds'
+import { codeOf } from './driver-support.ts'
 import { createKafkaDriver } from './kafka.ts'
 import { createNatsDriver } from './nats.ts'
 import { type Driver, messageOf, OpenError } from './publisher.ts'
@@ -14,7 +14,7 @@ interface Supply {
   readonly load: () => Promise<Driver>
 }
 
-export const supplies: Readonly<Record<BrokerKind, Supply>> = {
+const supplies: Readonly<Record<BrokerKind, Supply>> = {
   RABBITMQ: {
     packages: ['rabbitmq-client'],
     load: async () => createRabbitmqDriver(await import('rabbitmq-client')),
@@ -27,10 +27,7 @@ export const supplies: Readonly<Record<BrokerKind, Supply>> = {
         jetstream: await import('@nats-io/jetstream'),
       }),
   },
-  REDIS: {
-    packages: ['ioredis'],
-    load: async () => createRedisDriver(await import('ioredis')),
-  },
+  REDIS: { packages: ['ioredis'], load: async () => createRedisDriver(await import('ioredis')) },
   KAFKA: {
     packages: ['@platformatic/kafka'],
     load: async () => createKafkaDriver(await import('@platformatic/kafka')),
@@ -48,7 +45,7 @@ export function loadDriver(kind: BrokerKind): Promise<Driver> {
   if (known !== undefined) return known
   const loading = load(kind)
   loaded.set(kind, loading)
-  // Looked for again with the next message: it may have been installed.
+  // The next message tries again: the package may have been installed by then.
   loading.catch(() => loaded.delete(kind))
   return loading
 }
@@ -59,14 +56,10 @@ async function load(kind: BrokerKind): Promise<Driver> {
     return await loadPackages()
   } catch (error) {
     const names = packages.join(' ')
-    const isMissing = error instanceof Error && 'code' in error && isMissingModule(error.code)
+    const isMissing = ['ERR_MODULE_NOT_FOUND', 'MODULE_NOT_FOUND'].includes(codeOf(error))
     const why = isMissing
       ? `messages for ${kind} need packages that this node does not have: npm install ${names}`
       : `${names} can not be loaded: ${messageOf(error)}`
     throw new OpenError('CONFIGURATION', why, error)
   }
-}
-
-function isMissingModule(code: unknown): boolean {
-  return code === 'ERR_MODULE_NOT_FOUND' || code === 'MODULE_NOT_FOUND'
 }

@@ -1,6 +1,5 @@
-// The addresses of a connection, resolved; none that is refused.
-// Owns: the check.  Does not: connect.
-//   EGRESS-1. A driver is given an address that was checked, never a name to resolve again.
+// Resolves the addresses of a broker connection and drops those that the egress guard refuses.
+// A driver gets a checked address, never a name to resolve again (EGRESS-1).
 
 import { isIP } from 'node:net'
 import type { BrokerAddress } from '#engine/catalog/broker-kinds'
@@ -40,6 +39,21 @@ export function createEndpoints(options: {
       return found
     },
   }
+}
+/** Tries the endpoints in order. If all fail, rejects with the first error. */
+export async function openFirst<T>(
+  endpoints: readonly Endpoint[],
+  open: (endpoint: Endpoint) => Promise<T>,
+): Promise<T> {
+  let first: unknown
+  for (const endpoint of endpoints) {
+    try {
+      return await open(endpoint)
+    } catch (error) {
+      first ??= error
+    }
+  }
+  throw first ?? new OpenError('CONFIGURATION', 'the connection has no address')
 }
 
 function blocked(host: string, addresses: readonly string[]): OpenError {

@@ -1,24 +1,23 @@
-// A channel of RabbitMQ for the messages of one exchange.
-// Owns: what its answers mean.  Does not: choose the channel of a message (rabbitmq.ts).
-//   BROKER-8. RabbitMQ refuses a message by closing its channel, and says nothing of the others on
-//       it. So the first goes alone: what is said then is said of that one.
+// A RabbitMQ channel for the messages of one exchange: publisher confirms, returns and refusals.
+//   BROKER-8. RabbitMQ refuses a message by closing its channel, without naming the message. So the
+//       first one is sent alone, as a trial: a refusal then applies to that message.
 
 import type { Channel, Connection, Envelope, ReturnedMessage } from 'rabbitmq-client'
-import { asBuffer, codeOf } from './driver-support.ts'
+import { asBuffer, codeOf, ignore } from './driver-support.ts'
 import { messageOf, type OutgoingMessage, PublishError, unwanted } from './publisher.ts'
 
 export class ExchangeChannel {
   isOver = false
-  /** The first message was refused, or was not. */
+  /** Resolves when it is known whether the first message was refused. */
   readonly trial: Promise<void>
-  /** Of the first message, if it holds for all others to the exchange. */
+  /** The first message's refusal, if it applies to every message for the exchange. */
   refusal: PublishError | undefined
   private readonly opening: Promise<Channel>
   private readonly tried = Promise.withResolvers<void>()
   private isUsed = false
   /** Not confirmed yet. */
   private underWay = 0
-  /** Why RabbitMQ closed it: the library tells so with one of the messages only. */
+  /** Why RabbitMQ closed the channel: the library reports it with only one of the messages. */
   private reason = 'the channel was closed'
   /** Messages that came back, by task and token. */
   private readonly returned = new Map<string, string>()
@@ -49,7 +48,7 @@ export class ExchangeChannel {
     return this.isUsed && this.underWay === 0
   }
 
-  /** Resolves when it was confirmed; to why no queue took it, or ''. */
+  /** Resolves on confirmation: to '', or to the reason why no queue took the message. */
   async publish(envelope: Envelope, message: OutgoingMessage): Promise<string> {
     const isTrial = !this.isUsed
     this.isUsed = true
@@ -60,7 +59,7 @@ export class ExchangeChannel {
       if (error instanceof PublishError) throw error
       if (!isRefusal(error)) throw new Error(this.reason, { cause: error })
       this.reason = messageOf(error)
-      // The one that was refused has no confirmation.
+      // With several unconfirmed messages, it is unknown which one was refused.
       if (this.underWay > 1) throw error
       const failure = refusalOf(error, envelope)
       if (isTrial && isOfAll(error)) this.refusal = failure
@@ -81,7 +80,7 @@ export class ExchangeChannel {
     })
     if (!channel.active) throw new PublishError('UNSENT', this.reason)
     if (!message.tryLeave()) {
-      // Nothing was tried: those that wait for it need a trial of their own (BROKER-8).
+      // The trial did not happen: the waiting messages need another one (BROKER-8).
       if (isTrial) {
         this.isOver = true
         this.close()
@@ -90,7 +89,7 @@ export class ExchangeChannel {
     }
     try {
       const publishing = channel.basicPublish(envelope, asBuffer(message.body))
-      // Answered in turn: after a refusal, and before a confirmation that a queue may hold up.
+      // Replies come in order: this one follows a refusal, but not a delayed confirmation.
       if (isTrial) channel.basicQos({ prefetchCount: 0 }).then(this.tried.resolve, ignore)
       await publishing
     } catch (cause) {
@@ -98,7 +97,7 @@ export class ExchangeChannel {
       const why = 'the broker refused it: a queue is full, or one of its nodes has a problem'
       throw new PublishError('REFUSED', why, { cause })
     }
-    // The library tells of returned messages a turn later than of the confirmation.
+    // The library reports a returned message one turn after its confirmation.
     await new Promise((resolve) => setImmediate(resolve))
     const attempt = `${envelope.messageId} ${envelope.headers?.['task-fencing-token']}`
     const why = this.returned.get(attempt) ?? ''
@@ -111,7 +110,7 @@ export class ExchangeChannel {
   }
 }
 
-/** RabbitMQ closed the channel for what one of its messages asked for. */
+/** RabbitMQ closed the channel because of one of its messages. */
 function isRefusal(error: unknown): boolean {
   const isOfChannel = error instanceof Error && error.name === 'AMQPChannelError'
   return isOfChannel && codeOf(error) !== 'CH_CLOSE'
@@ -129,15 +128,13 @@ function refusalOf(cause: unknown, { exchange }: Envelope): PublishError {
   return new PublishError(isTooLong ? 'IMPOSSIBLE' : 'REFUSED', why, { cause })
 }
 
-/** The routing key that a user may not use, if RabbitMQ speaks of one. */
+/** The forbidden routing key, if the error names one. */
 export function topicIn(why: string): string | undefined {
   return /access to topic '(.*)' in exchange /.exec(why)?.[1]
 }
 
-/** The bytes that a message may have, if it had more. */
+/** The size limit, if the error says that a message exceeded it. */
 export function bytesMaxIn(why: string): number | undefined {
   const found = /message size \d+ .*max(?:imum)? size (\d+)/.exec(why)?.[1]
   return found === undefined ? undefined : Number(found)
 }
-
-function ignore(): void {}

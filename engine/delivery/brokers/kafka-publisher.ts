@@ -1,12 +1,11 @@
-// What is published through one idempotent producer of Kafka.
-// Owns: partitions and batches, what answers mean.  Does not: deduplicate attempts: Kafka does so
-// for one producer only; a consumer does it by `idempotency-key`.
-//   BROKER-9. A call has messages of one partition, so that its answer is theirs. Calls that begin
-//       together end before others begin: after a failure the library counts from 0 again, and a
-//       call in between would be taken for a repetition, and dropped.
+// Publishes through one idempotent Kafka producer: partitioning, batching and error mapping.
+// Kafka deduplicates within one producer only; consumers deduplicate attempts by `idempotency-key`.
+//   BROKER-9. A call carries messages of one partition, so that its reply applies to all of them.
+//       Calls that begin together end before others begin: after a failure the library restarts its
+//       sequence numbers, and Kafka would drop a call in between as a duplicate.
 
 import type { Producer } from '@platformatic/kafka'
-import { asBuffer, codeOf, type Held, mayLeave } from './driver-support.ts'
+import { asBuffer, codeOf, type Held, ignore, mayLeave, takeBatch } from './driver-support.ts'
 import {
   messageOf,
   type OutgoingMessage,
@@ -21,12 +20,12 @@ export type KafkaProducer = Producer<Buffer, Buffer, Buffer, Buffer>
 
 /** Messages of one call. */
 const batchMax = 500
-/** A topic takes 1,048,588 by default; the rest is for what a batch says of itself. */
+/** A topic takes 1,048,588 by default; the rest is left for the batch's own header. */
 const batchBytesMax = 1_000_000
-/** What a record and each of its headers say of themselves, at most. */
+/** The largest overhead of a record and of each of its headers. */
 const recordBytes = 40
 const headerBytes = 10
-/** Younger than the library's own limit, so that it has no reason to ask between two calls. */
+/** Below the library's own limit, so that it never refreshes metadata between two calls. */
 const metadataMaxAge = 240_000
 
 interface Entry extends Held {
@@ -37,19 +36,17 @@ interface Entry extends Held {
     readonly value: Buffer
     readonly headers: Map<Buffer, Buffer>
   }
-  readonly bytes: number
-  readonly resolve: (receipt: Receipt) => void
 }
 
 export class KafkaPublisher implements Publisher {
   readonly serverVersion = ''
   private readonly library: KafkaLibrary
   private readonly producer: KafkaProducer
-  /** Why a broker was not connected to; '' : none was refused. */
+  /** Why the egress guard refused a broker; '' if it refused none. */
   private readonly guard: { readonly refused: string }
-  /** What waits, by topic and partition. */
+  /** Waiting messages, by topic and partition. */
   private readonly topics = new Map<string, Map<number, Entry[]>>()
-  /** Of a batch, for topics that take less than others. */
+  /** The batch size of topics that accept less than the default. */
   private readonly bytesMax = new Map<string, number>()
   private isSending = false
   private isClosed = false
@@ -83,23 +80,18 @@ export class KafkaPublisher implements Publisher {
       bytes += headerBytes + nameBytes.length + valueBytes.length
     }
     const key = Buffer.from(destination.key || taskId)
-    const partition = await this.partitionOf(topic, key)
+    // The Java clients' partitioner, so that their joins by key meet in one partition.
+    const partition = (this.library.murmur2(key) & 0x7fff_ffff) % (await this.partitionsIn(topic))
     const record = { topic, partition, key, value: asBuffer(body), headers }
     return await new Promise((resolve, reject) => {
       const entry = { message, record, bytes: bytes + key.length, resolve, reject }
-      this.lineOf(topic, partition).push(entry)
-      // What comes in this turn goes together.
+      this.queueOf(topic, partition).push(entry)
+      // The messages of one event loop turn are batched.
       if (!this.isSending) {
         this.isSending = true
         setImmediate(() => void this.send())
       }
     })
-  }
-
-  /** As the clients for Java choose it: what they join by key meets in one partition. */
-  private async partitionOf(topic: string, key: Buffer): Promise<number> {
-    const count = await this.partitionsIn(topic)
-    return (this.library.murmur2(key) & 0x7fff_ffff) % count
   }
 
   private async partitionsIn(topic: string): Promise<number> {
@@ -114,47 +106,34 @@ export class KafkaPublisher implements Publisher {
     throw new PublishError('REFUSED', `Kafka names no partition of topic ${topic}`)
   }
 
-  private lineOf(topic: string, partition: number): Entry[] {
-    const lines = this.topics.get(topic) ?? new Map<number, Entry[]>()
-    this.topics.set(topic, lines)
-    const line = lines.get(partition) ?? []
-    lines.set(partition, line)
-    return line
+  private queueOf(topic: string, partition: number): Entry[] {
+    const queues = this.topics.get(topic) ?? new Map<number, Entry[]>()
+    this.topics.set(topic, queues)
+    const queue = queues.get(partition) ?? []
+    queues.set(partition, queue)
+    return queue
   }
 
   /** One topic after the other, all of its partitions together (BROKER-9). */
   private async send(): Promise<void> {
-    for (let next = this.topics.entries().next().value; next !== undefined; ) {
-      const [topic, lines] = next
-      // The others have their turn before the rest of this one.
+    for (const [topic, queues] of this.topics) {
+      // Round robin: the rest of this topic goes to the end of the map.
       this.topics.delete(topic)
-      const batches = [...lines].map(([partition, line]) => {
-        const batch = line.splice(0, this.countThatFits(topic, line))
-        if (line.length === 0) lines.delete(partition)
+      const batches = [...queues].map(([partition, queue]) => {
+        const batch = takeBatch(queue, batchMax, this.bytesMax.get(topic) ?? batchBytesMax)
+        if (queue.length === 0) queues.delete(partition)
         return batch
       })
-      if (lines.size > 0) this.topics.set(topic, lines)
-      // What fails here fails again below, and is told there.
+      if (queues.size > 0) this.topics.set(topic, queues)
+      // A failure here recurs below, and is reported there.
       await this.partitionsIn(topic).catch(ignore)
       await Promise.all(batches.map((batch) => this.sendBatch(topic, batch)))
-      next = this.topics.entries().next().value
     }
     this.isSending = false
   }
 
-  private countThatFits(topic: string, line: readonly Entry[]): number {
-    const bytesMax = this.bytesMax.get(topic) ?? batchBytesMax
-    let bytes = 0
-    const end = line.findIndex((entry, i) => {
-      bytes += entry.bytes
-      return i === batchMax || bytes > bytesMax
-    })
-    // One that is too long goes alone: the topic may take more than others.
-    return end === -1 ? line.length : Math.max(end, 1)
-  }
-
   private async sendBatch(topic: string, cut: readonly Entry[]): Promise<void> {
-    // Another topic may have held them up for longer than they had.
+    // Another topic may have delayed them beyond their deadline.
     const batch = cut.filter(mayLeave)
     if (batch.length === 0) return
     const partition = batch[0]?.record.partition ?? 0
@@ -171,7 +150,7 @@ export class KafkaPublisher implements Publisher {
       if (isTooLong && batch.length > 1) {
         const bytes = batch.reduce((sum, entry) => sum + entry.bytes, 0)
         this.bytesMax.set(topic, Math.floor(bytes / 2))
-        this.lineOf(topic, partition).unshift(...batch)
+        this.queueOf(topic, partition).unshift(...batch)
         return
       }
       const failure = isTooLong ? tooLongFor(topic, batch[0], error) : this.failureOf(error, topic)
@@ -179,7 +158,7 @@ export class KafkaPublisher implements Publisher {
     }
   }
 
-  /** The library could not even ask for the topic's partitions. */
+  /** The library could not even fetch the topic's partitions. */
   private unsent(cause: unknown, topic: string): PublishError {
     const { refused } = this.guard
     if (refused !== '') return new PublishError('UNSENT', refused, { cause, kind: 'BLOCKED' })
@@ -189,10 +168,8 @@ export class KafkaPublisher implements Publisher {
     }
     const answer = answerOf(last)
     if (answer !== '') return refusal(topic, answer, cause)
-    return new PublishError('UNSENT', `no answer from Kafka: ${messageOf(last)}`, {
-      cause,
-      kind: 'CONNECT',
-    })
+    const why = `no answer from Kafka: ${messageOf(last)}`
+    return new PublishError('UNSENT', why, { cause, kind: 'CONNECT' })
   }
 
   private failureOf(error: unknown, topic: string): unknown {
@@ -213,7 +190,7 @@ export class KafkaPublisher implements Publisher {
   }
 }
 
-/** Answers after which the message may be there all the same. */
+/** Error codes after which Kafka may have the message nevertheless. */
 const unknownAnswers: readonly string[] = [
   'REQUEST_TIMED_OUT',
   'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
@@ -233,16 +210,14 @@ function tooLongFor(topic: string, entry: Entry | undefined, cause: unknown): Pu
   return new PublishError('IMPOSSIBLE', why, { cause })
 }
 
-/** What went wrong, without the errors that only hold others. */
+/** Flattens nested AggregateErrors. */
 export function leavesOf(error: unknown): unknown[] {
   if (!(error instanceof AggregateError) || error.errors.length === 0) return [error]
   return error.errors.flatMap(leavesOf)
 }
 
-/** What a broker answered; '' : it did not answer. */
+/** The broker's error code; '' if it did not reply. */
 export function answerOf(error: unknown): string {
   if (codeOf(error) !== 'PLT_KFK_PROTOCOL') return ''
   return String((error as { apiId?: unknown }).apiId)
 }
-
-function ignore(): void {}

@@ -1,11 +1,9 @@
-// Kafka, by an idempotent producer that waits for all replicas in sync.
-// Owns: letting itself in, the check of the brokers that the cluster names.  Does not: publish
-// (kafka-publisher.ts).
-//   EGRESS-2. A broker is named by the cluster, not by the connection: its address is checked when
-//       the socket is there, before a byte is sent on it.
+// The Kafka driver: opens an idempotent producer that waits for all in-sync replicas.
+// The cluster names further brokers; each one's address is checked once its socket is connected,
+// before a byte is sent (EGRESS-2).
 
 import { isIP, type Socket } from 'node:net'
-import { codeOf, tlsOptions, unreachable } from './driver-support.ts'
+import { codeOf, ignore, notAdmitted, tlsOptions, unreachable } from './driver-support.ts'
 import {
   answerOf,
   type KafkaLibrary,
@@ -23,12 +21,12 @@ import {
 } from './publisher.ts'
 
 const windowMax = 2_000
-/** Tries of the library itself: another leader, a lost connection. It never doubles a message. */
+/** The library's own retries, after a leader change or disconnect. They never duplicate. */
 const retries = 4
 const retryDelay = 200
 const requestTimeout = 10_000
 
-const mechanisms = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'] as const
+type Mechanism = 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512'
 
 export function createKafkaDriver(library: KafkaLibrary): Driver {
   return { windowMax, open: (options) => open(library, options) }
@@ -39,7 +37,7 @@ async function open(library: KafkaLibrary, options: PublisherOptions): Promise<P
   const sasl = saslOf(options.credential, options.options['mechanism'])
   const producer: KafkaProducer = new library.Producer<Buffer, Buffer, Buffer, Buffer>({
     clientId: 'schedd',
-    // By TLS the library checks the name that it connects to; then the guard has the last word.
+    // With TLS the library verifies the name it connects to; the guard then checks the address.
     bootstrapBrokers: [
       { host: options.tls ? endpoint.host : endpoint.address, port: endpoint.port },
     ],
@@ -63,11 +61,10 @@ async function open(library: KafkaLibrary, options: PublisherOptions): Promise<P
     if (guard.refused !== '') throw new OpenError('BLOCKED', guard.refused, error)
     const place = `${endpoint.host}:${endpoint.port}`
     const root = leavesOf(error).at(0)
-    const words = `${codeOf(error)} ${codeOf(root)} ${answerOf(root)}`
+    const codes = `${codeOf(error)} ${codeOf(root)} ${answerOf(root)}`
     // Before Kafka 2.8 a user needs the right to IdempotentWrite on the cluster.
-    if (!/AUTHENTICATION|AUTHORIZATION/.test(words)) throw unreachable(root, place)
-    const why = answerOf(root) || messageOf(root)
-    throw new OpenError('CONFIGURATION', `${place} does not let us in (${why})`, error)
+    if (!/AUTHENTICATION|AUTHORIZATION/.test(codes)) throw unreachable(root, place)
+    throw notAdmitted(place, answerOf(root) || messageOf(root), error)
   } finally {
     clearTimeout(timer)
   }
@@ -79,12 +76,12 @@ function saslOf(credential: BrokerCredential | undefined, mechanism = 'PLAIN') {
   }
   if (credential?.type !== 'basic') return undefined
   const { username, password } = credential
-  return { mechanism: mechanism as (typeof mechanisms)[number], username, password }
+  return { mechanism: mechanism as Mechanism, username, password }
 }
 
-/** Watches every connection that the library makes, and gives up the first time. */
+/** Checks every connection that the library makes, and closes the producer at the first refusal. */
 class BrokerGuard {
-  /** Why one was cut off; '' : none was. */
+  /** Why a connection was cut off; '' if none was. */
   refused = ''
 
   constructor(producer: KafkaProducer, isRefused: (address: string) => boolean) {
@@ -97,12 +94,10 @@ class BrokerGuard {
           if (address !== '' && !isRefused(address)) return
           this.refused = `the broker ${broker.host}, ${address}, is not at an allowed address`
           socket.destroy()
-          // Partitions that it leads could never be reached: better said at once than found out.
+          // The partitions that this broker leads are unreachable, so fail at once.
           producer.close().catch(ignore)
         })
       })
     })
   }
 }
-
-function ignore(): void {}

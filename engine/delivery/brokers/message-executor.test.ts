@@ -9,7 +9,7 @@ import { SessionDeadline } from '../lease-deadline.ts'
 import { ScriptedBroker } from '../testing/scripted-broker.ts'
 import { until } from '../testing/test-servers.ts'
 import { MessageExecutor, messageLimits } from './message-executor.ts'
-import { lineLimits, type PublishQueueSettings } from './publish-queue.ts'
+import { publishQueueLimits, type PublishQueueSettings } from './publish-queue.ts'
 import { PublishError } from './publisher.ts'
 
 function executorFor(t: TestContext, lines: Record<string, PublishQueueSettings | string>) {
@@ -232,7 +232,7 @@ test('who blocked and was closed when idle blocks no successor', async (t) => {
   await run(executor, attemptThrough('a')).report
   const [first] = broker.opened
   first?.options.onBlocked('low on memory')
-  t.mock.timers.tick(lineLimits.idleMs)
+  t.mock.timers.tick(publishQueueLimits.idleMs)
   assert.equal(first?.isClosed, true)
   const next = run(executor, attemptThrough('a'))
   await until(() => broker.opened.length === 2)

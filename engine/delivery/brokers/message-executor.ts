@@ -1,21 +1,18 @@
-// The executor of messages: publishes attempts through the connections of their namespaces.
-// Owns: one line for each connection, and its limit.  Does not: choose what to send or when
-// (engine/shard), retry (engine/machine), keep publishers (publish-queue.ts), or the limit and the
-// deadlines of all (delivery/in-flight.ts).
+// The executor for message brokers: routes each attempt to the publish queue of its connection, and
+// limits the messages per connection. delivery/in-flight.ts has the total and the deadlines.
 //   BROKER-7. When a connection or its credential changes, its next message goes through a new
 //       publisher.
 
 import type { Clock } from '#base/clock'
-import { defaultNamespace } from '#engine/kernel/default-names'
+import { joinKey } from '#machine'
 import type { AttemptReport, Executor, MessageAttempt, RunningAttempt } from '../attempt.ts'
 import { AttemptsUnderWay } from '../in-flight.ts'
-import { messageHeaders } from './message-headers.ts'
-import { PendingPublish, type PendingPublishOwner } from './pending-publish.ts'
+import { PendingPublish } from './pending-publish.ts'
 import { PublishQueue, type PublishQueueSettings } from './publish-queue.ts'
 
 /** The connections as they are now. */
-export interface LineSource {
-  /** The same object as long as nothing about it changed; a string: why there is none. */
+export interface SettingsSource {
+  /** The same object until the connection changes; a string says why there is none. */
   settingsOf(namespace: string, connection: string): PublishQueueSettings | string
 }
 
@@ -24,17 +21,17 @@ export const messageLimits = {
   concurrency: 4_096,
   /** Of one connection, waiting ones included: a broker that hangs leaves room for the others. */
   perConnection: 1_024,
-  /** What is beyond it comes again after this. */
+  /** An attempt beyond that limit is postponed by this much. */
   putOffMs: 1_000,
 } as const
 
-export class MessageExecutor implements Executor<MessageAttempt>, PendingPublishOwner {
-  private readonly source: LineSource
+export class MessageExecutor implements Executor<MessageAttempt> {
+  private readonly source: SettingsSource
   private readonly clock: Clock
-  private readonly lines = new Map<string, PublishQueue>()
+  private readonly queues = new Map<string, PublishQueue>()
   private readonly underWay: AttemptsUnderWay<PendingPublish>
 
-  constructor(options: { readonly source: LineSource; readonly clock: Clock }) {
+  constructor(options: { readonly source: SettingsSource; readonly clock: Clock }) {
     this.source = options.source
     this.clock = options.clock
     this.underWay = new AttemptsUnderWay({
@@ -53,76 +50,44 @@ export class MessageExecutor implements Executor<MessageAttempt>, PendingPublish
   }
 
   start(attempt: MessageAttempt, done: (report: AttemptReport) => void): RunningAttempt {
-    const { message, taskId, token, timeoutMs } = attempt
-    const { destination, contentType, body } = message
-    const deduplicationId = deduplicationIdOf(attempt)
-    const outgoing = { taskId, deduplicationId, token, destination, contentType, body, timeoutMs }
-    const shipment = new PendingPublish({
-      attempt,
-      message: { ...outgoing, headers: messageHeaders(attempt) },
-      owner: this,
-      done,
-    })
-    if (this.underWay.enter(shipment)) this.submit(shipment)
-    return shipment
+    const pending = new PendingPublish(attempt, this.clock, this.underWay, done)
+    if (this.underWay.enter(pending)) this.submit(pending)
+    return pending
   }
 
-  private submit(shipment: PendingPublish): void {
-    const { namespace, message } = shipment.attempt
-    const key = `${namespace}/${message.connection}`
+  private submit(pending: PendingPublish): void {
+    const { namespace, message } = pending.attempt
+    const key = joinKey(namespace, message.connection)
     const settings = this.source.settingsOf(namespace, message.connection)
     if (typeof settings === 'string') {
-      for (const left of this.lines.get(key)?.retire() ?? []) {
+      for (const left of this.queues.get(key)?.retire() ?? []) {
         left.failed('UNSENT', settings, 'CONFIGURATION')
       }
-      this.lines.delete(key)
-      shipment.failed('UNSENT', settings, 'CONFIGURATION')
+      this.queues.delete(key)
+      pending.failed('UNSENT', settings, 'CONFIGURATION')
       return
     }
-    const line = this.lineOf(key, settings)
-    if (line.length < messageLimits.perConnection) line.submit(shipment)
+    const queue = this.queueOf(key, settings)
+    if (queue.length < messageLimits.perConnection) queue.submit(pending)
     else {
       const limit = `messageLimits.perConnection, ${messageLimits.perConnection}`
-      shipment.putOff(`too many messages under way for ${key} (${limit})`, messageLimits.putOffMs)
+      pending.putOff(`too many messages under way for ${key} (${limit})`, messageLimits.putOffMs)
     }
   }
 
-  private lineOf(key: string, settings: PublishQueueSettings): PublishQueue {
-    const known = this.lines.get(key)
+  private queueOf(key: string, settings: PublishQueueSettings): PublishQueue {
+    const known = this.queues.get(key)
     if (known?.settings === settings) return known
-    const line = new PublishQueue(settings)
-    this.lines.set(key, line)
-    // BROKER-7. What waited goes the new way; what is unconfirmed stays with the publisher that has
-    // it.
-    for (const shipment of known?.retire() ?? []) line.submit(shipment)
-    return line
-  }
-
-  wallMs(): number {
-    return this.clock.wallMs()
-  }
-
-  monotonicMs(): number {
-    return this.clock.monotonicMs()
-  }
-
-  /** Called by a shipment that has its report. */
-  reported(shipment: PendingPublish): void {
-    this.underWay.reported(shipment)
+    const queue = new PublishQueue(settings)
+    this.queues.set(key, queue)
+    // Waiting messages move over; unconfirmed ones stay with the old publisher (BROKER-7).
+    for (const pending of known?.retire() ?? []) queue.submit(pending)
+    return queue
   }
 
   async stop(graceMs: number): Promise<void> {
     await this.underWay.stop(graceMs)
-    for (const line of this.lines.values()) line.stop()
-    this.lines.clear()
+    for (const queue of this.queues.values()) queue.stop()
+    this.queues.clear()
   }
-}
-
-/**
- * Namespaces may share a stream, and a task's id is unique in its own only. In the default one it
- * stands alone, as in older builds: so repetitions are dropped whichever build sent the first. No
- * task id has a slash.
- */
-function deduplicationIdOf({ namespace, taskId }: MessageAttempt): string {
-  return namespace === defaultNamespace ? taskId : `${namespace}/${taskId}`
 }

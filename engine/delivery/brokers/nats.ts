@@ -1,12 +1,11 @@
-// NATS JetStream: a message is published when its stream has acknowledged it.
-// Owns: what its answers mean.  Does not: reconnect (BROKER-3).
+// The NATS JetStream driver: a message is published once its stream has acknowledged it.
+// It never reconnects (BROKER-3).
 
 import type { MsgHdrsImpl, NatsConnection } from '@nats-io/transport-node'
-import { tlsOptions, unreachable } from './driver-support.ts'
+import { ignore, notAdmitted, tlsOptions, unreachable } from './driver-support.ts'
 import {
   type Driver,
   messageOf,
-  OpenError,
   type OutgoingMessage,
   type Publisher,
   type PublisherOptions,
@@ -15,7 +14,7 @@ import {
   unwanted,
 } from './publisher.ts'
 
-export interface NatsLibraries {
+interface NatsLibraries {
   readonly transport: typeof import('@nats-io/transport-node')
   readonly jetstream: typeof import('@nats-io/jetstream')
 }
@@ -36,23 +35,20 @@ async function open(libraries: NatsLibraries, options: PublisherOptions): Promis
       servers: `${host}:${endpoint.port}`,
       name: 'schedd',
       reconnect: false,
-      // Servers that it names are no addresses of the connection, and were not checked (EGRESS-1).
+      // The servers that the cluster advertises have not been checked (EGRESS-1).
       ignoreClusterUpdates: true,
       resolve: false,
       timeout: options.openTimeoutMs,
       pingInterval: pingMs,
-      // It is given a socket, and would look for `localhost` in the certificate of an address.
+      // Without `host`, the library would look for `localhost` in the certificate.
       tls: options.tls ? ({ host: endpoint.host, ...tlsOptions(options) } as object) : null,
-      ...(credential?.type === 'basic'
-        ? { user: credential.username, pass: credential.password }
-        : {}),
-      ...(credential?.type === 'bearer' ? { token: credential.token } : {}),
+      ...(credential?.type === 'basic' && { user: credential.username, pass: credential.password }),
+      ...(credential?.type === 'bearer' && { token: credential.token }),
     })
     return new NatsPublisher(libraries, connection, options)
   } catch (error) {
     const isRefused = error instanceof Error && error.name.startsWith('Authorization')
-    if (!isRefused) throw unreachable(error, place)
-    throw new OpenError('CONFIGURATION', `${place} does not let us in (${error.message})`, error)
+    throw isRefused ? notAdmitted(place, error.message, error) : unreachable(error, place)
   }
 }
 
@@ -83,7 +79,7 @@ class NatsPublisher implements Publisher {
     const { subject } = destination
     const max = this.connection.info?.max_payload ?? Number.MAX_SAFE_INTEGER
     const headers = this.headersOf(message)
-    // The server counts both, and cuts off a connection that brings more.
+    // The server counts headers and body, and disconnects a client that sends more.
     const bytes = headers.encode().length + body.length
     if (bytes > max) {
       const why = `the message has ${bytes} bytes with its headers, the server takes ${max}`
@@ -111,7 +107,7 @@ class NatsPublisher implements Publisher {
     const { JetStreamApiError } = this.libraries.jetstream
     const { PermissionViolationError } = this.libraries.transport
     const cause = error instanceof Error ? error.cause : undefined
-    // Without the permission to hear answers nobody knows what became of it.
+    // If only the permission to receive replies is missing, the outcome is unknown.
     if (cause instanceof PermissionViolationError && cause.operation === 'publish') {
       const why = `the server does not let us publish to ${subject}`
       return new PublishError('REFUSED', why, { cause: error })
@@ -130,6 +126,6 @@ class NatsPublisher implements Publisher {
   close(): void {
     if (this.isClosed) return
     this.isClosed = true
-    this.connection.close().catch(() => {})
+    this.connection.close().catch(ignore)
   }
 }

@@ -1,26 +1,27 @@
-// One attempt's message on its way: from waiting for its broker to its report.
-// Owns: its stage, its deadline, the words of its report.  Does not: choose publishers
-// (publish-queue.ts), know the other attempts (message-executor.ts).
-//   DELIVERY-1. Exactly one report, whatever comes first: confirmation, failure, deadline or stop.
-//   DELIVERY-2. Nothing is published after the report.
+// One attempt's message, from its wait for the broker to its report: stage, deadline and outcome.
+// It is reported exactly once, at the first of confirmation, failure, deadline and stop
+// (DELIVERY-1), and never published afterwards (DELIVERY-2).
 
 import { assert, defined } from '#base/assert'
-import type { FailureKind } from '#machine'
+import type { Clock } from '#base/clock'
+import { defaultNamespace } from '#engine/kernel/default-names'
+import { type FailureKind, joinKey } from '#machine'
 import type { AttemptReport, MessageAttempt, RunningAttempt } from '../attempt.ts'
 import { mayBeSent } from '../lease-deadline.ts'
-import type { OutgoingMessage, Passage, PublishOutcome, Receipt } from './publisher.ts'
+import { isReservedHeader } from '../webhook/request-headers.ts'
+import type { OutgoingMessage, PublishOutcome, Receipt } from './publisher.ts'
 
-export interface PendingPublishOwner {
-  wallMs(): number
-  monotonicMs(): number
-  /** Once: the attempt has its report. */
-  reported(shipment: PendingPublish): void
+interface Owner {
+  /** Called once, when the attempt has its report. */
+  reported(pending: PendingPublish): void
 }
 
-/** Who holds a shipment that is not reported yet. */
+type Done = (report: AttemptReport) => void
+
+/** The queue that holds a message until it is reported. */
 export interface Holder {
-  /** Once, if the report comes first: it is not to be published, or not waited for. */
-  forget(shipment: PendingPublish): void
+  /** Called once, at the report: the message is no longer to be published or awaited. */
+  forget(pending: PendingPublish): void
   /** Why it is not published yet. */
   whyWaiting(): { readonly error: string; readonly kind: FailureKind }
 }
@@ -29,78 +30,80 @@ export interface Holder {
  * A message waits for its broker at most this long. Together with its timeout it has to stay below
  * the end of its lease (`leaseGraceMs` beyond the timeout), as a webhook's wait does.
  */
-export const brokerWaitMsMax = 5_000
+const brokerWaitMsMax = 5_000
 
-const outcomes: Readonly<Record<PublishOutcome, AttemptReport['outcome']>> = {
-  UNSENT: 'FAILED_RETRYABLE',
-  REFUSED: 'FAILED_RETRYABLE',
-  IMPOSSIBLE: 'FAILED_PERMANENT',
-  UNKNOWN: 'BROKEN_OFF',
-}
-const beginnings: Readonly<Record<PublishOutcome, string>> = {
-  UNSENT: 'never sent',
-  REFUSED: 'not taken',
-  IMPOSSIBLE: 'never sent',
-  UNKNOWN: 'outcome unknown',
+const failures: Record<PublishOutcome, { outcome: AttemptReport['outcome']; prefix: string }> = {
+  UNSENT: { outcome: 'FAILED_RETRYABLE', prefix: 'never sent' },
+  REFUSED: { outcome: 'FAILED_RETRYABLE', prefix: 'not taken' },
+  IMPOSSIBLE: { outcome: 'FAILED_PERMANENT', prefix: 'never sent' },
+  UNKNOWN: { outcome: 'BROKEN_OFF', prefix: 'outcome unknown' },
 }
 const noBytes = new Uint8Array(0)
 
-/** Only what has left may be at the broker: a driver may let it wait once more. */
+/** The broker can have a message only at LEFT: a driver may queue it again. */
 type Stage = 'WAITING' | 'IN_DRIVER' | 'LEFT'
 
 export class PendingPublish implements RunningAttempt {
   readonly attempt: MessageAttempt
   readonly message: OutgoingMessage
-  /** In the list of those in flight; its owner's. */
+  /** The index in the owner's list of attempts in flight; the owner maintains it. */
   position = -1
-  /** By the monotonic clock: of the wait for the broker, then of its confirmation. */
+  /** On the monotonic clock: first for the wait for the broker, then for its confirmation. */
   deadlineMs: number
-  private readonly owner: PendingPublishOwner
-  private readonly done: (report: AttemptReport) => void
+  private readonly clock: Clock
+  private readonly owner: Owner
+  private readonly done: Done
   private holder: Holder | undefined
   private startedAtMs: number
   private stage: Stage = 'WAITING'
   private report: AttemptReport | undefined
 
-  constructor(options: {
-    readonly attempt: MessageAttempt
-    readonly message: Omit<OutgoingMessage, keyof Passage>
-    readonly owner: PendingPublishOwner
-    readonly done: (report: AttemptReport) => void
-  }) {
-    this.attempt = options.attempt
+  constructor(attempt: MessageAttempt, clock: Clock, owner: Owner, done: Done) {
+    const { namespace, taskId, token, timeoutMs } = attempt
+    const { destination, contentType, body } = attempt.message
+    this.attempt = attempt
     this.message = {
-      ...options.message,
+      taskId,
+      // Namespaces may share a stream, and a task id is unique only within its own. In the default
+      // namespace the id stands alone, as in older builds, so that duplicates are dropped whichever
+      // build sent the first. No task id has a slash.
+      deduplicationId: namespace === defaultNamespace ? taskId : joinKey(namespace, taskId),
+      token,
+      destination,
+      contentType,
+      body,
+      timeoutMs,
+      headers: messageHeaders(attempt),
       isWanted: () => !this.isReported,
       tryLeave: () => this.tryLeave(),
     }
-    this.owner = options.owner
-    this.done = options.done
-    this.startedAtMs = this.owner.wallMs()
-    this.deadlineMs =
-      this.owner.monotonicMs() + Math.min(options.attempt.timeoutMs, brokerWaitMsMax)
+    this.clock = clock
+    this.owner = owner
+    this.done = done
+    this.startedAtMs = clock.wallMs()
+    this.deadlineMs = clock.monotonicMs() + Math.min(timeoutMs, brokerWaitMsMax)
   }
 
   get isReported(): boolean {
     return this.report !== undefined
   }
 
-  /** Calls the one that waits for the report. */
+  /** Passes the report to the attempt's callback. */
   tell(): void {
-    this.done(defined(this.report, 'only what has its report is told'))
+    this.done(defined(this.report, 'the attempt has a report'))
   }
 
   heldBy(holder: Holder): void {
     this.holder = holder
   }
 
-  /** Asked right before a driver is given it; false: it must not be, and has its report. */
+  /** Call right before a driver gets the message. False: it must not, and was reported. */
   begin(): boolean {
-    assert(!this.isReported, 'what has its report is not published (DELIVERY-2)')
+    assert(!this.isReported, 'a reported attempt is not published (DELIVERY-2)')
     if (!this.isTrusted()) return false
     this.stage = 'IN_DRIVER'
-    this.startedAtMs = this.owner.wallMs()
-    this.deadlineMs = this.owner.monotonicMs() + this.attempt.timeoutMs
+    this.startedAtMs = this.clock.wallMs()
+    this.deadlineMs = this.clock.monotonicMs() + this.attempt.timeoutMs
     return true
   }
 
@@ -112,9 +115,9 @@ export class PendingPublish implements RunningAttempt {
     return true
   }
 
-  /** False: it has its report. */
+  /** Reports the attempt and returns false if its session may have expired. */
   private isTrusted(): boolean {
-    if (mayBeSent(this.attempt, this.owner.monotonicMs())) return true
+    if (mayBeSent(this.attempt, this.clock.monotonicMs())) return true
     this.finish('NOT_SENT', 'never sent: its session was not renewed in time', 'NONE')
     return false
   }
@@ -129,10 +132,9 @@ export class PendingPublish implements RunningAttempt {
 
   failed(outcome: PublishOutcome, why: string, kind: FailureKind): void {
     if (this.isReported) return
-    // What has not left the driver never will (DELIVERY-2): of that everybody knows.
-    const isHere = outcome === 'UNKNOWN' && this.stage !== 'LEFT'
-    const known = isHere ? 'UNSENT' : outcome
-    this.finish(outcomes[known], `${beginnings[known]}: ${why}`, kind)
+    // A message that has not left the driver never will (DELIVERY-2), so its outcome is known.
+    const failure = failures[outcome === 'UNKNOWN' && this.stage !== 'LEFT' ? 'UNSENT' : outcome]
+    this.finish(failure.outcome, `${failure.prefix}: ${why}`, kind)
   }
 
   /** The deadline passed. */
@@ -141,23 +143,20 @@ export class PendingPublish implements RunningAttempt {
     if (this.stage === 'LEFT') {
       const why = `no confirmation from the broker within ${timeoutMs} ms`
       this.finish('TIMED_OUT', `outcome unknown: ${why}`, 'TIMEOUT')
-      return
+    } else if (this.stage === 'IN_DRIVER') {
+      this.failed('UNSENT', `it had no turn at the broker within ${timeoutMs} ms`, 'CONNECT')
+    } else {
+      const { error, kind } = this.holder?.whyWaiting() ?? { error: 'it waited', kind: 'CONNECT' }
+      this.failed('UNSENT', error, kind)
     }
-    if (this.stage === 'IN_DRIVER') {
-      const why = `it had no turn at the broker within ${timeoutMs} ms`
-      this.finish('FAILED_RETRYABLE', `never sent: ${why}`, 'CONNECT')
-      return
-    }
-    const { error, kind } = this.holder?.whyWaiting() ?? { error: 'it waited', kind: 'CONNECT' }
-    this.finish('FAILED_RETRYABLE', `never sent: ${error}`, kind)
   }
 
-  /** For reasons of this node: the attempt does not count. */
+  /** Gives the attempt back for a reason of this node's own: it does not count. */
   release(why: string): void {
     this.finish('NOT_SENT', `never sent: ${why}`, 'NONE')
   }
 
-  /** As `release`, but not before this time has passed. */
+  /** Like `release`, but the task waits for `backoffMs`. */
   putOff(why: string, backoffMs: number): void {
     this.finish('SNOOZED', `never sent: ${why}`, 'NONE', { backoffMs })
   }
@@ -187,7 +186,7 @@ export class PendingPublish implements RunningAttempt {
       response,
       startedAtMs: this.startedAtMs,
       // The wall clock may have been set back meanwhile.
-      endedAtMs: Math.max(this.owner.wallMs(), this.startedAtMs),
+      endedAtMs: Math.max(this.clock.wallMs(), this.startedAtMs),
       retryAfterMs: 0,
       ...(backoffMs === undefined ? {} : { backoffMs }),
     }
@@ -198,4 +197,26 @@ export class PendingPublish implements RunningAttempt {
     this.holder?.forget(this)
     this.owner.reported(this)
   }
+}
+
+/**
+ * The same headers as a webhook's, so that one receiver serves both. A user's header never replaces
+ * one of ours. The content type is left to the drivers: some brokers have a field for it.
+ */
+function messageHeaders(attempt: MessageAttempt): Record<string, string> {
+  const { message, scheduleId } = attempt
+  const headers: Record<string, string> = {
+    'idempotency-key': attempt.taskId,
+    'task-attempt': `${attempt.attempt}`,
+    'task-fencing-token': `${attempt.token}`,
+    'scheduled-time': new Date(attempt.scheduledMs).toISOString(),
+  }
+  if (scheduleId !== '') headers['schedule-id'] = scheduleId
+  const { traceparent = '', tracestate = '' } = message.trace ?? {}
+  if (traceparent !== '') headers['traceparent'] = traceparent
+  if (tracestate !== '') headers['tracestate'] = tracestate
+  for (const [name, value] of Object.entries(message.headers)) {
+    if (!isReservedHeader(name.toLowerCase())) headers[name] = value
+  }
+  return headers
 }

@@ -1,27 +1,25 @@
-// All messages of this node for one connection: the line before the broker, and the publisher that
-// is open for it.
-// Owns: opening anew after a failure, the window of unconfirmed messages, closing when idle.  Does
-// not: speak a protocol (the drivers), keep deadlines (message-executor.ts).
-//   BROKER-4. Messages wait in the order in which they came; at most `windowMax` are unconfirmed at
-//       once.
-//   BROKER-5. A failure to open is "never sent" for all that wait; a break after publishing is
-//       "outcome unknown" for what was published, and touches nothing that waits.
+// The publish queue of one broker connection: its waiting messages and its open publisher, with the
+// window of unconfirmed messages, reconnection with backoff, and closing when idle.
+//   BROKER-4. Messages wait in arrival order; at most `windowMax` are unconfirmed at once.
+//   BROKER-5. A failure to open is "never sent" for all waiting messages. A lost connection is
+//       "outcome unknown" for published messages, and does not affect waiting ones.
 //   BROKER-6. A publisher that let a deadline pass gets no further messages.
 
 import type { FailureKind } from '#machine'
-import type { EndpointSource } from './endpoints.ts'
+import { type EndpointSource, openFirst } from './endpoints.ts'
 import type { Holder, PendingPublish } from './pending-publish.ts'
 import {
-  type BrokerCredential,
   type Driver,
+  type Endpoint,
   messageOf,
   OpenError,
   type Publisher,
+  type PublisherOptions,
   PublishError,
 } from './publisher.ts'
 
-export const lineLimits = {
-  /** Until a broker has let us in, per address. */
+export const publishQueueLimits = {
+  /** For connecting and authenticating, per address. */
   openTimeoutMs: 4_000,
   /** After a failure the next try waits this long, then twice as long, up to the maximum. */
   reopenMs: 100,
@@ -30,15 +28,13 @@ export const lineLimits = {
   idleMs: 60_000,
 } as const
 
-/** What a line needs to open publishers; another one when any of it changes. */
-export interface PublishQueueSettings {
-  /** As errors name it. */
+/** Immutable: a changed connection gets new settings. */
+export interface PublishQueueSettings
+  extends Pick<PublisherOptions, 'tls' | 'credential' | 'options'> {
+  /** The connection's name in errors. */
   readonly name: string
   readonly driver: () => Promise<Driver>
   readonly endpoints: EndpointSource
-  readonly tls: boolean
-  readonly credential: BrokerCredential | undefined
-  readonly options: Readonly<Record<string, string>>
 }
 
 interface Failure {
@@ -46,12 +42,12 @@ interface Failure {
   readonly error: string
 }
 
-/** A publisher and what it has not confirmed. */
+/** A publisher and its unconfirmed messages. */
 interface Window {
   readonly publisher: Publisher
   readonly size: number
   readonly unconfirmed: Set<PendingPublish>
-  /** Why its broker takes no messages for now. A successor hears by itself whether it does. */
+  /** Why the broker takes no messages for now. A new publisher gets its own notification. */
   blocked: string | undefined
 }
 
@@ -79,18 +75,18 @@ export class PublishQueue implements Holder {
     return count
   }
 
-  submit(shipment: PendingPublish): void {
-    shipment.heldBy(this)
-    this.waiting.add(shipment)
+  submit(pending: PendingPublish): void {
+    pending.heldBy(this)
+    this.waiting.add(pending)
     this.pump()
   }
 
-  forget(shipment: PendingPublish): void {
-    if (this.waiting.delete(shipment)) return
+  forget(pending: PendingPublish): void {
+    if (this.waiting.delete(pending)) return
     const { window } = this
     // It was given up before the broker answered (BROKER-6).
-    if (window?.unconfirmed.has(shipment) === true) this.leave(window)
-    for (const old of this.leaving) this.settled(old, shipment)
+    if (window?.unconfirmed.has(pending) === true) this.leave(window)
+    for (const old of this.leaving) if (old.unconfirmed.delete(pending)) this.closeIfDone(old)
   }
 
   whyWaiting(): Failure {
@@ -101,13 +97,13 @@ export class PublishQueue implements Holder {
       return { kind: 'CONNECT', error: `the broker of ${name} ${why}` }
     }
     if (window !== undefined) {
-      const why = `all ${window.size} places for unconfirmed messages were taken`
+      const why = `all ${window.size} slots for unconfirmed messages were taken`
       return { kind: 'CONNECT', error: `the broker of ${name} confirms too slowly: ${why}` }
     }
     return this.lastFailure ?? { kind: 'CONNECT', error: `no connection to ${name} in time` }
   }
 
-  /** Publishes no more; what waits is given back, what is unconfirmed is waited for. */
+  /** Stops publishing and returns the waiting messages. Unconfirmed ones are still awaited. */
   retire(): PendingPublish[] {
     this.isClosed = true
     clearTimeout(this.reopening)
@@ -138,12 +134,13 @@ export class PublishQueue implements Holder {
       if (this.waiting.size > 0 && !this.isOpening) this.openLater()
       return
     }
-    for (const shipment of this.waiting) {
+    for (const pending of this.waiting) {
       if (window.unconfirmed.size >= window.size || window.blocked !== undefined) return
-      this.waiting.delete(shipment)
-      if (shipment.begin()) void this.publish(window, shipment)
+      this.waiting.delete(pending)
+      if (pending.begin()) void this.publish(window, pending)
     }
-    if (window.unconfirmed.size === 0) this.idling = setTimeout(this.closeIdle, lineLimits.idleMs)
+    if (window.unconfirmed.size === 0)
+      this.idling = setTimeout(this.closeIdle, publishQueueLimits.idleMs)
   }
 
   private readonly closeIdle = (): void => {
@@ -153,7 +150,7 @@ export class PublishQueue implements Holder {
 
   private openLater(): void {
     this.isOpening = true
-    const { reopenMs, reopenMsMax } = lineLimits
+    const { reopenMs, reopenMsMax } = publishQueueLimits
     const waitMs =
       this.failures === 0 ? 0 : Math.min(reopenMs * 2 ** (this.failures - 1), reopenMsMax)
     if (waitMs === 0) void this.open()
@@ -163,7 +160,9 @@ export class PublishQueue implements Holder {
   private async open(): Promise<void> {
     let failure: Failure | undefined
     try {
-      await this.openAny()
+      const driver = await this.settings.driver()
+      const endpoints = await this.settings.endpoints.list()
+      await openFirst(endpoints, (endpoint) => this.openAt(driver, endpoint))
       this.failures = 0
     } catch (error) {
       const kind = error instanceof OpenError ? error.kind : 'CONNECT'
@@ -173,61 +172,47 @@ export class PublishQueue implements Holder {
     this.lastFailure = failure
     this.isOpening = false
     if (failure !== undefined) {
-      // BROKER-5. All at once: who comes next waits for the next try.
+      // All waiting messages fail together; later ones wait for the next try (BROKER-5).
       const left = [...this.waiting]
-      for (const shipment of left) shipment.failed('UNSENT', failure.error, failure.kind)
+      for (const pending of left) pending.failed('UNSENT', failure.error, failure.kind)
     }
     if (!this.isClosed) this.pump()
   }
 
-  /** The first address that lets us in. */
-  private async openAny(): Promise<void> {
+  private async openAt(driver: Driver, endpoint: Endpoint): Promise<void> {
     const { settings } = this
-    const driver = await settings.driver()
-    const endpoints = await settings.endpoints.list()
-    let first: unknown
-    for (const endpoint of endpoints) {
-      if (this.isClosed) return
-      const opened: { window?: Window; lost?: Error; blocked?: string | undefined } = {}
-      try {
-        const publisher = await driver.open({
-          endpoint,
-          tls: settings.tls,
-          credential: settings.credential,
-          options: settings.options,
-          openTimeoutMs: lineLimits.openTimeoutMs,
-          isRefused: settings.endpoints.isRefused,
-          onLost: (error) => {
-            opened.lost = error
-            if (opened.window !== undefined) this.lost(opened.window, error)
-          },
-          onLeaving: () => {
-            if (opened.window === undefined || opened.window !== this.window) return
-            this.leave(opened.window)
-            this.closeIfDone(opened.window)
-            this.pump()
-          },
-          onBlocked: (reason) => {
-            opened.blocked = reason
-            if (opened.window === undefined) return
-            opened.window.blocked = reason
-            if (reason === undefined && opened.window === this.window) this.pump()
-          },
-        })
-        if (opened.lost !== undefined) throw opened.lost
-        const { blocked } = opened
-        opened.window = { publisher, size: driver.windowMax, unconfirmed: new Set(), blocked }
-        if (this.isClosed) publisher.close()
-        else this.window = opened.window
-        return
-      } catch (error) {
-        first ??= error
-      }
-    }
-    throw first ?? new OpenError('CONFIGURATION', `${settings.name} has no address`)
+    if (this.isClosed) return
+    const opened: { window?: Window; lost?: Error; blocked?: string | undefined } = {}
+    const publisher = await driver.open({
+      ...settings,
+      endpoint,
+      openTimeoutMs: publishQueueLimits.openTimeoutMs,
+      isRefused: settings.endpoints.isRefused,
+      onLost: (error) => {
+        opened.lost = error
+        if (opened.window !== undefined) this.lost(opened.window, error)
+      },
+      onLeaving: () => {
+        if (opened.window === undefined || opened.window !== this.window) return
+        this.leave(opened.window)
+        this.closeIfDone(opened.window)
+        this.pump()
+      },
+      onBlocked: (reason) => {
+        opened.blocked = reason
+        if (opened.window === undefined) return
+        opened.window.blocked = reason
+        if (reason === undefined && opened.window === this.window) this.pump()
+      },
+    })
+    if (opened.lost !== undefined) throw opened.lost
+    const { blocked } = opened
+    opened.window = { publisher, size: driver.windowMax, unconfirmed: new Set(), blocked }
+    if (this.isClosed) publisher.close()
+    else this.window = opened.window
   }
 
-  /** It publishes no more, and is closed when nothing of it is unconfirmed. */
+  /** Retires a publisher. It is closed once it has no unconfirmed message. */
   private leave(window: Window): void {
     this.window = undefined
     this.leaving.add(window)
@@ -237,32 +222,27 @@ export class PublishQueue implements Holder {
     window.publisher.close()
     if (this.window === window) this.leave(window)
     this.leaving.delete(window)
-    for (const shipment of [...window.unconfirmed]) {
-      shipment.failed('UNKNOWN', `${this.settings.name} broke off: ${error.message}`, 'CONNECT')
+    for (const pending of [...window.unconfirmed]) {
+      pending.failed('UNKNOWN', `${this.settings.name} broke off: ${error.message}`, 'CONNECT')
     }
     if (!this.isClosed) this.pump()
   }
 
   // ----------------------------------------------------------------------------------- publishing
 
-  private async publish(window: Window, shipment: PendingPublish): Promise<void> {
-    window.unconfirmed.add(shipment)
+  private async publish(window: Window, pending: PendingPublish): Promise<void> {
+    window.unconfirmed.add(pending)
     try {
-      const receipt = await window.publisher.publish(shipment.message)
-      window.unconfirmed.delete(shipment)
-      shipment.confirmed(receipt)
+      const receipt = await window.publisher.publish(pending.message)
+      window.unconfirmed.delete(pending)
+      pending.confirmed(receipt)
     } catch (error) {
-      window.unconfirmed.delete(shipment)
-      const isTold = error instanceof PublishError
-      const outcome = isTold ? error.outcome : 'UNKNOWN'
-      shipment.failed(outcome, messageOf(error), isTold ? error.kind : 'BROKER')
+      window.unconfirmed.delete(pending)
+      if (error instanceof PublishError) pending.failed(error.outcome, error.message, error.kind)
+      else pending.failed('UNKNOWN', messageOf(error), 'BROKER')
     }
     if (this.window === window) this.pump()
     else this.closeIfDone(window)
-  }
-
-  private settled(window: Window, shipment: PendingPublish): void {
-    if (window.unconfirmed.delete(shipment)) this.closeIfDone(window)
   }
 
   private closeIfDone(window: Window): void {

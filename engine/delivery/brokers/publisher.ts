@@ -1,38 +1,24 @@
-// The port between the line of a connection and the driver that speaks its broker's protocol.
-// Owns: the port, and how a failure is told.  Does not: choose when to publish (publish-queue.ts).
+// The port between a publish queue and the driver for its broker's protocol, and the port's errors.
 //   BROKER-1. `publish` resolves only when the broker has confirmed the message.
-//   BROKER-2. A failure says whether the broker may have the message. What is not surely refused is
-//       UNKNOWN.
+//   BROKER-2. A failure says whether the broker may have the message. In doubt it is UNKNOWN.
 //   BROKER-3. A publisher that is lost never works again: another one is opened.
-//   BROKER-10. A driver asks `tryLeave` of each message in the turn in which it hands it to its
-//       library.
+//   BROKER-10. A driver calls a message's `tryLeave` in the turn in which its library gets it.
 
+import type { SecretSource } from '#engine/catalog/secrets/secret-source'
 import type { FailureKind } from '#machine'
 import type { MessageDestination } from '../attempt.ts'
 
-/** What proves to a broker who we are. */
-export type BrokerCredential =
-  | { readonly type: 'bearer'; readonly token: string }
-  | { readonly type: 'basic'; readonly username: string; readonly password: string }
-  | {
-      readonly type: 'tls'
-      readonly certificatePem: string
-      readonly privateKeyPem: string
-      readonly caPem: string
-    }
-  | {
-      readonly type: 'aws'
-      readonly accessKeyId: string
-      readonly secretAccessKey: string
-      readonly region: string
-    }
+type Material = NonNullable<ReturnType<SecretSource['credential']>>['material']
+
+/** The kinds of credentials that brokers accept. */
+export type BrokerCredential = Exclude<Material, { readonly type: 'oauth' | 'header' }>
 
 /** A broker's address, resolved and allowed. */
 export interface Endpoint {
   /** As the connection names it. */
   readonly host: string
   readonly port: number
-  /** Where it is connected to: drivers resolve nothing themselves. */
+  /** The IP address to connect to: drivers resolve nothing themselves. */
   readonly address: string
 }
 
@@ -40,38 +26,31 @@ export interface PublisherOptions {
   readonly endpoint: Endpoint
   readonly tls: boolean
   readonly credential: BrokerCredential | undefined
-  /** Of the connection, checked by the rules of its kind (broker-kinds.ts). */
+  /** The connection's options, validated for its kind (broker-kinds.ts). */
   readonly options: Readonly<Record<string, string>>
-  /** Until the broker has let us in. */
+  /** For connecting and authenticating. */
   readonly openTimeoutMs: number
-  /** For brokers that name others: whether one may be connected to. */
+  /** The egress guard, for brokers that name further servers. */
   readonly isRefused: (address: string) => boolean
-  /** Once: it publishes no more (BROKER-3). Never called before it was open, nor after `close`. */
+  /** Called once when the publisher is lost (BROKER-3); never before `open` or after `close`. */
   readonly onLost: (error: Error) => void
-  /**
-   * Another publisher is to take what comes next, since this one's server no longer does. What it
-   * has, it still settles. May be called again.
-   */
+  /** The server takes no further messages, but still settles those it has. May be repeated. */
   readonly onLeaving: () => void
   /** The broker takes no messages for now, and says why; undefined: it does again. */
   readonly onBlocked: (reason: string | undefined) => void
 }
 
-/** A message may wait within its driver for longer than anybody waits for it. */
-export interface Passage {
-  /** False once its attempt has its report: it is not worth a further wait. */
+export interface OutgoingMessage {
+  /** False once the attempt is reported, which can happen while the message waits in a driver. */
   isWanted(): boolean
   /**
-   * From now on the broker may have it. False: it must not be sent, now or later. Until it was
-   * asked, whoever gives the message up says "never sent" (BROKER-10).
+   * From this call on the broker may have the message; before it, giving up reports "never sent"
+   * (BROKER-10). False: the message must not be sent, now or later.
    */
   tryLeave(): boolean
-}
-
-export interface OutgoingMessage extends Passage {
-  /** Of the connection's namespace, in which it is unique. */
+  /** Unique within the connection's namespace. */
   readonly taskId: string
-  /** The same for all attempts, and no other task's: by it a broker drops repetitions. */
+  /** The same for all attempts of a task, and unique to it: brokers drop duplicates by it. */
   readonly deduplicationId: string
   /** Grows with every attempt of the task; tasks that were granted together share one. */
   readonly token: number
@@ -84,7 +63,7 @@ export interface OutgoingMessage extends Passage {
   readonly timeoutMs: number
 }
 
-/** What the broker says of a message that it took, as a small JSON object. */
+/** The broker's acknowledgement, as a small JSON object. */
 export type Receipt = Readonly<Record<string, string | number | boolean>>
 
 export interface Publisher {
@@ -92,7 +71,7 @@ export interface Publisher {
   readonly serverVersion: string
   /** Rejects with a PublishError; anything else is of unknown outcome (BROKER-2). */
   publish(message: OutgoingMessage): Promise<Receipt>
-  /** At once: what is not confirmed is lost. */
+  /** Closes at once: unconfirmed messages are lost. */
   close(): void
 }
 
@@ -103,7 +82,7 @@ export type PublishOutcome =
   | 'REFUSED'
   /** It can never be taken as it is. */
   | 'IMPOSSIBLE'
-  /** Nobody knows. */
+  /** The broker may or may not have it. */
   | 'UNKNOWN'
 
 export class PublishError extends Error {
@@ -122,9 +101,9 @@ export class PublishError extends Error {
   }
 }
 
-/** Of a message that may not leave any more. */
+/** The error for a message whose `tryLeave` returned false. */
 export function unwanted(): PublishError {
-  return new PublishError('UNSENT', 'nobody waits for it any more')
+  return new PublishError('UNSENT', 'its attempt has already been reported')
 }
 
 /** The connection could not be opened: nothing was sent. */
@@ -141,7 +120,7 @@ export class OpenError extends Error {
 export interface Driver {
   /** Unconfirmed messages on one publisher. */
   readonly windowMax: number
-  /** Rejects when the broker can not be reached or does not let us in. */
+  /** Rejects when the broker can not be reached or refuses the credential. */
   open(options: PublisherOptions): Promise<Publisher>
 }
 

@@ -1,15 +1,13 @@
-// RabbitMQ, by AMQP 0-9-1 with publisher confirms.
-// Owns: the channels of a connection: each exchange has its own, so that what is refused at one
-// touches no other.  Does not: reconnect: a broken connection is given up (BROKER-3).
-// A message is "mandatory": one that no queue takes comes back before its confirmation.
+// The RabbitMQ driver: AMQP 0-9-1 with publisher confirms. It never reconnects (BROKER-3).
+// Each exchange has its own channel, so that a refusal at one does not affect the others.
+// Messages are "mandatory": one that no queue takes is returned before its confirmation.
 
 import type { Connection } from 'rabbitmq-client'
-import { codeOf, tlsOptions, unreachable } from './driver-support.ts'
+import { codeOf, notAdmitted, tlsOptions, unreachable } from './driver-support.ts'
 import { bytesMaxIn, ExchangeChannel, topicIn } from './exchange-channel.ts'
 import {
   type Driver,
   messageOf,
-  OpenError,
   type OutgoingMessage,
   type Publisher,
   type PublisherOptions,
@@ -18,17 +16,15 @@ import {
   unwanted,
 } from './publisher.ts'
 
-export interface RabbitmqLibrary {
-  readonly Connection: typeof Connection
-}
+type RabbitmqLibrary = Pick<typeof import('rabbitmq-client'), 'Connection'>
 
-/** Seconds; the connection is given up after four halves of it without a sign of life. */
+/** In seconds. The connection is given up after four half intervals of silence. */
 const heartbeat = 10
 const windowMax = 1_000
 const channelsMax = 200
-/** Beyond it they are learned anew. */
+/** Forbidden topics that are cached; the cache is cleared when it is full. */
 const forbiddenMax = 10_000
-/** The library sends headers in one frame, of 8,192 bytes; the rest is for what else it tells. */
+/** The library sends headers in one frame of 8,192 bytes; the rest is for other properties. */
 const headersBytesMax = 7_500
 const nothing: Receipt = {}
 
@@ -54,11 +50,13 @@ async function open(library: RabbitmqLibrary, options: PublisherOptions): Promis
     return new RabbitmqPublisher(connection, options)
   } catch (error) {
     connection.unsafeDestroy()
-    throw openError(error, `${endpoint.host}:${endpoint.port}`)
+    const place = `${endpoint.host}:${endpoint.port}`
+    const isRefused = ['ACCESS_REFUSED', 'NOT_ALLOWED', 'NOT_FOUND'].includes(codeOf(error))
+    throw isRefused ? notAdmitted(place, messageOf(error), error) : unreachable(error, place)
   }
 }
 
-/** The first error is the last: the library would try again for ever. */
+/** Gives up at the first error: the library would retry for ever. */
 function connected(connection: Connection): Promise<void> {
   return new Promise((resolve, reject) => {
     connection.on('error', (error: Error) => {
@@ -69,19 +67,8 @@ function connected(connection: Connection): Promise<void> {
   })
 }
 
-const refusals: readonly unknown[] = ['ACCESS_REFUSED', 'NOT_ALLOWED', 'NOT_FOUND']
-
-function openError(error: unknown, place: string): OpenError {
-  const code = codeOf(error)
-  if (refusals.includes(code)) {
-    const why = `${place} does not let us in (${messageOf(error)})`
-    return new OpenError('CONFIGURATION', why, error)
-  }
-  return unreachable(error, place)
-}
-
 class RabbitmqPublisher implements Publisher {
-  /** Its client does not tell. */
+  /** The library does not expose it. */
   readonly serverVersion = ''
   private readonly connection: Connection
   /** By exchange; topics that were forbidden once have one each. */
@@ -94,8 +81,7 @@ class RabbitmqPublisher implements Publisher {
     this.connection = connection
     connection.on('error', (error: Error) => {
       if (this.isClosed) return
-      this.isClosed = true
-      connection.unsafeDestroy()
+      this.close()
       onLost(error)
     })
     connection.on('connection.blocked', (reason) => onBlocked(reason))
@@ -143,7 +129,7 @@ class RabbitmqPublisher implements Publisher {
     }
   }
 
-  /** Whoever is given a new one is its trial (BROKER-8); the others wait for that. */
+  /** The message that opens a channel is its trial (BROKER-8); the others wait for the result. */
   private async channelFor(
     exchange: string,
     routingKey: string,
@@ -156,7 +142,7 @@ class RabbitmqPublisher implements Publisher {
       const known = this.channels.get(name)
       if (known === undefined) return this.openChannel(name)
       await known.trial
-      // It would not leave; as the next trial it would hold up the others once more.
+      // It would not be sent, and as the next trial it would delay the others again.
       if (!message.isWanted()) throw unwanted()
       if (known.refusal !== undefined) throw known.refusal
       if (!known.isOver) return known
@@ -186,7 +172,7 @@ class RabbitmqPublisher implements Publisher {
     throw new PublishError('UNSENT', why)
   }
 
-  /** What closed a channel once is kept away from the others. */
+  /** Remembers why a channel was closed, so that the same cause does not hit other messages. */
   private learn(exchange: string, why: string): void {
     const topic = topicIn(why)
     if (topic !== undefined) {

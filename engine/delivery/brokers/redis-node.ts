@@ -1,14 +1,10 @@
-// A connection to one server of Redis.
-// Owns: letting itself in, and whether the server takes what is written.  Does not: publish
-// (redis.ts), reconnect (BROKER-3).
+// Opens a connection to one Redis server, authenticates, and checks that it accepts writes.
 
 import type { Redis } from 'ioredis'
-import { tlsOptions, unreachable } from './driver-support.ts'
+import { notAdmitted, tlsOptions, unreachable } from './driver-support.ts'
 import { type Endpoint, messageOf, OpenError, type PublisherOptions } from './publisher.ts'
 
-export interface RedisLibrary {
-  readonly Redis: typeof Redis
-}
+export type RedisLibrary = Pick<typeof import('ioredis'), 'Redis'>
 
 export interface RedisNode {
   readonly redis: Redis
@@ -22,6 +18,7 @@ export async function openNode(
   options: PublisherOptions,
 ): Promise<RedisNode> {
   const { endpoint, credential, openTimeoutMs } = options
+  const basic = credential?.type === 'basic' ? credential : undefined
   const redis = new library.Redis({
     host: endpoint.address,
     port: endpoint.port,
@@ -30,18 +27,16 @@ export async function openNode(
     connectTimeout: openTimeoutMs,
     lazyConnect: true,
     retryStrategy: () => null,
-    // It needs INFO, which a user may not have; `roleOf` and a PING do without.
+    // The ready check needs INFO, which a user may be denied; `roleOf` and PING do not.
     enableReadyCheck: false,
-    // What was not sent over this connection is not sent at all.
+    // A command is sent over this connection or not at all.
     enableOfflineQueue: false,
     autoResendUnfulfilledCommands: false,
     maxRetriesPerRequest: 0,
     ...(options.tls ? { tls: tlsOptions(options) } : {}),
     // Without a user name it is the password of the user `default`.
-    ...(credential?.type === 'basic' && credential.username !== ''
-      ? { username: credential.username }
-      : {}),
-    ...(credential?.type === 'basic' ? { password: credential.password } : {}),
+    ...(basic?.username ? { username: basic.username } : {}),
+    ...(basic && { password: basic.password }),
   })
   const place = `${endpoint.host}:${endpoint.port}`
   let first: Error | undefined
@@ -51,7 +46,7 @@ export async function openNode(
   try {
     await redis.connect()
     await redis.ping().catch(unlessForbidden)
-    const { isReplica, version } = await askForRole(redis)
+    const { isReplica, version } = await roleOf(redis)
     if (isReplica) throw new OpenError('CONNECT', `${place} is a replica, which takes no messages`)
     return { redis, endpoint, version }
   } catch (error) {
@@ -60,39 +55,33 @@ export async function openNode(
     if (cause instanceof OpenError) throw cause
     if (!isReply(cause)) throw unreachable(cause, place)
     const why = messageOf(cause)
-    if (isPassing.test(why)) throw new OpenError('CONNECT', `${place} is not ready (${why})`, cause)
-    throw new OpenError('CONFIGURATION', `${place} does not let us in (${why})`, cause)
+    if (isTransient.test(why))
+      throw new OpenError('CONNECT', `${place} is not ready (${why})`, cause)
+    throw notAdmitted(place, why, cause)
   }
 }
 
-/** An error that the server answered: it did nothing. */
+/** An error reply: the server did nothing. */
 export function isReply(error: unknown): boolean {
   return error instanceof Error && error.name === 'ReplyError'
 }
 
-/** Of a server that will take messages by and by, or of which another one will. */
-const isPassing = /^(LOADING|MASTERDOWN|BUSY|CLUSTERDOWN|TRYAGAIN) /
+/** Transient errors: this server or another one will take messages later. */
+const isTransient = /^(LOADING|MASTERDOWN|BUSY|CLUSTERDOWN|TRYAGAIN) /
 
 function unlessForbidden(error: unknown): void {
   if (!messageOf(error).startsWith('NOPERM ')) throw error
 }
 
-interface Role {
-  readonly isReplica: boolean
-  /** '' : it does not say. */
-  readonly version: string
-}
-
-async function askForRole(redis: Redis): Promise<Role> {
+/** `version` is '' if the server does not report it. */
+async function roleOf(redis: Redis): Promise<{ isReplica: boolean; version: string }> {
   // HELLO is allowed to every user, but there is none before Redis 6.2 without an argument.
   const pairs = await redis.call('HELLO').catch(() => undefined)
   if (Array.isArray(pairs)) {
     const of = (name: string): string => String(pairs[pairs.indexOf(name) + 1] ?? '')
-    // In a cluster a replica names who takes a message: MOVED.
-    return {
-      isReplica: of('role') === 'replica' && of('mode') !== 'cluster',
-      version: of('version'),
-    }
+    // A replica in a cluster is usable: it redirects writes with MOVED.
+    const isReplica = of('role') === 'replica' && of('mode') !== 'cluster'
+    return { isReplica, version: of('version') }
   }
   const info = await redis.info().catch(() => '')
   const of = (name: string): string => new RegExp(`^${name}:(\\S+)`, 'm').exec(info)?.[1] ?? ''

@@ -1,11 +1,10 @@
-// Redis Streams: a message is an entry that XADD added.
-// Owns: the fields of an entry, what errors mean, the servers of a cluster.  Does not: reconnect
-// (BROKER-3), deduplicate: Redis has no way to, so a consumer does, by `idempotency-key`.
-//   EGRESS-1. A server that a cluster names is connected to at an address that was checked.
+// The Redis Streams driver: XADD, following the redirects of Redis Cluster to checked addresses
+// only (EGRESS-1). It never reconnects (BROKER-3). Redis can not deduplicate, so consumers do, by
+// `idempotency-key`.
 
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
-import { asBuffer } from './driver-support.ts'
+import { asBuffer, ignore } from './driver-support.ts'
 import {
   type Driver,
   type Endpoint,
@@ -20,11 +19,11 @@ import {
 import { isReply, openNode, type RedisLibrary, type RedisNode } from './redis-node.ts'
 
 const windowMax = 1_000
-/** Of a cluster, besides the first. */
+/** Servers of a cluster, besides the first. */
 const nodesMax = 1_000
-/** Streams whose server is known; beyond it they are asked for anew. */
+/** Streams whose server is cached; the cache is cleared when it is full. */
 const homesMax = 10_000
-/** While slots move, a message may be sent on more than once. */
+/** While slots migrate, a message may be redirected more than once. */
 const redirectsMax = 5
 
 export function createRedisDriver(library: RedisLibrary): Driver {
@@ -41,9 +40,9 @@ class RedisPublisher implements Publisher {
   private readonly library: RedisLibrary
   private readonly options: PublisherOptions
   private readonly first: RedisNode
-  /** Others of the cluster, by `host:port` as it names them. */
+  /** The cluster's other servers, by `host:port` as it names them. */
   private readonly nodes = new Map<string, Promise<RedisNode>>()
-  /** By stream: which of them has it. */
+  /** The server of each stream. */
   private readonly homes = new Map<string, string>()
   private isClosed = false
 
@@ -58,7 +57,7 @@ class RedisPublisher implements Publisher {
     })
     first.redis.on('end', () => {
       if (this.isClosed) return
-      // The others of a cluster go on with what they have.
+      // The cluster's other servers still settle their messages.
       if (this.nodes.size > 0) {
         options.onLeaving()
         return
@@ -82,7 +81,7 @@ class RedisPublisher implements Publisher {
     return { id: await this.add([key, ...trim, '*', ...fields], message) }
   }
 
-  /** Asks the server that has the stream, and whom it names instead. */
+  /** Sends to the stream's server and follows redirects. */
   private async add(command: Command, message: OutgoingMessage): Promise<string> {
     const [key] = command
     const home = this.homes.get(key)
@@ -92,43 +91,43 @@ class RedisPublisher implements Publisher {
       if (this.isClosed || node.redis.status !== 'ready') {
         throw new PublishError('UNSENT', 'the connection was closed')
       }
-      // Another server of the cluster may have been connected to first.
+      // Connecting to another server may have taken longer than the attempt had.
       if (!message.tryLeave()) throw unwanted()
       try {
-        // The order holds for the next command only; the two go together.
+        // ASKING applies to the next command only, so the two are sent together.
         if (isAsking) node.redis.call('ASKING').catch(ignore)
         return String(await node.redis.call('XADD', ...command))
       } catch (error) {
         if (!isReply(error)) throw error
         const why = messageOf(error)
-        const [, order, place = ''] = /^(MOVED|ASK) \d+ (\S+)$/.exec(why) ?? []
+        const [, order, server = ''] = /^(MOVED|ASK) \d+ (\S+)$/.exec(why) ?? []
         if (order === undefined || redirects === redirectsMax) throw this.refusal(why, error)
         isAsking = order === 'ASK'
-        if (!isAsking) this.remember(key, place)
-        node = await this.nodeAt(place, node)
+        if (!isAsking) this.remember(key, server)
+        node = await this.nodeAt(server, node)
       }
     }
   }
 
   private refusal(why: string, cause: unknown): PublishError {
-    // It became a replica: another server takes what comes next.
+    // The server became a replica: another one must take further messages.
     if (why.startsWith('READONLY ')) this.options.onLeaving()
     return new PublishError('REFUSED', `Redis refused it: ${why}`, { cause })
   }
 
-  private remember(key: string, place: string): void {
+  private remember(key: string, server: string): void {
     if (this.homes.size >= homesMax) this.homes.clear()
-    this.homes.set(key, place)
+    this.homes.set(key, server)
   }
 
-  private nodeAt(place: string, from: RedisNode): Promise<RedisNode> {
-    const known = this.nodes.get(place)
+  private nodeAt(server: string, from: RedisNode): Promise<RedisNode> {
+    const known = this.nodes.get(server)
     if (known !== undefined) return known
-    const opening = this.open(place, from)
-    this.nodes.set(place, opening)
+    const opening = this.open(server, from)
+    this.nodes.set(server, opening)
     const forget = (): void => {
-      this.nodes.delete(place)
-      for (const [key, home] of this.homes) if (home === place) this.homes.delete(key)
+      this.nodes.delete(server)
+      for (const [key, home] of this.homes) if (home === server) this.homes.delete(key)
     }
     opening.then(({ redis }) => {
       redis.on('end', forget)
@@ -137,20 +136,20 @@ class RedisPublisher implements Publisher {
     return opening
   }
 
-  private async open(place: string, { endpoint }: RedisNode): Promise<RedisNode> {
-    const colon = place.lastIndexOf(':')
-    const name = place.slice(0, colon)
+  private async open(server: string, { endpoint }: RedisNode): Promise<RedisNode> {
+    const colon = server.lastIndexOf(':')
+    const name = server.slice(0, colon)
     try {
       if (this.nodes.size >= nodesMax) throw new Error(`it names more than ${nodesMax} servers`)
-      // Without a name it is the host that we asked.
+      // A redirect without a host means the same host.
       const address = name === '' || name === '?' ? endpoint.address : await this.addressOf(name)
-      // Clusters name addresses; their certificates name what the connection does.
+      // Clusters redirect to IP addresses, but their certificates have the connection's name.
       const host = isIP(name) === 0 && name.length > 1 ? name : endpoint.host
-      const found: Endpoint = { host, address, port: Number(place.slice(colon + 1)) }
+      const found: Endpoint = { host, address, port: Number(server.slice(colon + 1)) }
       return await openNode(this.library, { ...this.options, endpoint: found })
     } catch (cause) {
       if (cause instanceof PublishError) throw cause
-      const why = `the cluster names ${place}, which can not be reached: ${messageOf(cause)}`
+      const why = `the cluster names ${server}, which can not be reached: ${messageOf(cause)}`
       throw new PublishError('UNSENT', why, { cause, kind: 'CONNECT' })
     }
   }
@@ -170,5 +169,3 @@ class RedisPublisher implements Publisher {
     for (const node of this.nodes.values()) node.then(({ redis }) => redis.disconnect(), ignore)
   }
 }
-
-function ignore(): void {}

@@ -1,8 +1,6 @@
-// Amazon SQS, and what speaks its protocol.
-// Owns: batches, the limits of a message, what answers mean.  Does not: take credentials from the
-// node: a tenant must not act as the machine.
-//   EGRESS-1. Requests go to the connection's address that was checked, wherever a queue's URL
-//       leads.
+// The driver for Amazon SQS and compatible services: batching, message limits and error mapping.
+// It never uses the node's own AWS credentials: a tenant must not act as the machine.
+// Requests go to the connection's checked address, wherever a queue's URL points (EGRESS-1).
 
 import { createHash } from 'node:crypto'
 import { Agent as PlainAgent } from 'node:http'
@@ -13,7 +11,15 @@ import type {
   SendMessageBatchRequestEntry,
   SQSClient,
 } from '@aws-sdk/client-sqs'
-import { type Held, mayLeave, tlsOptions, unreachable } from './driver-support.ts'
+import {
+  asBuffer,
+  type Held,
+  mayLeave,
+  notAdmitted,
+  takeBatch,
+  tlsOptions,
+  unreachable,
+} from './driver-support.ts'
 import {
   type Driver,
   type Endpoint,
@@ -28,7 +34,7 @@ import {
 
 type Library = typeof import('@aws-sdk/client-sqs')
 
-/** Of one request. The service takes four times the bytes today, what imitates it may not. */
+/** Per request. SQS accepts four times the bytes today, but compatible services may not. */
 const batchEntriesMax = 10
 const batchBytesMax = 262_144
 const attributesMax = 10
@@ -66,18 +72,17 @@ async function open(library: Library, options: PublisherOptions): Promise<Publis
     const abortSignal = AbortSignal.timeout(openTimeoutMs)
     await client.send(new library.ListQueuesCommand({ MaxResults: 1 }), { abortSignal })
   } catch (error) {
-    // Whoever may send only is known all the same.
+    // A user who may only send has still been authenticated.
     if (!/AccessDenied/.test(nameOf(error))) {
       client.destroy()
       if (statusOf(error) === 0) throw unreachable(error, place)
-      const why = `${place} does not let us in (${nameOf(error)}: ${messageOf(error)})`
-      throw new OpenError('CONFIGURATION', why, error)
+      throw notAdmitted(place, `${nameOf(error)}: ${messageOf(error)}`, error)
     }
   }
   return new SqsPublisher(library, client)
 }
 
-/** Whatever the name is: the address that was checked. */
+/** Resolves every name to the checked address. */
 function fixedLookup({ address }: Endpoint): LookupFunction {
   return (_hostname, { all }, callback) => {
     const family = isIP(address)
@@ -91,8 +96,6 @@ const isNoFairQueue = /MessageGroupId.*queue type/
 
 interface Entry extends Held {
   readonly request: SendMessageBatchRequestEntry
-  readonly bytes: number
-  readonly resolve: (receipt: Receipt) => void
 }
 
 class SqsPublisher implements Publisher {
@@ -103,7 +106,7 @@ class SqsPublisher implements Publisher {
   private isFlushing = false
   /** Requests that are not answered yet. */
   private underWay = 0
-  /** Until it says that it has none. */
+  /** Assumed until the server refuses a message group on a standard queue. */
   private hasFairQueues = true
 
   constructor(library: Library, client: SQSClient) {
@@ -117,10 +120,10 @@ class SqsPublisher implements Publisher {
       if (destination.type !== 'SQS') throw new PublishError('IMPOSSIBLE', 'not for SQS')
       const { queueUrl } = destination
       const entry = { message, ...requestOf(message, destination), resolve, reject }
-      const line = this.queues.get(queueUrl) ?? []
-      this.queues.set(queueUrl, line)
-      line.push(entry)
-      // What comes in this turn goes together.
+      const waiting = this.queues.get(queueUrl) ?? []
+      this.queues.set(queueUrl, waiting)
+      waiting.push(entry)
+      // The messages of one event loop turn are batched.
       if (!this.isFlushing) {
         this.isFlushing = true
         setImmediate(() => this.flush())
@@ -128,15 +131,15 @@ class SqsPublisher implements Publisher {
     })
   }
 
-  /** What finds no connection waits here: within the library it could not be taken back. */
+  /** Messages wait here for a free socket: inside the library they could not be withdrawn. */
   private flush(): void {
     this.isFlushing = false
-    for (const [queueUrl, line] of this.queues) {
+    for (const [queueUrl, waiting] of this.queues) {
       if (this.underWay === connectionsMax) return
       this.queues.delete(queueUrl)
-      const batch = line.splice(0, countThatFits(line))
-      // The others have their turn before the rest of this one.
-      if (line.length > 0) this.queues.set(queueUrl, line)
+      const batch = takeBatch(waiting, batchEntriesMax, batchBytesMax)
+      // Round robin: the rest of this queue goes to the end of the map.
+      if (waiting.length > 0) this.queues.set(queueUrl, waiting)
       this.underWay += 1
       void this.send(queueUrl, batch).then(() => {
         this.underWay -= 1
@@ -148,7 +151,7 @@ class SqsPublisher implements Publisher {
   private async send(queueUrl: string, cut: readonly Entry[]): Promise<void> {
     const batch = cut.filter(mayLeave)
     if (batch.length === 0) return
-    // Of a standard queue: what imitates the service may refuse it there.
+    // Compatible services may refuse a message group on a standard queue.
     const hasTenants = this.hasFairQueues && !isFifo(queueUrl)
     const ungrouped: Entry[] = []
     try {
@@ -183,19 +186,9 @@ class SqsPublisher implements Publisher {
   }
 }
 
-/** One that is too long goes alone: the service has the last word. */
-function countThatFits(line: readonly Entry[]): number {
-  let bytes = 0
-  const end = line.findIndex((entry, i) => {
-    bytes += entry.bytes
-    return i === batchEntriesMax || bytes > batchBytesMax
-  })
-  return end === -1 ? line.length : Math.max(end, 1)
-}
-
 function failureOf(error: unknown): unknown {
   const status = statusOf(error)
-  // An answer of the kind 5xx does not say that nothing was done.
+  // After a 5xx status the message may have been accepted.
   if (status < 400 || status >= 500) return error
   const why = `SQS refused it: ${nameOf(error)}: ${messageOf(error)}`
   return new PublishError('REFUSED', why, { cause: error })
@@ -222,7 +215,7 @@ function requestOf(
     const why = `SQS takes ${attributesMax} attributes, the message has ${count}; leave headers out`
     throw new PublishError('IMPOSSIBLE', why)
   }
-  // In a standard queue a group is a tenant: it gets its share, and tasks of none are not grouped.
+  // In a standard queue a group is a tenant with a fair share. Other tasks are not grouped.
   const group = messageGroupId || (isFifo(queueUrl) ? taskId : '')
   return {
     bytes,
@@ -240,11 +233,11 @@ function isFifo(queueUrl: string): boolean {
   return queueUrl.endsWith('.fifo')
 }
 
-// What XML 1.0 allows.
+// The characters that XML 1.0 allows.
 const isText = /^[\t\n\r\u{20}-\u{D7FF}\u{E000}-\u{FFFD}\u{10000}-\u{10FFFF}]+$/u
 
 function textOf(body: Uint8Array): Buffer {
-  const bytes = Buffer.from(body.buffer, body.byteOffset, body.byteLength)
+  const bytes = asBuffer(body)
   if (bytes.length === 0) throw new PublishError('IMPOSSIBLE', 'SQS takes no empty message')
   const text = bytes.toString()
   if (!isText.test(text) || !Buffer.from(text).equals(bytes)) {
@@ -253,7 +246,7 @@ function textOf(body: Uint8Array): Buffer {
   return bytes
 }
 
-/** Ours may be longer than ids of SQS, or in other letters: then it is their SHA-256. */
+/** An id that is too long for SQS, or has other characters, is replaced by its SHA-256. */
 function idOf(id: string): string {
   const isId = id.length <= idCharsMax && /^[\x21-\x7e]+$/.test(id)
   return isId ? id : createHash('sha256').update(id).digest('hex')
