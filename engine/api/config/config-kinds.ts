@@ -6,7 +6,7 @@ import { calendarFields } from '../calendars/calendar-service.ts'
 import { connectionFields } from '../connections/connection-service.ts'
 import { namespaceFields } from '../namespaces/namespace-service.ts'
 import { queueFields } from '../queues/queue-input.ts'
-import { scheduleFields } from '../schedules/schedule-service.ts'
+import { scheduleFields } from '../schedules/schedule-input.ts'
 
 export type KindName = MessageOutputs['ResourceChange']['kind']
 export type Message = Readonly<Record<string, unknown>>

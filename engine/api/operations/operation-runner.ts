@@ -1,13 +1,9 @@
-// Runs operations: on the node that leads the directory, page by page, until each has ended.
-// Owns: which are under way, their pace, their progress on record, cancelling, going on after a
-// failover.  Does not: know what a page does (the step of its kind).
-//   OPERATION-1. An operation that was accepted ends: whoever leads the directory goes on where the
-//       record
-//        says.
-//   OPERATION-2. A page may be done twice, by an old and a new leader or after a crash: steps are
-//        repeatable, and a second time counts as unchanged.
-//   OPERATION-3. Progress is written under the version that was read: a runner that was overtaken
-//       stops.
+// Runs long-running operations on the leader of the metadata group, page by page: pacing,
+// checkpoints, cancellation and resumption after a failover. Each kind's step defines a page.
+//   OPERATION-1. An accepted operation ends: a new leader resumes it at the recorded cursor.
+//   OPERATION-2. A page may run twice, on an old and a new leader or after a crash: steps are
+//       idempotent, and the second run counts as unchanged.
+//   OPERATION-3. Progress is written on condition of the version read: a superseded runner stops.
 
 import { type Clock, pause } from '#base/clock'
 import {
@@ -33,14 +29,11 @@ export const operationLimits = {
   recordIntervalMs: 500,
   /** A page has to end within this time. */
   pageTimeoutMs: 10_000,
-  /**
-   * Failed pages in a row after which an operation is given up; a cluster that does not answer is
-   * waited for.
-   */
+  /** Consecutive failed pages after which an operation fails. An outage does not count. */
   pageFailuresMax: 20,
-  /** Failures of single resources that are kept. */
+  /** Failures of single resources that are retained. */
   failuresKeptMax: 10,
-  /** An ended operation is kept this long. */
+  /** An ended operation is retained this long. */
   keptMs: 7 * 86_400_000,
 } as const
 
@@ -48,9 +41,9 @@ export const operationLimits = {
 const failureDelayMs = 500
 
 export interface PageResult {
-  /** Where to go on; undefined: nothing is left. */
+  /** Where the next page starts; undefined: nothing is left. */
   readonly cursor: string | undefined
-  /** Changed, or would be if it only counts. */
+  /** Resources that were changed, or would be in a dry run. */
   readonly succeeded: number
   readonly unchanged: number
   readonly failures: OperationMessage['failures']
@@ -64,7 +57,7 @@ export interface PageOptions {
   readonly timeoutMs: number
 }
 
-/** What one kind of operation does with one page. Rejects when the page has to be tried again. */
+/** Processes one page of an operation. Rejects when the page has to be tried again. */
 export type OperationStep = (
   request: OperationRequest,
   cursor: string,
@@ -73,11 +66,16 @@ export type OperationStep = (
 
 export type OperationSteps = Readonly<Partial<Record<OperationKind, OperationStep>>>
 
-export interface RunnerOptions {
+interface Versioned {
+  readonly record: OperationRecord
+  readonly version: number
+}
+
+interface RunnerOptions {
   readonly door: ResourceStore
   readonly clock: Clock
   readonly steps: OperationSteps
-  /** Leads the directory now. */
+  /** Whether this node leads the metadata group. */
   readonly leads: () => boolean
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
@@ -91,7 +89,7 @@ export class OperationRunner {
     this.o = options
   }
 
-  /** Called now and then: takes up what nobody runs, removes what was kept long enough. */
+  /** Called periodically: starts waiting operations and removes expired ones. */
   maintain(): void {
     if (this.stopped || !this.o.leads()) return
     const nowMs = this.o.clock.wallMs()
@@ -119,10 +117,7 @@ export class OperationRunner {
   private remove(key: string, version: number): void {
     if (this.underWay.has(key)) return
     this.underWay.add(key)
-    const change = { kind: 'operation', key, expected: version, value: undefined } as const
-    const set = { changes: [change], requestHash: 0, atMs: this.o.clock.wallMs() }
-    this.o.door
-      .change(set, operationLimits.pageTimeoutMs)
+    this.put(key, version, undefined)
       .catch(() => {
         // The next round tries again.
       })
@@ -145,15 +140,14 @@ export class OperationRunner {
           await pause(this.o.clock, failureDelayMs)
           continue
         }
-        next = {
-          ...current.record,
-          operation: failedBy(current.record.operation, error, this.o.clock.wallMs()),
-        }
+        const operation = failedBy(current.record.operation, error, this.o.clock.wallMs())
+        next = { ...current.record, operation }
       }
       const ended = hasEnded(next.operation)
       const due = startedMs - writtenAtMs >= operationLimits.recordIntervalMs
       if (ended || due) {
-        current = await this.write(id, current.version, next)
+        const version = await this.put(id, current.version, encodeOperation(next))
+        current = version === undefined ? undefined : { record: next, version }
         writtenAtMs = this.o.clock.monotonicMs()
         if (ended) return
       } else current = { record: next, version: current.version }
@@ -176,7 +170,7 @@ export class OperationRunner {
     return afterPage(record, page, this.o.clock.wallMs())
   }
 
-  /** Spreads pages so that no more resources are changed in a second than was asked for. */
+  /** Spaces pages so that the operation stays within `max_per_second`. */
   private async keepPace(record: OperationRecord, startedMs: number): Promise<void> {
     const { request, operation, phase } = record
     if (request.maxPerSecond === 0 || phase === 'count') return
@@ -188,25 +182,19 @@ export class OperationRunner {
     if (waitMs > spentMs) await pause(this.o.clock, waitMs)
   }
 
-  private read(id: string): { record: OperationRecord; version: number } | undefined {
+  private read(id: string): Versioned | undefined {
     const found = this.o.door.table.get('operation', id)
     if (found === undefined) return undefined
     const record = decodeOperation(found.value)
     return hasEnded(record.operation) ? undefined : { record, version: found.version }
   }
 
-  /** OPERATION-3. Undefined: it was cancelled, or another runner has it. */
-  private async write(
-    id: string,
-    version: number,
-    record: OperationRecord,
-  ): Promise<{ record: OperationRecord; version: number } | undefined> {
-    const value = encodeOperation(record)
+  /** Returns the new version; undefined: cancelled, or taken by another runner (OPERATION-3). */
+  private async put(id: string, version: number, value?: Uint8Array): Promise<number | undefined> {
     const change = { kind: 'operation', key: id, expected: version, value } as const
     const set = { changes: [change], requestHash: 0, atMs: this.o.clock.wallMs() }
     const outcome = await this.o.door.change(set, operationLimits.pageTimeoutMs)
-    const [written] = outcome.ok ? outcome.versions : []
-    return written === undefined ? undefined : { record, version: written }
+    return outcome.ok ? outcome.versions[0] : undefined
   }
 }
 
@@ -235,20 +223,20 @@ function afterPage(record: OperationRecord, page: PageResult, nowMs: number): Op
 }
 
 /**
- * What every node would meet as well. Damaged data, or a mistake of ours, may be one node's alone:
- * it ends itself, and another one has what it was to change (found by seed 2168).
+ * An error that every node would get. Damaged data or a bug may affect one node alone: that node
+ * stops, and another replica still has the data (found by seed 2168).
  */
 function isHopeless(error: unknown): boolean {
   if (!(error instanceof SchedulerError)) return false
   return error.tryAgain === 'no' && error.code !== 'INTERNAL'
 }
 
-/** It ends: what was accepted has to be done then. */
+/** An outage ends, and the accepted operation must then complete. */
 function isOutage(error: unknown): boolean {
   return error instanceof SchedulerError && error.tryAgain !== 'no'
 }
 
-/** Everything is counted: that is all of a dry run, too much for a bound, or the time to begin. */
+/** After the counting phase: a dry run ends, an excess fails, anything else starts to change. */
 function counted(record: OperationRecord, nowMs: number): OperationRecord {
   const { request, operation } = record
   const { totalCount } = operation

@@ -1,6 +1,5 @@
-// Partial updates of resources: which fields a request names, and their new values over the old.
-// Owns: paths of update masks, snake_case as clients write them, into messages as the codec gives
-// them. Does not: check values.
+// Partial updates: merges the fields that an update mask names into the current message.
+// Paths are in snake_case, as clients write them. The caller validates the result.
 
 import type { Violations } from '#engine/kernel/violations'
 import { type MessageName, withField } from '#proto'
@@ -8,7 +7,7 @@ import { type MessageName, withField } from '#proto'
 type Message = Readonly<Record<string, unknown>>
 
 export interface MaskedChange<M extends object> {
-  /** What both are. */
+  /** The type of `current` and `changes`. */
   readonly message: MessageName
   readonly current: M
   readonly changes: object
@@ -22,8 +21,7 @@ export interface MaskedChange<M extends object> {
 export function mergeMasked<M extends object>(v: Violations, change: MaskedChange<M>): M {
   const { changeable, message } = change
   const changes = change.changes as Message
-  const given = changeable.filter((path) => isSet(changes[camel(path)]))
-  const paths = change.mask.length > 0 ? change.mask : given
+  const paths = maskPaths(change)
   if (paths.length === 0) v.add('update_mask', 'names no field: say what to change')
   let merged = change.current as unknown as Message
   for (const path of paths) {
@@ -34,20 +32,27 @@ export function mergeMasked<M extends object>(v: Violations, change: MaskedChang
       continue
     }
     const next = withField(message, path, { into: merged, from: changes })
-    if (next === undefined) v.add('update_mask.paths', notAField(path))
+    if (next === undefined)
+      v.add('update_mask.paths', `"${path}" is not a field; ${top} has none of this name`)
     else merged = next
   }
   return merged as M
 }
 
-export const notAField = (path: string): string =>
-  `"${path}" is not a field; ${path.split('.')[0]} has none of this name`
+export function maskPaths({ mask, changes, changeable }: MaskedChange<object>): readonly string[] {
+  if (mask.length > 0) return mask
+  return changeable.filter((path) => isSet((changes as Message)[camel(path)]))
+}
 
-function camel(path: string): string {
+export function snake(name: string): string {
+  return name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
+}
+
+export function camel(path: string): string {
   return path.replaceAll(/_([a-z0-9])/g, (_, letter: string) => letter.toUpperCase())
 }
 
-/** Whether a field differs from its default: what a client that gives no mask meant to set. */
+/** Whether a field differs from its default. Without a mask, such fields are the ones to change. */
 export function isSet(value: unknown): boolean {
   if (value === null || value === undefined || value === false) return false
   if (value === '' || value === 0 || value === '0') return false

@@ -1,35 +1,28 @@
-// A namespace that is misspelt holds nothing: whoever lists it is told, not shown an empty list.
-// Owns: which calls look.  Does not: check what creates or changes (their services do).
+// Listing an unknown namespace is an error: an empty list would hide a misspelt name.
+// Methods that create or change something check the namespace themselves.
 
 import { SchedulerError } from '#engine/kernel/errors'
-import { refresh, type ResourceContext } from './resource-calls.ts'
-import type { Handler } from './status.ts'
+import type { ResourceContext } from './context.ts'
+import type { Handler, Handlers } from './methods.ts'
+import { refresh } from './resource-calls.ts'
 
-/** Answers that would be an empty success. */
-const looks = /\/(?:List|Count|Export)\w+$/
-/** `''` is the default one, `-` all. */
-const always: readonly unknown[] = [undefined, '', '-']
+const listing = /\/(?:List|Count|Export)\w+$/
 
-export function withKnownNamespaces(
-  handlers: Readonly<Record<string, Handler>>,
-  context: ResourceContext,
-): Record<string, Handler> {
+export function withKnownNamespaces(handlers: Handlers, context: ResourceContext): Handlers {
+  // '' is the default namespace, and `-` means all of them.
+  const isKnown = (name: string): boolean =>
+    name === '' || name === '-' || context.view.namespace(name) !== undefined
   const entries = Object.entries(handlers).map(([path, handler]): [string, Handler] => {
-    if (!looks.test(path)) return [path, handler]
-    return [
-      path,
-      async (request, call) => {
-        const { namespace } = request as { readonly namespace?: unknown }
-        const isKnown = (): boolean =>
-          always.includes(namespace) || context.view.namespace(String(namespace)) !== undefined
-        // It may have been created a moment ago, at another node.
-        if (!isKnown()) await refresh(context, call)
-        if (isKnown()) return handler(request, call)
-        const message = `there is no namespace ${JSON.stringify(namespace)}`
-        const metadata = { kind: 'namespace', id: String(namespace) }
-        throw new SchedulerError('RESOURCE_NOT_FOUND', message, { metadata })
-      },
-    ]
+    const checked: Handler = async (request, call) => {
+      const { namespace = '' } = request as { readonly namespace?: string }
+      // Another node may have created it a moment ago.
+      if (!isKnown(namespace)) await refresh(context, call)
+      if (isKnown(namespace)) return handler(request, call)
+      const message = `there is no namespace ${JSON.stringify(namespace)}`
+      const metadata = { kind: 'namespace', id: namespace }
+      throw new SchedulerError('RESOURCE_NOT_FOUND', message, { metadata })
+    }
+    return [path, listing.test(path) ? checked : handler]
   })
   return Object.fromEntries(entries)
 }

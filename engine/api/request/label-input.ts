@@ -1,42 +1,35 @@
-// Labels and metadata of tasks and schedules, checked.
-// Owns: their limits in count, in length and as a whole.  Does not: keep them.
+// Validation of labels (searchable) and metadata (not searchable): count, length and total size.
 
 import { apiLimits, namePatterns } from '#proto'
-import type { InputContext } from './validate.ts'
+import { type InputContext, tooMany } from './validate.ts'
 
-interface MapLimits {
-  readonly name: string
-  readonly count: number
-  readonly key: number
-  readonly value: number
+type TextMap = Readonly<Record<string, string>> | undefined
+
+const labelLimits = {
+  name: 'labels',
+  count: apiLimits.labelCountMax,
+  key: apiLimits.labelKeyCharsMax,
+  value: apiLimits.labelValueCharsMax,
+}
+const metadataLimits = {
+  name: 'metadata',
+  count: apiLimits.metadataCountMax,
+  key: apiLimits.metadataKeyCharsMax,
+  value: apiLimits.metadataValueCharsMax,
 }
 
-/** Texts to find a task or schedule by. */
-export function checkLabels(
-  labels: Readonly<Record<string, string>> | undefined,
-  context: InputContext,
-): void {
-  checkMap(labels, context, {
-    name: 'labels',
-    count: apiLimits.labelCountMax,
-    key: apiLimits.labelKeyCharsMax,
-    value: apiLimits.labelValueCharsMax,
-  })
+export function checkLabels(labels: TextMap, context: InputContext): void {
+  checkMap(labels, context, labelLimits)
 }
 
 function checkMap(
-  map: Readonly<Record<string, string>> | undefined,
+  map: TextMap,
   { violations: v, path }: InputContext,
-  limits: MapLimits,
+  limits: typeof labelLimits | typeof metadataLimits,
 ): void {
   if (map === undefined) return
   const keys = Object.keys(map)
-  if (keys.length > limits.count) {
-    v.add(
-      `${path}${limits.name}`,
-      `has ${keys.length} entries, at most ${limits.count} are allowed`,
-    )
-  }
+  if (keys.length > limits.count) v.add(`${path}${limits.name}`, tooMany(keys, limits.count))
   for (const key of keys) {
     const field = `${path}${limits.name}[${JSON.stringify(key)}]`
     if (!namePatterns.labelKey.test(key)) {
@@ -49,17 +42,8 @@ function checkMap(
   }
 }
 
-/** Texts kept with a task or schedule, not searchable; bounded as a whole as well. */
-export function checkMetadata(
-  metadata: Readonly<Record<string, string>> | undefined,
-  context: InputContext,
-): void {
-  checkMap(metadata, context, {
-    name: 'metadata',
-    count: apiLimits.metadataCountMax,
-    key: apiLimits.metadataKeyCharsMax,
-    value: apiLimits.metadataValueCharsMax,
-  })
+export function checkMetadata(metadata: TextMap, context: InputContext): void {
+  checkMap(metadata, context, metadataLimits)
   const { violations: v, path } = context
   let bytes = 0
   for (const [key, value] of Object.entries(metadata ?? {})) {

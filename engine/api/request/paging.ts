@@ -1,6 +1,6 @@
-// Pages of lists: how many at a time, and where to go on.
-// Owns: the checks of page_size and page_token.  Does not: say what a token means.
+// Pagination: validation of page_size, and the encoding of page tokens.
 
+import { hash } from 'node:crypto'
 import type { Violations } from '#engine/kernel/violations'
 import { apiLimits } from '#proto'
 
@@ -9,13 +9,37 @@ export interface Paging {
   readonly pageToken: string
 }
 
-export function checkPaging(
-  v: Violations,
-  request: { readonly pageSize?: number; readonly pageToken?: string },
-): Paging {
+export function checkPaging(v: Violations, request: Partial<Paging>): Paging {
   const pageSize = request.pageSize || apiLimits.pageSizeDefault
   if (pageSize < 1 || pageSize > apiLimits.pageSizeMax) {
     v.add('page_size', `must be 1 to ${apiLimits.pageSizeMax}`)
   }
   return { pageSize, pageToken: request.pageToken ?? '' }
+}
+
+/** Identifies a query, so that its page tokens can not be used with another one. */
+export function fingerprint(query: readonly unknown[]): string {
+  return hash('sha256', JSON.stringify(query), 'base64url').slice(0, 12)
+}
+
+export function encodeToken(fields: readonly unknown[]): string {
+  return Buffer.from(JSON.stringify([1, ...fields])).toString('base64url')
+}
+
+/** Undefined: the first page, or a violation. */
+export function decodeToken<Fields extends readonly unknown[]>(
+  v: Violations,
+  text: string,
+  isValid: (fields: Fields) => boolean,
+): Fields | undefined {
+  if (text === '') return undefined
+  try {
+    const json = Buffer.from(text, 'base64url').toString()
+    const [version, ...fields] = JSON.parse(json) as [unknown, ...Fields]
+    if (version === 1 && isValid(fields)) return fields
+  } catch {
+    // Reported below: the remedy is the same for every defect.
+  }
+  v.add('page_token', 'is not a token that this service gave out; start again without it')
+  return undefined
 }

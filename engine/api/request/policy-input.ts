@@ -1,18 +1,22 @@
-// Checks of the policies that queues and namespaces carry. Ranges only: what is unset stays unset
-// and is inherited field by field when a task is made.
-// Owns: the ranges as sched/v1/policy.proto states them.  Does not: fill in defaults.
+// Validation of retry, rate, retention and dead-letter policies (sched/v1/policy.proto).
+// It checks ranges and fills in no defaults: a task inherits unset fields one by one.
 
 import type { Violations } from '#engine/kernel/violations'
 import { durationMs, type WireTimestamp } from '#engine/kernel/wire-time'
+import type { WireRetryPolicy, WireRetryRule } from '#engine/kernel/wire-types'
 import { apiLimits, type MessageOutputs } from '#proto'
 
-/** A place in the request: its path ends without a dot. */
+/** A field of a request. Its path has no trailing dot. */
 export interface Place {
   readonly v: Violations
   readonly field: string
 }
 
-export interface SpanLimits {
+export function within({ v, field }: Place, name: string): Place {
+  return { v, field: `${field}.${name}` }
+}
+
+interface SpanLimits {
   readonly min: number
   readonly max: number
 }
@@ -56,49 +60,43 @@ export function checkHosts({ v, field }: Place, hosts: readonly string[], max: n
 
 export function checkRateLimit(place: Place, limit: MessageOutputs['RateLimit'] | null): void {
   if (limit === null) return
-  const within = (name: string): Place => ({ v: place.v, field: `${place.field}.${name}` })
-  const { dispatchesPerSecondMax: max } = apiLimits
-  checkRange(within('max_dispatches_per_second'), limit.maxDispatchesPerSecond, { min: 0, max })
-  checkRange(within('max_burst_size'), limit.maxBurstSize, { min: 0, max })
-  checkRange(within('max_concurrent_dispatches'), limit.maxConcurrentDispatches, { min: 0, max })
+  const range = { min: 0, max: apiLimits.dispatchesPerSecondMax }
+  checkRange(within(place, 'max_dispatches_per_second'), limit.maxDispatchesPerSecond, range)
+  checkRange(within(place, 'max_burst_size'), limit.maxBurstSize, range)
+  checkRange(within(place, 'max_concurrent_dispatches'), limit.maxConcurrentDispatches, range)
 }
 
-export function checkRetryPolicy(place: Place, policy: MessageOutputs['RetryPolicy'] | null): void {
+const retryRanges = {
+  maxAge: { min: apiLimits.retryAgeMsMin, max: apiLimits.retryAgeMsMax },
+  minBackoff: { min: apiLimits.minBackoffMsMin, max: apiLimits.minBackoffMsMax },
+  maxBackoff: { min: apiLimits.minBackoffMsMin, max: apiLimits.maxBackoffMsMax },
+  multiplier: { min: apiLimits.backoffMultiplierMin, max: apiLimits.backoffMultiplierMax },
+  jitter: { min: 0, max: 1 },
+  maxRetryAfter: { min: 0, max: apiLimits.maxRetryAfterMsMax },
+  ruleBackoff: { min: 0, max: apiLimits.maxBackoffMsMax },
+}
+
+export function checkRetryPolicy(place: Place, policy: WireRetryPolicy | null): void {
   if (policy === null) return
-  const within = (name: string): Place => ({ v: place.v, field: `${place.field}.${name}` })
-  checkRange(within('max_attempts'), policy.maxAttempts, {
-    min: apiLimits.attemptsUnlimited,
-    max: apiLimits.attemptsMax,
-  })
-  if (policy.maxAttempts === apiLimits.attemptsUnlimited && policy.maxAge === null) {
-    place.v.add(`${place.field}.max_age`, 'is required when max_attempts is -1 (no limit)')
+  const { v, field } = place
+  const { maxAttempts = 0, backoffMultiplier = 0 } = policy
+  const { attemptsUnlimited, attemptsMax } = apiLimits
+  checkRules(policy.rules ?? [], within(place, 'rules'))
+  checkDuration(within(place, 'max_retry_after'), policy.maxRetryAfter, retryRanges.maxRetryAfter)
+  if (!Number.isInteger(maxAttempts) || maxAttempts < -1 || maxAttempts > attemptsMax) {
+    const rule = `must be 1 to ${attemptsMax}, or -1 for no bound but max_age`
+    v.add(`${field}.max_attempts`, `${rule} (the first try counts)`)
   }
-  checkDuration(within('max_age'), policy.maxAge, {
-    min: apiLimits.retryAgeMsMin,
-    max: apiLimits.retryAgeMsMax,
-  })
-  checkDuration(within('min_backoff'), policy.minBackoff, {
-    min: apiLimits.minBackoffMsMin,
-    max: apiLimits.minBackoffMsMax,
-  })
-  checkDuration(within('max_backoff'), policy.maxBackoff, {
-    min: apiLimits.minBackoffMsMin,
-    max: apiLimits.maxBackoffMsMax,
-  })
-  if (policy.backoffMultiplier !== 0) {
-    checkRange(within('backoff_multiplier'), policy.backoffMultiplier, {
-      min: apiLimits.backoffMultiplierMin,
-      max: apiLimits.backoffMultiplierMax,
-    })
+  checkDuration(within(place, 'max_age'), policy.maxAge, retryRanges.maxAge)
+  if (maxAttempts === attemptsUnlimited && !policy.maxAge) {
+    v.add(`${field}.max_age`, 'is required when max_attempts is -1 (no limit)')
   }
-  checkRange(within('jitter'), policy.jitter, { min: 0, max: 1 })
-  checkDuration(within('max_retry_after'), policy.maxRetryAfter, {
-    min: 0,
-    max: apiLimits.maxRetryAfterMsMax,
-  })
-  if (policy.rules.length > apiLimits.retryRuleCountMax) {
-    place.v.add(`${place.field}.rules`, `has more than ${apiLimits.retryRuleCountMax} rules`)
+  if (backoffMultiplier !== 0) {
+    checkRange(within(place, 'backoff_multiplier'), backoffMultiplier, retryRanges.multiplier)
   }
+  checkRange(within(place, 'jitter'), policy.jitter, retryRanges.jitter)
+  checkDuration(within(place, 'min_backoff'), policy.minBackoff, retryRanges.minBackoff)
+  checkDuration(within(place, 'max_backoff'), policy.maxBackoff, retryRanges.maxBackoff)
 }
 
 export function checkRetention(
@@ -106,22 +104,21 @@ export function checkRetention(
   retention: MessageOutputs['RetentionPolicy'] | null,
 ): void {
   if (retention === null) return
-  const within = (name: string): Place => ({ v: place.v, field: `${place.field}.${name}` })
-  const ages = { min: 0, max: apiLimits.retentionMsMax }
-  checkDuration(within('max_age'), retention.maxAge, ages)
-  checkRange(within('max_count'), retention.maxCount, { min: 0, max: apiLimits.keptCountMax })
+  const counts = { min: 0, max: apiLimits.keptCountMax }
+  checkDuration(within(place, 'max_age'), retention.maxAge, ages)
+  checkRange(within(place, 'max_count'), retention.maxCount, counts)
   const named = new Set<string>()
   for (const [i, { state, maxAge }] of retention.byState.entries()) {
-    const at = within(`by_state[${i}]`)
+    const at = within(place, `by_state[${i}]`)
     const field = `${at.field}.state`
     if (!endStates.includes(state)) place.v.add(field, `must be one of ${endStates.join(', ')}`)
-    else if (named.has(state)) place.v.add(field, 'is there already; name each state once')
+    else if (named.has(state)) place.v.add(field, 'is a duplicate; name each state once')
     named.add(state)
     if (maxAge === null) place.v.add(`${at.field}.max_age`, 'is required')
-    checkDuration({ v: place.v, field: `${at.field}.max_age` }, maxAge, ages)
+    checkDuration(within(at, 'max_age'), maxAge, ages)
   }
 }
-
+const ages = { min: 0, max: apiLimits.retentionMsMax }
 const endStates: readonly string[] = ['COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED', 'SKIPPED'].map(
   (state) => `TASK_STATE_${state}`,
 )
@@ -131,8 +128,41 @@ export function checkDeadLetterPolicy(
   policy: MessageOutputs['DeadLetterPolicy'] | null,
 ): void {
   if (policy === null) return
-  const within = (name: string): Place => ({ v: place.v, field: `${place.field}.${name}` })
-  checkDuration(within('retention'), policy.retention, { min: 0, max: apiLimits.retentionMsMax })
+  checkDuration(within(place, 'retention'), policy.retention, ages)
   const counts = { min: 0, max: apiLimits.deadLetterCountMax }
-  checkRange(within('max_count'), policy.maxCount, counts)
+  checkRange(within(place, 'max_count'), policy.maxCount, counts)
+}
+
+function checkRules(rules: readonly WireRetryRule[], { v, field }: Place): void {
+  if (rules.length > apiLimits.retryRuleCountMax) {
+    v.add(field, `has ${rules.length} rules, at most ${apiLimits.retryRuleCountMax} are allowed`)
+    return
+  }
+  for (const [position, rule] of rules.entries())
+    checkRule(rule, { v, field: `${field}[${position}]` })
+}
+
+function checkRule(rule: WireRetryRule, { v, field }: Place): void {
+  const { httpStatuses = [], kinds = [], errorTypes = [], action } = rule
+  if (httpStatuses.length + kinds.length + errorTypes.length === 0) {
+    v.add(field, 'matches nothing: give http_statuses, kinds or error_types')
+  }
+  for (const { first = 0, last = 0 } of httpStatuses) {
+    const isRange = first >= 100 && first <= 599 && (last === 0 || (last >= first && last <= 599))
+    if (!isRange) v.add(`${field}.http_statuses`, 'must be ranges within 100 to 599')
+  }
+  for (const kind of kinds) {
+    const isKind = typeof kind === 'string' && kind !== 'FAILURE_KIND_UNSPECIFIED'
+    if (!isKind) v.add(`${field}.kinds`, `${kind} is not a kind of failure`)
+  }
+  if (errorTypes.length > apiLimits.retryRuleErrorTypeCountMax) {
+    v.add(`${field}.error_types`, `has more than ${apiLimits.retryRuleErrorTypeCountMax} entries`)
+  }
+  for (const type of errorTypes) {
+    if (type === '' || type.length > apiLimits.errorTypeCharsMax) {
+      v.add(`${field}.error_types`, `must have 1 to ${apiLimits.errorTypeCharsMax} characters`)
+    }
+  }
+  if (typeof action === 'number') v.add(`${field}.action`, `${action} is not an action`)
+  checkDuration({ v, field: `${field}.backoff` }, rule.backoff, retryRanges.ruleBackoff)
 }

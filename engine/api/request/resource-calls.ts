@@ -1,17 +1,15 @@
-// What every service of resources does alike: read what is in force, change it on condition, say
-// what was wrong.
-// Owns: etags, request ids, retries against other writers, refusals as errors.  Does not: know
-// what a resource means.
+// Optimistic concurrency for the resources of the metadata group: linearizable reads, conditional
+// and idempotent writes, etags, and refusals as errors.
 
+import { compareText } from '#base/order'
 import type { ResourceChange, ResourceOutcome } from '#engine/catalog/resource-table'
 import { SchedulerError } from '#engine/kernel/errors'
 import { hash53 } from '#engine/kernel/hash'
 import type { CallContext, ResourceContext } from './context.ts'
+import type { Paging } from './paging.ts'
 
 /** Tries of a change without etag when someone else writes at the same time. */
 const changeTriesMax = 8
-
-export type { ResourceContext }
 
 export interface WriteCall {
   readonly call: CallContext
@@ -26,10 +24,7 @@ export async function refresh({ door }: ResourceContext, call: CallContext): Pro
   await door.refresh(call.timeoutMs)
 }
 
-/**
- * Changes resources: `plan` looks at what is in force and says what to change. Without a version
- * of its own it is asked again when someone else was faster.
- */
+/** `plan` reads the current resources and returns the changes. It runs again after a conflict. */
 export async function change(
   context: ResourceContext,
   write: WriteCall,
@@ -49,7 +44,7 @@ export async function change(
     }
     const isOvertaken =
       outcome.code === 'VERSION_MISMATCH' ||
-      // Somebody made it meanwhile: who would change it then is asked again.
+      // Created concurrently: retry if the plan now updates it instead.
       (outcome.code === 'EXISTS' && plan()[outcome.position]?.expected !== 'absent')
     if (isOvertaken && tries < changeTriesMax) continue
     throw refusalOf(outcome, changes)
@@ -57,8 +52,8 @@ export async function change(
 }
 
 /**
- * An earlier try of a creation was carried out, and what it made was deleted since. It is not made
- * anew by a late try; who asks is told so, instead of that there is no such thing.
+ * A late retry of a creation does not bring back a resource that was deleted in between. The caller
+ * gets that explanation instead of a bare "not found".
  */
 function refuseDeleted(
   { door }: ResourceContext,
@@ -74,17 +69,17 @@ function refuseDeleted(
   throw new SchedulerError(
     'RESOURCE_NOT_FOUND',
     `${kind} ${key} was made by an earlier try of this request, and has been deleted since: to ` +
-      'make it anew, use another request_id',
+      'create it again, use another request_id',
     { metadata: { kind, id: key } },
   )
 }
 
-/** Nobody repeats what somebody else asked for: where callers are known each has its own ids. */
+/** Request ids are scoped to the caller, so that one caller can not replay another's request. */
 export function ownId(requestId: string, { actor }: CallContext): string {
   return actor === undefined ? requestId : `${actor} ${requestId}`
 }
 
-/** By which a request is known again; 0: it has no id. */
+/** The idempotency hash; 0 without a request id. */
 export function requestHashOf({ method, requestId, call }: WriteCall): number {
   return requestId === '' ? 0 : hash53(`${method} ${ownId(requestId, call)}`)
 }
@@ -95,20 +90,19 @@ function refusalOf(
 ): SchedulerError {
   const refused = changes[outcome.position]
   const { kind, key } = refused ?? { kind: 'resource', key: '' }
+  const metadata = { kind, id: key }
   switch (outcome.code) {
-    case 'EXISTS':
-      return new SchedulerError(
-        'RESOURCE_EXISTS',
-        `${kind} ${key} exists already; update it, or choose another id`,
-        { metadata: { kind, id: key } },
-      )
+    case 'EXISTS': {
+      const message = `${kind} ${key} exists already; update it, or choose another id`
+      return new SchedulerError('RESOURCE_EXISTS', message, { metadata })
+    }
     case 'NOT_FOUND':
       return notFound(kind, key)
     case 'VERSION_MISMATCH':
       return new SchedulerError(
         'VERSION_MISMATCH',
         `${kind} ${key} was changed by someone else meanwhile; read it and try again`,
-        { metadata: { kind, id: key, etag: etagOf(outcome.version) } },
+        { metadata: { ...metadata, etag: etagOf(outcome.version) } },
       )
     case 'LIMIT':
       return new SchedulerError(
@@ -129,12 +123,12 @@ export function etagOf(version: number): string {
   return version === 0 ? '' : `v${version}`
 }
 
-/** Throws unless the caller's etag is empty or names the version in force. */
+/** Throws unless the caller's etag is empty or names the current version. */
 export function checkEtag(etag: string, version: number, what: string): void {
   if (etag === '' || etag === etagOf(version)) return
   throw new SchedulerError(
     'VERSION_MISMATCH',
-    `etag ${etag} is not the one of ${what} now; read it again and decide anew`,
+    `etag ${etag} is not the current etag of ${what}; read it and try again`,
     { metadata: { etag: etagOf(version) } },
   )
 }
@@ -149,16 +143,11 @@ export interface Page<T> {
 /** A page in the order of the ids; the token is the last id that was given out. */
 export function pageOf<T>(
   all: readonly T[],
-  request: {
-    readonly pageSize: number
-    readonly pageToken: string
-    readonly descending?: boolean
-  },
+  request: Paging & { readonly descending?: boolean },
   idOf: (item: T) => string,
 ): Page<T> {
   const { pageToken, descending = false } = request
-  const sign = descending ? -1 : 1
-  const compare = (a: string, b: string): number => (a === b ? 0 : a < b ? -sign : sign)
+  const compare = (a: string, b: string): number => compareText(a, b) * (descending ? -1 : 1)
   const rest = all
     .filter((item) => pageToken === '' || compare(idOf(item), pageToken) > 0)
     .sort((a, b) => compare(idOf(a), idOf(b)))

@@ -57,3 +57,12 @@ test('a run that holds up later ones is tried until the next one is due', async 
   const four = await policyOf('counted', { taskTemplate: { ...template, ...counted } })
   assert.deepEqual([four?.maxAttempts, four?.maxAgeMs], [4, defaultRetryPolicy.maxAgeMs])
 })
+
+test('a queue is refused retry rules that would make every one of its tasks invalid', async (t) => {
+  const { fixture } = await start(t)
+  const queue = { queueId: 'q', retryPolicy: { rules: [{ httpStatuses: [{ first: 5 }] }] } }
+  await assert.rejects(
+    fixture.ask('QueueService/CreateQueue', { queue }),
+    /rules\[0\]\.http_statuses/,
+  )
+})

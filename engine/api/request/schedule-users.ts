@@ -1,40 +1,29 @@
-// Which schedules use something, as a queue that their tasks go to: it is not deleted under them.
-// Owns: the walk over all shards, and its bound.  Does not: judge.
+// Finds the schedules that refer to a queue, calendar or connection, so that it is not deleted
+// while in use.
 
 import type { GroupId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
-import type { ScheduleRecord } from '#machine'
+import { idOf, type ScheduleRecord } from '#machine'
 import type { CallContext, ShardContext } from './context.ts'
 import { onEveryShard } from './shard-calls.ts'
 
-/** Schedules that one page of a shard brings. */
+/** Schedules per page of a shard. */
 const pageMax = 500
-/** Schedules of a shard that are looked at; with more nobody can say that none uses the queue. */
-export const schedulesLookedAtMax = 100_000
-/** Users that are named. */
+/**
+ * Schedules scanned per shard. Beyond it, the scan fails: it can not prove that there is no user.
+ */
+const schedulesLookedAtMax = 100_000
+/** Users named in an error. */
 const namedMax = 5
-
-/** Ids of schedules, some of them if there are many. */
-export type QueueUsers = (
-  place: { readonly namespace: string; readonly queue: string },
-  call: CallContext,
-) => Promise<readonly string[]>
-
-export function queueUsers(context: ShardContext): QueueUsers {
-  return ({ namespace, queue }, call) => {
-    const isUser = ({ template }: ScheduleRecord): boolean => template.queue === queue
-    return schedulesThat(context, { namespace, isUser }, call)
-  }
-}
 
 interface Wanted {
   readonly namespace: string
   readonly isUser: (schedule: ScheduleRecord) => boolean
-  /** Whether all have to be known, to count them. Absent: some. */
+  /** Find all users, to count them. By default the first few are enough. */
   readonly isAll?: boolean
 }
 
-/** Ids of the schedules that use it; unless all are wanted, some of them if there are many. */
+/** Returns the ids of the matching schedules. */
 export async function schedulesThat(
   context: ShardContext,
   wanted: Wanted,
@@ -57,17 +46,15 @@ async function usersOnShard(
   const page = { kind: 'schedule', namespace, scanMax: pageMax, limit: pageMax } as const
   for (let looked = 0; looked < schedulesLookedAtMax; looked += pageMax) {
     const list = { ...page, afterId, filter: {}, stale: false }
-    const { schedules, nextAfterId } = await router.list(shard, list, deadlineMs)
-    for (const schedule of schedules) {
-      if (isUser(schedule)) users.push(schedule.key.slice(namespace.length + 1))
-    }
+    const { schedules, nextAfterId } = await router.call(shard, 'list', list, deadlineMs)
+    users.push(...schedules.filter(isUser).map(({ key }) => idOf(key)))
     if (nextAfterId === undefined || (!isAll && users.length >= namedMax)) return users
     afterId = nextAfterId
   }
   throw new SchedulerError(
     'OVERLOADED',
-    `shard ${shard} has more than ${schedulesLookedAtMax} schedules in ${namespace}: which of ` +
-      'them use it can not be told',
+    `shard ${shard} has more than ${schedulesLookedAtMax} schedules in ${namespace}: too many ` +
+      'to check which of them use it',
     { metadata: { limit: 'schedulesLookedAtMax' } },
   )
 }

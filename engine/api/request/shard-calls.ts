@@ -1,7 +1,16 @@
-// Calls from the API to the shards: deadlines and fan-out.
+// Calls from the API to the shards: routing, deadlines, fan-out, etags and idempotency hashes.
 
 import type { GroupId } from '#base/brand'
-import type { CallContext, ShardContext } from './context.ts'
+import type { ErrorCode } from '#engine/kernel/errors'
+import { contentBits, hash53 } from '#engine/kernel/hash'
+import { Violations } from '#engine/kernel/violations'
+import type { ReadRequest, WriteAnswer, WriteRequest } from '#engine/scheduler/local-shard'
+import { commandToFields } from '#engine/shard/codec/command-codec'
+import { versionOfEtag } from '#engine/shard/task-output'
+import { type Command, joinKey, type Outcome, type QualifiedName, requestSpan } from '#machine'
+import { shardOf } from '#proto'
+import type { CallContext, ServiceContext, ShardContext } from './context.ts'
+import { checkRequestId } from './validate.ts'
 
 export function deadlineOf({ clock }: ShardContext, call: CallContext): number {
   return call.untilMs ?? clock.monotonicMs() + call.timeoutMs
@@ -23,4 +32,76 @@ export function onEveryShard<T>(
 
 export function isStale(request: { readonly consistency?: string }): boolean {
   return request.consistency === 'READ_CONSISTENCY_STALE'
+}
+
+/** The name of a task or schedule, and its shard. */
+export interface Located extends QualifiedName {
+  readonly key: string
+  readonly shard: GroupId
+}
+
+export function locate({ shardCount }: ShardContext, namespace: string, id: string): Located {
+  const shard = shardOf(namespace, id, shardCount()) as GroupId
+  return { namespace, id, key: joinKey(namespace, id), shard }
+}
+
+export function readShard(
+  context: ShardContext,
+  shard: GroupId,
+  read: Partial<ReadRequest>,
+  call: CallContext,
+): Promise<WriteAnswer> {
+  const request = { tasks: [], schedules: [], stale: false, ...read }
+  return context.router.call(shard, 'read', request, deadlineOf(context, call))
+}
+
+/** The approximate size of a command, without the opaque part of a definition. */
+export const commandBytes = 128
+
+export function writeOf(
+  commands: readonly Command[],
+  bytes: number = commands.length * commandBytes,
+  returnTasks: readonly string[] = [],
+): WriteRequest {
+  return { commands: commands.map(commandToFields), bytes, returnTasks, returnSchedules: [] }
+}
+
+export type Accepted = Extract<Outcome, { ok: true }>
+
+export function isRefused(outcome: Outcome | undefined, code: ErrorCode): boolean {
+  return outcome?.ok === false && outcome.code === code
+}
+
+export function parseEtag(v: Violations, field: string, etag = ''): number | undefined {
+  if (etag === '') return undefined
+  const version = versionOfEtag(etag)
+  if (version === undefined) v.add(field, 'is not an etag that this service gave out')
+  return version
+}
+
+/** The fields that make a command conditional and idempotent. `kind` goes into the stored hash. */
+export function guardsOf(
+  context: ServiceContext,
+  v: Violations,
+  kind: string,
+  request: { readonly requestId: string; readonly etag?: string },
+): { readonly expectedVersion: number; readonly requestHash: number } {
+  const requestId = checkRequestId(v, request.requestId)
+  const requestHash = hashOf(context, kind, requestId, contentBits(request))
+  return { expectedVersion: parseEtag(v, 'etag', request.etag) ?? 0, requestHash }
+}
+
+/**
+ * The idempotency hash: the request id in the low 32 bits and the content (`contentBits`) above, so
+ * that the machine can tell a retry from a reused id. Without a request id every call gets a random
+ * hash, which only the engine's own retries share.
+ */
+export function hashOf(
+  { random }: ServiceContext,
+  kind: string,
+  requestId: string,
+  content: number,
+): number {
+  if (requestId === '') return random(1, 2 ** 48)
+  return content * requestSpan + (hash53(`by ${kind} ${requestId}`) % requestSpan || 1)
 }

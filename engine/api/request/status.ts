@@ -1,4 +1,5 @@
-// Errors of the engine as rich gRPC statuses, and handlers that turn promises into answers.
+// The gRPC edge: engine errors as rich statuses, call deadlines, and adapters from promises to
+// grpc-js handlers.
 
 import {
   type handleServerStreamingCall,
@@ -23,8 +24,8 @@ import type { CallContext, Demand, Proof } from './context.ts'
 export type { Handler } from './methods.ts'
 
 /**
- * Answers one method with a stream, until the promise is settled or the caller has hung up. What
- * the caller says in the stream may need a role: `demand` throws without it.
+ * Serves a stream until the promise settles or the caller disconnects. `demand` authorizes the
+ * messages that the caller sends on it.
  */
 export type StreamHandler = (
   call: ServerWritableStream<never, object>,
@@ -32,7 +33,7 @@ export type StreamHandler = (
 ) => Promise<void>
 
 /** Domain of our ErrorInfo reasons. */
-export const errorDomain = 'schedd'
+const errorDomain = 'schedd'
 
 export function richStatusOf(error: unknown): RichStatus {
   if (!(error instanceof SchedulerError)) {
@@ -60,22 +61,19 @@ function serviceErrorOf(error: unknown): Partial<ServiceError> {
   const rich = richStatusOf(error)
   const metadata = new Metadata()
   metadata.set(statusDetailsKey, encodeStatus(rich))
-  const code = error instanceof SchedulerError ? errorTable[error.code].grpc : status.INTERNAL
-  return { code, details: rich.message, message: rich.message, metadata }
+  return { code: rich.code, details: rich.message, message: rich.message, metadata }
 }
 
 /** How long a call may take when its client named no deadline. */
 export const defaultDeadlineMs = 10_000
-/** No call takes longer than this, but those that wait for something. */
+/** The longest deadline of a call, long polls excepted. */
 export const deadlineMaxMs = 60_000
-/** Calls that wait take no longer than this: the longest wait, and time for its answer. */
+/** The longest deadline of a long poll: the longest wait, plus time for the reply. */
 export const waitMaxMs: number = apiLimits.waitMsMax + 10_000
-/** A call that waits keeps this much of its time for its answer. */
+/** A long poll reserves this much of its time for the reply. */
 export const answerMs = 500
 
-export type { CallContext }
-
-/** A call that has so much time from now on, whatever is done for it first. */
+/** Fixes the deadline of a call, counted from now. */
 export function callWithin(
   clock: Clock,
   timeoutMs: number,
@@ -84,10 +82,10 @@ export function callWithin(
   return { ...more, timeoutMs, untilMs: clock.monotonicMs() + timeoutMs }
 }
 
-export interface CallLimits {
+interface CallLimits {
   readonly clock: Clock
   readonly maxMs: number
-  /** Absent: nobody has to show anything. */
+  /** Absent without access control. */
   readonly proofOf?: ((call: ServerUnaryCall<unknown, unknown>) => Proof) | undefined
 }
 
@@ -113,7 +111,7 @@ export function unary<Q, A>(
   }
 }
 
-/** A stream that its handler ends: with OK, or with what it rejects with. */
+/** The stream ends when its handler does: with OK, or with the handler's error. */
 export function serverStream(
   handle: StreamHandler,
   onError: (path: string, error: unknown) => void,
@@ -129,13 +127,10 @@ export function serverStream(
   }
 }
 
-function timeLeftMs(
-  call: ServerUnaryCall<unknown, unknown>,
-  { clock, maxMs }: { readonly clock: Clock; readonly maxMs: number },
-): number {
+function timeLeftMs(call: ServerUnaryCall<unknown, unknown>, { clock, maxMs }: CallLimits): number {
   const deadline = call.getDeadline()
   const atMs = deadline instanceof Date ? deadline.getTime() : deadline
-  // A call that waits names its own time.
+  // A long poll has its timeout in the request.
   if (!Number.isFinite(atMs)) return maxMs > deadlineMaxMs ? maxMs : defaultDeadlineMs
   return Math.min(Math.max(1, atMs - clock.wallMs()), maxMs)
 }

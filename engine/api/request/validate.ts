@@ -1,5 +1,5 @@
-// Checks of what clients send: every violation names the field and how to mend it; all are reported
-// at once. Owns: the collector and the checks that several requests share.
+// Validation that several requests share. A violation names the field and the remedy, and all
+// violations of a request are reported together.
 
 import type { RandomInt } from '#base/prng'
 import type { BrokerKind } from '#engine/catalog/broker-kinds'
@@ -8,8 +8,8 @@ import { Violations } from '#engine/kernel/violations'
 import { durationMs, type WireTimestamp } from '#engine/kernel/wire-time'
 import { apiLimits, namePatterns } from '#proto'
 
-/** Where in its window a task is: by its name, or drawn. */
-export interface JitterSource {
+/** Decides a task's offset in its jitter window: a hash of the key, or a random draw. */
+interface JitterSource {
   readonly stableKey: string
   readonly random: RandomInt
 }
@@ -23,11 +23,9 @@ export interface InputContext {
   readonly latestMs?: number | undefined
   /** Absent: the task has no jitter of its own. */
   readonly jitter?: JitterSource
-  /** The template of a schedule's tasks: what is told of schedules may stand in it. */
-  readonly isTemplate?: boolean
-  /** The kind of a connection of the namespace, if there is one. Absent: nobody looks. */
+  /** Looks up the kind of a broker connection. Absent: connections are not checked. */
   readonly connections?: ((id: string) => BrokerKind | undefined) | undefined
-  /** What this node takes in. Absent: as by default. */
+  /** This node's limit. Absent: the default. */
   readonly payloadBytesMax?: number | undefined
 }
 
@@ -40,8 +38,16 @@ export function checkPayload(payload: Uint8Array, context: InputContext): void {
   violations.add(`${path}payload`, `has ${payload.length} bytes, at most ${max}: ${remedy}`)
 }
 
-/** Said of what a later version honours: refused by name, never ignored. */
-export const notYet = 'is not supported by this version yet; leave it out'
+export function tooMany(list: readonly unknown[], max: number): string {
+  return `has ${list.length} entries, at most ${max} are allowed`
+}
+
+/** Returns a required message field, or throws all violations so far. */
+export function required<T>(v: Violations, field: string, value: T | null | undefined): T {
+  if (value !== null && value !== undefined) return value
+  v.add(field, 'is required')
+  throw v.toError()
+}
 
 export interface Span {
   readonly unset: number
@@ -64,19 +70,12 @@ export function checkSpan(
 
 export function checkNamespace(v: Violations, field: string, value: string | undefined): string {
   if (value === undefined || value === '') return defaultNamespace
-  if (!namePatterns.namespace.test(value)) {
-    v.add(field, 'must be 1 to 63 of [a-z0-9-]')
-  }
+  if (!namePatterns.namespace.test(value)) v.add(field, 'must be 1 to 63 of [a-z0-9-]')
   return value
 }
 
-export function checkRequestId(
-  v: Violations,
-  value: string | undefined,
-  field: string = 'request_id',
-): string {
-  if (value === undefined || value === '') return ''
-  if (!namePatterns.requestId.test(value)) {
+export function checkRequestId(v: Violations, value = '', field = 'request_id'): string {
+  if (value !== '' && !namePatterns.requestId.test(value)) {
     v.add(field, 'must be 1 to 128 visible ASCII characters')
   }
   return value

@@ -1,31 +1,64 @@
-// Times of a schedule as they are shown: those that run and those that are left out, with what is
-// to be known of each.
-// Owns: MatchingTime.  Does not: compute (schedule/).
+// ListScheduleMatchingTimes: a preview of a schedule's times, those that run and those that are
+// skipped, with local time and daylight saving notes.
 
-import { toTimestamp, type WireTimestamp } from '#engine/kernel/wire-time'
-import { zoneOf } from '#engine/schedule/index'
+import { Violations } from '#engine/kernel/violations'
+import { durationMs, timestampMs, toTimestamp } from '#engine/kernel/wire-time'
+import { jitterMs, tzdataVersion, zoneOf } from '#engine/schedule/index'
 import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
+import { joinKey } from '#machine'
+import { apiLimits } from '#proto'
+import type { RequestOf } from '../request/methods.ts'
+import { checkDuration, checkRange } from '../request/policy-input.ts'
+import { checkNamespace } from '../request/validate.ts'
+import { jitterRange } from '../tasks/task-extras.ts'
+import { readSchedule, type ScheduleMethods } from './schedule-calls.ts'
+import { timesOfSpec } from './schedule-input.ts'
 
-export interface MatchingTime {
-  readonly nominalTime: WireTimestamp | null
-  readonly localTime: string
-  readonly runTime: WireTimestamp | null
-  readonly skipReason: string
-  readonly note: string
+type Jitter = ((nominalMs: number) => number) | undefined
+
+export const matchingTimeMethods: ScheduleMethods = {
+  async ListScheduleMatchingTimes(context, request, call) {
+    const v = new Violations()
+    const { scheduleId, spec } = request
+    const namespace = checkNamespace(v, 'namespace', request.namespace)
+    const count = request.count || apiLimits.matchingTimesDefault
+    checkRange({ v, field: 'count' }, count, { min: 1, max: apiLimits.matchingTimesMax })
+    if ((scheduleId === '') === (spec === null)) {
+      v.add('schedule_id', 'give the id of a saved schedule, or a spec; one of the two')
+    }
+    checkDuration({ v, field: 'jitter.max' }, request.jitter?.max, jitterRange)
+    v.check()
+    const fromMs = timestampMs(request.startTime) ?? context.clock.wallMs()
+    const untilMs = timestampMs(request.endTime) ?? Infinity
+    const times =
+      spec === null
+        ? context.cache.timesOf((await readSchedule(context, request, call)).schedule)
+        : timesOfSpec(context, joinKey(namespace, 'unsaved'), spec, 'spec')
+    const found = matchingTimes(times, { fromMs, untilMs, count }, requestedJitter(request))
+    return { ...found, tzdataVersion }
+  },
+}
+
+function requestedJitter(request: RequestOf<'ListScheduleMatchingTimes'>): Jitter {
+  const maxMs = durationMs(request.jitter?.max) ?? 0
+  if (maxMs === 0) return undefined
+  const seed = joinKey(request.namespace, request.scheduleId)
+  const isRandom = request.jitter?.mode === 'JITTER_MODE_RANDOM'
+  // A random offset is drawn at run time: this one is only an example.
+  return (nominalMs) => jitterMs(seed, isRandom ? nominalMs : 0, maxMs)
 }
 
 export function matchingTimes(
-  { evaluator, stored }: ScheduleTimes,
-  wanted: {
-    readonly fromMs: number
-    readonly untilMs: number
-    readonly count: number
-    readonly jitter: ((nominalMs: number) => number) | undefined
-  },
-): { readonly times: MatchingTime[]; readonly endReached: boolean } {
-  const { fromMs, untilMs, count, jitter } = wanted
+  source: ScheduleTimes,
+  range: { readonly fromMs: number; readonly untilMs: number; readonly count: number },
+  requested?: Jitter,
+): { readonly times: object[]; readonly endReached: boolean } {
+  const { evaluator, stored } = source
+  const { fromMs, untilMs, count } = range
+  const own: Jitter = stored.jitter.maxMs > 0 ? (ms) => source.jitterMs(ms) : undefined
+  const jitter = requested ?? own
   const zone = stored.message.spec?.timeZone || 'UTC'
-  const times: MatchingTime[] = []
+  const times: object[] = []
   const add = (timeMs: number, skipReason: string): void => {
     const runs = skipReason === 'UNSPECIFIED' && jitter !== undefined
     times.push({
@@ -37,7 +70,6 @@ export function matchingTimes(
     })
   }
   let afterMs = fromMs - 1
-  let endReached = false
   while (times.length < count) {
     const nextMs = evaluator.next(afterMs)
     const boundMs = Math.min(nextMs ?? Infinity, untilMs)
@@ -46,18 +78,15 @@ export function matchingTimes(
       const left = evaluator.skippedBetween(afterMs + 1, boundMs, count - times.length)
       for (const { timeMs, reason } of left) if (times.length < count) add(timeMs, reason)
     }
-    if (nextMs === undefined || nextMs >= untilMs) {
-      endReached = true
-      break
-    }
+    if (nextMs === undefined || nextMs >= untilMs) return { times, endReached: true }
     if (times.length < count) add(nextMs, 'UNSPECIFIED')
     afterMs = nextMs
   }
-  return { times, endReached }
+  return { times, endReached: false }
 }
 
 /** `2027-03-28T03:00:00+02:00[Europe/Berlin]`. */
-export function localTime(timeMs: number, zoneName: string): string {
+function localTime(timeMs: number, zoneName: string): string {
   const { offset } = zoneOf(zoneName).at(Math.floor(timeMs / 1000))
   const wall = new Date(timeMs + offset * 1000).toISOString().replace(/\.000Z$|Z$/, '')
   return `${wall}${offsetText(offset)}[${zoneName}]`
@@ -70,7 +99,7 @@ function offsetText(offset: number): string {
   return `${offset < 0 ? '-' : '+'}${text}`
 }
 
-/** What the rules know of it; else whether the wall clock shows this time twice. */
+/** The evaluator's note, or else whether the wall clock shows this time twice. */
 function noteOf(timeMs: number, zoneName: string, known: string): string {
   if (known !== '') return known
   const second = Math.floor(timeMs / 1000)

@@ -1,213 +1,146 @@
-// ScheduleService, what drives schedules: pause, resume, trigger.
-// Owns: what a resumption releases, and what a manual run is told as.  Does not: change
-// definitions (schedule-service.ts), backfill (schedule-backfill.ts).
+// ScheduleService methods that control a schedule: pause, resume, and trigger a manual run.
 
 import { afterWrite, SchedulerError } from '#engine/kernel/errors'
-import { contentBits } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
-import { timestampMs } from '#engine/kernel/wire-time'
+import { timestampMs, type WireTimestamp } from '#engine/kernel/wire-time'
 import { planStep } from '#engine/scheduler/schedules/schedule-steps'
 import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 import { taskToWire } from '#engine/shard/task-output'
-import { lifeOf, occurrenceKey, type ScheduleRecord, splitKey } from '#machine'
-import { apiLimits, type MessageOutputs } from '#proto'
-import { checkText } from '../request/policy-input.ts'
-import type { CallContext } from '../request/status.ts'
-import { checkRequestId } from '../request/validate.ts'
-import { checkEtag, commandBytes, hashOf } from '../tasks/task-calls.ts'
-import { checkOverrides, type Overrides, withOverrides } from '../tasks/task-overrides.ts'
 import {
-  accepted,
+  type Command,
+  idOf,
+  lifeOf,
+  occurrenceKey,
+  type SchedulePolicy,
+  type ScheduleRecord,
+} from '#machine'
+import { apiLimits, type MessageOutputs } from '#proto'
+import type { ShardContext } from '../request/context.ts'
+import { checkText } from '../request/policy-input.ts'
+import { guardsOf } from '../request/shard-calls.ts'
+import { admitOverrides, withOverrides } from '../tasks/task-overrides.ts'
+import {
+  changed,
+  locateSchedule,
   notFound,
+  readRun,
+  readSchedule,
   type ReadSchedule,
-  type ScheduleCalls,
+  type ScheduleMethods,
+  scheduleReply,
+  tryTimesOf,
   waitingTask,
+  writeSchedule,
 } from './schedule-calls.ts'
 
 type OverlapName = MessageOutputs['TriggerScheduleRequest']['overlapPolicy']
-type Overlap = ReturnType<typeof lifeOf>['policy']['overlap']
+export type Overlap = SchedulePolicy['overlap']
 
-/** Times that a preview of a resumption looks at. */
+/** Times that the preview of a resumption examines. */
 const previewLooksMax = 20_000
 
-export class ScheduleActions {
-  private readonly calls: ScheduleCalls
-
-  constructor(calls: ScheduleCalls) {
-    this.calls = calls
-  }
-
-  async pause(request: MessageOutputs['PauseScheduleRequest'], call: CallContext): Promise<object> {
+export const scheduleActionMethods: ScheduleMethods = {
+  async PauseSchedule(context, request, call) {
     const v = new Violations()
-    const place = this.calls.place(v, request)
-    const requestId = checkRequestId(v, request.requestId)
-    const etag = checkEtag(v, 'etag', request.etag)
+    const name = locateSchedule(context, v, request)
+    const guards = guardsOf(context, v, 'pauseSchedule', request)
     checkText({ v, field: 'reason' }, request.reason, apiLimits.reasonCharsMax)
-    const untilMs = timestampMs(request.until) ?? 0
-    if (untilMs !== 0 && untilMs <= this.calls.nowMs) {
-      v.add('until', 'lies in the past; give a time to come, or leave it unset')
-    }
+    const pause = { reason: request.reason, by: '', untilMs: pauseEndOf(context, v, request.until) }
     v.check()
-    const { outcome, schedule, answer } = await this.calls.write(place, call, {
-      type: 'PauseSchedule',
-      key: place.key,
-      expectedVersion: etag ?? 0,
-      reason: request.reason,
-      by: '',
-      untilMs,
-      requestHash: hashOf(this.calls.context, 'pauseSchedule', requestId, contentBits(request)),
-    })
-    accepted(outcome, place.key)
-    if (schedule === undefined) throw notFound(place.key)
-    const { clockMs } = answer
-    const told = this.calls.told(place, { schedule, clockMs, full: false }, call)
-    return { schedule: await afterWrite(told) }
-  }
+    const command = { type: 'PauseSchedule', key: name.key, ...guards, ...pause } as const
+    const paused = changed(await writeSchedule(context, name, command, call))
+    return { schedule: await afterWrite(scheduleReply(context, paused, false, call)) }
+  },
 
-  async resume(
-    request: MessageOutputs['ResumeScheduleRequest'],
-    call: CallContext,
-  ): Promise<object> {
+  async ResumeSchedule(context, request, call) {
     const v = new Violations()
-    const requestId = checkRequestId(v, request.requestId)
-    const etag = checkEtag(v, 'etag', request.etag)
+    const guards = guardsOf(context, v, 'resumeSchedule', request)
     v.check()
-    const read = await this.calls.read(request, call)
-    const { nowMs } = this.calls
-    const releasedCount = this.released(read.schedule, { nowMs, catchUp: request.catchUp })
+    const read = await readSchedule(context, request, call)
+    const resume = { atMs: context.clock.wallMs(), catchUp: request.catchUp, isManual: true }
+    const times = request.catchUp ? tryTimesOf(context, read.schedule) : undefined
+    const releasedCount = released(read.schedule, times, resume.atMs)
     if (request.validateOnly) {
-      const told = await this.calls.told(read, { ...read, full: false }, call)
-      return { schedule: told, releasedCount }
+      return { schedule: await scheduleReply(context, read, false, call), releasedCount }
     }
-    const { outcome, schedule, answer } = await this.calls.write(read, call, {
-      type: 'ResumeSchedule',
-      key: read.key,
-      expectedVersion: etag ?? 0,
-      atMs: nowMs,
-      catchUp: request.catchUp,
-      isManual: true,
-      requestHash: hashOf(this.calls.context, 'resumeSchedule', requestId, contentBits(request)),
-    })
-    const { repeated } = accepted(outcome, read.key)
-    if (schedule === undefined) throw notFound(read.key)
-    const { clockMs } = answer
-    return {
-      schedule: await afterWrite(this.calls.told(read, { schedule, clockMs, full: false }, call)),
-      releasedCount: repeated ? 0 : releasedCount,
-    }
-  }
+    const command = { type: 'ResumeSchedule', key: read.key, ...guards, ...resume } as const
+    const resumed = changed(await writeSchedule(context, read, command, call))
+    const schedule = await afterWrite(scheduleReply(context, resumed, false, call))
+    return { schedule, releasedCount: resumed.outcome.repeated ? 0 : releasedCount }
+  },
 
-  /** Occurrences that run because the pause is over: those that wait, and those caught up with. */
-  private released(
-    schedule: ScheduleRecord,
-    of: { readonly nowMs: number; readonly catchUp: boolean },
-  ): number {
-    if (!schedule.paused) return 0
-    const { nowMs, catchUp } = of
-    const life = lifeOf(schedule)
-    const waiting = life.buffer.filter(
-      ({ source }) => source === 'SCHEDULE' || source === 'CATCHUP',
-    )
-    const times = catchUp ? this.calls.timesOf(schedule) : undefined
-    const runs = times === undefined ? 0 : runsOf(schedule, times, nowMs)
-    const { concurrentRunsMax, overlap, bufferMax } = life.policy
-    const room = Math.max(0, concurrentRunsMax - life.runningCount)
-    const isBuffering = overlap === 'BUFFER_ALL' || overlap === 'BUFFER_ONE'
-    const kept = isBuffering ? Math.min(waiting.length, bufferMax) : waiting.length
-    const bounds: Readonly<Record<Overlap, number>> = {
-      SKIP: Math.max(0, room - kept),
-      BUFFER_ONE: Math.max(0, room + 1 - kept),
-      BUFFER_ALL: Math.max(0, room + bufferMax - kept),
-      CANCEL_OTHER: room + concurrentRunsMax,
-      TERMINATE_OTHER: Infinity,
-      ALLOW_ALL: Infinity,
-    }
-    return kept + Math.min(runs, bounds[overlap])
-  }
-
-  async trigger(
-    request: MessageOutputs['TriggerScheduleRequest'],
-    call: CallContext,
-  ): Promise<object> {
+  async TriggerSchedule(context, request, call) {
     const v = new Violations()
-    const place = this.calls.place(v, request)
-    const requestId = checkRequestId(v, request.requestId)
+    const { namespace, key, shard } = locateSchedule(context, v, request)
+    const { requestHash } = guardsOf(context, v, 'triggerSchedule', request)
     const { overrides } = request
-    if (overrides !== null) {
-      const { defaults } = this.calls.context
-      const connections = await defaults.connectionsFor(place.namespace, overrides.target, call)
-      const world = { nowMs: 0, connections, payloadBytesMax: defaults.payloadBytesMax }
-      checkOverrides(overrides, { violations: v, path: 'overrides.', ...world })
-    }
-    const { nowMs } = this.calls
+    const nowMs = context.clock.wallMs()
     const nominalMs = timestampMs(request.nominalTime)
     if (nominalMs !== undefined && !(nominalMs > 0 && nominalMs < nowMs + apiLimits.horizonMs)) {
       v.add('nominal_time', 'must be a time after 1970, at most ten years ahead')
     }
-    v.check()
-    await this.prepareQueue(place.namespace, overrides, call)
-    const requestHash = hashOf(
-      this.calls.context,
-      'triggerSchedule',
-      requestId,
-      contentBits(request),
-    )
-    const read = await this.calls.read(request, call)
-    const definition =
-      overrides === null ? undefined : withOverrides(read.schedule.template, overrides)
-    const { outcome, schedule } = await this.calls.write(
-      read,
-      call,
-      {
-        type: 'TriggerSchedule',
-        key: read.key,
-        // The template that the overrides were laid over.
-        expectedVersion: definition === undefined ? 0 : read.schedule.version,
-        source: 'MANUAL',
-        runs: [{ nominalMs: nominalMs ?? nowMs, fireAtMs: nowMs }],
-        isExact: nominalMs !== undefined,
-        overlap: overlapOf(request.overlapPolicy),
-        definition,
-        requestHash,
-      },
-      commandBytes + (definition?.spec.length ?? 0),
-    )
-    const { runs = [], repeated } = accepted(outcome, read.key)
-    const [run] = runs
-    if (run === undefined || schedule === undefined) throw notFound(read.key)
-    if (run.answer === 'EXISTS' && !repeated) throw alreadyRan(read, run.nominalMs)
-    return { task: await afterWrite(this.toldRun({ ...read, schedule }, run.nominalMs, call)) }
-  }
+    await admitOverrides(context, v, { namespace, overrides }, call)
+    const read = await readSchedule(context, request, call)
+    const command: Command = {
+      type: 'TriggerSchedule',
+      key,
+      // Overrides are valid only for the template that they were applied to.
+      expectedVersion: overrides === null ? 0 : read.schedule.version,
+      source: 'MANUAL',
+      runs: [{ nominalMs: nominalMs ?? nowMs, fireAtMs: nowMs }],
+      isExact: nominalMs !== undefined,
+      overlap: overlapOf(request.overlapPolicy),
+      definition: overrides === null ? undefined : withOverrides(read.schedule.template, overrides),
+      requestHash,
+    }
+    const { outcome, schedule } = changed(await writeSchedule(context, read, command, call))
+    const run = outcome.runs?.[0]
+    if (run === undefined) throw notFound(key)
+    if (run.answer === 'EXISTS' && !outcome.repeated) throw alreadyRan(read, run.nominalMs)
+    const waiting = lifeOf(schedule).buffer.find((one) => one.nominalMs === run.nominalMs)
+    const found = await afterWrite(readRun(context, read, run.nominalMs, call))
+    const task = found ?? (waiting && waitingTask(schedule, waiting))
+    if (task === undefined) throw alreadyRan(read, run.nominalMs)
+    return { task: taskToWire(task, { shard, clockMs: read.clockMs, full: true }) }
+  },
+}
 
-  private async toldRun(read: ReadSchedule, nominalMs: number, call: CallContext): Promise<object> {
-    const { schedule, shard } = read
-    const key = occurrenceKey(schedule.key, nominalMs)
-    const found = await this.calls.readTask(read, key, call)
-    const waiting = lifeOf(schedule).buffer.find((one) => one.nominalMs === nominalMs)
-    const task = found ?? (waiting === undefined ? undefined : waitingTask(schedule, waiting))
-    if (task === undefined) throw alreadyRan(read, nominalMs)
-    return taskToWire(task, { shard, clockMs: read.clockMs, full: true })
+/** 0: the pause lasts until the schedule is resumed. */
+export function pauseEndOf(context: ShardContext, v: Violations, at: WireTimestamp | null): number {
+  const untilMs = timestampMs(at) ?? 0
+  if (untilMs !== 0 && untilMs <= context.clock.wallMs()) {
+    v.add('until', 'lies in the past; give a time to come, or leave it unset')
   }
+  return untilMs
+}
 
-  /** A queue that the overrides name has to be there. */
-  async prepareQueue(
-    namespace: string,
-    overrides: Overrides | null,
-    call: CallContext,
-  ): Promise<void> {
-    const queue = overrides?.queue ?? ''
-    if (queue === '') return
-    const { defaults } = this.calls.context
-    await defaults.prepare([{ namespace, queue }], call)
-    const v = new Violations()
-    defaults.inherit({}, { namespace, queue }, { v, path: 'overrides.' })
-    v.check()
-    defaults.checkOpen([{ namespace, queue }])
+/** Counts the runs that a resumption releases: buffered ones and, given `times`, missed ones. */
+function released(
+  schedule: ScheduleRecord,
+  times: ScheduleTimes | undefined,
+  nowMs: number,
+): number {
+  if (!schedule.paused) return 0
+  const life = lifeOf(schedule)
+  const waiting = life.buffer.filter(({ source }) => source === 'SCHEDULE' || source === 'CATCHUP')
+  const runs = times === undefined ? 0 : runsOf(schedule, times, nowMs)
+  const { concurrentRunsMax, overlap, bufferMax } = life.policy
+  const room = Math.max(0, concurrentRunsMax - life.runningCount)
+  const isBuffering = overlap === 'BUFFER_ALL' || overlap === 'BUFFER_ONE'
+  const buffered = isBuffering ? Math.min(waiting.length, bufferMax) : waiting.length
+  const bounds: Readonly<Record<Overlap, number>> = {
+    SKIP: Math.max(0, room - buffered),
+    BUFFER_ONE: Math.max(0, room + 1 - buffered),
+    BUFFER_ALL: Math.max(0, room + bufferMax - buffered),
+    CANCEL_OTHER: room + concurrentRunsMax,
+    TERMINATE_OTHER: Infinity,
+    ALLOW_ALL: Infinity,
   }
+  return buffered + Math.min(runs, bounds[overlap])
 }
 
 function alreadyRan({ key }: ReadSchedule, nominalMs: number): SchedulerError {
-  const task = splitKey(occurrenceKey(key, nominalMs)).id
+  const task = idOf(occurrenceKey(key, nominalMs))
   return new SchedulerError(
     'TASK_EXISTS',
     `there is a task of this time already: ${task}; choose another nominal_time, or leave it unset`,

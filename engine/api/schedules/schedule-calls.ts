@@ -1,18 +1,13 @@
-// What the methods of ScheduleService share: the way to a schedule's shard, what its answers mean,
-// and schedules as they are told.
-// Owns: refusals as errors.  Does not: know any method.
+// Reads and writes of a schedule at its shard, and the shard's outcomes as replies and errors.
 
-import type { GroupId } from '#base/brand'
 import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
-import type { WriteAnswer } from '#engine/scheduler/local-shard'
 import {
   ScheduleCache,
   type ScheduleTimes,
-  sourcesOf,
   type TimeSources,
 } from '#engine/scheduler/schedules/schedule-times'
-import { commandToFields } from '#engine/shard/codec/command-codec'
+import type { ScheduleMessage } from '#engine/shard/codec/schedule-spec'
 import { etagOf } from '#engine/shard/task-output'
 import {
   type BufferedRun,
@@ -20,166 +15,151 @@ import {
   lifeOf,
   occurrenceKey,
   type Outcome,
+  type RunOrigin,
   type ScheduleRecord,
+  taskAsMade,
+  type TaskDefinition,
   type TaskRecord,
 } from '#machine'
-import { namePatterns, shardOf } from '#proto'
-import type { ResourceContext } from '../request/resource-calls.ts'
-import type { CallContext } from '../request/status.ts'
+import { namePatterns } from '#proto'
+import type { CallContext, ServiceContext, ShardContext } from '../request/context.ts'
+import type { Methods } from '../request/methods.ts'
+import {
+  type Accepted,
+  commandBytes,
+  deadlineOf,
+  isStale,
+  locate,
+  type Located,
+  readShard,
+  writeOf,
+} from '../request/shard-calls.ts'
 import { checkNamespace } from '../request/validate.ts'
-import { type Accepted, commandBytes, inFlight, type ServiceContext } from '../tasks/task-calls.ts'
 import { scheduleToWire } from './schedule-output.ts'
 
-export interface ScheduleName {
-  readonly namespace?: string
-  readonly scheduleId?: string
+export interface TimesContext extends ShardContext {
+  readonly cache: ScheduleCache
 }
 
-export interface LocatedSchedule {
-  readonly namespace: string
-  readonly id: string
-  readonly key: string
-  readonly shard: GroupId
+export interface ScheduleContext extends ServiceContext, TimesContext {
+  readonly sources: TimeSources
+  /** A schedule submitted as COMPLETED stays so, whatever its times are. For ApplyResources. */
+  readonly keepsCompleted: boolean
 }
 
-export interface ReadSchedule extends LocatedSchedule {
+export type ScheduleMethods = Methods<'ScheduleService', ScheduleContext>
+
+type Name = Pick<ScheduleMessage, 'namespace' | 'scheduleId'>
+
+export interface ReadSchedule extends Located {
   readonly schedule: ScheduleRecord
   readonly clockMs: number
 }
 
-export interface Written {
+export interface WrittenSchedule extends Omit<ReadSchedule, 'schedule'> {
   readonly outcome: Outcome | undefined
   readonly schedule: ScheduleRecord | undefined
-  readonly answer: WriteAnswer
 }
 
-export class ScheduleCalls {
-  readonly context: ServiceContext
-  readonly resources: ResourceContext
-  readonly sources: TimeSources
-  private readonly cache: ScheduleCache
-
-  constructor(context: ServiceContext, resources: ResourceContext) {
-    this.context = context
-    this.resources = resources
-    this.sources = sourcesOf(() => resources.view, context.random)
-    this.cache = new ScheduleCache(this.sources)
+/** The caller throws the violations. */
+export function locateSchedule(context: ShardContext, v: Violations, name: Name, at = ''): Located {
+  const namespace = checkNamespace(v, `${at}namespace`, name.namespace)
+  if (!namePatterns.scheduleId.test(name.scheduleId)) {
+    v.add(`${at}schedule_id`, 'must be 1 to 160 of [A-Za-z0-9_.:~-]')
   }
+  return locate(context, namespace, name.scheduleId)
+}
 
-  get nowMs(): number {
-    return this.context.clock.wallMs()
+export async function readSchedule(
+  context: ShardContext,
+  request: Name & { readonly consistency?: string },
+  call: CallContext,
+): Promise<ReadSchedule> {
+  const v = new Violations()
+  const name = locateSchedule(context, v, request)
+  v.check()
+  const found = await tryReadSchedule(context, name, call, isStale(request))
+  if (found === undefined) throw notFound(name.key)
+  return found
+}
+
+export async function tryReadSchedule(
+  context: ShardContext,
+  name: Located,
+  call: CallContext,
+  stale = false,
+): Promise<ReadSchedule | undefined> {
+  const read = { schedules: [name.key], stale }
+  const { schedules, clockMs } = await readShard(context, name.shard, read, call)
+  return schedules[0] && { ...name, schedule: schedules[0], clockMs }
+}
+
+/** The task of one occurrence. */
+export async function readRun(
+  context: ShardContext,
+  { shard, key }: Located,
+  nominalMs: number,
+  call: CallContext,
+): Promise<TaskRecord | undefined> {
+  const tasks = [occurrenceKey(key, nominalMs)]
+  return (await readShard(context, shard, { tasks }, call)).tasks[0]
+}
+
+export async function writeSchedule(
+  context: ShardContext,
+  name: Located,
+  command: Command,
+  call: CallContext,
+): Promise<WrittenSchedule> {
+  const write = { ...writeOf([command], bytesOf(command)), returnSchedules: [name.key] }
+  const answer = await context.router.call(name.shard, 'write', write, deadlineOf(context, call))
+  const { outcomes, schedules, clockMs } = answer
+  return { ...name, outcome: outcomes[0], schedule: schedules[0], clockMs }
+}
+
+/** The approximate size of a command in the log. */
+function bytesOf(command: Command): number {
+  const runBytes = 24
+  if (command.type === 'StepSchedule') return commandBytes + command.step.items.length * runBytes
+  if (command.type === 'TriggerSchedule') {
+    return commandBytes + (command.definition?.spec.length ?? 0) + command.runs.length * runBytes
   }
+  if (command.type !== 'DefineSchedule') return commandBytes
+  const specBytes = command.spec.length + command.template.spec.length + command.skippedSpec.length
+  return 512 + specBytes + (command.step?.items.length ?? 0) * runBytes
+}
 
-  /** Checked; the violations are the caller's to throw. */
-  place(v: Violations, name: ScheduleName, path = ''): LocatedSchedule {
-    const namespace = checkNamespace(v, `${path}namespace`, name.namespace)
-    const id = name.scheduleId ?? ''
-    if (!namePatterns.scheduleId.test(id)) {
-      v.add(`${path}schedule_id`, 'must be 1 to 160 of [A-Za-z0-9_.:~-]')
-    }
-    const shard = shardOf(namespace, id, this.context.shardCount()) as GroupId
-    return { namespace, id, key: `${namespace}/${id}`, shard }
-  }
-
-  deadlineMs(call: CallContext): number {
-    return call.untilMs ?? this.context.clock.monotonicMs() + call.timeoutMs
-  }
-
-  async read(
-    name: ScheduleName & { readonly consistency?: string },
-    call: CallContext,
-  ): Promise<ReadSchedule> {
-    const v = new Violations()
-    const place = this.place(v, name)
-    v.check()
-    const found = await this.tryRead(place, call, name.consistency === 'READ_CONSISTENCY_STALE')
-    if (found === undefined) throw notFound(place.key)
-    return found
-  }
-
-  async tryRead(
-    place: LocatedSchedule,
-    call: CallContext,
-    stale = false,
-  ): Promise<ReadSchedule | undefined> {
-    const request = { tasks: [], schedules: [place.key], stale }
-    const { router } = this.context
-    const answer = await router.read(place.shard, request, this.deadlineMs(call))
-    const schedule = answer.schedules[0]
-    return schedule === undefined ? undefined : { ...place, schedule, clockMs: answer.clockMs }
-  }
-
-  async readTask(
-    place: LocatedSchedule,
-    key: string,
-    call: CallContext,
-  ): Promise<TaskRecord | undefined> {
-    const request = { tasks: [key], schedules: [], stale: false }
-    const { router } = this.context
-    return (await router.read(place.shard, request, this.deadlineMs(call))).tasks[0]
-  }
-
-  async write(
-    place: LocatedSchedule,
-    call: CallContext,
-    command: Command,
-    bytes: number = commandBytes,
-  ): Promise<Written> {
-    const write = {
-      commands: [commandToFields(command)],
-      bytes,
-      returnTasks: [],
-      returnSchedules: [place.key],
-    }
-    const { router } = this.context
-    const answer = await router.write(place.shard, write, this.deadlineMs(call))
-    return { outcome: answer.outcomes[0], schedule: answer.schedules[0], answer }
-  }
-
-  /** Undefined: it can not be evaluated here, which explain tells of. */
-  timesOf(schedule: ScheduleRecord): ScheduleTimes | undefined {
-    try {
-      return this.cache.timesOf(schedule)
-    } catch {
-      return undefined
-    }
-  }
-
-  /** Throws what keeps it from being evaluated. */
-  timesOrError(schedule: ScheduleRecord): ScheduleTimes {
-    return this.cache.timesOf(schedule)
-  }
-
-  /** As it is told, with the state of its newest task. */
-  async told(
-    place: LocatedSchedule,
-    of: { readonly schedule: ScheduleRecord; readonly clockMs: number; readonly full: boolean },
-    call: CallContext,
-  ): Promise<object> {
-    const { schedule, clockMs, full } = of
-    const { lastTaskMs } = lifeOf(schedule)
-    const lastTask =
-      lastTaskMs === 0
-        ? undefined
-        : await this.readTask(place, occurrenceKey(schedule.key, lastTaskMs), call)
-    const times = this.timesOf(schedule)
-    return scheduleToWire(schedule, { shard: place.shard, clockMs, full, times, lastTask })
-  }
-
-  /** The attempt that was under way when a command came. */
-  async inFlight(
-    place: LocatedSchedule,
-    outcome: Accepted,
-    call: CallContext,
-  ): Promise<object | null> {
-    const { inFlightAttempt, inFlightTask } = outcome
-    if (inFlightAttempt === undefined || inFlightTask === undefined) return null
-    return inFlight(await this.readTask(place, inFlightTask, call), inFlightAttempt)
+/** Undefined: this node can not evaluate the schedule. ExplainSchedule says why. */
+export function tryTimesOf({ cache }: TimesContext, of: ScheduleRecord): ScheduleTimes | undefined {
+  try {
+    return cache.timesOf(of)
+  } catch {
+    return undefined
   }
 }
 
-/** The outcome if the machine accepted; its refusal as an error otherwise. */
-export function accepted(outcome: Outcome | undefined, key: string): Accepted {
+/** The Schedule message, with the state of its newest task. */
+export async function scheduleReply(
+  context: ScheduleContext,
+  read: ReadSchedule,
+  full: boolean,
+  call: CallContext,
+): Promise<object> {
+  const { schedule } = read
+  const { lastTaskMs } = lifeOf(schedule)
+  const lastTask = lastTaskMs === 0 ? undefined : await readRun(context, read, lastTaskMs, call)
+  return scheduleToWire(schedule, { ...read, full, times: tryTimesOf(context, schedule), lastTask })
+}
+
+/** The schedule after a write. Throws if the machine refused, or if it was deleted since. */
+export function changed(written: WrittenSchedule): ReadSchedule & { readonly outcome: Accepted } {
+  const outcome = accepted(written)
+  if (written.schedule === undefined) throw notFound(written.key)
+  return { ...written, schedule: written.schedule, outcome }
+}
+
+/** Throws the machine's refusal as an error. */
+export function accepted({ outcome, key }: WrittenSchedule): Accepted {
   if (outcome === undefined) throw new SchedulerError('INTERNAL', 'the shard gave no outcome')
   if (outcome.ok) return outcome
   const { code, version } = outcome
@@ -200,44 +180,22 @@ export function notFound(key: string): SchedulerError {
   })
 }
 
-/** A run that waits has no record yet: this is what it will be. */
+/** The record that a buffered run will have. */
 export function waitingTask(schedule: ScheduleRecord, run: BufferedRun): TaskRecord {
-  const { nominalMs, fireAtMs, source, missedCount, firstMissedMs, definition } = run
-  return occurrenceTask(schedule, nominalMs, {
-    state: 'PENDING',
-    nextAttemptAtMs: fireAtMs,
-    definition: { ...(definition ?? schedule.template), fireAtMs },
-    source: { source, missedCount, firstMissedMs, skipReason: 'NONE' },
-  })
+  const { nominalMs, fireAtMs, source, missedCount, firstMissedMs } = run
+  const definition = { ...(run.definition ?? schedule.template), fireAtMs }
+  const origin = { source, missedCount, firstMissedMs, skipReason: 'NONE' } as const
+  return occurrenceTask(schedule, nominalMs, definition, origin)
 }
 
-/** The record that an occurrence has, or will have. */
+/** A pending task for an occurrence that has no record. */
 export function occurrenceTask(
-  schedule: ScheduleRecord,
+  { key, number, updatedAtMs }: ScheduleRecord,
   nominalMs: number,
-  of: Pick<TaskRecord, 'state' | 'nextAttemptAtMs' | 'definition'> & {
-    readonly source: Omit<
-      NonNullable<NonNullable<TaskRecord['origin']>['run']>,
-      'scheduleNumber' | 'times'
-    >
-    readonly endedAtMs?: number
-  },
+  definition: TaskDefinition,
+  source: Omit<RunOrigin, 'scheduleNumber' | 'times'>,
 ): TaskRecord {
-  const { source, endedAtMs = 0, ...rest } = of
-  const { key, number, updatedAtMs } = schedule
-  return {
-    ...rest,
-    key: occurrenceKey(key, nominalMs),
-    number: 0,
-    version: 1,
-    createdAtMs: updatedAtMs,
-    updatedAtMs,
-    attemptCount: 0,
-    lease: undefined,
-    attempts: [],
-    endedAtMs,
-    endReason: of.state === 'SKIPPED' ? 'SKIPPED' : 'NONE',
-    requests: [],
-    origin: { scheduleKey: key, nominalMs, run: { ...source, scheduleNumber: number } },
-  }
+  const origin = { scheduleKey: key, nominalMs, run: { ...source, scheduleNumber: number } }
+  const task = { key: occurrenceKey(key, nominalMs), definition, requests: [], origin }
+  return taskAsMade(task, { number: 0, atMs: updatedAtMs })
 }

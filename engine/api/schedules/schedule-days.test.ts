@@ -5,9 +5,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { timestampMs, type WireTimestamp } from '#engine/kernel/wire-time'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
+import { iso } from '../tasks/task-explain.ts'
 import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { make, start, type Told } from '../testing/schedule-requests.ts'
-import { iso } from './schedule-summary.ts'
 
 const day = { every: { seconds: '86400' }, anchor: 'INTERVAL_ANCHOR_START' }
 // Two days before the clocks go forward in Berlin.

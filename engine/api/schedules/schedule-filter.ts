@@ -1,34 +1,22 @@
-// Which schedules a ScheduleFilter means: of lists, counts and operations on many.
-// Owns: its checks and the predicate.  Does not: look for schedules (schedule-reads.ts,
-// api/schedules/bulk-schedules.ts).
+// Validates a ScheduleFilter and compiles it to a predicate, for lists, counts and bulk operations.
 
 import { labelsMatch, parseSelector } from '#engine/kernel/label-selector'
 import type { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
-import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { targetOf } from '#engine/shard/query/task-filter'
-import { lifeOf, type ScheduleRecord, splitKey } from '#machine'
+import { idOf, lifeOf, type ScheduleRecord } from '#machine'
 import type { MessageOutputs } from '#proto'
+import { type TimesContext, tryTimesOf } from './schedule-calls.ts'
 import { nextRunMs, stateOf } from './schedule-output.ts'
 
-export type ScheduleFilter = MessageOutputs['ScheduleFilter']
+type Filter = MessageOutputs['ScheduleFilter'] | null
 export type Match = (schedule: ScheduleRecord) => boolean
 
-export interface FilterContext {
-  readonly nowMs: number
-  /** Undefined: they can not be computed here. */
-  readonly timesOf: (schedule: ScheduleRecord) => ScheduleTimes | undefined
-}
-
-/** Null: all of them. */
-export function scheduleMatcher(
-  v: Violations,
-  filter: ScheduleFilter | null,
-  { nowMs, timesOf }: FilterContext,
-): Match {
+export function scheduleMatcher(context: TimesContext, v: Violations, filter: Filter): Match {
   if (filter === null) return () => true
+  const nowMs = context.clock.wallMs()
   const { states, scheduleIdPrefix, queues, target, minConsecutiveFailures } = filter
   const selector = parseSelector(v, 'filter.label_selector', filter.labelSelector)
   const fromMs = timestampMs(filter.nextRunFrom)
@@ -38,13 +26,9 @@ export function scheduleMatcher(
   if (overdueMs !== undefined && overdueMs < 0) v.add('filter.overdue_by', 'must not be negative')
   const checks: Match[] = []
   if (states.length > 0) checks.push((schedule) => states.includes(stateOf(schedule)))
-  if (scheduleIdPrefix !== '') {
-    checks.push(({ key }) => splitKey(key).id.startsWith(scheduleIdPrefix))
-  }
+  if (scheduleIdPrefix !== '') checks.push(({ key }) => idOf(key).startsWith(scheduleIdPrefix))
   if (queues.length > 0) checks.push(({ template }) => queues.includes(template.queue))
-  if (target !== '') {
-    checks.push(({ template }) => targetOf(decodeSpec(template.spec)) === target)
-  }
+  if (target !== '') checks.push(({ template }) => targetOf(decodeSpec(template.spec)) === target)
   if (selector.length > 0) {
     checks.push(({ spec }) => labelsMatch(selector, decodeSchedule(spec).message.labels))
   }
@@ -53,7 +37,7 @@ export function scheduleMatcher(
   }
   if (fromMs !== undefined || untilMs !== undefined) {
     checks.push((schedule) => {
-      const nextMs = nextRunMs(schedule, timesOf(schedule))
+      const nextMs = nextRunMs(schedule, tryTimesOf(context, schedule))
       return nextMs !== 0 && nextMs >= (fromMs ?? 0) && nextMs < (untilMs ?? Infinity)
     })
   }

@@ -1,27 +1,44 @@
-// What a client says of a schedule, checked, with the defaults filled in.
-// Owns: validation of schedules and their policies; what can not be honoured is refused by name.
-// Does not: check the template's task fields (task-input.ts) nor the times (schedule/spec.ts).
+// The parser of a schedule: validates it and its policies, and fills in the defaults.
+// The task template goes through tasks/task-input.ts, the times through schedule/spec.ts.
 
 import { raised, retentionsOf } from '#engine/catalog/retention'
 import { defaultQueue } from '#engine/kernel/default-names'
-import type { Violations } from '#engine/kernel/violations'
-import { durationMs, timestampMs, toDuration } from '#engine/kernel/wire-time'
+import type { FieldViolation } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
+import { durationMs, timestampMs, toDuration, type WireTimestamp } from '#engine/kernel/wire-time'
 import type { WireTask } from '#engine/kernel/wire-types'
 import { definitionFaults, SpecError } from '#engine/schedule/index'
+import { compiledOf, type ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 import {
-  compiledOf,
-  type ScheduleTimes,
-  type TimeSources,
-} from '#engine/scheduler/schedules/schedule-times'
-import type { ScheduleMessage, StoredSchedule } from '#engine/shard/codec/schedule-spec'
+  decodeSchedule,
+  keptDays,
+  type ScheduleMessage,
+  type StoredSchedule,
+} from '#engine/shard/codec/schedule-spec'
 import { decodeSpec, encodeSpec } from '#engine/shard/codec/task-spec'
-import type { ScheduleCallback, SchedulePolicy, TaskDefinition } from '#machine'
+import type { ScheduleCallback, SchedulePolicy, ScheduleRecord, TaskDefinition } from '#machine'
 import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
+import type { CallContext } from '../request/context.ts'
+import { camel } from '../request/field-mask.ts'
 import { checkLabels, checkMetadata } from '../request/label-input.ts'
-import { checkDuration, checkRange, checkRetention, checkText } from '../request/policy-input.ts'
+import {
+  checkDuration,
+  checkRange,
+  checkRetention,
+  checkText,
+  type Place,
+} from '../request/policy-input.ts'
+import { refresh } from '../request/resource-calls.ts'
 import { untilNextRun } from '../request/retry-input.ts'
-import type { TaskDefaults } from '../tasks/task-defaults.ts'
-import { definitionOf } from '../tasks/task-input.ts'
+import type { Located } from '../request/shard-calls.ts'
+import { type InputContext, tooMany } from '../request/validate.ts'
+import { connectionsOf } from '../tasks/message-input.ts'
+import { checkReferences, inherit, inputRules, resolveReferences } from '../tasks/task-defaults.ts'
+import { jitterRange } from '../tasks/task-extras.ts'
+import { callbacksOf, definitionOf, scheduleEvents } from '../tasks/task-input.ts'
+import { addedSecrets } from '../tasks/webhook-references.ts'
+import type { ScheduleContext } from './schedule-calls.ts'
+import { currentOf } from './schedule-output.ts'
 
 export interface CheckedSchedule {
   readonly stored: StoredSchedule
@@ -31,62 +48,56 @@ export interface CheckedSchedule {
   readonly times: ScheduleTimes
 }
 
-export interface ScheduleContext extends TimeSources {
-  readonly v: Violations
-  /** `namespace/schedule_id`. */
-  readonly key: string
-  /** Its creation. */
-  readonly createdMs: number
-  readonly nowMs: number
-  readonly defaults: TaskDefaults
-  /** Whole days follow the wall clock (schedule-spec.ts). */
-  readonly localDays: boolean
-  /** What is there already, and stays as it was taken. */
-  readonly known?: ScheduleMessage | undefined
-}
-
 const noBytes = new Uint8Array(0)
 const path = 'schedule.'
+const templatePath = `${path}task_template.`
 
-/** Undefined: something was wrong, and is among the violations. */
-export function checkSchedule(
-  given: ScheduleMessage,
+/** `before`: the schedule that is being updated. Throws all violations. */
+export async function checkSchedule(
   context: ScheduleContext,
-): CheckedSchedule | undefined {
-  const { v, nowMs } = context
+  subject: Located & { readonly nowMs: number; readonly before?: ScheduleRecord },
+  given: ScheduleMessage,
+  call: CallContext,
+): Promise<CheckedSchedule> {
+  const { namespace, key, nowMs, before } = subject
+  // Whatever an update leaves unchanged was accepted before, and stays valid.
+  const known = before && currentOf(before)
   const message = withDefaults(given)
-  checkWords(message, context)
+  const own = message.taskTemplate ?? {}
+  const references = {
+    namespace,
+    queue: message.taskTemplate?.queue || defaultQueue,
+    connections: [own, message].flatMap(connectionsOf),
+    secrets: call.isApplied === true ? [] : addedSecrets(own, known?.taskTemplate),
+  }
+  await resolveReferences(context, [references], call)
+  if (missingCalendars(context, namespace, message).length > 0) await refresh(context, call)
+
+  const v = new Violations()
+  const rules = inputRules(context, namespace, known?.taskTemplate?.payload.length)
+  const input = { violations: v, path, nowMs, ...rules }
+  checkFields(message, input)
   checkPolicies(message, v)
-  checkCalendars(message, context)
-  const task = templateOf(message, context)
-  const { jitter: inherited, ...plain } = task
-  const { defaults, known } = context
-  const template = definitionOf(plain, {
-    violations: v,
-    path: `${path}task_template.`,
-    nowMs,
-    connections: defaults.connectionsOf(namespaceOf(context.key)),
-    payloadBytesMax: Math.max(defaults.payloadBytesMax, known?.taskTemplate?.payload.length ?? 0),
-  })
-  const callbacks = callbacksOf(message, context)
-  const jitter = message.jitter ?? inherited ?? null
-  checkDuration({ v, field: `${path}jitter.max` }, jitter?.max, {
-    min: 0,
-    max: apiLimits.jitterMsMax,
-  })
-  const anchorMs = timestampMs(message.spec?.startTime) ?? context.createdMs
+  checkCalendars(context, v, namespace, message)
+  checkReferences(context, references, { violations: v, path: templatePath })
+  const { jitter: inherited, ...task } = inherit(context, namespace, templateOf(message))
+  const template = definitionOf(task, { ...input, path: templatePath })
+  const callbacks = scheduleCallbacks(message, input)
+  const jitter = message.jitter ?? inherited
+  checkDuration({ v, field: `${path}jitter.max` }, jitter?.max, jitterRange)
+  const unchangedDays = before && keptDays(decodeSchedule(before.spec), given.spec)
   const stored: StoredSchedule = {
     message: withoutPayload(message),
-    anchorMs,
+    anchorMs: timestampMs(message.spec?.startTime) ?? before?.createdAtMs ?? nowMs,
     jitter: {
       maxMs: Math.max(0, durationMs(jitter?.max) ?? 0),
       isRandom: jitter?.mode === 'JITTER_MODE_RANDOM',
     },
-    localDays: context.localDays,
+    // An older node that came to lead the shard would not count local days (TOPOLOGY-17).
+    localDays: unchangedDays ?? context.router.hasNews,
   }
-  const times = compile(stored, context)
-  if (v.any || times === undefined) return undefined
-  const words = decodeSpec(template.spec)
+  const times = compile(context, { v, field: `${path}spec` }, { key, stored }, known?.spec)
+  const content = decodeSpec(template.spec)
   const holdsUp = message.overlapPolicy !== 'OVERLAP_POLICY_ALLOW_ALL'
   const nextMs = (): number[] => times.evaluator.preview(nowMs, apiLimits.nextTimesCount)
   const isOpen = holdsUp && !task.retryPolicy?.maxAge && template.retry.maxAttempts === 0
@@ -94,69 +105,63 @@ export function checkSchedule(
   return {
     stored,
     template: { ...template, fireAtMs: 0, retry },
-    skippedSpec: encodeSpec({ ...words, payload: noBytes, metadata: {} }),
+    skippedSpec: encodeSpec({ ...content, payload: noBytes, metadata: {} }),
     policy: policyOf(message, callbacks, times.evaluator.followsRuns),
     times,
   }
 }
 
-/** The payload is kept once, in the template's definition. */
+/** The payload is stored once, in the template's definition. */
 function withoutPayload(message: ScheduleMessage): ScheduleMessage {
   const { taskTemplate } = message
   const template = taskTemplate === null ? null : { ...taskTemplate, payload: Buffer.alloc(0) }
   return { ...message, taskTemplate: template, initialPauseReason: '' }
 }
 
+/** The fields that a client defines, and that UpdateSchedule may name. */
+export const scheduleFields = [
+  'description',
+  'labels',
+  'metadata',
+  'spec',
+  'task_template',
+  'overlap_policy',
+  'max_concurrent_runs',
+  'buffer_limit',
+  'catchup',
+  'jitter',
+  'max_runs',
+  'pause_policy',
+  'completion',
+  'retention',
+  'callbacks',
+] as const
+
+/** Drops the output-only fields and fills in the defaults. */
 function withDefaults(given: ScheduleMessage): ScheduleMessage {
-  const codec = apiCodec('Schedule')
-  const { overlapPolicy, catchup, spec } = given
-  const isUnset = (name: string): boolean => name.endsWith('_UNSPECIFIED')
-  const duration = (ms: number): MessageOutputs['IntervalSpec']['every'] =>
-    toDuration(ms) as MessageOutputs['IntervalSpec']['every']
+  const { overlapPolicy, catchup, spec, initialPauseReason } = given
+  const defined = scheduleFields.map(camel) as (keyof ScheduleMessage)[]
   return {
-    ...codec.decode(codec.encode({})),
-    ...onlyDefinition(given),
-    // SKIP and ONCE: runs that take longer than their rhythm, or an outage, do not become a herd.
-    overlapPolicy: isUnset(overlapPolicy) ? 'OVERLAP_POLICY_SKIP' : overlapPolicy,
+    ...apiCodec('Schedule').decode(noBytes),
+    ...Object.fromEntries(defined.map((field) => [field, given[field]])),
+    initialPauseReason,
+    // SKIP and ONCE: neither slow runs nor an outage lead to a burst of runs.
+    overlapPolicy: overlapPolicy.endsWith('_UNSPECIFIED') ? 'OVERLAP_POLICY_SKIP' : overlapPolicy,
     maxConcurrentRuns: given.maxConcurrentRuns || 1,
     bufferLimit: given.bufferLimit || apiLimits.bufferLimitDefault,
     catchup: {
-      mode: isUnset(catchup?.mode ?? '_UNSPECIFIED')
-        ? 'CATCHUP_MODE_ONCE'
-        : (catchup?.mode ?? 'CATCHUP_MODE_ONCE'),
-      window: catchup?.window ?? duration(apiLimits.catchupWindowMsDefault),
+      mode: !catchup || catchup.mode.endsWith('_UNSPECIFIED') ? 'CATCHUP_MODE_ONCE' : catchup.mode,
+      window: catchup?.window ?? toDuration(apiLimits.catchupWindowMsDefault),
       maxCatchupRuns: catchup?.maxCatchupRuns || apiLimits.catchupRunsDefault,
-      misfireGrace: catchup?.misfireGrace ?? duration(apiLimits.misfireGraceMsDefault),
+      misfireGrace: catchup?.misfireGrace ?? toDuration(apiLimits.misfireGraceMsDefault),
     },
     spec: spec === null ? null : { ...spec, timeZone: spec.timeZone || 'UTC' },
   }
 }
 
-/** What is the client's; the server's fields are not kept with it. */
-function onlyDefinition(given: ScheduleMessage): Partial<ScheduleMessage> {
-  const { description, labels, metadata, spec, taskTemplate, jitter, maxRuns } = given
-  const { pausePolicy, completion, retention, callbacks, initialPauseReason } = given
-  return {
-    description,
-    labels,
-    metadata,
-    spec,
-    taskTemplate,
-    jitter,
-    maxRuns,
-    pausePolicy,
-    completion,
-    retention,
-    callbacks,
-    initialPauseReason,
-  }
-}
-
-// ----------------------------------------------------------------------------------------- checks
-
-function checkWords(message: ScheduleMessage, { v, nowMs }: ScheduleContext): void {
-  const context = { violations: v, path, nowMs }
-  const text = (field: string): { v: Violations; field: string } => ({ v, field: path + field })
+function checkFields(message: ScheduleMessage, context: InputContext): void {
+  const { violations: v } = context
+  const text = (field: string): Place => ({ v, field: path + field })
   checkText(text('description'), message.description, apiLimits.descriptionCharsMax)
   checkText(text('initial_pause_reason'), message.initialPauseReason, apiLimits.reasonCharsMax)
   checkLabels(message.labels, context)
@@ -167,140 +172,113 @@ function checkWords(message: ScheduleMessage, { v, nowMs }: ScheduleContext): vo
   }
 }
 
+/** Consecutive failures that a policy or a callback may name. */
+const failuresInRowMax = 1_000
+/** The longest wait that a policy may name. */
+const daysMsMax = 366 * 86_400_000
+
 function checkPolicies(message: ScheduleMessage, v: Violations): void {
-  const at = (field: string): { v: Violations; field: string } => ({ v, field: path + field })
+  const count = (name: string, value: number | string | undefined, min: number, max: number) =>
+    checkRange({ v, field: path + name }, value, { min, max })
+  const span = (name: string, value: WireTimestamp | null | undefined, min: number, max: number) =>
+    checkDuration({ v, field: path + name }, value, { min, max })
   const { catchup, pausePolicy, completion, retention } = message
-  const { concurrentRunsMax, bufferLimitMax, catchupRunsMax } = apiLimits
-  checkRange(at('max_concurrent_runs'), message.maxConcurrentRuns, {
-    min: 1,
-    max: concurrentRunsMax,
-  })
-  checkRange(at('buffer_limit'), message.bufferLimit, { min: 1, max: bufferLimitMax })
-  checkRange(at('max_runs'), message.maxRuns, { min: 0, max: Number.MAX_SAFE_INTEGER })
-  checkDuration(at('catchup.window'), catchup?.window, {
-    min: apiLimits.catchupWindowMsMin,
-    max: apiLimits.catchupWindowMsMax,
-  })
-  checkRange(at('catchup.max_catchup_runs'), catchup?.maxCatchupRuns, {
-    min: 1,
-    max: catchupRunsMax,
-  })
-  checkDuration(at('catchup.misfire_grace'), catchup?.misfireGrace, {
-    min: apiLimits.misfireGraceMsMin,
-    max: apiLimits.misfireGraceMsMax,
-  })
-  const { failuresInRowMax, daysMsMax } = policyLimits
-  checkRange(at('pause_policy.after_consecutive_failures'), pausePolicy?.afterConsecutiveFailures, {
-    min: 0,
-    max: failuresInRowMax,
-  })
-  const spans = { min: 1_000, max: daysMsMax }
-  checkDuration(at('pause_policy.resume_after'), pausePolicy?.resumeAfter, spans)
-  checkDuration(at('completion.delete_after'), completion?.deleteAfter, { ...spans, min: 0 })
-  checkRetention(at('retention'), retention)
+  const { catchupWindowMsMin, catchupWindowMsMax, misfireGraceMsMin, misfireGraceMsMax } = apiLimits
+  const failures = pausePolicy?.afterConsecutiveFailures
+  count('max_concurrent_runs', message.maxConcurrentRuns, 1, apiLimits.concurrentRunsMax)
+  count('buffer_limit', message.bufferLimit, 1, apiLimits.bufferLimitMax)
+  count('max_runs', message.maxRuns, 0, Number.MAX_SAFE_INTEGER)
+  span('catchup.window', catchup?.window, catchupWindowMsMin, catchupWindowMsMax)
+  count('catchup.max_catchup_runs', catchup?.maxCatchupRuns, 1, apiLimits.catchupRunsMax)
+  span('catchup.misfire_grace', catchup?.misfireGrace, misfireGraceMsMin, misfireGraceMsMax)
+  count('pause_policy.after_consecutive_failures', failures, 0, failuresInRowMax)
+  span('pause_policy.resume_after', pausePolicy?.resumeAfter, 1_000, daysMsMax)
+  span('completion.delete_after', completion?.deleteAfter, 0, daysMsMax)
+  checkRetention({ v, field: `${path}retention` }, retention)
 }
 
-const policyLimits = {
-  /** Failures in a row that a policy or a callback may name. */
-  failuresInRowMax: 1_000,
-  /** Longest wait that a policy of a schedule may name. */
-  daysMsMax: 366 * 86_400_000,
-} as const
-
-function checkCalendars({ spec }: ScheduleMessage, context: ScheduleContext): void {
-  const { v, key, calendars } = context
-  const uses = spec?.calendars ?? []
-  const { calendarUseCountMax: max } = apiLimits
-  if (uses.length > max) {
-    v.add(`${path}spec.calendars`, `has ${uses.length} entries; at most ${max}`)
-  }
-  const namespace = key.slice(0, key.indexOf('/'))
-  for (const [position, { calendarId }] of uses.entries()) {
-    if (calendars.calendar(namespace, calendarId) !== undefined) continue
-    const field = `${path}spec.calendars[${position}].calendar_id`
-    v.add(field, `there is no calendar "${calendarId}" in namespace ${namespace}; create it first`)
-  }
+export function missingCalendars(
+  { sources }: ScheduleContext,
+  namespace: string,
+  { spec }: ScheduleMessage,
+): { readonly id: string; readonly position: number }[] {
+  const uses = (spec?.calendars ?? []).map(({ calendarId: id }, position) => ({ id, position }))
+  return uses.filter(({ id }) => sources.calendars.calendar(namespace, id) === undefined)
 }
 
-/** The template as a task, with what it inherits. */
-function templateOf(message: ScheduleMessage, context: ScheduleContext): WireTask {
-  const { v, key, defaults } = context
-  const { taskTemplate, labels, retention } = message
-  if (taskTemplate === null) return {}
-  const task = { ...taskTemplate, labels: { ...labels, ...taskTemplate.labels } } as WireTask
-  const namespace = key.slice(0, key.indexOf('/'))
-  const inheritedRetentions = retentionsOf([], { deadLetters: null, policies: [retention] })
-  const place = { namespace, queue: taskTemplate.queue || defaultQueue }
-  const kept = { retention: raised(retention?.maxAge), inheritedRetentions }
-  return defaults.inherit({ ...task, ...kept }, place, {
-    v,
-    path: `${path}task_template.`,
-  })
-}
-
-const scheduleEvents: Readonly<Record<string, ScheduleCallback['events'][number]>> = {
-  CALLBACK_EVENT_CONSECUTIVE_FAILURES: 'CONSECUTIVE_FAILURES',
-  CALLBACK_EVENT_RECOVERY: 'RECOVERY',
-}
-
-const namespaceOf = (key: string): string => key.slice(0, key.indexOf('/'))
-
-function callbacksOf(
+function checkCalendars(
+  context: ScheduleContext,
+  v: Violations,
+  namespace: string,
   message: ScheduleMessage,
-  { v, nowMs, key, defaults }: ScheduleContext,
-): ScheduleCallback[] {
-  const connections = defaults.connectionsOf(namespaceOf(key))
-  const { callbacks, taskTemplate, labels } = message
-  const { callbackCountMax: max } = apiLimits
-  if (callbacks.length > max) {
-    v.add(`${path}callbacks`, `has ${callbacks.length} entries; at most ${max}`)
+): void {
+  const uses = message.spec?.calendars ?? []
+  const { calendarUseCountMax: max } = apiLimits
+  if (uses.length > max) v.add(`${path}spec.calendars`, tooMany(uses, max))
+  for (const { id, position } of missingCalendars(context, namespace, message)) {
+    const field = `${path}spec.calendars[${position}].calendar_id`
+    v.add(field, `there is no calendar "${id}" in namespace ${namespace}; create it first`)
   }
-  return callbacks.slice(0, max).map((callback, position) => {
-    const at = `${path}callbacks[${position}].`
-    const events = callback.events.flatMap((name) => {
-      const event = scheduleEvents[name]
-      if (event !== undefined) return [event]
-      v.add(`${at}events`, `${name} is told of single tasks; put it into task_template.callbacks`)
-      return []
-    })
-    if (callback.events.length === 0) v.add(`${at}events`, 'is required: say what it is for')
-    const { consecutiveFailures: failures, target, includePayload } = callback
-    if (events.length > 0) {
-      checkRange({ v, field: `${at}consecutive_failures` }, failures, {
-        min: 2,
-        max: policyLimits.failuresInRowMax,
-      })
+}
+
+/** The template as a task, with the labels and retention of its schedule. */
+function templateOf({ taskTemplate, labels, retention }: ScheduleMessage): WireTask {
+  return {
+    ...taskTemplate,
+    labels: { ...labels, ...taskTemplate?.labels },
+    retention: raised(retention?.maxAge),
+    inheritedRetentions: retentionsOf([], { deadLetters: null, policies: [retention] }),
+  }
+}
+
+function scheduleCallbacks(message: ScheduleMessage, context: InputContext): ScheduleCallback[] {
+  const { callbacks, taskTemplate, labels } = message
+  const owner = { callbacks, labels, queue: taskTemplate?.queue ?? '' }
+  return callbacksOf(owner, context, scheduleEvents).map((callback, position) => {
+    const failures = callbacks[position]?.consecutiveFailures ?? 0
+    const field = `${path}callbacks[${position}].consecutive_failures`
+    if (callback.events.length > 0) {
+      checkRange({ v: context.violations, field }, failures, { min: 2, max: failuresInRowMax })
     }
-    const carrier: WireTask = {
-      queue: taskTemplate?.queue ?? '',
-      labels,
-      target: target as WireTask['target'] & object,
-      contentType: 'application/json',
-    }
-    const definition = definitionOf(carrier, { violations: v, path: at, nowMs, connections })
-    return { events, definition, includesPayload: includePayload, failures }
+    return { ...callback, failures }
   })
 }
 
-function compile(stored: StoredSchedule, context: ScheduleContext): ScheduleTimes | undefined {
-  const { v, key, known } = context
+/** The times of a spec that is not saved. Throws all violations. */
+export function timesOfSpec(
+  context: ScheduleContext,
+  key: string,
+  spec: MessageOutputs['ScheduleSpec'],
+  field: string,
+): ScheduleTimes {
+  const message = { ...apiCodec('Schedule').decode(noBytes), spec }
+  const anchorMs = timestampMs(spec.startTime) ?? context.clock.wallMs()
+  const stored = { message, anchorMs, jitter: { maxMs: 0, isRandom: false }, localDays: true }
+  return compile(context, { v: new Violations(), field }, { key, stored })
+}
+
+/** The last check of a schedule: throws the violations of the spec together with earlier ones. */
+function compile(
+  { sources }: ScheduleContext,
+  { v, field: at }: Place,
+  { key, stored }: { readonly key: string; readonly stored: StoredSchedule },
+  known?: ScheduleMessage['spec'],
+): ScheduleTimes {
   const { spec } = stored.message
-  if (spec === null) return undefined
-  for (const { field, description } of definitionFaults(spec, known?.spec ?? undefined)) {
-    v.add(`${path}spec.${field}`, description)
+  if (spec === null) throw v.toError()
+  const report = (faults: readonly FieldViolation[]): void => {
+    for (const { field, description } of faults) v.add(`${at}.${field}`, description)
   }
+  report(definitionFaults(spec, known ?? undefined))
   try {
-    return compiledOf(key, stored, context)
+    const times = compiledOf(key, stored, sources)
+    if (!v.any) return times
   } catch (error) {
     if (!(error instanceof SpecError)) throw error
-    for (const { field, description } of error.violations) {
-      v.add(`${path}spec.${field}`, description)
-    }
-    return undefined
+    report(error.violations)
   }
+  throw v.toError()
 }
-
-// --------------------------------------------------------------------------------------- policies
 
 /** Every name is known: the codec has refused others. */
 function nameOf<T extends string>(text: string, prefix: string): T {

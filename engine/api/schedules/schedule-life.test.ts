@@ -1,6 +1,6 @@
 // If this breaks: a pause, a manual run or an outage makes other runs than the policies say.
-// Real services, router, machine and LevelDB, and the leader's duties about schedules, on a clock
-// that the tests move.
+// Real services, router, machine and LevelDB, and the leader's scheduler about schedules, on a
+// clock that the tests move.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

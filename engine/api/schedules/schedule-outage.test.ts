@@ -1,6 +1,6 @@
 // If this breaks: after a long outage a shard is busy for minutes, gives up on what was missed, or
-// keeps no account of it. Real services, machine and LevelDB, and the leader's duties, on a clock
-// that the tests move; how long it took is told, not judged.
+// keeps no account of it. Real services, machine and LevelDB, and the leader's scheduler, on a
+// clock that the tests move; how long it took is told, not judged.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,13 +1,13 @@
-// Schedules as the public API shows them.
-// Owns: the mapping.  Does not: decide who may see them.
+// Maps a schedule's record to the Schedule message of the public API.
 
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
-import { type Evaluator, tzdataVersion } from '#engine/schedule/index'
+import { tzdataVersion } from '#engine/schedule/index'
 import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 import { decodeSchedule, type ScheduleMessage } from '#engine/shard/codec/schedule-spec'
 import { specToWire } from '#engine/shard/codec/task-spec'
 import { etagOf, visibleState } from '#engine/shard/task-output'
 import {
+  idOf,
   lifeOf,
   occurrenceKey,
   type ScheduleLife,
@@ -16,19 +16,19 @@ import {
   splitKey,
   type TaskRecord,
 } from '#machine'
-import { apiLimits, type MessageOutputs } from '#proto'
+import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
 
 /** Runs named at most. */
 const runningNamedMax = 100
 
-export interface ScheduleView {
+interface ScheduleView {
   readonly shard: number
   readonly clockMs: number
   /** BASIC leaves out the payload, the metadata, the runs and all but one of the next times. */
   readonly full: boolean
   /** Undefined: its times can not be computed here. */
   readonly times: ScheduleTimes | undefined
-  /** The newest occurrence's, if it is still there. */
+  /** The task of the newest occurrence, if it is still retained. */
   readonly lastTask: TaskRecord | undefined
 }
 
@@ -36,39 +36,29 @@ export function scheduleToWire(schedule: ScheduleRecord, view: ScheduleView): ob
   const { namespace, id } = splitKey(schedule.key)
   const life = lifeOf(schedule)
   const { message } = view.times?.stored ?? decodeSchedule(schedule.spec)
+  const template = templateToWire(schedule, message)
   const { pause } = life
   const { lastTask } = view
+  const runId = (nominalMs: number): string => idOf(occurrenceKey(schedule.key, nominalMs))
   return {
     ...message,
     namespace,
     scheduleId: id,
     metadata: view.full ? message.metadata : {},
-    taskTemplate: templateToWire(schedule, message, view.full),
+    taskTemplate: view.full ? template : { ...template, payload: new Uint8Array(0), metadata: {} },
     state: stateOf(schedule),
     etag: etagOf(schedule.version),
     version: String(schedule.version),
     createTime: toTimestamp(schedule.createdAtMs),
     updateTime: toTimestamp(schedule.updatedAtMs),
-    pause:
-      pause === undefined
-        ? null
-        : {
-            reason: pause.reason,
-            pausedBy: pause.by,
-            pauseTime: toTimestamp(pause.atMs),
-            until: toTimestamp(pause.untilMs),
-          },
+    pause: pause === undefined ? null : pauseToWire(pause),
     nextTimes: nextTimes(schedule, view).map(toTimestamp),
     nextRunTime: toTimestamp(nextRunMs(schedule, view.times)),
     lastNominalTime: toTimestamp(schedule.lastNominalMs),
-    lastTaskId:
-      life.lastTaskMs === 0 ? '' : splitKey(occurrenceKey(schedule.key, life.lastTaskMs)).id,
-    lastTaskState:
-      lastTask === undefined
-        ? 'TASK_STATE_UNSPECIFIED'
-        : `TASK_STATE_${visibleState(lastTask, view.clockMs)}`,
+    lastTaskId: life.lastTaskMs === 0 ? '' : runId(life.lastTaskMs),
+    lastTaskState: `TASK_STATE_${lastTask ? visibleState(lastTask, view.clockMs) : 'UNSPECIFIED'}`,
     remainingRuns: String(remainingRuns(life)),
-    runningTaskIds: view.full ? runningIds(schedule, life) : [],
+    runningTaskIds: view.full ? life.runs.slice(0, runningNamedMax).map(runId) : [],
     stats: statsOf(life),
     tzdataVersion,
     shard: view.shard,
@@ -76,27 +66,8 @@ export function scheduleToWire(schedule: ScheduleRecord, view: ScheduleView): ob
   }
 }
 
-/** Without times: those of a schedule that is being made. */
-export function draftToWire(
-  message: ScheduleMessage,
-  draft: {
-    readonly key: string
-    readonly payload: Uint8Array
-    readonly evaluator: Evaluator
-    readonly nowMs: number
-  },
-): object {
-  const { namespace, id } = splitKey(draft.key)
-  const { taskTemplate } = message
-  const next = draft.evaluator.preview(draft.nowMs + 1, apiLimits.nextTimesCount)
-  return {
-    ...message,
-    namespace,
-    scheduleId: id,
-    taskTemplate: taskTemplate === null ? null : { ...taskTemplate, payload: draft.payload },
-    nextTimes: next.map(toTimestamp),
-    tzdataVersion,
-  }
+function pauseToWire({ reason, by, atMs, untilMs }: NonNullable<ScheduleLife['pause']>): object {
+  return { reason, pausedBy: by, pauseTime: toTimestamp(atMs), until: toTimestamp(untilMs) }
 }
 
 export function stateOf(schedule: ScheduleRecord): ScheduleMessage['state'] {
@@ -104,40 +75,34 @@ export function stateOf(schedule: ScheduleRecord): ScheduleMessage['state'] {
   return schedule.paused ? 'SCHEDULE_STATE_PAUSED' : 'SCHEDULE_STATE_ACTIVE'
 }
 
-function templateToWire(
-  schedule: ScheduleRecord,
-  message: ScheduleMessage,
-  full: boolean,
-): object | null {
-  const told = specToWire(schedule.template.spec)
-  // Records of the first format have no words of their own for it.
-  if (message.taskTemplate === null) return oldTemplate(schedule, told, full)
-  return {
-    ...message.taskTemplate,
-    payload: full ? told.payload : new Uint8Array(0),
-    metadata: full ? message.taskTemplate.metadata : {},
-  }
+/** The client's fields of a schedule, the payload included. */
+export function currentOf(schedule: ScheduleRecord): ScheduleMessage {
+  const { message } = decodeSchedule(schedule.spec)
+  return { ...message, taskTemplate: templateToWire(schedule, message) }
 }
 
-function oldTemplate(
-  { template }: ScheduleRecord,
-  told: MessageOutputs['Task'],
-  full: boolean,
-): object {
+export function templateToWire(
+  { template }: Pick<ScheduleRecord, 'template'>,
+  { taskTemplate }: ScheduleMessage,
+): MessageOutputs['TaskTemplate'] {
+  const { target, payload, contentType, labels, metadata } = specToWire(template.spec)
+  if (taskTemplate !== null) return { ...taskTemplate, payload }
+  // A record of format 1 has the template only as a definition.
   return {
+    ...apiCodec('TaskTemplate').decode(new Uint8Array(0)),
+    target,
+    payload,
+    contentType,
+    labels,
+    metadata,
     queue: template.queue,
-    target: told.target,
-    payload: full ? told.payload : new Uint8Array(0),
-    contentType: told.contentType,
     priority: template.priority,
-    labels: told.labels,
-    metadata: full ? told.metadata : {},
     attemptTimeout: toDuration(template.attemptTimeoutMs),
     deliveryGuarantee: `DELIVERY_GUARANTEE_${template.guarantee}`,
   }
 }
 
-/** While it is paused: those after its end by itself, or none. */
+/** A paused schedule has next times only if the pause ends by itself. */
 function nextTimes(schedule: ScheduleRecord, view: ScheduleView): number[] {
   const life = lifeOf(schedule)
   const { times } = view
@@ -154,7 +119,7 @@ function nextTimes(schedule: ScheduleRecord, view: ScheduleView): number[] {
   return listed[0] === next ? listed : [next, ...listed].slice(0, count)
 }
 
-/** The next one that runs: those of a pause that is over do not, settled already or not. */
+/** The next time that runs. Times within a past pause do not, even if not yet settled. */
 export function awaitedMs(schedule: ScheduleRecord, times: ScheduleTimes | undefined): number {
   let nextMs = schedule.nextNominalMs
   if (times === undefined || times.evaluator.followsRuns) return nextMs
@@ -169,19 +134,13 @@ export function nextRunMs(schedule: ScheduleRecord, times: ScheduleTimes | undef
   const nextNominalMs = awaitedMs(schedule, times)
   if (schedule.paused || nextNominalMs === 0) return 0
   const jitter = times?.stored.jitter
-  // Another place every time: nobody knows yet.
+  // A random offset is not known before it is drawn.
   if (times === undefined || jitter?.isRandom === true) return nextNominalMs
   return nextNominalMs + times.jitterMs(nextNominalMs)
 }
 
 function remainingRuns({ policy, counts }: ScheduleLife): number {
   return policy.runsMax === 0 ? 0 : Math.max(0, policy.runsMax - counts.ownRuns)
-}
-
-function runningIds({ key }: ScheduleRecord, { runs }: ScheduleLife): string[] {
-  return runs
-    .slice(0, runningNamedMax)
-    .map((nominalMs) => splitKey(occurrenceKey(key, nominalMs)).id)
 }
 
 function expiresMs({ endedAtMs, policy }: ScheduleLife): number {

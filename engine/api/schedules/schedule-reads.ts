@@ -1,35 +1,31 @@
-// ScheduleService, what reads schedules: get, list, count, preview of times.
-// Owns: order and paging over all shards.  Does not: occurrences (occurrences.ts), explanations
-// (schedule-explain.ts).
+// ScheduleService methods that read: get, list and count, with ordering and paging over all shards.
 
 import type { GroupId } from '#base/brand'
+import { compareText } from '#base/order'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
-import { durationMs, timestampMs } from '#engine/kernel/wire-time'
-import {
-  definitionFaults,
-  jitterMs as randomPlace,
-  SpecError,
-  tzdataVersion,
-} from '#engine/schedule/index'
-import { compiledOf, type ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 import { countThatFits, scheduleBytes } from '#engine/shard/query/record-bytes'
-import { lifeOf, occurrenceKey, type ScheduleRecord, splitKey, type TaskRecord } from '#machine'
-import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
-import { checkPaging } from '../request/paging.ts'
-import type { CallContext } from '../request/status.ts'
+import { idOf, lifeOf, occurrenceKey, type ScheduleRecord } from '#machine'
+import type { CallContext } from '../request/context.ts'
+import type { RequestOf } from '../request/methods.ts'
+import { checkPaging, type Paging } from '../request/paging.ts'
+import { pageOf } from '../request/resource-calls.ts'
+import { allShards, deadlineOf, isStale, readShard } from '../request/shard-calls.ts'
 import { checkNamespace } from '../request/validate.ts'
-import { type MatchingTime, matchingTimes } from './matching-times.ts'
-import type { ScheduleCalls } from './schedule-calls.ts'
-import { type Match, type ScheduleFilter, scheduleMatcher } from './schedule-filter.ts'
+import {
+  readSchedule,
+  type ScheduleContext,
+  type ScheduleMethods,
+  scheduleReply,
+  tryTimesOf,
+} from './schedule-calls.ts'
+import { type Match, scheduleMatcher } from './schedule-filter.ts'
 import { nextRunMs, scheduleToWire, stateOf } from './schedule-output.ts'
 
-type ListRequest = MessageOutputs['ListSchedulesRequest']
-
-/** Schedules that one page of a shard brings. */
+/** Schedules per page of a shard. */
 const shardPageMax = 500
-/** Schedules that an order other than by id, or a count, looks at. */
-export const schedulesSortedMax = 100_000
+/** Schedules that a count, or an order other than by id, may collect. */
+const schedulesSortedMax = 100_000
 
 /** A schedule and the shard that it was found on. */
 interface Found {
@@ -38,323 +34,163 @@ interface Found {
   readonly clockMs: number
 }
 
-const bytesOf = ({ schedule }: Found): number => scheduleBytes(schedule)
-
-export class ScheduleReads {
-  private readonly calls: ScheduleCalls
-
-  constructor(calls: ScheduleCalls) {
-    this.calls = calls
-  }
-
-  async get(request: MessageOutputs['GetScheduleRequest'], call: CallContext): Promise<object> {
-    const read = await this.calls.read(request, call)
-    const full = request.view !== 'VIEW_BASIC'
-    return { schedule: await this.calls.told(read, { ...read, full }, call) }
-  }
-
-  async list(request: ListRequest, call: CallContext): Promise<object> {
-    const v = new Violations()
-    const namespace = namespaceOf(v, request.namespace)
-    const { pageSize, pageToken } = checkPaging(v, request)
-    const matches = this.matcherOf(v, request.filter)
-    const order = orderOf(v, request.orderBy)
-    v.check()
-    const stale = request.consistency === 'READ_CONSISTENCY_STALE'
-    const source = { namespace, stale, call, matches }
-    const found =
-      order.by === 'schedule_id' && !order.descending
-        ? await this.pageById(source, pageToken, pageSize)
-        : await this.pageByOrder(source, order, { pageToken, pageSize })
-    return {
-      schedules: await this.told(found.page, request.view === 'VIEW_FULL', call),
-      nextPageToken: found.nextPageToken,
-    }
-  }
-
-  async count(
-    request: MessageOutputs['CountSchedulesRequest'],
-    call: CallContext,
-  ): Promise<object> {
-    const v = new Violations()
-    const namespace = namespaceOf(v, request.namespace)
-    const matches = this.matcherOf(v, request.filter)
-    v.check()
-    const stale = request.consistency === 'READ_CONSISTENCY_STALE'
-    const all = await this.all({ namespace, stale, call, matches })
-    const states = all.map(({ schedule }) => stateOf(schedule))
-    const countOf = (wanted: string): string =>
-      String(states.filter((state) => state === wanted).length)
-    return {
-      count: String(all.length),
-      activeCount: countOf('SCHEDULE_STATE_ACTIVE'),
-      pausedCount: countOf('SCHEDULE_STATE_PAUSED'),
-    }
-  }
-
-  // -------------------------------------------------------------------------------------- pages
-
-  /** The shards' pages, merged: each is in order of its keys. */
-  private async pageById(
-    source: Source,
-    pageToken: string,
-    pageSize: number,
-  ): Promise<{ readonly page: readonly Found[]; readonly nextPageToken: string }> {
-    const merged = await Promise.all(
-      this.shards().map((shard) => this.upTo(source, { shard, afterId: pageToken, pageSize })),
-    )
-    const idOf = ({ schedule }: Found): string =>
-      source.namespace === '' ? schedule.key : splitKey(schedule.key).id
-    const sorted = merged.flatMap(({ found }) => found).sort((a, b) => compare(idOf(a), idOf(b)))
-    // A shard that was cut may have more before what the others brought.
-    const cuts = merged.flatMap(({ cutAt }) => (cutAt === undefined ? [] : [cutAt]))
-    const cut = cuts.length === 0 ? undefined : cuts.reduce((a, b) => (a < b ? a : b))
-    const sure = cut === undefined ? sorted : sorted.filter((one) => idOf(one) <= cut)
-    const page = sure.slice(0, countThatFits(sure, pageSize, bytesOf))
-    const last = page.at(-1)
-    if (page.length < sure.length && last !== undefined) {
-      return { page, nextPageToken: idOf(last) }
-    }
-    return { page, nextPageToken: cut ?? '' }
-  }
-
-  private async upTo(
-    source: Source,
-    of: { readonly shard: GroupId; readonly afterId: string; readonly pageSize: number },
-  ): Promise<{ readonly found: Found[]; readonly cutAt: string | undefined }> {
-    const found: Found[] = []
-    let afterId: string | undefined = of.afterId
-    for (let pages = 0; pages < 4 && afterId !== undefined; pages += 1) {
-      const page = await this.shardPage(source, of.shard, afterId)
-      found.push(...page.found)
-      afterId = page.nextAfterId
-      if (found.length >= of.pageSize) break
-    }
-    return { found, cutAt: afterId }
-  }
-
-  private async pageByOrder(
-    source: Source,
-    order: Order,
-    paging: { readonly pageToken: string; readonly pageSize: number },
-  ): Promise<{ readonly page: readonly Found[]; readonly nextPageToken: string }> {
-    const all = await this.all(source)
-    const keyed = all.map((found) => ({ found, place: this.placeIn(order, found.schedule) }))
-    keyed.sort((a, b) => compare(a.place, b.place) * (order.descending ? -1 : 1))
-    const isAfter = (place: string): boolean =>
-      paging.pageToken === '' || compare(place, paging.pageToken) * (order.descending ? -1 : 1) > 0
-    const rest = keyed.filter(({ place }) => isAfter(place))
-    const bytes = ({ found }: { readonly found: Found }): number => bytesOf(found)
-    const page = rest.slice(0, countThatFits(rest, paging.pageSize, bytes))
-    const nextPageToken = rest.length > page.length ? (page.at(-1)?.place ?? '') : ''
-    return { page: page.map(({ found }) => found), nextPageToken }
-  }
-
-  /** A text that sorts as the order does, and names the place of a page's end. */
-  private placeIn({ by }: Order, schedule: ScheduleRecord): string {
-    const padded = (ms: number): string => String(ms).padStart(16, '0')
-    const { key, createdAtMs, updatedAtMs } = schedule
-    switch (by) {
-      case 'create_time':
-        return `${padded(createdAtMs)} ${key}`
-      case 'update_time':
-        return `${padded(updatedAtMs)} ${key}`
-      case 'next_run_time': {
-        const nextMs = nextRunMs(schedule, this.calls.timesOf(schedule))
-        // Those that run no more come last.
-        return `${padded(nextMs === 0 ? Number.MAX_SAFE_INTEGER : nextMs)} ${key}`
-      }
-      default:
-        return key
-    }
-  }
-
-  private async all(source: Source): Promise<Found[]> {
-    const found: Found[] = []
-    for (const shard of this.shards()) {
-      for (let afterId: string | undefined = ''; afterId !== undefined; ) {
-        const page: ShardPage = await this.shardPage(source, shard, afterId)
-        found.push(...page.found)
-        afterId = page.nextAfterId
-        if (found.length <= schedulesSortedMax) continue
-        throw new SchedulerError(
-          'OVERLOADED',
-          `more than ${schedulesSortedMax} schedules match; narrow the filter, or order by ` +
-            'schedule_id',
-          { metadata: { limit: 'schedulesSortedMax' } },
-        )
-      }
-    }
-    return found
-  }
-
-  private async shardPage(source: Source, shard: GroupId, afterId: string): Promise<ShardPage> {
-    const { namespace, stale, call, matches } = source
-    const { router } = this.calls.context
-    const list = { kind: 'schedule' as const, namespace, afterId, filter: {}, stale }
-    const bounds = { scanMax: shardPageMax, limit: shardPageMax }
-    const deadlineMs = this.calls.deadlineMs(call)
-    const page = await router.list(shard, { ...list, ...bounds }, deadlineMs)
-    const { clockMs, nextAfterId } = page
-    const found = page.schedules.filter(matches).map((schedule) => ({ schedule, shard, clockMs }))
-    return { found, nextAfterId }
-  }
-
-  private shards(): GroupId[] {
-    const count = this.calls.context.shardCount()
-    return Array.from({ length: count }, (_, at) => (at + 1) as GroupId)
-  }
-
-  /** With the states of their newest tasks, one call to each shard. */
-  private async told(page: readonly Found[], full: boolean, call: CallContext): Promise<object[]> {
-    const lastKey = ({ schedule }: Found): string =>
-      occurrenceKey(schedule.key, lifeOf(schedule).lastTaskMs)
-    const lastTasks = new Map<string, TaskRecord>()
-    const shards = [...new Set(page.map(({ shard }) => shard))]
-    const deadlineMs = this.calls.deadlineMs(call)
-    await Promise.all(
-      shards.map(async (shard) => {
-        const tasks = page.filter((one) => one.shard === shard).map(lastKey)
-        const read = { tasks, schedules: [], stale: true }
-        const answer = await this.calls.context.router.read(shard, read, deadlineMs)
-        for (const task of answer.tasks) if (task !== undefined) lastTasks.set(task.key, task)
-      }),
-    )
-    return page.map((found) => {
-      const { schedule, shard, clockMs } = found
-      const lastTask = lastTasks.get(lastKey(found))
-      const times = this.calls.timesOf(schedule)
-      return scheduleToWire(schedule, { shard, clockMs, full, times, lastTask })
-    })
-  }
-
-  // ------------------------------------------------------------------------------------- filter
-
-  private matcherOf(v: Violations, filter: ScheduleFilter | null): Match {
-    const timesOf = (schedule: ScheduleRecord) => this.calls.timesOf(schedule)
-    return scheduleMatcher(v, filter, { nowMs: this.calls.nowMs, timesOf })
-  }
-
-  // ---------------------------------------------------------------------------- matching times
-
-  async matchingTimes(
-    request: MessageOutputs['ListScheduleMatchingTimesRequest'],
-    call: CallContext,
-  ): Promise<object> {
-    const v = new Violations()
-    const count = request.count || apiLimits.matchingTimesDefault
-    if (count < 1 || count > apiLimits.matchingTimesMax) {
-      v.add('count', `must be 1 to ${apiLimits.matchingTimesMax}`)
-    }
-    const isNamed = request.scheduleId !== ''
-    if (isNamed === (request.spec !== null)) {
-      v.add('schedule_id', 'give the id of a saved schedule, or a spec; one of the two')
-    }
-    const maxMs = durationMs(request.jitter?.max) ?? 0
-    if (maxMs < 0 || maxMs > apiLimits.jitterMsMax) {
-      v.add('jitter.max', `must be 0s to ${apiLimits.jitterMsMax / 1_000}s`)
-    }
-    v.check()
-    const fromMs = timestampMs(request.startTime) ?? this.calls.nowMs
-    const untilMs = timestampMs(request.endTime) ?? Infinity
-    const saved = isNamed ? (await this.calls.read(request, call)).schedule : undefined
-    const times = saved === undefined ? this.unsaved(request) : this.calls.timesOrError(saved)
-    const jitter = jitterFor(request, times, saved !== undefined)
-    const found = matchingTimes(times, { fromMs, untilMs, count, jitter })
-    return { times: found.times, tzdataVersion, endReached: found.endReached }
-  }
-
-  private unsaved(request: MessageOutputs['ListScheduleMatchingTimesRequest']): ScheduleTimes {
-    const v = new Violations()
-    const namespace = checkNamespace(v, 'namespace', request.namespace)
-    v.check()
-    return timesOfSpec(this.calls, { namespace, spec: request.spec, path: 'spec.' })
-  }
+interface Page {
+  readonly page: readonly Found[]
+  readonly nextPageToken: string
 }
 
+/** The schedules that a request asks for. */
 interface Source {
+  readonly context: ScheduleContext
+  readonly call: CallContext
   /** '' : all of them. */
   readonly namespace: string
   readonly stale: boolean
-  readonly call: CallContext
   readonly matches: Match
 }
 
-interface ShardPage {
-  readonly found: Found[]
-  readonly nextAfterId: string | undefined
+const bytesOf = ({ schedule }: Found): number => scheduleBytes(schedule)
+
+export const scheduleReadMethods: ScheduleMethods = {
+  async GetSchedule(context, request, call) {
+    const read = await readSchedule(context, request, call)
+    return { schedule: await scheduleReply(context, read, request.view !== 'VIEW_BASIC', call) }
+  },
+
+  async ListSchedules(context, request, call) {
+    const v = new Violations()
+    const source = sourceOf(context, v, request, call)
+    const paging = checkPaging(v, request)
+    const order = orderOf(v, request.orderBy)
+    v.check()
+    const isById = order.by === 'schedule_id' && !order.descending
+    const found = isById ? pageById(source, paging) : pageByOrder(source, order, paging)
+    const { page, nextPageToken } = await found
+    return { schedules: await toWire(source, page, request.view === 'VIEW_FULL'), nextPageToken }
+  },
+
+  async CountSchedules(context, request, call) {
+    const v = new Violations()
+    const source = sourceOf(context, v, request, call)
+    v.check()
+    const all = await collect(source)
+    const byState = Object.groupBy(all, ({ schedule }) => stateOf(schedule))
+    return {
+      count: String(all.length),
+      activeCount: String(byState.SCHEDULE_STATE_ACTIVE?.length ?? 0),
+      pausedCount: String(byState.SCHEDULE_STATE_PAUSED?.length ?? 0),
+    }
+  },
 }
 
+function sourceOf(
+  context: ScheduleContext,
+  v: Violations,
+  request: RequestOf<'CountSchedules'>,
+  call: CallContext,
+): Source {
+  const { namespace: given, filter } = request
+  const namespace = given === '-' ? '' : checkNamespace(v, 'namespace', given)
+  const matches = scheduleMatcher(context, v, filter)
+  return { context, call, namespace, stale: isStale(request), matches }
+}
+
+/** Merges the shards' pages, each of which is in key order. */
+async function pageById(source: Source, { pageToken, pageSize }: Paging): Promise<Page> {
+  const isEnough = (count: number, pages: number): boolean => count >= pageSize || pages === 4
+  const shards = allShards(source.context)
+  const parts = await Promise.all(shards.map((shard) => scan(source, shard, pageToken, isEnough)))
+  const id = ({ schedule: { key } }: Found): string => (source.namespace === '' ? key : idOf(key))
+  const sorted = parts.flatMap(({ found }) => found).sort((a, b) => compareText(id(a), id(b)))
+  // A shard whose scan stopped early may have more schedules before those of the others.
+  const [cut] = parts.flatMap(({ cutAt }) => cutAt ?? []).sort(compareText)
+  const sure = cut === undefined ? sorted : sorted.filter((one) => id(one) <= cut)
+  const page = sure.slice(0, countThatFits(sure, pageSize, bytesOf))
+  const last = page.length < sure.length ? page.at(-1) : undefined
+  return { page, nextPageToken: last === undefined ? (cut ?? '') : id(last) }
+}
+
+async function pageByOrder(source: Source, order: Order, paging: Paging): Promise<Page> {
+  const all = await collect(source)
+  const keyed = all.map((one) => ({ ...one, token: sortKey(source, order, one.schedule) }))
+  const { items, nextPageToken } = pageOf(keyed, { ...paging, ...order }, ({ token }) => token)
+  const page = items.slice(0, countThatFits(items, paging.pageSize, bytesOf))
+  const last = page.length < items.length ? page.at(-1) : undefined
+  return { page, nextPageToken: last?.token ?? nextPageToken }
+}
+
+/** A text that sorts in the requested order. It also serves as the page token. */
+function sortKey({ context }: Source, { by }: Order, schedule: ScheduleRecord): string {
+  const byTime = (ms: number): string => `${String(ms).padStart(16, '0')} ${schedule.key}`
+  if (by === 'schedule_id') return schedule.key
+  if (by === 'create_time') return byTime(schedule.createdAtMs)
+  if (by === 'update_time') return byTime(schedule.updatedAtMs)
+  // Schedules without a next run come last.
+  return byTime(nextRunMs(schedule, tryTimesOf(context, schedule)) || Number.MAX_SAFE_INTEGER)
+}
+
+async function collect(source: Source): Promise<Found[]> {
+  let all: Found[] = []
+  for (const shard of allShards(source.context)) {
+    const room = schedulesSortedMax - all.length
+    all = all.concat((await scan(source, shard, '', (count) => count > room)).found)
+    if (all.length <= schedulesSortedMax) continue
+    const remedy = 'narrow the filter, or order by schedule_id'
+    const message = `more than ${schedulesSortedMax} schedules match; ${remedy}`
+    throw new SchedulerError('OVERLOADED', message, { metadata: { limit: 'schedulesSortedMax' } })
+  }
+  return all
+}
+
+/** Reads a shard page by page. `cutAt`: the last id scanned, if it stopped before the end. */
+async function scan(
+  { context, namespace, stale, call, matches }: Source,
+  shard: GroupId,
+  afterId: string,
+  isEnough: (count: number, pages: number) => boolean,
+): Promise<{ readonly found: Found[]; readonly cutAt: string | undefined }> {
+  const found: Found[] = []
+  const bounds = { scanMax: shardPageMax, limit: shardPageMax }
+  for (let pages = 1; ; pages += 1) {
+    const list = { kind: 'schedule', namespace, afterId, filter: {}, stale, ...bounds } as const
+    const page = await context.router.call(shard, 'list', list, deadlineOf(context, call))
+    const { clockMs, nextAfterId: cutAt } = page
+    for (const schedule of page.schedules.filter(matches)) found.push({ schedule, shard, clockMs })
+    if (cutAt === undefined || isEnough(found.length, pages)) return { found, cutAt }
+    afterId = cutAt
+  }
+}
+
+/** Adds the state of each schedule's newest task, with one call per shard. */
+async function toWire(source: Source, page: readonly Found[], full: boolean): Promise<object[]> {
+  const { context, call } = source
+  const lastKey = ({ schedule }: Found): string =>
+    occurrenceKey(schedule.key, lifeOf(schedule).lastTaskMs)
+  const reads = [...Map.groupBy(page, ({ shard }) => shard)].map(([shard, group]) =>
+    readShard(context, shard, { tasks: group.map(lastKey), stale: true }, call),
+  )
+  const tasks = (await Promise.all(reads)).flatMap((answer) => answer.tasks)
+  const lastTasks = new Map(tasks.map((task) => [task?.key, task]))
+  return page.map((found) => {
+    const lastTask = lastTasks.get(lastKey(found))
+    const times = tryTimesOf(context, found.schedule)
+    return scheduleToWire(found.schedule, { ...found, full, times, lastTask })
+  })
+}
+
+const orders = ['schedule_id', 'create_time', 'update_time', 'next_run_time'] as const
+
 interface Order {
-  readonly by: 'schedule_id' | 'create_time' | 'update_time' | 'next_run_time'
+  readonly by: (typeof orders)[number]
   readonly descending: boolean
 }
 
-const orders: readonly string[] = ['schedule_id', 'create_time', 'update_time', 'next_run_time']
-
 function orderOf(v: Violations, text: string): Order {
-  const [by = '', direction = 'asc', more] = text.trim().split(/\s+/)
+  const [field, direction = 'asc', more] = text.trim().split(/\s+/)
+  const by = orders.find((order) => order === field)
   const isDirection = direction === 'asc' || direction === 'desc'
-  if (text !== '' && (!orders.includes(by) || !isDirection || more !== undefined)) {
-    v.add('order_by', `must be one of ${orders.join(', ')}, with " desc" to turn it round`)
+  if (text !== '' && (by === undefined || !isDirection || more !== undefined)) {
+    v.add('order_by', `must be one of ${orders.join(', ')}, with " desc" to reverse it`)
   }
-  const known = orders.includes(by) ? (by as Order['by']) : 'schedule_id'
-  return { by: known, descending: direction === 'desc' }
+  return { by: by ?? 'schedule_id', descending: direction === 'desc' }
 }
-
-function namespaceOf(v: Violations, name: string): string {
-  return name === '-' ? '' : checkNamespace(v, 'namespace', name)
-}
-
-function compare(a: string, b: string): number {
-  if (a === b) return 0
-  return a < b ? -1 : 1
-}
-
-/** The times of a definition that is not saved. Throws every violation. */
-export function timesOfSpec(
-  calls: ScheduleCalls,
-  of: {
-    readonly namespace: string
-    readonly spec: MessageOutputs['ScheduleSpec'] | null
-    readonly path: string
-    readonly id?: string
-  },
-): ScheduleTimes {
-  const { namespace, spec, path, id = 'unsaved' } = of
-  const codec = apiCodec('Schedule')
-  const message = codec.decode(codec.encode({ spec } as object))
-  const anchorMs = timestampMs(spec?.startTime) ?? calls.nowMs
-  const stored = { message, anchorMs, jitter: { maxMs: 0, isRandom: false }, localDays: true }
-  const v = new Violations()
-  if (spec === null) v.add(path.slice(0, -1), 'is required')
-  else {
-    for (const { field, description } of definitionFaults(spec)) v.add(path + field, description)
-  }
-  v.check()
-  try {
-    return compiledOf(`${namespace}/${id}`, stored, calls.sources)
-  } catch (error) {
-    if (!(error instanceof SpecError)) throw error
-    for (const { field, description } of error.violations) v.add(path + field, description)
-    throw v.toError()
-  }
-}
-
-function jitterFor(
-  request: MessageOutputs['ListScheduleMatchingTimesRequest'],
-  times: ScheduleTimes,
-  isSaved: boolean,
-): ((nominalMs: number) => number) | undefined {
-  const maxMs = durationMs(request.jitter?.max) ?? 0
-  if (maxMs > 0) {
-    const seed = `${request.namespace}/${request.scheduleId}`
-    const isRandom = request.jitter?.mode === 'JITTER_MODE_RANDOM'
-    // A random place is drawn when it comes: this one stands for any.
-    return (nominalMs) => randomPlace(seed, isRandom ? nominalMs : 0, maxMs)
-  }
-  const has = isSaved && times.stored.jitter.maxMs > 0
-  return has ? (nominalMs) => times.jitterMs(nominalMs) : undefined
-}
-
-export type { MatchingTime }

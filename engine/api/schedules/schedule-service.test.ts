@@ -1,6 +1,6 @@
 // If this breaks: a client is told otherwise of its schedules than what becomes of them.
-// Real services, router, machine and LevelDB, and the leader's duties about schedules, on a clock
-// that the tests move.
+// Real services, router, machine and LevelDB, and the leader's scheduler about schedules, on a
+// clock that the tests move.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,8 +1,8 @@
-// What a schedule means, in a sentence.
-// Owns: the words.  Does not: compute times.
+// Describes a schedule's times in one English sentence.
 
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
 import type { MessageOutputs } from '#proto'
+import { iso } from '../tasks/task-explain.ts'
 
 type Spec = NonNullable<MessageOutputs['Schedule']['spec']>
 
@@ -20,7 +20,7 @@ export function summaryOf(spec: Spec, localDays: boolean): string {
   ]
   const what = parts.join('; and ')
   const hasLocalDays = intervals.some((one) => daysOf(one, spec, localDays) === 'LOCAL')
-  const namesZone = isUtc(spec) || hasLocalDays || feelsZone(spec)
+  const namesZone = isUtc(spec) || hasLocalDays || dependsOnZone(spec)
   const zone = namesZone ? [spec.timeZone || 'UTC'] : []
   return [what, ...limitsOf(spec), ...zone].join(', ')
 }
@@ -29,14 +29,14 @@ function isUtc({ timeZone }: Spec): boolean {
   return timeZone === '' || timeZone === 'UTC'
 }
 
-/** Hours and single times are the same in every zone: naming one would promise more. */
-function feelsZone({ cron, rrules, excludeCron, calendars }: Spec): boolean {
+/** Intervals of hours and single times are the same in every zone: naming one would mislead. */
+function dependsOnZone({ cron, rrules, excludeCron, calendars }: Spec): boolean {
   return cron.length + rrules.length + excludeCron.length + calendars.length > 0
 }
 
 type Interval = Spec['intervals'][number]
 
-/** How the evaluator counts whole days, where that can be seen. */
+/** How the evaluator counts whole days, where that makes a difference. */
 function daysOf({ every, anchor }: Interval, spec: Spec, localDays: boolean): keyof typeof dayWord {
   const isWhole = (durationMs(every) ?? 0) % 86_400_000 === 0
   if (!isWhole || isUtc(spec) || anchor === 'INTERVAL_ANCHOR_COMPLETION') return 'PLAIN'
@@ -47,19 +47,19 @@ const dayWord = { PLAIN: '', LOCAL: ' at the same local time', ELAPSED: ' of 24 
 
 function limitsOf(spec: Spec): string[] {
   const { excludeCron, excludeTimes, calendars, startTime, endTime } = spec
-  const told = excludeCron.map((text) => `but not at ${cronWords(text)}`)
-  if (excludeTimes.length > 0) told.push(`but not at ${timesWords(excludeTimes.length)}`)
+  const clauses = excludeCron.map((text) => `but not at ${cronWords(text)}`)
+  if (excludeTimes.length > 0) clauses.push(`but not at ${timesWords(excludeTimes.length)}`)
   for (const { calendarId, mode } of calendars) {
-    if (mode === 'CALENDAR_MODE_ONLY') told.push(`only on days of calendar ${calendarId}`)
+    if (mode === 'CALENDAR_MODE_ONLY') clauses.push(`only on days of calendar ${calendarId}`)
     else if (mode === 'CALENDAR_MODE_NEXT_DAY') {
-      told.push(`on days of calendar ${calendarId} moved to the next other day`)
-    } else told.push(`not on days of calendar ${calendarId}`)
+      clauses.push(`on days of calendar ${calendarId} moved to the next other day`)
+    } else clauses.push(`not on days of calendar ${calendarId}`)
   }
   const startMs = timestampMs(startTime)
   const endMs = timestampMs(endTime)
-  if (startMs !== undefined) told.push(`from ${iso(startMs)}`)
-  if (endMs !== undefined) told.push(`until ${iso(endMs)}`)
-  return told
+  if (startMs !== undefined) clauses.push(`from ${iso(startMs)}`)
+  if (endMs !== undefined) clauses.push(`until ${iso(endMs)}`)
+  return clauses
 }
 
 function timesWords(count: number): string {
@@ -98,8 +98,8 @@ export function spanWords(ms: number): string {
   return parts.length === 0 ? '0 seconds' : parts.join(' ')
 }
 
-/** The plain ones in words, others as they are written. */
-export function cronWords(text: string): string {
+/** Simple expressions in words, others verbatim. */
+function cronWords(text: string): string {
   const plain = text.trim().toUpperCase()
   const alias = aliasWords[plain]
   if (alias !== undefined) return alias
@@ -171,8 +171,4 @@ function dayWords(text: string): string | undefined {
 
 function isNumber(text: string): boolean {
   return /^\d{1,2}$/.test(text)
-}
-
-export function iso(ms: number): string {
-  return new Date(ms).toISOString()
 }

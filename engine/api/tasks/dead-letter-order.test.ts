@@ -10,7 +10,7 @@ import {
   type Found,
   isBefore,
   merge,
-  type Place,
+  type Position,
   type ShardPart,
   startIn,
 } from './dead-letter-order.ts'
@@ -84,7 +84,7 @@ test('pages of any size over any shards are the whole list, once, in order (DLQ-
     const limit = prng.range(1, 8)
     const scanMax = prng.range(1, 9)
     const listed: Found[] = []
-    let from: Place | undefined
+    let from: Position | undefined
     for (let pages = 0; pages < 500; pages += 1) {
       const parts = shards.map((tasks, i) => part(tasks, startIn(i + 1, from), { limit, scanMax }))
       const { page, next } = merge(parts, limit)
@@ -97,11 +97,11 @@ test('pages of any size over any shards are the whole list, once, in order (DLQ-
     const expected = shards.flatMap((tasks, i) =>
       tasks
         .filter(({ number }) => number % 3 !== 0)
-        .map(({ endedAtMs: endedMs, number }): Place => ({ shard: i + 1, endedMs, number })),
+        .map(({ endedAtMs: endedMs, number }): Position => ({ shard: i + 1, endedMs, number })),
     )
     expected.sort((a, b) => (isBefore(a, b) ? -1 : 1))
     assert.deepEqual(
-      listed.map(({ place }) => place),
+      listed.map(({ position }) => position),
       expected,
       `seed ${seed}`,
     )

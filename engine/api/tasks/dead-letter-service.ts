@@ -1,48 +1,36 @@
-// Dead letters: the FAILED tasks of a queue, listed, read, put back to work.
-// Owns: these methods of QueueService.  Does not: order the shards' parts (dead-letter-order.ts),
-// start operations (operations/), decide what may be redriven (the machine does).
+// The dead-letter queue (DLQ): list, read and redrive FAILED tasks. These are methods of
+// QueueService.
 
-import { createHash } from 'node:crypto'
-import type { GroupId } from '#base/brand'
-import { contentBits } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
-import { commandToFields } from '#engine/shard/codec/command-codec'
 import { attemptToWire } from '#engine/shard/task-output'
-import type { TaskDefinition } from '#machine'
-import { type MessageOutputs, namePatterns } from '#proto'
-import { checkPaging } from '../request/paging.ts'
-import type { CallContext } from '../request/status.ts'
-import { checkNamespace, checkRequestId } from '../request/validate.ts'
-import { type Found, merge, readToken, startIn, writeToken } from './dead-letter-order.ts'
+import type { Command } from '#machine'
+import { namePatterns } from '#proto'
+import type { Methods } from '../request/methods.ts'
+import { checkPaging, fingerprint } from '../request/paging.ts'
+import { guardsOf, isRefused, isStale, onEveryShard } from '../request/shard-calls.ts'
+import { checkNamespace } from '../request/validate.ts'
+import { merge, readToken, startIn, writeToken } from './dead-letter-order.ts'
 import { filterOf } from './filter-input.ts'
-import { retryTime } from './task-actions.ts'
 import {
-  checkEtag,
-  commandBytes,
-  hashOf,
+  changeReply,
+  type FoundTask,
+  foundToWire,
+  locateTask,
   notFound,
-  type ServiceContext,
-  TaskCalls,
+  readTask,
+  type TaskContext,
+  updateTriesMax,
+  writeTask,
 } from './task-calls.ts'
-import type { LocatedTask as QueuePlace } from './task-defaults.ts'
-import { checkOverrides, withOverrides } from './task-overrides.ts'
-import { updateTriesMax } from './task-service.ts'
+import { fireAt, momentOf } from './task-input.ts'
+import { admitOverrides, withOverrides } from './task-overrides.ts'
 
-/** Records that a shard looks at for one page. */
+/** Records that a shard scans for one page. */
 const scanPerShardMax = 5_000
 
-export class DeadLetterService {
-  private readonly calls: TaskCalls
-
-  constructor(context: ServiceContext) {
-    this.calls = new TaskCalls(context)
-  }
-
-  async list(
-    request: MessageOutputs['ListDeadLettersRequest'],
-    call: CallContext,
-  ): Promise<object> {
+export const deadLetterMethods: Methods<'QueueService', TaskContext> = {
+  async ListDeadLetters(context, request, call) {
     const v = new Violations()
     const namespace = checkNamespace(v, 'namespace', request.namespace)
     const { queueId: queue, orderBy } = request
@@ -58,114 +46,62 @@ export class DeadLetterService {
     const name = fingerprint([namespace, queue, filter])
     const from = readToken(v, pageToken, name)
     v.check()
-    const { context } = this.calls
-    const deadlineMs = this.calls.deadlineMs(call)
-    const stale = request.consistency === 'READ_CONSISTENCY_STALE'
+    const stale = isStale(request)
     const query = { namespace, queue, filter, limit: pageSize, scanMax: scanPerShardMax, stale }
-    const shards = Array.from({ length: context.shardCount() }, (_, i) => i + 1)
-    const answers = await Promise.all(
-      shards.map((shard) =>
-        context.router.deadLetters(
-          shard as GroupId,
-          { ...query, from: startIn(shard, from) },
-          deadlineMs,
-        ),
+    const answers = await onEveryShard(context, call, (shard, deadlineMs) =>
+      context.router.call(
+        shard,
+        'deadLetters',
+        { ...query, from: startIn(shard, from) },
+        deadlineMs,
       ),
     )
     const { page, next } = merge(answers, pageSize)
     const full = request.view === 'VIEW_FULL'
     return {
-      deadLetters: page.map((found) => this.toWire(found, full)),
+      deadLetters: page.map((found) => toWire({ ...found, shard: found.position.shard }, full)),
       nextPageToken: next === undefined ? '' : writeToken(next, name),
     }
-  }
+  },
 
-  async get(request: MessageOutputs['GetDeadLetterRequest'], call: CallContext): Promise<object> {
-    const { task, shard, answer, key } = await this.calls.readTask(request, call)
-    if (task.state !== 'FAILED') throw notFound(`${key} among the dead letters`)
-    const place = { shard, endedMs: task.endedAtMs, number: task.number }
-    const found = { place, task, clockMs: answer.clockMs }
-    return { deadLetter: this.toWire(found, request.view !== 'VIEW_BASIC') }
-  }
+  async GetDeadLetter(context, request, call) {
+    const read = await readTask(context, request, call)
+    if (read.task.state !== 'FAILED') throw notFound(`${read.key} among the dead letters`)
+    return { deadLetter: toWire(read, request.view !== 'VIEW_BASIC') }
+  },
 
-  async redrive(
-    request: MessageOutputs['RedriveDeadLetterRequest'],
-    call: CallContext,
-  ): Promise<object> {
+  async RedriveDeadLetter(context, request, call) {
     const v = new Violations()
-    const requestId = checkRequestId(v, request.requestId)
-    const place = this.calls.place(v, request)
-    const etag = checkEtag(v, 'etag', request.etag)
-    const { context } = this.calls
-    const nowMs = context.clock.wallMs()
-    const fireAtMs = retryTime(v, request.scheduleTime, nowMs)
-    const { overrides } = request
-    if (overrides !== null) {
-      const { namespace } = place
-      const connections = await context.defaults.connectionsFor(namespace, overrides.target, call)
-      const { payloadBytesMax } = context.defaults
-      const world = { nowMs, connections, payloadBytesMax }
-      checkOverrides(overrides, { violations: v, path: 'overrides.', ...world })
-    }
-    v.check()
-    this.calls.admitChanges(place.namespace)
-    const queue = overrides?.queue ?? ''
-    if (queue !== '') await this.knownQueue({ namespace: place.namespace, queue }, call)
-    const requestHash = hashOf(context, 'retry', requestId, contentBits(request))
+    const { requestHash, expectedVersion: etag } = guardsOf(context, v, 'retry', request)
+    const name = locateTask(context, v, request)
+    const { overrides, scheduleTime } = request
+    const fireAtMs = fireAt({ scheduleTime }, { violations: v, path: '', ...momentOf(context) })
+    await admitOverrides(context, v, { ...name, overrides }, call)
+    context.quotas.admitChanges(name.namespace)
+    const retry = { type: 'RetryTask', key: name.key, fireAtMs, requestHash } as const
     for (let attempt = 1; ; attempt += 1) {
-      const edits = await this.edited(request, call)
-      const retry = { type: 'RetryTask', key: place.key, fireAtMs, requestHash } as const
-      const expectedVersion = etag ?? edits?.version ?? 0
-      const definition = edits === undefined ? {} : { definition: edits.definition }
-      const answer = await this.calls.write(place.shard, call, {
-        commands: [commandToFields({ ...retry, expectedVersion, ...definition })],
-        bytes: commandBytes + (edits?.definition.spec.length ?? 0),
-        returnTasks: [place.key],
-      })
-      const outcome = answer.outcomes[0]
-      const lostRace = outcome?.ok === false && outcome.code === 'VERSION_MISMATCH'
-      if (lostRace && etag === undefined && attempt < updateTriesMax) continue
-      return { task: this.calls.changed(outcome, { answer, ...place }).task }
+      let command: Command = { ...retry, expectedVersion: etag }
+      if (overrides !== null) {
+        const { task } = await readTask(context, request, call)
+        const definition = withOverrides(task.definition, overrides)
+        command = { ...retry, expectedVersion: etag || task.version, definition }
+      }
+      const written = await writeTask(context, name, command, call)
+      const lostRace = isRefused(written.outcome, 'VERSION_MISMATCH') && etag === 0
+      if (!lostRace || attempt >= updateTriesMax) return { task: changeReply(written).task }
     }
-  }
-
-  private async knownQueue(to: QueuePlace, call: CallContext): Promise<void> {
-    const v = new Violations()
-    const { defaults } = this.calls.context
-    await defaults.prepare([to], call)
-    defaults.inherit({}, to, { v, path: 'overrides.' })
-    v.check()
-    defaults.checkOpen([to])
-  }
-
-  /** The definition with what the request changes; undefined: nothing. */
-  private async edited(
-    request: MessageOutputs['RedriveDeadLetterRequest'],
-    call: CallContext,
-  ): Promise<{ readonly definition: TaskDefinition; readonly version: number } | undefined> {
-    const { overrides } = request
-    if (overrides === null) return undefined
-    const { task } = await this.calls.readTask(request, call)
-    return { definition: withOverrides(task.definition, overrides), version: task.version }
-  }
-
-  private toWire({ task, place, clockMs }: Found, full: boolean): object {
-    const wire = this.calls.toWire(task, place.shard as GroupId, { answer: { clockMs }, full })
-    const { deadLetterReason, expireTime } = wire as {
-      deadLetterReason: string
-      expireTime: object | null
-    }
-    const newest = full ? task.attempts.toReversed() : []
-    return {
-      task: wire,
-      reason: deadLetterReason,
-      deadLetterTime: toTimestamp(task.endedAtMs),
-      attempts: newest.map((attempt) => attemptToWire(task, attempt, true)),
-      expireTime,
-    }
-  }
+  },
 }
 
-function fingerprint(of: unknown): string {
-  return createHash('sha256').update(JSON.stringify(of)).digest('base64url').slice(0, 12)
+function toWire(found: FoundTask, full: boolean): object {
+  const { task } = found
+  const wire = foundToWire(found, full) as { deadLetterReason: string; expireTime: object | null }
+  const newest = full ? task.attempts.toReversed() : []
+  return {
+    task: wire,
+    reason: wire.deadLetterReason,
+    deadLetterTime: toTimestamp(task.endedAtMs),
+    attempts: newest.map((attempt) => attemptToWire(task, attempt, true)),
+    expireTime: wire.expireTime,
+  }
 }

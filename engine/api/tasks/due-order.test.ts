@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
 import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
 import type { TaskRecord } from '#machine'
-import { cursorIn, merge, type Place, type ShardPart } from './due-order.ts'
+import { cursorIn, merge, type Position, type ShardPart } from './due-order.ts'
 
 const seeds = Number(process.env['SEEDS'] ?? 300)
 
@@ -48,7 +48,7 @@ function drawShard(prng: Prng): TaskRecord[] {
 /** What a shard answers: every third task does not match, and only so many are looked at. */
 function partOf(
   tasks: readonly TaskRecord[],
-  { shard, from, limit }: { shard: number; from: Place | undefined; limit: number },
+  { shard, from, limit }: { shard: number; from: Position | undefined; limit: number },
 ): ShardPart {
   const cursor = from === undefined ? '0~0.0' : cursorIn(shard, from)
   const [dueMs = 0, number = 0] = cursor.slice(2).split('.').map(Number)
@@ -71,7 +71,7 @@ test('TASKLIST-1: pages of any size are the whole list, once, the next one first
     const shards = Array.from({ length: prng.range(1, 5) }, () => drawShard(prng))
     const limit = prng.range(1, 6)
     const seen: string[] = []
-    let from: Place | undefined
+    let from: Position | undefined
     do {
       const parts = shards.map((tasks, i) => partOf(tasks, { shard: i + 1, from, limit }))
       const { tasks, next } = merge(parts, limit)

@@ -1,31 +1,24 @@
-// The TaskFilter of a request, checked and turned into plain data.
-// Owns: names and bounds of its fields; every violation names the field.
+// Validates the TaskFilter of a request and turns it into the shards' filter.
 
 import { parseSelector } from '#engine/kernel/label-selector'
-import type { Violations } from '#engine/kernel/violations'
 import { timestampMs } from '#engine/kernel/wire-time'
-import type { FailureKind, TaskFilter, TimeBounds } from '#engine/shard/query/task-filter'
+import type { TaskFilter, TimeBounds } from '#engine/shard/query/task-filter'
 import { apiLimits, type MessageOutputs } from '#proto'
+import { snake } from '../request/field-mask.ts'
+import { type Place, within } from '../request/policy-input.ts'
 
 type WireFilter = MessageOutputs['TaskFilter']
 type WireRange = MessageOutputs['TimeRange']
 
-export interface Given {
-  readonly v: Violations
-  /** Path of the filter in the request, without a dot at the end. */
-  readonly field: string
-}
+export const timeFields = [
+  'scheduleTime',
+  'createTime',
+  'endTime',
+  'nominalTime',
+  'nextAttemptTime',
+] as const
 
-/** The reasons of the API, and those of the records that they stand for. */
-const endReasons: Readonly<Record<string, string>> = {
-  MAX_ATTEMPTS: 'MAX_ATTEMPTS',
-  MAX_AGE: 'MAX_AGE',
-  PERMANENT_ERROR: 'PERMANENT_ERROR',
-  OUTCOME_UNKNOWN: 'OUTCOME_UNKNOWN',
-  TARGET_DISABLED: 'TARGET_DISABLED',
-}
-
-export function filterOf(given: Given, wire: WireFilter | null | undefined): TaskFilter {
+export function filterOf(given: Place, wire: WireFilter | null | undefined): TaskFilter {
   if (wire === null || wire === undefined) return {}
   const { v, field } = given
   const at = (name: string): string => `${field}.${name}`
@@ -39,7 +32,7 @@ export function filterOf(given: Given, wire: WireFilter | null | undefined): Tas
     }
     if (values.length === 0) return undefined
     for (const value of values) {
-      // What the schema does not know comes as a number.
+      // An enum value that the schema does not know arrives as a number.
       const isKnown = typeof value === 'string' && value.startsWith(prefix)
       if (!isKnown || value.endsWith('_UNSPECIFIED')) {
         v.add(at(name), `${value} is not a value to filter by`)
@@ -50,14 +43,10 @@ export function filterOf(given: Given, wire: WireFilter | null | undefined): Tas
   set('states', list('states', wire.states, 'TASK_STATE_'))
   set('queues', list('queues', wire.queues, ''))
   set('triggerSources', list('trigger_sources', wire.triggerSources, 'TRIGGER_SOURCE_'))
-  set('failureKinds', list('failure_kinds', wire.failureKinds, 'FAILURE_KIND_') as FailureKind[])
+  set('failureKinds', list('failure_kinds', wire.failureKinds, 'FAILURE_KIND_'))
   set('skipReasons', list('skip_reasons', wire.skipReasons, 'SKIP_REASON_'))
   set('targetKinds', list('target_kinds', wire.targetKinds, ''))
-  const reasons = list('dead_letter_reasons', wire.deadLetterReasons, 'DEAD_LETTER_REASON_')
-  set(
-    'endReasons',
-    reasons?.map((reason) => endReasons[reason] ?? reason),
-  )
+  set('endReasons', list('dead_letter_reasons', wire.deadLetterReasons, 'DEAD_LETTER_REASON_'))
   const selector = parseSelector(v, at('label_selector'), wire.labelSelector)
   if (selector.length > 0) set('labels', selector)
   set('scheduleId', wire.scheduleId || undefined)
@@ -65,31 +54,19 @@ export function filterOf(given: Given, wire: WireFilter | null | undefined): Tas
   set('target', wire.target || undefined)
   set('concurrencyKey', wire.concurrencyKey || undefined)
   set('orderingKey', wire.orderingKey || undefined)
-  for (const [name, range] of [
-    ['scheduleTime', wire.scheduleTime],
-    ['createTime', wire.createTime],
-    ['endTime', wire.endTime],
-    ['nominalTime', wire.nominalTime],
-    ['nextAttemptTime', wire.nextAttemptTime],
-  ] as const) {
-    set(name, boundsOf({ v, field: at(snake(name)) }, range))
-  }
+  for (const name of timeFields) set(name, boundsOf(within(given, snake(name)), wire[name]))
   if (wire.errorContains.length > apiLimits.errorContainsCharsMax) {
     v.add(at('error_contains'), `must have at most ${apiLimits.errorContainsCharsMax} characters`)
   }
   set('errorContains', wire.errorContains || undefined)
-  if (wire.httpStatuses.length > 0) {
-    set(
-      'statuses',
-      wire.httpStatuses.map(({ first, last }) => [first, last || first]),
-    )
-  }
+  const statuses = wire.httpStatuses.map(({ first, last }) => [first, last || first])
+  if (statuses.length > 0) set('statuses', statuses)
   if (wire.minAttemptCount > 0) set('attemptCountMin', wire.minAttemptCount)
   set('overdueByMs', timestampMs(wire.overdueBy))
   return filter as TaskFilter
 }
 
-function boundsOf({ v, field }: Given, range: WireRange | null): TimeBounds | undefined {
+function boundsOf({ v, field }: Place, range: WireRange | null): TimeBounds | undefined {
   if (range === null) return undefined
   const fromMs = timestampMs(range.from)
   const untilMs = timestampMs(range.until)
@@ -100,8 +77,4 @@ function boundsOf({ v, field }: Given, range: WireRange | null): TimeBounds | un
     ...(fromMs === undefined ? {} : { fromMs }),
     ...(untilMs === undefined ? {} : { untilMs }),
   }
-}
-
-function snake(name: string): string {
-  return name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
 }

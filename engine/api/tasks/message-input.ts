@@ -1,5 +1,4 @@
-// What a client says of a message for a broker, checked.
-// Owns: what a destination may be.  Does not: reach brokers (engine/delivery/brokers).
+// Validation of message broker targets: RabbitMQ, NATS, Redis Streams, Kafka and SQS.
 
 import type { BrokerKind } from '#engine/catalog/broker-kinds'
 import type { Violations } from '#engine/kernel/violations'
@@ -9,7 +8,7 @@ import { apiLimits, namePatterns } from '#proto'
 import type { InputContext } from '../request/validate.ts'
 import { checkHeaders } from './webhook-input.ts'
 
-/** Of SQS a message may have ten attributes; up to seven are ours. */
+/** An SQS message may have ten attributes; up to seven are ours. */
 const sqsHeadersMax = 3
 const exchangeBytesMax = 255
 const subjectCharsMax = 1_024
@@ -26,11 +25,14 @@ const destinations = {
 
 type Field = keyof typeof destinations
 
-/** The destination that a message names; undefined: it names none. */
-export function destinationField(message: WireMessage | SpecMessage): Field | undefined {
-  const fields = Object.keys(destinations) as Field[]
-  return fields.find((field) => message[field] !== null && message[field] !== undefined)
-}
+const fields = Object.keys(destinations) as Field[]
+
+/** Validates one kind of destination and fills in its defaults. */
+type Parser<F extends Field> = (
+  destination: NonNullable<WireMessage[F]>,
+  v: Violations,
+  at: string,
+) => NonNullable<SpecMessage[F]>
 
 /** The connections that a task's messages go through: its own and those of its callbacks. */
 export function connectionsOf(task: WireTask): string[] {
@@ -42,11 +44,11 @@ export function checkMessage(message: WireMessage, context: InputContext): SpecM
   const { violations: v, path } = context
   const at = `${path}target.queue`
   const { connection = '', headers = {} } = message
-  const field = destinationField(message)
+  const field = fields.find((name) => message[name])
   if (!namePatterns.resourceId.test(connection)) {
     v.add(`${at}.connection`, 'is required: 1 to 100 of [A-Za-z0-9_.-]')
   } else if (field !== undefined) checkConnection(connection, destinations[field], context)
-  checkHeaders(headers, { violations: v, field: `${at}.headers` })
+  checkHeaders(v, `${at}.headers`, headers)
   const plain = { connection, headers }
   switch (field) {
     case 'rabbitmq':
@@ -75,11 +77,8 @@ function checkConnection(id: string, kind: BrokerKind, context: InputContext): v
   else if (found !== kind) v.add(field, `${id} is a connection to ${found}, not to ${kind}`)
 }
 
-function checkRabbitmq(
-  { exchange = '', routingKey = '', transient = false }: NonNullable<WireMessage['rabbitmq']>,
-  v: Violations,
-  at: string,
-): NonNullable<SpecMessage['rabbitmq']> {
+const checkRabbitmq: Parser<'rabbitmq'> = (destination, v, at) => {
+  const { exchange = '', routingKey = '', transient = false } = destination
   if (Buffer.byteLength(exchange) > exchangeBytesMax) {
     v.add(`${at}.rabbitmq.exchange`, `must be at most ${exchangeBytesMax} bytes`)
   }
@@ -92,24 +91,16 @@ function checkRabbitmq(
   return { exchange, routingKey, transient }
 }
 
-function checkNats(
-  { subject = '' }: NonNullable<WireMessage['nats']>,
-  v: Violations,
-  at: string,
-): NonNullable<SpecMessage['nats']> {
+const checkNats: Parser<'nats'> = ({ subject = '' }, v, at) => {
   const field = `${at}.nats.subject`
   const isSubject = /^[^\s.*>]+(\.[^\s.*>]+)*$/.test(subject) && subject.length <= subjectCharsMax
   if (!isSubject) v.add(field, 'is required: words joined by dots, without wildcards')
-  // Those are orders to the server, not messages.
+  // Such subjects carry commands to the server.
   if (/^[$_]/.test(subject)) v.add(field, 'must not begin with $ or _: those are the server’s own')
   return { subject }
 }
 
-function checkRedis(
-  { key = '', maxLength = 0 }: NonNullable<WireMessage['redisStream']>,
-  v: Violations,
-  at: string,
-): NonNullable<SpecMessage['redisStream']> {
+const checkRedis: Parser<'redisStream'> = ({ key = '', maxLength = 0 }, v, at) => {
   if (key === '' || key.length > keyCharsMax) {
     v.add(`${at}.redis_stream.key`, `is required: 1 to ${keyCharsMax} characters`)
   }
@@ -120,11 +111,7 @@ function checkRedis(
   return { key, maxLength: length }
 }
 
-function checkKafka(
-  { topic = '', key = '' }: NonNullable<WireMessage['kafka']>,
-  v: Violations,
-  at: string,
-): NonNullable<SpecMessage['kafka']> {
+const checkKafka: Parser<'kafka'> = ({ topic = '', key = '' }, v, at) => {
   if (!/^[A-Za-z0-9._-]{1,249}$/.test(topic) || /^\.{1,2}$/.test(topic)) {
     v.add(`${at}.kafka.topic`, 'is required: 1 to 249 of [A-Za-z0-9._-]')
   }
@@ -133,11 +120,7 @@ function checkKafka(
   return { topic, key }
 }
 
-function checkSqs(
-  { queueUrl = '', messageGroupId = '' }: NonNullable<WireMessage['sqs']>,
-  v: Violations,
-  at: string,
-): NonNullable<SpecMessage['sqs']> {
+const checkSqs: Parser<'sqs'> = ({ queueUrl = '', messageGroupId = '' }, v, at) => {
   const protocol = URL.parse(queueUrl)?.protocol
   const isUrl = protocol === 'https:' || protocol === 'http:'
   if (!isUrl || queueUrl.length > apiLimits.urlCharsMax) {

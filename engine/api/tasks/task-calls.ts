@@ -1,171 +1,127 @@
-// What the methods of TaskService share: the way to a task's shard, and what its answers mean.
-// Owns: request hashes of what clients leave out, refusals as errors.  Does not: know any method.
+// Reads and writes of a task at its shard, and the shard's outcomes as replies and errors.
 
 import type { GroupId } from '#base/brand'
-import type { Clock } from '#base/clock'
-import type { RandomInt } from '#base/prng'
-import type { Router } from '#engine/cluster/router'
 import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
-import { hash53 } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
+import type { WireTask } from '#engine/kernel/wire-types'
 import type { ReadRequest, WriteAnswer } from '#engine/scheduler/local-shard'
-import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
+import type { TaskHold } from '#engine/scheduler/stats/task-hold'
+import { etagOf, executorName, leaseToWire, taskToWire } from '#engine/shard/task-output'
+import { type Command, idOf, type Outcome, type TaskRecord } from '#machine'
+import { apiLimits, statusObject } from '#proto'
+import type { CallContext, ServiceContext, ShardContext } from '../request/context.ts'
 import {
-  etagOf,
-  executorName,
-  leaseToWire,
-  taskToWire,
-  versionOfEtag,
-} from '#engine/shard/task-output'
-import { type Command, type Outcome, requestSpan, type TaskRecord } from '#machine'
-import { shardOf } from '#proto'
-import type { ConnectionContext } from '../connections/connection-service.ts'
-import type { CallContext } from '../request/status.ts'
-import { checkNamespace } from '../request/validate.ts'
-import type { ListedWorker } from '../workers/list-workers.ts'
-import type { TaskDefaults } from './task-defaults.ts'
+  type Accepted,
+  commandBytes,
+  deadlineOf,
+  isStale,
+  locate,
+  type Located,
+  readShard,
+  writeOf,
+} from '../request/shard-calls.ts'
+import { richStatusOf } from '../request/status.ts'
+import { checkNamespace, tooMany } from '../request/validate.ts'
 import { checkTaskId } from './task-input.ts'
 import type { TaskQuotas } from './task-quotas.ts'
 
-/** Rough bytes of a command beside its definition's opaque part. */
-export const commandBytes = 128
+/** Tries of an update without an etag that conflicts with concurrent writes. */
+export const updateTriesMax = 8
 
-export interface ServiceContext {
-  readonly router: Router
-  readonly clock: Clock
-  readonly random: RandomInt
-  readonly shardCount: () => number
-  readonly defaults: TaskDefaults
+export interface TaskContext extends ServiceContext {
   readonly quotas: TaskQuotas
-  /** All that are connected, to any node. Absent: none are served. */
-  readonly workers?: () => Promise<readonly ListedWorker[]>
-  /** Connects to a broker from this node. Absent: it has no connections. */
-  readonly testConnection?: ConnectionContext['test']
-  /** The files that calendars follow are read. Absent: by nobody. */
-  readonly followsCalendars?: boolean
 }
 
-export interface TaskName {
-  readonly namespace?: string
-  readonly taskId?: string
-}
+export type TaskName = Pick<WireTask, 'namespace' | 'taskId'>
 
-/** A named task and where it lives. */
-export interface LocatedTask {
-  readonly namespace: string
-  readonly id: string
-  readonly key: string
-  readonly shard: GroupId
-}
-
-export interface ReadTask extends LocatedTask {
+/** A task's record, with its shard and that shard's clock at the time of the read. */
+export interface FoundTask {
   readonly task: TaskRecord
-  readonly answer: WriteAnswer
+  readonly shard: number
+  readonly clockMs: number
 }
 
-export type Accepted = Extract<Outcome, { ok: true }>
+export type ReadTask = Located & FoundTask & { readonly hold: TaskHold | undefined }
 
-export class TaskCalls {
-  readonly context: ServiceContext
-
-  constructor(context: ServiceContext) {
-    this.context = context
-  }
-
-  shardOf(namespace: string, id: string): GroupId {
-    return shardOf(namespace, id, this.context.shardCount()) as GroupId
-  }
-
-  /** Checked; the violations are the caller's to throw. */
-  place(v: Violations, name: TaskName, path = ''): LocatedTask {
-    const namespace = checkNamespace(v, `${path}namespace`, name.namespace)
-    const id = checkTaskId(v, `${path}task_id`, name.taskId)
-    return { namespace, id, key: `${namespace}/${id}`, shard: this.shardOf(namespace, id) }
-  }
-
-  deadlineMs(call: CallContext): number {
-    return call.untilMs ?? this.context.clock.monotonicMs() + call.timeoutMs
-  }
-
-  /** Throws when the namespace writes faster than it may. */
-  admitChanges(namespace: string, count: number = 1): void {
-    this.context.quotas.admitChanges(namespace, count)
-  }
-
-  write(
-    shard: GroupId,
-    call: CallContext,
-    write: {
-      readonly commands: readonly CommandFields[]
-      readonly bytes: number
-      readonly returnTasks: readonly string[]
-    },
-  ): Promise<WriteAnswer> {
-    const { router } = this.context
-    return router.write(shard, { ...write, returnSchedules: [] }, this.deadlineMs(call))
-  }
-
-  read(shard: GroupId, read: Partial<ReadRequest>, call: CallContext): Promise<WriteAnswer> {
-    const request = { tasks: [], schedules: [], stale: false, ...read }
-    return this.context.router.read(shard, request, this.deadlineMs(call))
-  }
-
-  async readTask(
-    request: TaskName & { readonly consistency?: string; readonly explains?: boolean },
-    call: CallContext,
-  ): Promise<ReadTask> {
-    const v = new Violations()
-    const place = this.place(v, request)
-    v.check()
-    const stale = request.consistency === 'READ_CONSISTENCY_STALE'
-    const { explains = false } = request
-    const answer = await this.read(place.shard, { tasks: [place.key], stale, explains }, call)
-    const task = answer.tasks[0]
-    if (task === undefined) throw notFound(place.key)
-    return { ...place, task, answer }
-  }
-
-  /** One command about one task: its answer as most methods give it. */
-  async change(
-    place: LocatedTask,
-    call: CallContext,
-    command: Command,
-    bytes: number = commandBytes,
-  ): Promise<{ readonly task: object | null; readonly inFlightAttempt: object | null }> {
-    const commands = [commandToFields(command)]
-    this.admitChanges(place.namespace)
-    const answer = await this.write(place.shard, call, {
-      commands,
-      bytes,
-      returnTasks: [place.key],
-    })
-    return this.changed(answer.outcomes[0], { answer, ...place })
-  }
-
-  changed(
-    result: Outcome | undefined,
-    options: { readonly answer: WriteAnswer; readonly key: string; readonly shard: GroupId },
-  ): { readonly task: object | null; readonly inFlightAttempt: object | null } {
-    const { answer, key, shard } = options
-    const outcome = accepted(result, key)
-    const record = answer.tasks[0]
-    const attempt = outcome.inFlightAttempt ?? 0
-    return {
-      task: record === undefined ? null : this.toWire(record, shard, { answer, full: false }),
-      inFlightAttempt: attempt === 0 ? null : inFlight(record, attempt),
-    }
-  }
-
-  toWire(
-    task: TaskRecord,
-    shard: GroupId,
-    options: { readonly answer: { readonly clockMs: number }; readonly full: boolean },
-  ): object {
-    return taskToWire(task, { shard, clockMs: options.answer.clockMs, full: options.full })
-  }
+export interface WrittenTask extends Omit<FoundTask, 'task'> {
+  readonly key: string
+  readonly outcome: Outcome | undefined
+  readonly task: TaskRecord | undefined
 }
 
-/** The outcome if the machine accepted; its refusal as an error otherwise. */
+/** The caller throws the violations. */
+export function locateTask(context: ShardContext, v: Violations, name: TaskName, at = ''): Located {
+  const namespace = checkNamespace(v, `${at}namespace`, name.namespace)
+  return locate(context, namespace, checkTaskId(v, `${at}task_id`, name.taskId))
+}
+
+/** Groups the ids of a batch by shard. Throws all violations. */
+export function locateBatch(
+  context: ShardContext,
+  v: Violations,
+  request: { readonly namespace: string; readonly taskIds: readonly string[] },
+): { namespace: string; byShard: Map<GroupId, (Located & { position: number })[]> } {
+  const namespace = checkNamespace(v, 'namespace', request.namespace)
+  const { taskIds } = request
+  const max = apiLimits.batchCountMax
+  if (taskIds.length === 0) v.add('task_ids', `is required: give 1 to ${max} ids`)
+  if (taskIds.length > max) v.add('task_ids', tooMany(taskIds, max))
+  else for (const [at, id] of taskIds.entries()) checkTaskId(v, `task_ids[${at}]`, id)
+  v.check()
+  const names = taskIds.map((id, position) => ({ position, ...locate(context, namespace, id) }))
+  return { namespace, byShard: Map.groupBy(names, ({ shard }) => shard) }
+}
+
+/** The result of one task of a batch that failed. */
+export function failedItem(taskId: string, error: unknown): object {
+  return { taskId, error: statusObject(richStatusOf(error)), task: null }
+}
+
+export async function readTask(
+  context: ShardContext,
+  request: TaskName & { readonly consistency?: string },
+  call: CallContext,
+  more?: Pick<ReadRequest, 'explains' | 'wait'>,
+): Promise<ReadTask> {
+  const v = new Violations()
+  const name = locateTask(context, v, request)
+  v.check()
+  const read = { tasks: [name.key], stale: isStale(request), ...more }
+  const { tasks, clockMs, holds } = await readShard(context, name.shard, read, call)
+  if (tasks[0] === undefined) throw notFound(name.key)
+  return { ...name, task: tasks[0], clockMs, hold: holds?.[0] }
+}
+
+export async function writeTask(
+  context: ShardContext,
+  name: Located,
+  command: Command,
+  call: CallContext,
+): Promise<WrittenTask> {
+  const specBytes = 'definition' in command ? (command.definition?.spec.length ?? 0) : 0
+  const returned = command.type === 'DeleteTask' ? [] : [name.key]
+  const write = writeOf([command], commandBytes + specBytes, returned)
+  const answer = await context.router.call(name.shard, 'write', write, deadlineOf(context, call))
+  return writtenAt(answer, 0, name)
+}
+
+export function writtenAt(answer: WriteAnswer, at: number, { key, shard }: Located): WrittenTask {
+  const { outcomes, tasks, clockMs } = answer
+  return { key, shard, clockMs, outcome: outcomes[at], task: tasks[at] }
+}
+
+/** The reply of most methods that change a task. Throws if the machine refused. */
+export function changeReply(written: WrittenTask): { task: unknown; inFlightAttempt: unknown } {
+  const { outcome, task, key, shard, clockMs } = written
+  const inFlightAttempt = inFlight(task, accepted(outcome, key))
+  return { task: task ? taskToWire(task, { shard, clockMs, full: false }) : null, inFlightAttempt }
+}
+
+export function foundToWire({ task, shard, clockMs }: FoundTask, full: boolean): object {
+  return taskToWire(task, { shard, clockMs, full })
+}
+
+/** Throws the machine's refusal as an error. */
 export function accepted(outcome: Outcome | undefined, key: string): Accepted {
   if (outcome === undefined) throw new SchedulerError('INTERNAL', 'the shard gave no outcome')
   if (outcome.ok) return outcome
@@ -176,7 +132,7 @@ const refusals: Readonly<Partial<Record<ErrorCode, string>>> = {
   TASK_EXISTS: 'exists already; choose another task_id',
   TASK_ENDED: 'has ended and can not be changed any more',
   TASK_NOT_ENDED: 'has not ended; use force to cancel it first',
-  TASK_NOT_FAILED: 'is not FAILED: only a dead letter is started anew',
+  TASK_NOT_FAILED: 'is not FAILED: only a dead letter can be retried',
   TASK_IN_FLIGHT: 'has an attempt under way: there is nothing to make due',
   REQUEST_REUSED: 'was asked for something else under this request_id; use a new one',
 }
@@ -186,8 +142,7 @@ function refused(refusal: Extract<Outcome, { ok: false }>, key: string): Schedul
   if (code === 'TASK_NOT_FOUND') return notFound(key)
   if (heldBy !== undefined) {
     const message = `another task holds the dedupe key: ${heldBy}`
-    const taskId = heldBy.slice(heldBy.indexOf('/') + 1)
-    return new SchedulerError(code, message, { metadata: { task: heldBy, task_id: taskId } })
+    return new SchedulerError(code, message, { metadata: { task: heldBy, task_id: idOf(heldBy) } })
   }
   const metadata = { task: key, ...(version === 0 ? {} : { etag: etagOf(version) }) }
   const message =
@@ -198,15 +153,14 @@ function refused(refusal: Extract<Outcome, { ok: false }>, key: string): Schedul
 }
 
 export function notFound(key: string): SchedulerError {
-  return new SchedulerError(
-    'TASK_NOT_FOUND',
-    `there is no task ${key}; it never was, or its retention has passed`,
-    { metadata: { task: key } },
-  )
+  const message = `there is no task ${key}; it never was, or its retention has passed`
+  return new SchedulerError('TASK_NOT_FOUND', message, { metadata: { task: key } })
 }
 
-/** The attempt that was under way; its lease stands in the record unless the write ended it. */
-export function inFlight(record: TaskRecord | undefined, attempt: number): object {
+/** The attempt in flight at a write, if any. The record has its lease unless the write ended it. */
+export function inFlight(record: TaskRecord | undefined, outcome: Accepted): object | null {
+  const attempt = outcome.inFlightAttempt ?? 0
+  if (attempt === 0) return null
   if (record?.lease?.attempt === attempt) return leaseToWire(record.lease)
   const ended = record?.attempts.find((a) => a.attempt === attempt)
   return {
@@ -215,33 +169,4 @@ export function inFlight(record: TaskRecord | undefined, attempt: number): objec
     leaseToken: String(ended?.token ?? 0),
     cancelRequested: true,
   }
-}
-
-export function checkEtag(
-  v: Violations,
-  field: string,
-  etag: string | undefined,
-): number | undefined {
-  if (etag === undefined || etag === '') return undefined
-  const version = versionOfEtag(etag)
-  if (version === undefined) v.add(field, 'is not an etag that this service gave out')
-  return version
-}
-
-/**
- * Who asks, in the lower 32 bits, and what is asked, above them: so the machine tells a repetition
- * from a request id that was used twice. Without a request id each call is its own request: only
- * the engine's own repetitions share its hash. `content`: see `contentBits`.
- */
-export function hashOf(
-  { random }: Pick<ServiceContext, 'random'>,
-  kind: string,
-  requestId: string,
-  content: number,
-): number {
-  if (requestId !== '') {
-    const who = hash53(`by ${kind} ${requestId}`) % requestSpan
-    return content * requestSpan + (who === 0 ? 1 : who)
-  }
-  return random(1, 2 ** 48)
 }

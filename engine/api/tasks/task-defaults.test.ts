@@ -11,7 +11,8 @@ import { Violations } from '#engine/kernel/violations'
 import type { WireTask } from '#engine/kernel/wire-types'
 import { StandingClock } from '#engine/testing/solo-group'
 import { apiCodec, type MessageInputs } from '#proto'
-import { TaskDefaults } from './task-defaults.ts'
+import type { ResourceContext } from '../request/context.ts'
+import { checkReferences, inherit, resolveReferences } from './task-defaults.ts'
 
 const random = createPrng(1).range
 
@@ -20,14 +21,14 @@ const call = { timeoutMs: 1_000 }
 function fixture() {
   const door = new SoloTable()
   const view = new ResourceView(door)
-  const defaults = new TaskDefaults({ door, view, clock: new StandingClock(), random })
+  const context: ResourceContext = { door, view, clock: new StandingClock(), random }
   const put = (kind: ResourceKind, key: string, value: Uint8Array): void => {
     const expected = door.table.get(kind, key) === undefined ? 'absent' : 'any'
     door.table.apply({ changes: [{ kind, key, expected, value }], requestHash: 0, atMs: 1 })
   }
   return {
     view,
-    defaults,
+    context,
     queue: (message: MessageInputs['Queue']) =>
       put('queue', `${message.namespace}/${message.queueId}`, apiCodec('Queue').encode(message)),
     namespace: (message: MessageInputs['Namespace']) =>
@@ -35,53 +36,57 @@ function fixture() {
   }
 }
 
-function inherited(defaults: TaskDefaults, task: WireTask, namespace = 'default') {
+function inherited(context: ResourceContext, task: WireTask, namespace = 'default') {
   const v = new Violations()
   const place = { namespace, queue: task.queue ?? '' }
-  const full = defaults.inherit(task, place, { v, path: 'task.' })
+  checkReferences(context, place, { violations: v, path: 'task.' })
+  const full = inherit(context, namespace, task)
   return { full, said: v.any ? v.toError().violations.map(({ field }) => field) : [] }
 }
 
 const seconds = (count: number) => ({ seconds: String(count), nanos: 0 })
 
 test('what is unset comes from the queue field by field, then from the namespace', () => {
-  const { defaults, queue, namespace } = fixture()
+  const { context, queue, namespace } = fixture()
   const retryPolicy = { maxAttempts: 4, minBackoff: seconds(2), jitter: 0.5 }
   queue({ namespace: 'default', queueId: 'mail', retryPolicy, attemptTimeout: seconds(7) })
   namespace({ namespace: 'default', retention: { maxAge: seconds(99) } })
-  const { full } = inherited(defaults, { queue: 'mail', retryPolicy: { maxAttempts: 2 } })
+  const { full } = inherited(context, { queue: 'mail', retryPolicy: { maxAttempts: 2 } })
   assert.equal(full.retryPolicy?.maxAttempts, 2)
   assert.deepEqual(full.retryPolicy?.minBackoff, seconds(2))
   assert.equal(full.retryPolicy?.jitter, 0.5)
   assert.deepEqual(full.attemptTimeout, seconds(7))
   assert.deepEqual(full.retention, seconds(99))
   const own = { attemptTimeout: seconds(1), retention: seconds(5), retryPolicy: { jitter: 0 } }
-  const kept = inherited(defaults, { queue: 'mail', ...own }).full
+  const kept = inherited(context, { queue: 'mail', ...own }).full
   assert.deepEqual([kept.attemptTimeout, kept.retention], [seconds(1), seconds(5)])
   assert.equal(kept.retryPolicy?.jitter, 0)
 })
 
 test('where nothing was configured a task stays the object that it is', () => {
-  const { defaults } = fixture()
+  const { context } = fixture()
   const task: WireTask = { taskId: 't' }
-  assert.equal(inherited(defaults, task).full, task)
+  assert.equal(inherited(context, task).full, task)
 })
 
 test('a queue or namespace that there is not is named; one that drains takes nothing', () => {
-  const { defaults, queue } = fixture()
+  const { context, queue } = fixture()
   queue({ namespace: 'default', queueId: 'old', state: 'QUEUE_STATE_DRAINING' })
-  assert.deepEqual(inherited(defaults, { queue: 'none' }).said, ['task.queue'])
-  assert.deepEqual(inherited(defaults, {}, 'nobody').said, ['task.namespace'])
-  assert.deepEqual(inherited(defaults, { queue: 'old' }).said, ['task.queue'])
+  assert.deepEqual(inherited(context, { queue: 'none' }).said, ['task.queue'])
+  assert.deepEqual(inherited(context, {}, 'nobody').said, ['task.namespace'])
+  assert.deepEqual(inherited(context, { queue: 'old' }).said, ['task.queue'])
 })
 
 test('queues are made on use where the namespace says so, once, and nowhere else', async () => {
-  const { defaults, namespace, view } = fixture()
+  const { context, namespace, view } = fixture()
   namespace({ namespace: 'free', createQueuesOnUse: true })
   namespace({ namespace: 'strict' })
   const places = ['free', 'strict', 'free'].map((name) => ({ namespace: name, queue: 'q' }))
-  await Promise.all([defaults.prepare(places, call), defaults.prepare(places, call)])
+  await Promise.all([
+    resolveReferences(context, places, call),
+    resolveReferences(context, places, call),
+  ])
   assert.notEqual(view.queue('free', 'q'), undefined)
   assert.equal(view.queue('strict', 'q'), undefined)
-  assert.deepEqual(inherited(defaults, { queue: 'q' }, 'free').said, [])
+  assert.deepEqual(inherited(context, { queue: 'q' }, 'free').said, [])
 })

@@ -1,7 +1,10 @@
-// Why a task has or has not run, in sentences: what happened, then what is awaited.
-// Owns: the sentences, made of the record and of what its shard's leader says.  Does not: look.
+// ExplainTask: why a task has or has not run, as sentences. First its history, then what it waits
+// for.
 
-import { toTimestamp, type WireTimestamp } from '#engine/kernel/wire-time'
+import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
+import { keyRecordOf, pauseInForce } from '#engine/catalog/key-record'
+import { isPaused } from '#engine/catalog/queue-record'
+import { timestampMs, toTimestamp, type WireTimestamp } from '#engine/kernel/wire-time'
 import type { HostDelay } from '#engine/scheduler/limits/host-delays'
 import { hostReasons, type TaskAhead, type TaskHold } from '#engine/scheduler/stats/task-hold'
 import { visibleState } from '#engine/shard/task-output'
@@ -10,12 +13,15 @@ import {
   type AttemptRecord,
   countedAttempts,
   dueAtMs,
+  idOf,
   isPutOff,
+  namespaceOf,
   noSession,
   type TaskRecord,
   type VisibleTaskState,
 } from '#machine'
-import type { Paused } from './task-defaults.ts'
+import type { MessageOutputs } from '#proto'
+import type { ResourceContext } from '../request/context.ts'
 
 export interface Explanation {
   /** UPPER_SNAKE, for programs. */
@@ -24,34 +30,66 @@ export interface Explanation {
   readonly time: WireTimestamp | null
 }
 
-/** What is known beside the record. */
+/** A pause that holds a task back. */
+interface Paused {
+  readonly scope: 'CLUSTER' | 'NAMESPACE' | 'QUEUE' | 'KEY'
+  /** As a sentence names it. */
+  readonly name: string
+  readonly info: MessageOutputs['PauseInfo'] | null
+}
+
+/** The widest pause that applies to the task, in this node's view. */
+export function pauseOf(
+  { view, clock, door }: ResourceContext,
+  task: TaskRecord,
+): Paused | undefined {
+  const nowMs = clock.wallMs()
+  const ofCluster = clusterPauseInForce(door.table, nowMs)
+  if (ofCluster !== null) return { scope: 'CLUSTER', name: 'the cluster', info: ofCluster }
+  const namespace = namespaceOf(task.key)
+  if (view.namespace(namespace)?.message.paused === true) {
+    return { scope: 'NAMESPACE', name: `namespace ${namespace}`, info: null }
+  }
+  const queueId = task.definition.queue
+  const queue = view.queue(namespace, queueId)?.message
+  if (queue !== undefined && isPaused(queue, nowMs)) {
+    return { scope: 'QUEUE', name: `queue ${queueId}`, info: queue.pause }
+  }
+  const key = task.definition.extra?.concurrencyKey
+  if (key === undefined) return undefined
+  const info = pauseInForce(keyRecordOf(door.table, { namespace, queueId, key }).message, nowMs)
+  return info === null ? undefined : { scope: 'KEY', name: `key ${key} of queue ${queueId}`, info }
+}
+
+/** The circumstances of a task that its record does not hold. */
 interface Moment {
   readonly clockMs: number
   readonly pause: Paused | undefined
-  /** What it waits for, as the leader of its shard knows it. */
+  /** The reason for its wait, according to the shard's leader. */
   readonly hold: TaskHold | undefined
 }
 
-/** What a due task waits for, for programs; undefined: it is not due. */
+/** The machine-readable reason why a due task waits; undefined: it is not due. */
 export function blockReason(task: TaskRecord, moment: Moment): string | undefined {
   const { clockMs, pause, hold } = moment
   if (visibleState(task, clockMs) !== 'READY') return undefined
-  if (pause !== undefined) return pause.what === 'NAMESPACE' ? pause.what : `${pause.what}_PAUSED`
+  if (pause !== undefined)
+    return pause.scope === 'NAMESPACE' ? 'NAMESPACE' : `${pause.scope}_PAUSED`
   return hold?.reason ?? 'CAPACITY'
 }
 
 export function explain(task: TaskRecord, moment: Moment): Explanation[] {
-  const told = [created(task), ...task.attempts.map(attempted)]
+  const findings = [created(task), ...task.attempts.map(attempted)]
   const redriveCount = task.extra?.redriveCount ?? 0
   if (redriveCount > 0) {
     const times = redriveCount === 1 ? 'once' : `${redriveCount} times`
-    const message = `it had failed and was put back to work ${times}; attempts count anew since`
-    told.push(said('REDRIVEN', message, 0))
+    const message = `it had failed and was put back to work ${times}; the attempt count restarted then`
+    findings.push(finding('REDRIVEN', message, 0))
   }
-  return [...told, ...awaited(task, moment)]
+  return [...findings, ...awaited(task, moment)]
 }
 
-function said(code: string, message: string, timeMs: number): Explanation {
+export function finding(code: string, message: string, timeMs: number): Explanation {
   return { code, message, time: toTimestamp(timeMs) }
 }
 
@@ -59,11 +97,11 @@ function created(task: TaskRecord): Explanation {
   const { origin, extra, createdAtMs } = task
   const cause = extra?.cause
   if (cause !== undefined) {
-    const message = `it was made to tell ${cause.event} of task ${cause.task.key}`
-    return said('CREATED', message, createdAtMs)
+    const message = `it was created as the ${cause.event} callback of task ${cause.task.key}`
+    return finding('CREATED', message, createdAtMs)
   }
   const by = origin === undefined ? 'by a client' : `by schedule ${origin.scheduleKey}`
-  return said('CREATED', `it was made ${by}`, createdAtMs)
+  return finding('CREATED', `it was made ${by}`, createdAtMs)
 }
 
 function attempted(attempt: AttemptRecord): Explanation {
@@ -71,7 +109,7 @@ function attempted(attempt: AttemptRecord): Explanation {
   const why = error === '' ? '' : `: ${error}`
   const answer = status > 0 ? ` with status ${status}` : ''
   const message = `attempt ${attempt.attempt} ended ${outcome}${answer}${why}`
-  return said(`ATTEMPT_${outcome}`, message, attempt.endedAtMs)
+  return finding(`ATTEMPT_${outcome}`, message, attempt.endedAtMs)
 }
 
 function awaited(task: TaskRecord, moment: Moment): Explanation[] {
@@ -96,26 +134,26 @@ function pending(task: TaskRecord): Explanation {
   const spread = nextAttemptAtMs - definition.fireAtMs
   const jitter =
     spread > 0 ? `, ${spread} ms after its time for its place in its jitter window` : ''
-  return said('NOT_DUE', `it waits for its time${jitter}`, nextAttemptAtMs)
+  return finding('NOT_DUE', `it waits for its time${jitter}`, nextAttemptAtMs)
 }
 
 function retrying(task: TaskRecord): Explanation {
   const { nextAttemptAtMs, attemptCount } = task
   if (isPutOff(task)) {
     const message = 'its worker or receiver has put it off until then; no attempt was counted'
-    return said('PUT_OFF', message, nextAttemptAtMs)
+    return finding('PUT_OFF', message, nextAttemptAtMs)
   }
   const message = `it waits for attempt ${attemptCount + 1}, after the backoff of its retry policy`
-  return said('RETRY_BACKOFF', message, nextAttemptAtMs)
+  return finding('RETRY_BACKOFF', message, nextAttemptAtMs)
 }
 
 function ready(task: TaskRecord, { pause, hold }: Moment): Explanation {
-  const [isPaused] = paused(pause)
-  if (isPaused !== undefined) return isPaused
+  const [byPause] = paused(pause)
+  if (byPause !== undefined) return byPause
   const { queue, extra } = task.definition
   const key = extra?.concurrencyKey ?? ''
   const since = (message: string): Explanation =>
-    said(hold?.reason ?? 'CAPACITY', message, task.nextAttemptAtMs)
+    finding(hold?.reason ?? 'CAPACITY', message, task.nextAttemptAtMs)
   if (hold === undefined) {
     return since(`it is due and waits for room among the executors of queue ${queue}`)
   }
@@ -151,72 +189,72 @@ const limitOf = (reason: string): string =>
   reason.endsWith('_RATE') ? 'rate limit' : 'concurrency limit'
 
 function behind({ key, state, atMs }: TaskAhead): string {
-  const id = key.slice(key.indexOf('/') + 1)
-  const when = `${state === 'RETRYING' ? 'until' : 'since'} ${textOf(atMs)}`
+  const id = idOf(key)
+  const when = `${state === 'RETRYING' ? 'until' : 'since'} ${iso(atMs)}`
   return `: task ${id}, which has the same ordering key and comes first, is ${state} ${when}`
 }
 
-const textOf = (ms: number): string => new Date(ms).toISOString()
+export const iso = (ms: number): string => new Date(ms).toISOString()
 
 function awaitsHost({ host, reason, nextTryMs, waiting, sinceMs = 0 }: HostDelay): Explanation {
-  const name = host.slice(host.indexOf('/') + 1)
-  const since = sinceMs === 0 ? '' : ` since ${textOf(sinceMs)}`
+  const name = idOf(host)
+  const since = sinceMs === 0 ? '' : ` since ${iso(sinceMs)}`
   const why = {
     SILENT: `does not answer${since}: the circuit is open, and one task at a time tries it`,
     THROTTLED: `asked for less${since}`,
     BUSY: 'has as many attempts under way as it keeps up with',
   }[reason]
   const message = `it waits for ${name}, which ${why}; ${waiting} tasks of its queue wait for it`
-  return said(hostReasons[reason], message, nextTryMs)
+  return finding(hostReasons[reason], message, nextTryMs)
 }
 
 function paused(pause: Paused | undefined): Explanation[] {
   if (pause === undefined) return []
-  const { what, name, reason, sinceMs, untilMs } = pause
-  const since = sinceMs === 0 ? '' : ` since ${textOf(sinceMs)}`
-  const why = reason === '' ? '' : `: ${reason}`
+  const { scope, name, info } = pause
+  const sinceMs = timestampMs(info?.pauseTime) ?? 0
+  const untilMs = timestampMs(info?.until) ?? 0
+  const since = sinceMs === 0 ? '' : ` since ${iso(sinceMs)}`
+  const why = info?.reason ? `: ${info.reason}` : ''
   const until = untilMs > 0 ? '' : '; it has to be resumed'
-  const paused = what === 'CLUSTER' ? 'the cluster' : `${what.toLowerCase()} ${name}`
-  const message = `${paused} is paused${since}${why}${until}`
-  return [said(`${what}_PAUSED`, message, untilMs)]
+  return [finding(`${scope}_PAUSED`, `${name} is paused${since}${why}${until}`, untilMs)]
 }
 
-/** What would end it without another attempt. */
+/** The limits that would end the task without another attempt. */
 function limits(task: TaskRecord): Explanation[] {
   const { retry, startDeadlineMs } = task.definition
   const dueMs = dueAtMs(task.definition)
-  const told: Explanation[] = []
+  const findings: Explanation[] = []
   if (startDeadlineMs > 0 && task.state === 'PENDING') {
     const message = 'it ends EXPIRED if it has not started by then'
-    told.push(said('START_DEADLINE', message, dueMs + startDeadlineMs))
+    findings.push(finding('START_DEADLINE', message, dueMs + startDeadlineMs))
   }
   if (retry.maxAttempts > 0) {
     const left = retry.maxAttempts - countedAttempts(task)
     const message = `${left} of ${retry.maxAttempts} attempts are left`
-    told.push(said('ATTEMPTS_LEFT', message, 0))
+    findings.push(finding('ATTEMPTS_LEFT', message, 0))
   }
   if (retry.maxAgeMs > 0) {
     const endMs = ageBeginsMs(task) + retry.maxAgeMs
-    told.push(said('MAX_AGE', 'no attempt starts after this', endMs))
+    findings.push(finding('MAX_AGE', 'no attempt starts after this', endMs))
   }
-  return told
+  return findings
 }
 
 function running(task: TaskRecord, state: VisibleTaskState): Explanation {
   const { lease } = task
   if (lease?.sessionId === noSession) {
     const message = `the receiver of attempt ${lease.attempt} works on it, and reports until then`
-    return said('IN_FLIGHT', message, lease.deadlineMs)
+    return finding('IN_FLIGHT', message, lease.deadlineMs)
   }
   const who = lease === undefined ? '' : ` on node/${lease.nodeId} under token ${lease.token}`
   const verb = state === 'CLAIMED' ? 'is granted' : 'is under way'
   const message = `attempt ${lease?.attempt ?? 0} ${verb}${who}; it is given up at this time`
-  return said('IN_FLIGHT', message, lease?.deadlineMs ?? 0)
+  return finding('IN_FLIGHT', message, lease?.deadlineMs ?? 0)
 }
 
 function ended(task: TaskRecord, state: VisibleTaskState): Explanation {
   const reason = task.extra?.endNote ?? ''
   const why = reason === '' ? '' : `: ${reason}`
   const kept = state === 'FAILED' ? '; it is a dead letter and can be redriven' : ''
-  return said(state, `it ended ${state}, ${task.endReason}${why}${kept}`, task.endedAtMs)
+  return finding(state, `it ended ${state}, ${task.endReason}${why}${kept}`, task.endedAtMs)
 }

@@ -1,84 +1,63 @@
-// What a client says of a task, checked and turned into a definition.
-// Owns: validation of tasks; a field that this version can not honour is refused by name, never
-// ignored.
+// The parser of a task's definition. Creation, updates, schedule templates, callbacks and overrides
+// all validate through it. A field that can not be honoured is refused by name, never ignored.
 
 import { defaultQueue } from '#engine/kernel/default-names'
 import type { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs, type WireTimestamp } from '#engine/kernel/wire-time'
-import type { WireCallback, WireTask } from '#engine/kernel/wire-types'
-import { encodeSpec, saysMore } from '#engine/shard/codec/task-spec'
-import type { DeliveryGuarantee, TaskDefinition } from '#machine'
+import type { WireTask } from '#engine/kernel/wire-types'
+import { encodeSpec, saysMore, type Spec } from '#engine/shard/codec/task-spec'
+import type { Callback, DefinitionExtra, DeliveryGuarantee, TaskDefinition } from '#machine'
 import { apiLimits, namePatterns } from '#proto'
+import type { ShardContext } from '../request/context.ts'
 import { checkLabels, checkMetadata } from '../request/label-input.ts'
 import { retryPolicy } from '../request/retry-input.ts'
-import { checkPayload, checkSpan, type InputContext, type Span } from '../request/validate.ts'
-import { checkTarget, handlerOf } from './target-input.ts'
 import {
-  callbacksOf,
-  checkConcurrencyKey,
-  checkTraceContext,
-  extraOf,
-  fairnessOf,
-  jitterOf,
-} from './task-extras.ts'
+  checkPayload,
+  checkSpan,
+  type InputContext,
+  type Span,
+  tooMany,
+} from '../request/validate.ts'
+import { checkMessage } from './message-input.ts'
+import { checkConcurrencyKey, checkTraceContext, fairnessOf, jitterOf } from './task-extras.ts'
+import { checkWebhook } from './webhook-input.ts'
 
-export function checkTaskId(v: Violations, field: string, value: string | undefined): string {
-  if (value === undefined || value === '') v.add(field, 'is required')
+export function checkTaskId(v: Violations, field: string, value = ''): string {
+  if (value === '') v.add(field, 'is required')
   else if (!namePatterns.existingTaskId.test(value)) {
     v.add(
       field,
       'must be 1 to 200 of [A-Za-z0-9_.:~-] (and "@time" for an occurrence of a schedule)',
     )
   }
-  return value ?? ''
+  return value
 }
 
-/**
- * The task's definition. Violations are added to the context's; then the result must not be used.
- */
+/** Adds violations to the context; if there are any, the result must not be used. */
 export function definitionOf(task: WireTask, context: InputContext): TaskDefinition {
   const { violations: v, path } = context
   const target = checkTarget(task, context)
-  const payload = task.payload ?? new Uint8Array(0)
-  checkPayload(payload, context)
+  const { payload = noPayload, labels = {}, metadata = {} } = task
+  checkContent(task, context)
   const contentType = task.contentType || (isJson(payload) ? 'application/json' : '')
-  checkText(contentType, { v, field: `${path}content_type`, max: apiLimits.contentTypeCharsMax })
-  checkLabels(task.labels, context)
-  checkMetadata(task.metadata, context)
-  const priority = task.priority ?? 0
-  if (!Number.isInteger(priority) || priority < 0 || priority > apiLimits.priorityMax) {
-    v.add(`${path}priority`, `must be 0 to ${apiLimits.priorityMax}; 9 is the most urgent`)
-  }
-  const queue = task.queue === undefined || task.queue === '' ? defaultQueue : task.queue
-  if (!namePatterns.queueId.test(queue)) {
-    v.add(`${path}queue`, 'must be 1 to 100 of [A-Za-z0-9_.-]')
+  if (contentType.length > contentTypeCharsMax || !/^[\t\x20-\x7e]*$/.test(contentType)) {
+    v.add(
+      `${path}content_type`,
+      `must be at most ${contentTypeCharsMax} printable ASCII characters`,
+    )
   }
   const span = (field: string, value: WireTimestamp | null | undefined, s: Span): number =>
     checkSpan(v, { field: `${path}${field}`, value }, s)
   checkTraceContext(task, context)
-  const callbacks = callbacksOf(task.callbacks, context, (callback, at) =>
-    callbackDefinition(task, callback, { ...context, path: at }),
-  )
-  const words = {
-    target,
-    payload,
-    contentType,
-    labels: task.labels ?? {},
-    metadata: task.metadata ?? {},
-  }
+  const content = { target, payload, contentType, labels, metadata }
   const more = saysMore(task) ? task : undefined
-  const { concurrencyKey = '', orderingKey = '' } = task
-  checkConcurrencyKey(v, `${path}concurrency_key`, concurrencyKey)
-  checkConcurrencyKey(v, `${path}ordering_key`, orderingKey)
-  const jitterMs = orderingKey === '' ? jitterOf(task.jitter, context) : 0
-  const retentions = task.inheritedRetentions ?? []
-  const [handler, fairness] = [handlerOf(target), fairnessOf(task, context)]
-  const few = { jitterMs, callbacks, concurrencyKey, retentions, handler, fairness, orderingKey }
-  const extra = extraOf(few, () => encodeSpec({ ...words, payload: noPayload, metadata: {} }, more))
+  const extra = extraOf(task, context, () =>
+    encodeSpec({ ...content, payload: noPayload, metadata: {} }, more),
+  )
   const definition: TaskDefinition = {
     fireAtMs: fireAt(task, context),
-    queue,
-    priority,
+    queue: task.queue || defaultQueue,
+    priority: task.priority ?? 0,
     retry: retryPolicy(task.retryPolicy, context),
     attemptTimeoutMs: span('attempt_timeout', task.attemptTimeout, {
       unset: apiLimits.attemptTimeoutMsDefault,
@@ -96,15 +75,71 @@ export function definitionOf(task: WireTask, context: InputContext): TaskDefinit
       min: apiLimits.retentionMsMin,
       max: apiLimits.retentionMsMax,
     }),
-    spec: encodeSpec(words, more),
+    spec: encodeSpec(content, more),
   }
   return extra === undefined ? definition : { ...definition, extra }
+}
+/** Checks the fields that overrides can replace, except for the target. */
+export function checkContent(task: WireTask, context: InputContext): void {
+  const { violations: v, path } = context
+  const { payload = noPayload, priority = 0, queue } = task
+  checkPayload(payload, context)
+  checkLabels(task.labels, context)
+  checkMetadata(task.metadata, context)
+  if (!Number.isInteger(priority) || priority < 0 || priority > apiLimits.priorityMax) {
+    v.add(`${path}priority`, `must be 0 to ${apiLimits.priorityMax}; 9 is the most urgent`)
+  }
+  if (queue && !namePatterns.queueId.test(queue)) {
+    v.add(`${path}queue`, 'must be 1 to 100 of [A-Za-z0-9_.-]')
+  }
+}
+
+export function checkTarget(task: WireTask, context: InputContext): Spec['target'] {
+  const { worker, queue } = task.target ?? {}
+  if (queue) return { queue: checkMessage(queue, context) }
+  if (!worker) return { webhook: checkWebhook(task, context) }
+  // '' is the worker's only handler.
+  const { handler = '' } = worker
+  if (!/^[A-Za-z0-9_.:~-]{0,128}$/.test(handler)) {
+    const field = `${context.path}target.worker.handler`
+    context.violations.add(field, 'must be 1 to 128 of [A-Za-z0-9_.:~-], or empty')
+  }
+  return { worker: { handler } }
+}
+
+/** The less common fields that the machine needs. Most tasks have none, and store nothing. */
+function extraOf(
+  task: WireTask,
+  context: InputContext,
+  basicSpec: () => Uint8Array,
+): DefinitionExtra | undefined {
+  const { violations: v, path } = context
+  const { concurrencyKey = '', orderingKey = '', inheritedRetentions: retentions = [] } = task
+  const callbacks = callbacksOf(task, context, taskEvents)
+  checkConcurrencyKey(v, `${path}concurrency_key`, concurrencyKey)
+  checkConcurrencyKey(v, `${path}ordering_key`, orderingKey)
+  const jitterMs = orderingKey === '' ? jitterOf(task.jitter, context) : 0
+  const fairness = fairnessOf(task, context)
+  const worker = task.target?.queue ? undefined : task.target?.worker
+  const isPlain = jitterMs === 0 && callbacks.length === 0 && retentions.length === 0
+  if (isPlain && concurrencyKey === '' && orderingKey === '' && !fairness && !worker)
+    return undefined
+  return {
+    jitterMs,
+    callbacks,
+    basicSpec: callbacks.length === 0 ? noPayload : basicSpec(),
+    ...(worker && { handler: worker.handler ?? '' }),
+    ...(fairness && { fairness }),
+    ...(orderingKey === '' ? {} : { orderingKey }),
+    ...(concurrencyKey === '' ? {} : { concurrencyKey }),
+    ...(retentions.length === 0 ? {} : { retentions }),
+  }
 }
 
 /** `{ [ " - 0…9 t f n` and white space: JSON begins with nothing else. */
 const jsonStart = /^[\s{["\-\dtfn]/
 
-/** Receivers and workers are told what they need not guess. */
+/** Detects the content type, so that receivers and workers need not guess it. */
 function isJson(payload: Uint8Array): boolean {
   const [first] = payload
   if (first === undefined || !jsonStart.test(String.fromCharCode(first))) return false
@@ -119,38 +154,67 @@ function isJson(payload: Uint8Array): boolean {
 const utf8 = new TextDecoder('utf-8', { fatal: true })
 
 const noPayload = new Uint8Array(0)
-const { attemptTimeoutPushMsMax, attemptTimeoutWorkerMsMax } = apiLimits
+const { attemptTimeoutPushMsMax, attemptTimeoutWorkerMsMax, contentTypeCharsMax } = apiLimits
 
-/** The task that tells of another one; its payload is written when it is sent. */
-function callbackDefinition(
-  task: WireTask,
-  callback: WireCallback,
+const taskEvents = ['SUCCESS', 'ATTEMPT_FAILURE', 'DEAD_LETTER', 'CANCELLED', 'MISSED'] as const
+export const scheduleEvents = ['CONSECUTIVE_FAILURES', 'RECOVERY'] as const
+
+/** Each callback is delivered by a task of its own, whose payload is written when it is sent. */
+export function callbacksOf<Event extends string>(
+  owner: WireTask,
   context: InputContext,
-): TaskDefinition {
-  const { queue, priority, labels, retention } = task
-  const carrier: Record<string, unknown> = { queue, priority, labels, retention }
-  const { target = null } = callback
-  return definitionOf({ ...carrier, target, contentType: 'application/json' }, context)
+  allowed: readonly Event[],
+): (Omit<Callback, 'events'> & { readonly events: Event[] })[] {
+  const { violations: v, path } = context
+  const { callbacks = [], queue, priority, labels, retention } = owner
+  if (callbacks.length > apiLimits.callbackCountMax) {
+    v.add(`${path}callbacks`, tooMany(callbacks, apiLimits.callbackCountMax))
+    return []
+  }
+  return callbacks.map(({ events: names = [], target = null, includePayload }, position) => {
+    const at = `${path}callbacks[${position}].`
+    if (names.length === 0) v.add(`${at}events`, 'is required: say what it is for')
+    const events = [...new Set(names)].flatMap((name) => {
+      const event = eventIn(allowed, name)
+      if (event === undefined) v.add(`${at}events`, `${name} ${whyMisplaced(name)}`)
+      return event === undefined ? [] : [event]
+    })
+    const carrier = { queue, priority, labels, retention, target, contentType: 'application/json' }
+    const definition = definitionOf(carrier as WireTask, { ...context, path: at })
+    return { events, definition, includesPayload: includePayload === true }
+  })
 }
 
-const guarantees: readonly (readonly [string | number, DeliveryGuarantee])[] = [
-  ['DELIVERY_GUARANTEE_UNSPECIFIED', 'AT_LEAST_ONCE'],
-  [0, 'AT_LEAST_ONCE'],
-  ['DELIVERY_GUARANTEE_AT_LEAST_ONCE', 'AT_LEAST_ONCE'],
-  [1, 'AT_LEAST_ONCE'],
-  ['DELIVERY_GUARANTEE_AT_MOST_ONCE', 'AT_MOST_ONCE'],
-  [2, 'AT_MOST_ONCE'],
-]
+function eventIn<Event extends string>(events: readonly Event[], name: string): Event | undefined {
+  return events.find((event) => name === `CALLBACK_EVENT_${event}`)
+}
 
-function guaranteeOf(
-  value: string | number | undefined,
-  { violations: v, path }: InputContext,
-): DeliveryGuarantee {
-  const found = guarantees.find(([name]) => name === (value ?? 0))
-  if (found === undefined) {
-    v.add(`${path}delivery_guarantee`, `${value} is unknown: use AT_LEAST_ONCE or AT_MOST_ONCE`)
-  }
-  return found?.[1] ?? 'AT_LEAST_ONCE'
+function whyMisplaced(name: string): string {
+  if (eventIn(taskEvents, name))
+    return 'applies to single tasks; put it into task_template.callbacks'
+  return eventIn(scheduleEvents, name) ? 'applies to schedules only' : 'is not a callback event'
+}
+
+const guarantees: Readonly<Record<string | number, DeliveryGuarantee>> = {
+  DELIVERY_GUARANTEE_UNSPECIFIED: 'AT_LEAST_ONCE',
+  DELIVERY_GUARANTEE_AT_LEAST_ONCE: 'AT_LEAST_ONCE',
+  DELIVERY_GUARANTEE_AT_MOST_ONCE: 'AT_MOST_ONCE',
+  0: 'AT_LEAST_ONCE',
+  1: 'AT_LEAST_ONCE',
+  2: 'AT_MOST_ONCE',
+}
+
+function guaranteeOf(value: string | number | undefined, context: InputContext): DeliveryGuarantee {
+  const found = guarantees[value ?? 0]
+  if (found !== undefined) return found
+  const field = `${context.path}delivery_guarantee`
+  context.violations.add(field, `${value} is unknown: use AT_LEAST_ONCE or AT_MOST_ONCE`)
+  return 'AT_LEAST_ONCE'
+}
+
+/** The time of a request. All its tasks are created at this one moment. */
+export function momentOf({ clock }: ShardContext): Pick<InputContext, 'nowMs' | 'latestMs'> {
+  return { nowMs: clock.wallMs(), latestMs: clock.latestMs?.() }
 }
 
 export function fireAt(task: WireTask, context: InputContext): number {
@@ -172,13 +236,4 @@ export function fireAt(task: WireTask, context: InputContext): number {
     v.add(`${path}${field}`, 'lies more than ten years ahead; the horizon is ten years')
   }
   return fireAtMs
-}
-
-function checkText(
-  value: string,
-  { v, field, max }: { v: Violations; field: string; max: number },
-): void {
-  if (value.length > max || !/^[\t\x20-\x7e]*$/.test(value)) {
-    v.add(field, `must be at most ${max} printable ASCII characters`)
-  }
 }

@@ -4,38 +4,15 @@
 // the test is its executor.
 
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
-import type { NodeId } from '#base/brand'
-import { createPrng } from '#base/prng'
-import { ResourceView } from '#engine/catalog/resource-view'
-import { SoloTable } from '#engine/catalog/testing/solo-table'
-import { Router } from '#engine/cluster/router'
+import { test } from 'node:test'
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import { type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
+import type { SoloShard } from '#engine/testing/solo-shard'
 import type { AttemptResult, Command, Outcome } from '#machine'
-import { apiCodec, type MessageName } from '#proto'
 import { keys } from '#storage'
-import { DeadLetterService } from './dead-letter-service.ts'
-import { TaskActions } from './task-actions.ts'
-import { TaskDefaults } from './task-defaults.ts'
-import { TaskQuotas } from './task-quotas.ts'
-import { TaskReads } from './task-reads.ts'
-import { type ServiceContext, TaskService } from './task-service.ts'
-import { usageReader } from './usage-reader.ts'
+import { startTaskFixture, type TaskFixture } from '../testing/task-fixture.ts'
 
-const random = createPrng(1).range
-
-const call = { timeoutMs: 5_000 }
 const url = 'https://example.com/hook'
 const sessionId = 7
-
-interface Fixture {
-  readonly shard: SoloShard
-  readonly tasks: TaskService
-  readonly actions: TaskActions
-  readonly reads: TaskReads
-  readonly letters: DeadLetterService
-}
 
 interface Told {
   readonly taskId: string
@@ -49,58 +26,24 @@ interface Told {
   readonly labels: Record<string, string>
 }
 
-async function start(t: TestContext): Promise<Fixture> {
-  const shard = await startSoloShard(t)
-  const { clock, local } = shard
-  const router = new Router({
-    self: 1 as NodeId,
-    clock,
-    shards: new Map([[local.group, local]]),
-    replicasOf: () => [],
-    remote: () => Promise.reject(new Error('there is no other node')),
-  })
-  const door = new SoloTable()
-  const value = new Uint8Array(0)
-  const queue = { kind: 'queue', key: 'default/q', expected: 'absent', value } as const
-  door.table.apply({ changes: [queue], requestHash: 0, atMs: 1 })
-  const resources = { door, view: new ResourceView(door), clock, random }
-  const defaults = new TaskDefaults(resources)
-  const shardCount = (): number => 1
-  const quotas = new TaskQuotas(resources, usageReader({ router, clock, shardCount }))
-  const context: ServiceContext = { router, clock, random, shardCount, defaults, quotas }
-  return {
-    shard,
-    tasks: new TaskService(context),
-    actions: new TaskActions(context),
-    reads: new TaskReads(context),
-    letters: new DeadLetterService(context),
-  }
-}
-
-/** A request as the server sees it, with the defaults of the wire. */
-function asked<Name extends MessageName>(name: Name, value: object): never {
-  const codec = apiCodec(name)
-  return codec.decode(codec.encode(value as never)) as never
-}
-
-async function create({ tasks }: Fixture, task: object, more: object = {}): Promise<Told> {
+async function create({ rpc }: TaskFixture, task: object, more: object = {}): Promise<Told> {
   const whole = { task: { target: { webhook: { url } }, ...task }, ...more }
-  const answer = await tasks.create(asked('CreateTaskRequest', whole), call)
+  const answer = await rpc('CreateTask', whole)
   return (answer as { task: Told }).task
 }
 
-async function get({ reads }: Fixture, taskId: string): Promise<Told> {
-  return ((await reads.get({ taskId }, call)) as { task: Told }).task
+async function get({ rpc }: TaskFixture, taskId: string): Promise<Told> {
+  return ((await rpc('GetTask', { taskId })) as { task: Told }).task
 }
 
-async function apply({ shard }: Fixture, ...commands: Command[]): Promise<readonly Outcome[]> {
+async function apply({ shard }: TaskFixture, ...commands: Command[]): Promise<readonly Outcome[]> {
   const write = { commands: commands.map(commandToFields), bytes: 100 }
   const answer = await shard.local.write({ ...write, returnTasks: [], returnSchedules: [] }, 5_000)
   return answer.outcomes
 }
 
 /** The shard's clock comes to now, and the test's session takes what is due. */
-async function grant(fixture: Fixture, ...ids: string[]): Promise<void> {
+async function grant(fixture: TaskFixture, ...ids: string[]): Promise<void> {
   const { clock } = fixture.shard
   const keys = ids.map((id) => `default/${id}`)
   await apply(
@@ -112,7 +55,7 @@ async function grant(fixture: Fixture, ...ids: string[]): Promise<void> {
 }
 
 async function report(
-  fixture: Fixture,
+  fixture: TaskFixture,
   id: string,
   more: Partial<AttemptResult> = {},
 ): Promise<readonly Outcome[]> {
@@ -138,29 +81,29 @@ async function report(
 const later = { delay: { seconds: '3600' } }
 
 test('run now, reschedule: the time is what was said last; what is refused says why', async (t) => {
-  const fixture = await start(t)
-  const { actions, shard } = fixture
+  const fixture = await startTaskFixture(t)
+  const { rpc, shard } = fixture
   await create(fixture, { taskId: 'a', ...later })
   assert.equal((await get(fixture, 'a')).state, 'TASK_STATE_PENDING')
-  await actions.run({ taskId: 'a', requestId: 'r1' }, call)
+  await rpc('RunTask', { taskId: 'a', requestId: 'r1' })
   await grant(fixture)
   assert.equal((await get(fixture, 'a')).state, 'TASK_STATE_READY')
-  const again = (await actions.run({ taskId: 'a', requestId: 'r1' }, call)) as { task: Told }
+  const again = (await rpc('RunTask', { taskId: 'a', requestId: 'r1' })) as { task: Told }
   assert.equal(again.task.state, 'TASK_STATE_READY')
   const move = { taskId: 'a', delay: { seconds: '60' } }
-  await actions.reschedule(asked('RescheduleTaskRequest', move), call)
+  await rpc('RescheduleTask', move)
   assert.equal((await get(fixture, 'a')).state, 'TASK_STATE_PENDING')
-  const timeless = asked('RescheduleTaskRequest', { taskId: 'a' })
-  await assert.rejects(actions.reschedule(timeless, call), /schedule_time: is required/)
+  const timeless = { taskId: 'a' }
+  await assert.rejects(rpc('RescheduleTask', timeless), /schedule_time: is required/)
   shard.clock.pass(61_000)
   await grant(fixture, 'a')
-  await assert.rejects(actions.run({ taskId: 'a' }, call), { code: 'TASK_IN_FLIGHT' })
-  const moved = await actions.reschedule(asked('RescheduleTaskRequest', move), call)
+  await assert.rejects(rpc('RunTask', { taskId: 'a' }), { code: 'TASK_IN_FLIGHT' })
+  const moved = await rpc('RescheduleTask', move)
   const { inFlightAttempt } = moved as { inFlightAttempt: { attemptNumber: number } }
   assert.equal(inFlightAttempt.attemptNumber, 1, 'the answer names what was under way')
   await report(fixture, 'a', { outcome: 'SUCCEEDED', status: 200, error: '' })
-  await assert.rejects(actions.run({ taskId: 'a' }, call), { code: 'TASK_ENDED' })
-  const ended = (await actions.cancel({ taskId: 'a' }, call)) as { task: Told }
+  await assert.rejects(rpc('RunTask', { taskId: 'a' }), { code: 'TASK_ENDED' })
+  const ended = (await rpc('CancelTask', { taskId: 'a' })) as { task: Told }
   assert.equal(ended.task.state, 'TASK_STATE_COMPLETED', 'a terminal task is the answer as it is')
 })
 
@@ -173,8 +116,8 @@ async function deadRows({ store, local }: SoloShard): Promise<number> {
 }
 
 test('dead letters: newest first over pages, read, redriven as they are or changed', async (t) => {
-  const fixture = await start(t)
-  const { letters, shard } = fixture
+  const fixture = await startTaskFixture(t)
+  const { rpc, shard } = fixture
   const ids = Array.from({ length: 7 }, (_, i) => `dead-${i}`)
   for (const [i, taskId] of ids.entries()) {
     await create(fixture, { taskId, queue: i % 2 === 0 ? 'q' : '', labels: { team: 'blue' } })
@@ -189,10 +132,10 @@ test('dead letters: newest first over pages, read, redriven as they are or chang
     const found: string[] = []
     let pageToken = ''
     do {
-      const page = (await letters.list(
-        asked('ListDeadLettersRequest', { ...query, pageToken }),
-        call,
-      )) as { deadLetters: { task: Told }[]; nextPageToken: string }
+      const page = (await rpc('ListDeadLetters', { ...query, pageToken })) as {
+        deadLetters: { task: Told }[]
+        nextPageToken: string
+      }
       found.push(...page.deadLetters.map(({ task }) => task.taskId))
       pageToken = page.nextPageToken
     } while (pageToken !== '')
@@ -209,18 +152,18 @@ test('dead letters: newest first over pages, read, redriven as they are or chang
   const states = { filter: { states: ['TASK_STATE_FAILED'] } }
   await assert.rejects(listed(states), /filter.states: has to be empty/)
 
-  const letter = (await letters.get(asked('GetDeadLetterRequest', { taskId: 'dead-0' }), call)) as {
+  const letter = (await rpc('GetDeadLetter', { taskId: 'dead-0' })) as {
     deadLetter: { reason: string; attempts: { error: { message: string } }[] }
   }
   assert.equal(letter.deadLetter.reason, 'DEAD_LETTER_REASON_PERMANENT_ERROR')
   assert.equal(letter.deadLetter.attempts[0]?.error.message, 'no good')
-  const alive = letters.get(asked('GetDeadLetterRequest', { taskId: 'alive' }), call)
+  const alive = rpc('GetDeadLetter', { taskId: 'alive' })
   await assert.rejects(alive, { code: 'TASK_NOT_FOUND' })
 
   const overrides = { payload: Buffer.from('new'), overridePayload: true, labels: { a: 'b' } }
-  const edited = asked('RedriveDeadLetterRequest', { taskId: 'dead-0', overrides, requestId: 'r' })
-  await letters.redrive(edited, call)
-  await letters.redrive(edited, call)
+  const edited = { taskId: 'dead-0', overrides, requestId: 'r' }
+  await rpc('RedriveDeadLetter', edited)
+  await rpc('RedriveDeadLetter', edited)
   const redriven = await get(fixture, 'dead-0')
   assert.equal(redriven.redriveCount, 1, 'repeated, it is the same redrive')
   assert.equal(Buffer.from(redriven.payload).toString(), 'new')
@@ -235,30 +178,30 @@ test('dead letters: newest first over pages, read, redriven as they are or chang
   assert.equal((await listed({}))[0], 'dead-0')
   await shard.replica.flush()
   assert.equal(await deadRows(shard), 2 * ids.length, 'one row by queue, one by namespace')
-  await letters.redrive(asked('RedriveDeadLetterRequest', { taskId: 'dead-0' }), call)
-  const twice = fixture.actions.retry(asked('RetryTaskRequest', { taskId: 'dead-0' }), call)
+  await rpc('RedriveDeadLetter', { taskId: 'dead-0' })
+  const twice = fixture.rpc('RetryTask', { taskId: 'dead-0' })
   await assert.rejects(twice, { code: 'TASK_NOT_FAILED' })
 })
 
 test('delete: what has ended goes, what has not takes force, a repetition is known', async (t) => {
-  const fixture = await start(t)
-  const { actions } = fixture
+  const fixture = await startTaskFixture(t)
+  const { rpc } = fixture
   await create(fixture, { taskId: 'a', ...later })
-  await assert.rejects(actions.delete({ taskId: 'a' }, call), { code: 'TASK_NOT_ENDED' })
+  await assert.rejects(rpc('DeleteTask', { taskId: 'a' }), { code: 'TASK_NOT_ENDED' })
   const gone = { taskId: 'a', force: true, requestId: 'r1' }
-  await actions.delete(gone, call)
-  await actions.delete(gone, call)
+  await rpc('DeleteTask', gone)
+  await rpc('DeleteTask', gone)
   await assert.rejects(get(fixture, 'a'), { code: 'TASK_NOT_FOUND' })
-  await assert.rejects(actions.delete({ taskId: 'a' }, call), { code: 'TASK_NOT_FOUND' })
-  await actions.delete({ taskId: 'a', allowMissing: true }, call)
+  await assert.rejects(rpc('DeleteTask', { taskId: 'a' }), { code: 'TASK_NOT_FOUND' })
+  await rpc('DeleteTask', { taskId: 'a', allowMissing: true })
   await create(fixture, { taskId: 'a', ...later })
-  await actions.delete(gone, call)
+  await rpc('DeleteTask', gone)
   assert.equal((await get(fixture, 'a')).state, 'TASK_STATE_PENDING', 'a new one is not meant')
 })
 
 test('a dedupe key: the four answers, and an id where the key is', async (t) => {
-  const fixture = await start(t)
-  const { tasks } = fixture
+  const fixture = await startTaskFixture(t)
+  const { rpc } = fixture
   const dedupe = (onConflict: string, more: object = {}): object => ({
     ...later,
     dedupe: { key: 'order 7', onConflict: `DEDUPE_CONFLICT_${onConflict}` },
@@ -280,10 +223,9 @@ test('a dedupe key: the four answers, and an id where the key is', async (t) => 
     target: { webhook: { url } },
     ...task,
   }))
-  const batch = (await tasks.batchCreate(
-    asked('BatchCreateTasksRequest', { tasks: tasksOfOne }),
-    call,
-  )) as { results: { taskId: string; existing: boolean; error: object | null }[] }
+  const batch = (await rpc('BatchCreateTasks', { tasks: tasksOfOne })) as {
+    results: { taskId: string; existing: boolean; error: object | null }[]
+  }
   assert.equal(batch.results[0]?.taskId, first.taskId)
   assert.equal(batch.results[0]?.existing, true)
   assert.notEqual(batch.results[1]?.error, null)
@@ -291,7 +233,7 @@ test('a dedupe key: the four answers, and an id where the key is', async (t) => 
 })
 
 test('a callback carries the JSON of the event, the same bytes each time', async (t) => {
-  const fixture = await start(t)
+  const fixture = await startTaskFixture(t)
   const callbacks = [
     { events: ['CALLBACK_EVENT_SUCCESS'], target: { webhook: { url } }, includePayload: true },
     { events: ['CALLBACK_EVENT_SUCCESS'], target: { webhook: { url: 'https://b/' } } },
@@ -323,12 +265,12 @@ test('a callback carries the JSON of the event, the same bytes each time', async
 })
 
 test('waiting ends with the change that was waited for, or with its time', async (t) => {
-  const fixture = await start(t)
-  const { reads } = fixture
+  const fixture = await startTaskFixture(t)
+  const { rpc } = fixture
   await create(fixture, { taskId: 'a' })
   await grant(fixture, 'a')
   const wait = (more: object): Promise<{ task: Told; timedOut: boolean }> =>
-    reads.wait(asked('WaitTaskRequest', { taskId: 'a', ...more }), call) as never
+    rpc('WaitTask', { taskId: 'a', ...more }) as never
   const none = await wait({ timeout: { seconds: '0' } })
   assert.equal(none.timedOut, true)
   assert.equal(none.task.state, 'TASK_STATE_RUNNING')
@@ -339,21 +281,21 @@ test('waiting ends with the change that was waited for, or with its time', async
   const done = await pending
   assert.equal(done.timedOut, false)
   assert.equal(done.task.state, 'TASK_STATE_COMPLETED')
-  await assert.rejects(reads.wait(asked('WaitTaskRequest', { taskId: 'b' }), call), {
+  await assert.rejects(rpc('WaitTask', { taskId: 'b' }), {
     code: 'TASK_NOT_FOUND',
   })
 })
 
 test('counts, batches, results and explanations are of the records', async (t) => {
-  const fixture = await start(t)
-  const { reads, actions } = fixture
+  const fixture = await startTaskFixture(t)
+  const { rpc } = fixture
   for (const taskId of ['a', 'b', 'c']) await create(fixture, { taskId, queue: 'q', ...later })
   await create(fixture, { taskId: 'now' })
   await create(fixture, { taskId: 'bad' })
   await grant(fixture, 'bad')
   await report(fixture, 'bad')
   const count = async (filter: object): Promise<object> => {
-    return await reads.count(asked('CountTasksRequest', { filter }), call)
+    return await rpc('CountTasks', { filter })
   }
   assert.deepEqual(await count({}), {
     count: '5',
@@ -368,10 +310,10 @@ test('counts, batches, results and explanations are of the records', async (t) =
   assert.deepEqual((inQueue as { count: string }).count, '3')
   assert.equal(((await count({ taskIdPrefix: 'ba' })) as { count: string }).count, '1')
 
-  const batch = (await actions.batchCancel(
-    asked('BatchCancelTasksRequest', { taskIds: ['a', 'nowhere', 'bad'], reason: 'enough' }),
-    call,
-  )) as { results: { state: string; error: { code: number } | null }[] }
+  const batch = (await rpc('BatchCancelTasks', {
+    taskIds: ['a', 'nowhere', 'bad'],
+    reason: 'enough',
+  })) as { results: { state: string; error: { code: number } | null }[] }
   assert.deepEqual(
     batch.results.map(({ state, error }) => [state, error === null]),
     [
@@ -380,26 +322,24 @@ test('counts, batches, results and explanations are of the records', async (t) =
       ['TASK_STATE_FAILED', true],
     ],
   )
-  const read = (await reads.batchGet(
-    asked('BatchGetTasksRequest', { taskIds: ['b', 'nowhere', 'a'] }),
-    call,
-  )) as { results: { task: Told | null; error: object | null }[] }
+  const read = (await rpc('BatchGetTasks', { taskIds: ['b', 'nowhere', 'a'] })) as {
+    results: { task: Told | null; error: object | null }[]
+  }
   assert.deepEqual(
     read.results.map(({ task }) => task?.state),
     ['TASK_STATE_PENDING', undefined, 'TASK_STATE_CANCELLED'],
   )
-  await assert.rejects(reads.result({ taskId: 'bad' }, call), { code: 'TASK_NOT_COMPLETED' })
+  await assert.rejects(rpc('GetTaskResult', { taskId: 'bad' }), { code: 'TASK_NOT_COMPLETED' })
   const codes = async (taskId: string): Promise<string[]> => {
-    const answer = (await reads.explain({ taskId }, call)) as { explanations: { code: string }[] }
+    const answer = (await rpc('ExplainTask', { taskId })) as { explanations: { code: string }[] }
     return answer.explanations.map(({ code }) => code)
   }
   assert.deepEqual(await codes('bad'), ['CREATED', 'ATTEMPT_FAILED_PERMANENT', 'FAILED'])
   assert.deepEqual(await codes('b'), ['CREATED', 'NOT_DUE', 'MAX_AGE'])
   assert.deepEqual(await codes('now'), ['CREATED', 'CAPACITY', 'MAX_AGE'])
-  const attempts = (await reads.listAttempts(
-    asked('ListAttemptsRequest', { taskId: 'bad' }),
-    call,
-  )) as { attempts: { outcome: string }[] }
+  const attempts = (await rpc('ListAttempts', { taskId: 'bad' })) as {
+    attempts: { outcome: string }[]
+  }
   assert.deepEqual(
     attempts.attempts.map(({ outcome }) => outcome),
     ['ATTEMPT_OUTCOME_FAILED_PERMANENT'],

@@ -1,103 +1,96 @@
-// ListTasks: one namespace and one shard after the other, a bounded amount of work per page.
-// Owns: page tokens.  Does not: promise full pages; an empty page with a token means "go on".
+// ListTasks: scans namespace by namespace and shard by shard, with bounded work per page.
+// Pages may be short: an empty page with a token means "continue".
 
-import { createHash } from 'node:crypto'
 import type { GroupId } from '#base/brand'
 import { Violations } from '#engine/kernel/violations'
-import type { ListAnswer } from '#engine/scheduler/local-shard'
+import type { WireTask } from '#engine/kernel/wire-types'
+import type { ListRequest } from '#engine/scheduler/local-shard'
 import { recordBytes } from '#engine/shard/query/record-bytes'
-import type { TaskFilter } from '#engine/shard/query/task-filter'
 import { taskToWire } from '#engine/shard/task-output'
-import { apiLimits, type MessageOutputs } from '#proto'
-import type { CallContext } from '../request/status.ts'
+import { apiLimits } from '#proto'
+import type { CallContext, ServiceContext } from '../request/context.ts'
+import type { Methods } from '../request/methods.ts'
+import { checkPaging, decodeToken, encodeToken, fingerprint } from '../request/paging.ts'
+import { refresh } from '../request/resource-calls.ts'
+import { deadlineOf, isStale, onEveryShard } from '../request/shard-calls.ts'
 import { checkNamespace } from '../request/validate.ts'
-import { checkNextFirst, listNextFirst, nextFirst, placeText, readPlace } from './due-order.ts'
+import {
+  checkNextFirst,
+  cursorIn,
+  merge,
+  nextFirst,
+  positionText,
+  readPosition,
+  waitingOnly,
+} from './due-order.ts'
 import { filterOf } from './filter-input.ts'
-import type { ServiceContext } from './task-service.ts'
+import { foundToWire } from './task-calls.ts'
 
-/** Records looked at for one page over all shards: bounds the time of a call. */
+/** Records scanned for one page over all shards: bounds the time of a call. */
 const scanPerPageMax = 20_000
-/** Records looked at in one call to a shard. */
+/** Records scanned in one call to a shard. */
 const scanPerCallMax = 5_000
 
-interface ListTasksRequest {
-  readonly namespace?: string
-  readonly pageSize?: number
-  readonly pageToken?: string
-  readonly filter?: MessageOutputs['TaskFilter'] | null
-  readonly orderBy?: string
-  readonly view?: string
-  readonly consistency?: string
-}
-
-/**
- * Where the next page starts. The filter's hash keeps a token from being used with another filter.
- */
+/** Where the next page starts. The filter's hash binds the token to its query. */
 interface PageToken {
-  /** Only where the list is of all of them. */
+  /** '' unless all namespaces are listed. */
   readonly namespace: string
   readonly shard: number
   readonly after: string
   readonly filter: string
 }
 
-export async function listTasks(
-  context: ServiceContext,
-  request: ListTasksRequest,
-  call: CallContext,
-): Promise<object> {
-  const v = new Violations()
-  const isOfAll = request.namespace === '-'
-  const one = isOfAll ? '-' : checkNamespace(v, 'namespace', request.namespace)
-  const wanted = filterOf({ v, field: 'filter' }, request.filter)
-  const size = request.pageSize || apiLimits.pageSizeDefault
-  if (size < 1 || size > apiLimits.pageSizeMax) {
-    v.add('page_size', `must be 1 to ${apiLimits.pageSizeMax}`)
-  }
-  const orderBy = request.orderBy ?? ''
-  if (orderBy === nextFirst) checkNextFirst(v, one, wanted)
-  else if (orderBy !== '') v.add('order_by', `has to be "${nextFirst}" or empty`)
-  const named = JSON.stringify([one, wanted, ...(orderBy === '' ? [] : [orderBy])])
-  const filter = createHash('sha256').update(named).digest('base64url')
-  const token = readToken(v, request.pageToken ?? '', filter.slice(0, 12))
-  v.check()
-
-  const deadlineMs = context.clock.monotonicMs() + call.timeoutMs
-  const asked = { request, namespace: one, filter: wanted, size, token, deadlineMs, call }
-  return orderBy === nextFirst ? await inOrder(context, asked) : await asFound(context, asked)
-}
-
-interface Asked {
-  readonly request: ListTasksRequest
-  /** `-`: all of them. */
-  readonly namespace: string
-  readonly filter: TaskFilter
-  readonly size: number
+interface Listing {
+  /** The namespace `-` means all of them. */
+  readonly query: Omit<ListRequest, 'afterId'>
   readonly token: PageToken
-  readonly deadlineMs: number
+  readonly full: boolean
   readonly call: CallContext
 }
 
-async function inOrder(context: ServiceContext, asked: Asked): Promise<object> {
-  const { request, token, deadlineMs, namespace, filter, size } = asked
-  const stale = request.consistency === 'READ_CONSISTENCY_STALE'
-  const from = readPlace(token.shard, token.after)
-  const what = { namespace, filter, size, from, stale }
-  const { tasks, next } = await listNextFirst(context, what, deadlineMs)
-  const full = request.view === 'VIEW_FULL'
-  return {
-    tasks: tasks.map(({ task, shard, clockMs }) => taskToWire(task, { shard, clockMs, full })),
-    nextPageToken:
-      next === undefined ? '' : writeToken({ ...token, shard: next.shard, after: placeText(next) }),
-  }
+export const taskListMethods: Methods<'TaskService'> = {
+  async ListTasks(context, request, call) {
+    const v = new Violations()
+    const { orderBy, namespace: given } = request
+    const namespace = given === '-' ? given : checkNamespace(v, 'namespace', given)
+    const filter = filterOf({ v, field: 'filter' }, request.filter)
+    const { pageSize: limit, pageToken } = checkPaging(v, request)
+    if (orderBy === nextFirst) checkNextFirst(v, namespace, filter)
+    else if (orderBy !== '') v.add('order_by', `has to be "${nextFirst}" or empty`)
+    const queryId = fingerprint([namespace, filter, ...(orderBy === '' ? [] : [orderBy])])
+    const token = readToken(v, pageToken, queryId)
+    v.check()
+    const bounds = { limit, scanMax: scanPerCallMax, bytesMax: apiLimits.pageBytesMax }
+    const query = { kind: 'task', namespace, filter, stale: isStale(request), ...bounds } as const
+    const list = orderBy === nextFirst ? listByDueTime : listByShard
+    return await list(context, { query, token, full: request.view === 'VIEW_FULL', call })
+  },
 }
 
-async function asFound(context: ServiceContext, asked: Asked): Promise<object> {
-  const { request, namespace: one, filter: wanted, size, token, deadlineMs, call } = asked
-  const isOfAll = one === '-'
+async function listByDueTime(context: ServiceContext, listing: Listing): Promise<object> {
+  const { query, token, full, call } = listing
+  const from = readPosition(token.shard, token.after)
+  const filter = waitingOnly(query.filter)
+  const parts = await onEveryShard(context, call, async (shard, deadlineMs) => {
+    const list = { ...query, filter, afterId: from === undefined ? '' : cursorIn(shard, from) }
+    return { shard, ...(await context.router.call(shard, 'list', list, deadlineMs)) }
+  })
+  const { tasks, next } = merge(parts, query.limit)
+  const nextToken = next && writeToken({ ...token, shard: next.shard, after: positionText(next) })
+  return { tasks: tasks.map((found) => foundToWire(found, full)), nextPageToken: nextToken ?? '' }
+}
+
+async function listByShard(context: ServiceContext, listing: Listing): Promise<object> {
+  const { query, token, full, call } = listing
+  const size = query.limit
+  const deadlineMs = deadlineOf(context, call)
+  const isOfAll = query.namespace === '-'
   const tasks: object[] = []
-  const names = isOfAll ? await context.defaults.namespaces(call) : [one]
-  // One that has gone since the last page had no tasks.
+  if (isOfAll) await refresh(context, call)
+  const names = isOfAll
+    ? context.view.namespaces().map(({ message }) => message.namespace)
+    : [query.namespace]
+  // A namespace that was deleted since the last page had no tasks.
   let at = names.findIndex((name) => !isOfAll || name >= token.namespace)
   const isSame = !isOfAll || names[at] === token.namespace
   let { shard, after } = isSame ? token : { shard: 1, after: '' }
@@ -113,30 +106,18 @@ async function asFound(context: ServiceContext, asked: Asked): Promise<object> {
       continue
     }
     if (tasks.length >= size || scanned >= scanPerPageMax || bytes >= apiLimits.pageBytesMax) {
-      const place = { namespace: isOfAll ? namespace : '', shard, after }
-      return { tasks, nextPageToken: writeToken({ ...place, filter: token.filter }) }
+      const position = { namespace: isOfAll ? namespace : '', shard, after }
+      return { tasks, nextPageToken: writeToken({ ...position, filter: token.filter }) }
     }
-    const group = shard as GroupId
-    const page: ListAnswer = await context.router.list(
-      group,
-      {
-        kind: 'task',
-        namespace,
-        afterId: after,
-        scanMax: scanPerCallMax,
-        limit: size - tasks.length,
-        bytesMax: apiLimits.pageBytesMax - bytes,
-        filter: wanted,
-        stale: request.consistency === 'READ_CONSISTENCY_STALE',
-      },
-      deadlineMs,
-    )
-    const view = { shard, clockMs: page.clockMs, full: request.view === 'VIEW_FULL' }
+    const room = { limit: size - tasks.length, bytesMax: apiLimits.pageBytesMax - bytes }
+    const list = { ...query, ...room, namespace, afterId: after }
+    const page = await context.router.call(shard as GroupId, 'list', list, deadlineMs)
+    const view = { shard, clockMs: page.clockMs, full }
     for (const task of page.tasks) {
-      const told = taskToWire(task, view)
-      tasks.push(told)
+      const wire = taskToWire(task, view)
+      tasks.push(wire)
       // Without payloads only labels can be long.
-      bytes += view.full ? recordBytes(task) : labelBytes(told)
+      bytes += full ? recordBytes(task) : labelBytes(wire)
     }
     scanned += page.nextAfterId === undefined ? page.tasks.length : scanPerCallMax
     after = page.nextAfterId ?? ''
@@ -144,39 +125,24 @@ async function asFound(context: ServiceContext, asked: Asked): Promise<object> {
   }
 }
 
-function labelBytes({
-  labels = {},
-}: {
-  readonly labels?: Readonly<Record<string, string>>
-}): number {
+function labelBytes({ labels = {} }: Pick<WireTask, 'labels'>): number {
   return Object.entries(labels).reduce((sum, [key, value]) => sum + key.length + value.length, 0)
 }
 
-/** The shards are 1…N; beyond the last one a page is empty, before the first nobody answers. */
-function isShard(value: unknown): value is number {
-  return Number.isSafeInteger(value) && (value as number) >= 1
-}
-
 function writeToken({ shard, after, filter, namespace }: PageToken): string {
-  const fields = [1, shard, after, filter, ...(namespace === '' ? [] : [namespace])]
-  return Buffer.from(JSON.stringify(fields)).toString('base64url')
+  return encodeToken([shard, after, filter, ...(namespace === '' ? [] : [namespace])])
 }
 
 function readToken(v: Violations, text: string, filter: string): PageToken {
-  const start = { namespace: '', shard: 1, after: '', filter }
-  if (text === '') return start
-  try {
-    const fields = JSON.parse(Buffer.from(text, 'base64url').toString()) as unknown[]
-    const [version, shard, after, ofFilter, namespace = ''] = fields
-    const isText = typeof after === 'string' && typeof namespace === 'string'
-    if (version === 1 && isShard(shard) && isText) {
-      if (ofFilter === filter) return { namespace, shard, after, filter }
-      v.add('page_token', 'belongs to another namespace or filter; start again without it')
-      return start
-    }
-  } catch {
-    // Told below: whatever is wrong with it, the remedy is the same.
+  const fields = decodeToken<[number, string, string, string?]>(v, text, (given) => {
+    const [shard, after, , namespace = ''] = given
+    // Shards are 1…N. A page beyond the last is empty, but no node would answer for shard 0.
+    const isShard = Number.isSafeInteger(shard) && shard >= 1
+    return isShard && typeof after === 'string' && typeof namespace === 'string'
+  })
+  const [shard, after, ofFilter, namespace = ''] = fields ?? [1, '', filter]
+  if (ofFilter !== filter) {
+    v.add('page_token', 'belongs to another namespace or filter; start again without it')
   }
-  v.add('page_token', 'is not a token that this service gave out; start again without it')
-  return start
+  return { namespace, shard, after, filter }
 }

@@ -1,44 +1,80 @@
-// What a redrive, a manual or a backfilled run does otherwise than the definition says.
-// Owns: checks of TaskOverrides, and the definition with them.  Does not: run anything.
+// TaskOverrides: the changes to a definition for a redrive, a manual run or a backfill.
 
+import type { OperationRequest } from '#engine/catalog/operation-record'
 import { Violations } from '#engine/kernel/violations'
+import type { WireTarget } from '#engine/kernel/wire-types'
 import { decodeSpec, type Spec, withWords } from '#engine/shard/codec/task-spec'
 import { plainDefinition, type TaskDefinition } from '#machine'
-import { apiLimits, type MessageOutputs, namePatterns } from '#proto'
-import { checkLabels, checkMetadata } from '../request/label-input.ts'
-import { checkPayload, type InputContext } from '../request/validate.ts'
-import { checkTarget, handlerOf } from './target-input.ts'
+import { apiCodec, type MessageOutputs } from '#proto'
+import type { CallContext, ResourceContext } from '../request/context.ts'
+import { connectionsOf } from './message-input.ts'
+import {
+  checkOpen,
+  checkReferences,
+  inputRules,
+  type InputRules,
+  resolveReferences,
+} from './task-defaults.ts'
+import { checkContent, checkTarget } from './task-input.ts'
 
 export type Overrides = MessageOutputs['TaskOverrides']
 
-/** `context.path` ends with the name of the field and a dot. */
-export function checkOverrides(overrides: Overrides, context: InputContext): void {
-  const { violations: v, path } = context
-  checkPayload(overrides.payload, context)
+const path = 'overrides.'
+
+export function checkOverrides(
+  v: Violations,
+  overrides: Overrides | null,
+  rules: InputRules,
+): void {
+  if (overrides === null) return
+  const context = { violations: v, path, nowMs: 0, ...rules }
+  checkContent(overrides, context)
   if (overrides.payload.length > 0 && !overrides.overridePayload) {
     v.add(`${path}override_payload`, 'must be true for the payload to be used')
-  }
-  checkLabels(overrides.labels, context)
-  checkMetadata(overrides.metadata, context)
-  if (overrides.queue !== '' && !namePatterns.queueId.test(overrides.queue)) {
-    v.add(`${path}queue`, 'must be 1 to 100 of [A-Za-z0-9_.-]')
-  }
-  const { priority } = overrides
-  const isPriority = Number.isInteger(priority) && (priority ?? 0) >= 0
-  if (priority !== undefined && !(isPriority && priority <= apiLimits.priorityMax)) {
-    v.add(`${path}priority`, `must be 0 to ${apiLimits.priorityMax}; 9 is the most urgent`)
   }
   if (overrides.target !== null) checkTarget({ target: overrides.target }, context)
 }
 
-/** Of overrides that were checked. */
+/** Checks the overrides and the connection and queue that they name. Throws all violations. */
+export async function admitOverrides(
+  context: ResourceContext,
+  v: Violations,
+  { namespace, overrides }: { readonly namespace: string; readonly overrides: Overrides | null },
+  call: CallContext,
+): Promise<void> {
+  const connections = connectionsOf(overrides ?? {})
+  if (connections[0])
+    await resolveReferences(context, [{ namespace, queue: '', connections }], call)
+  checkOverrides(v, overrides, inputRules(context, namespace))
+  v.check()
+  if (!overrides?.queue) return
+  const destination = { namespace, queue: overrides.queue }
+  await resolveReferences(context, [destination], call)
+  checkReferences(context, destination, { violations: v, path })
+  v.check()
+  checkOpen(context, [destination])
+}
+
+/** The overrides as a part of an operation's details. */
+export function storedOverrides(overrides: Overrides | null): { overrides?: Uint8Array } {
+  return overrides === null ? {} : { overrides: apiCodec('TaskOverrides').encode(overrides) }
+}
+
+/** Undefined: the operation has no overrides. */
+export function withStoredOverrides(
+  definition: TaskDefinition,
+  { details }: OperationRequest,
+): TaskDefinition | undefined {
+  if (!(details['overrides'] instanceof Uint8Array)) return undefined
+  return withOverrides(definition, apiCodec('TaskOverrides').decode(details['overrides']))
+}
+
+/** The overrides must have been checked. */
 export function withOverrides(definition: TaskDefinition, overrides: Overrides): TaskDefinition {
   const spec = decodeSpec(definition.spec)
-  const violations = new Violations()
-  const context = { violations, path: '', nowMs: 0 }
   const { target } = overrides
-  const changed = target === null ? spec.target : retargeted(spec.target, target, context)
-  const words = {
+  const changed = target === null ? spec.target : retargeted(spec.target, target)
+  const content = {
     ...spec,
     target: changed,
     payload: overrides.overridePayload ? overrides.payload : spec.payload,
@@ -46,19 +82,15 @@ export function withOverrides(definition: TaskDefinition, overrides: Overrides):
     metadata: { ...spec.metadata, ...overrides.metadata },
   }
   return {
-    ...withHandler(withWords(definition, words), handlerOf(changed)),
+    ...withHandler(withWords(definition, content), changed.worker?.handler),
     queue: overrides.queue || definition.queue,
     priority: overrides.priority ?? definition.priority,
   }
 }
 
-/** Another place for the same call: what the override leaves unset stays as it is. */
-function retargeted(
-  before: Spec['target'],
-  target: NonNullable<Overrides['target']>,
-  context: InputContext,
-): Spec['target'] {
-  const now = checkTarget({ target }, context)
+/** The same call to another address: fields that the override leaves unset keep their values. */
+function retargeted(before: Spec['target'], target: WireTarget): Spec['target'] {
+  const now = checkTarget({ target }, { violations: new Violations(), path, nowMs: 0 })
   if (before.webhook && now.webhook) {
     const { method, ...given } = now.webhook
     const isGiven = target.webhook?.method !== 'HTTP_METHOD_UNSPECIFIED'
@@ -70,24 +102,20 @@ function retargeted(
     const isUnsigned = now.webhook.unsigned === true ? { signingSecret: '' } : {}
     return { webhook: { ...webhook, ...signs, ...isUnsigned, ...(isGiven ? { method } : {}) } }
   }
-  if (before.queue && now.queue) {
-    return {
-      queue: { ...now.queue, headers: withHeaders(before.queue.headers, now.queue.headers) },
-    }
-  }
-  return now
+  if (!before.queue || !now.queue) return now
+  return { queue: { ...now.queue, headers: withHeaders(before.queue.headers, now.queue.headers) } }
 }
 
 type Headers = Readonly<Record<string, string>>
 
-/** Their names are not case sensitive. */
+/** Header names are not case sensitive. */
 function withHeaders(before: Headers, now: Headers): Headers {
   const names = new Set(Object.keys(now).map((name) => name.toLowerCase()))
   const kept = Object.entries(before).filter(([name]) => !names.has(name.toLowerCase()))
   return { ...Object.fromEntries(kept), ...now }
 }
 
-/** Who takes it follows its target. */
+/** The machine's copy of the handler must follow the target. */
 function withHandler(definition: TaskDefinition, handler: string | undefined): TaskDefinition {
   const { extra } = definition
   if (extra?.handler === handler) return definition

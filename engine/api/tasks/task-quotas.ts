@@ -1,28 +1,26 @@
-// How much a namespace and a queue may hold: `max_live_tasks`, `max_tasks`, `max_payload_bytes`.
-// Owns: refusals by name, with what is used.  Does not: count (usage-reader.ts), hold back what
-// schedules make: an occurrence is never lost to a quota.
-// The count of a moment ago is good enough until nine tenths are used; after that every call counts
-// anew. Several nodes may pass over a bound by what they take in at the same moment, and payloads
-// over theirs by what is not on disk yet, some seconds of it.
+// Quotas of namespaces and queues: `max_live_tasks`, `max_tasks` and `max_payload_bytes`.
+// Schedules are exempt: an occurrence is never lost to a quota.
+// A cached count serves until nine tenths are used; after that every call counts again. Nodes that
+// admit tasks concurrently may exceed a quota together, and payloads may exceed theirs by the few
+// seconds of writes that are not on disk yet.
 
 import { defaultQueue } from '#engine/kernel/default-names'
 import { SchedulerError } from '#engine/kernel/errors'
-import type { ResourceContext } from '../request/resource-calls.ts'
-import type { CallContext } from '../request/status.ts'
+import type { CallContext, ResourceContext } from '../request/context.ts'
 import type { UsageReader } from './usage-reader.ts'
 import { type RatedWrites, WriteRates } from './write-rates.ts'
 
 export const quotaLimits = {
-  /** A count serves so long while the bound is far. */
+  /** A count is cached this long while usage is far from the quota. */
   countAgeMaxMs: 1_000,
-  /** Far: less than so many hundredths of the bound are used. */
+  /** Far means that less than this percentage is used. */
   farPercent: 90,
-  /** Counts of namespaces and queues with a bound that are remembered. */
+  /** Cached counts of namespaces and queues with a quota. */
   rememberedMax: 10_000,
 } as const
 
-/** Where a task is to be made; queue '' is `default`. */
-interface LocatedTask {
+/** A task to be created; queue '' is `default`. */
+interface NewTask {
   readonly namespace: string
   readonly queue: string
   readonly payloadBytes?: number
@@ -55,15 +53,15 @@ export class TaskQuotas {
     this.usage = usage
   }
 
-  /** One place for each task that is to be made. Throws; costs nothing where nothing is bounded. */
-  async admit(places: readonly LocatedTask[], call: CallContext): Promise<void> {
-    const bounds = this.boundsOf(places)
+  /** Throws if the tasks do not fit. Calls no shard unless there is a quota. */
+  async admit(tasks: readonly NewTask[], call: CallContext): Promise<void> {
+    const bounds = this.boundsOf(tasks)
     await this.check(bounds, call)
-    this.rates.take(this.ratesOf(places))
+    this.rates.take(this.ratesOf(tasks))
     this.use(bounds)
   }
 
-  /** A payload that a change makes longer by so much. */
+  /** Admits the growth of a payload in an update. */
   async admitPayload(namespace: string, payloadBytes: number, call: CallContext): Promise<void> {
     if (payloadBytes <= 0) return
     const bounds = this.boundsOf([{ namespace, queue: '', payloadBytes }])
@@ -86,13 +84,12 @@ export class TaskQuotas {
     }
   }
 
-  /** Changes of tasks that are there: they count as writes, whatever comes of them. */
-  admitChanges(namespace: string, count: number): void {
-    const places = Array.from({ length: count }, () => ({ namespace, queue: '' }))
-    this.rates.take(this.ratesOf(places))
+  /** Changes of existing tasks count as writes, whatever their outcome. */
+  admitChanges(namespace: string, count = 1): void {
+    this.rates.take([this.rateOf(namespace, count)])
   }
 
-  private boundsOf(places: readonly LocatedTask[]): Bound[] {
+  private boundsOf(tasks: readonly NewTask[]): Bound[] {
     const found = new Map<string, Bound>()
     const add = (bound: Omit<Bound, 'adds'>, adds = 1): void => {
       if (bound.max === 0 || adds === 0) return
@@ -100,7 +97,7 @@ export class TaskQuotas {
       found.set(name, { ...bound, adds: (found.get(name)?.adds ?? 0) + adds })
     }
     const { view } = this.context
-    for (const { namespace, queue: named, payloadBytes = 0 } of places) {
+    for (const { namespace, queue: named, payloadBytes = 0 } of tasks) {
       const queue = named || defaultQueue
       const { quotas } = view.namespace(namespace)?.message ?? {}
       const ofQueue = view.queue(namespace, queue)?.message.maxTasks
@@ -113,13 +110,15 @@ export class TaskQuotas {
     return [...found.values()]
   }
 
-  private ratesOf(places: readonly LocatedTask[]): RatedWrites[] {
+  private ratesOf(tasks: readonly NewTask[]): RatedWrites[] {
     const counts = new Map<string, number>()
-    for (const { namespace } of places) counts.set(namespace, (counts.get(namespace) ?? 0) + 1)
-    return [...counts].map(([namespace, count]) => {
-      const { quotas } = this.context.view.namespace(namespace)?.message ?? {}
-      return { namespace, count, perSecond: Number(quotas?.maxWritesPerSecond ?? 0) }
-    })
+    for (const { namespace } of tasks) counts.set(namespace, (counts.get(namespace) ?? 0) + 1)
+    return [...counts].map(([namespace, count]) => this.rateOf(namespace, count))
+  }
+
+  private rateOf(namespace: string, count: number): RatedWrites {
+    const { quotas } = this.context.view.namespace(namespace)?.message ?? {}
+    return { namespace, count, perSecond: Number(quotas?.maxWritesPerSecond ?? 0) }
   }
 
   private async usedBy(bound: Bound, call: CallContext): Promise<number> {
@@ -132,7 +131,7 @@ export class TaskQuotas {
     }
     const { namespace, queue, limit } = bound
     const usage = await this.usage({ namespace, queue, countsSchedules: false }, call)
-    // Attempts under way are not in the bound of a queue.
+    // Attempts in flight do not count towards a queue's quota.
     const tasks = limit === 'max_tasks' ? usage.waiting : usage.waiting + usage.inFlight
     const used = limit === 'max_payload_bytes' ? usage.payloadBytes : tasks
     if (this.counted.size >= quotaLimits.rememberedMax) this.counted.clear()
@@ -151,24 +150,19 @@ function exhausted({ limit, namespace, queue, max, adds }: Bound, used: number):
     max_live_tasks: ['tasks live in', `namespace ${namespace}`],
     max_payload_bytes: ['bytes are kept in', `namespace ${namespace}`],
   }[limit]
-  return new SchedulerError(
-    'OVERLOADED',
-    `${limit} of ${whose} is ${max}: ${used} ${is} it, ${adds} more do not fit`,
-    {
-      metadata: { limit, used: String(used), max: String(max), namespace, queue },
-      retryAfterMs: 1_000,
-    },
-  )
+  const message = `${limit} of ${whose} is ${max}: ${used} ${is} it, ${adds} more do not fit`
+  const metadata = { limit, used: String(used), max: String(max), namespace, queue }
+  return new SchedulerError('OVERLOADED', message, { metadata, retryAfterMs: 1_000 })
 }
 
-/** Before a queue is made: whether the namespace may have one more. */
+/** Throws unless the namespace may have one more queue. */
 export function checkQueueCount({ view }: Pick<ResourceContext, 'view'>, namespace: string): void {
   const max = view.namespace(namespace)?.message.quotas?.maxQueues ?? 0
   const used = view.queues(namespace).filter(({ record }) => record !== undefined).length
   checkQuota({ limit: 'max_queues', namespace, used, max })
 }
 
-/** Of queues and schedules: counted exactly, in the moment of the change. */
+/** Queues and schedules are counted exactly, at the time of the change. */
 export function checkQuota(of: {
   readonly limit: 'max_queues' | 'max_schedules'
   readonly namespace: string
@@ -177,9 +171,7 @@ export function checkQuota(of: {
 }): void {
   const { limit, namespace, used, max } = of
   if (max === 0 || used < max) return
-  throw new SchedulerError(
-    'OVERLOADED',
-    `${limit} of namespace ${namespace} is ${max}, and it has ${used}`,
-    { metadata: { limit, used: String(used), max: String(max), namespace } },
-  )
+  const message = `${limit} of namespace ${namespace} is ${max}, and it has ${used}`
+  const metadata = { limit, used: String(used), max: String(max), namespace }
+  throw new SchedulerError('OVERLOADED', message, { metadata })
 }

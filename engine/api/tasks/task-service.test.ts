@@ -3,37 +3,13 @@
 // The service, the router, the shard's machine and LevelDB are real; one node holds the shard.
 
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
-import type { NodeId } from '#base/brand'
-import { createPrng } from '#base/prng'
-import { ResourceView } from '#engine/catalog/resource-view'
-import { SoloTable } from '#engine/catalog/testing/solo-table'
-import { Router } from '#engine/cluster/router'
+import { test } from 'node:test'
 import { SchedulerError } from '#engine/kernel/errors'
 import { timestampMs, type WireTimestamp } from '#engine/kernel/wire-time'
-import { type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import { apiCodec, apiLimits } from '#proto'
-import { TaskActions } from './task-actions.ts'
-import { TaskDefaults } from './task-defaults.ts'
-import { listTasks } from './task-list.ts'
-import { TaskQuotas } from './task-quotas.ts'
-import { TaskReads } from './task-reads.ts'
-import { type ServiceContext, TaskService } from './task-service.ts'
-import { usageReader } from './usage-reader.ts'
+import { startTaskFixture, type TaskFixture } from '../testing/task-fixture.ts'
 
-const random = createPrng(1).range
-
-const call = { timeoutMs: 5_000 }
-const none = new Uint8Array(0)
 const url = 'https://example.com/hook'
-
-interface Fixture {
-  readonly shard: SoloShard
-  readonly context: ServiceContext
-  readonly tasks: TaskService
-  readonly actions: TaskActions
-  readonly reads: TaskReads
-}
 
 interface Task {
   readonly taskId: string
@@ -42,79 +18,39 @@ interface Task {
   readonly priority: number
 }
 
-async function start(t: TestContext): Promise<Fixture> {
-  const shard = await startSoloShard(t)
-  const { clock, local } = shard
-  const router = new Router({
-    self: 1 as NodeId,
-    clock,
-    shards: new Map([[local.group, local]]),
-    replicasOf: () => [],
-    remote: () => Promise.reject(new Error('there is no other node')),
-  })
-  const door = new SoloTable()
-  const other = { kind: 'namespace', key: 'other', expected: 'absent', value: none } as const
-  const queue = { kind: 'queue', key: 'default/q', expected: 'absent', value: none } as const
-  door.table.apply({ changes: [other, queue], requestHash: 0, atMs: 1 })
-  const resources = { door, view: new ResourceView(door), clock, random }
-  const defaults = new TaskDefaults(resources)
-  const shardCount = (): number => 1
-  const quotas = new TaskQuotas(resources, usageReader({ router, clock, shardCount }))
-  const context: ServiceContext = { router, clock, random, shardCount, defaults, quotas }
-  return {
-    shard,
-    context,
-    tasks: new TaskService(context),
-    actions: new TaskActions(context),
-    reads: new TaskReads(context),
-  }
-}
-
-/** A request as the server sees it, with the defaults of the wire. */
-function request(
-  name:
-    | 'CreateTaskRequest'
-    | 'BatchCreateTasksRequest'
-    | 'UpdateTaskRequest'
-    | 'RescheduleTaskRequest',
-  value: object,
-): object {
-  const codec = apiCodec(name)
-  return codec.decode(codec.encode(value))
-}
-
 async function create(
-  { tasks }: Fixture,
+  { rpc }: TaskFixture,
   task: object,
   more: object = {},
 ): Promise<{ task: Task; existing: boolean }> {
   const whole = { task: { target: { webhook: { url } }, ...task }, ...more }
-  return (await tasks.create(request('CreateTaskRequest', whole), call)) as never
+  return (await rpc('CreateTask', whole)) as never
 }
 
-async function get({ reads }: Fixture, taskId: string): Promise<Task> {
-  return ((await reads.get({ taskId }, call)) as { task: Task }).task
+async function get({ rpc }: TaskFixture, taskId: string): Promise<Task> {
+  return ((await rpc('GetTask', { taskId })) as { task: Task }).task
 }
 
 test('a created task is there, with the id it was given or one of its own', async (t) => {
-  const fixture = await start(t)
+  const fixture = await startTaskFixture(t)
   const delay = { seconds: '60' }
   const { task } = await create(fixture, { taskId: 'a', delay })
   assert.equal(task.state, 'TASK_STATE_PENDING')
-  const basic = await fixture.reads.get({ taskId: 'a', view: 'VIEW_BASIC' }, call)
+  const basic = await fixture.rpc('GetTask', { taskId: 'a', view: 'VIEW_BASIC' })
   assert.deepEqual(basic, { task })
   await assert.rejects(create(fixture, { taskId: 'a', delay }), { code: 'TASK_EXISTS' })
   const first = await create(fixture, { delay })
   const second = await create(fixture, { delay })
   assert.match(first.task.taskId, /^t-[0-9a-f]{32}$/)
   assert.notEqual(first.task.taskId, second.task.taskId)
-  await assert.rejects(fixture.reads.get({ taskId: 'nowhere' }, call), { code: 'TASK_NOT_FOUND' })
+  await assert.rejects(fixture.rpc('GetTask', { taskId: 'nowhere' }), { code: 'TASK_NOT_FOUND' })
 })
 
 test('a delay counts from the latest that its moment can be (CLOCK-5)', async (t) => {
   // If this breaks, what a node with a slow clock takes in runs before its delay is over.
-  const fixture = await start(t)
-  const { clock, tasks, actions } = { ...fixture, ...fixture.context }
+  const fixture = await startTaskFixture(t)
+  const { rpc } = fixture
+  const { clock } = fixture.shard
   const latestMs = clock.wallMs() + 80
   Object.assign(clock, { latestMs: () => latestMs })
   const delay = { seconds: '60' }
@@ -127,20 +63,20 @@ test('a delay counts from the latest that its moment can be (CLOCK-5)', async (t
   await create(fixture, { taskId: 'one', delay })
   const target = { webhook: { url } }
   const batch = { tasks: [{ taskId: 'batch', target, delay }] }
-  await tasks.batchCreate(request('BatchCreateTasksRequest', batch), call)
+  await rpc('BatchCreateTasks', batch)
   for (const taskId of ['one', 'batch']) assert.equal(await dueMs(taskId), latestMs + 60_000)
   const update = { task: { taskId: 'one', delay: { seconds: '70' } } }
   const updateMask = { paths: ['delay'] }
-  await tasks.update(request('UpdateTaskRequest', { ...update, updateMask }), call)
+  await rpc('UpdateTask', { ...update, updateMask })
   assert.equal(await dueMs('one'), latestMs + 70_000)
   const moved = { taskId: 'batch', delay: { seconds: '80' } }
-  await actions.reschedule(request('RescheduleTaskRequest', moved) as never, call)
+  await rpc('RescheduleTask', moved as never)
   assert.equal(await dueMs('batch'), latestMs + 80_000)
 })
 
 test('tasks of an ordering key are kept in one place, in their queue', async (t) => {
-  const fixture = await start(t)
-  const { tasks } = fixture
+  const fixture = await startTaskFixture(t)
+  const { rpc } = fixture
   const [orderingKey, delay] = ['account 7', { seconds: '60' }]
   const first = await create(fixture, { orderingKey, delay })
   const dedupe = { key: 'd' }
@@ -156,7 +92,7 @@ test('tasks of an ordering key are kept in one place, in their queue', async (t)
   await refused({ jitter: { max: delay } }, /jitter: has to be empty with an ordering key/)
   const update = (task: object): Promise<object> => {
     const changes = { task: { taskId: first.task.taskId, ...task } }
-    return tasks.update(request('UpdateTaskRequest', changes), call)
+    return rpc('UpdateTask', changes)
   }
   await assert.rejects(update({ queue: 'q' }), /queue: can not be changed/)
   await update({ priority: 3 })
@@ -164,7 +100,7 @@ test('tasks of an ordering key are kept in one place, in their queue', async (t)
 })
 
 test('a request id makes a repetition the same request', async (t) => {
-  const fixture = await start(t)
+  const fixture = await startTaskFixture(t)
   const delay = { seconds: '60' }
   const first = await create(fixture, { delay }, { requestId: 'r1' })
   const again = await create(fixture, { delay }, { requestId: 'r1' })
@@ -176,16 +112,16 @@ test('a request id makes a repetition the same request', async (t) => {
 
   const { taskId } = first.task
   const cancel = { taskId, requestId: 'r3' }
-  const cancelled = (await fixture.actions.cancel(cancel, call)) as { task: Task }
-  const repeated = (await fixture.actions.cancel(cancel, call)) as { task: Task }
+  const cancelled = (await fixture.rpc('CancelTask', cancel)) as { task: Task }
+  const repeated = (await fixture.rpc('CancelTask', cancel)) as { task: Task }
   assert.deepEqual(repeated, cancelled)
   const value = { task: { taskId, priority: 1 }, updateMask: { paths: ['priority'] } }
-  const update = fixture.tasks.update(request('UpdateTaskRequest', value), call)
+  const update = fixture.rpc('UpdateTask', value)
   await assert.rejects(update, { code: 'TASK_ENDED' })
 })
 
 test('a request id that comes again with other content is refused', async (t) => {
-  const fixture = await start(t)
+  const fixture = await startTaskFixture(t)
   const task = { taskId: 'a', delay: { seconds: '60' }, payload: Buffer.from('1') }
   const made = await create(fixture, task, { requestId: 'r1' })
   const others = [
@@ -204,8 +140,8 @@ test('a request id that comes again with other content is refused', async (t) =>
   await assert.rejects(reused, { code: 'REQUEST_REUSED' })
   const update = async (priority: number): Promise<unknown> => {
     const value = { task: { taskId: 'a', priority }, updateMask: { paths: ['priority'] } }
-    const asked = request('UpdateTaskRequest', { ...value, requestId: 'r3' })
-    return await fixture.tasks.update(asked, call)
+    const asked = { ...value, requestId: 'r3' }
+    return await fixture.rpc('UpdateTask', asked)
   }
   await update(3)
   await update(3)
@@ -224,7 +160,7 @@ test('a request id that comes again with other content is refused', async (t) =>
 })
 
 test('validate_only says what is wrong and writes nothing', async (t) => {
-  const fixture = await start(t)
+  const fixture = await startTaskFixture(t)
   await create(fixture, { taskId: 'a' }, { validateOnly: true })
   await assert.rejects(get(fixture, 'a'), { code: 'TASK_NOT_FOUND' })
   await assert.rejects(create(fixture, { taskId: 'a', priority: 10 }, { validateOnly: true }), {
@@ -234,11 +170,11 @@ test('validate_only says what is wrong and writes nothing', async (t) => {
 })
 
 test('updates at the same time: none is lost; with an etag the later is refused', async (t) => {
-  const fixture = await start(t)
+  const fixture = await startTaskFixture(t)
   await create(fixture, { taskId: 'a', delay: { seconds: '60' } })
   const update = async (changes: object, paths: string[], etag = ''): Promise<Task> => {
     const value = { task: { taskId: 'a', etag, ...changes }, updateMask: { paths } }
-    const answer = await fixture.tasks.update(request('UpdateTaskRequest', value), call)
+    const answer = await fixture.rpc('UpdateTask', value)
     return (answer as { task: Task }).task
   }
   const { etag } = await get(fixture, 'a')
@@ -260,11 +196,11 @@ test('updates at the same time: none is lost; with an etag the later is refused'
 })
 
 test('a batch answers entry by entry: the wrong ones do not stop the right ones', async (t) => {
-  const fixture = await start(t)
+  const fixture = await startTaskFixture(t)
   const good = (taskId: string): object => ({ taskId, target: { webhook: { url } } })
   await create(fixture, { taskId: 'taken' })
   const tasks = [good('a'), { ...good('b'), priority: 10 }, good('taken'), good('c')]
-  const answer = (await fixture.tasks.batchCreate({ tasks }, call)) as {
+  const answer = (await fixture.rpc('BatchCreateTasks', { tasks })) as {
     results: { taskId: string; error: { message: string } | null }[]
     succeededCount: number
   }
@@ -278,7 +214,7 @@ test('a batch answers entry by entry: the wrong ones do not stop the right ones'
       ['c', ''],
     ],
   )
-  await assert.rejects(fixture.tasks.batchCreate({ tasks: [] }, call), /tasks: is required/)
+  await assert.rejects(fixture.rpc('BatchCreateTasks', { tasks: [] }), /tasks: is required/)
 })
 
 interface Page {
@@ -286,24 +222,21 @@ interface Page {
   readonly nextPageToken: string
 }
 
-async function list(fixture: Fixture, value: object): Promise<Page> {
+async function list(fixture: TaskFixture, value: object): Promise<Page> {
   const codec = apiCodec('ListTasksRequest')
   const request = codec.decode(codec.encode(value))
-  return (await listTasks(fixture.context, request, call)) as Page
+  return (await fixture.rpc('ListTasks', request)) as Page
 }
 
 test('a task with a request id of its own is the same in any batch, and alone', async (t) => {
-  const fixture = await start(t)
+  const fixture = await startTaskFixture(t)
   const ordered = { target: { webhook: { url } }, orderingKey: 'customer-7' }
   const plain = { target: { webhook: { url } } }
   interface Made {
     readonly results: readonly { readonly taskId: string; readonly existing: boolean }[]
   }
   const batch = async (tasks: readonly object[], requestIds: readonly string[]): Promise<Made> =>
-    (await fixture.tasks.batchCreate(
-      request('BatchCreateTasksRequest', { tasks, requestIds, requestId: 'all' }),
-      call,
-    )) as Made
+    (await fixture.rpc('BatchCreateTasks', { tasks, requestIds, requestId: 'all' })) as Made
   const first = await batch([plain, ordered, ordered], ['a', 'b', 'c'])
   const ids = first.results.map(({ taskId }) => taskId)
   assert.equal(new Set(ids).size, 3)
@@ -315,14 +248,14 @@ test('a task with a request id of its own is the same in any batch, and alone', 
       [ids[0], true],
     ],
   )
-  const alone = request('CreateTaskRequest', { task: ordered, requestId: 'b' })
-  const { task } = (await fixture.tasks.create(alone, call)) as { task: Task }
+  const alone = { task: ordered, requestId: 'b' }
+  const { task } = (await fixture.rpc('CreateTask', alone)) as { task: Task }
   assert.equal(task.taskId, ids[1])
   await assert.rejects(batch([plain], ['a', 'b']), /request_ids: has 2 for 1 tasks/)
 })
 
 test('pages of a list are all of it, once, whatever their size', async (t) => {
-  const fixture = await start(t)
+  const fixture = await startTaskFixture(t)
   const ids = Array.from({ length: 25 }, (_, i) => `id-${String(i).padStart(2, '0')}`)
   for (const [i, taskId] of ids.entries()) {
     await create(fixture, { taskId, delay: { seconds: i % 2 === 0 ? '0' : '60' } })
@@ -346,7 +279,7 @@ test('pages of a list are all of it, once, whatever their size', async (t) => {
 })
 
 test('no answer is larger than a message, and nothing is left out of the next one', async (t) => {
-  const fixture = await start(t)
+  const fixture = await startTaskFixture(t)
   const ids = Array.from({ length: 20 }, (_, i) => `id-${String(i).padStart(2, '0')}`)
   const payload = Buffer.alloc(apiLimits.payloadBytesDefaultMax, 'a')
   for (const taskId of ids) await create(fixture, { taskId, payload, delay: { seconds: '60' } })
@@ -365,7 +298,7 @@ test('no answer is larger than a message, and nothing is left out of the next on
   }
   const codec = apiCodec('BatchGetTasksRequest')
   const asked = codec.decode(codec.encode({ taskIds: ids, view: 'VIEW_FULL' }))
-  const { results } = (await fixture.reads.batchGet(asked, call)) as {
+  const { results } = (await fixture.rpc('BatchGetTasks', asked)) as {
     results: { task: object | null; error: { message: string } | null }[]
   }
   const full = results.filter(({ error }) => error !== null)
@@ -374,7 +307,7 @@ test('no answer is larger than a message, and nothing is left out of the next on
 })
 
 test('a page token works for its own list only, and only as it was given', async (t) => {
-  const fixture = await start(t)
+  const fixture = await startTaskFixture(t)
   for (const taskId of ['a', 'b', 'c']) await create(fixture, { taskId })
   const { nextPageToken } = await list(fixture, { pageSize: 1 })
   const next = await list(fixture, { pageSize: 1, pageToken: nextPageToken })
@@ -406,7 +339,7 @@ test('a page token works for its own list only, and only as it was given', async
 })
 
 test('tasks that wait are listed as they are due, page by page', async (t) => {
-  const fixture = await start(t)
+  const fixture = await startTaskFixture(t)
   const delays = [50, 20, 90, 20, 70, 10]
   for (const [i, delay] of delays.entries()) {
     await create(fixture, { taskId: `t-${i}`, delay: { seconds: String(delay) } })
@@ -428,7 +361,7 @@ test('tasks that wait are listed as they are due, page by page', async (t) => {
 })
 
 test('what a list can not do yet it refuses by name', async (t) => {
-  const fixture = await start(t)
+  const fixture = await startTaskFixture(t)
   const cases: readonly (readonly [object, RegExp])[] = [
     [{ pageSize: 1_001 }, /page_size: must be 1 to 1000/],
     [{ pageSize: -1 }, /page_size: must be/],

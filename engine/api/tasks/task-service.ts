@@ -1,136 +1,120 @@
-// TaskService: decode → check → ask the shard's leader → encode. Making and changing tasks.
-// Owns: ids that clients leave out.  Does not: keep any state, read (task-reads.ts), move a task
-// through its life (task-actions.ts).
+// TaskService methods that define tasks: CreateTask, BatchCreateTasks and UpdateTask.
+// Each validates, writes at the shard's leader and encodes the reply. Task ids are generated here.
 
-import type { GroupId } from '#base/brand'
+import { defined } from '#base/assert'
 import { drawHex, type RandomInt } from '#base/prng'
-import { defaultNamespace, defaultQueue } from '#engine/kernel/default-names'
+import { defaultNamespace } from '#engine/kernel/default-names'
 import { afterWrite, SchedulerError } from '#engine/kernel/errors'
 import { contentBits } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import type { WireTask } from '#engine/kernel/wire-types'
-import type { WriteAnswer } from '#engine/scheduler/local-shard'
-import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
+import type { WriteAnswer, WriteRequest } from '#engine/scheduler/local-shard'
 import { payloadLengthOf } from '#engine/shard/query/spec-part'
+import { taskToWire } from '#engine/shard/task-output'
 import {
+  type Command,
+  idOf,
   type Reservation,
-  splitKey,
   taskAsMade,
   type TaskDefinition,
   type TaskRecord,
 } from '#machine'
-import { apiLimits, namePatterns, statusObject } from '#proto'
-import { type CallContext, richStatusOf } from '../request/status.ts'
-import { checkNamespace, checkRequestId } from '../request/validate.ts'
+import { apiLimits, namePatterns } from '#proto'
+import type { CallContext } from '../request/context.ts'
+import type { Methods } from '../request/methods.ts'
+import {
+  commandBytes,
+  deadlineOf,
+  guardsOf,
+  hashOf,
+  isRefused,
+  locate,
+  type Located,
+  parseEtag,
+  readShard,
+  writeOf,
+} from '../request/shard-calls.ts'
+import {
+  checkNamespace,
+  checkRequestId,
+  type InputContext,
+  required,
+  tooMany,
+} from '../request/validate.ts'
 import { connectionsOf } from './message-input.ts'
 import {
   accepted,
-  checkEtag,
-  commandBytes,
-  hashOf,
-  type ServiceContext,
-  TaskCalls,
+  changeReply,
+  failedItem,
+  foundToWire,
+  locateTask,
+  readTask,
+  type TaskContext,
+  updateTriesMax,
+  writeTask,
 } from './task-calls.ts'
-import type { LocatedTask } from './task-defaults.ts'
-import { claimOf, digestOf } from './task-extras.ts'
-import { definitionOf } from './task-input.ts'
+import {
+  checkOpen,
+  checkReferences,
+  inherit,
+  inputRules,
+  resolveReferences,
+  type TaskReferences,
+} from './task-defaults.ts'
+import { digestOf, reservationOf } from './task-extras.ts'
+import { definitionOf, momentOf } from './task-input.ts'
 import { mergeTask } from './task-merge.ts'
-import { proofsOf } from './webhook-references.ts'
+import { secretsOf } from './webhook-references.ts'
 
-export type { ServiceContext } from './task-calls.ts'
+/** In a call that exceeds a quota, up to this many tasks are checked for being retries. */
+const repetitionsLookedAt = 100
 
-/** Tries of an update without etag when someone else writes at the same time. */
-export const updateTriesMax = 8
-
-interface CreateRequest {
-  readonly task?: WireTask | null
-  readonly requestId?: string
-  readonly validateOnly?: boolean
-}
-
-interface BatchCreateRequest {
-  readonly namespace?: string
-  readonly tasks?: readonly WireTask[]
-  readonly requestId?: string
-  readonly requestIds?: readonly string[]
-  readonly returnTasks?: boolean
-}
-
-interface UpdateRequest {
-  readonly task?: WireTask | null
-  readonly updateMask?: { readonly paths?: readonly string[] } | null
-  readonly requestId?: string
-  readonly validateOnly?: boolean
-}
-
-/** A checked task on its way: where it goes and what it says. */
-interface NewTask {
+/** Where in a request a task is. */
+interface Origin extends Pick<InputContext, 'path' | 'nowMs' | 'latestMs'> {
   readonly position: number
-  readonly id: string
-  readonly key: string
-  readonly shard: GroupId
-  readonly definition: TaskDefinition
-  readonly command: CommandFields
-  readonly bytes: number
-}
-
-interface NewPlace {
-  readonly position: number
-  /** Among those that share its request id. */
-  readonly serial: number
-  readonly path: string
-  readonly namespace: string
   readonly requestId: string
-  /** All tasks of a request are made at one moment. */
-  readonly nowMs: number
-  readonly latestMs: number | undefined
+  /** Its number among the tasks that share the request id. */
+  readonly serial: number
+  readonly references: TaskReferences
 }
 
-export class TaskService {
-  private readonly calls: TaskCalls
+/** A validated task, ready to be written. */
+interface NewTask {
+  readonly origin: Origin
+  readonly name: Located
+  readonly command: Extract<Command, { type: 'CreateTask' }>
+}
 
-  constructor(context: ServiceContext) {
-    this.calls = new TaskCalls(context)
-  }
-
-  /** In which a request is taken in. */
-  private get moment(): Pick<NewPlace, 'nowMs' | 'latestMs'> {
-    const { clock } = this.calls.context
-    return { nowMs: clock.wallMs(), latestMs: clock.latestMs?.() }
-  }
-
-  async create(request: CreateRequest, call: CallContext): Promise<object> {
+export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
+  async CreateTask(context, request, call) {
     const v = new Violations()
     const requestId = checkRequestId(v, request.requestId)
-    const { task } = request
-    if (task === null || task === undefined) {
-      v.add('task', 'is required')
-      throw v.toError()
-    }
-    const first = { position: 0, serial: 0, path: 'task.' }
-    const place = { ...first, namespace: task.namespace ?? '', requestId, ...this.moment }
-    await this.prepare([task], '', call)
-    const created = this.newTask(task, place, v)
+    const task = required(v, 'task', request.task)
+    const references = referencesOf(task, '')
+    const moment = momentOf(context)
+    await resolveReferences(context, [references], call)
+    const origin = { position: 0, serial: 0, path: 'task.', requestId, references, ...moment }
+    const created = newTask(context, task, origin, v)
     v.check()
-    if (request.validateOnly === true) return { task: null, existing: false }
-    await this.admit([task], [created], '', call)
-    const answer = await this.calls.write(created.shard, call, {
-      commands: [created.command],
-      bytes: created.bytes,
-      returnTasks: [created.key],
-    })
-    return await this.made(created, { answer, position: 0, call, returns: true })
-  }
+    if (request.validateOnly) return { task: null, existing: false }
+    await admit(context, [created], call)
+    const write = creationsOf([created], true)
+    const answer = await context.router.call(
+      created.name.shard,
+      'write',
+      write,
+      deadlineOf(context, call),
+    )
+    return await resultOf(context, created, { answer, at: 0, call, returnTasks: true })
+  },
 
-  async batchCreate(request: BatchCreateRequest, call: CallContext): Promise<object> {
+  async BatchCreateTasks(context, request, call) {
     const v = new Violations()
-    const requestId = checkRequestId(v, request.requestId)
-    const tasks = request.tasks ?? []
+    const batchId = checkRequestId(v, request.requestId)
+    const { tasks, requestIds: ids, returnTasks } = request
+    const { batchCountMax } = apiLimits
     if (tasks.length === 0) v.add('tasks', 'is required: give 1 to 1,000 tasks')
-    if (tasks.length > apiLimits.batchCountMax) {
-      v.add('tasks', `has ${tasks.length} entries, at most ${apiLimits.batchCountMax} are allowed`)
-    }
-    const ids = request.requestIds ?? []
+    if (tasks.length > batchCountMax) v.add('tasks', tooMany(tasks, batchCountMax))
     if (ids.length > 0 && ids.length !== tasks.length) {
       v.add(
         'request_ids',
@@ -138,291 +122,195 @@ export class TaskService {
       )
     }
     v.check()
-    await this.prepare(tasks, request.namespace ?? '', call)
-    const results: object[] = Array.from({ length: tasks.length })
-    const shards = new Map<GroupId, NewTask[]>()
-    const { moment } = this
-    for (const [position, task] of tasks.entries()) {
+    const allReferences = tasks.map((task) => referencesOf(task, request.namespace))
+    await resolveReferences(context, allReferences, call)
+    const results: { error?: unknown }[] = Array.from({ length: tasks.length })
+    const valid: NewTask[] = []
+    const { nowMs, latestMs } = momentOf(context)
+    for (const [position, references] of allReferences.entries()) {
+      const task = defined(tasks[position], 'references are those of a task')
       const own = new Violations()
-      const namespace = task.namespace || (request.namespace ?? '')
       const ownId = checkRequestId(own, ids[position], `request_ids[${position}]`)
-      const asked = ownId === '' ? { requestId, serial: position } : { requestId: ownId, serial: 0 }
-      const place = { ...asked, position, path: `tasks[${position}].`, namespace, ...moment }
-      const created = this.newTask(task, place, own)
-      if (own.any) {
-        results[position] = failed(task.taskId ?? '', own.toError())
-        continue
-      }
-      const group = shards.get(created.shard)
-      if (group === undefined) shards.set(created.shard, [created])
-      else group.push(created)
+      const requestId = ownId || batchId
+      const serial = ownId === '' ? position : 0
+      const path = `tasks[${position}].`
+      const origin = { position, serial, path, requestId, references, nowMs, latestMs }
+      const created = newTask(context, task, origin, own)
+      if (own.any) results[position] = failed(task.taskId, own.toError())
+      else valid.push(created)
     }
-    const returns = request.returnTasks === true
-    await this.admit(tasks, [...shards.values()].flat(), request.namespace ?? '', call)
-    await Promise.all(
-      [...shards].map(([shard, group]) =>
-        this.createGroup(shard, group, { call, returns, results }),
-      ),
-    )
-    let succeededCount = 0
-    for (const result of results)
-      if ((result as { error?: object }).error === null) succeededCount += 1
-    return { results, succeededCount }
-  }
-
-  private async createGroup(
-    shard: GroupId,
-    group: readonly NewTask[],
-    options: { readonly call: CallContext; readonly returns: boolean; readonly results: object[] },
-  ): Promise<void> {
-    const { call, returns, results } = options
-    let answer: WriteAnswer
-    try {
-      answer = await this.calls.write(shard, call, {
-        commands: group.map((created) => created.command),
-        bytes: group.reduce((sum, created) => sum + created.bytes, 0),
-        returnTasks: returns ? group.map((created) => created.key) : [],
-      })
-    } catch (error) {
-      for (const { position, id } of group) results[position] = failed(id, error)
-      return
-    }
-    for (const [at, created] of group.entries()) {
+    await admit(context, valid, call)
+    const byShard = Map.groupBy(valid, ({ name }) => name.shard)
+    const writes = [...byShard].map(async ([shard, group]) => {
+      let answer: WriteAnswer
       try {
-        const made = await this.made(created, { answer, position: at, call, returns })
-        results[created.position] = { ...made, error: null }
+        const write = creationsOf(group, returnTasks)
+        answer = await context.router.call(shard, 'write', write, deadlineOf(context, call))
       } catch (error) {
-        results[created.position] = failed(created.id, error)
+        for (const { origin, name } of group) results[origin.position] = failed(name.id, error)
+        return
       }
-    }
-  }
+      for (const [at, created] of group.entries()) {
+        try {
+          const result = await resultOf(context, created, { answer, at, call, returnTasks })
+          results[created.origin.position] = { ...result, error: null }
+        } catch (error) {
+          results[created.origin.position] = failed(created.name.id, error)
+        }
+      }
+    })
+    await Promise.all(writes)
+    return { results, succeededCount: results.filter(({ error }) => error === null).length }
+  },
 
-  /** What came of one creation. The holder of a dedupe key may be the answer. */
-  private async made(
-    created: NewTask,
-    of: {
-      readonly answer: WriteAnswer
-      readonly position: number
-      readonly call: CallContext
-      readonly returns: boolean
-    },
-  ): Promise<{
-    readonly taskId: string
-    readonly task: object | null
-    readonly existing: boolean
-    readonly deleted?: boolean
-  }> {
-    const { answer, position, call, returns } = of
-    const { key, shard } = created
-    const outcome = accepted(answer.outcomes[position], key)
-    const { existingTask } = outcome
-    const existing = outcome.repeated || existingTask !== undefined
-    const told = existingTask ?? key
-    const taskId = splitKey(told).id
-    if (!returns) return { taskId, task: null, existing }
-    // The shard returned what was asked for; the holder has another name.
-    const source =
-      existingTask === undefined
-        ? { record: answer.tasks[position], answer }
-        : await afterWrite(this.holder(shard, existingTask, call))
-    const { record } = source
-    const shown = record ?? this.asMade(created, told)
-    const task = this.calls.toWire(shown, shard, { answer: source.answer, full: false })
-    return { taskId, task, existing, deleted: record === undefined }
-  }
-
-  /** An earlier try of this call made it, and it has gone since: the answer is as it was then. */
-  private asMade({ definition }: NewTask, key: string): TaskRecord {
-    const atMs = this.calls.context.clock.wallMs()
-    return taskAsMade({ key, definition, requests: [], origin: undefined }, { number: 0, atMs })
-  }
-
-  private async holder(
-    shard: GroupId,
-    key: string,
-    call: CallContext,
-  ): Promise<{ readonly record: WriteAnswer['tasks'][number]; readonly answer: WriteAnswer }> {
-    const answer = await this.calls.read(shard, { tasks: [key] }, call)
-    return { record: answer.tasks[0], answer }
-  }
-
-  private prepare(tasks: readonly WireTask[], namespace: string, call: CallContext): Promise<void> {
-    const places = tasks.map((task) => placeOf(task, namespace))
-    return this.calls.context.defaults.prepare(places, call)
-  }
-
-  /**
-   * Throws if a queue or the quotas do not allow that these are made. What is there already is a
-   * repetition after a lost answer: it makes nothing.
-   */
-  private async admit(
-    tasks: readonly WireTask[],
-    made: readonly NewTask[],
-    namespace: string,
-    call: CallContext,
-  ): Promise<void> {
-    const { quotas, defaults } = this.calls.context
-    const placesOf = (news: readonly NewTask[]) =>
-      news.map(({ position }) => placeOf(tasks[position] ?? {}, namespace))
-    const admit = async (news: readonly NewTask[]): Promise<void> => {
-      const places = placesOf(news)
-      defaults.checkOpen(places)
-      await quotas.admit(places, call)
-    }
-    try {
-      await admit(made)
-    } catch (error) {
-      const code = error instanceof SchedulerError ? error.code : undefined
-      const isClosed = code === 'OVERLOADED' || code === 'QUEUE_DRAINING'
-      if (!isClosed || made.length > repetitionsLookedAt) throw error
-      const there = await Promise.all(
-        made.map(async ({ key, shard }) => {
-          const { tasks: found } = await this.calls.read(shard, { tasks: [key] }, call)
-          return found[0] !== undefined
-        }),
-      )
-      const fresh = made.filter((_, i) => there[i] === false)
-      if (fresh.length === made.length) throw error
-      await admit(fresh)
-    }
-  }
-
-  private newTask(task: WireTask, place: NewPlace, v: Violations): NewTask {
-    const { position, serial, path, requestId, nowMs, latestMs } = place
-    const namespace = checkNamespace(v, `${path}namespace`, place.namespace)
-    const { context } = this.calls
-    const queue = task.queue || defaultQueue
-    const claim = claimOf(task, { namespace, queue }, { violations: v, path, nowMs })
-    checkOrdered(v, path, task)
-    const id =
-      task.taskId || newTaskId(context.random, { namespace, requestId, serial, task, claim })
-    if (task.taskId && !namePatterns.taskId.test(id)) {
-      v.add(`${path}task_id`, 'must be 1 to 200 of [A-Za-z0-9_.:~-]')
-    }
-    const full = context.defaults.inherit(task, { namespace, queue: task.queue ?? '' }, { v, path })
-    context.defaults.checkProofs(proofsOf(task), namespace, { v, path })
-    const key = `${namespace}/${id}`
-    const jitter = { stableKey: key, random: context.random }
-    const connections = context.defaults.connectionsOf(namespace)
-    const { payloadBytesMax } = context.defaults
-    const world = { nowMs, latestMs, jitter, connections, payloadBytesMax }
-    const definition = definitionOf(full, { violations: v, path, ...world })
-    const requestHash = hashOf(context, 'create', requestId, requestId === '' ? 0 : contentOf(task))
-    const create = { type: 'CreateTask', key, definition, requestHash } as const
-    return {
-      position,
-      ...{ id, key, definition },
-      shard: this.calls.shardOf(namespace, id),
-      command: commandToFields(
-        claim === undefined ? create : { ...create, claim, ...memoryOf(claim, requestId) },
-      ),
-      bytes: definition.spec.length + key.length + commandBytes,
-    }
-  }
-
-  async update(request: UpdateRequest, call: CallContext): Promise<object> {
+  async UpdateTask(context, request, call) {
     const v = new Violations()
-    const requestId = checkRequestId(v, request.requestId)
-    const changes = request.task ?? {}
-    const place = this.calls.place(v, changes, 'task.')
-    const etag = checkEtag(v, 'task.etag', changes.etag)
+    const { requestHash } = guardsOf(context, v, 'update', request)
+    const changes: WireTask = request.task ?? {}
+    const name = locateTask(context, v, changes, 'task.')
+    const etag = parseEtag(v, 'task.etag', changes.etag)
     v.check()
-    await this.checkPlace(v, placeOf(changes, place.namespace), call)
-    if (request.validateOnly !== true) this.calls.admitChanges(place.namespace)
-    const requestHash = hashOf(this.calls.context, 'update', requestId, contentBits(request))
-    for (let attempt = 1; ; attempt += 1) {
-      const read = await this.calls.readTask({ ...place, taskId: place.id }, call)
-      const current = read.task
-      const payloadBytes = payloadLengthOf(current.definition.spec)
-      const { defaults } = this.calls.context
-      const definition = mergeTask(
-        this.calls.toWire(current, read.shard, { answer: read.answer, full: true }),
-        {
-          current: current.definition,
-          changes,
-          mask: request.updateMask?.paths ?? [],
-          ...this.moment,
-          jitter: { stableKey: place.key, random: this.calls.context.random },
-          connections: defaults.connectionsOf(place.namespace),
-          // What another node took in stays, whatever this one allows.
-          payloadBytesMax: Math.max(defaults.payloadBytesMax, payloadBytes),
-          inherit: (task) => this.inherited(task, place.namespace),
-        },
-      )
-      if (definition.queue !== current.definition.queue) {
-        defaults.checkOpen([{ ...place, queue: definition.queue }])
-      }
-      if (request.validateOnly === true) return { task: null, inFlightAttempt: null }
-      const longer = payloadLengthOf(definition.spec) - payloadBytes
-      await this.calls.context.quotas.admitPayload(place.namespace, longer, call)
-      const command = commandToFields({
-        type: 'UpdateTask',
-        key: current.key,
-        expectedVersion: etag ?? current.version,
-        definition,
-        requestHash,
-      })
-      const bytes = definition.spec.length + commandBytes
-      const answer = await this.calls.write(read.shard, call, {
-        commands: [command],
-        bytes,
-        returnTasks: [current.key],
-      })
-      const outcome = answer.outcomes[0]
-      const lostRace = outcome?.ok === false && outcome.code === 'VERSION_MISMATCH'
-      if (lostRace && etag === undefined && attempt < updateTriesMax) continue
-      return this.calls.changed(outcome, { answer, key: current.key, shard: read.shard })
+    const { namespace, key } = name
+    const to = referencesOf(changes, namespace)
+    // A task that moves to another queue is checked like one that is created there.
+    if (to.queue !== '' || to.connections.length > 0) {
+      await resolveReferences(context, [to], call)
+      checkReferences(context, { namespace, queue: to.queue }, { violations: v, path: 'task.' })
+      v.check()
     }
-  }
+    if (!request.validateOnly) context.quotas.admitChanges(namespace)
+    for (let attempt = 1; ; attempt += 1) {
+      const read = await readTask(context, changes, call)
+      const current = read.task.definition
+      const payloadBytes = payloadLengthOf(current.spec)
+      const definition = mergeTask(foundToWire(read, true), {
+        current,
+        changes,
+        mask: request.updateMask?.paths ?? [],
+        jitter: { stableKey: key, random: context.random },
+        inherit: (task) => inherit(context, namespace, task),
+        ...momentOf(context),
+        ...inputRules(context, namespace, payloadBytes),
+      })
+      const { queue, spec } = definition
+      if (queue !== current.queue) checkOpen(context, [{ namespace, queue }])
+      if (request.validateOnly) return { task: null, inFlightAttempt: null }
+      await context.quotas.admitPayload(namespace, payloadLengthOf(spec) - payloadBytes, call)
+      const expectedVersion = etag ?? read.task.version
+      const command = { type: 'UpdateTask', key, expectedVersion, definition, requestHash } as const
+      const written = await writeTask(context, name, command, call)
+      const lostRace = isRefused(written.outcome, 'VERSION_MISMATCH') && etag === undefined
+      if (!lostRace || attempt >= updateTriesMax) return changeReply(written)
+    }
+  },
+}
 
-  /** Its queue is there: it was looked for when the task came, or now that it moves. */
-  private inherited(task: WireTask, namespace: string): WireTask {
-    const at = { v: new Violations(), path: 'task.' }
-    return this.calls.context.defaults.inherit(task, { namespace, queue: task.queue ?? '' }, at)
+function newTask(context: TaskContext, task: WireTask, origin: Origin, v: Violations): NewTask {
+  const { path, requestId, references, nowMs, latestMs } = origin
+  const namespace = checkNamespace(v, `${path}namespace`, references.namespace)
+  const reservation = reservationOf(task, namespace, { violations: v, path, nowMs })
+  checkOrdered(v, path, task)
+  if (task.taskId && !namePatterns.taskId.test(task.taskId)) {
+    v.add(`${path}task_id`, 'must be 1 to 200 of [A-Za-z0-9_.:~-]')
   }
+  const id = task.taskId || newTaskId(context.random, task, origin, reservation)
+  const name = locate(context, namespace, id)
+  const jitter = { stableKey: name.key, random: context.random }
+  const input = { violations: v, path, nowMs, latestMs, jitter, ...inputRules(context, namespace) }
+  checkReferences(context, references, input)
+  const definition = definitionOf(inherit(context, namespace, task), input)
+  const requestHash = hashOf(context, 'create', requestId, requestId === '' ? 0 : contentOf(task))
+  const create = { type: 'CreateTask', key: name.key, definition, requestHash } as const
+  const command =
+    reservation === undefined
+      ? create
+      : { ...create, claim: reservation, ...memoryOf(reservation, requestId) }
+  return { origin, name, command }
+}
 
-  /** A task that moves to another queue is as one that is made there. */
-  private async checkPlace(v: Violations, to: LocatedTask, call: CallContext): Promise<void> {
-    if (to.queue === '' && to.connections === undefined) return
-    const { defaults } = this.calls.context
-    await defaults.prepare([to], call)
-    const refusal = defaults.refusal(to)
-    if (refusal !== undefined) v.add(`task.${refusal.field}`, refusal.description)
-    v.check()
+/**
+ * Throws if a draining queue or a quota refuses the tasks. A task that already exists is exempt:
+ * its request is a retry after a lost reply, and creates nothing.
+ */
+async function admit(context: TaskContext, tasks: NewTask[], call: CallContext): Promise<void> {
+  const admitAll = (some: readonly NewTask[]): Promise<void> => {
+    const references = some.map(({ origin }) => origin.references)
+    checkOpen(context, references)
+    return context.quotas.admit(references, call)
+  }
+  try {
+    await admitAll(tasks)
+  } catch (error) {
+    const code = error instanceof SchedulerError ? error.code : undefined
+    const isClosed = code === 'OVERLOADED' || code === 'QUEUE_DRAINING'
+    if (!isClosed || tasks.length > repetitionsLookedAt) throw error
+    const reads = await Promise.all(
+      tasks.map(({ name }) => readShard(context, name.shard, { tasks: [name.key] }, call)),
+    )
+    const fresh = tasks.filter((_, i) => reads[i]?.tasks[0] === undefined)
+    if (fresh.length === tasks.length) throw error
+    await admitAll(fresh)
   }
 }
 
-/** Tasks of a call over its quota that are looked for, whether they are there already. */
-const repetitionsLookedAt = 100
+function creationsOf(tasks: readonly NewTask[], returnTasks: boolean): WriteRequest {
+  const commands = tasks.map(({ command }) => command)
+  let bytes = commands.length * commandBytes
+  for (const { key, definition } of commands) bytes += key.length + definition.spec.length
+  return writeOf(commands, bytes, returnTasks ? commands.map(({ key }) => key) : [])
+}
 
-function placeOf(task: WireTask, namespace: string): LocatedTask {
-  const proofs = proofsOf(task)
-  const place = {
+/** The result of one creation: the new task, or the holder of its dedupe key. */
+async function resultOf(
+  context: TaskContext,
+  { name, command }: NewTask,
+  written: { answer: WriteAnswer; at: number; call: CallContext; returnTasks: boolean },
+): Promise<object> {
+  const { answer, at, call } = written
+  const { shard } = name
+  const { existingTask, repeated } = accepted(answer.outcomes[at], name.key)
+  const existing = repeated || existingTask !== undefined
+  const key = existingTask ?? name.key
+  if (!written.returnTasks) return { taskId: idOf(key), task: null, existing }
+  // The write returned the record under the new key, but the holder has another one.
+  const holder =
+    existingTask === undefined
+      ? undefined
+      : await afterWrite(readShard(context, shard, { tasks: [key] }, call))
+  const record = holder === undefined ? answer.tasks[at] : holder.tasks[0]
+  const shown = record ?? asCreated(key, command.definition, context.clock.wallMs())
+  const task = taskToWire(shown, { shard, clockMs: (holder ?? answer).clockMs, full: false })
+  return { taskId: idOf(key), task, existing, deleted: record === undefined }
+}
+
+/** For a task that an earlier try created and that was deleted since: the reply of that try. */
+function asCreated(key: string, definition: TaskDefinition, atMs: number): TaskRecord {
+  return taskAsMade({ key, definition, requests: [], origin: undefined }, { number: 0, atMs })
+}
+
+function referencesOf(task: WireTask, namespace: string): Required<TaskReferences> {
+  return {
     namespace: task.namespace || namespace || defaultNamespace,
     queue: task.queue ?? '',
     payloadBytes: task.payload?.length ?? 0,
-    ...(proofs.length === 0 ? {} : { proofs }),
+    secrets: secretsOf(task),
+    connections: connectionsOf(task),
   }
-  const connections = connectionsOf(task)
-  return connections.length === 0 ? place : { ...place, connections }
 }
 
 function failed(taskId: string, error: unknown): object {
-  return { taskId, error: statusObject(richStatusOf(error)), existing: false, task: null }
+  return { ...failedItem(taskId, error), existing: false }
 }
 
-/** By what a repeated creation is known: its retry policy and limits may come from elsewhere. */
+/** The content that identifies a retry. It omits policies, which may be inherited and change. */
 function contentOf(task: WireTask): number {
   const { payload, target, queue, priority, labels, metadata, scheduleTime, delay } = task
   return contentBits(payload, target, queue, priority, labels, metadata, scheduleTime, delay)
 }
 
-/** Its id carries the key's place, and its time is its place in the order. */
-function checkOrdered(
-  v: Violations,
-  path: string,
-  { orderingKey, taskId, jitter }: WireTask,
-): void {
+/** An ordered task's id selects the key's shard, and its time is its position in the order. */
+function checkOrdered(v: Violations, path: string, task: WireTask): void {
+  const { orderingKey, taskId, jitter } = task
   if (!orderingKey) return
   if (taskId) {
     v.add(`${path}task_id`, 'has to be empty with an ordering key: the server makes the id')
@@ -432,20 +320,17 @@ function checkOrdered(
 }
 
 /**
- * Time-ordered and unguessable; the same for a repeated request. With an ordering or a dedupe key
- * the part before the `@` is the key's place: all that is made with it lives on one shard.
+ * Random, or derived from the request id so that a retry gets the same one. With an ordering or
+ * dedupe key, the part before the `@` is the key's hash, which puts all its tasks on one shard.
  */
 function newTaskId(
   random: RandomInt,
-  of: {
-    readonly namespace: string
-    readonly requestId: string
-    readonly serial: number
-    readonly task: WireTask
-    readonly claim: Reservation | undefined
-  },
+  task: WireTask,
+  origin: Origin,
+  reservation?: Reservation,
 ): string {
-  const { namespace, requestId, serial, task, claim } = of
+  const { requestId, serial } = origin
+  const { namespace } = origin.references
   const unique =
     requestId === ''
       ? drawHex(random, 16)
@@ -453,10 +338,12 @@ function newTaskId(
   if (task.orderingKey) {
     return `o-${digestOf(`${namespace}\n${task.orderingKey}`).slice(0, 26)}@${unique}`
   }
-  return claim === undefined ? `t-${unique}` : `d-${digestOf(claim.key).slice(0, 26)}@${unique}`
+  return reservation === undefined
+    ? `t-${unique}`
+    : `d-${digestOf(reservation.key).slice(0, 26)}@${unique}`
 }
 
-/** Where the holder of a dedupe key is the answer: a repetition after its end makes no task. */
+/** Asks for an idempotency record, so that a retry after the holder has ended creates no task. */
 function memoryOf({ onConflict }: Reservation, requestId: string): { readonly memoryMs?: number } {
   if (onConflict === 'REJECT') return {}
   // Without a request id only the engine itself repeats it.

@@ -34,12 +34,13 @@ async function start(t: TestContext): Promise<Bulk> {
     replicasOf: () => [],
     remote: () => Promise.reject(new Error('there is no other node')),
   })
-  const write = router.write.bind(router)
-  router.write = async (...asked) => {
+  const call = router.call.bind(router)
+  router.call = async (group, name, request, deadlineMs) => {
+    if (name !== 'write') return await call(group, name, request, deadlineMs)
     const { between } = bulk
     bulk.between = nothing
     await between()
-    const answer = await write(...asked)
+    const answer = await call(group, name, request, deadlineMs)
     const { losesAnswer } = bulk
     bulk.losesAnswer = false
     if (losesAnswer) throw new SchedulerError('OUTCOME_UNKNOWN', 'the link was cut')

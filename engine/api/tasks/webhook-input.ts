@@ -1,5 +1,5 @@
-// What a client says of a webhook, checked.
-// Owns: validation of targets.  Does not: decide where one may lead (delivery/address-guard.ts).
+// Validation of webhook targets. Which addresses may be called is decided at delivery
+// (delivery/address-guard.ts).
 
 import { isUtf8 } from 'node:buffer'
 import { isReservedHeader } from '#engine/delivery/webhook/request-headers'
@@ -7,7 +7,7 @@ import type { Violations } from '#engine/kernel/violations'
 import type { WireTask, WireWebhook } from '#engine/kernel/wire-types'
 import { httpMethods, type SpecWebhook } from '#engine/shard/codec/task-spec'
 import { apiLimits, namePatterns } from '#proto'
-import type { InputContext } from '../request/validate.ts'
+import { type InputContext, tooMany } from '../request/validate.ts'
 
 const noHeaders: Readonly<Record<string, string>> = {}
 const noBytes = new Uint8Array(0)
@@ -21,10 +21,11 @@ export function checkWebhook(task: WireTask, { violations: v, path }: InputConte
   }
   const field = `${path}target.webhook`
   // An update may name a part of a webhook where there was none.
-  checkUrl(webhook.url || '', { violations: v, field: `${field}.url` })
-  checkProof(webhook, { violations: v, field })
+  const fault = urlFault(webhook.url || '')
+  if (fault !== undefined) v.add(`${field}.url`, fault)
+  checkOptions(v, field, webhook)
   const headers = webhook.headers ?? noHeaders
-  checkHeaders(headers, { violations: v, field: `${field}.headers` })
+  checkHeaders(v, `${field}.headers`, headers)
   const method = methodOf(webhook.method)
   if (httpMethods[method] === undefined) {
     v.add(`${field}.method`, `${webhook.method} is unknown: use one of ${methodNames}`)
@@ -39,18 +40,11 @@ export function checkWebhook(task: WireTask, { violations: v, path }: InputConte
   return { ...plain, ...more, responseBytesMax }
 }
 
-/** What few webhooks say. */
+/** The options that few webhooks set. */
 function moreOf(webhook: WireWebhook): Partial<SpecWebhook> | undefined {
-  const { signingSecret, credential, unsigned, templatePayload } = webhook
-  if (!signingSecret && !credential && unsigned !== true && templatePayload !== true) {
-    return undefined
-  }
-  return {
-    signingSecret: signingSecret ?? '',
-    credential: credential ?? '',
-    unsigned: unsigned === true,
-    templatePayload: templatePayload === true,
-  }
+  const { signingSecret = '', credential = '', unsigned = false, templatePayload = false } = webhook
+  if (!signingSecret && !credential && !unsigned && !templatePayload) return undefined
+  return { signingSecret, credential, unsigned, templatePayload }
 }
 
 const methodNames = httpMethods.slice(1).join(', ')
@@ -67,47 +61,34 @@ function methodOf(method: string | number | undefined): number {
 const knownUrls = new Set<string>()
 const knownUrlsMax = 10_000
 
-function checkUrl(url: string, context: { violations: Violations; field: string }): void {
-  const { violations: v, field } = context
-  if (knownUrls.has(url)) return
-  if (url === '') {
-    v.add(field, 'is required')
-    return
-  }
+function urlFault(url: string): string | undefined {
+  if (knownUrls.has(url)) return undefined
+  if (url === '') return 'is required'
   if (url.length > apiLimits.urlCharsMax) {
-    v.add(field, `has ${url.length} characters, at most ${apiLimits.urlCharsMax} are allowed`)
-    return
+    return `has ${url.length} characters, at most ${apiLimits.urlCharsMax} are allowed`
   }
   const parsed = URL.parse(url)
-  if (parsed === null) {
-    v.add(field, 'is not an absolute URL; write for example "https://example.com/hook"')
-    return
-  }
+  if (parsed === null) return 'is not an absolute URL; write for example "https://example.com/hook"'
   if (parsed.protocol !== 'http:' && parsed.protocol !== 'https:') {
-    v.add(field, `must begin with http:// or https://, not ${parsed.protocol}//`)
-    return
+    return `must begin with http:// or https://, not ${parsed.protocol}//`
   }
   if (parsed.username !== '' || parsed.password !== '') {
-    v.add(field, 'must not contain a user name or password; send an Authorization header')
-    return
+    return 'must not contain a user name or password; send an Authorization header'
   }
   if (knownUrls.size >= knownUrlsMax) knownUrls.clear()
   knownUrls.add(url)
+  return undefined
 }
 
-export function checkHeaders(
-  headers: Readonly<Record<string, string>>,
-  { violations: v, field }: { violations: Violations; field: string },
-): void {
+export function checkHeaders(v: Violations, field: string, headers: SpecWebhook['headers']): void {
   const names = Object.keys(headers)
-  if (names.length > apiLimits.headerCountMax) {
-    v.add(field, `has ${names.length} entries, at most ${apiLimits.headerCountMax} are allowed`)
-  }
+  const { headerCountMax } = apiLimits
+  if (names.length > headerCountMax) v.add(field, tooMany(names, headerCountMax))
   for (const name of names) {
     if (!namePatterns.headerName.test(name)) {
       v.add(`${field}[${JSON.stringify(name)}]`, 'is not the name of an HTTP header')
     }
-    // Left out without a word, it would be missed at the receiver.
+    // Dropping it silently would surprise the receiver.
     if (isReservedHeader(name.toLowerCase())) {
       v.add(`${field}[${JSON.stringify(name)}]`, adviceFor(name.toLowerCase()))
     }
@@ -128,11 +109,8 @@ function adviceFor(reserved: string): string {
     : 'is set by schedd itself; leave it out, or take another name'
 }
 
-/** Whether there is such a secret is looked up where tasks are made (task-defaults.ts). */
-function checkProof(
-  webhook: WireWebhook,
-  { violations: v, field }: { violations: Violations; field: string },
-): void {
+/** task-defaults.ts checks that the secret and the credential exist. */
+function checkOptions(v: Violations, field: string, webhook: WireWebhook): void {
   const names = { signing_secret: webhook.signingSecret, credential: webhook.credential }
   for (const [name, id] of Object.entries(names)) {
     if (!id || namePatterns.resourceId.test(id)) continue

@@ -1,43 +1,45 @@
-// What webhooks prove themselves with: a task that names a secret or a credential which is not
-// there would fail when it is due, which may be in a month.
-// Owns: which names a task has.  Does not: open secrets (engine/catalog/secrets).
+// The secrets and credentials that a task's webhooks name. They are checked at creation: otherwise
+// a missing one would fail the task only when it is due, perhaps a month later.
 
 import type { WireTask, WireWebhook } from '#engine/kernel/wire-types'
 
-export interface Proof {
+export interface SecretReference {
   readonly kind: 'secret' | 'credential'
   readonly id: string
-  /** Below the task, as a client writes it. */
+  /** The path within the task, as a client writes it. */
   readonly field: string
 }
 
-const none: readonly Proof[] = []
+const none: readonly SecretReference[] = []
 
-/** Of its target and of its callbacks. */
-export function proofsOf({ target, callbacks }: WireTask): readonly Proof[] {
+/** The references of the task's target and of its callbacks. */
+export function secretsOf({ target, callbacks }: WireTask): readonly SecretReference[] {
   const webhook = target?.webhook
   const isPlain = !webhook?.credential && !webhook?.signingSecret
   if (isPlain && !callbacks?.length) return none
-  const told = (callbacks ?? []).map((callback, position) =>
-    proofsIn(callback.target?.webhook, `callbacks[${position}].target.webhook`),
+  const ofCallbacks = (callbacks ?? []).map((callback, position) =>
+    secretsIn(callback.target?.webhook, `callbacks[${position}].target.webhook`),
   )
-  return [proofsIn(webhook, 'target.webhook'), ...told].flat()
+  return [secretsIn(webhook, 'target.webhook'), ...ofCallbacks].flat()
 }
 
-/** Of an update: what it leaves as it is was looked at before, and may be gone since. */
-export function newProofs(now: WireTask, before: object | null | undefined): readonly Proof[] {
-  const known = proofsOf((before ?? {}) as WireTask)
-  const isKnown = ({ kind, id }: Proof): boolean =>
+/** An update checks only the references it adds: the others may have been deleted since. */
+export function addedSecrets(
+  now: WireTask,
+  before: object | null | undefined,
+): readonly SecretReference[] {
+  const known = secretsOf((before ?? {}) as WireTask)
+  const isKnown = ({ kind, id }: SecretReference): boolean =>
     known.some((one) => one.kind === kind && one.id === id)
-  return proofsOf(now).filter((proof) => !isKnown(proof))
+  return secretsOf(now).filter((secret) => !isKnown(secret))
 }
 
-function proofsIn(webhook: WireWebhook | null | undefined, field: string): Proof[] {
+function secretsIn(webhook: WireWebhook | null | undefined, field: string): SecretReference[] {
   const { credential, signingSecret } = webhook ?? {}
   return [
     ...(credential ? [{ kind: 'credential', id: credential, field: `${field}.credential` }] : []),
     ...(signingSecret
       ? [{ kind: 'secret', id: signingSecret, field: `${field}.signing_secret` }]
       : []),
-  ] as Proof[]
+  ] as SecretReference[]
 }

@@ -1,15 +1,13 @@
-// How fast a namespace may make and change tasks: `max_writes_per_second`, as a bucket of tokens at
-// each node.
-// Owns: the buckets, refusals by name.  Does not: count what is kept (task-quotas.ts), hold back
-// what schedules make. Each node lets through an equal part: together the rate over a longer span,
-// and less where one node takes most of the calls. More at once: a second of it (at least one a
-// node), one call that is larger than that, and a full bucket again after a restart of a node.
+// The rate limiter for `max_writes_per_second` of a namespace: a token bucket at each node.
+// Schedules are exempt. Each node admits an equal share, so the cluster admits less than the rate
+// if one node gets most calls. Bursts above the rate are one second's worth (at least one task per
+// node), a single larger call, and a full bucket after a node restarts.
 
 import type { Clock } from '#base/clock'
 import { SchedulerError } from '#engine/kernel/errors'
 
-export const writeRateLimits = {
-  /** A bucket holds what comes in so long, and at least one task. */
+const writeRateLimits = {
+  /** A bucket holds the tokens of this period, and at least one. */
   burstMs: 1_000,
   /** Namespaces with a rate that are remembered. */
   rememberedMax: 10_000,
@@ -20,10 +18,10 @@ interface Bucket {
   filledMs: number
 }
 
-/** What one call makes in one namespace. */
+/** The writes of one call in one namespace. */
 export interface RatedWrites {
   readonly namespace: string
-  /** Of the whole cluster. 0: none. */
+  /** The limit for the whole cluster. 0: none. */
   readonly perSecond: number
   readonly count: number
 }
@@ -38,7 +36,7 @@ export class WriteRates {
     this.nodeCount = nodeCount
   }
 
-  /** All or nothing. A call that is larger than a full bucket takes what comes after it, too. */
+  /** All or nothing. A call that is larger than a full bucket leaves it in debt. */
   take(writes: readonly RatedWrites[]): void {
     const rated = writes.filter(({ perSecond, count }) => perSecond > 0 && count > 0)
     const taken = rated.map((of) => {

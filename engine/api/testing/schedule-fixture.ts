@@ -17,7 +17,7 @@ import { commandToFields } from '#engine/shard/codec/command-codec'
 import type { LoggedEvent } from '#engine/shard/event-log'
 import { restartSoloShard, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import type { AttemptResult, Command, Outcome } from '#machine'
-import { apiCodec, apiLimits, type MessageName } from '#proto'
+import { apiCodec, type MessageName } from '#proto'
 import { CalendarChanges, type CalendarChangesOptions } from '../calendars/calendar-changes.ts'
 import { operationSteps } from '../operation-steps.ts'
 import { OperationRunner } from '../operations/operation-runner.ts'
@@ -54,10 +54,13 @@ export class ScheduleFixture {
   /** False: an older node may come to lead the shard. */
   hasNews = true
   /** What the node that is asked allows. */
-  payloadBytesMax: number = apiLimits.payloadBytesDefaultMax
+  set payloadBytesMax(bytes: number) {
+    this.handlers = handlersOf({ ...this.context, payloadBytesMax: bytes })
+  }
+  private readonly context: ResourceServicesContext
   private readonly t: TestContext
   private readonly door: SoloTable
-  private readonly handlers: Readonly<Record<string, Handler>>
+  private handlers: Readonly<Record<string, Handler>>
   private readonly driver: ScheduleDriver
   private readonly runner: OperationRunner
   private readonly trimmer: Trimmer
@@ -80,21 +83,14 @@ export class ScheduleFixture {
       hasNews: () => this.hasNews,
     })
     const view = new ResourceView(door)
-    const allowed = (): number => this.payloadBytesMax
     const shardCount = (): number => 1
     const context: ResourceServicesContext = {
       ...{ door, view, clock, random, router, shardCount },
       workers: async () => [],
       test: () => Promise.reject(new Error('this process connects to no brokers')),
-      get payloadBytesMax() {
-        return allowed()
-      },
     }
-    this.handlers = {
-      ...resourceHandlers(context),
-      ...taskService(context),
-      ...serve('OperationService', context, operationMethods),
-    }
+    this.context = context
+    this.handlers = handlersOf(context)
     const calendars = calendarsOf(() => view)
     this.driver = new ScheduleDriver({
       machine: () => shard.replica.machine,
@@ -240,5 +236,13 @@ export class ScheduleFixture {
       jitter: 0,
     }
     return await this.apply({ type: 'CompleteAttempts', sessionId, results: [result] })
+  }
+}
+
+function handlersOf(context: ResourceServicesContext): Readonly<Record<string, Handler>> {
+  return {
+    ...resourceHandlers(context),
+    ...taskService(context),
+    ...serve('OperationService', context, operationMethods),
   }
 }
