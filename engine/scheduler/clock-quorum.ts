@@ -19,7 +19,7 @@ export const clockErrorMaxMs = 1_000
 
 /** Older samples of a peer's clock are ignored. */
 export const sampleAgeMaxMs = 10_000
-/** Samples kept per peer; the one with the shortest round trip counts. */
+/** Samples retained per peer; the one with the shortest round trip counts. */
 export const samplesKeptMax = 16
 /** Clocks may drift by this share while a sample is extrapolated (200 ppm). */
 const driftPerMillion = 200

@@ -8,9 +8,6 @@ import type { Encrypted, Keyring } from './keyring.ts'
 export type CredentialMessage = MessageOutputs['Credential']
 export type WebhookSecretMessage = MessageOutputs['WebhookSecret']
 
-/** Kinds of records that hold material. */
-export type SecretKind = 'secret' | 'credential'
-
 export interface SigningSecret {
   readonly text: string
   readonly requestHash: number
@@ -69,19 +66,10 @@ export function credentialOf(keyring: Keyring, record: ResourceRecord): Credenti
   return credentialCodec.decode(decrypted(keyring, record))
 }
 
-/** Records of one kind in a namespace, in the order of their ids. */
-export function recordsOf(
-  table: ResourceReader,
-  kind: SecretKind,
-  namespace: string,
-): ResourceRecord[] {
-  return table.list(kind, `${namespace}/`)
-}
-
 /** Secrets and credentials, which must be deleted before their namespace. */
 export function secretCount(table: ResourceReader, namespace: string): number {
-  const count = (kind: SecretKind): number => recordsOf(table, kind, namespace).length
-  return count('secret') + count('credential')
+  const prefix = `${namespace}/`
+  return table.list('secret', prefix).length + table.list('credential', prefix).length
 }
 
 function decrypted(keyring: Keyring, record: ResourceRecord): Uint8Array {
