@@ -93,12 +93,10 @@ export interface WireSnapshotResult {
   resumeIndex: number
 }
 
-type MessageName = Parameters<typeof internalCodec>[0]
-
 function method<Q extends object, A extends object>(
   name: string,
-  from: MessageName,
-  to: MessageName,
+  from: string,
+  to: string,
 ): MethodDefinition<Q, A> {
   const request = internalCodec<Q>(from)
   const response = internalCodec<A>(to)
