@@ -44,10 +44,6 @@ export function maskPaths({ mask, changes, changeable }: MaskedChange<object>): 
   return changeable.filter((path) => isSet((changes as Message)[camel(path)]))
 }
 
-export function snake(name: string): string {
-  return name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
-}
-
 export function camel(path: string): string {
   return path.replaceAll(/_([a-z0-9])/g, (_, letter: string) => letter.toUpperCase())
 }

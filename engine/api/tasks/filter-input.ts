@@ -3,8 +3,7 @@
 import { parseSelector } from '#engine/kernel/label-selector'
 import { timestampMs } from '#engine/kernel/wire-time'
 import type { TaskFilter, TimeBounds } from '#engine/shard/query/task-filter'
-import { apiLimits, type MessageOutputs } from '#proto'
-import { snake } from '../request/field-mask.ts'
+import { apiLimits, type MessageOutputs, snakeCase } from '#proto'
 import { type Place, within } from '../request/policy-input.ts'
 
 type WireFilter = MessageOutputs['TaskFilter']
@@ -54,7 +53,7 @@ export function filterOf(given: Place, wire: WireFilter | null | undefined): Tas
   set('target', wire.target || undefined)
   set('concurrencyKey', wire.concurrencyKey || undefined)
   set('orderingKey', wire.orderingKey || undefined)
-  for (const name of timeFields) set(name, boundsOf(within(given, snake(name)), wire[name]))
+  for (const name of timeFields) set(name, boundsOf(within(given, snakeCase(name)), wire[name]))
   if (wire.errorContains.length > apiLimits.errorContainsCharsMax) {
     v.add(at('error_contains'), `must have at most ${apiLimits.errorContainsCharsMax} characters`)
   }

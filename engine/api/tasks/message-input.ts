@@ -100,7 +100,7 @@ const checkNats: Parser<'nats'> = ({ subject = '' }, v, at) => {
   return { subject }
 }
 
-const checkRedis: Parser<'redisStream'> = ({ key = '', maxLength = 0 }, v, at) => {
+const checkRedis: Parser<'redisStream'> = ({ key = '', maxLength = '0' }, v, at) => {
   if (key === '' || key.length > keyCharsMax) {
     v.add(`${at}.redis_stream.key`, `is required: 1 to ${keyCharsMax} characters`)
   }

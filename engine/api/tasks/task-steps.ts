@@ -6,7 +6,7 @@ import { Violations } from '#engine/kernel/violations'
 import { decodeSpec, withWords } from '#engine/shard/codec/task-spec'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
 import type { TaskRecord } from '#machine'
-import { apiLimits, type MessageOutputs } from '#proto'
+import { apiLimits, type MessageOutputs, snakeCase } from '#proto'
 import {
   type BulkPage,
   bulkStep,
@@ -20,7 +20,6 @@ import {
 import type { OperationStep, OperationSteps } from '../operations/operation-runner.ts'
 import { checkBulk, type Started, startOperation } from '../operations/operation-service.ts'
 import type { CallContext, ServiceContext, ShardContext } from '../request/context.ts'
-import { snake } from '../request/field-mask.ts'
 import { checkLabels } from '../request/label-input.ts'
 import type { Methods, RequestOf } from '../request/methods.ts'
 import { filterOf, timeFields } from './filter-input.ts'
@@ -101,7 +100,7 @@ function strictFilterOf(v: Violations, wire: MessageOutputs['TaskFilter'] | null
   const filter = filterOf({ v, field: 'filter' }, wire)
   for (const name of timeFields) {
     if (filter[name] === undefined || Object.keys(filter[name]).length > 0) continue
-    v.add(`filter.${snake(name)}`, 'has neither from nor until: give one, or leave it out')
+    v.add(`filter.${snakeCase(name)}`, 'has neither from nor until: give one, or leave it out')
   }
   return filter
 }

@@ -34,7 +34,7 @@ export function checkWebhook(task: WireTask, { violations: v, path }: InputConte
   if (webhook.templatePayload === true && !isUtf8(task.payload ?? noBytes)) {
     v.add(`${path}payload`, 'has to be valid UTF-8, since target.webhook.template_payload is set')
   }
-  const plain = { url: webhook.url, method, headers }
+  const plain = { url: webhook.url ?? '', method, headers }
   const more = moreOf(webhook)
   if (responseBytesMax === 0 && more === undefined) return plain
   return { ...plain, ...more, responseBytesMax }
