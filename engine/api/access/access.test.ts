@@ -62,7 +62,7 @@ function open() {
     proof: Proof = bearer(root),
   ): Promise<Answer> => {
     const codec = apiCodec(`${path.split('/')[1]}Request` as MessageName)
-    const wired = codec.decode(codec.encode(request as never)) as never
+    const wired = codec.decode(codec.encode(request)) as never
     return (await guarded[path]?.(wired, { timeoutMs: 1_000, proof })) as Answer
   }
   const keyFor = async (

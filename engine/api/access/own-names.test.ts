@@ -11,7 +11,7 @@ const asked: string[] = []
 function open(...names: readonly string[]): OwnNames {
   return new OwnNames({
     names: ['10.0.0.1', 'node-1.Example.com', ...names],
-    isCertified: (name) => name === 'certified.example.com',
+    isCertified: (name) => name === 'in-certificate.example.com',
     reverse: async (address) => {
       asked.push(address)
       if (address !== '10.0.0.1') throw new Error('ENOTFOUND')
@@ -29,7 +29,12 @@ test('ACCESS-6: a browser is answered under names that are ours, and under no ot
   }
   const ours = [
     ...['127.0.0.1:7402', '[::1]:7402', '192.168.7.7', 'localhost:7402', 'schedd-1:7402'],
-    ...['node-1.example.com:7402', 'NODE-1.EXAMPLE.COM.', 'certified.example.com', 'a.internal:1'],
+    ...[
+      'node-1.example.com:7402',
+      'NODE-1.EXAMPLE.COM.',
+      'in-certificate.example.com',
+      'a.internal:1',
+    ],
     'called.example.com:7402',
   ]
   for (const host of ours) assert.equal(await isAnswered(host), true, host)

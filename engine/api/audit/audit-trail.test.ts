@@ -39,7 +39,7 @@ async function recordsOf(
   }
   const codec = apiCodec(`${path.split('/')[1]}Request` as MessageName)
   const [audited] = Object.values(withAudit({ [path]: handler }, context)) as [Handler]
-  const decoded = codec.decode(codec.encode(request as never))
+  const decoded = codec.decode(codec.encode(request))
   await audited(decoded as never, call).catch(() => {})
   return records
 }

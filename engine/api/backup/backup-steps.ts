@@ -89,7 +89,7 @@ async function backUpNext(context: ClusterStepContext, order: Details, text: str
 /** The least preferred leader comes first, to spare the leader. */
 function replicasOf(state: Topology, group: number): readonly number[] {
   if (group === metadataGroupId) return state.nodes.map(({ id }) => id)
-  return [...(state.placement[group - 1] ?? [])].reverse()
+  return (state.placement[group - 1] ?? []).toReversed()
 }
 
 async function verifyNext({ clock }: ClusterStepContext, order: Details, cursor: string) {

@@ -77,7 +77,7 @@ class World {
   async told(): Promise<string[]> {
     const all = await occurrences(this.fixture, this.nineOn(0))
     return all
-      .reverse()
+      .toReversed()
       .map((one) => one.replace(/^\d+/, (minutes) => `${Number(minutes) / 1_440}`))
   }
 }

@@ -95,9 +95,9 @@ class Fixture {
   }
 
   private async answered(answer: Promise<object>): Promise<MessageOutputs['Calendar']> {
-    let isOpen = true
-    const settled = answer.finally(() => (isOpen = false))
-    while (isOpen) {
+    const request = { isOpen: true }
+    const settled = answer.finally(() => (request.isOpen = false))
+    while (request.isOpen) {
       await this.pass(0)
       await nextTurn(this.clock)
     }

@@ -115,7 +115,7 @@ export class CalendarFollower {
       if (typeof days === 'string') return await this.recordFailure(key, calendar, days)
       const readMs = clock.monotonicMs()
       const kept = download.type === 'changed' ? { validators: download.validators, readMs } : file
-      const lastReadTime = toTimestamp(clock.wallMs()) as Calendar['lastReadTime']
+      const lastReadTime = toTimestamp(clock.wallMs())
       const outcome = await this.write(calendar, { ...message, days, lastReadTime, lastError: '' })
       if (outcome.ok) {
         const [version = 0] = outcome.versions

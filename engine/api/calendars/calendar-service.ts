@@ -129,10 +129,11 @@ function withFile(v: Violations, calendar: Calendar, clock: Clock): Calendar {
 
 /** Waits for the download, so that the caller sees the file's days or the error. */
 async function awaitFile(context: CalendarContext, written: Calendar, call: CallContext) {
-  const { clock, awaitsFiles = false } = context
+  const { clock, awaitsFiles } = context
+  if (!awaitsFiles) return written
   const untilMs = clock.monotonicMs() + Math.min(call.timeoutMs / 2, fileWaitMsMax)
   const read = (): Calendar => readResource(calendars, context, nameOf(written))
-  while (awaitsFiles && read().readPending && clock.monotonicMs() < untilMs) {
+  while (read().readPending && clock.monotonicMs() < untilMs) {
     await pause(clock, filePollMs)
   }
   return read()

@@ -97,7 +97,8 @@ export class ShardMaps {
     this.refresh()
     void this.poll()
     let version = Number(call.request.knownMapVersion)
-    while (!isOver) {
+    for (;;) {
+      if (isOver) break
       const woken = new Promise<void>((resolve) => (wake = resolve))
       const update = this.newerThan(version)
       if (update !== undefined) hasRoom = call.write({ shardMap: update.shardMap })

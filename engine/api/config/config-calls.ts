@@ -40,7 +40,7 @@ export async function invoke(
   const codec = apiCodec(`${method}Request` as MessageName)
   const handler = handlers[`${kind.message}Service/${method}`]
   if (handler === undefined) throw new SchedulerError('INTERNAL', `there is no method ${method}`)
-  const invocation = codec.decode(codec.encode(request as never)) as never
+  const invocation = codec.decode(codec.encode(request)) as never
   return (await handler(invocation, { ...call, isApplied: true })) as Message
 }
 

@@ -94,7 +94,7 @@ function changed<Part>(part: Part, path: readonly string[], change: Change): Par
   if (!isMessage(part)) return part
   const isHeaders = path.at(-1) === 'headers'
   const entries = Object.entries(part).map(([name, value]): [string, unknown] => {
-    if (!isHeaders) return [name, changed(value as unknown, [...path, name], change)]
+    if (!isHeaders) return [name, changed(value, [...path, name], change)]
     return [name, isSecretName(name) ? change(String(value), [...path, name]) : value]
   })
   if (Array.isArray(part)) return entries.map(([, value]) => value) as Part

@@ -60,7 +60,7 @@ export function heldKeysOf(table: ResourceReader, queue: KeyPlace, nowMs: number
     const { limit, weight } = message
     if (limit === null && weight === 0 && pause === null) return []
     const own = { namespace: '', queueId: '', key, pause: pause && portable(pause) }
-    return [{ ...message, ...own } as KeyMessage]
+    return [{ ...message, ...own }]
   })
 }
 

@@ -77,7 +77,7 @@ function patchKey<M extends 'SetKeyLimit' | 'PauseKey' | 'ResumeKey'>(
   return async (context: ServiceContext, request: RequestOf<M>, call: CallContext) => {
     const v = new Violations()
     const patch = patchOf(v, request, context.clock.wallMs())
-    const { requestId, key } = request as RequestOf<'ResumeKey'>
+    const { requestId, key } = request
     checkRequestId(v, requestId)
     const queue = checkName(v, 'queue', request)
     if (key === '') v.add('key', 'is required')

@@ -129,7 +129,7 @@ export async function updateResource<M extends { etag: string }, C extends Resou
     if (shown === undefined && !request.allowMissing) throw notFound(kind, name.key)
     checkEtag(changes.etag, record?.version ?? 0, `${kind} ${name.key}`)
     const stored = (record && type.decrypt?.(context, record)) ?? shown
-    const current = stored ?? (apiCodec(message).decode(new Uint8Array(0)) as object as M)
+    const current = stored ?? (apiCodec(message).decode(new Uint8Array(0)) as M)
     const update = { message, current, changes, changeable, mask: request.updateMask?.paths ?? [] }
     const merged = mergeMasked(v, update)
     const next = type.complete?.(merged, update) ?? merged

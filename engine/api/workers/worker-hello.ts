@@ -41,7 +41,7 @@ export function checkHello(hello: Partial<WireHello>, address: string, nowMs: nu
   if (heldLeases.length > heldMax) v.add('hello.held_leases', `has more than ${heldMax} entries`)
   checkLabels(labels, { violations: v, path: 'hello.', nowMs })
   v.check()
-  const held = heldLeases.map(({ taskId = '', leaseToken = '0' }) => ({
+  const held = heldLeases.map(({ taskId, leaseToken }) => ({
     key: `${namespace}/${taskId}`,
     token: Number(leaseToken),
   }))

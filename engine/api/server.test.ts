@@ -1,0 +1,63 @@
+// If this breaks: a method is not wired into the server, or is wired around access control.
+
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { Client, credentials, Metadata, type ServiceDefinition, status } from '@grpc/grpc-js'
+import { pause } from '#base/clock'
+import { parseConfig, startNode } from '#engine'
+import { freePorts } from '#engine/kernel/free-ports'
+import { temporaryDirectory } from '#engine/testing/solo-shard'
+import { serviceDefinition } from '#proto'
+import { serviceNames } from './server.ts'
+
+const rootKey = 'k'.repeat(32)
+const same = (bytes: Buffer): Buffer => bytes
+
+/** Sends an empty request. On the wire, every kind of call can be made as a stream. */
+function statusOf(client: Client, path: string, key?: string): Promise<string | undefined> {
+  const metadata = new Metadata()
+  if (key !== undefined) metadata.set('authorization', `Bearer ${key}`)
+  const call = client.makeServerStreamRequest(path, same, same, Buffer.alloc(0), metadata)
+  return new Promise<string | undefined>((resolve) => {
+    call.on('data', () => resolve('OK'))
+    call.on('error', () => {})
+    call.on('status', ({ code }: { code: number }) => resolve(status[code]))
+  }).finally(() => call.cancel())
+}
+
+test('every method needs a key, and answers an empty request properly', async (t) => {
+  const directory = temporaryDirectory(t)
+  const rootKeyFile = join(directory, 'root.key')
+  writeFileSync(rootKeyFile, rootKey, { mode: 0o600 })
+  const [address = '', peer, admin] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`)
+  const settings = {
+    node: { id: 1, dataDirectory: join(directory, 'data') },
+    cluster: { name: 'tests', nodes: [{ id: 1, client: address, peer, admin }], shards: 1 },
+    access: { rootKeyFile },
+    log: { level: 'error' },
+  }
+  const running = await startNode(parseConfig(settings, 'schedd.yaml'))
+  const client = new Client(address, credentials.createInsecure(), { 'grpc.enable_http_proxy': 0 })
+  const methods = serviceNames.flatMap((name) =>
+    Object.values(serviceDefinition(name) as unknown as ServiceDefinition),
+  )
+  const wrong: string[] = []
+  try {
+    while (!running.node.isReady) await pause(running.node.clock, 20)
+    for (const { path } of methods) {
+      const [without, withKey] = [
+        await statusOf(client, path),
+        await statusOf(client, path, rootKey),
+      ]
+      const isServed = /^(OK|INVALID_ARGUMENT|NOT_FOUND|FAILED_PRECONDITION)$/.test(withKey ?? '')
+      if (without !== 'UNAUTHENTICATED' || !isServed) wrong.push(`${path}: ${without}, ${withKey}`)
+    }
+  } finally {
+    client.close()
+    running.stop()
+    await running.ended
+  }
+  assert.deepEqual(wrong, [])
+})
