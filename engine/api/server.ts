@@ -127,7 +127,7 @@ export function handlersOf(node: ApiNode): Api {
     ...resourceHandlers({
       ...context,
       workers: () => allWorkers(node),
-      test: (name, timeoutMs) => node.connections.test(name, timeoutMs),
+      testConnection: (name, timeoutMs) => node.connections.test(name, timeoutMs),
       awaitsFiles: true,
     }),
     ...accessHandlers(context, guard?.callers),

@@ -24,7 +24,7 @@ function serviceFor() {
     clock: new StandingClock(),
     random: createPrng(1).range,
     users: async () => users,
-    test: async () => {
+    testConnection: async () => {
       if (answer === '') return { serverVersion: '7' }
       throw new Error(answer)
     },

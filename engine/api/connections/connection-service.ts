@@ -34,7 +34,7 @@ export interface ConnectionContext extends ResourceContext {
   /** A few of the tasks and schedules that use the connection. */
   readonly users: (name: ResourceName, call: CallContext) => Promise<readonly string[]>
   /** Connects from this node; rejects with the reason if that fails. */
-  readonly test: ConnectionRegistry['test']
+  readonly testConnection: ConnectionRegistry['test']
 }
 
 const codec = apiCodec('Connection')
@@ -78,7 +78,7 @@ export const connectionMethods: Methods<'ConnectionService', ConnectionContext> 
     const startedMs = context.clock.monotonicMs()
     const took = () => toDuration(context.clock.monotonicMs() - startedMs)
     try {
-      const { serverVersion } = await context.test({ namespace, id }, call.timeoutMs)
+      const { serverVersion } = await context.testConnection({ namespace, id }, call.timeoutMs)
       return { error: null, duration: took(), serverVersion }
     } catch (cause) {
       const error = new SchedulerError('CONNECTION_FAILED', messageOf(cause), { cause })

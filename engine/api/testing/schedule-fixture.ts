@@ -87,7 +87,7 @@ export class ScheduleFixture {
     const context: ResourceServicesContext = {
       ...{ door, view, clock, random, router, shardCount },
       workers: async () => [],
-      test: () => Promise.reject(new Error('this process connects to no brokers')),
+      testConnection: () => Promise.reject(new Error('this process connects to no brokers')),
     }
     this.context = context
     this.handlers = handlersOf(context)
