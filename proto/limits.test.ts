@@ -68,14 +68,17 @@ const quoted: readonly [file: string, sentence: string, value: number, unit: num
   ['target.proto', 'at most (\\d+) characters, no user info', apiLimits.urlCharsMax, 1],
   ['target.proto', 'values at most (\\d+)', apiLimits.headerValueCharsMax, 1],
   ['policy.proto', '1: no retry. At most (\\d+)', apiLimits.attemptsMax, 1],
-  ['policy.proto', 'in the end (\\d+) minutes', apiLimits.maxBackoffMsDefault, 60_000],
+  ['policy.proto', 'by default (\\d+) minutes', apiLimits.maxBackoffMsDefault, 60_000],
   ['schedule.proto', '1 to (\\d+) characters', apiLimits.scheduleIdCharsMax, 1],
   ['queue.proto', '1 to (\\d+) characters', apiLimits.queueIdCharsMax, 1],
 ]
 
 test('the comments of the API say the same numbers', () => {
   for (const [file, sentence, value, unit] of quoted) {
-    const text = readFileSync(join(import.meta.dirname, 'sched/v1', file), 'utf8')
+    const text = readFileSync(join(import.meta.dirname, 'sched/v1', file), 'utf8').replaceAll(
+      /\n *\/\//g,
+      '',
+    )
     const found = new RegExp(sentence).exec(text)
     assert.ok(found !== null, `${file}: ${sentence}`)
     assert.equal(Number(found[1]) * unit, value, `${file}: ${sentence}`)
