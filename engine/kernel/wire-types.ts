@@ -1,101 +1,30 @@
-// The public messages as the gRPC codecs hand them over: enums by name, 64-bit numbers as text or
-// number, absent messages null. Only what this engine reads or writes of them.
+// The messages that define a task as its parser accepts them, derived from the generated types.
 
 import type { StateRetention } from '#machine'
+import type { MessageOutputs } from '#proto'
 import type { WireTimestamp } from './wire-time.ts'
 
-export interface WireWebhook {
-  url: string
-  method?: string | number
-  headers?: Record<string, string>
-  signingSecret?: string
-  credential?: string
-  templatePayload?: boolean
-  responseBytesMax?: number
-  unsigned?: boolean
-}
+/** Every field is optional, and an enum may hold any name, so the parser must check both. */
+type Unchecked<T> = T extends string
+  ? string
+  : T extends Uint8Array
+    ? Uint8Array
+    : T extends { seconds: string; nanos: number }
+      ? WireTimestamp
+      : T extends readonly (infer Item)[]
+        ? readonly Unchecked<Item>[]
+        : string extends keyof T
+          ? T
+          : { [Field in keyof T]?: Unchecked<T[Field]> }
 
-export interface WireMessage {
-  connection?: string
-  headers?: Record<string, string>
-  rabbitmq?: { exchange?: string; routingKey?: string; transient?: boolean } | null
-  nats?: { subject?: string } | null
-  redisStream?: { key?: string; maxLength?: string | number } | null
-  kafka?: { topic?: string; key?: string } | null
-  sqs?: { queueUrl?: string; messageGroupId?: string } | null
-}
+export type WireTarget = Unchecked<MessageOutputs['Target']>
+export type WireWebhook = NonNullable<WireTarget['webhook']>
+export type WireMessage = NonNullable<WireTarget['queue']>
+export type WireRetryPolicy = Unchecked<MessageOutputs['RetryPolicy']>
+export type WireRetryRule = Unchecked<MessageOutputs['RetryRule']>
+export type WireJitter = Unchecked<MessageOutputs['Jitter']>
 
-export interface WireTarget {
-  kind?: string
-  webhook?: WireWebhook | null
-  queue?: WireMessage | null
-  worker?: { handler?: string } | null
-}
-
-export interface WireRetryRule {
-  httpStatuses?: readonly { first?: number; last?: number }[]
-  kinds?: readonly (string | number)[]
-  errorTypes?: readonly string[]
-  action?: string | number
-  backoff?: WireTimestamp | null
-}
-
-export interface WireDedupe {
-  key?: string
-  window?: WireTimestamp | null
-  onConflict?: string
-  maxWait?: WireTimestamp | null
-}
-
-export interface WireJitter {
-  max?: WireTimestamp | null
-  mode?: string | number
-}
-
-export interface WireCallback {
-  events?: readonly string[]
-  target?: WireTarget | null
-  consecutiveFailures?: number
-  includePayload?: boolean
-}
-
-export interface WireRetryPolicy {
-  maxAttempts?: number
-  maxAge?: WireTimestamp | null
-  minBackoff?: WireTimestamp | null
-  maxBackoff?: WireTimestamp | null
-  backoffMultiplier?: number
-  jitter?: number
-  ignoreRetryAfter?: boolean
-  maxRetryAfter?: WireTimestamp | null
-  rules?: readonly WireRetryRule[]
-}
-
-export interface WireTask {
-  namespace?: string
-  taskId?: string
-  queue?: string
-  target?: WireTarget | null
-  payload?: Uint8Array
-  contentType?: string
-  scheduleTime?: WireTimestamp | null
-  delay?: WireTimestamp | null
-  priority?: number
-  labels?: Record<string, string>
-  metadata?: Record<string, string>
-  retryPolicy?: WireRetryPolicy | null
-  startDeadline?: WireTimestamp | null
-  attemptTimeout?: WireTimestamp | null
-  deliveryGuarantee?: string | number
-  dedupe?: WireDedupe | null
-  jitter?: WireJitter | null
-  retention?: WireTimestamp | null
-  /** Of its queue and namespace, by state; no field of the API's task. */
+export interface WireTask extends Unchecked<MessageOutputs['Task']> {
+  /** From the task's queue and namespace, by state. Not a field of the API. */
   inheritedRetentions?: readonly StateRetention[]
-  callbacks?: readonly WireCallback[]
-  orderingKey?: string
-  concurrencyKey?: string
-  fairness?: { key?: string; weight?: number } | null
-  traceContext?: { traceparent?: string; tracestate?: string } | null
-  etag?: string
 }
