@@ -3,10 +3,9 @@
 import type { ClusterNode } from '#engine/cluster/metadata/topology'
 import { addressAdvice, isAddress } from '#engine/kernel/addresses'
 import type { Violations } from '#engine/kernel/violations'
-import type { MessageOutputs } from '#proto'
+import { type MessageOutputs, snakeCase } from '#proto'
 import type { RequestOf } from '../request/methods.ts'
 import { checkText } from '../request/policy-input.ts'
-import { snake } from '../service/checks.ts'
 
 /** The largest node id that fits into a Raft member id. */
 const nodeIdMax = 8_191
@@ -30,7 +29,7 @@ export function checkNode(v: Violations, given: NodeFields | null, id: number): 
   const { clientAddress = '', peerAddress = '', adminAddress = '' } = given ?? {}
   const addresses = { clientAddress, peerAddress, adminAddress }
   for (const [field, address] of Object.entries(addresses)) {
-    if (!isAddress(address)) v.add(`node.${snake(field)}`, addressAdvice)
+    if (!isAddress(address)) v.add(`node.${snakeCase(field)}`, addressAdvice)
   }
   return {
     id,

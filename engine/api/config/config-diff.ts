@@ -1,7 +1,6 @@
 // The field-by-field diff of two definitions of a resource, compared as JSON.
 
-import { type JsonValue, type MessageOutputs, toJson } from '#proto'
-import { snake } from '../service/checks.ts'
+import { type JsonValue, type MessageOutputs, snakeCase, toJson } from '#proto'
 import { type ConfigKind, definitionOf, mapFields, type Message } from './config-kinds.ts'
 import { withoutSecrets } from './config-secrets.ts'
 
@@ -30,7 +29,7 @@ function compare(
   const name = path.slice(path.lastIndexOf('.') + 1)
   if (isObject(before) && isObject(after) && !mapFields.has(name)) {
     for (const field of new Set([...Object.keys(before), ...Object.keys(after)])) {
-      const below = path === '' ? snake(field) : `${path}.${snake(field)}`
+      const below = path === '' ? snakeCase(field) : `${path}.${snakeCase(field)}`
       compare(found, below, [before[field], after[field]])
     }
     return

@@ -2,8 +2,8 @@
 // values when an export is applied.
 
 import type { Violations } from '#engine/kernel/violations'
+import { snakeCase } from '#proto'
 import { isMessage } from '../access/request-scope.ts'
-import { snake } from '../service/checks.ts'
 import type { Message } from './config-kinds.ts'
 
 /** Stands for the value that the cluster has. */
@@ -34,7 +34,7 @@ export function withSecrets(
     const name = steps.at(-1) ?? ''
     const found = secretOf(known, { name, position: carrier.join('.'), to: at(message, carrier) })
     if (found !== undefined) return found
-    const field = steps.map((step, i) => (steps[i - 1] === 'headers' ? step : snake(step)))
+    const field = steps.map((step, i) => (steps[i - 1] === 'headers' ? step : snakeCase(step)))
     v.add(
       `${path}.${field.join('.').replaceAll(/\.(\d+)/g, '[$1]')}`,
       'was left out of the export, and there is none for this receiver here: make a credential ' +

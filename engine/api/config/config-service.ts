@@ -5,12 +5,11 @@ import type { KeyMessage } from '#engine/catalog/key-record'
 import { SchedulerError } from '#engine/kernel/errors'
 import { labelsMatch, parseSelector } from '#engine/kernel/label-selector'
 import { Violations } from '#engine/kernel/violations'
-import { apiLimits, type MessageOutputs } from '#proto'
+import { apiLimits, type MessageOutputs, snakeCase } from '#proto'
 import type { CallContext, ResourceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
 import { checkNamespace, checkRequestId } from '../request/validate.ts'
-import { snake } from '../service/checks.ts'
 import type { ConfigApply } from './config-apply.ts'
 import type { GivenResource } from './config-calls.ts'
 import {
@@ -178,7 +177,7 @@ function givenOf(v: Violations, request: ApplyRequest, namespace: string): Given
     const message = resource[kind.field] as unknown as Message
     const id = textOf(message, kind.idField)
     const path = `${at}.${kind.field}`
-    if (id === '') v.add(`${path}.${snake(kind.idField)}`, 'is required')
+    if (id === '') v.add(`${path}.${snakeCase(kind.idField)}`, 'is required')
     const own = textOf(message, 'namespace')
     if (kind.field !== 'namespace' && own !== '' && own !== namespace) {
       v.add(`${path}.namespace`, `is ${own}, but ${namespace} is what the call is for`)

@@ -8,7 +8,7 @@ import { secretCount } from '#engine/catalog/secrets/secret-records'
 import { defaultNamespace } from '#engine/kernel/default-names'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { rateLimits } from '#engine/shard/queue-rates'
-import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
+import { apiCodec, apiLimits, type MessageOutputs, snakeCase } from '#proto'
 import { grantRemovals } from '../access/access-records.ts'
 import type { ServiceContext } from '../request/context.ts'
 import { checkLabels } from '../request/label-input.ts'
@@ -17,7 +17,7 @@ import { checkPaging } from '../request/paging.ts'
 import { checkHosts, checkRange, checkRetention, checkText } from '../request/policy-input.ts'
 import { pageOf, refresh } from '../request/resource-calls.ts'
 import { onEveryShard } from '../request/shard-calls.ts'
-import { snake, validated } from '../service/checks.ts'
+import { validated } from '../service/checks.ts'
 import {
   createResource,
   deleteResource,
@@ -131,7 +131,7 @@ function checkDefinition(v: Violations, namespace: Namespace): void {
   const { quotas, allowedHosts } = namespace
   const counts = { min: 0, max: Number.MAX_SAFE_INTEGER }
   for (const [name, value] of Object.entries(quotas ?? {})) {
-    checkRange(at(`quotas.${snake(name)}`), value, counts)
+    checkRange(at(`quotas.${snakeCase(name)}`), value, counts)
   }
   checkHosts(at('allowed_hosts'), allowedHosts, allowedHostsMax)
 }

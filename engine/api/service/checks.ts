@@ -41,7 +41,3 @@ export function checkPause(v: Violations, request: Partial<PauseInfo>, nowMs: nu
   }
   return { reason, until, pausedBy: '', pauseTime: toTimestamp(nowMs) }
 }
-
-export function snake(name: string): string {
-  return name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
-}
