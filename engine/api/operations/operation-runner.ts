@@ -202,7 +202,7 @@ export class OperationRunner {
 function afterPage(record: OperationRecord, page: PageResult, nowMs: number): OperationRecord {
   const { request, phase } = record
   const plus = (count: string | number, more: number): string => String(Number(count) + more)
-  const updateTime = toTimestamp(nowMs) as OperationMessage['updateTime']
+  const updateTime = toTimestamp(nowMs)
   const { failures, totalCount, succeededCount, unchangedCount, failedCount } = record.operation
   const running = { ...record.operation, state: 'OPERATION_STATE_RUNNING', updateTime } as const
   if (phase === 'count') {
@@ -255,13 +255,13 @@ function counted(record: OperationRecord, nowMs: number): OperationRecord {
 }
 
 function succeeded(operation: OperationMessage, nowMs: number): OperationMessage {
-  const endTime = toTimestamp(nowMs) as OperationMessage['endTime']
+  const endTime = toTimestamp(nowMs)
   return { ...operation, state: 'OPERATION_STATE_SUCCEEDED', endTime }
 }
 
 function failedBy(operation: OperationMessage, error: unknown, nowMs: number): OperationMessage {
   const { code, message } = richStatusOf(error)
-  const endTime = toTimestamp(nowMs) as OperationMessage['endTime']
+  const endTime = toTimestamp(nowMs)
   const status = { code, message, details: [] }
   return { ...operation, state: 'OPERATION_STATE_FAILED', endTime, error: status }
 }

@@ -86,7 +86,7 @@ export const operationMethods: Methods<'OperationService', ResourceContext> = {
       if (found === undefined) throw notFound('operation', id)
       const record = decodeOperation(found.value)
       if (hasEnded(record.operation)) return []
-      const endTime = toTimestamp(context.clock.wallMs()) as OperationMessage['endTime']
+      const endTime = toTimestamp(context.clock.wallMs())
       const state = 'OPERATION_STATE_CANCELLED'
       const value = encodeOperation({
         ...record,
@@ -184,7 +184,7 @@ function readOperation(context: ResourceContext, id: string): OperationMessage {
   const { operation } = decodeOperation(found.value)
   if (!hasEnded(operation)) return operation
   const expireTime = toTimestamp(found.updatedMs + operationLimits.keptMs)
-  return { ...operation, expireTime: expireTime as OperationMessage['expireTime'] }
+  return { ...operation, expireTime }
 }
 /** The changes that cancelling an operation must revert. */
 function undoneBy(context: ResourceContext, { kind, ...request }: OperationRequest) {

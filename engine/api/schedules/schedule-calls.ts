@@ -166,8 +166,7 @@ export function accepted({ outcome, key }: WrittenSchedule): Accepted {
   if (code === 'SCHEDULE_NOT_FOUND') throw notFound(key)
   const messages: Readonly<Partial<Record<ErrorCode, string>>> = {
     SCHEDULE_EXISTS: 'exists already; update it, or choose another schedule_id',
-    VERSION_MISMATCH:
-      `was changed meanwhile: its etag is ${etagOf(version)} now; ` + 'read it and try again',
+    VERSION_MISMATCH: `was changed meanwhile: its etag is ${etagOf(version)} now; read it and try again`,
     STALE_OCCURRENCE: 'had an occurrence at this very moment; try again',
   }
   const metadata = { schedule: key, ...(version === 0 ? {} : { etag: etagOf(version) }) }

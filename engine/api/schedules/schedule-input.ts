@@ -281,7 +281,10 @@ function compile(
 }
 
 /** Every name is known: the codec has refused others. */
-function nameOf<T extends string>(text: string, prefix: string): T {
+function nameOf<T extends string, P extends string>(
+  text: `${P}${NoInfer<T> | 'UNSPECIFIED'}`,
+  prefix: P,
+): T {
   return text.slice(prefix.length) as T
 }
 

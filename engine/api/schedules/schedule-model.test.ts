@@ -232,7 +232,7 @@ async function listed(
     }
     pageToken = page.nextPageToken
   } while (pageToken !== '')
-  return told.reverse()
+  return told.toReversed()
 }
 
 async function play(t: TestContext, seed: number): Promise<void> {

@@ -37,7 +37,7 @@ export function filterOf(given: Place, wire: WireFilter | null | undefined): Tas
         v.add(at(name), `${value} is not a value to filter by`)
       }
     }
-    return values.map((value) => String(value).replace(prefix, ''))
+    return values.map((value: string | number) => String(value).replace(prefix, ''))
   }
   set('states', list('states', wire.states, 'TASK_STATE_'))
   set('queues', list('queues', wire.queues, ''))
@@ -62,7 +62,7 @@ export function filterOf(given: Place, wire: WireFilter | null | undefined): Tas
   if (statuses.length > 0) set('statuses', statuses)
   if (wire.minAttemptCount > 0) set('attemptCountMin', wire.minAttemptCount)
   set('overdueByMs', timestampMs(wire.overdueBy))
-  return filter as TaskFilter
+  return filter
 }
 
 function boundsOf({ v, field }: Place, range: WireRange | null): TimeBounds | undefined {

@@ -83,7 +83,7 @@ export function explain(task: TaskRecord, moment: Moment): Explanation[] {
   const redriveCount = task.extra?.redriveCount ?? 0
   if (redriveCount > 0) {
     const times = redriveCount === 1 ? 'once' : `${redriveCount} times`
-    const message = `it had failed and was put back to work ${times}; the attempt count restarted then`
+    const message = `it had failed and was redriven ${times}; the attempt count restarted then`
     findings.push(finding('REDRIVEN', message, 0))
   }
   return [...findings, ...awaited(task, moment)]

@@ -17,9 +17,8 @@ const webhook = {
 async function triggered(fixture: ScheduleFixture, target: object): Promise<unknown> {
   const overrides = { target }
   const how = { scheduleId: 's', overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL', overrides }
-  const { task } = (await fixture.schedules('TriggerSchedule', how)) as {
-    task: { target: Record<string, Record<string, unknown> | null> }
-  }
+  type Reply = { task: { target: Record<string, Record<string, unknown> | null> } }
+  const { task } = await fixture.schedules<Reply>('TriggerSchedule', how)
   return task.target['webhook'] ?? task.target
 }
 

@@ -118,7 +118,7 @@ export class TaskQuotas {
 
   private rateOf(namespace: string, count: number): RatedWrites {
     const { quotas } = this.context.view.namespace(namespace)?.message ?? {}
-    return { namespace, count, perSecond: Number(quotas?.maxWritesPerSecond ?? 0) }
+    return { namespace, count, perSecond: quotas?.maxWritesPerSecond ?? 0 }
   }
 
   private async usedBy(bound: Bound, call: CallContext): Promise<number> {

@@ -70,7 +70,7 @@ test('a delay counts from the latest that its moment can be (CLOCK-5)', async (t
   await rpc('UpdateTask', { ...update, updateMask })
   assert.equal(await dueMs('one'), latestMs + 70_000)
   const moved = { taskId: 'batch', delay: { seconds: '80' } }
-  await rpc('RescheduleTask', moved as never)
+  await rpc('RescheduleTask', moved)
   assert.equal(await dueMs('batch'), latestMs + 80_000)
 })
 

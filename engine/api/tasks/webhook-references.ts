@@ -28,7 +28,7 @@ export function addedSecrets(
   now: WireTask,
   before: object | null | undefined,
 ): readonly SecretReference[] {
-  const known = secretsOf((before ?? {}) as WireTask)
+  const known = secretsOf(before ?? {})
   const isKnown = ({ kind, id }: SecretReference): boolean =>
     known.some((one) => one.kind === kind && one.id === id)
   return secretsOf(now).filter((secret) => !isKnown(secret))

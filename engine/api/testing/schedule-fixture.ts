@@ -156,7 +156,7 @@ export class ScheduleFixture {
     const name = `${method.split('/')[1]}Request` as MessageName
     const codec = apiCodec(name)
     const handler = this.handlers[method] as Handler
-    const answer = await handler(codec.decode(codec.encode(request as never)) as never, call)
+    const answer = await handler(codec.decode(codec.encode(request)) as never, call)
     return answer as Answer
   }
 

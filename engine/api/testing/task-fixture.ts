@@ -39,7 +39,7 @@ export async function startTaskFixture(t: TestContext): Promise<TaskFixture> {
   const rpc = (method: string, request: object): Promise<object> => {
     const handler = handlers[`TaskService/${method}`] ?? handlers[`QueueService/${method}`]
     const codec = apiCodec(`${method}Request` as MessageName)
-    const decoded = codec.decode(codec.encode(request as never))
+    const decoded = codec.decode(codec.encode(request))
     return defined(handler, method)(decoded as never, { timeoutMs: 5_000 })
   }
   return { shard, rpc }

@@ -16,7 +16,7 @@ import {
 } from './publisher.ts'
 
 export type KafkaLibrary = typeof import('@platformatic/kafka')
-export type KafkaProducer = Producer<Buffer, Buffer, Buffer, Buffer>
+export type KafkaProducer = Producer
 
 /** Messages of one call. */
 const batchMax = 500

@@ -35,7 +35,7 @@ export function createKafkaDriver(library: KafkaLibrary): Driver {
 async function open(library: KafkaLibrary, options: PublisherOptions): Promise<Publisher> {
   const { endpoint, openTimeoutMs } = options
   const sasl = saslOf(options.credential, options.options['mechanism'])
-  const producer: KafkaProducer = new library.Producer<Buffer, Buffer, Buffer, Buffer>({
+  const producer: KafkaProducer = new library.Producer({
     clientId: 'schedd',
     // With TLS the library verifies the name it connects to; the guard then checks the address.
     bootstrapBrokers: [
