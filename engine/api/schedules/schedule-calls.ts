@@ -164,12 +164,13 @@ export function accepted({ outcome, key }: WrittenSchedule): Accepted {
   if (outcome.ok) return outcome
   const { code, version } = outcome
   if (code === 'SCHEDULE_NOT_FOUND') throw notFound(key)
+  const etag = etagOf(version)
   const messages: Readonly<Partial<Record<ErrorCode, string>>> = {
     SCHEDULE_EXISTS: 'exists already; update it, or choose another schedule_id',
-    VERSION_MISMATCH: `was changed meanwhile: its etag is ${etagOf(version)} now; read it and try again`,
+    VERSION_MISMATCH: `was changed meanwhile: its etag is ${etag} now; read it and try again`,
     STALE_OCCURRENCE: 'had an occurrence at this very moment; try again',
   }
-  const metadata = { schedule: key, ...(version === 0 ? {} : { etag: etagOf(version) }) }
+  const metadata = { schedule: key, ...(version === 0 ? {} : { etag }) }
   throw new SchedulerError(code, `schedule ${key} ${messages[code] ?? code}`, { metadata })
 }
 
