@@ -210,7 +210,7 @@ test('health reports each check, and sets the exit code', async () => {
     '!!  replicas  shard 1 on node 2 is more than 10000 entries behind',
     '!!  nodes     node 3 is down',
     '!!  nodes     node 1: its disk is slow',
-    'ok  versions  nodes run 1.0 and 1.1: an upgrade is in flight',
+    'ok  versions  nodes run 1.0 and 1.1: an upgrade is under way',
     '!!  clocks    node 2 (b) is -2000 ms off: check its time synchronization',
     '!!  clocks    shard 1 is 1m30s late',
     '!!  disks     node 1 has 1 MiB left: free some, or it will stop',
