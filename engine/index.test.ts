@@ -8,6 +8,7 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { freePorts } from '#engine/kernel/free-ports'
+import { until } from '#engine/testing/solo-group'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import {
   makeAuthority,
@@ -59,5 +60,7 @@ test('a start that is refused closes all that it opened', async (t) => {
   await once(taken, 'listening')
   await assert.rejects(startNode(config), /EADDRINUSE|in use/)
   await once(taken.close(), 'close')
+  // The webhook thread reports its stop just before it exits; until then it pipes to stdout.
+  await until(() => open().at(0) === before.at(0))
   assert.deepEqual(open(), before)
 })
