@@ -1,6 +1,6 @@
 // The replicated machine alone, with the decoding of its entries: what each replica pays for a
 // command.
-// Owns: one machine on facts that never find anything (a new task's usual case).
+// Owns: one machine on records that never find anything (a new task's usual case).
 // Does not: flush to a disk (state.ts), replicate.
 
 import { commandToFields, decodeBatch, encodeBatch } from '#engine/shard/codec/command-codec'
@@ -33,8 +33,8 @@ class Shard {
 
   constructor() {
     const nothing = (): undefined => undefined
-    const facts = { readTask: nothing, readSchedule: nothing, readReservation: nothing }
-    this.machine = createMachine({ facts, meta: emptyShardMeta })
+    const records = { readTask: nothing, readSchedule: nothing, readReservation: nothing }
+    this.machine = createMachine({ records, meta: emptyShardMeta })
     this.machine.beginLoad(startMs + 3_600_000)
     this.machine.endLoad()
   }

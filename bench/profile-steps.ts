@@ -76,7 +76,7 @@ const rules: readonly StepRule[] = [
   { step: 'peer transport', path: /^engine\/cluster\/transport/ },
   { step: 'raft core', path: /^raft\/core\// },
   { step: 'raft host', path: /^raft\/host\// },
-  { step: 'proposer: batch and encode', path: /^engine\/shard\/proposer/ },
+  { step: 'proposer: batch and encode', path: /^engine\/scheduler\/proposer/ },
   { step: 'executor: report', path: /^engine\/scheduler\/executor-session/ },
   { step: 'scheduler: leader plans', path: /^engine\/scheduler\/leader-scheduler/ },
   {

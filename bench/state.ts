@@ -37,7 +37,7 @@ export const stateBench: MicroBench = {
 async function run(parent: string): Promise<Figure[]> {
   const directory = mkdtempSync(join(parent, 'schedd-state-'))
   const store = await openStateStore(directory)
-  const machine = createMachine({ facts: recordReader(store, group), meta: emptyShardMeta })
+  const machine = createMachine({ records: recordReader(store, group), meta: emptyShardMeta })
   let index = 0
   let takeMs = 0
   let encodeMs = 0

@@ -10,19 +10,13 @@ import { test, type TestContext } from 'node:test'
 import { freePorts } from '#engine/kernel/free-ports'
 import { until } from '#engine/testing/solo-group'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
-import {
-  makeAuthority,
-  makeNodeCertificate,
-  type NodeConfig,
-  parseConfig,
-  startNode,
-} from './index.ts'
+import { makeCa, makeNodeCertificate, type NodeConfig, parseConfig, startNode } from './index.ts'
 
 /** A node alone in its cluster, with TLS. */
 async function configIn(t: TestContext): Promise<NodeConfig> {
   const directory = temporaryDirectory(t)
   const owner = { cluster: 'tests', days: 30 }
-  makeAuthority(directory, owner)
+  makeCa(directory, owner)
   const files = makeNodeCertificate(directory, { ...owner, node: 1, hosts: ['127.0.0.1'] })
   const [client, peer, admin] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`)
   return parseConfig(

@@ -22,7 +22,7 @@ export { RestoreError, restoreBackup } from '#engine/node/restore-backup'
 export { ConfigError, loadConfig, type NodeConfig, parseConfig } from '#engine/kernel/config'
 export { exitCodeOf, isFullDisk } from '#engine/node/start-failure'
 export {
-  makeAuthority,
+  makeCa,
   makeClientCertificate,
   makeNodeCertificate,
 } from '#engine/cluster/tls/make-certificates'
@@ -90,7 +90,7 @@ export async function startNode(config: NodeConfig): Promise<RunningNode> {
   try {
     node = await openNode({
       config,
-      doors: {
+      environment: {
         ...realEnvironment,
         connectPeers: (options) => new PeerTransport({ ...options, security: security.peers }),
       },

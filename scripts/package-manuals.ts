@@ -33,7 +33,10 @@ export async function writeManuals(dist: string, share: string): Promise<StepRes
   }
   for (const [place, page] of Object.entries(pages)) write(join(share, place), gzipSync(page))
   const documents = join(share, 'doc', 'schedd')
-  for (const file of ['README.md', ...globSync('docs/*.{md,svg}', { cwd: root })]) {
+  for (const file of [
+    'README.md',
+    ...globSync('docs/{,guides/,operate/,reference/}*.{md,svg}', { cwd: root }),
+  ]) {
     cpSync(join(root, file), join(documents, file))
   }
   // Under the name by which Debian looks for it.

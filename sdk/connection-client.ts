@@ -26,7 +26,7 @@ export interface ConnectionInput {
   readonly credential?: string
   /** Default false. */
   readonly tls?: boolean
-  /** For example RabbitMQ's `vhost`; docs/queue-targets.md lists all. */
+  /** For example RabbitMQ's `vhost`; docs/guides/brokers.md lists all. */
   readonly options?: Readonly<Record<string, string>>
   readonly description?: string
 }

@@ -40,7 +40,7 @@ export interface DataDirectory extends DataIdentity {
   readonly wal: string
   readonly state: string
   /** The backup copy of the node metadata. */
-  readonly facts: string
+  readonly metadataCopyFile: string
   readonly createdMs: number
   /** True if this call created the directory. */
   readonly isNew: boolean
@@ -136,7 +136,13 @@ function openAt(path: string, request: DataDirectoryRequest): DataDirectory {
     const identity = found ?? createNodeFile(path, request)
     const paths = { path, wal, state }
     const isNew = found === undefined
-    return { ...identity, ...paths, facts: join(path, names.metadataCopy), isNew, release }
+    return {
+      ...identity,
+      ...paths,
+      metadataCopyFile: join(path, names.metadataCopy),
+      isNew,
+      release,
+    }
   } catch (error) {
     release()
     throw error

@@ -237,7 +237,7 @@ export function nodeMetadataKey(name: string): Uint8Array {
 }
 
 /** Name of the entry that holds this node's member id in a group. */
-export const memberFact = (group: GroupId): string => `member/${group}`
+export const memberEntry = (group: GroupId): string => `member/${group}`
 
 /** The group that such an entry names. These entries identify the groups of a lost state. */
 export function groupOfEntry(name: string): GroupId | undefined {

@@ -23,7 +23,7 @@ import {
   dueKey,
   groupRange,
   installKey,
-  memberFact,
+  memberEntry,
   metaKey,
   nodeMetadataKey,
   rowOfKey,
@@ -96,7 +96,7 @@ async function sampleOf(t: TestContext, seed: number): Promise<Sample> {
     const store = await openIn(folder)
     if (session === 0) {
       await writeEntry(store, 'incarnation', '4711')
-      for (const group of groups) await writeEntry(store, memberFact(group), '1')
+      for (const group of groups) await writeEntry(store, memberEntry(group), '1')
     }
     for (let n = 0; n < 25; n += 1) {
       const group = prng.pick(groups)
@@ -153,7 +153,7 @@ async function judge(sample: Sample, folder: string): Promise<Map<string, number
       outcome = 'older'
     }
     outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + 1)
-    const started = store.get(nodeMetadataKey(memberFact(group)))
+    const started = store.get(nodeMetadataKey(memberEntry(group)))
     assert.equal(Buffer.from(started ?? []).toString(), '1', 'a fact is lost')
   }
   assert.equal(Buffer.from(store.get(nodeMetadataKey('incarnation')) ?? []).toString(), '4711')
@@ -232,7 +232,7 @@ test('a damaged block loses the groups of its keys and no others (STORAGE-23)', 
   const folder = temporaryDirectory(t)
   let store = await openPlain(folder)
   for (const group of groups) {
-    await writeEntry(store, memberFact(group), '1')
+    await writeEntry(store, memberEntry(group), '1')
     const batch = store.batch()
     for (let i = 0; i < 400; i += 1) {
       batch.put(taskKey(group, `a/${1000 + i}`), Buffer.alloc(100, `find ${group} `))
@@ -296,7 +296,7 @@ test("the node's metadata outlive the state, and the state their second home (ST
     const store = await openIn(folder)
     assert.equal(Buffer.from(store.get(nodeMetadataKey('incarnation')) ?? []).toString(), '4711')
     for (const group of groups)
-      assert.ok(store.get(nodeMetadataKey(memberFact(group))) !== undefined)
+      assert.ok(store.get(nodeMetadataKey(memberEntry(group))) !== undefined)
     await store.close()
   }
   const withoutState = copyOf(sample.folder, `${sample.folder}-a`)
@@ -310,7 +310,7 @@ test("the node's metadata outlive the state, and the state their second home (ST
   const young = temporaryDirectory(t)
   const store = await openIn(young)
   await writeEntry(store, 'incarnation', '4711')
-  for (const group of groups) await writeEntry(store, memberFact(group), '1')
+  for (const group of groups) await writeEntry(store, memberEntry(group), '1')
   await store.close()
   rmSync(stateIn(young), { recursive: true })
   await isWhole(young)
@@ -348,7 +348,7 @@ test('after a damaged value was read, the next start checks everything (STORAGE-
   let store = await open()
   const two = [groupId(1), groupId(2)]
   for (const group of two) {
-    await writeEntry(store, memberFact(group), '1')
+    await writeEntry(store, memberEntry(group), '1')
     const batch = store.batch()
     for (let i = 0; i < 400; i += 1) {
       batch.put(taskKey(group, `a/${1000 + i}`), Buffer.alloc(100, `find ${group} `))
@@ -389,7 +389,7 @@ test('a staged snapshot is saved with its group, or dropped, or loses it', async
   const folder = temporaryDirectory(t)
   const [waiting, moving, clean] = [groupId(1), groupId(2), groupId(3)]
   let store = await openPlain(folder)
-  for (const group of [waiting, moving, clean]) await writeEntry(store, memberFact(group), '1')
+  for (const group of [waiting, moving, clean]) await writeEntry(store, memberEntry(group), '1')
   const batch = store.batch()
   for (const [group, state] of [
     [waiting, 1],
@@ -438,7 +438,7 @@ test('a state that could not be saved is saved by the next try of the same proce
   // If this breaks, a node that waits for room on its disk meets its own lock, and ends.
   const folder = temporaryDirectory(t)
   const store = await openIn(folder)
-  await writeEntry(store, memberFact(groups[1] as GroupId), '1')
+  await writeEntry(store, memberEntry(groups[1] as GroupId), '1')
   await store.close()
   const backup = await readMetadataCopy(metadataCopyIn(folder))
   assert.ok(backup !== undefined)

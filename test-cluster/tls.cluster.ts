@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { promisify } from 'node:util'
-import { makeAuthority, makeClientCertificate, makeNodeCertificate } from '#engine'
+import { makeCa, makeClientCertificate, makeNodeCertificate } from '#engine'
 import { SchedulerClient, SchedulerError } from '#sdk'
 import { clientFor, startFixture } from './cluster-fixture.ts'
 
@@ -21,7 +21,7 @@ const days = 30
 function certificates(t: TestContext) {
   const directory = mkdtempSync(join(tmpdir(), 'schedd-tls-'))
   t.after(() => rmSync(directory, { recursive: true }))
-  const { certificateFile: authorityFile } = makeAuthority(directory, { cluster, days })
+  const { certificateFile: authorityFile } = makeCa(directory, { cluster, days })
   const hosts = ['127.0.0.1', 'localhost']
   const ofNode = (clients: string) => (node: number) => ({
     ...makeNodeCertificate(directory, { cluster, node, hosts, days }),
@@ -83,7 +83,8 @@ test('a node that only lets in who shows a certificate', async (t) => {
   const files = makeClientCertificate(directory, { name: 'alice', days })
   const certificate = readFileSync(files.certificateFile, 'utf8')
   const tls = { authority, certificate, key: readFileSync(files.keyFile, 'utf8') }
-  const options = { cluster: { nodes: 1, tls: ofNode('certified') }, client: { tls } }
+  const mutual = ofNode('certified') // released name
+  const options = { cluster: { nodes: 1, tls: mutual }, client: { tls } }
   const { cluster: running, client, receiver } = await startFixture(t, options)
   await client.createTask({ taskId: 'a', delayMs: 0, webhook: { url: receiver.url } })
   assert.equal((await client.waitTask('a')).state, 'COMPLETED')

@@ -1,5 +1,5 @@
 // Commands for one group, in a closed or an open loop, packed into entries as the product packs
-// them (engine/shard/proposer.ts): an entry leaves at once when nothing is on its way; else it
+// them (engine/scheduler/proposer.ts): an entry leaves at once when nothing is on its way; else it
 // grows until it is full or the one before returns.
 // Owns: the commands that wait and that are on their way.  Does not: measure time (nowMs is given).
 

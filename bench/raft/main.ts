@@ -14,7 +14,7 @@
 import { writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { parseArgs } from 'node:util'
-import { batchBytesMax, batchCommandsMax } from '#engine/shard/proposer'
+import { batchBytesMax, batchCommandsMax } from '#engine/scheduler/proposer'
 import { NoPackages } from '../../test-cluster/servers/debian-packages.ts'
 import type { Figure } from '../distribution.ts'
 import { LatencyHistogram } from '../latency-histogram.ts'
@@ -80,7 +80,7 @@ async function ours(groups: number): Promise<void> {
   for (const commandBytes of sizes) {
     const trio = await RaftTrio.start(values.directory, groups, profiling)
     try {
-      // As engine/shard/proposer.ts packs them.
+      // As engine/scheduler/proposer.ts packs them.
       const commandsPerEntryMax = Math.min(
         batchCommandsMax,
         Math.floor(batchBytesMax / commandBytes),

@@ -55,7 +55,7 @@ const transport = new PeerTransport({
   clock: systemClock,
   onCall: () => Promise.reject(new Error('nobody is called here')),
   isDraining: () => false,
-  surplus: () => [],
+  backlogged: () => [],
   incarnation: 0,
   admit: () => Promise.resolve(undefined),
   tombstoneFor: () => undefined,

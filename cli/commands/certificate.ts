@@ -22,8 +22,8 @@ export const certificateCommands = [
     options: { ...clusterOption, ...fileOptions('3650') },
     async run({ out }, { directory, cluster, days }) {
       const subject = { cluster: clusterOf(cluster), days: daysOf(days) }
-      const { makeAuthority } = await import('#engine')
-      issue(out, () => makeAuthority(directory, subject))
+      const { makeCa } = await import('#engine')
+      issue(out, () => makeCa(directory, subject))
       out.note('this key can impersonate every node and every client: keep it off the nodes')
     },
   }),

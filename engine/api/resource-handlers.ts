@@ -26,10 +26,10 @@ export type ResourceServicesContext = QueueContext &
   Omit<CalendarContext & ConnectionContext, 'users'>
 
 export function resourceHandlers(context: ResourceServicesContext): Handlers {
-  const handlersOn = (door: ResourceStore): Handlers => {
+  const handlersOn = (store: ResourceStore): Handlers => {
     // No downloads run for a scratch copy.
-    const awaitsFiles = door === context.door && context.awaitsFiles === true
-    const scoped = { ...context, door, view: new ResourceView(door), awaitsFiles }
+    const awaitsFiles = store === context.store && context.awaitsFiles === true
+    const scoped = { ...context, store, view: new ResourceView(store), awaitsFiles }
     return { ...definitionHandlers(scoped), ...scheduleService(scoped, { keepsCompleted: true }) }
   }
   const applier = new ConfigApply({ ...context, handlersOn })

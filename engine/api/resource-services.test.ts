@@ -19,9 +19,9 @@ const random = createPrng(1).range
 const call = { timeoutMs: 1_000 }
 
 function services() {
-  const door = new SoloTable()
+  const store = new SoloTable()
   const clock = new StandingClock()
-  const context = { door, view: new ResourceView(door), clock, random }
+  const context = { store, view: new ResourceView(store), clock, random }
   const held = new Map<string, number>()
   const users: string[] = []
   const list = async (
@@ -33,7 +33,7 @@ function services() {
     return { tasks: Array.from({ length }), schedules: [] }
   }
   return {
-    door,
+    store,
     clock,
     held,
     users,
@@ -147,7 +147,7 @@ test('an update changes what it names, also below a policy, and nothing else', a
 })
 
 test('two writers: with an etag the second is refused, without one nothing is lost', async () => {
-  const { queues, door } = services()
+  const { queues, store } = services()
   const made = queueOf(
     await queues.create(wire('CreateQueueRequest', { queue: { queueId: 'q' } }), call),
   )
@@ -156,14 +156,14 @@ test('two writers: with an etag the second is refused, without one nothing is lo
   await queues.update(describe('first', made.etag), call)
   assert.equal(await codeOf(queues.update(describe('late', made.etag), call)), 'VERSION_MISMATCH')
   // Between reading and writing somebody sets a label: the update without etag is planned again.
-  door.before = () => {
-    const record = door.table.get('queue', 'default/q')
+  store.before = () => {
+    const record = store.table.get('queue', 'default/q')
     const other = apiCodec('Queue').encode({
       ...apiCodec('Queue').decode(record?.value ?? new Uint8Array(0)),
       labels: { by: 'other' },
     })
     const change = { kind: 'queue', key: 'default/q', expected: 'any', value: other } as const
-    door.table.apply({ changes: [change], requestHash: 0, atMs: 2 })
+    store.table.apply({ changes: [change], requestHash: 0, atMs: 2 })
   }
   const both = queueOf(await queues.update(describe('second', ''), call))
   assert.deepEqual([both.description, both.labels], ['second', { by: 'other' }])

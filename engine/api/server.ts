@@ -13,7 +13,11 @@ import { ResourceView } from '#engine/catalog/resource-view'
 import { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { AuditRecord } from '#engine/cluster/metadata/audit-log'
 import { MetadataReader } from '#engine/cluster/metadata/metadata-reader'
-import { certifiedName, createPort, type PortSecurity } from '#engine/cluster/tls/secure-port'
+import {
+  clientCertificateName,
+  createPort,
+  type PortSecurity,
+} from '#engine/cluster/tls/secure-port'
 import { PeerIdentities } from '#engine/cluster/transport/peer-identities'
 import { shutDown } from '#engine/cluster/transport/shut-down'
 import { hostAndPort } from '#engine/kernel/addresses'
@@ -107,20 +111,20 @@ interface Api {
 
 /** The gRPC server and simulated clients call the same handlers. */
 export function handlersOf(node: ApiNode): Api {
-  const { resources: door, router, keyring, quorumBoundedClock: clock } = node
-  const { random } = node.doors
+  const { resources: store, router, keyring, quorumBoundedClock: clock } = node
+  const { random } = node.environment
   const { payloadBytesMax } = node.config.tasks
-  const view = new ResourceView(door)
+  const view = new ResourceView(store)
   const shardCount = (): number => shardCountOf(node)
-  const context = { node, door, view, clock, random, payloadBytesMax, router, shardCount, keyring }
+  const context = { node, store, view, clock, random, payloadBytesMax, router, shardCount, keyring }
   const warn: Warn = (message, fields) => node.warn(message, fields)
   const guard = guardOf(node, warn)
   const gateway = new WorkerGateway({ ...context, nodeId: node.self })
   node.cluster.workersHere = () => workersHere(gateway)
   node.cluster.rootKeyId = guard?.callers.rootKeyId ?? ''
-  const directory = new MetadataReader(() => node.part, clock)
-  const events = new EventService({ ...context, directory })
-  const audits = new AuditService(directory)
+  const metadata = new MetadataReader(() => node.metadata, clock)
+  const events = new EventService({ ...context, metadata })
+  const audits = new AuditService(metadata)
   const maps = new ShardMaps({ self: node.self, clock: node.clock, read: () => shardMap(node) })
   const methods: Handlers = {
     ...taskService(context, () => node.nodeIds().length),
@@ -149,18 +153,18 @@ export function handlersOf(node: ApiNode): Api {
     'WorkerService/PollTasks': (call, demand) =>
       new PollStream(gateway, call as unknown as PollCall, demand).run(),
   }
-  const write = (record: AuditRecord): void => node.part.notes.audit(record)
+  const write = (record: AuditRecord): void => node.metadata.journal.audit(record)
   const checked = withKnownNamespaces(methods, context)
   const authorized = guard?.withRoles(checked) ?? checked
-  const audited = withAudit(authorized, { clock, random, write, warn, table: () => door.table })
+  const audited = withAudit(authorized, { clock, random, write, warn, table: () => store.table })
   return { unary: guard?.withCallers(audited) ?? audited, streams, gateway, maps, guard }
 }
 
 function guardOf(node: ApiNode, warn: Warn): Guard | undefined {
-  const { config, doors, resources: door, quorumBoundedClock: clock } = node
+  const { config, environment, resources: store, quorumBoundedClock: clock } = node
   if (config.access === undefined) return undefined
   const { rootKeyFile, tokens: rules } = config.access
-  const readFile = (path: string): string => doors.readKeyFile(path)
+  const readFile = (path: string): string => environment.readKeyFile(path)
   let rootKey: string
   try {
     rootKey = readFile(rootKeyFile)
@@ -169,7 +173,7 @@ function guardOf(node: ApiNode, warn: Warn): Guard | undefined {
   }
   const tokens = rules === undefined ? undefined : new Tokens(rules, { clock, readFile, warn })
   const refusals = new Refusals({ clock, warn })
-  return new Guard(new Callers(rootKey, { door, clock, tokens }), { door, clock, refusals })
+  return new Guard(new Callers(rootKey, { store, clock, tokens }), { store, clock, refusals })
 }
 
 /** No task can be routed before the metadata group is bootstrapped. */
@@ -237,7 +241,7 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
   health.addToServer(server)
   const byGrpc = server.createConnectionInjector(ServerCredentials.createInsecure())
   const port = createPort(security, (socket) => {
-    const isKnown = guard === undefined || certificates.note(socket, certifiedName(socket))
+    const isKnown = guard === undefined || certificates.note(socket, clientCertificateName(socket))
     if (isKnown) byGrpc.injectConnection(socket)
     else socket.destroy()
   })

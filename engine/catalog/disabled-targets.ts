@@ -40,7 +40,7 @@ export function plainUrl(url: string): string {
 export class DisabledTargets {
   private readonly o: {
     /** A function, because the metadata group starts after this object is created. */
-    readonly door: () => ResourceStore
+    readonly store: () => ResourceStore
     readonly clock: Clock
     readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
   }
@@ -52,7 +52,7 @@ export class DisabledTargets {
 
   /** Why nothing is sent to a target; undefined: it is enabled. */
   refusalOf(target: TargetName): string | undefined {
-    const { table } = this.o.door()
+    const { table } = this.o.store()
     if (table.countOf('disabledTarget') === 0) return undefined
     const found = readTarget(table, targetKey(target))
     if (found === undefined) return undefined
@@ -75,7 +75,7 @@ export class DisabledTargets {
     const fields = { namespace: target.namespace, url: target.url, task: by.taskId }
     const failed = 'a target could not be disabled'
     void this.o
-      .door()
+      .store()
       .change({ changes, requestHash: 0, atMs }, changeTimeoutMs)
       .then((outcome) => {
         if (outcome.ok) warn('a target was disabled by its answer', fields)

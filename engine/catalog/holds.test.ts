@@ -18,19 +18,19 @@ function put(store: SoloTable, kind: 'namespace' | 'queue', key: string, message
 test('a namespace holds all of its tasks back, a queue its own, and others none', () => {
   const store = new SoloTable()
   const holds = new Holds({ table: () => store.table }, new StandingClock())
-  assert.equal(holds.placeOf('n/t', 'mail'), undefined)
+  assert.equal(holds.pausedScopeOf('n/t', 'mail'), undefined)
   put(store, 'queue', 'n/mail', { state: 'QUEUE_STATE_PAUSED', pause: {} })
-  assert.equal(holds.placeOf('n/t', 'mail'), 'n/mail')
-  assert.equal(holds.placeOf('n/t', 'default'), undefined)
-  assert.equal(holds.placeOf('nn/t', 'mail'), undefined)
+  assert.equal(holds.pausedScopeOf('n/t', 'mail'), 'n/mail')
+  assert.equal(holds.pausedScopeOf('n/t', 'default'), undefined)
+  assert.equal(holds.pausedScopeOf('nn/t', 'mail'), undefined)
   put(store, 'namespace', 'n', { paused: true })
-  assert.equal(holds.placeOf('n/t', 'default'), 'n/')
-  assert.equal(holds.placeOf('n/t', 'mail'), 'n/')
-  assert.equal(holds.placeOf('nn/t', 'default'), undefined)
+  assert.equal(holds.pausedScopeOf('n/t', 'default'), 'n/')
+  assert.equal(holds.pausedScopeOf('n/t', 'mail'), 'n/')
+  assert.equal(holds.pausedScopeOf('nn/t', 'default'), undefined)
   assert.ok(holds.isHeld('n/') && holds.isHeld('n/mail') && !holds.isHeld('nn/'))
   put(store, 'namespace', 'n', { paused: false })
-  assert.equal(holds.placeOf('n/t', 'default'), undefined)
-  assert.equal(holds.placeOf('n/t', 'mail'), 'n/mail')
+  assert.equal(holds.pausedScopeOf('n/t', 'default'), undefined)
+  assert.equal(holds.pausedScopeOf('n/t', 'mail'), 'n/mail')
 })
 
 test('a pause ends at its end time, without a catalog change', () => {
@@ -53,9 +53,12 @@ test('a node that was away starts nothing until it has heard whether the cluster
   let isCurrent = false
   const source = { table: () => store.table, isCurrent: () => isCurrent }
   const holds = new Holds(source, new StandingClock())
-  assert.deepEqual([holds.placeOf('n/t', 'x'), holds.isHeld(clusterScope)], ['/', true])
+  assert.deepEqual([holds.pausedScopeOf('n/t', 'x'), holds.isHeld(clusterScope)], ['/', true])
   isCurrent = true
-  assert.deepEqual([holds.placeOf('n/t', 'x'), holds.isHeld(clusterScope)], [undefined, false])
+  assert.deepEqual(
+    [holds.pausedScopeOf('n/t', 'x'), holds.isHeld(clusterScope)],
+    [undefined, false],
+  )
 })
 
 function pauseCluster(store: SoloTable, untilMs: number, resumedMs: number): void {
@@ -73,10 +76,16 @@ test('a paused cluster holds everything back, until its end or until it is resum
   assert.equal(holds.clusterResumedMs, 0)
   const endMs = clock.wallMs() + 5_000
   pauseCluster(store, endMs, 0)
-  assert.deepEqual([holds.placeOf('n/t', 'x'), holds.placeOf('m/t', 'mail')], ['/', '/'])
+  assert.deepEqual(
+    [holds.pausedScopeOf('n/t', 'x'), holds.pausedScopeOf('m/t', 'mail')],
+    ['/', '/'],
+  )
   assert.deepEqual([holds.isHeld(clusterScope), holds.nextEndMs], [true, endMs])
   clock.pass(5_000)
-  assert.deepEqual([holds.placeOf('n/t', 'x'), holds.placeOf('n/t', 'mail')], [undefined, 'n/mail'])
+  assert.deepEqual(
+    [holds.pausedScopeOf('n/t', 'x'), holds.pausedScopeOf('n/t', 'mail')],
+    [undefined, 'n/mail'],
+  )
   assert.equal(holds.clusterResumedMs, endMs)
   pauseCluster(store, 0, 0)
   assert.deepEqual([holds.isHeld(clusterScope), holds.clusterResumedMs], [true, 0])

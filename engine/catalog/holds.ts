@@ -36,7 +36,7 @@ export class Holds {
   }
 
   /** The paused scope that holds back such a task, if any. */
-  placeOf(taskKey: string, queue: string, concurrencyKey?: string): PausedScope | undefined {
+  pausedScopeOf(taskKey: string, queue: string, concurrencyKey?: string): PausedScope | undefined {
     if (!this.isCurrent()) return clusterScope
     const scopes = this.current()
     if (scopes.size === 0) return undefined

@@ -7,12 +7,12 @@ import { removalsOf, type ResourceChange } from './resource-table.ts'
 
 export type KeyMessage = MessageOutputs['Key']
 
-export interface KeyPlace {
+export interface KeyScope {
   readonly namespace: string
   readonly queueId: string
 }
 
-export interface KeyName extends KeyPlace {
+export interface KeyName extends KeyScope {
   readonly key: string
 }
 
@@ -35,7 +35,7 @@ export function keyRecordOf(
 }
 
 /** Keys of a queue that have a record, in order. */
-export function recordedKeys(table: ResourceReader, { namespace, queueId }: KeyPlace): string[] {
+export function recordedKeys(table: ResourceReader, { namespace, queueId }: KeyScope): string[] {
   const prefix = `${namespace}/${queueId}/`
   return table.list('key', prefix).map(({ key }) => key.slice(prefix.length))
 }

@@ -49,13 +49,13 @@ export function undrainedOf(
  * Only a DRAINING queue is removed, since a new queue may have taken its id.
  */
 export function removalOf(
-  context: { readonly view: ResourceView; readonly door: { readonly table: ResourceReader } },
+  context: { readonly view: ResourceView; readonly store: { readonly table: ResourceReader } },
   namespace: string,
   id: string,
 ): ResourceChange[] {
   const { record, message } = context.view.queue(namespace, id) ?? {}
   if (record === undefined || message?.state !== 'QUEUE_STATE_DRAINING') return []
-  const keys = keyRemovals(context.door.table, { namespace, queueId: id })
+  const keys = keyRemovals(context.store.table, { namespace, queueId: id })
   return keys.length > 0 ? keys : removalsOf([record])
 }
 

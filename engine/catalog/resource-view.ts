@@ -87,7 +87,7 @@ export class ResourceView {
   }
 
   /** The queues of all namespaces, without the implicit ones. */
-  madeQueues(): Resource<QueueMessage>[] {
+  storedQueues(): Resource<QueueMessage>[] {
     return this.#source.table.list('queue').map(queueOf)
   }
 

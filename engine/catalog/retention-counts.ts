@@ -4,7 +4,7 @@ import { apiLimits, type MessageOutputs } from '#proto'
 import type { ResourceView } from './resource-view.ts'
 
 /** A set of finished tasks that share one limit. */
-export interface KeptPlace {
+export interface RetentionScope {
   /** `dead`: the dead letters of a queue. */
   readonly type: 'queue' | 'dead' | 'schedule'
   readonly namespace: string
@@ -22,7 +22,7 @@ export class RetentionCounts {
   }
 
   /** Infinity: there is no limit. `own`: the schedule's own policy. */
-  maxOf({ type, namespace, id }: KeptPlace, own?: Policy): number {
+  maxOf({ type, namespace, id }: RetentionScope, own?: Policy): number {
     const queue = type === 'schedule' ? undefined : this.view.queue(namespace, id)?.message
     if (type === 'dead') {
       return Number(queue?.deadLetterPolicy?.maxCount ?? 0) || apiLimits.deadLetterCountDefault
@@ -34,7 +34,7 @@ export class RetentionCounts {
   }
 
   /** Whether full dead letters stop the queue; otherwise the oldest are removed. */
-  stopsWhenFull({ type, namespace, id }: KeptPlace): boolean {
+  stopsWhenFull({ type, namespace, id }: RetentionScope): boolean {
     const policy = this.view.queue(namespace, id)?.message.deadLetterPolicy
     return type === 'dead' && policy?.onFull === 'DEAD_LETTER_OVERFLOW_STOP_DISPATCH'
   }

@@ -8,7 +8,7 @@ type Policy = Pick<MessageOutputs['RetentionPolicy'], 'byState'> | null
 type DeadLetters = Pick<MessageOutputs['DeadLetterPolicy'], 'disabled' | 'retention'> | null
 
 /** Raises an age to the minimum, so that a retried creation still finds the first record. */
-export function raised(age: WireTimestamp | null | undefined): WireTimestamp | null {
+export function atLeastMinimum(age: WireTimestamp | null | undefined): WireTimestamp | null {
   const ms = durationMs(age)
   if (ms === undefined) return null
   return ms >= apiLimits.retentionMsMin ? (age ?? null) : toDuration(apiLimits.retentionMsMin)

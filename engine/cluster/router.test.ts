@@ -42,7 +42,7 @@ const notLeader = (leader: number): SchedulerError =>
 function routerTo(
   answers: (asked: Asked, count: number) => WriteAnswer | SchedulerError,
   locals: ReadonlyMap<GroupId, LocalShard> = new Map(),
-  more: Pick<RouterOptions, 'hasNews'> = {},
+  more: Pick<RouterOptions, 'allowsNewFields'> = {},
 ): { router: Router; asked: Asked[]; clock: StandingClock } {
   const clock = new StandingClock()
   const asked: Asked[] = []
@@ -202,10 +202,15 @@ test('TOPOLOGY-17: a leader of an older build is not sent what it does not know'
   const create = { ...named, definition: anyDefinition }
   const known = commandToFields({ ...create, claim })
   const newer = commandToFields({ ...create, claim: { ...claim, maxWaitMs: 3 } })
-  for (const hasNews of [false, true]) {
-    const { asked, clock, router } = routerTo(() => answer, new Map(), { hasNews: () => hasNews })
+  for (const allowsNewFields of [false, true]) {
+    const { asked, clock, router } = routerTo(() => answer, new Map(), {
+      allowsNewFields: () => allowsNewFields,
+    })
     await router.call(shard, 'write', { ...write, commands: [newer] }, clock.monotonicMs() + 1_000)
-    assert.deepEqual(asked[0]?.request.request, { ...write, commands: [hasNews ? newer : known] })
+    assert.deepEqual(asked[0]?.request.request, {
+      ...write,
+      commands: [allowsNewFields ? newer : known],
+    })
   }
 })
 

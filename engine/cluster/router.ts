@@ -44,7 +44,7 @@ export interface RouterOptions {
   readonly replicasOf: (group: GroupId) => readonly NodeId[]
   readonly remote: RemoteCall
   /** Default: true. */
-  readonly hasNews?: () => boolean
+  readonly allowsNewFields?: () => boolean
 }
 
 export class Router {
@@ -59,8 +59,8 @@ export class Router {
   }
 
   /** Every node understands the new fields of this build's commands (TOPOLOGY-17). */
-  get hasNews(): boolean {
-    return this.o.hasNews?.() ?? true
+  get allowsNewFields(): boolean {
+    return this.o.allowsNewFields?.() ?? true
   }
 
   stop(): void {
@@ -74,7 +74,8 @@ export class Router {
     deadlineMs: number,
   ): Promise<AnswerOf<N>> {
     // A leader of an older build would log fields that it does not understand.
-    const sent = name === 'write' && !this.hasNews ? downgraded(request as WriteRequest) : request
+    const sent =
+      name === 'write' && !this.allowsNewFields ? downgraded(request as WriteRequest) : request
     return this.callWithRetries(group, { name, request: sent }, deadlineMs)
   }
 

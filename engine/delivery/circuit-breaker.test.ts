@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { CircuitBreakers, hostLimits, type HostPass, type HostSign } from './circuit-breaker.ts'
+import { CircuitBreakers, hostLimits, type HostPermit, type HostSignal } from './circuit-breaker.ts'
 
 const concurrency = 512
 const perHostMax = 64
@@ -14,8 +14,8 @@ function breakers(): CircuitBreakers {
 }
 
 /** Lets through all that there is room for, up to `max`. */
-function fill(all: CircuitBreakers, host: string, nowMs: number, max = Infinity): HostPass[] {
-  const passes: HostPass[] = []
+function fill(all: CircuitBreakers, host: string, nowMs: number, max = Infinity): HostPermit[] {
+  const passes: HostPermit[] = []
   while (passes.length < max) {
     const pass = all.enter(host, nowMs)
     if (pass === undefined) return passes
@@ -27,7 +27,7 @@ function fill(all: CircuitBreakers, host: string, nowMs: number, max = Infinity)
 /** Ends attempts at a host, one after the other. */
 function end(
   all: CircuitBreakers,
-  sign: HostSign,
+  sign: HostSignal,
   times: readonly [number, number],
   count = 1,
 ): void {
@@ -51,7 +51,7 @@ test('however many hosts hang, another one finds room (LIMIT-7)', () => {
 test('one that answers fast soon has all there is; one that is slow never (LIMIT-6)', () => {
   const inFlightAfter = (latencyMs: number): number => {
     const all = breakers()
-    const underWay: { pass: HostPass; endMs: number }[] = []
+    const underWay: { pass: HostPermit; endMs: number }[] = []
     for (let nowMs = 0; nowMs < 5_000; nowMs += 5) {
       while (underWay[0] !== undefined && underWay[0].endMs <= nowMs) {
         all.leave(defined(underWay.shift()).pass, 'ANSWERED', nowMs)
@@ -96,7 +96,7 @@ test('a host that is gone is tried one by one, less and less; its first answer o
   nowMs = defined(all.waitAt('h', nowMs)).untilMs
   all.leave(defined(all.enter('h', nowMs)), 'ANSWERED', nowMs)
   assert.ok(all.roomAt('h', nowMs) >= perHostMax)
-  assert.deepEqual(all.shutHosts(), [])
+  assert.deepEqual(all.openHosts(), [])
 })
 
 test('three attempts that hung open the breaker, and a probe costs at most half of a slot (LIMIT-8)', () => {
@@ -116,7 +116,7 @@ test('a task that always fails does not block the others of its host', () => {
   for (let i = 0; i < 1_000; i += 1) {
     end(all, 'SILENT', [i, i])
     if (i % 10 === 9) end(all, 'ANSWERED', [i, i])
-    assert.deepEqual(all.shutHosts(), [])
+    assert.deepEqual(all.openHosts(), [])
   }
 })
 
@@ -140,7 +140,7 @@ test('what a host asks for is honoured, within bounds, if it asks again and agai
   const under = fill(all, 'h', 0, 5)
   const [a, b, c, d, e] = under
   all.leave(defined(a), 'THROTTLED', 10, 7_000)
-  assert.deepEqual(all.shutHosts(), [], 'one answer concerns its own task')
+  assert.deepEqual(all.openHosts(), [], 'one answer concerns its own task')
   all.leave(defined(b), 'THROTTLED', 10, 7_000)
   all.leave(defined(c), 'THROTTLED', 10, 7_000)
   const open = { reason: 'THROTTLED', untilMs: 7_010, sinceMs: 10 }
@@ -157,7 +157,7 @@ test('what a host asks for is honoured, within bounds, if it asks again and agai
 test('an attempt that was not begun says nothing', () => {
   const all = breakers()
   for (let i = 0; i < 100; i += 1) end(all, 'NONE', [0, 60_000])
-  assert.deepEqual(all.shutHosts(), [])
+  assert.deepEqual(all.openHosts(), [])
   assert.ok(all.roomAt('h', 60_000) >= perHostMax)
 })
 
@@ -168,7 +168,7 @@ test('hosts are forgotten, those in trouble last', () => {
     all.leave(defined(all.enter(`host-${host}`, 0)), 'NONE', 0)
     assert.ok(all.hostCount <= hostLimits.hostsMax)
   }
-  assert.equal(all.shutHosts().length, 1)
+  assert.equal(all.openHosts().length, 1)
 })
 
 const signs = ['ANSWERED', 'THROTTLED', 'SILENT', 'NONE'] as const
@@ -185,7 +185,7 @@ test('whatever happened: what is under way has its bounds, and every host is tri
   fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const all = breakers()
-      const underWay = new Map<string, HostPass[]>()
+      const underWay = new Map<string, HostPermit[]>()
       let nowMs = 0
       let count = 0
       for (const { host, enters, leaves, sign, askedMs, passMs } of steps) {

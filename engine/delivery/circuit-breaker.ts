@@ -15,7 +15,7 @@
 import { assert } from '#base/assert'
 
 /** The health signal that an attempt's outcome gives about its host. */
-export type HostSign =
+export type HostSignal =
   /** The host responded, with any status that is not throttling. */
   | 'ANSWERED'
   | 'THROTTLED'
@@ -33,7 +33,7 @@ export interface HostWait {
 }
 
 /** The permit of an admitted attempt; pass it to `leave` exactly once. */
-export interface HostPass {
+export interface HostPermit {
   readonly host: string
   readonly atMs: number
   /** The attempt probes a half-open breaker. */
@@ -115,7 +115,7 @@ export class CircuitBreakers {
   }
 
   /** Admits an attempt; undefined if the host has no capacity now. */
-  enter(name: string, nowMs: number): HostPass | undefined {
+  enter(name: string, nowMs: number): HostPermit | undefined {
     const known = this.hosts.get(name)
     if (this.roomOf(known, nowMs) < 1) return undefined
     const host = known ?? this.added(name, nowMs)
@@ -131,7 +131,7 @@ export class CircuitBreakers {
   }
 
   /** Another node runs the attempt. */
-  moveAway(pass: HostPass): void {
+  moveAway(pass: HostPermit): void {
     if (pass.isElsewhere) return
     pass.isElsewhere = true
     this.inFlight -= 1
@@ -169,17 +169,17 @@ export class CircuitBreakers {
   }
 
   /** Why the breaker is open or half-open; undefined if it is closed. */
-  shutAt(name: string): OpenState['reason'] | undefined {
+  openReason(name: string): OpenState['reason'] | undefined {
     return this.hosts.get(name)?.open?.reason
   }
 
   /** When the breaker becomes half-open; 0 if it is closed. */
-  shutUntilMs(name: string): number {
+  openUntilMs(name: string): number {
     return this.hosts.get(name)?.open?.untilMs ?? 0
   }
 
   /** The hosts whose breakers are open or half-open. */
-  shutHosts(): { readonly host: string; readonly wait: HostWait }[] {
+  openHosts(): { readonly host: string; readonly wait: HostWait }[] {
     const found: { host: string; wait: HostWait }[] = []
     for (const [host, { open }] of this.hosts) {
       if (open === undefined) continue
@@ -190,7 +190,7 @@ export class CircuitBreakers {
   }
 
   /** The attempt ended or never started (NONE). `retryAfterMs` is the host's requested delay. */
-  leave(pass: HostPass, sign: HostSign, nowMs: number, retryAfterMs = 0): void {
+  leave(pass: HostPermit, sign: HostSignal, nowMs: number, retryAfterMs = 0): void {
     const host = this.hosts.get(pass.host)
     assert(
       host !== undefined && host.inFlight > 0,
@@ -260,7 +260,7 @@ export class CircuitBreakers {
   }
 }
 
-function answered(host: Host, pass: HostPass, nowMs: number): void {
+function answered(host: Host, pass: HostPermit, nowMs: number): void {
   advanceWindow(host, nowMs)
   host.answered += 1
   // This attempt started before the host requested a pause, so it does not close the breaker.
@@ -276,7 +276,7 @@ function answered(host: Host, pass: HostPass, nowMs: number): void {
 const wideShare = 32
 
 /** Halves once for all attempts that were in flight at the first throttling (LIMIT-9). */
-function halve(host: Host, pass: HostPass, nowMs: number): void {
+function halve(host: Host, pass: HostPermit, nowMs: number): void {
   if (pass.atMs <= host.sharedAtMs) return
   host.share = Math.max(1, Math.floor(Math.min(host.share, host.inFlight + 1) / 2))
   host.sharedAtMs = nowMs

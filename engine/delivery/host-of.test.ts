@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { encodeSpec, type Spec } from '#engine/shard/codec/task-spec'
 import type { AttemptRecord, FailureKind } from '#machine'
-import { hostOfTask, signOf } from './host-of.ts'
+import { hostOfTask, signalOf } from './host-of.ts'
 
 const attempt = (
   outcome: AttemptRecord['outcome'],
@@ -40,7 +40,7 @@ test('a host answers, asks for less, is silent, or nothing is known of it', () =
     ['NONE', undefined],
   ] as const
   for (const [sign, record] of signs) {
-    assert.equal(signOf(record), sign, `${record?.outcome} ${record?.details?.kind}`)
+    assert.equal(signalOf(record), sign, `${record?.outcome} ${record?.details?.kind}`)
   }
 })
 

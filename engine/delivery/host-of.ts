@@ -1,8 +1,8 @@
 // Maps a task to its circuit breaker, and an attempt's outcome to a health signal for it.
 
-import { addressOf } from '#engine/shard/query/spec-part'
+import { addressOf } from '#engine/shard/spec-part'
 import { type AttemptRecord, type FailureKind, namespaceOf } from '#machine'
-import type { HostSign } from './circuit-breaker.ts'
+import type { HostSignal } from './circuit-breaker.ts'
 
 const knownMax = 4_096
 const origins = new Map<string, string>()
@@ -37,7 +37,7 @@ function originOf(url: string): string {
 }
 
 /** Takes the attempt as recorded, after the retry rules; undefined if the record is gone. */
-export function signOf(attempt: AttemptRecord | undefined): HostSign {
+export function signalOf(attempt: AttemptRecord | undefined): HostSignal {
   switch (attempt?.outcome) {
     case 'SUCCEEDED':
       return 'ANSWERED'
@@ -56,7 +56,7 @@ export function signOf(attempt: AttemptRecord | undefined): HostSign {
   }
 }
 
-function signOfKind(kind: FailureKind): HostSign {
+function signOfKind(kind: FailureKind): HostSignal {
   if (['CONNECT', 'DNS', 'TLS', 'TIMEOUT'].includes(kind)) return 'SILENT'
   return ['HTTP_STATUS', 'BROKER'].includes(kind) ? 'ANSWERED' : 'NONE'
 }

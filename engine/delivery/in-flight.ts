@@ -6,7 +6,7 @@
 import type { Clock } from '#base/clock'
 
 /** An attempt that has not been reported yet. */
-export interface Underway {
+export interface InFlightAttempt {
   /** Index in the in-flight list, which maintains it. */
   position: number
   /** By the monotonic clock. */
@@ -24,7 +24,7 @@ export interface Underway {
 /** How late a deadline may be noticed. */
 const sweepMs = 50
 
-export class AttemptsUnderWay<One extends Underway> {
+export class InFlightAttempts<One extends InFlightAttempt> {
   private readonly max: number
   private readonly limit: string
   private readonly clock: Clock

@@ -7,7 +7,7 @@ import type { AttemptReport } from './attempt.ts'
 import { type AttemptRules, judge, type RetryAction } from './retry-rules.ts'
 
 const plain: AttemptRules = {
-  ...{ rules: [], heedsRetryAfter: true },
+  ...{ rules: [], honoursRetryAfter: true },
   ...{ retryAfterMaxMs: 60_000, snoozeMaxMs: 900_000 },
 }
 
@@ -111,12 +111,12 @@ test('a wait that the receiver asks for is honoured up to a bound, or not at all
   const asks = { ...answered(503), retryAfterMs: 90_000 }
   assert.equal(judge(plain, asks).retryAfterMs, 60_000)
   assert.equal(judge({ ...plain, retryAfterMaxMs: 600_000 }, asks).retryAfterMs, 90_000)
-  assert.equal(judge({ ...plain, heedsRetryAfter: false }, asks).retryAfterMs, 0)
+  assert.equal(judge({ ...plain, honoursRetryAfter: false }, asks).retryAfterMs, 0)
 })
 
 test('a worker that says when to come again is honoured as it is', () => {
   const asks = { ...report('FAILED_RETRYABLE', 0, 'WORKER'), retryAfterMs: 6 * 3_600_000 }
-  for (const rules of [plain, { ...plain, heedsRetryAfter: false }]) {
+  for (const rules of [plain, { ...plain, honoursRetryAfter: false }]) {
     assert.equal(judge(rules, asks).retryAfterMs, asks.retryAfterMs)
   }
 })
@@ -128,5 +128,5 @@ test('a receiver that puts its task off is no failure, unless a rule says what i
   assert.equal(judge({ ...plain, snoozeMaxMs: 60_000 }, asks).backoffMs, 60_000)
   assert.equal(judge(plain, { ...answered(404), snoozeMs: 1_000 }).outcome, 'SNOOZED')
   assert.equal(judge(ruled('FAIL'), asks).outcome, 'FAILED_PERMANENT')
-  assert.equal(judge({ ...plain, heedsRetryAfter: false }, asks).outcome, 'THROTTLED')
+  assert.equal(judge({ ...plain, honoursRetryAfter: false }, asks).outcome, 'THROTTLED')
 })

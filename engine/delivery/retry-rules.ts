@@ -19,7 +19,7 @@ export interface RetryRule {
 
 export interface AttemptRules {
   readonly rules: readonly RetryRule[]
-  readonly heedsRetryAfter: boolean
+  readonly honoursRetryAfter: boolean
   /** The longest delay that a response may request. */
   readonly retryAfterMaxMs: number
   /** The longest snooze that a response may request. */
@@ -38,7 +38,7 @@ export function judge({ rules, ...waits }: AttemptRules, report: AttemptReport):
   const requested = requestedMs(report, waits)
   const capped = requested === report.retryAfterMs ? report : { ...report, retryAfterMs: requested }
   if (rule === undefined) {
-    const { snoozeMs = 0 } = waits.heedsRetryAfter ? report : {}
+    const { snoozeMs = 0 } = waits.honoursRetryAfter ? report : {}
     if (snoozeMs > 0) return snoozed(report, Math.min(snoozeMs, waits.snoozeMaxMs))
     return byDefault(capped)
   }
@@ -49,10 +49,10 @@ export function judge({ rules, ...waits }: AttemptRules, report: AttemptReport):
 /** A worker belongs to the task's owner, so the cap on receivers' delays does not apply. */
 function requestedMs(
   { retryAfterMs, details }: AttemptReport,
-  { heedsRetryAfter, retryAfterMaxMs }: Omit<AttemptRules, 'rules'>,
+  { honoursRetryAfter, retryAfterMaxMs }: Omit<AttemptRules, 'rules'>,
 ): number {
   if (details?.kind === 'WORKER') return retryAfterMs
-  return heedsRetryAfter ? Math.min(retryAfterMs, retryAfterMaxMs) : 0
+  return honoursRetryAfter ? Math.min(retryAfterMs, retryAfterMaxMs) : 0
 }
 
 function matches(rule: RetryRule, { status, details }: AttemptReport): boolean {

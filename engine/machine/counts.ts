@@ -46,7 +46,7 @@ export class TaskCounts {
   }
 
   /** Ascending by namespace, then queue. Empty queues are dropped. */
-  facts(): QueueCounts[] {
+  snapshot(): QueueCounts[] {
     const rows: QueueCounts[] = []
     for (const namespace of sortedTextKeys(this.#byNamespace)) {
       const queues = this.#byNamespace.get(namespace) as Map<string, Counter>

@@ -14,14 +14,14 @@ import { stateAt } from './tasks.ts'
 import * as behind from './write-behind.ts'
 
 export interface MachineOptions {
-  readonly facts: RecordReader
+  readonly records: RecordReader
   readonly meta: ShardMeta
   /** For tests only: narrower bounds. All replicas of a shard must have the same. */
   readonly bounds?: Partial<Bounds>
 }
 
 export function createMachine(options: MachineOptions): Machine {
-  const state = createState(options.facts, options.meta, { ...limits, ...options.bounds })
+  const state = createState(options.records, options.meta, { ...limits, ...options.bounds })
   return {
     get appliedIndex() {
       return state.appliedIndex
@@ -57,7 +57,7 @@ export function createMachine(options: MachineOptions): Machine {
     leasesOf: (sessionId) => state.leases.of(sessionId),
     leasesAt: (scope) => state.leases.countAt(scope),
     revoked: () => state.revoked,
-    counts: () => state.counts.facts(),
+    counts: () => state.counts.snapshot(),
     countsOf: (namespace, queue) => state.counts.of(namespace, queue),
     dueSample: (limit) => leader.dueSample(state, limit),
     digest: state.digest,
@@ -94,7 +94,7 @@ export function createMachine(options: MachineOptions): Machine {
 function leaseAndWaitListMembers(state: State) {
   return {
     leaseTokenOf: (task) => state.leases.get(task)?.token,
-    placeLeases: (scopeOf) => state.leases.setExtraScope(scopeOf, (key) => state.tasks.read(key)),
+    setLeaseScope: (scopeOf) => state.leases.setExtraScope(scopeOf, (key) => state.tasks.read(key)),
     isTakenOver: (task) => state.leases.get(task)?.sessionId === noSession,
     holdReady: (key, waitList) => leader.holdReady(state, key, waitList),
     heldAt: (key) => state.ready.waitListOf(key),
@@ -102,7 +102,7 @@ function leaseAndWaitListMembers(state: State) {
     aheadOf: (task) => taskAhead(state, task),
     heldCount: (waitList, queue) => state.ready.heldCount(waitList, queue),
     releasedCount: (waitList) => state.ready.releasedCount(waitList),
-    cameBack: (key) => state.ready.cameBack(key),
+    wasReleased: (key) => state.ready.wasReleased(key),
     weighBy: (weightOf) => {
       state.ready.weightOf = weightOf
     },

@@ -40,7 +40,7 @@ const setup: CommandBatch = {
 /** One replica's records after the same entries; some of them may have rotted. */
 function replica(rot: Partial<RecordReader> = {}): Machine {
   const records = new MemoryRecords()
-  const first = createMachine({ facts: records, meta: records.meta })
+  const first = createMachine({ records: records, meta: records.meta })
   for (const outcome of first.apply({ index: 1, term: 1 }, setup)) assert.ok(outcome.ok)
   records.write(first.takeChanges())
   const reader: RecordReader = {
@@ -49,7 +49,7 @@ function replica(rot: Partial<RecordReader> = {}): Machine {
     readReservation: (name) => records.readReservation(name),
     ...rot,
   }
-  return createMachine({ facts: reader, meta: records.meta })
+  return createMachine({ records: reader, meta: records.meta })
 }
 
 function digestAfter(machine: Machine, command: Command): string {

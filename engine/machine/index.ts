@@ -21,7 +21,7 @@ export {
   ageBeginsMs,
   dueAtMs,
   dueExtraOf,
-  isPutOff,
+  isSnoozed,
   hasEnded,
   isHolder,
   isTooOld,
@@ -30,7 +30,7 @@ export {
   plainTask,
   retentionMsOf,
   scheduleDueMs,
-  taskAsMade,
+  initialTask,
 } from './tasks.ts'
 export * from './qualified-name.ts'
 export * from './states.ts'

@@ -156,7 +156,7 @@ export interface Machine {
   /** Leases in a limit scope: `namespace/`, `namespace/queue` or `namespace/queue/key`. */
   leasesAt(scope: string): number
   /** Counts each lease in one more scope, until the next call. Reads every leased task. */
-  placeLeases(scopeOf: (task: TaskRecord) => string | undefined): void
+  setLeaseScope(scopeOf: (task: TaskRecord) => string | undefined): void
   /** Leases that the last entry revoked; their executors must be notified. */
   revoked(): readonly RevokedLease[]
   /** Tasks by namespace, queue and stored state, exact. */
@@ -204,7 +204,7 @@ export interface Machine {
   /** Tasks released from the wait list that are still in the ready lanes. */
   releasedCount(waitList: string): number
   /** Whether a taken task had been released from a wait list. */
-  cameBack(key: string): boolean
+  wasReleased(key: string): boolean
   /** Sets the operator's weight overrides for fairness keys in `namespace/queue`; 0: none. */
   weighBy(weightOf: (queue: string, key: string) => number): void
   /** Like `takeReady`, from a wait list. */

@@ -26,7 +26,7 @@ function play(seed: number): number {
     const { atMs, commands } = randomBatch(prng, shell.machine)
     for (const command of commands) {
       if (command.type === 'GrantLeases') shell.flushAll()
-      const before = command.type === 'GrantLeases' ? shell.facts.tasks() : []
+      const before = command.type === 'GrantLeases' ? shell.records.tasks() : []
       const { clockMs } = shell.machine
       index += 1
       const [outcome] = shell.apply(index, { atMs, commands: [command] })

@@ -122,6 +122,6 @@ test('READY-4: what is held waits at its place until that is released, or its re
   assert.equal(lanes.unhold('c'), false)
   lanes.add('c', 1)
   assert.deepEqual([lanes.take(1), lanes.take(1), lanes.take(1)], ['d', 'a', 'c'])
-  assert.deepEqual([lanes.cameBack('d'), lanes.cameBack('a')], [false, true])
+  assert.deepEqual([lanes.wasReleased('d'), lanes.wasReleased('a')], [false, true])
   lanes.checkInvariants()
 })

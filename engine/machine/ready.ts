@@ -121,7 +121,7 @@ export class ReadyLanes {
   }
 
   /** Whether a taken key had been released from a wait list. */
-  cameBack(key: string): boolean {
+  wasReleased(key: string): boolean {
     return (this.#taken.get(key) ?? '') !== ''
   }
 

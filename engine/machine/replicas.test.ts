@@ -138,15 +138,15 @@ test('replicas agree at every index, whatever their history (WHEEL-4, WHEEL-5, O
       assertRecordsAreWhole(shell)
       assertAllReadyAreOffered(shell)
     }
-    assert.deepEqual(world.replica.facts.meta, world.leader.facts.meta)
-    assert.deepEqual(world.replica.facts.tasks(), world.leader.facts.tasks())
-    assert.deepEqual(world.replica.facts.schedules(), world.leader.facts.schedules())
-    assert.deepEqual(world.replica.facts.claims(), world.leader.facts.claims())
+    assert.deepEqual(world.replica.records.meta, world.leader.records.meta)
+    assert.deepEqual(world.replica.records.tasks(), world.leader.records.tasks())
+    assert.deepEqual(world.replica.records.schedules(), world.leader.records.schedules())
+    assert.deepEqual(world.replica.records.claims(), world.leader.records.claims())
   })
 })
 
 /** What a flush left behind: each index has its row per record, the counters fit (COUNT-1). */
-function assertRecordsAreWhole({ facts: records, machine }: ModelShell): void {
+function assertRecordsAreWhole({ records: records, machine }: ModelShell): void {
   const tasks = records.tasks()
   const rows = [
     ...tasks.map(timerOfTask),
@@ -203,7 +203,7 @@ function assertReservationsHold(records: MemoryRecords): void {
 }
 
 /** A ready task that the leader's view never offers would wait for ever. */
-function assertAllReadyAreOffered({ facts: records, machine }: ModelShell): void {
+function assertAllReadyAreOffered({ records: records, machine }: ModelShell): void {
   if (machine.loadedUntilMs <= machine.clockMs) return
   // Whatever a leader took was settled by its entry.
   machine.collectDue(1_000_000)
@@ -438,7 +438,7 @@ test('after the trouble every task comes to an end, on a restarted replica as we
     }
     heal(world, shell)
     shell.flushAll()
-    for (const task of shell.facts.tasks()) assert.ok(hasEnded(task), `${task.key} ${task.state}`)
+    for (const task of shell.records.tasks()) assert.ok(hasEnded(task), `${task.key} ${task.state}`)
   })
 })
 
@@ -490,5 +490,5 @@ function heal(world: World, shell: ModelShell): void {
 function countTasks(tasks: readonly TaskRecord[]): unknown {
   const counts = new TaskCounts([])
   for (const task of tasks) counts.add(task, task.definition.queue, task.state)
-  return counts.facts()
+  return counts.snapshot()
 }

@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { Slab } from '#base/slab'
 import type { TaskRecord } from './records.ts'
 import { cacheIfNear } from './residency.ts'
-import { plainDefinition, taskAsMade } from './tasks.ts'
+import { initialTask, plainDefinition } from './tasks.ts'
 
 const entry = Buffer.alloc(1 << 20, 7)
 const spec = entry.subarray(10, 30)
@@ -27,7 +27,7 @@ function taskDueAt(fireAtMs: number): TaskRecord {
     extra: { ...plainDefinition, basicSpec: entry.subarray(0, 0), handler: 'h' },
   }
   const made = { key: 'n/t', definition, requests: [], origin: undefined }
-  return taskAsMade(made, { number: 1, atMs: 0 })
+  return initialTask(made, { number: 1, atMs: 0 })
 }
 
 test('a task that is due soon is kept as it was, without its log entry', () => {

@@ -225,7 +225,7 @@ export interface NewTask extends tasks.InitialFields {
 
 export function insertTask(state: State, fresh: NewTask): TaskRecord {
   assertDefinition(fresh.definition)
-  const task = tasks.taskAsMade(fresh, { number: takeNumber(state), atMs: state.atMs })
+  const task = tasks.initialTask(fresh, { number: takeNumber(state), atMs: state.atMs })
   if (fresh.extra !== undefined) task.extra = fresh.extra
   addTask(state, task)
   return task
@@ -238,7 +238,7 @@ export function insertSkipped(
 ): void {
   assertDefinition(fresh.definition)
   const stamp = { number: takeNumber(state), atMs: state.atMs }
-  const task = tasks.taskAsMade({ ...fresh, requests: [] }, stamp)
+  const task = tasks.initialTask({ ...fresh, requests: [] }, stamp)
   task.state = 'SKIPPED'
   markEnded(state, task, 'SKIPPED')
   addTask(state, task)

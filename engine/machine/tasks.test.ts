@@ -41,7 +41,7 @@ test('only FAILED leaves its end (TASK-1); leases lead to results, only the untr
 // If these break: an entry is applied twice or skipped after a restart, or expiry acts on half its
 // timers.
 test('entries are applied once, in order, with the due index loaded ahead (APPLY-1)', () => {
-  const machine = createMachine({ facts: new MemoryRecords(), meta: emptyShardMeta })
+  const machine = createMachine({ records: new MemoryRecords(), meta: emptyShardMeta })
   const empty = { atMs: 0, commands: [] }
   machine.apply({ index: 1, term: 1 }, empty)
   assert.throws(() => machine.apply({ index: 1, term: 1 }, empty), AssertionFailure)
@@ -64,7 +64,7 @@ test('entries are applied once, in order, with the due index loaded ahead (APPLY
 // If this breaks: an upgrade loses what waits for workers, or leaves it behind webhooks for ever.
 test('a row from before there was a lane of work leads there', () => {
   const records = new MemoryRecords()
-  const machine = createMachine({ facts: records, meta: emptyShardMeta })
+  const machine = createMachine({ records: records, meta: emptyShardMeta })
   const extra = { jitterMs: 0, callbacks: [], basicSpec: new Uint8Array(0), handler: 'mail' }
   const create = { type: 'CreateTask', key: 'n/a', requestHash: 1 } as const
   const commands = [{ ...create, definition: { ...definition, extra } }]
@@ -72,7 +72,7 @@ test('a row from before there was a lane of work leads there', () => {
   records.write(machine.takeChanges())
   const [row] = records.dueRows(0, Infinity)
   assert.ok(row !== undefined)
-  const later = createMachine({ facts: records, meta: records.meta })
+  const later = createMachine({ records: records, meta: records.meta })
   later.beginLoad(10_000)
   later.addLoaded([{ ...row, priority: definition.priority }])
   later.endLoad()
@@ -86,7 +86,7 @@ test('a row from before there was a lane of work leads there', () => {
 
 // If this breaks: what is kept of attempts and requests grows without bound.
 test('a record keeps the last attempts, texts and idempotency records only', () => {
-  const machine = createMachine({ facts: new MemoryRecords(), meta: emptyShardMeta })
+  const machine = createMachine({ records: new MemoryRecords(), meta: emptyShardMeta })
   machine.beginLoad(10 ** 9)
   machine.endLoad()
   const retry = { ...definition.retry, maxAttempts: 0 }
@@ -135,7 +135,7 @@ test('a record keeps the last attempts, texts and idempotency records only', () 
 
 // If this breaks: a flush is too small or too large, or an evicted record changes what happens.
 test('what waits to be written is counted (OVERLAY-2)', () => {
-  const machine = createMachine({ facts: new MemoryRecords(), meta: emptyShardMeta })
+  const machine = createMachine({ records: new MemoryRecords(), meta: emptyShardMeta })
   const create = (index: number, key: string): void => {
     const command = { type: 'CreateTask', key, definition, requestHash: 0 } as const
     machine.apply({ index, term: 1 }, { atMs: 0, commands: [command] })
@@ -158,7 +158,7 @@ test('what waits to be written is counted (OVERLAY-2)', () => {
 
 // If this breaks: a leader whose clock is ahead puts off what is due now.
 test('a late run starts by the agreed clock, whatever the proposer shows', () => {
-  const machine = createMachine({ facts: new MemoryRecords(), meta: emptyShardMeta })
+  const machine = createMachine({ records: new MemoryRecords(), meta: emptyShardMeta })
   machine.beginLoad(10 ** 9)
   machine.endLoad()
   const lyingMs = 500_000

@@ -36,7 +36,7 @@ const transitions: Readonly<Record<TaskState, readonly TaskState[]>> = {
 export type InitialFields = Pick<TaskRecord, 'key' | 'definition' | 'requests' | 'origin'>
 
 /** A task's first record. */
-export function taskAsMade(
+export function initialTask(
   { key, definition, requests, origin }: InitialFields,
   { number, atMs }: { readonly number: number; readonly atMs: number },
 ): TaskRecord {
@@ -94,7 +94,7 @@ export function ageBeginsMs({ definition, extra }: TaskRecord): number {
 }
 
 /** Whether the task is waiting out a snooze by its worker or receiver. */
-export function isPutOff({ state, nextAttemptAtMs, extra }: TaskRecord): boolean {
+export function isSnoozed({ state, nextAttemptAtMs, extra }: TaskRecord): boolean {
   return state === 'RETRYING' && extra?.agesFromMs === nextAttemptAtMs
 }
 

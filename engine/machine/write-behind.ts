@@ -20,7 +20,7 @@ export function metaOf(state: State): ShardMeta {
     digestLow: state.digest.low,
     taskCount: state.taskCount,
     sessions: sessions.sort((a, b) => a.id - b.id),
-    counts: state.counts.facts(),
+    counts: state.counts.snapshot(),
     ...(state.creationsUntilMs === 0 ? {} : { creationsUntilMs: state.creationsUntilMs }),
   }
 }

@@ -94,7 +94,7 @@ function ownNamesOf({ config, clock }: SchedNode, security: PortSecurity | undef
   const addresses = config.cluster.nodes.flatMap(({ client, peer, admin }) => [client, peer, admin])
   return new OwnNames({
     names: [...config.admin.names, hostname(), ...addresses.map((one) => hostAndPort(one).host)],
-    isCertified: (name) => {
+    isInCertificate: (name) => {
       if (security === undefined) return false
       const certificate = new X509Certificate(security.certificate.material.certificate)
       return certificate.checkHost(name) !== undefined

@@ -1,5 +1,5 @@
 // If this breaks: a leader with a slow disk makes everybody wait, or leaderships go to and fro
-// between disks that are all the same (R26).
+// between disks that are all the same (PITFALL-26).
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'

@@ -1,6 +1,6 @@
 // Detects a slow disk. Its leader still sends heartbeats on time, so no failover happens and all
-// writes wait for it (R26); leaderships.ts acts on the result. A lagging event loop counts too,
-// since such a node should not lead either.
+// writes wait for it (PITFALL-26); leaderships.ts acts on the result. A lagging event loop counts
+// too, since such a node should not lead either.
 
 import type { Clock } from '#base/clock'
 import type { LogStore } from '#raft/host/ports'

@@ -7,7 +7,7 @@ import { type Clock, systemClock } from '#base/clock'
 import type { RandomInt } from '#base/prng'
 import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { SecretSource } from '#engine/catalog/secrets/secret-source'
-import { diskReport, type DiskReport } from '#engine/cluster/node-status'
+import { diskReport, type DiskReport } from '#engine/cluster/metadata/node-status'
 import {
   type PeerNetwork,
   PeerTransport,
@@ -57,8 +57,8 @@ export const realEnvironment: NodeEnvironment = {
   clock: systemClock,
   random: randomInt,
   openDirectory: openDataDirectory,
-  openState: ({ state, facts, nodeId }) =>
-    openStateStore(state, { metadataCopyFile: facts, node: nodeId }),
+  openState: ({ state, metadataCopyFile, nodeId }) =>
+    openStateStore(state, { metadataCopyFile: metadataCopyFile, node: nodeId }),
   openLog: (directory) => openWal({ directory: directory.wal }),
   measure: (directory) => diskReport(directory.path),
   connectPeers: (options) => new PeerTransport(options),

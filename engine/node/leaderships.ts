@@ -1,6 +1,6 @@
 // Leader balancing: transfers leaderships to healthy preferred leaders, and all of them while this
-// node's disk is slow (R26), its clock is wrong (CLOCK-4) or it is drained. Nothing is forced: a
-// failed transfer is retried, and if all disks are slow every leader stays.
+// node's disk is slow (PITFALL-26), its clock is wrong (CLOCK-4) or it is drained. Nothing is
+// forced: a failed transfer is retried, and if all disks are slow every leader stays.
 //   NODE-6. A leader that is sending a snapshot stays until it has arrived: the next leader would
 //       start over, so a slow replica might never finish. Only a hanging disk, a wrong clock or a
 //       drain overrides this.

@@ -1,5 +1,5 @@
 // If this breaks: whoever does not read a node's log holds the node up, or eats its memory, or
-// nobody hears that lines are missing (R27).
+// nobody hears that lines are missing (PITFALL-27).
 
 import assert from 'node:assert/strict'
 import { Writable } from 'node:stream'

@@ -1,4 +1,4 @@
-// A node's structured log: JSON lines on stdout, bounded and never blocking the node (R27).
+// A node's structured log: JSON lines on stdout, bounded and never blocking the node (PITFALL-27).
 // Node events carry an `event` name; tests and tools match that, not the text.
 
 import { fstatSync } from 'node:fs'

@@ -9,8 +9,8 @@ import { OperationRunner } from '#engine/api/operations/operation-runner'
 import { QueueWatch } from '#engine/api/queues/queue-watch'
 import { Trimmer } from '#engine/api/queues/trimmer'
 import { ResourceView } from '#engine/catalog/resource-view'
-import { reportedGroupStatus } from '#engine/cluster/group-status'
 import { commandLevel } from '#engine/cluster/metadata/feature-levels'
+import { reportedGroupStatus } from '#engine/cluster/metadata/group-status'
 import { type LeaderJob, MetadataGroup } from '#engine/cluster/metadata/metadata-group'
 import { metadataGroupId, type Topology } from '#engine/cluster/metadata/topology'
 import { callPeer } from '#engine/cluster/transport/peer-call'
@@ -44,12 +44,12 @@ function leaderJobs(node: NodeParts, group: MetadataGroup): LeaderJob[] {
   const { router, cluster, clock, warn } = node
   const { client, leads } = group
   const context = {
-    ...{ door: client, leads, router, cluster, clock, warn },
+    ...{ store: client, leads, router, cluster, clock, warn },
     view: new ResourceView(client),
-    random: node.doors.random,
+    random: node.environment.random,
     allowNetworks: node.config.webhook.allowNetworks,
     shardCount: () => group.state.shards,
-    tell: (event: LoggedEvent) => group.notes.event(event),
+    tell: (event: LoggedEvent) => group.journal.event(event),
   }
   const steps = operationSteps({
     ...context,

@@ -43,9 +43,9 @@ export async function collectMetrics(
   gauge('executor_in_flight', 'Attempts that this node runs', running)
   gauge('executor_in_flight_for_others', 'Of them, those of shards led elsewhere', forOthers)
   gauge('executor_slots', 'Attempts that this node can run at the same time', slots)
-  const { takenCount } = node.shards.taker
+  const { takenCount } = node.shards.stealer
   gauge('attempts_taken', 'Attempts taken from busy leaders since the start', takenCount)
-  const open = node.shards.hostBreakers.shutHosts().length
+  const open = node.shards.hostBreakers.openHosts().length
   gauge('hosts_shut', 'Hosts whose circuit breaker is open', open) // released name
   gauge('records_unflushed', 'Records that wait to be written to the state store', unflushed)
   gauge('raft_rounds', 'Rounds of the Raft host since the start', host.rounds)

@@ -3,13 +3,13 @@
 import { type GroupId, nodeOf } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
 import { type BackupSource, BackupWriter } from '#engine/cluster/backup/backup-writer'
+import { type DiskReport, groupReport, type NodeReport } from '#engine/cluster/metadata/node-status'
 import { drainOf, metadataGroupId } from '#engine/cluster/metadata/topology'
 import {
   type DigestAnswer,
   type NodeCallHandlers,
   transferTimeoutMs,
 } from '#engine/cluster/node-calls'
-import { type DiskReport, groupReport, type NodeReport } from '#engine/cluster/node-status'
 import { notServed } from '#engine/cluster/peer-calls'
 import { storeOrder } from '#engine/cluster/recovery/recovery-order'
 import { ScrubJobs } from '#engine/cluster/scrub-jobs'
@@ -71,7 +71,7 @@ export function nodeCallHandlers(node: NodeParts): NodeCallHandlers {
 
 function nodeReport(node: NodeParts, { disk, stateBytes }: DiskUsage): NodeReport {
   const { self, shards, leaderships } = node
-  const groups = [groupReport(self, node.part.handle)]
+  const groups = [groupReport(self, node.metadata.handle)]
   for (const shard of shards.locals.values()) groups.push(groupReport(self, shard.handle, shard))
   const warnings = leaderships.warnings()
   const drain = drainOf(node.topology, self)
@@ -91,10 +91,10 @@ function nodeReport(node: NodeParts, { disk, stateBytes }: DiskUsage): NodeRepor
 }
 
 /** A folder may vanish during the measurement; the rest of the report is still valid. */
-async function measureDisk({ doors, files, shards, store }: NodeParts): Promise<DiskUsage> {
+async function measureDisk({ environment, files, shards, store }: NodeParts): Promise<DiskUsage> {
   const sizeOf = async (id: GroupId) => [id, await store.sizeOf(keys.groupRange(id))] as const
   const [disk, sizes] = await Promise.all([
-    doors.measure(files).catch(() => ({ diskFreeBytes: 0, diskUsedBytes: 0 })),
+    environment.measure(files).catch(() => ({ diskFreeBytes: 0, diskUsedBytes: 0 })),
     Promise.all([metadataGroupId, ...shards.locals.keys()].map(sizeOf)).catch(() => []),
   ])
   return { disk, stateBytes: new Map(sizes) }
@@ -102,7 +102,7 @@ async function measureDisk({ doors, files, shards, store }: NodeParts): Promise<
 
 function sourceOf(node: NodeParts, group: number): BackupSource {
   if (group === metadataGroupId) {
-    return { handle: node.part.handle, cutSnapshot: () => node.part.machine.cutSnapshot() }
+    return { handle: node.metadata.handle, cutSnapshot: () => node.metadata.machine.cutSnapshot() }
   }
   const shard = node.shards.locals.get(group as GroupId)
   if (shard === undefined) throw notServed(`shard ${group}`)

@@ -28,7 +28,7 @@ export interface NodeContext {
   readonly startedMs: number
   readonly config: NodeConfig
   readonly raftConfig: RaftConfig
-  readonly doors: NodeEnvironment
+  readonly environment: NodeEnvironment
   readonly files: DataDirectory
   readonly store: StateStore
   readonly clock: Clock
@@ -46,12 +46,12 @@ export interface NodeContext {
   readonly cluster: NodeCalls
   /** Undefined until the metadata group has started; until then the next three throw. */
   readonly startedMetadata: MetadataGroup | undefined
-  readonly part: MetadataGroup
+  readonly metadata: MetadataGroup
   readonly topology: Topology
   readonly resources: MetadataClient
   readonly stopping: boolean
   /** Every node understands the new fields of shard commands (TOPOLOGY-17). */
-  readonly hasNews: () => boolean
+  readonly allowsNewFields: () => boolean
   readonly tell: (event: NodeEvent) => void
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
   readonly onFatal: (error: unknown) => void

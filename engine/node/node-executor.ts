@@ -4,10 +4,10 @@
 
 import type { GroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
-import type { ExecutorReport } from '#engine/cluster/node-status'
+import type { ExecutorReport } from '#engine/cluster/metadata/node-status'
 import type { Router } from '#engine/cluster/router'
 import type { Executor } from '#engine/delivery/attempt'
-import { ExecutorSession, type TargetDoor } from '#engine/scheduler/executor-session'
+import { ExecutorSession, type TargetGuard } from '#engine/scheduler/executor-session'
 import type { Slots } from '#engine/scheduler/leader-options'
 import type { RevokedLease } from '#machine'
 import type { AdaptiveRate } from './adaptive-rate.ts'
@@ -25,7 +25,7 @@ export interface NodeExecutorOptions {
   readonly clock: Clock
   readonly executor: Executor
   readonly rate: AdaptiveRate
-  readonly targets?: TargetDoor
+  readonly targets?: TargetGuard
   readonly router: () => Router
   /** Uniform in [0, 65536): the jitter of retries. */
   readonly random: () => number
@@ -99,7 +99,7 @@ export class NodeExecutor {
     const session = this.sessions.get(group)
     for (const { task, sessionId, token, isAsked } of leases) {
       if (sessionId !== this.o.sessionId) continue
-      if (isAsked === true) session?.askToEnd(task, token)
+      if (isAsked === true) session?.abortReplaced(task, token)
       else session?.revoke(task, token)
     }
   }

@@ -72,7 +72,7 @@ export class SchedNode implements NodeParts {
   readonly store: StateStore
   private readonly log: LogStore
   readonly tell: (event: NodeEvent) => void
-  readonly doors: NodeEnvironment
+  readonly environment: NodeEnvironment
   readonly transport: PeerNetwork
   readonly wakeups: WakeupScheduler
   readonly scrubber: Scrubber
@@ -95,18 +95,18 @@ export class SchedNode implements NodeParts {
 
   constructor(options: {
     readonly config: NodeConfig
-    readonly doors: NodeEnvironment
+    readonly environment: NodeEnvironment
     readonly onEvent: (event: NodeEvent) => void
     readonly directory: DataDirectory
     readonly store: StateStore
     readonly log: LogStore
     readonly incarnation: number
   }) {
-    const { config, doors, store, incarnation } = options
-    const { clock } = doors
+    const { config, environment, store, incarnation } = options
+    const { clock } = environment
     const { onFatal } = this
     this.config = config
-    this.doors = doors
+    this.environment = environment
     this.clock = clock
     this.tell = options.onEvent
     this.files = options.directory
@@ -121,12 +121,16 @@ export class SchedNode implements NodeParts {
     this.peers = new PeerRegistry(this.self, this.sessionId, clock)
     const { self } = this
     const { electionTicks, heartbeatTicks } = config.timing
-    const seed = doors.random(0, 2 ** 31)
+    const seed = environment.random(0, 2 ** 31)
     this.raftConfig = { ...defaultRaftConfig, self, seed, electionTicks, heartbeatTicks }
     this.wakeups = new WakeupScheduler(clock, onFatal)
     this.scrubber = new Scrubber({ store, clock, onDamage: onFatal })
     this.reportRecovery = recoveryReporter(this)
-    this.keyring = new Keyring(config.secrets, (path) => doors.readKeyFile(path), doors.random)
+    this.keyring = new Keyring(
+      config.secrets,
+      (path) => environment.readKeyFile(path),
+      environment.random,
+    )
     const secrets = this.openSecrets()
     this.connections = new ConnectionRegistry({
       clock,
@@ -163,8 +167,8 @@ export class SchedNode implements NodeParts {
   }
 
   private createExecutor(secrets: StoredSecrets): Executor {
-    const { config, doors, connections, quorumBoundedClock: clock } = this
-    const executor = doors.createExecutor(config, clock, secrets, connections)
+    const { config, environment, connections, quorumBoundedClock: clock } = this
+    const executor = environment.createExecutor(config, clock, secrets, connections)
     return withinAllowedHosts(executor, { resources: () => this.resources, clock })
   }
 
@@ -225,7 +229,7 @@ export class SchedNode implements NodeParts {
       clockHealth: new ClockHealth(clock, this.clocks, () => this.nodeIds()),
       replicas: () => [
         ...this.shards.handles().map((handle) => ({ handle, nodes: this.replicasOf(handle.id) })),
-        { handle: this.part.handle, nodes: [] },
+        { handle: this.metadata.handle, nodes: [] },
       ],
       isFit: (peer) =>
         this.isAlive(peer) && !this.isDrained(peer) && this.peers.get(peer)?.isDraining === false,
@@ -234,7 +238,7 @@ export class SchedNode implements NodeParts {
     })
   }
 
-  readonly hasNews = (): boolean => this.startedMetadata?.allowsNewFields === true
+  readonly allowsNewFields = (): boolean => this.startedMetadata?.allowsNewFields === true
   readonly propose: Propose = (command, timeoutMs) => this.resources.propose(command, timeoutMs)
 
   isDrained(node = this.self): boolean {
@@ -246,7 +250,7 @@ export class SchedNode implements NodeParts {
   private createRouter(): Router {
     const { clock } = this
     return new Router({
-      ...{ self: this.self, clock, hasNews: this.hasNews },
+      ...{ self: this.self, clock, allowsNewFields: this.allowsNewFields },
       shards: this.shards.locals,
       replicasOf: (group) => this.replicasOf(group),
       remote: remoteShards(this.transport, this.self),
@@ -316,16 +320,16 @@ export class SchedNode implements NodeParts {
     }
   }
 
-  get part(): MetadataGroup {
+  get metadata(): MetadataGroup {
     return defined(this.startedMetadata, 'the metadata group is started before anything is served')
   }
 
   get topology(): Topology {
-    return this.part.state
+    return this.metadata.state
   }
 
   get resources(): MetadataClient {
-    return this.part.client
+    return this.metadata.client
   }
 
   get isReady(): boolean {
@@ -350,7 +354,7 @@ export class SchedNode implements NodeParts {
     await this.incarnations.learn(state.admissions ?? [], this.self)
     await this.replicas.follow(
       () => this.topology,
-      () => this.part.machine.appliedIndex,
+      () => this.metadata.machine.appliedIndex,
     )
   }
 
@@ -366,10 +370,10 @@ export class SchedNode implements NodeParts {
     // The code that hit the failure may have caught it and carried on (STORAGE-8).
     if (this.store.failure !== undefined) return this.onFatal(this.store.failure)
     try {
-      this.part.maintain()
+      this.metadata.maintain()
       this.replicas.maintain()
       this.reportRecovery()
-      this.members.maintain([this.part.handle, ...this.shards.handles()])
+      this.members.maintain([this.metadata.handle, ...this.shards.handles()])
       this.shards.maintain()
       this.scrubber.maintain()
       this.leaderships.maintain()

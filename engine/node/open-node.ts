@@ -15,38 +15,38 @@ import { SchedNode } from './node.ts'
 export interface NodeOptions {
   readonly config: NodeConfig
   /** Default: the real environment. */
-  readonly doors?: NodeEnvironment
+  readonly environment?: NodeEnvironment
   readonly onEvent: (event: NodeEvent) => void
 }
 
 /** Rejects if the node must not run (bad data, port in use). */
 export async function openNode(options: NodeOptions): Promise<SchedNode> {
-  const { config, doors = realEnvironment } = options
-  const directory = doors.openDirectory({
+  const { config, environment = realEnvironment } = options
+  const directory = environment.openDirectory({
     path: config.node.dataDirectory,
     clusterId: config.cluster.name,
     nodeId: config.node.id,
-    nowMs: doors.clock.wallMs(),
+    nowMs: environment.clock.wallMs(),
   })
   let store: StateStore | undefined
   let log: LogStore | undefined
   try {
-    store = await doors.openState(directory)
+    store = await environment.openState(directory)
     assertRestored(store)
     assertNotGone(store, config.node.id as NodeId)
     // The log records a snapshot only after its installation, so a staged one is not needed.
     const { staged } = await recoverInstalls(store)
     for (const { group } of staged) await discardStaged(store, group)
-    log = await doors.openLog(directory)
+    log = await environment.openLog(directory)
     const order = storedOrder(store)
     if (order !== undefined) {
       const self = config.node.id as NodeId
-      await forceRecovery({ self, clock: doors.clock, store, log }, order)
+      await forceRecovery({ self, clock: environment.clock, store, log }, order)
       await log.close()
-      log = await doors.openLog(directory)
+      log = await environment.openLog(directory)
     }
-    const incarnation = await ownIncarnation(store, doors.random)
-    const node = new SchedNode({ ...options, doors, directory, store, log, incarnation })
+    const incarnation = await ownIncarnation(store, environment.random)
+    const node = new SchedNode({ ...options, environment, directory, store, log, incarnation })
     await node.start()
     return node
   } catch (error) {

@@ -13,14 +13,14 @@ async function turns(): Promise<void> {
 
 test('PAUSE-1, PAUSE-2, PAUSE-3: it is on disk, what was planned and ordered before is over', async (t) => {
   const shard = await startSoloMatcher(t)
-  const { clock, duties: scheduler, log } = shard
+  const { clock, scheduler: scheduler, log } = shard
   t.after(() => clock.pass(60_000))
   const order = {}
   const orders = new Set<object>()
   const done: string[] = []
   const node: BarrierNode = {
     clock,
-    part: {
+    metadata: {
       client: { refresh: async () => void done.push('known') },
       machine: { flush: async () => void done.push('on disk') },
     } as never,

@@ -16,7 +16,7 @@ const pollMs = 2
 
 export interface BarrierNode {
   readonly clock: Clock
-  readonly part: Pick<MetadataGroup, 'client' | 'machine'>
+  readonly metadata: Pick<MetadataGroup, 'client' | 'machine'>
   readonly shards: {
     readonly shards: ReadonlyMap<unknown, { readonly scheduler: Pick<LeaderScheduler, 'underWay'> }>
   }
@@ -25,10 +25,10 @@ export interface BarrierNode {
 
 /** Resolves when the node obeys every pause acknowledged before the call. */
 export async function pauseBarrier(node: BarrierNode, timeoutMs: number): Promise<void> {
-  const { clock, part, shards, router } = node
+  const { clock, metadata, shards, router } = node
   const untilMs = clock.monotonicMs() + timeoutMs
-  await part.client.refresh(timeoutMs)
-  await part.machine.flush()
+  await metadata.client.refresh(timeoutMs)
+  await metadata.machine.flush()
   // Wait only for work in flight now: a busy leader is never idle.
   const planned = [...shards.shards.values()].flatMap(({ scheduler }) => {
     const { underWay } = scheduler

@@ -1,7 +1,8 @@
 // Restores a backup into the data directory of one node of a new cluster, before its first start.
 //   BACKUP-5. The new cluster has another name, so its nodes and the old ones refuse each other.
 //   BACKUP-6. Indexes and terms start 2^32 above the backup's, beyond anything the old cluster
-//       acknowledged later: no fencing token is reused, and old messages have stale terms (R30).
+//       acknowledged later: no fencing token is reused, and old messages have stale terms
+//       (PITFALL-30).
 //   BACKUP-7. Each node restores its own replicas, all identically: rows, index, term, digest and
 //       members follow from the backup and the configuration alone.
 //   BACKUP-8. No node starts from a data directory whose restore did not finish.
@@ -86,7 +87,7 @@ export async function restoreBackup(request: RestoreRequest): Promise<Restored> 
         `${directory.path} has data already: a backup is restored into an empty data directory`,
       )
     }
-    store = await openStateStore(directory.state, { metadataCopyFile: directory.facts })
+    store = await openStateStore(directory.state, { metadataCopyFile: directory.metadataCopyFile })
     await writeValues(store, { restoring: backupId })
     log = await openWal({ directory: directory.wal })
     const groups = groupsOf(config)

@@ -21,13 +21,13 @@ import {
 } from '#engine/scheduler/limits/resource-queues'
 import { limitWaitList } from '#engine/scheduler/limits/wait-list-names'
 import { LocalShard } from '#engine/scheduler/local-shard'
+import { Proposer } from '#engine/scheduler/proposer'
 import { ScheduleCache, sourcesOf } from '#engine/scheduler/schedules/schedule-times'
 import type { WaitReasons } from '#engine/scheduler/stats/task-hold'
 import { isWorkerSession } from '#engine/scheduler/work-calls'
 import { WorkStealingSource } from '#engine/scheduler/work-stealing'
 import { WorkerMatcher, type WorkerMatcherOptions } from '#engine/scheduler/worker-matcher'
-import { FlushTurns } from '#engine/shard/flush-scheduler'
-import { Proposer } from '#engine/shard/proposer'
+import { FlushScheduler } from '#engine/shard/flush-scheduler'
 import { asMembership, ShardReplica } from '#engine/shard/replica'
 import type { RevokedLease, TaskRecord } from '#machine'
 import { apiLimits, shardOf } from '#proto'
@@ -51,7 +51,7 @@ export interface RunningShard {
   readonly local: LocalShard
   readonly scheduler: LeaderScheduler
   readonly session: ExecutorSession
-  readonly surplus: WorkStealingSource
+  readonly stealing: WorkStealingSource
 }
 
 export class ShardSet {
@@ -71,10 +71,10 @@ export class ShardSet {
   })
   private readonly rate: AdaptiveRate
   readonly executing: NodeExecutor
-  readonly taker: WorkStealer
+  readonly stealer: WorkStealer
   private sweptAtMs = 0
   private flushFrom = 0
-  private readonly flushTurns = new FlushTurns()
+  private readonly flushScheduler = new FlushScheduler()
   private slotsCame = false
   private calls = 0
 
@@ -85,10 +85,13 @@ export class ShardSet {
     const { clock, quorumBoundedClock } = options
     // Lazy: the metadata group starts later.
     const table = (): ResourceReader => options.resources.table
-    const holds = new Holds({ table, isCurrent: () => options.part.isCurrent }, quorumBoundedClock)
+    const holds = new Holds(
+      { table, isCurrent: () => options.metadata.isCurrent },
+      quorumBoundedClock,
+    )
     this.holds = holds
     const view = (): ResourceView => new ResourceView(options.resources)
-    this.schedules = new ScheduleCache(sourcesOf(view, options.doors.random))
+    this.schedules = new ScheduleCache(sourcesOf(view, options.environment.random))
     const isAlone = (): boolean => options.nodeIds().length === 1
     const slowStart = new SlowStart(quorumBoundedClock, () => holds.clusterResumedMs)
     this.rate = new AdaptiveRate(clock, { waiting: () => this.dueCount(), isAlone, slowStart })
@@ -112,12 +115,12 @@ export class ShardSet {
       ...session,
       executor: options.executor,
       rate: this.rate,
-      targets: new DisabledTargets({ door: () => options.resources, clock, warn: options.warn }),
+      targets: new DisabledTargets({ store: () => options.resources, clock, warn: options.warn }),
       random: this.jitter,
       isLedHere: (group) => this.shards.get(group)?.scheduler.active === true,
       onResult: (group) => this.onResult(group),
     })
-    this.taker = new WorkStealer({
+    this.stealer = new WorkStealer({
       ...session,
       executor: this.executing,
       isLedHere: (group) => this.locals.get(group)?.handle.isLeader === true,
@@ -141,7 +144,7 @@ export class ShardSet {
     return [...this.shards.values()].every(({ local }) => local.handle.leader !== 0)
   }
 
-  private readonly jitter = (): number => this.o.doors.random(0, 65_536)
+  private readonly jitter = (): number => this.o.environment.random(0, 65_536)
 
   /** Throws DataLossError if the replica has lost data. */
   async start(
@@ -149,13 +152,15 @@ export class ShardSet {
     nodes: readonly NodeId[],
     { id, bootstrap }: RunningMember,
   ): Promise<void> {
-    const { o, flushTurns } = this
+    const { o, flushScheduler } = this
     const { clock, store, onFatal } = o
-    const replica = await ShardReplica.open({ group, store, clock, bootstrap, onFatal, flushTurns })
+    const options = { group, store, clock, bootstrap, onFatal, flushScheduler }
+    const replica = await ShardReplica.open(options)
     const restored = await this.restore(replica, bootstrap)
     // Followers may learn of commits a heartbeat late: leaders answer calls and send revocations.
-    const seed = o.doors.random(0, 2 ** 31)
-    const core = createRaftNode({ ...o.raftConfig, self: id, seed, tellsCommits: false }, restored)
+    const seed = o.environment.random(0, 2 ** 31)
+    const config = { ...o.raftConfig, self: id, seed, announcesCommits: false }
+    const core = createRaftNode(config, restored)
     // No await from here on, so no leadership is announced before the scheduler exists.
     const parts: { scheduler?: LeaderScheduler } = {}
     const pump = (): void => parts.scheduler && o.wakeups.soon(parts.scheduler)
@@ -169,11 +174,11 @@ export class ShardSet {
         if (leading) parts.scheduler?.lead(term)
         else parts.scheduler?.follow()
         o.tell({ type: 'leader', group, leading, term })
-        if (leading) o.part.recordLeader(group, term)
+        if (leading) o.metadata.recordLeader(group, term)
         pump()
       },
     })
-    const proposer = new Proposer(handle, o.quorumBoundedClock, o.hasNews)
+    const proposer = new Proposer(handle, o.quorumBoundedClock, o.allowsNewFields)
     const session = this.executing.sessionWith(group)
     const grants = this.limitsOf(group, replica, pump)
     const hosts = this.queuesFor(this.hostBreakers)
@@ -207,7 +212,7 @@ export class ShardSet {
       reasons: this.reasonsOf(replica, grants, { hosts, keys }),
     })
     this.locals.set(group, local)
-    this.shards.set(group, { local, scheduler, session, surplus: sources.surplus })
+    this.shards.set(group, { local, scheduler, session, stealing: sources.stealing })
     const isFirst = restored.hardState.term === 0 && bootstrap.voters.length > 0
     if (isFirst && nodes[0] === o.self) handle.campaign()
   }
@@ -235,13 +240,13 @@ export class ShardSet {
       homeOf: (place) => shardOf('', place, o.topology.shards) as GroupId,
       used: (place) => replica.machine.leasesAt(place),
       waiting: (place) => replica.machine.heldCount(limitWaitList(place)),
-      placeLeases: (placeOf) => replica.machine.placeLeases(placeOf),
-      ask: async (home, asks) => {
+      setLeaseScope: (pausedScopeOf) => replica.machine.setLeaseScope(pausedScopeOf),
+      request: async (home, asks) => {
         const deadlineMs = clock.monotonicMs() + allowanceLimits.timeoutMs
         const request = { shard: group, asks }
         return (await o.router.call(home, 'allowances', request, deadlineMs)).allowances
       },
-      onNews: pump,
+      onAllowance: pump,
     })
   }
 
@@ -250,7 +255,7 @@ export class ShardSet {
     handle: GroupHandle,
     replica: ShardReplica,
     of: Pick<WorkerMatcherOptions, 'pump' | 'limits' | 'keys'>,
-  ): { readonly work: WorkerMatcher; readonly surplus: WorkStealingSource } {
+  ): { readonly work: WorkerMatcher; readonly stealing: WorkStealingSource } {
     const { clock, wakeups } = this.o
     const machine = (): ShardReplica['machine'] => replica.machine
     const work = new WorkerMatcher({
@@ -263,8 +268,8 @@ export class ShardSet {
       wakeAt: (wallMs) => wakeups.wakeAt(wallMs),
     })
     const isFull = (): boolean => this.executing.room <= 0
-    const surplus = new WorkStealingSource({ handle, machine, clock, isFull, pump: of.pump })
-    return { work, surplus }
+    const stealing = new WorkStealingSource({ handle, machine, clock, isFull, pump: of.pump })
+    return { work, stealing }
   }
 
   handles(): GroupHandle[] {
@@ -288,7 +293,9 @@ export class ShardSet {
 
   /** Shards that are led here and have more due than this node can run. */
   backlogged(): GroupId[] {
-    return [...this.shards].filter(([, { surplus }]) => surplus.hasSurplus).map(([group]) => group)
+    return [...this.shards]
+      .filter(([, { stealing }]) => stealing.hasBacklog)
+      .map(([group]) => group)
   }
 
   /** Tasks that are due in the shards that are led here, and that nothing holds back. */
@@ -367,7 +374,7 @@ export class ShardSet {
       isThrottledKey: (place) => keys.reasonAt(place) !== undefined,
       throttledUntilMs: (key) => {
         const nowMs = this.o.clock.monotonicMs()
-        const untilMs = this.keyBreakers.shutUntilMs(key)
+        const untilMs = this.keyBreakers.openUntilMs(key)
         return untilMs <= nowMs ? 0 : this.o.clock.wallMs() + Math.ceil(untilMs - nowMs)
       },
       limitKindAt: (place) => limits.blockedAt(place),
@@ -376,16 +383,16 @@ export class ShardSet {
     }
   }
 
-  private queuesFor(gates: CircuitBreakers, of?: LimitedResource): ResourceQueues {
+  private queuesFor(breakers: CircuitBreakers, of?: LimitedResource): ResourceQueues {
     const monotonicMs = (): number => this.o.clock.monotonicMs()
-    const options = { gates, monotonicMs, onRoom: () => this.onRoom() }
+    const options = { breakers, monotonicMs, onRoom: () => this.onRoom() }
     return new ResourceQueues(of === undefined ? options : { ...options, of })
   }
 
   /** A host or a key has room for more: tasks of any shard may wait for it. */
   private onRoom(): void {
     for (const { scheduler } of this.shards.values()) {
-      if (scheduler.waitsForTurns) this.o.wakeups.soon(scheduler)
+      if (scheduler.waitsForResources) this.o.wakeups.soon(scheduler)
     }
   }
 
@@ -421,13 +428,13 @@ export class ShardSet {
     for (const [group, { scheduler, session, local }] of this.shards) {
       if (sweep) scheduler.sweep()
       if (scheduler.active) this.o.wakeups.soon(scheduler)
-      else if (sweep && session.hasIdleLease(local.replica.machine)) this.taker.doubt(group)
+      else if (sweep && session.hasIdleLease(local.replica.machine)) this.stealer.doubt(group)
     }
     this.executing.maintain()
   }
 
   async stop(): Promise<void> {
-    this.taker.stop()
+    this.stealer.stop()
     for (const { local } of this.shards.values()) await local.replica.stop()
   }
 }

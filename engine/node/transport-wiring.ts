@@ -23,7 +23,7 @@ export function connectPeers(
     if (tombstone === 'removed') node.tell({ type: 'removed', message: error.message })
     else onFatal(error)
   }
-  return node.doors.connectPeers({
+  return node.environment.connectPeers({
     ...{ self, version, sessionId, incarnation, clock, warn },
     clusterId: config.cluster.name,
     listen: node.ownAddress().peer,
@@ -37,7 +37,7 @@ export function connectPeers(
       const metadata = node.startedMetadata?.client
       return serveCall(call, { node: node.cluster, shards: node.shards.locals, metadata })
     },
-    surplus: () => node.shards.backlogged(),
+    backlogged: () => node.shards.backlogged(),
     tombstoneFor: (peer, theirs) =>
       tombstoneFor(node.startedMetadata?.state ?? stored, peer, theirs),
     onTombstone: (tombstone) => {
@@ -45,7 +45,7 @@ export function connectPeers(
     },
     onPong: (peer, pong, times) => {
       node.clocks.observe(peer, { ...times, peerWallMs: pong.wallMs })
-      node.shards.taker.hear(pong.surplusShards) // released name
+      node.shards.stealer.hear(pong.surplusShards) // released name
       const process = node.peers.heard(peer, pong, times.receivedMs)
       if (process !== 'same') node.shards.sessionsChanged()
       if (process === 'restarted') node.tell({ type: 'peerRestarted', node: peer })

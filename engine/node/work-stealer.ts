@@ -120,7 +120,8 @@ export class WorkStealer {
         if (isInDoubt) this.doubts.delete(group)
       } else {
         // This node led in the meantime and may have released these leases as idle (STEAL-2).
-        for (const { number, lease } of answer.tasks) session.giveBack(number, lease?.token ?? 0)
+        for (const { number, lease } of answer.tasks)
+          session.releaseLease(number, lease?.token ?? 0)
       }
       if (!answer.hasMore) this.backlogs.delete(group)
     } catch (error) {
@@ -138,7 +139,7 @@ export class WorkStealer {
   private begin(group: GroupId, { tasks, standing, clockMs }: StealAnswer): void {
     const session = this.o.executor.sessionWith(group)
     for (const { task, token } of standing) {
-      if (!session.isRunning(task, token)) session.giveBack(task, token)
+      if (!session.isRunning(task, token)) session.releaseLease(task, token)
     }
     for (const task of tasks) {
       const now = this.o.newest(group, task)

@@ -37,20 +37,20 @@ const spec = encodeSpec({
   metadata: {},
 })
 const unheld = {
-  placeOf: () => undefined,
+  pausedScopeOf: () => undefined,
   isHeld: () => false,
   nextEndMs: Number.POSITIVE_INFINITY,
 }
 const unlimited = {
   reset: () => {},
   begin: () => {},
-  placesOf: () => [],
-  hostPlaceOf: () => undefined,
+  scopesOf: () => [],
+  hostScopeOf: () => undefined,
   weightOf: () => 0,
   blockedAt: () => undefined,
   take: () => undefined,
   roomAt: () => Number.POSITIVE_INFINITY,
-  askHomes: () => Number.POSITIVE_INFINITY,
+  requestAllowances: () => Number.POSITIVE_INFINITY,
 }
 const success: AttemptReport = {
   outcome: 'SUCCEEDED',
@@ -117,12 +117,12 @@ async function start(t: TestContext): Promise<Fixture> {
   const { clock, handle, replica, proposer, store } = shard
   const own = new HeldExecutor(0)
   const pump = (): void => void setImmediate(() => scheduler.pump())
-  const surplus = new WorkStealingSource({
+  const stealing = new WorkStealingSource({
     ...{ handle, machine: () => replica.machine, clock, pump },
     isFull: () => own.room <= 0,
   })
   const scheduler: LeaderScheduler = new LeaderScheduler({
-    ...{ handle, replica, proposer, clock, surplus, holds: unheld, limits: unlimited },
+    ...{ handle, replica, proposer, clock, stealing, holds: unheld, limits: unlimited },
     session: new ExecutorSession({
       ...{ group: soloGroup, sessionId: leaderSession, nodeId: soloNode, ttlMs, clock },
       ...{ executor: own, random: () => 0, onResult: () => {} },
@@ -137,7 +137,7 @@ async function start(t: TestContext): Promise<Fixture> {
   })
   replica.bind(handle, pump)
   scheduler.lead(replica.appliedTerm)
-  const local = new LocalShard({ handle, replica, proposer, store, clock, surplus })
+  const local = new LocalShard({ handle, replica, proposer, store, clock, stealing })
   const router = new Router({
     ...{ self: other, clock, shards: new Map(), replicasOf: () => [soloNode] },
     remote: async (_node, _group, request, timeoutMs) => {
@@ -329,7 +329,7 @@ test('what this node found without a run while it led is not begun any more (STE
   fixture.onAnswer = () => {
     // As its own scheduler do, with the lease that they find.
     const { number, lease } = task('a')
-    if (leads) session.giveBack(number, lease?.token ?? 0)
+    if (leads) session.releaseLease(number, lease?.token ?? 0)
     leads = false
     return true
   }

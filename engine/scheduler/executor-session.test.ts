@@ -184,9 +184,9 @@ test('a cancellation touches no other task of the same grant, whichever ends fir
 test('what is asked to end is cut off, and tells how it ended', () => {
   const { session, cut, end, outcomes } = makeSession()
   session.start(grantedTask(dueMs), dueMs)
-  session.askToEnd(1, 8)
+  session.abortReplaced(1, 8)
   assert.deepEqual(cut, [], 'another token is another run')
-  session.askToEnd(1, 9)
+  session.abortReplaced(1, 9)
   assert.deepEqual(cut, ['a later occurrence takes its place'])
   end({ ...report, outcome: 'BROKEN_OFF' })
   assert.deepEqual(outcomes(), ['BROKEN_OFF'])

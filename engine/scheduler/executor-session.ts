@@ -42,7 +42,7 @@ export interface SessionReport {
 }
 
 /** Targets to which nothing is sent any more. */
-export type TargetDoor = Pick<DisabledTargets, 'refusalOf' | 'disable'>
+export type TargetGuard = Pick<DisabledTargets, 'refusalOf' | 'disable'>
 
 interface ExecutorSessionOptions {
   readonly group: GroupId
@@ -55,7 +55,7 @@ interface ExecutorSessionOptions {
   readonly random: () => number
   readonly onResult: () => void
   /** Absent: every target is enabled. */
-  readonly targets?: TargetDoor
+  readonly targets?: TargetGuard
 }
 
 export class ExecutorSession {
@@ -186,13 +186,13 @@ export class ExecutorSession {
   }
 
   /** A later occurrence replaces this run: aborts the attempt and reports that as its result. */
-  askToEnd(task: number, token: number): void {
+  abortReplaced(task: number, token: number): void {
     const running = this.running.get(task)
     if (running?.token === token) running.run.cut('a later occurrence takes its place')
   }
 
   /** Releases a lease that has no attempt, because the answer to its grant was lost. */
-  giveBack(task: number, token: number): void {
+  releaseLease(task: number, token: number): void {
     this.settledCount += 1
     this.finish(task, token, notStarted(this.o.clock.wallMs(), 'the grant was confirmed too late'))
   }

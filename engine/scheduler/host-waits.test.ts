@@ -58,8 +58,8 @@ async function startHosts(t: TestContext, ofHost = perHostMax): Promise<Fixture>
   const breakers = new CircuitBreakers({ concurrency, perHostMax: ofHost })
   const free = new CircuitBreakers({ concurrency: Infinity, perHostMax: Infinity })
   const common = { monotonicMs: () => clock.monotonicMs(), onRoom: () => {} }
-  const hostQueues = new ResourceQueues({ gates: breakers, ...common })
-  const keys = new ResourceQueues({ gates: free, of: concurrencyKeys, ...common })
+  const hostQueues = new ResourceQueues({ breakers: breakers, ...common })
+  const keys = new ResourceQueues({ breakers: free, of: concurrencyKeys, ...common })
   const scheduler = new LeaderScheduler({
     ...{ handle, replica, proposer, clock },
     session: new ExecutorSession({
@@ -81,17 +81,21 @@ async function startHosts(t: TestContext, ofHost = perHostMax): Promise<Fixture>
     currentSession: () => 5,
     schedules: new ScheduleCache(plainSources),
     warn: () => {},
-    holds: { placeOf: () => undefined, isHeld: () => false, nextEndMs: Number.POSITIVE_INFINITY },
+    holds: {
+      pausedScopeOf: () => undefined,
+      isHeld: () => false,
+      nextEndMs: Number.POSITIVE_INFINITY,
+    },
     limits: {
       reset: () => {},
       begin: () => {},
-      placesOf: () => [],
-      hostPlaceOf: () => undefined,
+      scopesOf: () => [],
+      hostScopeOf: () => undefined,
       blockedAt: () => undefined,
       weightOf: () => 1,
       take: () => {},
       roomAt: () => Number.POSITIVE_INFINITY,
-      askHomes: () => Number.POSITIVE_INFINITY,
+      requestAllowances: () => Number.POSITIVE_INFINITY,
     },
     ...{ hosts: hostQueues, keys },
     agingMsOf: () => 60_000,
@@ -198,7 +202,7 @@ test('a dead host costs its tasks no attempt: one after the other tries it', asy
   const all = ids('dead', 200)
   await create(fixture, all)
   await settle(fixture)
-  while (breakers.shutHosts().length === 0) {
+  while (breakers.openHosts().length === 0) {
     end(fixture, 'dead', 'BROKEN_OFF')
     await settle(fixture)
   }
@@ -279,7 +283,7 @@ test('statistics show which host tasks wait for, why, and until when', async (t)
     told().map(({ host, reason, nextTryMs }) => [host, reason, nextTryMs]),
     [['default/http://dead', 'BUSY', 0]],
   )
-  while (breakers.shutHosts().length === 0) {
+  while (breakers.openHosts().length === 0) {
     end(fixture, 'dead', 'BROKEN_OFF')
     await settle(fixture)
   }
@@ -415,7 +419,7 @@ test('a snooze counts as a response and closes an open circuit breaker', async (
   const { clock, breakers } = fixture
   await create(fixture, ids('busy', 200))
   await settle(fixture)
-  while (breakers.shutHosts().length === 0) {
+  while (breakers.openHosts().length === 0) {
     end(fixture, 'busy', 'BROKEN_OFF')
     await settle(fixture)
   }
@@ -429,16 +433,16 @@ test('a snooze counts as a response and closes an open circuit breaker', async (
 test('leases count at their hosts, those from before as well, until they end', async (t) => {
   const fixture = await startHosts(t)
   const { machine } = fixture.replica
-  const placeOf = (one: TaskRecord): string => hostOfTask(one)
+  const pausedScopeOf = (one: TaskRecord): string => hostOfTask(one)
   await create(fixture, [...ids('a', 2), ...ids('b', 1)])
   await settle(fixture)
   const counts = (): number[] => ['a', 'b', 'c'].map((h) => machine.leasesAt(`default/http://${h}`))
   assert.deepEqual(counts(), [0, 0, 0], 'nobody asked')
-  machine.placeLeases(placeOf)
+  machine.setLeaseScope(pausedScopeOf)
   assert.deepEqual(counts(), [2, 1, 0])
   await create(fixture, ids('c', 1))
   await settle(fixture)
-  machine.placeLeases(placeOf)
+  machine.setLeaseScope(pausedScopeOf)
   assert.deepEqual(counts(), [2, 1, 1], 'said again, nothing counts twice')
   end(fixture, 'a', 'SUCCEEDED')
   end(fixture, 'b', 'ACCEPTED')

@@ -3,13 +3,13 @@
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { Holds } from '#engine/catalog/holds'
-import type { Proposer } from '#engine/shard/proposer'
 import type { ShardReplica } from '#engine/shard/replica'
 import type { GroupHandle } from '#raft/host'
 import type { ClockQuorum } from './clock-quorum.ts'
 import type { ExecutorSession } from './executor-session.ts'
 import type { GrantLimits } from './limits/grant-limits.ts'
 import type { ResourceQueues } from './limits/resource-queues.ts'
+import type { Proposer } from './proposer.ts'
 import type { ScheduleCache } from './schedules/schedule-times.ts'
 import type { WorkStealingSource } from './work-stealing.ts'
 import type { WorkerMatcher } from './worker-matcher.ts'
@@ -35,10 +35,10 @@ export interface LeaderSchedulerOptions {
   /** Absent: no workers are served. */
   readonly work?: WorkerMatcher
   /** Absent: other nodes cannot steal work. */
-  readonly surplus?: WorkStealingSource
+  readonly stealing?: WorkStealingSource
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
   /** The pauses in force. */
-  readonly holds: Pick<Holds, 'placeOf' | 'isHeld' | 'nextEndMs'>
+  readonly holds: Pick<Holds, 'pausedScopeOf' | 'isHeld' | 'nextEndMs'>
   /** Rate and concurrency limits. */
   readonly limits: Pick<GrantLimits, keyof GrantLimits>
   /** Circuit breakers of hosts; absent: none. */

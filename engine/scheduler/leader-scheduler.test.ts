@@ -14,7 +14,7 @@ import { ClockQuorum } from './clock-quorum.ts'
 import { clockLagMaxMs, ExecutorSession } from './executor-session.ts'
 import { LeaderScheduler } from './leader-scheduler.ts'
 import { GrantLimits } from './limits/grant-limits.ts'
-import type { LimitView, PlaceLimit } from './limits/limit-view.ts'
+import type { LimitView, ScopeLimit } from './limits/limit-view.ts'
 import { RateLimiterHome } from './limits/rate-limiter.ts'
 import { limitWaitList } from './limits/wait-list-names.ts'
 import { plainSources, ScheduleCache } from './schedules/schedule-times.ts'
@@ -44,25 +44,25 @@ interface Fixture extends SoloShard {
   /** Holds back whatever waits in it. */
   heldQueue: string
   /** Of every queue. */
-  limit: PlaceLimit | undefined
+  limit: ScopeLimit | undefined
 }
 
 /** This shard is the home of its own queues. */
-function limitsOf({ clock, replica }: SoloShard, limit: () => PlaceLimit | undefined): GrantLimits {
+function limitsOf({ clock, replica }: SoloShard, limit: () => ScopeLimit | undefined): GrantLimits {
   const limitOf = limit
-  const placesOf = (): string[] => (limit() === undefined ? [] : ['default/default'])
+  const scopesOf = (): string[] => (limit() === undefined ? [] : ['default/default'])
   const limiterHome = new RateLimiterHome({ limitOf }, clock)
   const { machine } = replica
   return new GrantLimits({
     view: {
-      ...{ limitOf, placesOf, weightOf: () => 0, limitedHosts: () => new Set() },
+      ...{ limitOf, scopesOf, weightOf: () => 0, limitedHosts: () => new Set() },
     } as unknown as LimitView,
     clock,
     used: (place) => machine.leasesAt(place),
     waiting: (place) => machine.heldCount(limitWaitList(place)),
     homeOf: () => soloGroup,
-    ask: async (shard, asks) => limiterHome.answer({ shard, asks }),
-    onNews: () => {},
+    request: async (shard, asks) => limiterHome.answer({ shard, asks }),
+    onAllowance: () => {},
   })
 }
 
@@ -103,7 +103,7 @@ async function startScheduler(t: TestContext): Promise<Fixture> {
     schedules: new ScheduleCache(plainSources),
     warn: () => {},
     holds: {
-      placeOf: (_, queue) => (queue === fixture.heldQueue ? queue : undefined),
+      pausedScopeOf: (_, queue) => (queue === fixture.heldQueue ? queue : undefined),
       isHeld: (place) => place === fixture.heldQueue,
       nextEndMs: Number.POSITIVE_INFINITY,
     },
@@ -303,7 +303,7 @@ test('a sweep finds leases of ours that nothing runs under', async (t) => {
 })
 
 // If it broke, a node that was just elected would hand out what its predecessor has handed out.
-test('a leader does nothing before an entry of its own term is applied (R14)', async (t) => {
+test('a leader does nothing before an entry of its own term is applied (PITFALL-14)', async (t) => {
   const fixture = await startScheduler(t)
   const { scheduler, replica, started, proposed } = fixture
   await create(fixture, 'default/a')
@@ -467,7 +467,7 @@ test('a limit holds tasks back, and lets one start when another ends', async (t)
   )
   const [lease] = fixture.replica.machine.leasesOf(session.sessionId)
   assert.ok(lease !== undefined)
-  session.giveBack(lease.number, lease.token)
+  session.releaseLease(lease.number, lease.token)
   fixture.limit = { ...fixture.limit, concurrentMax: 1 }
   await pumped()
   assert.equal(started.length, 2, 'the limit was lowered meanwhile')

@@ -112,11 +112,11 @@ export class LeaderScheduler {
     this.reconcile = true
     this.heldDueMs = 0
     this.inheritedTtlMs = 0
-    const { limits, replica, work, surplus } = this.o
+    const { limits, replica, work, stealing } = this.o
     limits.reset()
     replica.machine.weighBy((queue, key) => limits.weightOf(queue, key))
     work?.lead(term)
-    surplus?.lead()
+    stealing?.lead()
   }
 
   follow(): void {
@@ -124,7 +124,7 @@ export class LeaderScheduler {
     this.o.limits.reset()
     for (const queues of this.resources) queues.reset()
     this.o.work?.follow()
-    this.o.surplus?.follow()
+    this.o.stealing?.follow()
   }
 
   /** Leads and has applied an entry of its own term: the machine is up to date. */
@@ -143,7 +143,7 @@ export class LeaderScheduler {
   }
 
   /** An attempt that ends, of whichever shard, may make room for tasks of this one. */
-  get waitsForTurns(): boolean {
+  get waitsForResources(): boolean {
     return this.active && this.resources.some((queues) => queues.waits(this.o.replica.machine))
   }
 
@@ -212,7 +212,7 @@ export class LeaderScheduler {
     }
     for (const lease of machine.leasesOf(session.sessionId)) {
       if (session.isRunning(lease.number, lease.token)) continue
-      session.giveBack(lease.number, lease.token)
+      session.releaseLease(lease.number, lease.token)
     }
   }
 
@@ -291,8 +291,8 @@ export class LeaderScheduler {
 
   /** The longest session TTL. */
   private get ttlMs(): number {
-    const { session, work, surplus } = this.o
-    const openedMs = Math.max(work?.longestTtlMs ?? 0, surplus?.longestTtlMs ?? 0)
+    const { session, work, stealing } = this.o
+    const openedMs = Math.max(work?.longestTtlMs ?? 0, stealing?.longestTtlMs ?? 0)
     return Math.max(session.ttlMs, this.inheritedTtlMs, openedMs)
   }
 
@@ -301,7 +301,7 @@ export class LeaderScheduler {
     if (asOfMs > machine.clockMs && plan.startedMs < this.advancedAtMs + advanceIntervalMs) {
       // So soon after the last advance, an entry is worthwhile only if tasks are ready already.
       this.lanes.fill(machine.clockMs)
-      if (machine.readyCount === 0 && !this.waitsForTurns) return
+      if (machine.readyCount === 0 && !this.waitsForResources) return
     }
     this.o.limits.begin()
     this.releaseHeld()
@@ -355,7 +355,7 @@ export class LeaderScheduler {
       const behind: string[] = []
       for (const task of some) {
         // A task released from a wait list has capacity reserved, and must not queue again.
-        if (isOverBudget() && !machine.cameBack(task.key)) {
+        if (isOverBudget() && !machine.wasReleased(task.key)) {
           behind.push(task.key)
           continue
         }
@@ -381,7 +381,7 @@ export class LeaderScheduler {
     const tasks = machine.takeWork(holdsPerStepMax, asOfMs)
     for (const task of tasks) {
       const { queue, extra } = task.definition
-      const held = holds.placeOf(task.key, queue, extra?.concurrencyKey)
+      const held = holds.pausedScopeOf(task.key, queue, extra?.concurrencyKey)
       this.hold(task, held ?? work.waitListFor(task))
     }
     if (tasks.length === holdsPerStepMax) this.o.wakeAt(clock.wallMs() + 1)
@@ -408,7 +408,7 @@ export class LeaderScheduler {
 
   private requestAllowances(): void {
     const { limits, clock, wakeAt } = this.o
-    const againMs = limits.askHomes()
+    const againMs = limits.requestAllowances()
     if (againMs === Number.POSITIVE_INFINITY) return
     wakeAt(clock.wallMs() + Math.max(1, againMs - clock.monotonicMs()))
   }
@@ -419,7 +419,7 @@ export class LeaderScheduler {
       this.o.hosts?.moveAway(taken)
       return taken
     }
-    const elsewhere = this.o.surplus?.plan(asOfMs, take)
+    const elsewhere = this.o.stealing?.plan(asOfMs, take)
     const work = joined([elsewhere, this.o.work?.plan(asOfMs), this.waitTimeouts?.plan(asOfMs)])
     if (work === undefined) return
     plan.work = work

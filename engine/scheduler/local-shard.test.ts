@@ -1,5 +1,5 @@
 // If this breaks: who was deposed, or was never elected, answers from the past and says that it is
-// the present (R14).
+// the present (PITFALL-14).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

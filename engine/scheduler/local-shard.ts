@@ -7,7 +7,6 @@ import type { Clock } from '#base/clock'
 import type { RetentionCounts } from '#engine/catalog/retention-counts'
 import { notLeaderError, overloaded, type SchedulerError } from '#engine/kernel/errors'
 import { type CommandFields, isWaitBegun } from '#engine/shard/codec/command-codec'
-import type { Proposer } from '#engine/shard/proposer'
 import {
   type DeadCursor,
   type DeadLetterQuery,
@@ -15,7 +14,6 @@ import {
 } from '#engine/shard/query/dead-letters'
 import { type DueOfQueue, DueTally } from '#engine/shard/query/due-tally'
 import { scanOccurrences } from '#engine/shard/query/occurrence-scan'
-import { type KeptRequest, KeptScan, type KeptTasks } from '#engine/shard/query/retained-tasks'
 import { scanSchedules } from '#engine/shard/query/schedule-scan'
 import { type CountedTasks, countTasks, type TaskCountQuery } from '#engine/shard/query/task-counts'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
@@ -31,8 +29,10 @@ import type { GroupHandle } from '#raft/host'
 import { keys, type StateStore } from '#storage'
 import type { LimitView } from './limits/limit-view.ts'
 import { type Allowance, type AllowanceRequest, RateLimiterHome } from './limits/rate-limiter.ts'
+import type { Proposer } from './proposer.ts'
 import { queueKeys, type QueueKeys, type QueueKeysQuery } from './stats/queue-keys.ts'
 import { type QueueStatsQuery, shardQueueStats, type ShardQueueStats } from './stats/queue-stats.ts'
+import { type RetainedRequest, RetainedScan, type RetainedTasks } from './stats/retained-tasks.ts'
 import {
   explainedHold,
   heldByReason,
@@ -69,7 +69,7 @@ export interface ShardCalls {
   queueKeys: Call<QueueKeysQuery & Consistency, QueueKeys>
   usage: Call<UsageQuery & Consistency, Usage>
   /** Finished tasks, for the trimmer that bounds their number. */
-  retained: Call<KeptRequest, KeptTasks>
+  retained: Call<RetainedRequest, RetainedTasks>
   events: Call<EventsRequest, EventsAnswer>
   /** To the home shard of limit scopes: one allowance per requested scope, in order. */
   allowances: Call<AllowanceRequest, { readonly allowances: readonly Allowance[] }>
@@ -178,7 +178,7 @@ interface LocalShardOptions {
   readonly limits?: Pick<LimitView, 'limitOf'>
   readonly work?: WorkerMatcher
   readonly bounds?: RetentionCounts
-  readonly surplus?: WorkStealingSource
+  readonly stealing?: WorkStealingSource
   /** Absent: the reasons why tasks wait are unknown. */
   readonly reasons?: WaitReasons
 }
@@ -191,7 +191,7 @@ export class LocalShard implements ShardHandlers {
   private readonly waits: TaskWaits
   private readonly dueTally: DueTally
   private readonly limiter: RateLimiterHome
-  private readonly retainedScan: KeptScan | undefined
+  private readonly retainedScan: RetainedScan | undefined
   private readonly reasons: WaitReasons
 
   constructor(options: LocalShardOptions) {
@@ -203,7 +203,7 @@ export class LocalShard implements ShardHandlers {
     this.waits = new TaskWaits(() => replica.machine, clock)
     this.reasons = options.reasons ?? noReasons
     this.limiter = new RateLimiterHome(options.limits ?? { limitOf: () => undefined }, clock)
-    this.retainedScan = bounds && new KeptScan(bounds, replica.endedRuns)
+    this.retainedScan = bounds && new RetainedScan(bounds, replica.endedRuns)
     this.dueTally = new DueTally(() => replica.machine, clock)
     replica.listen({ touched: (touched) => this.waits.touched(touched) })
   }
@@ -213,7 +213,7 @@ export class LocalShard implements ShardHandlers {
     return new Promise((resolve, reject) => {
       const deadlineMs = this.o.clock.monotonicMs() + timeoutMs
       const { commands, bytes } = request
-      const reports = isWaitBegun(commands) ? this.o.surplus?.reports : undefined
+      const reports = isWaitBegun(commands) ? this.o.stealing?.reports : undefined
       const proposer = reports ?? this.o.proposer
       proposer.propose(commands, { bytes, deadlineMs }, (error, outcomes) => {
         if (error !== undefined) {
@@ -317,7 +317,7 @@ export class LocalShard implements ShardHandlers {
     return usageOf(machine, request, { ...known, scheduleCount })
   }
 
-  async retained(request: KeptRequest): Promise<KeptTasks> {
+  async retained(request: RetainedRequest): Promise<RetainedTasks> {
     this.checkLeads()
     const scan = defined(this.retainedScan, 'a served shard has retention bounds')
     const written = (): Promise<void> => this.replica.written()
@@ -337,7 +337,7 @@ export class LocalShard implements ShardHandlers {
   }
 
   steal(request: StealRequest, timeoutMs: number): Promise<StealAnswer> {
-    return defined(this.o.surplus, 'a served shard allows stealing').order(request, timeoutMs)
+    return defined(this.o.stealing, 'a served shard allows stealing').order(request, timeoutMs)
   }
 
   private matcher(): WorkerMatcher {

@@ -27,7 +27,7 @@ test('a burst without a free slot is collected, and costs no entries', async (t)
   await new Promise<void>((resolve) => {
     proposer.propose(creations, { bytes: 100, deadlineMs }, () => resolve())
   })
-  const none = { limitOf: () => undefined, placesOf: () => [], weightOf: () => 0 }
+  const none = { limitOf: () => undefined, scopesOf: () => [], weightOf: () => 0 }
   const limitView = { ...none, limitedHosts: () => new Set() }
   let isWoken = true
   const scheduler = new LeaderScheduler({
@@ -41,10 +41,14 @@ test('a burst without a free slot is collected, and costs no entries', async (t)
     currentSession: () => 5,
     schedules: new ScheduleCache(plainSources),
     warn: () => {},
-    holds: { placeOf: () => undefined, isHeld: () => false, nextEndMs: Number.POSITIVE_INFINITY },
+    holds: {
+      pausedScopeOf: () => undefined,
+      isHeld: () => false,
+      nextEndMs: Number.POSITIVE_INFINITY,
+    },
     limits: new GrantLimits({
       ...{ view: limitView as unknown as LimitView, clock, used: () => 0, waiting: () => 0 },
-      ...{ homeOf: () => soloGroup, ask: async () => assert.fail(), onNews: () => {} },
+      ...{ homeOf: () => soloGroup, request: async () => assert.fail(), onAllowance: () => {} },
     }),
     agingMsOf: () => 60_000,
     wakeAt: () => {

@@ -21,7 +21,7 @@ const actions: readonly RetryAction[] = [
 /** For tasks without a retry policy. */
 export const defaultRules: AttemptRules = {
   rules: [],
-  heedsRetryAfter: true,
+  honoursRetryAfter: true,
   retryAfterMaxMs: apiLimits.maxRetryAfterMsDefault,
   snoozeMaxMs: apiLimits.snoozeMsMax,
 }
@@ -32,7 +32,7 @@ export function rulesOf({ retryPolicy }: Spec): AttemptRules {
   const ownMaxMs = durationMs(maxRetryAfter)
   return {
     rules: rules.map(ruleOf),
-    heedsRetryAfter: !ignoreRetryAfter,
+    honoursRetryAfter: !ignoreRetryAfter,
     retryAfterMaxMs: ownMaxMs ?? apiLimits.maxRetryAfterMsDefault,
     snoozeMaxMs: ownMaxMs ?? apiLimits.snoozeMsMax,
   }

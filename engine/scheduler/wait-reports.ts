@@ -5,9 +5,9 @@
 
 import type { Clock } from '#base/clock'
 import type { SchedulerError } from '#engine/kernel/errors'
-import type { Proposer } from '#engine/shard/proposer'
 import { CallQueue } from './call-queue.ts'
 import { resultBytesPerEntryMax } from './executor-session.ts'
+import type { Proposer } from './proposer.ts'
 import { joined, type LeaderContext, type WorkPlan } from './work-plan.ts'
 
 export class WaitReports {

@@ -52,7 +52,7 @@ export class WorkStealingSource {
   }
 
   /** More is due than this node can run. */
-  get hasSurplus(): boolean {
+  get hasBacklog(): boolean {
     return this.o.handle.isLeader && this.o.machine().readyCount > 0 && this.o.isFull()
   }
 
@@ -114,7 +114,7 @@ export class WorkStealingSource {
         }
         const tasks = settleGrant(machine, granted, outcomes.at(-1), readTask)
         const { clockMs } = machine
-        call.resolve({ tasks, clockMs, hasMore: this.hasSurplus, standing })
+        call.resolve({ tasks, clockMs, hasMore: this.hasBacklog, standing })
       },
     }
   }

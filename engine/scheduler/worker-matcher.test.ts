@@ -21,19 +21,19 @@ const order = {
 
 test('webhooks that fill the executor of the node hold up no worker', async (t) => {
   const shard = await startSoloMatcher(t, { room: 0 })
-  const { desk, replica } = shard
+  const { matcher, replica } = shard
   const toWebhook = { extra: undefined }
   for (const id of ['a', 'b', 'c']) await createWork(shard, id, toWebhook)
   await createWork(shard, 'work')
   await until(() => replica.machine.readyCount > 0 || replica.machine.waitLists().length > 0)
-  const { waiting } = await desk.await({
+  const { waiting } = await matcher.await({
     interests,
     leases: [],
     after: undefined,
     waitMs: 1_000,
   })
   assert.deepEqual(waiting, [0])
-  const { tasks } = await desk.lease({ orders: [order] }, 1_000)
+  const { tasks } = await matcher.lease({ orders: [order] }, 1_000)
   assert.deepEqual(
     tasks.map(({ key }) => key),
     ['default/work'],
@@ -41,7 +41,7 @@ test('webhooks that fill the executor of the node hold up no worker', async (t) 
 })
 
 async function leased(shard: SoloMatcher, taskId: string): Promise<TaskRecord> {
-  const { tasks } = await shard.desk.lease({ orders: [order] }, 1_000)
+  const { tasks } = await shard.matcher.lease({ orders: [order] }, 1_000)
   assert.equal(tasks[0]?.key, `default/${taskId}`)
   return tasks[0]
 }
@@ -49,7 +49,7 @@ async function leased(shard: SoloMatcher, taskId: string): Promise<TaskRecord> {
 /** Whether it counts. */
 async function tell(shard: SoloMatcher, task: TaskRecord, report: AttemptReport): Promise<boolean> {
   const results = [{ key: task.key, token: task.lease?.token ?? 0, report }]
-  const answer = await shard.desk.touch({ sessions: [], touches: [], results }, 1_000)
+  const answer = await shard.matcher.touch({ sessions: [], touches: [], results }, 1_000)
   return answer.results[0] === true
 }
 
@@ -76,13 +76,13 @@ test('LEADER-7: a repeated snooze or release changes nothing', async (t) => {
 
 test('a worker that puts a task off may have its attempts reset', async (t) => {
   const shard = await startSoloMatcher(t)
-  const { clock, desk, duties } = shard
+  const { clock, matcher, scheduler } = shard
   const retry = { ...anyDefinition.retry, maxAttempts: 2, minBackoffMs: 1, maxBackoffMs: 1 }
   await createWork(shard, 'a', { retry })
   const again = async (): Promise<TaskRecord> => {
     clock.pass(5_000)
-    duties.pump()
-    await desk.await({ interests, leases: [], after: undefined, waitMs: 5_000 })
+    scheduler.pump()
+    await matcher.await({ interests, leases: [], after: undefined, waitMs: 5_000 })
     return await leased(shard, 'a')
   }
   await tell(shard, await leased(shard, 'a'), failed({}, v, now))

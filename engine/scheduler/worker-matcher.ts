@@ -43,9 +43,9 @@ export const workLimits = {
 } as const
 
 export interface WorkerMatcherOptions extends LeaderContext {
-  readonly holds: Pick<Holds, 'placeOf' | 'isHeld'>
+  readonly holds: Pick<Holds, 'pausedScopeOf' | 'isHeld'>
   /** Rates and concurrency of queues and keys. */
-  readonly limits: Pick<GrantLimits, 'placesOf' | 'hostPlaceOf' | 'blockedAt' | 'take' | 'roomAt'>
+  readonly limits: Pick<GrantLimits, 'scopesOf' | 'hostScopeOf' | 'blockedAt' | 'take' | 'roomAt'>
   /** Throttling of concurrency keys; absent: responses never throttle a key. */
   readonly keys?: ResourceQueues
   /** Uniform in [0, 65536): the jitter of retries. */

@@ -1,7 +1,7 @@
 // Ring buffer of a replica's state digests after its latest entries, for comparing replicas.
 
 /** Entries that are remembered: replicas that are further apart have no index in common. */
-export const digestsKept = 8_192
+export const digestsRetained = 8_192
 
 export interface IndexedDigest {
   readonly index: number
@@ -10,13 +10,13 @@ export interface IndexedDigest {
 }
 
 export class DigestRing {
-  private readonly indexes = new Float64Array(digestsKept)
-  private readonly high = new Uint32Array(digestsKept)
-  private readonly low = new Uint32Array(digestsKept)
+  private readonly indexes = new Float64Array(digestsRetained)
+  private readonly high = new Uint32Array(digestsRetained)
+  private readonly low = new Uint32Array(digestsRetained)
   private newest = 0
 
   note(index: number, digest: { readonly high: number; readonly low: number }): void {
-    const slot = index % digestsKept
+    const slot = index % digestsRetained
     this.indexes[slot] = index
     this.high[slot] = digest.high
     this.low[slot] = digest.low
@@ -25,7 +25,7 @@ export class DigestRing {
 
   /** Undefined: the entry is too old, or not applied yet. */
   at(index: number): IndexedDigest | undefined {
-    const slot = index % digestsKept
+    const slot = index % digestsRetained
     if (index <= 0 || this.indexes[slot] !== index) return undefined
     return { index, high: this.high[slot] ?? 0, low: this.low[slot] ?? 0 }
   }

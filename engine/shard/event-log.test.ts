@@ -7,7 +7,7 @@ import { soloGroup as group } from '#engine/testing/solo-group'
 import { temporaryStore } from '#engine/testing/solo-shard'
 import type { MachineEvent } from '#machine'
 import type { StateStore } from '#storage'
-import { EventLog, type EventPosition, eventsKeptMs } from './event-log.ts'
+import { EventLog, type EventPosition, eventsRetainedMs } from './event-log.ts'
 
 const named = (key: string, atMs = 1_000): MachineEvent => ({
   type: 'TASK_CREATED',
@@ -79,7 +79,7 @@ test('a reader that was away too long learns that events are gone', async (t) =>
   await store.write(batch)
   log.flushed()
   assert.ok(log.reaches(beginning))
-  log.append(5, [named('h', 1_001 + eventsKeptMs)])
+  log.append(5, [named('h', 1_001 + eventsRetainedMs)])
   await flush(log, store, 5)
   assert.equal(await keysAfter(log, beginning), 'gh', 'the old rows are gone, the last two stay')
   assert.equal(log.reaches(beginning), false)

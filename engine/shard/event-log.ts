@@ -10,9 +10,9 @@ import { type MachineEvent, namesByCode, taskStates } from '#machine'
 import { keys, type StateBatch, type StateStore } from '#storage'
 
 /** Events that a shard retains at most; the next flush removes older ones. */
-export const eventsKeptMax = 100_000
+export const eventsRetainedMax = 100_000
 /** How long events are retained at most. */
-export const eventsKeptMs = 3_600_000
+export const eventsRetainedMs = 3_600_000
 
 export interface EventPosition {
   readonly index: number
@@ -21,7 +21,7 @@ export interface EventPosition {
 }
 
 /** Events about the cluster and its queues, which the metadata group logs. */
-export type DirectoryEventType = Exclude<LoggedEvent['type'], MachineEvent['type']>
+export type ClusterEventType = Exclude<LoggedEvent['type'], MachineEvent['type']>
 
 export interface LoggedEvent extends Omit<MachineEvent, 'type'> {
   readonly type: (typeof eventTypes)[number]
@@ -159,7 +159,7 @@ export class EventLog {
     // The row of this flush stays, whatever it holds.
     while (drop < this.rows.length - 1) {
       const row = this.rows[drop] as Row
-      if (this.retainedCount <= eventsKeptMax && row.atMs >= nowMs - eventsKeptMs) break
+      if (this.retainedCount <= eventsRetainedMax && row.atMs >= nowMs - eventsRetainedMs) break
       batch.del(keys.eventsKey(this.group, row))
       this.retainedCount -= row.count
       this.floor = row.index

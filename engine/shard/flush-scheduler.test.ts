@@ -4,10 +4,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { nextTurn } from '#engine/testing/solo-group'
-import { FlushTurns } from './flush-scheduler.ts'
+import { FlushScheduler } from './flush-scheduler.ts'
 
 test('one begins when the one before it has ended, in the order in which they came', async () => {
-  const turns = new FlushTurns()
+  const turns = new FlushScheduler()
   const seen: string[] = []
   const flush = async (name: string): Promise<void> => {
     await turns.begin()

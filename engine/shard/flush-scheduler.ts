@@ -2,7 +2,7 @@
 // time. Shards fill up at the same pace and so flush at the same moments. Encoding them
 // concurrently delayed the node's requests by up to 30 ms.
 
-export class FlushTurns {
+export class FlushScheduler {
   private isTaken = false
   private readonly waiting: (() => void)[] = []
 

@@ -3,7 +3,7 @@
 
 import { hash53 } from '#engine/kernel/hash'
 import { hasEnded, namespaceOf, type TaskRecord, type TaskState, terminalStates } from '#machine'
-import { connectionOf, searchedPart } from './query/spec-part.ts'
+import { connectionOf, searchedPart } from './spec-part.ts'
 
 type IndexedPart = Pick<TaskRecord, 'state' | 'definition'>
 

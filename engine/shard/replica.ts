@@ -26,7 +26,7 @@ import { DigestRing } from './digest-ring.ts'
 import { DueIndexLoader } from './due-index-loader.ts'
 import { EndedRuns } from './ended-runs.ts'
 import { EventLog } from './event-log.ts'
-import { FlushTurns } from './flush-scheduler.ts'
+import { FlushScheduler } from './flush-scheduler.ts'
 import { type NamespaceBytes, payloadBytesAfter } from './payload-bytes.ts'
 import { QueueRateTracker } from './queue-rates.ts'
 import { installStream, snapshotOf, stageStream } from './shard-snapshot.ts'
@@ -51,7 +51,7 @@ export interface ReplicaOptions {
   readonly bootstrap: Membership
   readonly onFatal: (error: unknown) => void
   /** Shared by all shards of the node. Absent: this is the only shard. */
-  readonly flushTurns?: FlushTurns
+  readonly flushScheduler?: FlushScheduler
 }
 
 export interface ApplyListener {
@@ -72,7 +72,7 @@ export class ShardReplica implements StateMachine {
   private readonly store: StateStore
   private readonly clock: Clock
   private readonly onFatal: (error: unknown) => void
-  private readonly flushTurns: FlushTurns
+  private readonly flushScheduler: FlushScheduler
   private current!: Machine
   private window!: DueIndexLoader
   private stored!: StoredMeta
@@ -99,7 +99,7 @@ export class ShardReplica implements StateMachine {
     this.clock = options.clock
     this.rates = new QueueRateTracker(options.clock.wallMs())
     this.onFatal = options.onFatal
-    this.flushTurns = options.flushTurns ?? new FlushTurns()
+    this.flushScheduler = options.flushScheduler ?? new FlushScheduler()
   }
 
   static async open(options: ReplicaOptions): Promise<ShardReplica> {
@@ -137,7 +137,7 @@ export class ShardReplica implements StateMachine {
     this.term = this.stored.shard.appliedTerm as Term
     await this.countPayloadBytes()
     this.current = createMachine({
-      facts: recordReader(this.store, this.group),
+      records: recordReader(this.store, this.group),
       meta: this.stored.shard,
     })
     for await (const page of this.store.scan(keys.leaseRange(this.group))) {
@@ -271,10 +271,10 @@ export class ShardReplica implements StateMachine {
   }
 
   private async flushNow(handle: GroupHandle, onDurable: () => void): Promise<void> {
-    const turn = this.flushTurns.begin()
+    const turn = this.flushScheduler.begin()
     if (turn !== undefined) await turn
     const machine = this.current
-    const flush = await this.encodeFlush(handle).finally(() => this.flushTurns.end())
+    const flush = await this.encodeFlush(handle).finally(() => this.flushScheduler.end())
     if (flush === undefined) return
     const { batch, stored, applied } = flush
     await this.store.write(batch)

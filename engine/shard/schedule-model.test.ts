@@ -191,14 +191,14 @@ class World {
     this.shell.restart()
     this.shell.machine.beginLoad(this.nowMs + 10 ** 9)
     this.shell.machine.addLoaded(
-      this.shell.facts.dueRows(0, this.nowMs + 10 ** 9).filter((row) => row.dueMs >= 0),
+      this.shell.records.dueRows(0, this.nowMs + 10 ** 9).filter((row) => row.dueMs >= 0),
     )
     this.shell.machine.endLoad()
   }
 
   tasks(): TaskRecord[] {
     this.shell.flushAll()
-    return this.shell.facts.tasks()
+    return this.shell.records.tasks()
   }
 }
 

@@ -16,25 +16,25 @@ import { soloGroup, soloNode } from './solo-group.ts'
 import { anyDefinition, type SoloShard, startSoloShard } from './solo-shard.ts'
 
 const unheld: LeaderSchedulerOptions['holds'] = {
-  placeOf: () => undefined,
+  pausedScopeOf: () => undefined,
   isHeld: () => false,
   nextEndMs: Number.POSITIVE_INFINITY,
 }
 const unlimited: LeaderSchedulerOptions['limits'] = {
   reset: () => {},
   begin: () => {},
-  placesOf: () => [],
-  hostPlaceOf: () => undefined,
+  scopesOf: () => [],
+  hostScopeOf: () => undefined,
   weightOf: () => 0,
   blockedAt: () => undefined,
   take: () => undefined,
   roomAt: () => Number.POSITIVE_INFINITY,
-  askHomes: () => Number.POSITIVE_INFINITY,
+  requestAllowances: () => Number.POSITIVE_INFINITY,
 }
 
 export interface SoloMatcher extends SoloShard {
-  readonly desk: WorkerMatcher
-  readonly duties: LeaderScheduler
+  readonly matcher: WorkerMatcher
+  readonly scheduler: LeaderScheduler
 }
 
 /** `room`: of the node's executor, which runs nothing to its end. */
@@ -45,8 +45,8 @@ export async function startSoloMatcher(
   const shard = await startSoloShard(t)
   const { clock, handle, replica, proposer, store } = shard
   const machine = (): typeof replica.machine => replica.machine
-  const pump = (): void => void setImmediate(() => duties.pump())
-  const desk = new WorkerMatcher({
+  const pump = (): void => void setImmediate(() => scheduler.pump())
+  const matcher = new WorkerMatcher({
     ...{ handle, machine, clock, holds: unheld, limits: unlimited, pump },
     random: () => 0,
     wakeAt: () => {},
@@ -68,14 +68,14 @@ export async function startSoloMatcher(
       free += count
     },
   }
-  const duties: LeaderScheduler = new LeaderScheduler({
+  const scheduler: LeaderScheduler = new LeaderScheduler({
     ...{
       handle,
       replica,
       proposer,
       session,
       clock,
-      work: desk,
+      work: matcher,
       holds: unheld,
       limits: unlimited,
     },
@@ -89,9 +89,9 @@ export async function startSoloMatcher(
     wakeAt: () => {},
   })
   replica.bind(handle, pump)
-  duties.lead(replica.appliedTerm)
-  const local = new LocalShard({ handle, replica, proposer, store, clock, work: desk })
-  return { ...shard, desk, duties, local }
+  scheduler.lead(replica.appliedTerm)
+  const local = new LocalShard({ handle, replica, proposer, store, clock, work: matcher })
+  return { ...shard, matcher, scheduler, local }
 }
 
 /** Creates a task for workers that is due now. */

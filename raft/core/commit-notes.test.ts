@@ -7,8 +7,8 @@ import { nodeId } from '#base/brand'
 import type { PeerMessage, RaftNode } from './index.ts'
 import { acknowledgement, finish, sent, start, vote } from './testing/test-node.ts'
 
-function lead(tellsCommits: boolean): RaftNode {
-  const node = start({ config: { tellsCommits, preVote: false } })
+function lead(announcesCommits: boolean): RaftNode {
+  const node = start({ config: { announcesCommits, preVote: false } })
   node.step({ type: 'Campaign' })
   finish(node)
   node.step(vote(2, node.term, { granted: true }))
@@ -28,12 +28,12 @@ function commits(messages: readonly PeerMessage[]): readonly number[] {
   return messages.flatMap((message) => ('commit' in message ? [message.commit] : []))
 }
 
-for (const tellsCommits of [true, false]) {
-  test(`a commit is told ${tellsCommits ? 'at once' : 'by the next heartbeat'}`, () => {
-    const node = lead(tellsCommits)
+for (const announcesCommits of [true, false]) {
+  test(`a commit is told ${announcesCommits ? 'at once' : 'by the next heartbeat'}`, () => {
+    const node = lead(announcesCommits)
     assert.ok(node.propose(new Uint8Array(1)).ok)
     finish(node)
-    assert.deepEqual(commits(acknowledge(node)), tellsCommits ? [2, 2] : [])
+    assert.deepEqual(commits(acknowledge(node)), announcesCommits ? [2, 2] : [])
     assert.equal(node.committed, 2)
     node.step({ type: 'Tick', nowMs: 0, isBeat: true })
     assert.deepEqual(commits(sent(finish(node))), [2, 2])

@@ -34,7 +34,7 @@ export interface RaftConfig {
    * True: a commit is announced at once, by an empty append if necessary. False: it rides on the
    * next append or heartbeat (paper 5.3), except for membership changes and a term's first entry.
    */
-  readonly tellsCommits: boolean
+  readonly announcesCommits: boolean
   /**
    * Length of the leader's read lease on the monotonic clock (lease.ts); 0: every read needs a
    * quorum. At most an election timeout, and equal on all replicas.
@@ -55,7 +55,7 @@ export const defaultRaftConfig: Omit<RaftConfig, 'self' | 'seed'> = {
   uncommittedBytesMax: 64 << 20,
   applyBytesMax: 4 << 20,
   pendingReadsMax: 10_000,
-  tellsCommits: true,
+  announcesCommits: true,
   leaseMs: 0,
   leaseDriftMs: 0,
 }

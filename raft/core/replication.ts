@@ -25,7 +25,7 @@ export function sendAppends(raft: RaftState, leadership: Leadership): void {
 }
 
 function needsAppend(raft: RaftState, { commitToAnnounce }: Leadership, peer: Progress): boolean {
-  const toAnnounce = raft.config.tellsCommits ? raft.log.committed : commitToAnnounce
+  const toAnnounce = raft.config.announcesCommits ? raft.log.committed : commitToAnnounce
   return peer.isSendable(raft.log, toAnnounce) && canReach(raft, peer)
 }
 

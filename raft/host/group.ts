@@ -10,7 +10,7 @@ import {
   type ReadOutcome,
   type Waiter,
 } from './pending.ts'
-import type { SleepNote, StateMachine } from './ports.ts'
+import type { SleepNotice, StateMachine } from './ports.ts'
 
 /** Messages of one group that wait for the next round; further ones are dropped. */
 export const mailboxMessagesMax = 4096
@@ -82,7 +82,7 @@ export class Group {
   /** Tick of the last sleep notice per node: the leader's on a follower, all on a leader. */
   readonly heard: Map<NodeId, number> = new Map()
   /** A sleep notice that this follower accepted and has yet to acknowledge. */
-  agreed: { readonly to: NodeId; readonly note: SleepNote } | undefined
+  agreed: { readonly to: NodeId; readonly note: SleepNotice } | undefined
 
   /** The host stopped or removed the group: no further round will run. */
   private closed = false

@@ -3,13 +3,13 @@
 
 import { type GroupId, type NodeId, nodeOf } from '#base/brand'
 import type { PeerMessage } from '#raft/core'
-import { type BeatMessage, beatMessagesMax, type SleepNote, type Transport } from './ports.ts'
+import { type BeatMessage, beatMessagesMax, type SleepNotice, type Transport } from './ports.ts'
 
 interface Gathered {
   count: number
   readonly messages: BeatMessage[]
-  readonly sleeps: SleepNote[]
-  readonly asleep: SleepNote[]
+  readonly sleeps: SleepNotice[]
+  readonly asleep: SleepNotice[]
 }
 
 export class Outgoing {
@@ -28,12 +28,12 @@ export class Outgoing {
   }
 
   /** Proposes sleep for a group that this node leads. */
-  sleep(to: NodeId, note: SleepNote): void {
+  sleep(to: NodeId, note: SleepNotice): void {
     this.gather(to).sleeps.push(note)
   }
 
   /** Acknowledges the sleep notice of a group that `to` leads. */
-  asleep(to: NodeId, note: SleepNote): void {
+  asleep(to: NodeId, note: SleepNotice): void {
     this.gather(to).asleep.push(note)
   }
 

@@ -137,7 +137,7 @@ export interface BeatMessage {
 }
 
 /** A sleep notice: the group is idle in this term, with its whole log committed up to `index`. */
-export interface SleepNote {
+export interface SleepNotice {
   readonly group: GroupId
   readonly term: Term
   readonly index: LogIndex
@@ -147,9 +147,9 @@ export interface SleepNote {
 export interface NodeBeat {
   readonly messages: readonly BeatMessage[]
   /** Groups that the sender leads and that may sleep (quiescence.ts). */
-  readonly sleeps: readonly SleepNote[]
+  readonly sleeps: readonly SleepNotice[]
   /** Groups that the receiver leads: notices that the sender accepted since its last beat. */
-  readonly asleep: readonly SleepNote[]
+  readonly asleep: readonly SleepNotice[]
 }
 
 /** May lose and reorder messages, and drops them when its queue is full. Raft recovers. */

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import type { LogIndex, NodeId, Term } from '#base/brand'
 import { createPrng } from '#base/prng'
-import type { NodeBeat, SleepNote } from './ports.ts'
+import type { NodeBeat, SleepNotice } from './ports.ts'
 import { group1 } from './testing/memory-ports.ts'
 import { pacedElectionTicks as electionTicks, PacedTrio } from './testing/paced-trio.ts'
 import { propose, read, type TrioNode } from './testing/trio.ts'
@@ -19,8 +19,8 @@ async function startTrio(t: TestContext, seed = 1): Promise<PacedTrio> {
 }
 
 const countsOf = (trio: PacedTrio): string => JSON.stringify([...trio.network.left])
-const sleepsOf = (note: SleepNote): NodeBeat => ({ messages: [], sleeps: [note], asleep: [] })
-const noteOf = ({ core }: TrioNode): SleepNote => ({
+const sleepsOf = (note: SleepNotice): NodeBeat => ({ messages: [], sleeps: [note], asleep: [] })
+const noteOf = ({ core }: TrioNode): SleepNotice => ({
   group: group1,
   term: core.term,
   index: core.lastIndex,
@@ -168,7 +168,7 @@ test('notes of another term, place or node put nobody to sleep (HOST-6)', async 
   const [follower, other] = trio.followers() as [TrioNode, TrioNode]
   const note = noteOf(leader)
   const wake = (): void => trio.network.handlers.get(follower.id)?.onUnreachable(leader.id)
-  const put = (from: NodeId, sent: SleepNote): boolean => {
+  const put = (from: NodeId, sent: SleepNotice): boolean => {
     wake()
     beat(trio, follower, from, sleepsOf(sent))
     return trio.isAsleep(follower)

@@ -22,13 +22,13 @@ import { type NodeId, nodeOf } from '#base/brand'
 import { members } from '#raft/core'
 import type { Group } from './group.ts'
 import type { Outgoing } from './outgoing.ts'
-import type { NodeBeat, SleepNote } from './ports.ts'
+import type { NodeBeat, SleepNotice } from './ports.ts'
 
 export interface QuiescenceOptions {
   readonly electionTicks: number
   readonly heartbeatTicks: number
   readonly outgoing: Outgoing
-  readonly groupOf: (note: SleepNote) => Group | undefined
+  readonly groupOf: (note: SleepNotice) => Group | undefined
   readonly wake: (group: Group) => void
 }
 
@@ -154,7 +154,7 @@ export class Quiescence {
     }
   }
 
-  private sleepUnder(group: Group, from: NodeId, note: SleepNote): void {
+  private sleepUnder(group: Group, from: NodeId, note: SleepNotice): void {
     const { core } = group
     if (core.role !== 'follower' || core.leader === 0 || nodeOf(core.leader) !== from) return
     if (core.term !== note.term || core.lastIndex !== note.index) return

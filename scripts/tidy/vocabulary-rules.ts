@@ -62,7 +62,18 @@ const patterns = terms.map(([refused, instead, where]) => {
  * Names that a release has published or stored cannot change. Each is matched as a whole word.
  * A plain word is exempted on its line instead, by the comment `released name`.
  */
-const releasedNames: readonly string[] = []
+const releasedNames: readonly string[] = [
+  'ResealSecrets(Request|Response)?',
+  'resealed_count',
+  'secrets:reseal',
+  'secret reseal',
+  'surplus_shards',
+  'surplusShards',
+  'latenessMs',
+  'facts.json',
+  'roll-call',
+  'clients: certified',
+]
 
 const released = new RegExp(`\\b(?:${releasedNames.join('|')})\\b`, 'g')
 

@@ -57,7 +57,7 @@ export const bans: readonly Ban[] = [
     name: 'reading the clock',
     why: 'reads real time; take a Clock (base/clock.ts)',
     places: everywhere,
-    allowed: /^(base\/clock\.ts|sdk\/clock\.ts|bench\/|test-cluster\/|cli\/|scripts\/|web\/)/,
+    allowed: /^(base\/clock\.ts|sdk\/base\/clock\.ts|bench\/|test-cluster\/|cli\/|scripts\/|web\/)/,
     inTests: true,
     found: readsClock,
   },

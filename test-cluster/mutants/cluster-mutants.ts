@@ -41,7 +41,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'drained-once-more',
-    rule: 'R29',
+    rule: 'PITFALL-29',
     file: 'engine/cluster/metadata/topology-commands.ts',
     find: 'if (drain !== undefined && !isNew) return',
     replace: 'if (drain === null) return',
@@ -50,7 +50,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'frames-unbounded-by-bytes',
-    rule: 'R28',
+    rule: 'PITFALL-28',
     file: 'engine/cluster/transport/peer-link.ts',
     find: 'return this.bytesInFlight === 0 || this.bytesInFlight + bytes <= bytesQueuedMax',
     replace: 'return true',
@@ -126,7 +126,7 @@ export const clusterMutants: readonly Mutant[] = [
     file: 'engine/cluster/metadata/replacer.ts',
     find: 'if (isHeard || !hasMajority(report)',
     replace: 'if (!hasMajority(report)',
-    harm: 'a node that only the leader of the directory can not hear loses its replicas',
+    harm: 'a node that only the metadata leader can not hear loses its replicas',
   },
   {
     id: 'cut-off-gives-away',
@@ -227,7 +227,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'read-without-index',
-    rule: 'R14',
+    rule: 'PITFALL-14',
     file: 'engine/scheduler/local-shard.ts',
     find: `    if (!request.stale) await this.readIndex(timeoutMs)
     if (request.wait`,
@@ -244,7 +244,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'lost-log-accepted',
-    rule: 'R13',
+    rule: 'PITFALL-13',
     file: 'engine/cluster/membership/restore-group.ts',
     find: 'if (lastInstall(store, group) !== durable.index) {',
     replace: 'if (durable.index < 0) {',
@@ -252,7 +252,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'lost-group-accepted',
-    rule: 'R13',
+    rule: 'PITFALL-13',
     file: 'engine/cluster/membership/restore-group.ts',
     find: 'throw new DataLossError(`the log holds nothing of group ${group}, which was here`)',
     replace: `return {
@@ -266,7 +266,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'lost-member-goes-on',
-    rule: 'R13',
+    rule: 'PITFALL-13',
     file: 'engine/cluster/membership/member-record.ts',
     find: `    return wanted > number
       ? { type: 'begin', number: wanted, afresh: true }`,

@@ -22,7 +22,7 @@ export const codecMutants: readonly Mutant[] = [
   },
   {
     id: 'state-codes-moved',
-    rule: 'R32',
+    rule: 'PITFALL-32',
     file: 'engine/shard/codec/definition-codec.ts',
     find: 'oneOf(countedStates,',
     replace: "oneOf(countedStates.with(1, 'RUNNING').with(2, 'CLAIMED'),",

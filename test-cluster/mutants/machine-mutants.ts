@@ -165,7 +165,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'map-order-reaches-state',
-    rule: 'R31',
+    rule: 'PITFALL-31',
     file: 'engine/machine/sessions.ts',
     find: `  if (state.sessions.earliestExpiryMs() > state.clockMs) return
   for (const id of sortedNumberKeys(state.sessions.byId)) {`,
@@ -175,7 +175,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'numbers-not-restored',
-    rule: 'R31',
+    rule: 'PITFALL-31',
     file: 'engine/machine/state.ts',
     find: 'nextNumber: meta.nextNumber,',
     replace: 'nextNumber: meta.nextNumber + 1,',

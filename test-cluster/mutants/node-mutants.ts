@@ -5,7 +5,7 @@ import type { Mutant } from './mutant.ts'
 export const nodeMutants: readonly Mutant[] = [
   {
     id: 'restored-index-not-raised',
-    rule: 'R30',
+    rule: 'PITFALL-30',
     file: 'engine/node/restore-backup.ts',
     find: 'index: (part.index + indexRaise) as LogIndex,',
     replace: 'index: part.index as LogIndex,',
@@ -14,7 +14,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'restored-term-not-raised',
-    rule: 'R30',
+    rule: 'PITFALL-30',
     file: 'engine/node/restore-backup.ts',
     find: 'term: (part.term + indexRaise) as Term,',
     replace: 'term: part.term as Term,',
@@ -52,13 +52,13 @@ export const nodeMutants: readonly Mutant[] = [
     id: 'attempts-by-own-clock',
     rule: 'CLOCK-3',
     file: 'engine/node/node.ts',
-    find: 'const { config, doors, connections, quorumBoundedClock: clock } = this',
-    replace: 'const { config, doors, connections, clock } = this',
+    find: 'const { config, environment, connections, quorumBoundedClock: clock } = this',
+    replace: 'const { config, environment, connections, clock } = this',
     harm: 'receivers refuse what a node with a wrong clock has signed',
     noticedBy: 'test-cluster/sim/simulation.test.ts',
   },
   {
-    id: 'duties-run-alone',
+    id: 'scheduler-runs-alone',
     rule: 'cost',
     file: 'engine/node/wakeup-scheduler.ts',
     find: 'this.nextMs - nowMs',
@@ -92,7 +92,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'scrub-once',
-    rule: 'R22',
+    rule: 'PITFALL-22',
     file: 'engine/node/scrub.ts',
     find: '        this.running = false\n',
     replace: '',
@@ -100,7 +100,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'scrub-tells-nobody',
-    rule: 'R22',
+    rule: 'PITFALL-22',
     file: 'engine/node/scrub.ts',
     find: 'if (!this.stopped) onDamage(error)',
     replace: 'if (this.stopped) onDamage(error)',
@@ -108,7 +108,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'log-waits-for-its-reader',
-    rule: 'R27',
+    rule: 'PITFALL-27',
     file: 'engine/node/log.ts',
     find: 'stdout.isFIFO() || stdout.isSocket()',
     replace: 'stdout.isSocket()',
@@ -117,7 +117,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'log-unbounded',
-    rule: 'R27',
+    rule: 'PITFALL-27',
     file: 'engine/node/log.ts',
     find: 'stream.writableLength + line.length > logBufferBytesMax',
     replace: 'stream.writableLength < 0',
@@ -125,7 +125,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'dropped-lines-untold',
-    rule: 'R27',
+    rule: 'PITFALL-27',
     file: 'engine/node/log.ts',
     find: 'if (lines > 0) this',
     replace: 'if (lines < 0) this',
@@ -141,7 +141,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'slow-disk-leads-on',
-    rule: 'R26',
+    rule: 'PITFALL-26',
     file: 'engine/node/leaderships.ts',
     find: 'if (this.isGivingWay && nowMs',
     replace: 'if (false && nowMs',
@@ -150,7 +150,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'hanging-write-unseen',
-    rule: 'R26',
+    rule: 'PITFALL-26',
     file: 'engine/node/disk-health.ts',
     find: 'underWayMs > this.slowWriteMs ? underWayMs : 0',
     replace: '0',
@@ -158,7 +158,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'slow-disk-never-rests',
-    rule: 'R26',
+    rule: 'PITFALL-26',
     file: 'engine/node/disk-health.ts',
     find: 'isRelapse ? Math.min(2 * this.restMs, restMsMax) : restMsMin',
     replace: 'restMsMin',
@@ -166,7 +166,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'gives-way-to-nobody-better',
-    rule: 'R26',
+    rule: 'PITFALL-26',
     file: 'engine/node/leaderships.ts',
     find: 'handOver(handle, mayLead)',
     replace: 'handOver(handle, (node) => node !== self)',
@@ -175,7 +175,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'target-far-behind',
-    rule: 'R29',
+    rule: 'PITFALL-29',
     file: 'engine/node/leaderships.ts',
     find: 'lastIndex - target.match > lagMax',
     replace: 'lastIndex - target.match < 0',
@@ -184,7 +184,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'slow-disk-untold',
-    rule: 'R26',
+    rule: 'PITFALL-26',
     file: 'engine/node/transport-wiring.ts',
     find: 'node.stopping || node.leaderships.isGivingWay',
     replace: 'node.stopping',
@@ -201,7 +201,7 @@ export const nodeMutants: readonly Mutant[] = [
     noticedBy: 'test-cluster/sim/failed-state.test.ts',
   },
   {
-    id: 'surplus-trusted-from-answer',
+    id: 'stolen-trusted-from-answer',
     rule: 'STEAL-3',
     file: 'engine/node/work-stealer.ts',
     find: 'session.renewed(askedAtMs)',

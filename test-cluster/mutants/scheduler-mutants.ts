@@ -66,7 +66,8 @@ export const schedulerMutants: readonly Mutant[] = [
     file: 'engine/scheduler/limits/start-conditions.ts',
     find: '      const waitList = condition.waitListFor(task, asOfMs)\n',
     replace:
-      '      const waitList = condition.waitListFor(task, asOfMs)\n      condition.acquire?.(task, asOfMs)\n',
+      '      const waitList = condition.waitListFor(task, asOfMs)\n' +
+      '      condition.acquire?.(task, asOfMs)\n',
     harm: 'a target that is full uses up the rate of its queue without a single start',
   },
   {
@@ -142,7 +143,7 @@ export const schedulerMutants: readonly Mutant[] = [
     file: 'engine/scheduler/schedules/schedule-steps.ts',
     find: 'return this.newest(windowFromMs, missedUntilMs, catchupRunsMax) ?? missedUntilMs',
     replace: 'return windowFromMs',
-    harm: 'after an outage more is caught up with than the schedule allows: a herd',
+    harm: 'after an outage more is caught up with than the schedule allows: a burst',
   },
   {
     id: 'stale-calendar',
@@ -159,7 +160,7 @@ export const schedulerMutants: readonly Mutant[] = [
     file: 'engine/scheduler/clock-jumps.ts',
     find: 'leastMs: Math.min(jumps.leastMs, leadMs) }',
     replace: 'leastMs: leadMs }',
-    harm: 'agreed time that leaps little by little ends the sessions of living executors',
+    harm: 'agreed time that jumps little by little ends the sessions of living executors',
   },
   {
     id: 'drift-spares-for-ever',
@@ -209,7 +210,7 @@ export const schedulerMutants: readonly Mutant[] = [
     file: 'engine/scheduler/clock-jumps.ts',
     find: 'const spares = lostMs > lossMaxMs',
     replace: 'const spares = false',
-    harm: 'what runs is given away when the agreed time leaps, and is sent under both leases',
+    harm: 'what runs is given away when the agreed time jumps, and is sent under both leases',
   },
   {
     id: 'cancelled-by-token-alone',
@@ -269,7 +270,7 @@ export const schedulerMutants: readonly Mutant[] = [
     harm: 'the executor takes more than it can do (Dapr 1.18.3)',
   },
   {
-    // Not at the place where the duties start what was granted: a task whose grant was refused has
+    // Not at the place where the leader starts what was granted: a task whose grant was refused has
     // no lease of this session that nothing runs under, so nothing would start there either.
     id: 'foreign-lease-started',
     rule: 'LEADER-2, S-06',
@@ -280,7 +281,7 @@ export const schedulerMutants: readonly Mutant[] = [
   },
   {
     id: 'acts-before-caught-up',
-    rule: 'R14',
+    rule: 'PITFALL-14',
     file: 'engine/scheduler/leader-scheduler.ts',
     find: 'return this.leading && this.o.replica.appliedTerm >= this.term',
     replace: 'return this.leading',
@@ -380,7 +381,7 @@ export const schedulerMutants: readonly Mutant[] = [
     noticedBy: 'engine/node/work-stealing.test.ts',
   },
   {
-    id: 'surplus-while-there-is-room',
+    id: 'stolen-while-there-is-room',
     rule: 'LEADER-8',
     file: 'engine/scheduler/work-stealing.ts',
     find: 'const ready = this.o.isFull() ? this.o.machine().readyCount : 0',

@@ -15,7 +15,7 @@ export const shardMutants: readonly Mutant[] = [
   {
     id: 'entries-do-not-grow',
     rule: 'cost',
-    file: 'engine/shard/proposer.ts',
+    file: 'engine/scheduler/proposer.ts',
     find: 'if (this.clientsInFlight > 0 && !full && !isLeaderCommand) return',
     replace: 'if (this.clientsInFlight > entriesInFlightMax && !full && !isLeaderCommand) return',
     harm: 'what comes while an entry is on its way does not share the next one',
@@ -35,7 +35,7 @@ export const shardMutants: readonly Mutant[] = [
   {
     id: 'news-to-old-nodes',
     rule: 'TOPOLOGY-17',
-    file: 'engine/shard/proposer.ts',
+    file: 'engine/scheduler/proposer.ts',
     find: 'this.allowsNewFields() ? commands : commands.map(downgrade)',
     replace: 'commands',
     harm: 'while a cluster is upgraded, replicas of two builds make different things of one entry',
@@ -84,7 +84,7 @@ export const shardMutants: readonly Mutant[] = [
   {
     id: 'answers-mixed-up',
     rule: 'HOST-3',
-    file: 'engine/shard/proposer.ts',
+    file: 'engine/scheduler/proposer.ts',
     find: 'batch.length === 1 ? outcomes : outcomes.slice(from, until)',
     replace: 'batch.length === 1 ? outcomes : outcomes.slice(0, until - from)',
     harm: 'a client gets the answer of another one',
@@ -92,16 +92,18 @@ export const shardMutants: readonly Mutant[] = [
   {
     id: 'late-call-proposed',
     rule: 'request ids',
-    file: 'engine/shard/proposer.ts',
+    file: 'engine/scheduler/proposer.ts',
     find: 'if (waiting.deadlineMs > this.clock.monotonicMs()) return true',
     replace: 'if (waiting.deadlineMs > 0) return true',
     harm: 'a call whose caller gave up happens all the same',
   },
   {
     id: 'queue-unbounded',
-    rule: 'R28',
-    file: 'engine/shard/proposer.ts',
-    find: 'if (!isLeaderCommand && (tooMany || this.queuedBytes + options.bytes > bytesQueuedMax)) {',
+    rule: 'PITFALL-28',
+    file: 'engine/scheduler/proposer.ts',
+    find:
+      'if (!isLeaderCommand && (tooMany ' +
+      '|| this.queuedBytes + options.bytes > bytesQueuedMax)) {',
     replace: 'if (!isLeaderCommand && options.bytes < 0) {',
     harm: 'a spike eats all memory',
   },
@@ -133,7 +135,7 @@ export const shardMutants: readonly Mutant[] = [
   },
   {
     id: 'applied-index-not-atomic',
-    rule: 'R24',
+    rule: 'PITFALL-24',
     file: 'engine/shard/state-rows.ts',
     find: `  batch.put(keys.metaKey(group), encodeMeta(stored))
 `,

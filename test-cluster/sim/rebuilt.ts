@@ -11,7 +11,7 @@ import type { VirtualMachine } from './virtual-machine.ts'
 export function handlesOf({ process }: VirtualMachine): Map<GroupId, GroupHandle> | undefined {
   const node = process?.node
   if (node?.isReady !== true) return undefined
-  const handles = new Map<GroupId, GroupHandle>([[metadataGroupId, node.part.handle]])
+  const handles = new Map<GroupId, GroupHandle>([[metadataGroupId, node.metadata.handle]])
   for (const [group, { local }] of node.shards.shards) handles.set(group, local.handle)
   return handles
 }

@@ -299,7 +299,7 @@ function countsOf(sim: Simulation): Record<string, number> {
 
 /** Attempts that nodes ran for other leaders, as far as these processes know. */
 function takenFromOthers(sim: Simulation): number {
-  const takers = sim.machines.map(({ process }) => process?.node?.shards.taker)
+  const takers = sim.machines.map(({ process }) => process?.node?.shards.stealer)
   return takers.reduce((sum, taker) => sum + (taker?.takenCount ?? 0), 0)
 }
 

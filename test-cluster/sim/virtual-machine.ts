@@ -258,7 +258,7 @@ export class VirtualProcess {
     this.enter(() => {
       openNode({
         config: sim.configOf(self),
-        doors: this.doors(),
+        environment: this.environment(),
         onEvent: (event) => this.told(event),
       }).then(
         (node) => {
@@ -284,7 +284,7 @@ export class VirtualProcess {
     }
   }
 
-  private doors(): NodeEnvironment {
+  private environment(): NodeEnvironment {
     const { machine, sim } = this
     const { prng, disk } = machine
     const clock = processClock(

@@ -220,9 +220,9 @@ export class VirtualPeers implements PeerNetwork {
     const sent = codec.requestDeserialize(codec.requestSerialize(request))
     const { self, incarnation } = this.o
     return this.ask(to, timeoutMs, async (peer) => {
-      const farewell =
+      const tombstone =
         peer.o.tombstoneFor(self, incarnation) ?? peer.o.tombstoneFor(sent.from as NodeId, 0)
-      if (farewell !== undefined) throw new Error(`node ${self} was ${farewell}`)
+      if (tombstone !== undefined) throw new Error(`node ${self} was ${tombstone}`)
       const answer = await peer.o.onCall(sent)
       return codec.responseDeserialize(codec.responseSerialize(answer))
     })
@@ -275,7 +275,7 @@ export class VirtualPeers implements PeerNetwork {
       (answer) => {
         if (this.isClosed) return
         if ('refusal' in answer) {
-          if (answer.farewell !== undefined) this.o.onTombstone(answer.farewell)
+          if (answer.tombstone !== undefined) this.o.onTombstone(answer.tombstone)
           return
         }
         this.o.onPong(node, answer, { sentMs, receivedMs: clock.monotonicMs() })
@@ -290,8 +290,8 @@ export class VirtualPeers implements PeerNetwork {
   private exchange(node: NodeId): Promise<ReturnType<VirtualPeers['pong']> | Refusal> {
     const { self, incarnation } = this.o
     return this.ask(node, pingTimeoutMs, async (peer) => {
-      const farewell = peer.o.tombstoneFor(self, incarnation)
-      if (farewell !== undefined) return { refusal: `it was ${farewell}`, farewell }
+      const tombstone = peer.o.tombstoneFor(self, incarnation)
+      if (tombstone !== undefined) return { refusal: `it was ${tombstone}`, tombstone }
       const refusal = await peer.o.admit(self, incarnation)
       return refusal === undefined ? peer.pong() : { refusal }
     })
@@ -306,7 +306,7 @@ export class VirtualPeers implements PeerNetwork {
       version,
       clockErrorMs: 0,
       draining: this.o.isDraining(),
-      surplusShards: this.o.surplus(),
+      surplusShards: this.o.backlogged(),
       sessionId,
       commandLevel,
     }

@@ -58,7 +58,7 @@ const methods: Methods<'AccessService', AccessContext> = {
     const { repeated } = await change(context, { call, requestId, method: 'CreateApiKey' }, () => [
       { kind: 'apiKey', key: made.id, expected: 'absent', value },
     ])
-    const record = context.door.table.get('apiKey', made.id)
+    const record = context.store.table.get('apiKey', made.id)
     if (record !== undefined) {
       const { nonce } = callers.stored(record)
       const { text } = repeated ? callers.make({ actor, requestId }, random, nonce) : made
@@ -78,7 +78,7 @@ const methods: Methods<'AccessService', AccessContext> = {
     await refresh(context, call)
     const { namespace } = request
     const caller = callerOf(call)
-    const keys = context.door.table.list('apiKey').filter((record) => {
+    const keys = context.store.table.list('apiKey').filter((record) => {
       const { grants } = context.callers.stored(record).shown
       const isInScope = namespace === '' || grants.some((grant) => grant.namespace === namespace)
       return isInScope && mayGive(caller, grants)
@@ -113,7 +113,7 @@ const methods: Methods<'AccessService', AccessContext> = {
     const requestId = validated((v) => checkRequestId(v, request.requestId))
     const { apiKeyId: id, allowMissing } = request
     await refresh(context, call)
-    const { table } = context.door
+    const { table } = context.store
     if (table.get('apiKey', id) === undefined && allowMissing) return {}
     await change(context, { call, requestId, method: 'DeleteApiKey' }, () => {
       read(context, id, call)
@@ -135,7 +135,7 @@ const methods: Methods<'AccessService', AccessContext> = {
     const caller = callerOf(call)
     if (grants.length > 0) assertMayGive(caller, grants)
     await change(context, { call, requestId, method: 'SetSubjectGrants' }, () => {
-      const record = context.door.table.get('subject', subject)
+      const record = context.store.table.get('subject', subject)
       const before = record === undefined ? [] : subjectCodec.decode(record.value).grants
       // Other admins' grants stay: a person may belong to several teams.
       const all = [...before.filter((grant) => !mayGive(caller, [grant])), ...grants]
@@ -152,7 +152,7 @@ const methods: Methods<'AccessService', AccessContext> = {
     const paging = validated((v) => checkPaging(v, request))
     await refresh(context, call)
     const caller = callerOf(call)
-    const all = context.door.table.list('subject').map(({ value }) => subjectCodec.decode(value))
+    const all = context.store.table.list('subject').map(({ value }) => subjectCodec.decode(value))
     const own = all.flatMap(({ subject, grants: given }) => {
       const grants = given.filter((grant) => mayGive(caller, [grant]))
       return grants.length === 0 ? [] : [{ subject, grants }]
@@ -187,7 +187,7 @@ function checkGrants({ view }: AccessContext, v: Violations, field: string, gran
 
 /** A key that the caller may not manage is reported as missing (ACCESS-3). */
 function read(context: AccessContext, id: string, call: CallContext): ResourceRecord {
-  const record = context.door.table.get('apiKey', id)
+  const record = context.store.table.get('apiKey', id)
   const isTheirs =
     record !== undefined && mayGive(callerOf(call), context.callers.stored(record).shown.grants)
   if (isTheirs) return record
@@ -226,4 +226,4 @@ function assertMayGive(caller: Caller, grants: readonly Grant[]): void {
 
 const notConfigured =
   'this cluster lets everybody do everything, and so has no keys: name a file in ' +
-  'access.rootKeyFile of all nodes (docs/security.md)'
+  'access.rootKeyFile of all nodes (docs/operate/access.md)'

@@ -34,13 +34,13 @@ const bearer = (key: string): Proof => ({ authorization: `Bearer ${key}` })
 
 /** Some methods that only say that they were called, behind a real guard. */
 function open() {
-  const door = new SoloTable()
+  const store = new SoloTable()
   const clock = new StandingClock()
   const { range: random } = createPrng(7)
-  const callers = new Callers(root, { door, clock })
+  const callers = new Callers(root, { store, clock })
   const refusals = new Refusals({ clock, warn: () => {} })
-  const guard = new Guard(callers, { door, clock, refusals })
-  const context = { door, view: new ResourceView(door), clock, random, callers }
+  const guard = new Guard(callers, { store, clock, refusals })
+  const context = { store, view: new ResourceView(store), clock, random, callers }
   const task = { taskId: 'a', payload: Buffer.from('secret'), result: { data: Buffer.from('x') } }
   const done: Handler = () => Promise.resolve({ task, tasks: [task] })
   const others = [
@@ -73,7 +73,7 @@ function open() {
     const request = { apiKey: { grants, ...fields }, requestId }
     return ask<MessageOutputs['CreateApiKeyResponse']>('AccessService/CreateApiKey', request, by)
   }
-  return { door, clock, ask, keyFor, context, guard }
+  return { store, clock, ask, keyFor, context, guard }
 }
 
 async function codeOf(promise: Promise<unknown>): Promise<string> {
@@ -157,7 +157,7 @@ test('viewers do not see payloads and results', async () => {
 })
 
 test('ACCESS-2: a key ends when it is revoked, or its time is over; only its hash is kept', async () => {
-  const { ask, keyFor, clock, door } = open()
+  const { ask, keyFor, clock, store } = open()
   const seconds = Math.floor(clock.wall / 1_000) + 60
   const grants = [{ namespace: 'default', role: viewer }]
   const [short, long] = [await keyFor(grants, { expireTime: { seconds } }), await keyFor(grants)]
@@ -168,12 +168,12 @@ test('ACCESS-2: a key ends when it is revoked, or its time is over; only its has
   const apiKeyId = long.apiKey?.apiKeyId ?? ''
   const { apiKey } = await ask<typeof long>('AccessService/GetApiKey', { apiKeyId })
   assert.ok(apiKey?.lastUsedTime, 'its use is on record')
-  const stored = door.table.list('apiKey').map(({ value }) => Buffer.from(value))
+  const stored = store.table.list('apiKey').map(({ value }) => Buffer.from(value))
   assert.equal(stored.length, 2)
   assert.ok(stored.every((value) => !value.includes(long.key.slice(24))))
   await ask('AccessService/DeleteApiKey', { apiKeyId })
   assert.equal(await works(long.key), 'UNAUTHENTICATED')
-  assert.equal(door.table.countOf('apiKeyUse'), 1)
+  assert.equal(store.table.countOf('apiKeyUse'), 1)
 })
 
 test('a retry returns the same key to the same caller, and to no other', async () => {
@@ -195,7 +195,7 @@ test('a key that was revoked does not come back, however often it is asked for',
   await ask('AccessService/DeleteApiKey', { apiKeyId: first.apiKey?.apiKeyId })
   // Until the request is forgotten.
   for (let i = 1; i <= resourceLimits.requestsRememberedMax; i += 1) {
-    await context.door.change({ changes: [], requestHash: i, atMs: 0 })
+    await context.store.change({ changes: [], requestHash: i, atMs: 0 })
   }
   const again = await keyFor(grants, { requestId: 'one' })
   assert.notEqual(again.key, first.key)
@@ -208,7 +208,7 @@ test('ACCESS-3: nobody gives, sees or changes more than it may do itself', async
   const { ask, keyFor, context } = open()
   const value = apiCodec('Namespace').encode({ namespace: 'shop' })
   const change = { kind: 'namespace', key: 'shop', expected: 'absent', value } as const
-  await context.door.change({ changes: [change], requestHash: 0, atMs: 0 })
+  await context.store.change({ changes: [change], requestHash: 0, atMs: 0 })
   const ofShop = [{ namespace: 'shop', role: admin }]
   const { key } = await keyFor(ofShop)
   const by = bearer(key)
@@ -248,7 +248,7 @@ test('ACCESS-3: a person in two teams has what both admins gave, and each sees i
   const { ask, keyFor, context } = open()
   const value = apiCodec('Namespace').encode({ namespace: 'shop' })
   const change = { kind: 'namespace', key: 'shop', expected: 'absent', value } as const
-  await context.door.change({ changes: [change], requestHash: 0, atMs: 0 })
+  await context.store.change({ changes: [change], requestHash: 0, atMs: 0 })
   const teamOf = async (namespace: string) => {
     const { key } = await keyFor([{ namespace, role: admin }])
     const give = (role?: Role) => {
@@ -316,7 +316,7 @@ test('an admin can not raise its own quotas, nor end what operators began', asyn
     const request = { ...asked, kind: operation.kind, namespace }
     const value = encodeOperation({ operation, request, phase: 'change', cursor: '' })
     const change = { kind: 'operation', key: kind, expected: 'absent', value } as const
-    await context.door.change({ changes: [change], requestHash: 0, atMs: 0 })
+    await context.store.change({ changes: [change], requestHash: 0, atMs: 0 })
     return kind
   }
   const cancel = (operationId: string) => by('OperationService/CancelOperation', { operationId })
@@ -329,13 +329,13 @@ test('an admin can not raise its own quotas, nor end what operators began', asyn
 })
 
 test('what was given in a namespace goes with it', async () => {
-  const { keyFor, context, door } = open()
+  const { keyFor, context, store } = open()
   const grants = [{ namespace: 'default', role: admin }]
   const { apiKey } = await keyFor([...grants, { namespace: '', role: viewer }])
-  await context.door.change({
-    ...{ changes: grantRemovals(door.table, 'default'), requestHash: 0, atMs: 0 },
+  await context.store.change({
+    ...{ changes: grantRemovals(store.table, 'default'), requestHash: 0, atMs: 0 },
   })
-  const record = door.table.get('apiKey', apiKey?.apiKeyId ?? '')
+  const record = store.table.get('apiKey', apiKey?.apiKeyId ?? '')
   const left = decodeKey(record?.value ?? new Uint8Array(0)).shown.grants
   assert.deepEqual(left, [{ namespace: '', role: viewer }])
 })

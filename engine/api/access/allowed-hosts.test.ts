@@ -24,7 +24,7 @@ const attemptTo = (url: string, namespace: string): WebhookAttempt => ({
 })
 
 test('ACCESS-5: a webhook goes to hosts that its namespace allows, and to no other', async () => {
-  const door = new SoloTable()
+  const store = new SoloTable()
   const sent: string[] = []
   const all: Executor = {
     ...{ inFlight: 0, room: 1, stop: () => Promise.resolve() },
@@ -34,12 +34,12 @@ test('ACCESS-5: a webhook goes to hosts that its namespace allows, and to no oth
       return { cut: () => {} }
     },
   }
-  const executor = withinAllowedHosts(all, { resources: () => door, clock: systemClock })
+  const executor = withinAllowedHosts(all, { resources: () => store, clock: systemClock })
   const allow = async (allowedHosts: string[]): Promise<void> => {
     const value = apiCodec('Namespace').encode({ namespace: 'shop', allowedHosts })
-    const expected = door.table.get('namespace', 'shop')?.version ?? 'absent'
+    const expected = store.table.get('namespace', 'shop')?.version ?? 'absent'
     const change = { kind: 'namespace', key: 'shop', expected, value } as const
-    await door.change({ changes: [change], requestHash: 0, atMs: 0 })
+    await store.change({ changes: [change], requestHash: 0, atMs: 0 })
   }
   const send = (url: string, namespace = 'shop') =>
     new Promise<AttemptReport>((done) => executor.start(attemptTo(url, namespace), done))

@@ -31,7 +31,7 @@ export interface MadeKey {
   readonly nonce: Uint8Array
 }
 
-interface CallersContext extends Pick<ResourceContext, 'door' | 'clock'> {
+interface CallersContext extends Pick<ResourceContext, 'store' | 'clock'> {
   /** Absent: JWTs are not accepted. */
   readonly tokens?: Tokens | undefined
 }
@@ -82,7 +82,7 @@ export class Callers {
   }
 
   #ofSubject(subject: string): Caller {
-    const record = this.#o.door.table.get('subject', subject)
+    const record = this.#o.store.table.get('subject', subject)
     const grants = record === undefined ? [] : subjectCodec.decode(record.value).grants
     return { actor: `user/${subject}`, grants }
   }
@@ -91,7 +91,7 @@ export class Callers {
     const hash = hashOf(text)
     if (timingSafeEqual(hash, this.#root)) return { actor: 'key/root', grants: everything() }
     const [, id = ''] = keyForm.exec(text) ?? []
-    const record = this.#o.door.table.get('apiKey', id)
+    const record = this.#o.store.table.get('apiKey', id)
     const key = record === undefined ? undefined : this.stored(record)
     if (key === undefined || !timingSafeEqual(hash, key.hash)) {
       throw unauthenticated('this API key is not known, or was revoked')
@@ -147,7 +147,7 @@ export class Callers {
 
   /** Roughly when the key was last used; 0 if never. */
   usedMs(id: string): number {
-    return this.#o.door.table.get('apiKeyUse', id)?.updatedMs ?? 0
+    return this.#o.store.table.get('apiKeyUse', id)?.updatedMs ?? 0
   }
 }
 

@@ -28,7 +28,7 @@ interface Need {
   readonly role: Role | undefined
   readonly namespace: string | undefined
 }
-type GuardContext = Pick<ResourceContext, 'door' | 'clock'> & { readonly refusals: Refusals }
+type GuardContext = Pick<ResourceContext, 'store' | 'clock'> & { readonly refusals: Refusals }
 
 export class Guard {
   readonly callers: Callers
@@ -163,8 +163,8 @@ export class Guard {
 
   /** An operation that was started at another node may not be applied here yet. */
   async #operation(id: string, call: CallContext): Promise<OperationRequest> {
-    const read = () => this.#o.door.table.get('operation', id)
-    if (read() === undefined) await this.#o.door.refresh(call.timeoutMs)
+    const read = () => this.#o.store.table.get('operation', id)
+    if (read() === undefined) await this.#o.store.refresh(call.timeoutMs)
     const record = read()
     if (record === undefined) throw notFound('operation', id)
     return decodeOperation(record.value).request

@@ -11,7 +11,7 @@ const asked: string[] = []
 function open(...names: readonly string[]): OwnNames {
   return new OwnNames({
     names: ['10.0.0.1', 'node-1.Example.com', ...names],
-    isCertified: (name) => name === 'in-certificate.example.com',
+    isInCertificate: (name) => name === 'in-certificate.example.com',
     reverse: async (address) => {
       asked.push(address)
       if (address !== '10.0.0.1') throw new Error('ENOTFOUND')

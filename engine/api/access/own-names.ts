@@ -18,7 +18,7 @@ export interface OwnNamesOptions {
   /** The configured node addresses and `admin.names`; "*" allows any name. */
   readonly names: readonly string[]
   /** Whether the certificate of this node has the name. */
-  readonly isCertified: (name: string) => boolean
+  readonly isInCertificate: (name: string) => boolean
   /** Reverse DNS lookup; rejects if the address has no name. */
   readonly reverse: (address: string) => Promise<readonly string[]>
   readonly monotonicMs: () => number
@@ -47,7 +47,7 @@ export class OwnNames {
     if (this.#isOwn(name) || (await this.#namesOf(localAddress)).includes(name)) return undefined
     return (
       `this node does not know itself as ${name}: if the name is yours, add it to admin.names in ` +
-      'the configuration of the nodes, or use their address (docs/security.md)'
+      'the configuration of the nodes, or use their address (docs/operate/access.md)'
     )
   }
 
@@ -55,7 +55,9 @@ export class OwnNames {
     // A name without a dot is local, and an IP address cannot be rebound.
     if (name === '' || !name.includes('.') || isIP(name) !== 0) return true
     if (this.#names.has('*') || this.#names.has(name)) return true
-    return privateDomains.some((domain) => name.endsWith(`.${domain}`)) || this.#o.isCertified(name)
+    return (
+      privateDomains.some((domain) => name.endsWith(`.${domain}`)) || this.#o.isInCertificate(name)
+    )
   }
 
   /** Reverse DNS is trusted: only the owner of a network can name its addresses. */

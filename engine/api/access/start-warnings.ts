@@ -14,7 +14,7 @@ export function startWarnings({ access, secrets, tls, node, cluster }: NodeConfi
   const isReached = own !== undefined && !(isLoopback(own.client) && isLoopback(own.admin))
   const warnings: StartWarning[] = []
   if (access === undefined && isReached) {
-    const why = 'there is no section "access" (docs/security.md)'
+    const why = 'there is no section "access" (docs/operate/access.md)'
     warnings.push({ message: 'whoever reaches a port of this node may do everything', why })
   }
   const files = [access?.rootKeyFile, secrets.keyFile, ...secrets.oldKeyFiles, tls?.keyFile]

@@ -36,7 +36,7 @@ async function provider() {
   const warnings: string[] = []
   const warn = (message: string): void => void warnings.push(message)
   const tokens = new Tokens(rules, { clock, readFile, warn })
-  const callers = new Callers('r'.repeat(32), { door: new SoloTable(), clock, tokens })
+  const callers = new Callers('r'.repeat(32), { store: new SoloTable(), clock, tokens })
   const who = async (token: string): Promise<string> => {
     try {
       return callers.callerOf(await callers.settle({ authorization: `Bearer ${token}` })).actor
@@ -106,16 +106,16 @@ test('a key newer than the loaded key file is accepted at once', async () => {
 
 test('a provider outage keeps verified tokens valid, and is not blamed on callers', async (t) => {
   const { clock, keys, sign } = await provider()
-  const door = createServer((_, answer) => void answer.end(JSON.stringify({ keys })))
-  await once(door.listen(0, '127.0.0.1'), 'listening')
-  const keysUrl = `http://127.0.0.1:${(door.address() as AddressInfo).port}/keys.json`
+  const store = createServer((_, answer) => void answer.end(JSON.stringify({ keys })))
+  await once(store.listen(0, '127.0.0.1'), 'listening')
+  const keysUrl = `http://127.0.0.1:${(store.address() as AddressInfo).port}/keys.json`
   const { keysFile: _, ...byUrl } = { ...rules, keysUrl }
   const tokens = new Tokens(byUrl, { clock, readFile: () => '', warn: () => {} })
   const later = { exp: Math.floor(clock.wall / 1_000) + 86_400 }
   const [known, fresh] = [await sign(later), await sign({ ...later, jti: 'another' })]
   assert.equal((await tokens.subjectOf(known)).subject, 'alice')
-  door.closeAllConnections()
-  await once(door.close(), 'close')
+  store.closeAllConnections()
+  await once(store.close(), 'close')
   // The keys that were fetched count for ten minutes.
   t.mock.timers.enable({ apis: ['Date'], now: systemClock.wallMs() + 11 * 60_000 })
   clock.monotonic += 11 * 60_000

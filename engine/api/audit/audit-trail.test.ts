@@ -112,7 +112,7 @@ test('what is secret of a credential is not written down, whatever its kind', as
 })
 
 test('an audit record belongs to the namespace that the change concerns', async () => {
-  const door = new SoloTable()
+  const store = new SoloTable()
   const grants = [{ namespace: 'shop', role: 'ROLE_EDITOR' as const }]
   const shown = apiCodec('ApiKey').decode(apiCodec('ApiKey').encode({ apiKeyId: 'k', grants }))
   const nothing = new Uint8Array(0)
@@ -126,10 +126,10 @@ test('an audit record belongs to the namespace that the change concerns', async 
   const changes = (['apiKey', 'operation'] as const).map(
     (kind) => ({ kind, key: 'k', expected: 'absent', value: values[kind] }) as const,
   )
-  await door.change({ changes, requestHash: 0, atMs: 0 })
+  await store.change({ changes, requestHash: 0, atMs: 0 })
   const remove: Handler = async () => {
     const gone = { kind: 'apiKey', key: 'k', expected: 'any', value: undefined } as const
-    return door.change({ changes: [gone], requestHash: 0, atMs: 0 })
+    return store.change({ changes: [gone], requestHash: 0, atMs: 0 })
   }
   const both = [...grants, { namespace: 'other', role: 'ROLE_EDITOR' as const }]
   const places: readonly (readonly [path: string, request: object, namespace: string])[] = [
@@ -146,7 +146,7 @@ test('an audit record belongs to the namespace that the change concerns', async 
   ]
   for (const [path, request, namespace] of places) {
     const handler = path.endsWith('/DeleteApiKey') ? remove : done
-    const [record] = await recordsOf(path, request, handler, door.table)
+    const [record] = await recordsOf(path, request, handler, store.table)
     assert.equal(record?.namespace, namespace, path)
   }
 })

@@ -30,8 +30,8 @@ type Serve = (request: IncomingMessage, response: ServerResponse) => unknown
 
 class Fixture {
   readonly clock = new StandingClock()
-  readonly door = new SoloTable()
-  readonly view = new ResourceView(this.door)
+  readonly store = new SoloTable()
+  readonly view = new ResourceView(this.store)
   readonly warnings: string[] = []
   /** What each request asked to be compared with. */
   readonly asked: string[] = []
@@ -55,9 +55,9 @@ class Fixture {
   private constructor(t: TestContext, url: string) {
     this.t = t
     this.url = url
-    const { clock, door, view } = this
+    const { clock, store, view } = this
     const users = async (): Promise<string[]> => []
-    const context = { clock, door, view, random: () => 0, users }
+    const context = { clock, store, view, random: () => 0, users }
     this.service = bindMethods(calendarMethods, { ...context, awaitsFiles: true })
     this.leader = this.newLeader()
   }
@@ -68,12 +68,12 @@ class Fixture {
   }
 
   private newLeader(): CalendarFollower {
-    const { clock, door, view, warnings } = this
+    const { clock, store, view, warnings } = this
     const downloads = new IcalDownloads({ clock, view, allowNetworks: ['127.0.0.1/32'] })
     const warn = (_: string, { error }: { readonly error?: unknown }): void => {
       warnings.push(String(error))
     }
-    const leader = new CalendarFollower({ clock, door, view, downloads, warn, leads: () => true })
+    const leader = new CalendarFollower({ clock, store, view, downloads, warn, leads: () => true })
     this.t.after(() => leader.stop())
     return leader
   }
@@ -196,7 +196,7 @@ test('a server that is down, and a host that the namespace does not allow', asyn
   assert.match(follower.calendar.lastError, /refused the connection/)
   const value = apiCodec('Namespace').encode({ namespace: 'default', allowedHosts: ['a.example'] })
   const change = { kind: 'namespace', key: 'default', expected: 'absent', value } as const
-  await follower.door.change({ changes: [change], requestHash: 0, atMs: 1 })
+  await follower.store.change({ changes: [change], requestHash: 0, atMs: 1 })
   await follower.update({ icsUrl: follower.url }, 'ics_url')
   assert.match(follower.calendar.lastError, /127\.0\.0\.1 is not allowed/)
   assert.equal(follower.asked.length, 0)

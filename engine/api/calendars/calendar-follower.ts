@@ -35,7 +35,7 @@ export const calendarFollowerLimits = {
 } as const
 
 export interface CalendarFollowerOptions extends LeaderJobContext {
-  readonly door: ResourceStore
+  readonly store: ResourceStore
   readonly downloads: Pick<IcalDownloads, 'read' | 'stop'>
 }
 

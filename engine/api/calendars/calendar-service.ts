@@ -54,8 +54,8 @@ const calendars: EditableType<Calendar, CalendarContext> = {
   encode: (name, next) => calendarChange(name, 'any', next).value,
 
   /** An older node would turn the downloaded days into the user's own. */
-  admit({ door }, _, { icsUrl }) {
-    if (icsUrl !== '') door.assertKnown?.('ics_url')
+  admit({ store }, _, { icsUrl }) {
+    if (icsUrl !== '') store.assertKnown?.('ics_url')
   },
 
   /** Without their calendar, schedules would run on its days and could not be updated. */

@@ -88,10 +88,10 @@ describe('days of an iCalendar file', () => {
 })
 
 test('a calendar is made and replaced from a file', async () => {
-  const door = new SoloTable()
+  const store = new SoloTable()
   const clock = new StandingClock()
   const random = (): number => 1
-  const context = { door, view: new ResourceView(door), clock, random, users: async () => [] }
+  const context = { store, view: new ResourceView(store), clock, random, users: async () => [] }
   const calendars = bindMethods(calendarMethods, context)
   const call = { timeoutMs: 1_000 }
   const codec = apiCodec('CreateCalendarRequest')

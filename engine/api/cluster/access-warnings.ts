@@ -10,7 +10,7 @@ export interface NodeAccess {
   readonly rootKeyId: string | undefined
 }
 
-const byHand = 'docs/security.md says how to change it'
+const byHand = 'docs/operate/access.md says how to change it'
 
 export function accessWarnings(nodes: readonly NodeAccess[]): string[] {
   const open = nodes.filter(({ rootKeyId }) => rootKeyId === '')

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { NodeId } from '#base/brand'
-import { activityLimits, placeOf } from '#engine/shard/activity'
+import { activityLimits, stepOf } from '#engine/shard/activity'
 import { QueueRateTracker } from '#engine/shard/queue-rates'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import type { MachineEvent, TaskRecord } from '#machine'
@@ -85,5 +85,5 @@ test('an hour is kept, and what is older is forgotten', async () => {
   const sums = new Map<number, Uint32Array>()
   rates.activity.addTo(sums, 0)
   assert.equal(sums.size, stepsMax)
-  assert.equal(Math.min(...sums.keys()), placeOf(startMs) + 50)
+  assert.equal(Math.min(...sums.keys()), stepOf(startMs) + 50)
 })

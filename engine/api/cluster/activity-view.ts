@@ -8,17 +8,17 @@ import {
   activityLimits,
   addCounts,
   emptyCounts,
-  placeOf,
+  stepOf,
 } from '#engine/shard/activity'
 import { quantileMs } from '#engine/shard/dispatch-delay'
 import type { ApiNode } from './api-node.ts'
 import { collectReports, type NodeReports } from './cluster-view.ts'
 
 export async function activityOf(node: ApiNode, sinceMs: number): Promise<object> {
-  const now = placeOf(node.clock.wallMs())
-  const earliest = Math.max(placeOf(sinceMs), now - activityLimits.stepsMax + 1)
+  const now = stepOf(node.clock.wallMs())
+  const earliest = Math.max(stepOf(sinceMs), now - activityLimits.stepsMax + 1)
   const known = bestReplicas(await collectReports(node), earliest * activityLimits.stepMs)
-  const from = Math.min(now, placeOf(known.sinceMs))
+  const from = Math.min(now, stepOf(known.sinceMs))
   const answers = await Promise.all(
     [...known.byNode].map(([id, groups]) => node.cluster.tryCall(id, 'activity', { groups, from })),
   )

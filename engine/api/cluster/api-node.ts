@@ -28,11 +28,11 @@ export interface ApiNode {
   readonly clock: Clock
   readonly quorumBoundedClock: Clock
   readonly clocks: ClockQuorum
-  readonly doors: { readonly random: RandomInt; readKeyFile(path: string): string }
+  readonly environment: { readonly random: RandomInt; readKeyFile(path: string): string }
   readonly router: Router
   readonly cluster: NodeCalls
   readonly peers: PeerRegistry
-  readonly part: MetadataGroup
+  readonly metadata: MetadataGroup
   readonly resources: MetadataClient
   readonly topology: Topology
   readonly shards: { readonly shards: ReadonlyMap<GroupId, { readonly local: LocalShard }> }

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { clockLagMs } from '#engine/cluster/node-status'
+import { clockLagMs } from '#engine/cluster/metadata/node-status'
 
 const counts = { live: 1, ready: 0, leases: 0 }
 

@@ -2,7 +2,13 @@
 // about its group and a node about itself; heartbeats fill in the rest.
 
 import { type GroupId, memberId, type NodeId } from '#base/brand'
-import { isStillChanging } from '#engine/cluster/group-status'
+import { isStillChanging } from '#engine/cluster/metadata/group-status'
+import {
+  clockLagMs,
+  type GroupReport,
+  type MemberReport,
+  type NodeReport,
+} from '#engine/cluster/metadata/node-status'
 import {
   type ClusterNode,
   drainOf,
@@ -12,12 +18,6 @@ import {
   type Topology,
   wantedIn,
 } from '#engine/cluster/metadata/topology'
-import {
-  clockLagMs,
-  type GroupReport,
-  type MemberFacts,
-  type NodeReport,
-} from '#engine/cluster/node-status'
 import { version } from '#engine/kernel/version'
 import { invalid } from '#engine/kernel/violations'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
@@ -172,7 +172,7 @@ function shardView(node: ApiNode, reports: NodeReports, group: GroupId): ShardVi
     wellPlaced: isWellPlaced(state, group),
     membershipChanging: isStillChanging(
       best,
-      ofGroup.map((each) => ({ id: each.id, facts: each })),
+      ofGroup.map((each) => ({ id: each.id, report: each })),
     ),
     replicas,
     ...tasksOf(node, best),
@@ -202,7 +202,7 @@ function replicaViews(
   const heard = new Map(reports.get(leader)?.heard)
   const state = node.topology
   const wanted = wantedIn(state, group)
-  const members = new Map<number, MemberFacts>()
+  const members = new Map<number, MemberReport>()
   for (const member of best?.members ?? []) {
     const isCurrent = member.number === numberIn(state, group, member.node)
     if (isCurrent || !members.has(member.node)) members.set(member.node, member)
@@ -231,7 +231,7 @@ function replicaViews(
 }
 
 /** A desired member that does not vote yet is shown as a learner. */
-function roleOf(leads: boolean, member: MemberFacts | undefined): string {
+function roleOf(leads: boolean, member: MemberReport | undefined): string {
   if (leads) return 'REPLICA_ROLE_LEADER'
   return member?.votes === true ? 'REPLICA_ROLE_FOLLOWER' : 'REPLICA_ROLE_LEARNER'
 }

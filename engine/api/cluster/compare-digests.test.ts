@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { GroupId } from '#base/brand'
 import type { DigestAnswer } from '#engine/cluster/node-calls'
-import { DigestRing, digestsKept, type IndexedDigest } from '#engine/shard/digest-ring'
+import { DigestRing, digestsRetained, type IndexedDigest } from '#engine/shard/digest-ring'
 import type { ReplicaView } from './cluster-view.ts'
 import { commonIndex, compareDigests } from './compare-digests.ts'
 
@@ -70,7 +70,7 @@ test('silent replicas are left out; a single replica proves nothing', async () =
 test('a ring remembers the last entries, each under its own index', () => {
   const ring = new DigestRing()
   assert.equal(ring.latest, undefined)
-  const last = digestsKept + 10
+  const last = digestsRetained + 10
   for (let index = 1; index <= last; index += 1) ring.note(index, { high: 1, low: index })
   assert.deepEqual(ring.latest, { index: last, high: 1, low: last })
   assert.equal(ring.at(10), undefined)

@@ -1,5 +1,5 @@
 // Consistency check of a shard: compares its replicas' digests at an index that all have applied. A
-// replica that differs is damaged; docs/operations.md describes the repair.
+// replica that differs is damaged; docs/operate/recovery.md describes the repair.
 
 import type { DigestAnswer } from '#engine/cluster/node-calls'
 import { type ApiNode, unfit } from './api-node.ts'

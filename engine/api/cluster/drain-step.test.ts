@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Clock, systemClock } from '#base/clock'
+import type { NodeReport } from '#engine/cluster/metadata/node-status'
 import { emptyTopology } from '#engine/cluster/metadata/topology'
-import type { NodeReport } from '#engine/cluster/node-status'
 import { drainNodeStep } from './drain-step.ts'
 
 /** It does not wait. */

@@ -4,7 +4,7 @@
 // (cluster/membership/membership-driver.ts).
 
 import type { NodeId } from '#base/brand'
-import { isAsWanted, reportedGroupStatus } from '#engine/cluster/group-status'
+import { isAsWanted, reportedGroupStatus } from '#engine/cluster/metadata/group-status'
 import {
   moved,
   nextCorrection,

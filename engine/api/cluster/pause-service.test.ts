@@ -18,9 +18,9 @@ const nodes = [1, 2, 3, 4].map((id) => ({ id, ...node }))
 const invitations = [{ node: 4, secretHash: '', untilMs: 1 }]
 
 function start() {
-  const door = new SoloTable()
+  const store = new SoloTable()
   const clock = new StandingClock()
-  const resources = { door, view: new ResourceView(door), clock, random: createPrng(1).range }
+  const resources = { store, view: new ResourceView(store), clock, random: createPrng(1).range }
   const asked: number[] = []
   const deaf = new Set<number>()
   const context = {
@@ -47,8 +47,8 @@ function start() {
   }
   const resume = async (requestId = ''): Promise<unknown> =>
     await handlers['ClusterService/ResumeCluster']?.({ requestId } as never, call)
-  const inForce = () => clusterPauseInForce(door.table, clock.wallMs())
-  return { door, clock, asked, deaf, pause, resume, inForce }
+  const inForce = () => clusterPauseInForce(store.table, clock.wallMs())
+  return { store, clock, asked, deaf, pause, resume, inForce }
 }
 
 test('every node is asked twice; nodes that are down or do not confirm the pause are named', async () => {
@@ -60,9 +60,9 @@ test('every node is asked twice; nodes that are down or do not confirm the pause
 })
 
 test('the newest pause counts, a repeated request changes nothing', async () => {
-  const { clock, door, pause, resume, inForce } = start()
+  const { clock, store, pause, resume, inForce } = start()
   await resume()
-  assert.equal(door.table.generation, 1, 'there was nothing to resume')
+  assert.equal(store.table.generation, 1, 'there was nothing to resume')
   await pause({ reason: 'first', requestId: 'a' })
   await pause({ reason: 'second', requestId: 'b' })
   await pause({ reason: 'first', requestId: 'a' })
@@ -81,14 +81,14 @@ test('the newest pause counts, a repeated request changes nothing', async () => 
 })
 
 test('what is wrong is named with its field, a lost majority with what to do', async () => {
-  const { door, pause, inForce } = start()
+  const { store, pause, inForce } = start()
   const reason = 'x'.repeat(257)
   await assert.rejects(pause({ reason, until: { seconds: '1', nanos: 0 } }), (error: Error) => {
     assert.ok(error instanceof SchedulerError)
     assert.deepEqual(error.violations.map(({ field }) => field).sort(), ['reason', 'until'])
     return true
   })
-  door.refresh = () => Promise.reject(new SchedulerError('NO_LEADER', 'none'))
+  store.refresh = () => Promise.reject(new SchedulerError('NO_LEADER', 'none'))
   await assert.rejects(pause({}), /can not be paused now: .* has no leader with a majority; bring/)
   assert.equal(inForce(), null)
 })

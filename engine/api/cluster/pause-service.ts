@@ -38,7 +38,7 @@ export const pauseMethods: Methods<'ClusterService', ResourceContext & { node: P
     validated((v) => checkRequestId(v, requestId))
     await put(context, { call, requestId, method: 'ResumeCluster' }, () => {
       const resumedMs = context.clock.wallMs()
-      const pause = clusterPauseInForce(context.door.table, resumedMs)
+      const pause = clusterPauseInForce(context.store.table, resumedMs)
       return pause && { pause, resumedMs }
     })
     return {}
@@ -50,7 +50,7 @@ async function put(context: ResourceContext, write: WriteCall, next: () => Clust
   try {
     await change(context, write, () => {
       const after = next()
-      return after === null ? [] : [putClusterPause(clusterPauseOf(context.door.table), after)]
+      return after === null ? [] : [putClusterPause(clusterPauseOf(context.store.table), after)]
     })
   } catch (cause) {
     if (!(cause instanceof SchedulerError) || cause.code !== 'NO_LEADER') throw cause

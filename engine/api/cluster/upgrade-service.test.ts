@@ -15,9 +15,9 @@ import { type Running, upgradeMethods } from './upgrade-service.ts'
 const runs = (version: string, level: number): Running['runs'] => ({ version, level })
 
 function start(...versions: Running['runs'][]) {
-  const door = new SoloTable()
+  const store = new SoloTable()
   const clock = new StandingClock()
-  const resources = { door, view: new ResourceView(door), clock, random: createPrng(1).range }
+  const resources = { store, view: new ResourceView(store), clock, random: createPrng(1).range }
   const nodes = [...versions]
   const running = (): Running[] => nodes.map((each, i) => ({ node: i + 1, runs: each }))
   const handlers = serve('ClusterService', { ...resources, running }, upgradeMethods)
@@ -25,11 +25,11 @@ function start(...versions: Running['runs'][]) {
     await handlers['ClusterService/FinalizeUpgrade']?.({ version, requestId } as never, {
       timeoutMs: 1_000,
     })
-  return { nodes, finalize, inForce: () => clusterVersionOf(door.table), door }
+  return { nodes, finalize, inForce: () => clusterVersionOf(store.table), store }
 }
 
 test('a version that all nodes can do is agreed on, and none before it again', async () => {
-  const { nodes, finalize, inForce, door } = start(runs('0.10.0', 8), runs('0.9.1', 7))
+  const { nodes, finalize, inForce, store } = start(runs('0.10.0', 8), runs('0.9.1', 7))
   await assert.rejects(finalize(), /older than 0\.10\.0: node 2; start .* or name 0\.9\.1/)
   assert.deepEqual(await finalize('0.9.1', 'a'), { clusterVersion: '0.9.1' })
   assert.deepEqual(inForce(), { version: '0.9.1', level: 7 })
@@ -37,9 +37,9 @@ test('a version that all nodes can do is agreed on, and none before it again', a
   assert.deepEqual(await finalize('0.9.1', 'a'), { clusterVersion: '0.9.1' }, 'a repetition')
   assert.deepEqual(await finalize('0.10.0', 'b'), { clusterVersion: '0.10.0' })
   assert.deepEqual(inForce(), { version: '0.10.0', level: 8 })
-  const record = door.table.get('clusterVersion', 'cluster')
+  const record = store.table.get('clusterVersion', 'cluster')
   await finalize()
-  assert.equal(door.table.get('clusterVersion', 'cluster'), record, 'it is so already')
+  assert.equal(store.table.get('clusterVersion', 'cluster'), record, 'it is so already')
   nodes[1] = undefined
   assert.deepEqual(await finalize('0.10.0', 'b'), { clusterVersion: '0.10.0' }, 'it is done')
   nodes[1] = runs('0.10.0', 8)
@@ -58,10 +58,10 @@ test('a build that can do more under the same version is one to agree on', async
 })
 
 test('two concurrent first finalizations agree', async () => {
-  const { finalize, inForce, door } = start(runs('0.1.0', 6))
-  door.before = () => {
-    door.table.apply({
-      changes: [putClusterVersion(door.table, { version: '0.1.0', level: 5 })],
+  const { finalize, inForce, store } = start(runs('0.1.0', 6))
+  store.before = () => {
+    store.table.apply({
+      changes: [putClusterVersion(store.table, { version: '0.1.0', level: 5 })],
       ...{ requestHash: 0, atMs: 1 },
     })
   }
@@ -88,7 +88,7 @@ test('it is refused while a node is silent or older, with what to do', async () 
 })
 
 test('finalizing works after a snapshot has replaced the resource table', async () => {
-  const { finalize, door } = start(runs('0.9.1', 7))
-  Object.assign(door, { table: new SoloTable().table })
+  const { finalize, store } = start(runs('0.9.1', 7))
+  Object.assign(store, { table: new SoloTable().table })
   assert.deepEqual(await finalize(), { clusterVersion: '0.9.1' })
 })

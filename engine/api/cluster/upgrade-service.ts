@@ -40,7 +40,7 @@ export const upgradeMethods: Methods<'ClusterService', UpgradeContext> = {
     checkRequestId(v, requestId)
     v.check()
     await change(context, { call, requestId, method: 'FinalizeUpgrade' }, () => {
-      const { table } = context.door
+      const { table } = context.store
       const before = clusterVersionOf(table)
       // Builds between two releases have the version of the one before.
       if (before?.version === requested && before.level >= commandLevel) return []
@@ -48,7 +48,7 @@ export const upgradeMethods: Methods<'ClusterService', UpgradeContext> = {
       const isNewer = !before || before.level < next.level || isOlder(before.version, next.version)
       return isNewer ? [putClusterVersion(table, next)] : []
     })
-    return { clusterVersion: clusterVersionOf(context.door.table)?.version ?? '' }
+    return { clusterVersion: clusterVersionOf(context.store.table)?.version ?? '' }
   },
 }
 
@@ -89,7 +89,7 @@ const own: ClusterVersion = { version: ownVersion, level: commandLevel }
 
 /** The last known version of each node that might have to apply a new command. */
 export function runningIn(node: ApiNode): Running[] {
-  return node.part.members.map((id) => {
+  return node.metadata.members.map((id) => {
     if (id === node.self) return { node: id, runs: own }
     const peer = node.isAlive(id) ? node.peers.get(id as NodeId) : undefined
     const runs = peer && { version: peer.version, level: peer.commandLevel }

@@ -27,7 +27,7 @@ type Status = NonNullable<MessageOutputs['ResourceChange']['error']>
 
 export interface ConfigContext extends ResourceContext {
   /** Builds the resource services on top of the given store. */
-  readonly handlersOn: (door: ResourceStore) => Handlers
+  readonly handlersOn: (store: ResourceStore) => Handlers
 }
 
 /** The error codes of a lost race with another writer. */
@@ -39,7 +39,7 @@ export class ConfigApply {
 
   constructor(context: ConfigContext) {
     this.context = context
-    this.real = context.handlersOn(context.door)
+    this.real = context.handlersOn(context.store)
   }
 
   /** A page of resources, without the implicit default queue and namespace. */
@@ -125,7 +125,7 @@ export class ConfigApply {
     { namespace, requestId }: { readonly namespace: string; readonly requestId: string },
     call: CallContext,
   ): Promise<void> {
-    const { door, clock } = this.context
+    const { store, clock } = this.context
     const nowMs = clock.wallMs()
     const scope = { handlers: this.real, namespace, call, nowMs }
     const etag = textOf(before, 'etag')
@@ -133,16 +133,16 @@ export class ConfigApply {
     const now = before === undefined || redefines ? await upsert(scope, write) : before
     const { kind, id } = given
     const isQueue = kind.field === 'queue'
-    const keys = isQueue ? heldKeysOf(door.table, { namespace, queueId: id }, nowMs) : []
+    const keys = isQueue ? heldKeysOf(store.table, { namespace, queueId: id }, nowMs) : []
     const steps = stepsTo(kind, given, { message: now, keys }, nowMs)
     await applySteps(scope, given, { steps, etag: textOf(now, 'etag'), requestId })
   }
 
   /** A scratch copy of the current resources: changes to it never reach the cluster. */
   private async copy(call: CallContext) {
-    const { door, clock } = this.context
-    await door.refresh(call.timeoutMs)
-    const records = resourceKinds.flatMap((kind) => door.table.list(kind))
+    const { store, clock } = this.context
+    await store.refresh(call.timeoutMs)
+    const records = resourceKinds.flatMap((kind) => store.table.list(kind))
     const lastVersion = records.reduce((last, { version }) => Math.max(last, version), 0)
     const table = new ResourceTable({ lastVersion, records, requests: [] })
     const change: ResourceStore['change'] = async (set) => table.apply(set)

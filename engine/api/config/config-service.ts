@@ -99,12 +99,12 @@ export const configMethods: Methods<'ConfigService', Context> = {
   },
 }
 
-function exported({ door, clock }: Context, kind: ConfigKind, message: Message): object {
+function exported({ store, clock }: Context, kind: ConfigKind, message: Message): object {
   const held = heldStateOf(kind, message)
   const definition = { ...withoutSecrets(definitionOf(kind, message)), ...held }
   if (kind.field !== 'queue') return { [kind.field]: definition }
   const queue = { namespace: textOf(message, 'namespace'), queueId: textOf(message, 'queueId') }
-  return { queue: definition, keys: heldKeysOf(door.table, queue, clock.wallMs()) }
+  return { queue: definition, keys: heldKeysOf(store.table, queue, clock.wallMs()) }
 }
 
 /** The resources that match the selector but are not in the request, of kinds that are in it. */

@@ -4,8 +4,8 @@
 
 import {
   type KeyMessage,
-  type KeyPlace,
   keyRecordOf,
+  type KeyScope,
   pauseInForce,
   recordedKeys,
 } from '#engine/catalog/key-record'
@@ -53,7 +53,7 @@ export function heldStateOf(kind: ConfigKind, message: Message): Message {
 }
 
 /** Keys of a queue that have a limit, a weight or a pause of their own. */
-export function heldKeysOf(table: ResourceReader, queue: KeyPlace, nowMs: number): KeyMessage[] {
+export function heldKeysOf(table: ResourceReader, queue: KeyScope, nowMs: number): KeyMessage[] {
   return recordedKeys(table, queue).flatMap((key) => {
     const { message } = keyRecordOf(table, { ...queue, key })
     const pause = pauseInForce(message, nowMs)

@@ -15,12 +15,12 @@ import { connectionMethods } from './connection-service.ts'
 const call = { timeoutMs: 1_000 }
 
 function serviceFor() {
-  const door = new SoloTable()
+  const store = new SoloTable()
   const users: string[] = []
   let answer = 'the broker is away'
   const service = bindMethods(connectionMethods, {
-    door,
-    view: new ResourceView(door),
+    store,
+    view: new ResourceView(store),
     clock: new StandingClock(),
     random: createPrng(1).range,
     users: async () => users,

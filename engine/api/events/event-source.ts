@@ -12,22 +12,22 @@ export interface EventContext {
   readonly clock: Clock
   readonly shardCount: () => number
   /** Absent: there is no metadata group, and so there are no cluster events. */
-  readonly directory?: Pick<MetadataReader, 'events'>
+  readonly metadata?: Pick<MetadataReader, 'events'>
 }
 
-export function eventSources({ shardCount, directory }: EventContext): number[] {
+export function eventSources({ shardCount, metadata }: EventContext): number[] {
   const shards = Array.from({ length: shardCount() }, (_, i) => i + 1)
-  return directory === undefined ? shards : [0, ...shards]
+  return metadata === undefined ? shards : [0, ...shards]
 }
 
 export async function readEvents(
-  { router, clock, directory }: EventContext,
+  { router, clock, metadata }: EventContext,
   source: number,
   request: EventsRequest,
   deadlineMs: number,
 ): Promise<EventsAnswer> {
-  if (source !== 0 || directory === undefined) {
+  if (source !== 0 || metadata === undefined) {
     return await router.call(source as GroupId, 'events', request, deadlineMs)
   }
-  return await directory.events(request, Math.max(1, deadlineMs - clock.monotonicMs()))
+  return await metadata.events(request, Math.max(1, deadlineMs - clock.monotonicMs()))
 }

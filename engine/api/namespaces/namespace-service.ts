@@ -65,7 +65,7 @@ const namespaces: EditableType<Namespace, ServiceContext> = {
     assertNone(namespace, count, 'tasks or schedules')
   },
 
-  cascade({ view, door: { table } }, { id }) {
+  cascade({ view, store: { table } }, { id }) {
     const others = queueCount(view, id) + view.calendars(id).length + view.connections(id).length
     assertNone(id, others, 'queues, calendars or connections')
     assertNone(id, secretCount(table, id), 'secrets or credentials')

@@ -56,7 +56,7 @@ class Numbers {
 
 /** As it was accepted, or as a runner has left it. */
 function accept(
-  door: SoloTable,
+  store: SoloTable,
   asked: OperationRequest,
   left: { readonly state: OperationMessage['state']; readonly cursor: string } = {
     state: 'OPERATION_STATE_PENDING',
@@ -74,28 +74,28 @@ function accept(
   const phase = asked.dryRun || asked.maxAffected > 0 ? 'count' : 'change'
   const value = encodeOperation({ operation, request: asked, phase, cursor: left.cursor })
   const change = { kind: 'operation', key: 'op', expected: 'absent', value } as const
-  assert.ok(door.table.apply({ changes: [change], requestHash: 0, atMs: 1 }).ok)
+  assert.ok(store.table.apply({ changes: [change], requestHash: 0, atMs: 1 }).ok)
 }
 
-const operationOf = (door: SoloTable): OperationMessage =>
-  decodeOperation(door.table.get('operation', 'op')?.value ?? new Uint8Array(0)).operation
+const operationOf = (store: SoloTable): OperationMessage =>
+  decodeOperation(store.table.get('operation', 'op')?.value ?? new Uint8Array(0)).operation
 
-function runnerOn(door: SoloTable, step: OperationStep, leads: () => boolean = () => true) {
+function runnerOn(store: SoloTable, step: OperationStep, leads: () => boolean = () => true) {
   const clock = new StandingClock()
   const warn = (): void => {}
-  return new OperationRunner({ door, clock, steps: { [kind]: step }, leads, warn })
+  return new OperationRunner({ store, clock, steps: { [kind]: step }, leads, warn })
 }
 
-const isOver = (door: SoloTable) => (): boolean => hasEnded(operationOf(door))
+const isOver = (store: SoloTable) => (): boolean => hasEnded(operationOf(store))
 
 test('OPERATION-1: every page is done, and what came of them is on record', async () => {
-  const door = new SoloTable()
+  const store = new SoloTable()
   const numbers = new Numbers(20)
   numbers.changed.add(5)
-  accept(door, request())
-  runnerOn(door, numbers.step).maintain()
-  await until(isOver(door))
-  const { state, succeededCount, unchangedCount, endTime } = operationOf(door)
+  accept(store, request())
+  runnerOn(store, numbers.step).maintain()
+  await until(isOver(store))
+  const { state, succeededCount, unchangedCount, endTime } = operationOf(store)
   assert.deepEqual(
     [state, succeededCount, unchangedCount],
     ['OPERATION_STATE_SUCCEEDED', '19', '1'],
@@ -105,72 +105,72 @@ test('OPERATION-1: every page is done, and what came of them is on record', asyn
 })
 
 test('OPERATION-1: the next leader goes on; the old one, overtaken, stops (OPERATION-3)', async () => {
-  const door = new SoloTable()
+  const store = new SoloTable()
   const numbers = new Numbers(30)
-  accept(door, request())
+  accept(store, request())
   let letGo: () => void = () => {}
   const held = new Promise<void>((resolve) => {
     letGo = resolve
   })
-  const old = runnerOn(door, async (...page) => {
+  const old = runnerOn(store, async (...page) => {
     if (numbers.pages === 4) await held
     return await numbers.step(...page)
   })
   old.maintain()
   await until(() => numbers.pages === 4)
-  const next = runnerOn(door, numbers.step)
+  const next = runnerOn(store, numbers.step)
   next.maintain()
-  await until(isOver(door))
-  const over = door.table.get('operation', 'op')
+  await until(isOver(store))
+  const over = store.table.get('operation', 'op')
   letGo()
   await until(() => numbers.pages > 14)
   assert.equal(numbers.changed.size, 30)
-  assert.equal(door.table.get('operation', 'op'), over, 'the old one writes nothing any more')
+  assert.equal(store.table.get('operation', 'op'), over, 'the old one writes nothing any more')
 })
 
 test('OPERATION-1: what a runner that died has left is taken up where its record says', async () => {
-  const door = new SoloTable()
+  const store = new SoloTable()
   const numbers = new Numbers(20)
-  accept(door, request(), { state: 'OPERATION_STATE_RUNNING', cursor: '6' })
-  runnerOn(door, numbers.step).maintain()
-  await until(isOver(door))
+  accept(store, request(), { state: 'OPERATION_STATE_RUNNING', cursor: '6' })
+  runnerOn(store, numbers.step).maintain()
+  await until(isOver(store))
   assert.equal(Math.min(...numbers.changed), 7)
   assert.equal(numbers.changed.size, 14)
-  assert.equal(operationOf(door).succeededCount, '14')
+  assert.equal(operationOf(store).succeededCount, '14')
 })
 
 test('a dry run counts and changes nothing; a bound is kept before anything changes', async () => {
   for (const asked of [request({ dryRun: true }), request({ maxAffected: 19 })]) {
-    const door = new SoloTable()
+    const store = new SoloTable()
     const numbers = new Numbers(20)
-    accept(door, asked)
-    runnerOn(door, numbers.step).maintain()
-    await until(isOver(door))
-    const { state, totalCount, error } = operationOf(door)
+    accept(store, asked)
+    runnerOn(store, numbers.step).maintain()
+    await until(isOver(store))
+    const { state, totalCount, error } = operationOf(store)
     assert.equal(totalCount, '20')
     assert.equal(numbers.changed.size, 0)
     assert.equal(state, asked.dryRun ? 'OPERATION_STATE_SUCCEEDED' : 'OPERATION_STATE_FAILED')
     if (!asked.dryRun) assert.match(error?.message ?? '', /20 would be .* more than .* \(19\)/)
   }
-  const door = new SoloTable()
+  const store = new SoloTable()
   const numbers = new Numbers(20)
-  accept(door, request({ maxAffected: 20 }))
-  runnerOn(door, numbers.step).maintain()
-  await until(isOver(door))
+  accept(store, request({ maxAffected: 20 }))
+  runnerOn(store, numbers.step).maintain()
+  await until(isOver(store))
   assert.equal(numbers.changed.size, 20)
 })
 
 test('a page that failed is tried again, one that can not be done ends it', async () => {
-  const door = new SoloTable()
+  const store = new SoloTable()
   const numbers = new Numbers(6)
   numbers.failures.push(new SchedulerError('NO_LEADER', 'later'))
   // The data of one node, here or behind a call, says nothing about the operation.
   numbers.failures.push(new Error('the state on disk is damaged'))
   numbers.failures.push(new SchedulerError('INTERNAL', 'the state on disk is damaged'))
-  accept(door, request())
-  runnerOn(door, numbers.step).maintain()
-  await until(isOver(door))
-  assert.equal(operationOf(door).state, 'OPERATION_STATE_SUCCEEDED')
+  accept(store, request())
+  runnerOn(store, numbers.step).maintain()
+  await until(isOver(store))
+  assert.equal(operationOf(store).state, 'OPERATION_STATE_SUCCEEDED')
   const hopeless = new SoloTable()
   accept(hopeless, request())
   const refuse = async (): Promise<never> => {
@@ -183,34 +183,34 @@ test('a page that failed is tried again, one that can not be done ends it', asyn
 })
 
 test('OPERATION-3: one that was cancelled goes no further; who does not lead runs nothing', async () => {
-  const door = new SoloTable()
+  const store = new SoloTable()
   const numbers = new Numbers(3_000)
-  accept(door, request({ maxPerSecond: 1_000_000 }))
-  runnerOn(door, numbers.step, () => false).maintain()
+  accept(store, request({ maxPerSecond: 1_000_000 }))
+  runnerOn(store, numbers.step, () => false).maintain()
   assert.equal(numbers.pages, 0)
   const clock = new StandingClock()
   const step: OperationStep = async (...page) => {
     // Each page takes long enough for progress to be written.
     clock.pass(1_000)
-    if (numbers.pages === 5) cancel(door)
+    if (numbers.pages === 5) cancel(store)
     return await numbers.step(...page)
   }
   const steps = { [kind]: step }
-  const runner = new OperationRunner({ door, clock, steps, leads: () => true, warn: () => {} })
+  const runner = new OperationRunner({ store, clock, steps, leads: () => true, warn: () => {} })
   runner.maintain()
-  await until(() => operationOf(door).state === 'OPERATION_STATE_CANCELLED')
+  await until(() => operationOf(store).state === 'OPERATION_STATE_CANCELLED')
   await until(() => numbers.pages === 6)
   runner.maintain()
   assert.equal(numbers.pages, 6)
 })
 
-function cancel(door: SoloTable): void {
-  const found = door.table.get('operation', 'op')
+function cancel(store: SoloTable): void {
+  const found = store.table.get('operation', 'op')
   const record = decodeOperation(found?.value ?? new Uint8Array(0))
   const operation = { ...record.operation, state: 'OPERATION_STATE_CANCELLED' as const }
   const value = encodeOperation({ ...record, operation })
   const change = { kind: 'operation', key: 'op', expected: 'any', value } as const
-  door.table.apply({ changes: [change], requestHash: 0, atMs: 2 })
+  store.table.apply({ changes: [change], requestHash: 0, atMs: 2 })
 }
 
 test('OPERATION-1: an outage, however long, does not end what was accepted; a mistake does', async () => {
@@ -220,15 +220,15 @@ test('OPERATION-1: an outage, however long, does not end what was accepted; a mi
     }
   }
   const runWith = async (failure: Error): Promise<string> => {
-    const door = new SoloTable()
+    const store = new SoloTable()
     const numbers = new Numbers(3)
     for (let i = 0; i < 50; i += 1) numbers.failures.push(failure)
-    accept(door, request())
+    accept(store, request())
     const steps = { [kind]: numbers.step }
     const clock = new SwiftClock()
-    new OperationRunner({ door, clock, steps, leads: () => true, warn: () => {} }).maintain()
-    await until(isOver(door))
-    return operationOf(door).state
+    new OperationRunner({ store, clock, steps, leads: () => true, warn: () => {} }).maintain()
+    await until(isOver(store))
+    return operationOf(store).state
   }
   const outage = new SchedulerError('NO_LEADER', 'shard 1 has no leader at the moment')
   assert.equal(await runWith(outage), 'OPERATION_STATE_SUCCEEDED')

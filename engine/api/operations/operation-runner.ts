@@ -72,7 +72,7 @@ interface Versioned {
 }
 
 interface RunnerOptions {
-  readonly door: ResourceStore
+  readonly store: ResourceStore
   readonly clock: Clock
   readonly steps: OperationSteps
   /** Whether this node leads the metadata group. */
@@ -93,7 +93,7 @@ export class OperationRunner {
   maintain(): void {
     if (this.stopped || !this.o.leads()) return
     const nowMs = this.o.clock.wallMs()
-    for (const { key, version, updatedMs, value } of this.o.door.table.list('operation')) {
+    for (const { key, version, updatedMs, value } of this.o.store.table.list('operation')) {
       const { operation } = decodeOperation(value)
       if (!hasEnded(operation)) this.begin(key)
       else if (updatedMs + operationLimits.keptMs < nowMs) this.remove(key, version)
@@ -183,7 +183,7 @@ export class OperationRunner {
   }
 
   private read(id: string): Versioned | undefined {
-    const found = this.o.door.table.get('operation', id)
+    const found = this.o.store.table.get('operation', id)
     if (found === undefined) return undefined
     const record = decodeOperation(found.value)
     return hasEnded(record.operation) ? undefined : { record, version: found.version }
@@ -193,7 +193,7 @@ export class OperationRunner {
   private async put(id: string, version: number, value?: Uint8Array): Promise<number | undefined> {
     const change = { kind: 'operation', key: id, expected: version, value } as const
     const set = { changes: [change], requestHash: 0, atMs: this.o.clock.wallMs() }
-    const outcome = await this.o.door.change(set, operationLimits.pageTimeoutMs)
+    const outcome = await this.o.store.change(set, operationLimits.pageTimeoutMs)
     return outcome.ok ? outcome.versions[0] : undefined
   }
 }

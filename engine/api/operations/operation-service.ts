@@ -55,7 +55,7 @@ export const operationMethods: Methods<'OperationService', ResourceContext> = {
     v.check()
     await refresh(context, call)
     const { namespace, states, kinds } = request
-    const found = context.door.table
+    const found = context.store.table
       .list('operation')
       .map(({ value }) => decodeOperation(value).operation)
       .filter((operation) => namespace === '' || operation.namespace === namespace)
@@ -82,7 +82,7 @@ export const operationMethods: Methods<'OperationService', ResourceContext> = {
     v.check()
     const id = checkedId(request.operationId)
     await change(context, { call, requestId, method: 'CancelOperation' }, () => {
-      const found = context.door.table.get('operation', id)
+      const found = context.store.table.get('operation', id)
       if (found === undefined) throw notFound('operation', id)
       const record = decodeOperation(found.value)
       if (hasEnded(record.operation)) return []
@@ -107,7 +107,7 @@ export function operationOfRequest(
 ): OperationMessage | undefined {
   if (requestId === '') return undefined
   const id = newId(context, requestId, call)
-  const found = context.door.table.get('operation', id)
+  const found = context.store.table.get('operation', id)
   return found === undefined ? undefined : decodeOperation(found.value).operation
 }
 
@@ -117,7 +117,7 @@ export function activeOperation(
   kind: OperationKind,
   matches: (request: OperationRequest) => boolean,
 ): OperationMessage | undefined {
-  for (const { value } of context.door.table.list('operation')) {
+  for (const { value } of context.store.table.list('operation')) {
     const { operation, request } = decodeOperation(value)
     if (request.kind === kind && !hasEnded(operation) && matches(request)) return operation
   }
@@ -179,7 +179,7 @@ async function untilEnded(context: ResourceContext, id: string, untilMs: number)
 }
 
 function readOperation(context: ResourceContext, id: string): OperationMessage {
-  const found = context.door.table.get('operation', id)
+  const found = context.store.table.get('operation', id)
   if (found === undefined) throw notFound('operation', id)
   const { operation } = decodeOperation(found.value)
   if (!hasEnded(operation)) return operation

@@ -147,12 +147,12 @@ test('a task with a paused key says so; its queue goes with its keys', async (t)
 })
 
 test('what is held: a namespace, a queue, a key of one queue; each until its end', () => {
-  const door = new SoloTable()
+  const store = new SoloTable()
   const clock = new StandingClock()
-  const holds = new Holds({ table: () => door.table }, clock)
+  const holds = new Holds({ table: () => store.table }, clock)
   const nowMs = clock.wallMs()
   const put = (kind: 'queue' | 'key', key: string, value: Uint8Array): void => {
-    door.table.apply({
+    store.table.apply({
       changes: [{ kind, key, expected: 'absent', value }],
       requestHash: 0,
       atMs: nowMs,
@@ -162,13 +162,14 @@ test('what is held: a namespace, a queue, a key of one queue; each until its end
   put('key', 'shop/mail/a', apiCodec('Key').encode({ key: 'a', pause: { reason: '' } }))
   put('key', 'shop/mail/b', apiCodec('Key').encode({ key: 'b', pause: { until } }))
   put('key', 'shop/mail/c', apiCodec('Key').encode({ key: 'c', weight: 7 }))
-  assert.equal(holds.placeOf('shop/t', 'mail', 'a'), 'shop/mail/a')
-  assert.equal(holds.placeOf('shop/t', 'mail', 'b'), 'shop/mail/b')
+  assert.equal(holds.pausedScopeOf('shop/t', 'mail', 'a'), 'shop/mail/a')
+  assert.equal(holds.pausedScopeOf('shop/t', 'mail', 'b'), 'shop/mail/b')
   assert.equal(holds.nextEndMs, nowMs + 10_000)
-  for (const key of ['c', undefined]) assert.equal(holds.placeOf('shop/t', 'mail', key), undefined)
-  assert.equal(holds.placeOf('shop/t', 'other', 'a'), undefined)
+  for (const key of ['c', undefined])
+    assert.equal(holds.pausedScopeOf('shop/t', 'mail', key), undefined)
+  assert.equal(holds.pausedScopeOf('shop/t', 'other', 'a'), undefined)
   clock.pass(10_000)
   assert.equal(holds.isHeld('shop/mail/b'), false)
   put('queue', 'shop/mail', apiCodec('Queue').encode({ state: 'QUEUE_STATE_PAUSED' }))
-  assert.equal(holds.placeOf('shop/t', 'mail', 'a'), 'shop/mail', 'the queue holds them all')
+  assert.equal(holds.pausedScopeOf('shop/t', 'mail', 'a'), 'shop/mail', 'the queue holds them all')
 })

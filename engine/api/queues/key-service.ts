@@ -47,7 +47,7 @@ export const keyMethods: Methods<'QueueService'> = {
     const query = { namespace, queue: queueId, after, prefix, limit }
     const { found, isCut, isIncomplete: incomplete } = await countKeys(context, query, call)
     const counts = new Map(found.map((each) => [each.key, each]))
-    const recorded = recordedKeys(context.door.table, { namespace, queueId })
+    const recorded = recordedKeys(context.store.table, { namespace, queueId })
     const matching = recorded.filter((key) => key > after && key.startsWith(prefix))
     const lastKey = isCut ? found.at(-1)?.key : undefined
     const all = [...new Set([...counts.keys(), ...matching])]
@@ -86,7 +86,7 @@ function patchKey<M extends 'SetKeyLimit' | 'PauseKey' | 'ResumeKey'>(
     const name = { namespace: queue.namespace, queueId: queue.id, key }
     await change(context, { call, requestId, method }, () => {
       findQueue(context, queue)
-      const { message, version } = keyRecordOf(context.door.table, name)
+      const { message, version } = keyRecordOf(context.store.table, name)
       const { limit, weight, pause } = { ...message, ...patch }
       const hasSettings = limit !== null || weight !== 0 || pause !== null
       if (!hasSettings && version === undefined) return []
@@ -112,8 +112,8 @@ async function countKeys(
   return mergedKeys(parts)
 }
 
-function toWire({ door, clock }: ResourceContext, name: KeyName, counts?: KeyCounts): KeyMessage {
-  const { message } = keyRecordOf(door.table, name)
+function toWire({ store, clock }: ResourceContext, name: KeyName, counts?: KeyCounts): KeyMessage {
+  const { message } = keyRecordOf(store.table, name)
   return {
     ...message,
     ...name,

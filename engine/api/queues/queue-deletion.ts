@@ -59,7 +59,7 @@ export async function deleteQueue(
     }
   }
   // Keys are removed first, so that a later queue of the same id cannot inherit them.
-  const keys = (): ResourceChange[] => keyRemovals(context.door.table, { namespace, queueId: id })
+  const keys = (): ResourceChange[] => keyRemovals(context.store.table, { namespace, queueId: id })
   const write = { call, requestId, method: 'DeleteQueue' }
   while (keys().length > 0) await change(context, { ...write, requestId: '' }, keys)
   await change(context, write, () => {

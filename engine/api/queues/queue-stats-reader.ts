@@ -90,8 +90,8 @@ export async function statsOf(
     oldestReadyTime: toTimestamp(oldestDueMs),
     dispatchRate: numbers.startedPerSecond,
     failureRate: numbers.failedPerSecond,
-    latencyP50: toTimestamp(numbers.latenessP50Ms ?? 0),
-    latencyP99: toTimestamp(numbers.latenessP99Ms ?? 0),
+    latencyP50: toTimestamp(numbers.delayP50Ms ?? 0),
+    latencyP99: toTimestamp(numbers.delayP99Ms ?? 0),
     blockedBy: numbers.ready > 0 ? blockedBy(context, queue, numbers, free) : [],
     workerCount: workers.length,
     workerCredits: free.reduce((sum, { credits }) => sum + credits, 0),
@@ -108,13 +108,13 @@ export async function statsOf(
 
 /** A pause hides every other reason. */
 function blockedBy(
-  { door, view, clock }: ResourceContext,
+  { store, view, clock }: ResourceContext,
   queue: Queue,
   { limitedBy, handlersWaiting, hostDelays }: QueueNumbers,
   freeWorkers: readonly ListedWorker[],
 ): QueueStats['blockedBy'] {
   const nowMs = clock.wallMs()
-  if (clusterPauseInForce(door.table, nowMs) !== null) return ['BLOCK_REASON_CLUSTER_PAUSED']
+  if (clusterPauseInForce(store.table, nowMs) !== null) return ['BLOCK_REASON_CLUSTER_PAUSED']
   if (view.namespace(queue.namespace)?.message.paused) return ['BLOCK_REASON_NAMESPACE']
   if (isPaused(queue, nowMs)) return ['BLOCK_REASON_QUEUE_PAUSED']
   const reasons = new Set([...limitedBy, ...hostDelays.map(({ reason }) => hostReasons[reason])])

@@ -31,7 +31,7 @@ export function deleteQueueStep(context: ServiceContext): OperationStep {
       await pause(context.clock, againMs)
       return progress('')
     }
-    await context.door.refresh(timeoutMs)
+    await context.store.refresh(timeoutMs)
     const changes = removalOf(context, namespace, queue)
     if (changes.length === 0) return progress(undefined)
     const outcome = await tryChange(context, changes, timeoutMs)

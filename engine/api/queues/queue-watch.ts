@@ -25,7 +25,7 @@ export const queueWatchLimits = {
 const failure = 'queues could not be checked; the next round tries again'
 
 export interface QueueWatchOptions extends LeaderJobContext, ShardContext {
-  readonly door: ResourceStore
+  readonly store: ResourceStore
   readonly tell: (event: LoggedEvent) => void
 }
 
@@ -48,7 +48,7 @@ export class QueueWatch {
     const { view, clock } = this.o
     if (view.generation !== this.generation) {
       this.generation = view.generation
-      this.watched = view.madeQueues().filter(({ message }) => isOfInterest(message))
+      this.watched = view.storedQueues().filter(({ message }) => isOfInterest(message))
     }
     const nowMs = clock.wallMs()
     const over = this.watched.filter(({ message }) => hasEnded(message, nowMs))

@@ -23,12 +23,12 @@ const webhook = { url: 'http://127.0.0.1:9/hook' }
 /** Three shards that know one queue `mail`, which keeps `maxCount` finished tasks. */
 async function startShards(t: TestContext, maxCount: number) {
   const clock = new StandingClock()
-  const door = new SoloTable()
-  const view = new ResourceView(door)
+  const store = new SoloTable()
+  const view = new ResourceView(store)
   const queue = { namespace: 'default', queueId: 'mail', retention: { maxCount: String(maxCount) } }
   const value = apiCodec('Queue').encode(queue)
   const change = { kind: 'queue', key: 'default/mail', expected: 'absent', value } as const
-  await door.change({ changes: [change], requestHash: 0, atMs: clock.wallMs() })
+  await store.change({ changes: [change], requestHash: 0, atMs: clock.wallMs() })
   const bounds = new RetentionCounts(view)
   const shards: SoloShard[] = []
   for (let i = 0; i < 3; i += 1) shards.push(await startSoloShard(t, { bounds, clock }))
@@ -42,7 +42,7 @@ async function startShards(t: TestContext, maxCount: number) {
   const shardCount = (): number => shards.length
   const warn = (message: string): void => assert.fail(message)
   const leading = { leads: () => true, warn, tell: () => {} }
-  const trimmer = new Trimmer({ door, view, router, clock, shardCount, ...leading })
+  const trimmer = new Trimmer({ store, view, router, clock, shardCount, ...leading })
   return { clock, shards, trimmer }
 }
 

@@ -8,14 +8,14 @@
 import type { GroupId } from '#base/brand'
 import { isPaused, putOf } from '#engine/catalog/queue-record'
 import type { ResourceStore } from '#engine/catalog/resource-store'
-import { type KeptPlace, RetentionCounts } from '#engine/catalog/retention-counts'
+import { RetentionCounts, type RetentionScope } from '#engine/catalog/retention-counts'
 import { metadataEvent } from '#engine/cluster/metadata/journal'
 import type { Router } from '#engine/cluster/router'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import type { ShardCalls } from '#engine/scheduler/local-shard'
+import type { RetainedTask, RetainedTasks } from '#engine/scheduler/stats/retained-tasks'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
 import type { LoggedEvent } from '#engine/shard/event-log'
-import type { KeptTask, KeptTasks } from '#engine/shard/query/retained-tasks'
 import { apiLimits, shardOf } from '#proto'
 import { resourceName } from '../service/crud.ts'
 import { LeaderJob, type LeaderJobContext, tryChange } from '../service/leader-job.ts'
@@ -35,7 +35,7 @@ const commandBytes = 128
 const failure = 'finished tasks could not be counted; the next round tries again'
 
 export interface TrimmerOptions extends LeaderJobContext {
-  readonly door: ResourceStore
+  readonly store: ResourceStore
   readonly router: Pick<Router, 'call'>
   readonly shardCount: () => number
   readonly tell: (event: LoggedEvent) => void
@@ -61,14 +61,14 @@ export class Trimmer {
     const answers = await Promise.all(
       shards.map((shard) => this.query(shard, { type: 'crowds', shardCount })),
     )
-    const places = new Map<string, KeptPlace>()
+    const places = new Map<string, RetentionScope>()
     for (const { crowds } of answers) {
       for (const place of crowds) places.set(`${place.type} ${place.namespace}/${place.id}`, place)
     }
     for (const place of places.values()) await this.trim(place)
   }
 
-  private async trim(place: KeptPlace): Promise<void> {
+  private async trim(place: RetentionScope): Promise<void> {
     const { o } = this
     for (let step = 0; step < trimLimits.stepsMax && this.job.isActive; step += 1) {
       const shards = shardsOf(place, o.shardCount())
@@ -85,7 +85,7 @@ export class Trimmer {
     }
   }
 
-  private async remove(shard: number, tasks: readonly KeptTask[]): Promise<void> {
+  private async remove(shard: number, tasks: readonly RetainedTask[]): Promise<void> {
     if (tasks.length === 0) return
     const commands = tasks.map(deleteCommand)
     const write = { bytes: commands.length * commandBytes, returnTasks: [], returnSchedules: [] }
@@ -93,7 +93,7 @@ export class Trimmer {
   }
 
   /** An ordinary pause. A queue that is resumed while still full is paused again. */
-  private async stopQueue({ namespace, id }: KeptPlace, max: number): Promise<void> {
+  private async stopQueue({ namespace, id }: RetentionScope, max: number): Promise<void> {
     const { view, clock } = this.o
     const found = view.queue(namespace, id)
     if (found === undefined || isPaused(found.message, clock.wallMs())) return
@@ -108,12 +108,12 @@ export class Trimmer {
     if (outcome.ok) this.emitFull({ namespace, id }, reason)
   }
 
-  private emitFull({ namespace, id }: Omit<KeptPlace, 'type'>, message: string): void {
+  private emitFull({ namespace, id }: Omit<RetentionScope, 'type'>, message: string): void {
     const key = `${namespace}/${id}`
     this.o.tell(metadataEvent('DEAD_LETTERS_FULL', this.o.clock.wallMs(), { key, message }))
   }
 
-  private query(shard: number, request: ShardCalls['retained']['request']): Promise<KeptTasks> {
+  private query(shard: number, request: ShardCalls['retained']['request']): Promise<RetainedTasks> {
     return this.o.router.call(shard as GroupId, 'retained', request, this.deadlineMs)
   }
 
@@ -123,16 +123,16 @@ export class Trimmer {
 }
 
 /** All runs of a schedule are in the schedule's shard. */
-function shardsOf({ type, namespace, id }: KeptPlace, shardCount: number): number[] {
+function shardsOf({ type, namespace, id }: RetentionScope, shardCount: number): number[] {
   if (type === 'schedule') return [shardOf(namespace, id, shardCount)]
   return Array.from({ length: shardCount }, (_, i) => i + 1)
 }
 
 /** Stops where a shard's truncated list ends: its unlisted tasks may be older (TRIM-1). */
 function oldestOf(
-  parts: readonly KeptTasks[],
+  parts: readonly RetainedTasks[],
   excess: number,
-): { readonly part: number; readonly task: KeptTask }[] {
+): { readonly part: number; readonly task: RetainedTask }[] {
   if (excess <= 0) return []
   let horizonMs = Number.POSITIVE_INFINITY
   for (const { oldest } of parts) {
@@ -146,7 +146,7 @@ function oldestOf(
 }
 
 /** Conditional on the version, so a task that was redriven meanwhile stays (TRIM-2). */
-function deleteCommand({ key, version }: KeptTask): CommandFields {
+function deleteCommand({ key, version }: RetainedTask): CommandFields {
   const { creationMemoryMs } = apiLimits
   const how = { force: false, memoryMs: 0, requestHash: 0, creationMemoryMs } as const
   return commandToFields({ type: 'DeleteTask', key, expectedVersion: version, ...how })

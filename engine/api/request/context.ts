@@ -9,7 +9,7 @@ import type { MessageOutputs } from '#proto'
 
 /** Access to the resources of the metadata group: namespaces, queues, calendars and so on. */
 export interface ResourceContext {
-  readonly door: ResourceStore
+  readonly store: ResourceStore
   readonly view: ResourceView
   readonly clock: Clock
   readonly random: RandomInt

@@ -7,12 +7,12 @@ import type { WireRetryPolicy, WireRetryRule } from '#engine/kernel/wire-types'
 import { apiLimits, type MessageOutputs } from '#proto'
 
 /** A field of a request. Its path has no trailing dot. */
-export interface Place {
+export interface FieldPath {
   readonly v: Violations
   readonly field: string
 }
 
-export function within({ v, field }: Place, name: string): Place {
+export function within({ v, field }: FieldPath, name: string): FieldPath {
   return { v, field: `${field}.${name}` }
 }
 
@@ -22,7 +22,7 @@ interface SpanLimits {
 }
 
 export function checkDuration(
-  { v, field }: Place,
+  { v, field }: FieldPath,
   value: WireTimestamp | null | undefined,
   { min, max }: SpanLimits,
 ): void {
@@ -32,7 +32,7 @@ export function checkDuration(
 }
 
 export function checkRange(
-  { v, field }: Place,
+  { v, field }: FieldPath,
   value: number | string | undefined,
   { min, max }: SpanLimits,
 ): void {
@@ -41,7 +41,7 @@ export function checkRange(
   v.add(field, `must be ${min} to ${max}`)
 }
 
-export function checkText({ v, field }: Place, value: string | undefined, max: number): void {
+export function checkText({ v, field }: FieldPath, value: string | undefined, max: number): void {
   if ((value ?? '').length <= max && (value ?? '').isWellFormed()) return
   v.add(field, `must have at most ${max} characters`)
 }
@@ -50,7 +50,7 @@ const hostCharsMax = 253
 /** A host, or `*.` and a domain. */
 const hostPattern = /^(\*\.)?[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$/i
 
-export function checkHosts({ v, field }: Place, hosts: readonly string[], max: number): void {
+export function checkHosts({ v, field }: FieldPath, hosts: readonly string[], max: number): void {
   if (hosts.length > max) v.add(field, `has more than ${max} hosts`)
   for (const [position, host] of hosts.entries()) {
     if (host.length <= hostCharsMax && hostPattern.test(host)) continue
@@ -58,7 +58,7 @@ export function checkHosts({ v, field }: Place, hosts: readonly string[], max: n
   }
 }
 
-export function checkRateLimit(place: Place, limit: MessageOutputs['RateLimit'] | null): void {
+export function checkRateLimit(place: FieldPath, limit: MessageOutputs['RateLimit'] | null): void {
   if (limit === null) return
   const range = { min: 0, max: apiLimits.dispatchesPerSecondMax }
   checkRange(within(place, 'max_dispatches_per_second'), limit.maxDispatchesPerSecond, range)
@@ -76,7 +76,7 @@ const retryRanges = {
   ruleBackoff: { min: 0, max: apiLimits.maxBackoffMsMax },
 }
 
-export function checkRetryPolicy(place: Place, policy: WireRetryPolicy | null): void {
+export function checkRetryPolicy(place: FieldPath, policy: WireRetryPolicy | null): void {
   if (policy === null) return
   const { v, field } = place
   const { maxAttempts = 0, backoffMultiplier = 0 } = policy
@@ -100,7 +100,7 @@ export function checkRetryPolicy(place: Place, policy: WireRetryPolicy | null): 
 }
 
 export function checkRetention(
-  place: Place,
+  place: FieldPath,
   retention: MessageOutputs['RetentionPolicy'] | null,
 ): void {
   if (retention === null) return
@@ -124,7 +124,7 @@ const endStates: readonly string[] = ['COMPLETED', 'FAILED', 'CANCELLED', 'EXPIR
 )
 
 export function checkDeadLetterPolicy(
-  place: Place,
+  place: FieldPath,
   policy: MessageOutputs['DeadLetterPolicy'] | null,
 ): void {
   if (policy === null) return
@@ -133,7 +133,7 @@ export function checkDeadLetterPolicy(
   checkRange(within(place, 'max_count'), policy.maxCount, counts)
 }
 
-function checkRules(rules: readonly WireRetryRule[], { v, field }: Place): void {
+function checkRules(rules: readonly WireRetryRule[], { v, field }: FieldPath): void {
   if (rules.length > apiLimits.retryRuleCountMax) {
     v.add(field, `has ${rules.length} rules, at most ${apiLimits.retryRuleCountMax} are allowed`)
     return
@@ -142,7 +142,7 @@ function checkRules(rules: readonly WireRetryRule[], { v, field }: Place): void 
     checkRule(rule, { v, field: `${field}[${position}]` })
 }
 
-function checkRule(rule: WireRetryRule, { v, field }: Place): void {
+function checkRule(rule: WireRetryRule, { v, field }: FieldPath): void {
   const { httpStatuses = [], kinds = [], errorTypes = [], action } = rule
   if (httpStatuses.length + kinds.length + errorTypes.length === 0) {
     v.add(field, 'matches nothing: give http_statuses, kinds or error_types')

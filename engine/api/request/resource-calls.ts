@@ -20,8 +20,8 @@ export interface WriteCall {
 }
 
 /** Waits until this node has applied everything that was acknowledged before. */
-export async function refresh({ door }: ResourceContext, call: CallContext): Promise<void> {
-  await door.refresh(call.timeoutMs)
+export async function refresh({ store }: ResourceContext, call: CallContext): Promise<void> {
+  await store.refresh(call.timeoutMs)
 }
 
 /** `plan` reads the current resources and returns the changes. It runs again after a conflict. */
@@ -30,14 +30,14 @@ export async function change(
   write: WriteCall,
   plan: () => readonly ResourceChange[],
 ): Promise<Extract<ResourceOutcome, { ok: true }>> {
-  const { door, clock } = context
+  const { store, clock } = context
   const { call } = write
   const requestHash = requestHashOf(write)
-  await door.refresh(call.timeoutMs)
+  await store.refresh(call.timeoutMs)
   for (let tries = 1; ; tries += 1) {
     const changes = plan()
     const set = { changes, requestHash, atMs: clock.wallMs() }
-    const outcome = await door.change(set, call.timeoutMs)
+    const outcome = await store.change(set, call.timeoutMs)
     if (outcome.ok) {
       refuseDeleted(context, changes, outcome)
       return outcome
@@ -56,13 +56,13 @@ export async function change(
  * gets that explanation instead of a bare "not found".
  */
 function refuseDeleted(
-  { door }: ResourceContext,
+  { store }: ResourceContext,
   changes: readonly ResourceChange[],
   { repeated }: Extract<ResourceOutcome, { ok: true }>,
 ): void {
   if (!repeated) return
   const gone = changes.find(
-    ({ kind, key, expected }) => expected === 'absent' && door.table.get(kind, key) === undefined,
+    ({ kind, key, expected }) => expected === 'absent' && store.table.get(kind, key) === undefined,
   )
   if (gone === undefined) return
   const { kind, key } = gone

@@ -5,7 +5,7 @@
 
 import type { IncomingMessage } from 'node:http'
 import { status } from '@grpc/grpc-js'
-import { certifiedName } from '#engine/cluster/tls/secure-port'
+import { clientCertificateName } from '#engine/cluster/tls/secure-port'
 import { SchedulerError } from '#engine/kernel/errors'
 import {
   apiLimits,
@@ -60,7 +60,7 @@ export class RestGateway {
       const message = await this.requestOf(request, url, found)
       const peer = `${request.socket.remoteAddress ?? ''}:${request.socket.remotePort ?? 0}`
       const authorization = request.headers.authorization ?? ''
-      const proof = { authorization, certificate: certifiedName(request.socket) }
+      const proof = { authorization, certificate: clientCertificateName(request.socket) }
       const response = await answer(found.route.method, message, { peer, proof })
       const answerJson = toJson(found.route.response, response as never, { emptyLists: true })
       const body = JSON.stringify(answerJson)
@@ -112,7 +112,7 @@ export class RestGateway {
       return refused(what, 404)
     }
     if (others.length === 0) {
-      return refused(`there is no ${path}; docs/api.md says where every call is`, 404)
+      return refused(`there is no ${path}; docs/reference/api.md says where every call is`, 404)
     }
     const answer = refused(`${path} knows ${others.join(', ')}, not ${verb}`, 405)
     return { ...answer, headers: { allow: others.join(', ') } }

@@ -12,12 +12,12 @@ import { etagOf } from '#engine/shard/task-output'
 import {
   type BufferedRun,
   type Command,
+  initialTask,
   lifeOf,
   occurrenceKey,
   type Outcome,
   type RunOrigin,
   type ScheduleRecord,
-  taskAsMade,
   type TaskDefinition,
   type TaskRecord,
 } from '#machine'
@@ -197,5 +197,5 @@ export function occurrenceTask(
 ): TaskRecord {
   const origin = { scheduleKey: key, nominalMs, run: { ...source, scheduleNumber: number } }
   const task = { key: occurrenceKey(key, nominalMs), definition, requests: [], origin }
-  return taskAsMade(task, { number: 0, atMs: updatedAtMs })
+  return initialTask(task, { number: 0, atMs: updatedAtMs })
 }

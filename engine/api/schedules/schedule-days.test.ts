@@ -34,13 +34,13 @@ async function summary(fixture: ScheduleFixture, of: object): Promise<string> {
 
 test('days that are defined while an older node may lead stay 24 hours', async (t) => {
   const { fixture } = await start(t)
-  fixture.hasNews = false
+  fixture.allowsNewFields = false
   const { schedule } = await make(fixture, { spec })
   assert.equal(hoursOf(schedule.nextTimes), elapses)
   const { machine } = fixture.shard.replica
   const stored = decodeSchedule(machine.readSchedule('default/s')?.spec ?? new Uint8Array(0))
   assert.equal(stored.localDays, undefined, 'as version 0.1.0 writes it')
-  fixture.hasNews = true
+  fixture.allowsNewFields = true
   const told = await summary(fixture, { scheduleId: 's' })
   assert.match(told, /^every 1 day of 24 hours, counted from the start, from [^,]*$/)
   assert.equal(await change(fixture, 'description', { description: 'mornings' }), elapses)
@@ -62,6 +62,6 @@ test('days that are defined when all nodes know it keep their hour, as they show
   const told = /^every 1 day at the same local time, .*, Europe\/Berlin$/
   assert.match(await summary(fixture, { scheduleId: 's' }), told)
   assert.match(await summary(fixture, { schedule: { spec } }), told)
-  fixture.hasNews = false
+  fixture.allowsNewFields = false
   assert.equal(await change(fixture, 'description', { description: 'mornings' }), keepsHour)
 })

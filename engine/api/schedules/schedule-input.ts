@@ -1,7 +1,7 @@
 // The parser of a schedule: validates it and its policies, and fills in the defaults.
 // The task template goes through tasks/task-input.ts, the times through schedule/spec.ts.
 
-import { raised, retentionsOf } from '#engine/catalog/retention'
+import { atLeastMinimum, retentionsOf } from '#engine/catalog/retention'
 import { defaultQueue } from '#engine/kernel/default-names'
 import type { FieldViolation } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
@@ -11,7 +11,7 @@ import { definitionFaults, SpecError } from '#engine/schedule/index'
 import { compiledOf, type ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 import {
   decodeSchedule,
-  keptDays,
+  retainedLocalDays,
   type ScheduleMessage,
   type StoredSchedule,
 } from '#engine/shard/codec/schedule-spec'
@@ -26,7 +26,7 @@ import {
   checkRange,
   checkRetention,
   checkText,
-  type Place,
+  type FieldPath,
 } from '../request/policy-input.ts'
 import { refresh } from '../request/resource-calls.ts'
 import { untilNextRun } from '../request/retry-input.ts'
@@ -85,7 +85,7 @@ export async function checkSchedule(
   const callbacks = scheduleCallbacks(message, input)
   const jitter = message.jitter ?? inherited
   checkDuration({ v, field: `${path}jitter.max` }, jitter?.max, jitterRange)
-  const unchangedDays = before && keptDays(decodeSchedule(before.spec), given.spec)
+  const unchangedDays = before && retainedLocalDays(decodeSchedule(before.spec), given.spec)
   const stored: StoredSchedule = {
     message: withoutPayload(message),
     anchorMs: timestampMs(message.spec?.startTime) ?? before?.createdAtMs ?? nowMs,
@@ -94,7 +94,7 @@ export async function checkSchedule(
       isRandom: jitter?.mode === 'JITTER_MODE_RANDOM',
     },
     // An older node that came to lead the shard would not count local days (TOPOLOGY-17).
-    localDays: unchangedDays ?? context.router.hasNews,
+    localDays: unchangedDays ?? context.router.allowsNewFields,
   }
   const times = compile(context, { v, field: `${path}spec` }, { key, stored }, known?.spec)
   const content = decodeSpec(template.spec)
@@ -161,7 +161,7 @@ function withDefaults(given: ScheduleMessage): ScheduleMessage {
 
 function checkFields(message: ScheduleMessage, context: InputContext): void {
   const { violations: v } = context
-  const text = (field: string): Place => ({ v, field: path + field })
+  const text = (field: string): FieldPath => ({ v, field: path + field })
   checkText(text('description'), message.description, apiLimits.descriptionCharsMax)
   checkText(text('initial_pause_reason'), message.initialPauseReason, apiLimits.reasonCharsMax)
   checkLabels(message.labels, context)
@@ -226,7 +226,7 @@ function templateOf({ taskTemplate, labels, retention }: ScheduleMessage): WireT
   return {
     ...taskTemplate,
     labels: { ...labels, ...taskTemplate?.labels },
-    retention: raised(retention?.maxAge),
+    retention: atLeastMinimum(retention?.maxAge),
     inheritedRetentions: retentionsOf([], { deadLetters: null, policies: [retention] }),
   }
 }
@@ -260,7 +260,7 @@ export function timesOfSpec(
 /** The last check of a schedule: throws the violations of the spec together with earlier ones. */
 function compile(
   { sources }: ScheduleContext,
-  { v, field: at }: Place,
+  { v, field: at }: FieldPath,
   { key, stored }: { readonly key: string; readonly stored: StoredSchedule },
   known?: ScheduleMessage['spec'],
 ): ScheduleTimes {

@@ -5,7 +5,7 @@ import type { CredentialMessage } from '#engine/catalog/secrets/secret-records'
 import { isReservedHeader } from '#engine/delivery/webhook/request-headers'
 import type { Violations } from '#engine/kernel/violations'
 import { apiLimits, namePatterns } from '#proto'
-import { checkHosts, checkText, type Place } from '../request/policy-input.ts'
+import { checkHosts, checkText, type FieldPath } from '../request/policy-input.ts'
 
 export const credentialKinds = ['bearer', 'basic', 'oauth', 'tls', 'aws', 'header'] as const
 export type CredentialKind = (typeof credentialKinds)[number]
@@ -22,7 +22,7 @@ type Part<Kind extends CredentialKind> = NonNullable<CredentialMessage[Kind]>
 
 /** Checks of the fields of one kind. */
 interface FieldChecks {
-  readonly at: (name: string) => Place
+  readonly at: (name: string) => FieldPath
   /** 1 to `max` characters. */
   readonly require: (name: string, value: string, max?: number) => void
 }
@@ -82,7 +82,7 @@ const checks: { readonly [Kind in CredentialKind]: Check<Kind> } = {
 }
 
 export function checkCredential(v: Violations, credential: CredentialMessage): void {
-  const at = (field: string): Place => ({ v, field: `credential.${field}` })
+  const at = (field: string): FieldPath => ({ v, field: `credential.${field}` })
   checkText(at('description'), credential.description, apiLimits.descriptionCharsMax)
   checkHosts(at('allowed_hosts'), credential.allowedHosts, allowedHostsMax)
   const kind = credentialKinds.find((each) => credential[each])
@@ -103,15 +103,15 @@ export function expiryMsOf({ tls }: CredentialMessage): number {
   return tls ? new X509Certificate(tls.certificatePem).validToDate.getTime() : 0
 }
 
-function checkCertificate(place: Place, pem: string): X509Certificate | undefined {
+function checkCertificate(place: FieldPath, pem: string): X509Certificate | undefined {
   return parsed(place, 'a certificate in PEM', () => new X509Certificate(pem))
 }
 
-function refuse({ v, field }: Place, why: string): void {
+function refuse({ v, field }: FieldPath, why: string): void {
   v.add(field, why)
 }
 
-function parsed<T>(place: Place, what: string, parse: () => T): T | undefined {
+function parsed<T>(place: FieldPath, what: string, parse: () => T): T | undefined {
   try {
     return parse()
   } catch {

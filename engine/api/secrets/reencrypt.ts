@@ -2,7 +2,7 @@
 
 import type { ResourceChange, ResourceRecord } from '#engine/catalog/resource-table'
 import { Keyring } from '#engine/catalog/secrets/keyring'
-import { resealed, sealedUnder } from '#engine/catalog/secrets/secret-records'
+import { encryptionKeyIdOf, reencrypted } from '#engine/catalog/secrets/secret-records'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { CallContext, ResourceContext } from '../request/context.ts'
 import { change } from '../request/resource-calls.ts'
@@ -15,14 +15,14 @@ const batchMax = 100
 
 /** Returns the number of records. Throws if the node lacks the current key or an old one. */
 export async function reencryptAll(context: SecretContext, call: CallContext): Promise<number> {
-  const { keyring, door, clock } = context
+  const { keyring, store, clock } = context
   const keyId = keyring.currentId
   if (keyId === undefined) throw keyring.lacksKey()
   const endMs = clock.monotonicMs() + call.timeoutMs
   const old = (): ResourceRecord[] =>
     (['secret', 'credential'] as const)
-      .flatMap((kind) => door.table.list(kind))
-      .filter((record) => sealedUnder(record) !== keyId)
+      .flatMap((kind) => store.table.list(kind))
+      .filter((record) => encryptionKeyIdOf(record) !== keyId)
       .slice(0, batchMax)
   let count = 0
   for (;;) {
@@ -36,7 +36,7 @@ export async function reencryptAll(context: SecretContext, call: CallContext): P
     await change(context, write, () => {
       changes = old().map((record) => {
         const { kind, key, version: expected } = record
-        return { kind, key, expected, value: resealed(keyring, record) }
+        return { kind, key, expected, value: reencrypted(keyring, record) }
       })
       return changes
     })

@@ -22,19 +22,19 @@ const hourMs = 3_600_000
 
 function services({ hasKey = true } = {}) {
   const keyFile = hasKey ? 'key' : undefined
-  const door = new SoloTable()
+  const store = new SoloTable()
   const clock = new StandingClock()
   const { range: random } = createPrng(5)
   const read = (): string => Buffer.alloc(32, 9).toString('base64')
   const keyring = new Keyring({ keyFile, oldKeyFiles: [] }, read, random)
-  const context = { door, view: new ResourceView(door), clock, random, keyring }
+  const context = { store, view: new ResourceView(store), clock, random, keyring }
   return {
-    door,
+    store,
     context,
     clock,
     secrets: bindMethods(webhookSecretMethods, context),
     credentials: bindMethods(credentialMethods, context),
-    source: new StoredSecrets({ keyring, clock, table: () => door.table }),
+    source: new StoredSecrets({ keyring, clock, table: () => store.table }),
   }
 }
 
@@ -204,12 +204,12 @@ test('each kind is checked by its own rules', async () => {
 })
 
 test('re-encryption under the current key makes the old key unnecessary', async () => {
-  const { door, clock } = services()
+  const { store, clock } = services()
   const { range: random } = createPrng(6)
   const read = (path: string): string => Buffer.alloc(32, path).toString('base64')
   const contextOf = (keyFile: string, ...oldKeyFiles: string[]) => {
     const keyring = new Keyring({ keyFile, oldKeyFiles }, read, random)
-    return { door, view: new ResourceView(door), clock, random, keyring }
+    return { store, view: new ResourceView(store), clock, random, keyring }
   }
   const credential = { credentialId: 'b', bearer: { token: 't' } }
   const before = contextOf('old')
@@ -222,13 +222,13 @@ test('re-encryption under the current key makes the old key unnecessary', async 
   assert.equal(await reencryptAll(contextOf('new', 'old'), call), 2)
   assert.equal(await reencryptAll(contextOf('new', 'old'), call), 0)
   const { keyring } = contextOf('new')
-  const source = new StoredSecrets({ keyring, clock, table: () => door.table })
+  const source = new StoredSecrets({ keyring, clock, table: () => store.table })
   assert.equal(source.signingKeys('default', 'default')?.length, 1)
   assert.equal(source.credential('default', 'b')?.material.type, 'bearer')
 })
 
 test('a namespace does not go while it holds secrets or credentials', async () => {
-  const { door, context, secrets } = services()
+  const { store, context, secrets } = services()
   const namespaces = bindMethods(namespaceMethods, {
     ...context,
     ...noShards,
@@ -243,5 +243,5 @@ test('a namespace does not go while it holds secrets or credentials', async () =
   const secretId = 'default'
   await secrets.delete(wire('DeleteWebhookSecretRequest', { namespace, secretId }), call)
   await namespaces.delete(removal, call)
-  assert.equal(door.table.countOf('secret') + door.table.countOf('namespace'), 0)
+  assert.equal(store.table.countOf('secret') + store.table.countOf('namespace'), 0)
 })

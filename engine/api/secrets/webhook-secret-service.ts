@@ -170,8 +170,8 @@ function encode(context: SecretContext, name: ResourceName, secrets: SigningSecr
   return encodeSecret(context.keyring, name.key, { shown, secrets })
 }
 
-function recordOf({ door }: SecretContext, { key }: ResourceName): ResourceRecord {
-  const record = door.table.get('secret', key)
+function recordOf({ store }: SecretContext, { key }: ResourceName): ResourceRecord {
+  const record = store.table.get('secret', key)
   if (record === undefined) throw notFound('secret', key)
   return record
 }

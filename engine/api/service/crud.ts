@@ -107,7 +107,7 @@ export async function listResources<M, C extends ResourceContext>(
   const paging = checkPaging(v, request)
   v.check()
   await refresh(context, call)
-  const all = context.door.table.list(type.kind, `${namespace}/`)
+  const all = context.store.table.list(type.kind, `${namespace}/`)
   const page = pageOf(all, paging, ({ key }) => type.pageTokenOf?.(key) ?? idOf(key))
   const names = page.items.map(({ key }) => resourceName(namespace, idOf(key)))
   const items = names.map((name) => readResource(type, context, name))
@@ -216,8 +216,8 @@ export function findRecord<M>(
   kind: ResourceKind,
   decode: (record: ResourceRecord) => M,
 ): ResourceType<M>['find'] {
-  return ({ door }, { key }) => {
-    const record = door.table.get(kind, key)
+  return ({ store }, { key }) => {
+    const record = store.table.get(kind, key)
     return record && { record, message: decode(record) }
   }
 }

@@ -50,9 +50,9 @@ export class LeaderJob {
 
 /** One conditional write without a request id. A conflict is returned, not retried. */
 export function tryChange(
-  context: Pick<ResourceContext, 'door' | 'clock'>,
+  context: Pick<ResourceContext, 'store' | 'clock'>,
   changes: readonly ResourceChange[],
   timeoutMs: number,
 ): Promise<ResourceOutcome> {
-  return context.door.change({ changes, requestHash: 0, atMs: context.clock.wallMs() }, timeoutMs)
+  return context.store.change({ changes, requestHash: 0, atMs: context.clock.wallMs() }, timeoutMs)
 }

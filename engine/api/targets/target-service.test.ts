@@ -22,15 +22,15 @@ const url = 'https://hooks.example/services/a'
 const at = { namespace: 'default', url, credential: '' }
 
 function fixture() {
-  const door = new SoloTable()
+  const store = new SoloTable()
   const clock = new StandingClock()
   const told: string[] = []
   const warn = (message: string): void => {
     told.push(message)
   }
-  const context = { door, view: new ResourceView(door), clock, random: createPrng(1).range }
-  const targets = new DisabledTargets({ door: () => door, clock, warn })
-  return { door, told, targets, service: bindMethods(targetMethods, context) }
+  const context = { store, view: new ResourceView(store), clock, random: createPrng(1).range }
+  const targets = new DisabledTargets({ store: () => store, clock, warn })
+  return { store, told, targets, service: bindMethods(targetMethods, context) }
 }
 
 function wire<Name extends MessageName>(name: Name, message: MessageInputs[Name]) {
@@ -92,13 +92,13 @@ test('one is disabled by hand; again it keeps its first reason', async () => {
 })
 
 test('a thousand answers that say the same are one change, and have a bound', async () => {
-  const { door, targets, told } = fixture()
+  const { store, targets, told } = fixture()
   for (let i = 0; i < 1_000; i += 1) {
     targets.disable(at, { taskId: `t-${i}`, reason: '' })
     targets.disable({ ...at, url: `${url}/${i}` }, { taskId: `t-${i}`, reason: '' })
   }
   await turn()
-  assert.equal(door.table.countOf('disabledTarget'), disablingMax)
+  assert.equal(store.table.countOf('disabledTarget'), disablingMax)
   assert.equal(told.length, disablingMax)
   targets.disable(at, { taskId: 'late', reason: '' })
   await turn()

@@ -11,7 +11,7 @@ import {
 import type { ResourceKind } from '#engine/catalog/resource-table'
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
-import { placeOfHost } from '#engine/scheduler/limits/limit-view'
+import { scopeOfHost } from '#engine/scheduler/limits/limit-view'
 import { joinKey } from '#machine'
 import { apiCodec, apiLimits, type MessageName, namePatterns } from '#proto'
 import type { ResourceContext } from '../request/context.ts'
@@ -39,18 +39,18 @@ export const targetMethods: Methods<'TargetService', ResourceContext> = {
     const { requestId, reason } = request
     await change(context, { call, requestId, method: 'DisableTarget' }, () => {
       assertNamespace(context, name.namespace)
-      if (readTarget(context.door.table, key) !== undefined) return []
+      if (readTarget(context.store.table, key) !== undefined) return []
       const disableTime = toTimestamp(context.clock.wallMs())
       const value = targetCodec.encode({ ...name, reason, taskId: '', disableTime })
       return [{ kind: 'disabledTarget', key, expected: 'absent', value }]
     })
-    return { target: readTarget(context.door.table, key) ?? null }
+    return { target: readTarget(context.store.table, key) ?? null }
   },
 
   async EnableTarget(context, request, call) {
     const key = targetKey(checkTarget(new Violations(), request))
     await refresh(context, call)
-    const target = readTarget(context.door.table, key) ?? null
+    const target = readTarget(context.store.table, key) ?? null
     await change(context, { call, requestId: request.requestId, method: 'EnableTarget' }, () => [
       { kind: 'disabledTarget', key, expected: 'any', value: undefined },
     ])
@@ -65,10 +65,10 @@ export const targetMethods: Methods<'TargetService', ResourceContext> = {
     const { limit } = request
     checkRateLimit({ v, field: 'limit' }, limit)
     v.check()
-    const key = placeOfHost(joinKey(namespace, host))
+    const key = scopeOfHost(joinKey(namespace, host))
     await change(context, { call, requestId, method: 'SetHostLimit' }, () => {
       assertNamespace(context, namespace)
-      const version = context.door.table.get('hostLimit', key)?.version
+      const version = context.store.table.get('hostLimit', key)?.version
       if (limit === null && version === undefined) return []
       const value = limit === null ? undefined : hostLimitCodec.encode({ namespace, host, limit })
       return [{ kind: 'hostLimit', key, expected: version ?? 'absent', value }]

@@ -4,7 +4,7 @@ import { parseSelector } from '#engine/kernel/label-selector'
 import { timestampMs } from '#engine/kernel/wire-time'
 import type { TaskFilter, TimeBounds } from '#engine/shard/query/task-filter'
 import { apiLimits, type MessageOutputs, snakeCase } from '#proto'
-import { type Place, within } from '../request/policy-input.ts'
+import { type FieldPath, within } from '../request/policy-input.ts'
 
 type WireFilter = MessageOutputs['TaskFilter']
 type WireRange = MessageOutputs['TimeRange']
@@ -17,7 +17,7 @@ export const timeFields = [
   'nextAttemptTime',
 ] as const
 
-export function filterOf(given: Place, wire: WireFilter | null | undefined): TaskFilter {
+export function filterOf(given: FieldPath, wire: WireFilter | null | undefined): TaskFilter {
   if (wire === null || wire === undefined) return {}
   const { v, field } = given
   const at = (name: string): string => `${field}.${name}`
@@ -65,7 +65,7 @@ export function filterOf(given: Place, wire: WireFilter | null | undefined): Tas
   return filter
 }
 
-function boundsOf({ v, field }: Place, range: WireRange | null): TimeBounds | undefined {
+function boundsOf({ v, field }: FieldPath, range: WireRange | null): TimeBounds | undefined {
   if (range === null) return undefined
   const fromMs = timestampMs(range.from)
   const untilMs = timestampMs(range.until)

@@ -19,12 +19,12 @@ const random = createPrng(1).range
 const call = { timeoutMs: 1_000 }
 
 function fixture() {
-  const door = new SoloTable()
-  const view = new ResourceView(door)
-  const context: ResourceContext = { door, view, clock: new StandingClock(), random }
+  const store = new SoloTable()
+  const view = new ResourceView(store)
+  const context: ResourceContext = { store, view, clock: new StandingClock(), random }
   const put = (kind: ResourceKind, key: string, value: Uint8Array): void => {
-    const expected = door.table.get(kind, key) === undefined ? 'absent' : 'any'
-    door.table.apply({ changes: [{ kind, key, expected, value }], requestHash: 0, atMs: 1 })
+    const expected = store.table.get(kind, key) === undefined ? 'absent' : 'any'
+    store.table.apply({ changes: [{ kind, key, expected, value }], requestHash: 0, atMs: 1 })
   }
   return {
     view,

@@ -3,7 +3,7 @@
 
 import { kindOf } from '#engine/catalog/connection-record'
 import type { NamespaceMessage, QueueMessage } from '#engine/catalog/resource-view'
-import { raised, retentionsOf } from '#engine/catalog/retention'
+import { atLeastMinimum, retentionsOf } from '#engine/catalog/retention'
 import { defaultQueue } from '#engine/kernel/default-names'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { WireRetryPolicy, WireTask } from '#engine/kernel/wire-types'
@@ -61,8 +61,12 @@ function isKnown(context: ResourceContext, task: TaskReferences): boolean {
   return hasQueue(context, task)
 }
 
-function hasSecret({ door }: ResourceContext, namespace: string, secret: SecretReference): boolean {
-  return door.table.get(secret.kind, joinKey(namespace, secret.id)) !== undefined
+function hasSecret(
+  { store }: ResourceContext,
+  namespace: string,
+  secret: SecretReference,
+): boolean {
+  return store.table.get(secret.kind, joinKey(namespace, secret.id)) !== undefined
 }
 
 function hasQueue({ view }: ResourceContext, { namespace, queue }: TaskReferences): boolean {
@@ -135,7 +139,8 @@ function withDefaults(task: WireTask, queue: QueueMessage, tenant: NamespaceMess
     attemptTimeout: task.attemptTimeout ?? queue.attemptTimeout,
     startDeadline: task.startDeadline ?? queue.startDeadline,
     jitter: task.jitter ?? queue.jitter,
-    retention: task.retention ?? raised(queue.retention?.maxAge ?? tenant.retention?.maxAge),
+    retention:
+      task.retention ?? atLeastMinimum(queue.retention?.maxAge ?? tenant.retention?.maxAge),
     inheritedRetentions: retentionsOf(task.inheritedRetentions ?? [], {
       deadLetters: queue.deadLetterPolicy,
       policies: [queue.retention, tenant.retention],

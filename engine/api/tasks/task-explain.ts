@@ -14,7 +14,7 @@ import {
   countedAttempts,
   dueAtMs,
   idOf,
-  isPutOff,
+  isSnoozed,
   namespaceOf,
   noSession,
   type TaskRecord,
@@ -40,11 +40,11 @@ interface Paused {
 
 /** The widest pause that applies to the task, in this node's view. */
 export function pauseOf(
-  { view, clock, door }: ResourceContext,
+  { view, clock, store }: ResourceContext,
   task: TaskRecord,
 ): Paused | undefined {
   const nowMs = clock.wallMs()
-  const ofCluster = clusterPauseInForce(door.table, nowMs)
+  const ofCluster = clusterPauseInForce(store.table, nowMs)
   if (ofCluster !== null) return { scope: 'CLUSTER', name: 'the cluster', info: ofCluster }
   const namespace = namespaceOf(task.key)
   if (view.namespace(namespace)?.message.paused === true) {
@@ -57,7 +57,7 @@ export function pauseOf(
   }
   const key = task.definition.extra?.concurrencyKey
   if (key === undefined) return undefined
-  const info = pauseInForce(keyRecordOf(door.table, { namespace, queueId, key }).message, nowMs)
+  const info = pauseInForce(keyRecordOf(store.table, { namespace, queueId, key }).message, nowMs)
   return info === null ? undefined : { scope: 'KEY', name: `key ${key} of queue ${queueId}`, info }
 }
 
@@ -139,7 +139,7 @@ function pending(task: TaskRecord): Explanation {
 
 function retrying(task: TaskRecord): Explanation {
   const { nextAttemptAtMs, attemptCount } = task
-  if (isPutOff(task)) {
+  if (isSnoozed(task)) {
     const message = 'its worker or receiver has put it off until then; no attempt was counted'
     return finding('PUT_OFF', message, nextAttemptAtMs)
   }

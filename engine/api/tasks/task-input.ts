@@ -5,7 +5,7 @@ import { defaultQueue } from '#engine/kernel/default-names'
 import type { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs, type WireTimestamp } from '#engine/kernel/wire-time'
 import type { WireTask } from '#engine/kernel/wire-types'
-import { encodeSpec, saysMore, type Spec } from '#engine/shard/codec/task-spec'
+import { encodeSpec, hasRareFields, type Spec } from '#engine/shard/codec/task-spec'
 import type { Callback, DefinitionExtra, DeliveryGuarantee, TaskDefinition } from '#machine'
 import { apiLimits, namePatterns } from '#proto'
 import type { ShardContext } from '../request/context.ts'
@@ -50,7 +50,7 @@ export function definitionOf(task: WireTask, context: InputContext): TaskDefinit
     checkSpan(v, { field: `${path}${field}`, value }, s)
   checkTraceContext(task, context)
   const content = { target, payload, contentType, labels, metadata }
-  const more = saysMore(task) ? task : undefined
+  const more = hasRareFields(task) ? task : undefined
   const extra = extraOf(task, context, () =>
     encodeSpec({ ...content, payload: noPayload, metadata: {} }, more),
   )

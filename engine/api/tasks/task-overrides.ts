@@ -3,7 +3,7 @@
 import type { OperationRequest } from '#engine/catalog/operation-record'
 import { Violations } from '#engine/kernel/violations'
 import type { WireTarget } from '#engine/kernel/wire-types'
-import { decodeSpec, type Spec, withWords } from '#engine/shard/codec/task-spec'
+import { decodeSpec, type Spec, withSpec } from '#engine/shard/codec/task-spec'
 import { plainDefinition, type TaskDefinition } from '#machine'
 import { apiCodec, type MessageOutputs } from '#proto'
 import type { CallContext, ResourceContext } from '../request/context.ts'
@@ -82,7 +82,7 @@ export function withOverrides(definition: TaskDefinition, overrides: Overrides):
     metadata: { ...spec.metadata, ...overrides.metadata },
   }
   return {
-    ...withHandler(withWords(definition, content), changed.worker?.handler),
+    ...withHandler(withSpec(definition, content), changed.worker?.handler),
     queue: overrides.queue || definition.queue,
     priority: overrides.priority ?? definition.priority,
   }

@@ -122,9 +122,9 @@ test('usage tells what the quotas are about', async (t) => {
 })
 
 test('far from its bound a count serves for a second; near to it every call counts', async () => {
-  const door = new SoloTable()
+  const store = new SoloTable()
   const clock = new StandingClock()
-  const context = { door, view: new ResourceView(door), clock, random }
+  const context = { store, view: new ResourceView(store), clock, random }
   let asked = 0
   const quotas = new TaskQuotas(context, () => {
     asked += 1
@@ -135,7 +135,7 @@ test('far from its bound a count serves for a second; near to it every call coun
   const { apiCodec } = await import('#proto')
   const value = apiCodec('Namespace').encode({ quotas: { maxLiveTasks: '100' } })
   const change = { kind: 'namespace', key: 'default', expected: 'absent', value } as const
-  door.table.apply({ changes: [change], requestHash: 0, atMs: 1 })
+  store.table.apply({ changes: [change], requestHash: 0, atMs: 1 })
   const admit = (count: number): Promise<void> => {
     const places = Array.from({ length: count }, () => ({ namespace: 'default', queue: '' }))
     return quotas.admit(places, { timeoutMs: 1_000 })

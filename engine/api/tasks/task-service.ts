@@ -9,13 +9,13 @@ import { contentBits } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import type { WireTask } from '#engine/kernel/wire-types'
 import type { WriteAnswer, WriteRequest } from '#engine/scheduler/local-shard'
-import { payloadLengthOf } from '#engine/shard/query/spec-part'
+import { payloadLengthOf } from '#engine/shard/spec-part'
 import { taskToWire } from '#engine/shard/task-output'
 import {
   type Command,
   idOf,
+  initialTask,
   type Reservation,
-  taskAsMade,
   type TaskDefinition,
   type TaskRecord,
 } from '#machine'
@@ -285,7 +285,7 @@ async function resultOf(
 
 /** For a task that an earlier try created and that was deleted since: the reply of that try. */
 function asCreated(key: string, definition: TaskDefinition, atMs: number): TaskRecord {
-  return taskAsMade({ key, definition, requests: [], origin: undefined }, { number: 0, atMs })
+  return initialTask({ key, definition, requests: [], origin: undefined }, { number: 0, atMs })
 }
 
 function referencesOf(task: WireTask, namespace: string): Required<TaskReferences> {

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { OperationKind } from '#engine/catalog/operation-record'
 import { Violations } from '#engine/kernel/violations'
-import { decodeSpec, withWords } from '#engine/shard/codec/task-spec'
+import { decodeSpec, withSpec } from '#engine/shard/codec/task-spec'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
 import type { TaskRecord } from '#machine'
 import { apiLimits, type MessageOutputs, snakeCase } from '#proto'
@@ -179,7 +179,7 @@ const labelsCommand: CommandFor<TaskRecord> = (task, request) => {
   const labels = { ...Object.fromEntries(remaining), ...set }
   const isSame = isDeepStrictEqual(labels, { ...spec.labels })
   if (isSame || Object.keys(labels).length > apiLimits.labelCountMax) return undefined
-  const definition = withWords(task.definition, { ...spec, labels })
+  const definition = withSpec(task.definition, { ...spec, labels })
   const { key, version: expectedVersion } = task
   return { type: 'UpdateTask', key, expectedVersion, definition, requestHash: 0 }
 }

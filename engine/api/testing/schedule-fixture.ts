@@ -52,14 +52,14 @@ export class ScheduleFixture {
   /** The events sent to the metadata group. */
   readonly told: string[] = []
   /** False: an older node may come to lead the shard. */
-  hasNews = true
+  allowsNewFields = true
   /** What the node that is asked allows. */
   set payloadBytesMax(bytes: number) {
     this.handlers = handlersOf({ ...this.context, payloadBytesMax: bytes })
   }
   private readonly context: ResourceServicesContext
   private readonly t: TestContext
-  private readonly door: SoloTable
+  private readonly store: SoloTable
   private handlers: Readonly<Record<string, Handler>>
   private readonly driver: ScheduleDriver
   private readonly runner: OperationRunner
@@ -69,10 +69,10 @@ export class ScheduleFixture {
   readonly calendarOptions: CalendarChangesOptions
   private readonly calendarChanges: CalendarChanges
 
-  private constructor(t: TestContext, shard: SoloShard, door: SoloTable) {
+  private constructor(t: TestContext, shard: SoloShard, store: SoloTable) {
     this.t = t
     this.shard = shard
-    this.door = door
+    this.store = store
     const { clock, local } = shard
     const router = new Router({
       self: 1 as NodeId,
@@ -80,12 +80,12 @@ export class ScheduleFixture {
       shards: new Map([[local.group, local]]),
       replicasOf: () => [],
       remote: () => Promise.reject(new Error('there is no other node')),
-      hasNews: () => this.hasNews,
+      allowsNewFields: () => this.allowsNewFields,
     })
-    const view = new ResourceView(door)
+    const view = new ResourceView(store)
     const shardCount = (): number => 1
     const context: ResourceServicesContext = {
-      ...{ door, view, clock, random, router, shardCount },
+      ...{ store, view, clock, random, router, shardCount },
       workers: async () => [],
       testConnection: () => Promise.reject(new Error('this process connects to no brokers')),
     }
@@ -101,7 +101,7 @@ export class ScheduleFixture {
     const warn = (message: string): void => {
       this.warnings.push(message)
     }
-    const leading = { door, clock, warn, leads: () => true }
+    const leading = { store, clock, warn, leads: () => true }
     const steps = operationSteps({ ...context, ...aloneInTheCluster })
     this.runner = new OperationRunner({ ...leading, steps })
     const tell = ({ type }: LoggedEvent): void => {
@@ -129,13 +129,13 @@ export class ScheduleFixture {
   }
 
   static async start(t: TestContext): Promise<ScheduleFixture> {
-    const door = new SoloTable()
-    const bounds = new RetentionCounts(new ResourceView(door))
-    return ScheduleFixture.of(t, await startSoloShard(t, { bounds }), door)
+    const store = new SoloTable()
+    const bounds = new RetentionCounts(new ResourceView(store))
+    return ScheduleFixture.of(t, await startSoloShard(t, { bounds }), store)
   }
 
-  private static of(t: TestContext, shard: SoloShard, door: SoloTable): ScheduleFixture {
-    const fixture = new ScheduleFixture(t, shard, door)
+  private static of(t: TestContext, shard: SoloShard, store: SoloTable): ScheduleFixture {
+    const fixture = new ScheduleFixture(t, shard, store)
     t.after(() => fixture.runner.stop())
     return fixture
   }
@@ -144,7 +144,7 @@ export class ScheduleFixture {
   async restart(options: { readonly flush: boolean }): Promise<ScheduleFixture> {
     this.runner.stop()
     const shard = await restartSoloShard(this.t, this.shard, options)
-    return ScheduleFixture.of(this.t, shard, this.door)
+    return ScheduleFixture.of(this.t, shard, this.store)
   }
 
   get nowMs(): number {
@@ -192,7 +192,7 @@ export class ScheduleFixture {
   }
 
   operation(id: string): OperationMessage | undefined {
-    const found = this.door.table.get('operation', id)
+    const found = this.store.table.get('operation', id)
     return found === undefined ? undefined : decodeOperation(found.value).operation
   }
 

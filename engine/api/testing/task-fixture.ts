@@ -28,14 +28,14 @@ export async function startTaskFixture(t: TestContext): Promise<TaskFixture> {
     replicasOf: () => [],
     remote: () => Promise.reject(new Error('there is no other node')),
   })
-  const door = new SoloTable()
+  const store = new SoloTable()
   const value = new Uint8Array(0)
   const other = { kind: 'namespace', key: 'other', expected: 'absent', value } as const
   const queue = { kind: 'queue', key: 'default/q', expected: 'absent', value } as const
-  door.table.apply({ changes: [other, queue], requestHash: 0, atMs: 1 })
-  const view = new ResourceView(door)
+  store.table.apply({ changes: [other, queue], requestHash: 0, atMs: 1 })
+  const view = new ResourceView(store)
   const random = createPrng(1).range
-  const handlers = taskService({ door, view, clock, random, router, shardCount: () => 1 })
+  const handlers = taskService({ store, view, clock, random, router, shardCount: () => 1 })
   const rpc = (method: string, request: object): Promise<object> => {
     const handler = handlers[`TaskService/${method}`] ?? handlers[`QueueService/${method}`]
     const codec = apiCodec(`${method}Request` as MessageName)

@@ -162,7 +162,7 @@ test('what was granted too long ago goes back, and no worker begins it (WORKER-3
 
 test('a worker is asked once to make room for a later occurrence', async (t) => {
   const fixture = await start(t, 600_000)
-  const { clock, desk, gateway, worker, sent, replica } = fixture
+  const { clock, matcher, gateway, worker, sent, replica } = fixture
   gateway.add(worker)
   worker.addCredits(1)
   const [first, second] = [clock.wallMs(), clock.wallMs() + 1]
@@ -172,11 +172,11 @@ test('a worker is asked once to make room for a later occurrence', async (t) => 
   const run = (): TaskRecord => replica.machine.readTask(occurrenceKey(key, first)) as TaskRecord
   clock.pass(1)
   await propose(fixture, occurrence(second))
-  desk.revoked([run().lease?.sessionId ?? 0])
+  matcher.revoked([run().lease?.sessionId ?? 0])
   await until(() => sent.some(({ revocation }) => revocation !== undefined))
   assert.equal(sent.at(-1)?.revocation?.reason, 'REVOCATION_REASON_REPLACED')
   assert.equal(run().state, 'CLAIMED', 'the lease stands')
-  desk.revoked([run().lease?.sessionId ?? 0])
+  matcher.revoked([run().lease?.sessionId ?? 0])
   await looked(fixture, 3)
   assert.equal(sent.filter(({ revocation }) => revocation !== undefined).length, 1)
   const token = run().lease?.token ?? 0

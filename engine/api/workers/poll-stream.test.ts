@@ -14,12 +14,12 @@ import { serverStream } from '../request/status.ts'
 import { WorkerGateway } from './gateway.ts'
 import { type PollCall, PollStream } from './poll-stream.ts'
 
-interface Door {
+interface Endpoint {
   readonly gateway: WorkerGateway
   readonly address: string
 }
 
-async function openDoor(t: TestContext, { clock, local }: SoloMatcher): Promise<Door> {
+async function openEndpoint(t: TestContext, { clock, local }: SoloMatcher): Promise<Endpoint> {
   const router = new Router({
     ...{ self: soloNode, clock, shards: new Map([[soloGroup, local]]) },
     replicasOf: () => [soloNode],
@@ -53,7 +53,7 @@ async function openDoor(t: TestContext, { clock, local }: SoloMatcher): Promise<
 
 interface Fixture {
   readonly shard: SoloMatcher
-  readonly servers: readonly [Door, Door]
+  readonly servers: readonly [Endpoint, Endpoint]
   readonly worker: Worker
   readonly contexts: WorkerContext[]
   readonly end: (result: string) => void
@@ -62,7 +62,7 @@ interface Fixture {
 /** A worker with room for two, at one of two servers; its handlers end when they are told to. */
 async function start(t: TestContext): Promise<Fixture> {
   const shard = await startSoloMatcher(t)
-  const servers = [await openDoor(t, shard), await openDoor(t, shard)] as const
+  const servers = [await openEndpoint(t, shard), await openEndpoint(t, shard)] as const
   const { promise, resolve: end } = Promise.withResolvers<string>()
   const contexts: WorkerContext[] = []
   const worker = new Worker({
@@ -80,7 +80,7 @@ async function start(t: TestContext): Promise<Fixture> {
   return { shard, servers, worker, contexts, end }
 }
 
-const hasWorker = ({ gateway }: Door): boolean => gateway.workers.size === 1
+const hasWorker = ({ gateway }: Endpoint): boolean => gateway.workers.size === 1
 
 test('a node stops: its workers go on at another one, with what they hold', async (t) => {
   const { shard, servers, contexts, end } = await start(t)

@@ -77,12 +77,12 @@ function decrypted(keyring: Keyring, record: ResourceRecord): Uint8Array {
 }
 
 /** The id of the key that the material is encrypted under. */
-export function sealedUnder(record: ResourceRecord): string {
+export function encryptionKeyIdOf(record: ResourceRecord): string {
   return recordCodec.decode(record.value).keyId
 }
 
 /** Re-encrypts the record under the current key. Throws a DecryptionError. */
-export function resealed(keyring: Keyring, record: ResourceRecord): Uint8Array {
+export function reencrypted(keyring: Keyring, record: ResourceRecord): Uint8Array {
   const { open } = recordCodec.decode(record.value)
   return recordCodec.encode({
     open,

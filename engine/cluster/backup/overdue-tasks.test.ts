@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import type { GroupId } from '#base/brand'
 import { decodeTask, encodeMeta, encodeTask } from '#engine/shard/codec/record-codec'
 import { anyDefinition } from '#engine/testing/solo-shard'
-import { emptyShardMeta, taskAsMade, type TaskRecord } from '#machine'
+import { emptyShardMeta, initialTask, type TaskRecord } from '#machine'
 import { keys, type Row } from '#storage'
 import { membershipOf } from '../membership/member-record.ts'
 import { createOverdueEnder, withOverdueEnded } from './overdue-tasks.ts'
@@ -18,7 +18,7 @@ const untilMs = 20_000
 function taskDue(fireAtMs: number, more: Partial<TaskRecord> = {}): TaskRecord {
   const definition = { ...anyDefinition, fireAtMs }
   const made = { key: `default/${fireAtMs}`, definition, requests: [], origin: undefined }
-  return { ...taskAsMade(made, { number: 1, atMs: 1 }), ...more }
+  return { ...initialTask(made, { number: 1, atMs: 1 }), ...more }
 }
 
 test('only what became due in between misses its start', () => {

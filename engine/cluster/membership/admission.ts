@@ -88,7 +88,7 @@ export interface AdmissionOptions {
 
 const onlyHere =
   'It does not start, since nobody else has what it held: with one replica of a shard nothing ' +
-  'can be rebuilt. Give it its old data directory back (docs/operations.md, ' +
+  'can be rebuilt. Give it its old data directory back (docs/operate/recovery.md, ' +
   '"A node that lost its data")'
 
 /**

@@ -36,7 +36,7 @@ export class MemberRecords {
   }
 
   find(group: GroupId): MemberRecord | undefined {
-    const bytes = this.store.get(keys.nodeMetadataKey(keys.memberFact(group)))
+    const bytes = this.store.get(keys.nodeMetadataKey(keys.memberEntry(group)))
     return bytes && fromStored(JSON.parse(Buffer.from(bytes).toString()))
   }
 
@@ -64,7 +64,7 @@ export class MemberRecords {
 }
 
 function put(batch: ReturnType<StateStore['batch']>, group: GroupId, record: StoredRecord): void {
-  batch.put(keys.nodeMetadataKey(keys.memberFact(group)), Buffer.from(JSON.stringify(record)))
+  batch.put(keys.nodeMetadataKey(keys.memberEntry(group)), Buffer.from(JSON.stringify(record)))
 }
 
 function fromStored(stored: StoredRecord): MemberRecord {

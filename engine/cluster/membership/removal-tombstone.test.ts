@@ -37,14 +37,14 @@ test('NODE-5: removed and replaced nodes get a tombstone, others do not', () => 
 
 test('one peer that knows better keeps it out, also when nobody answers later', async (t) => {
   const silence = new Promise<undefined>(() => {})
-  for (const [farewell, error] of [
+  for (const [tombstone, error] of [
     ['removed', RemovedError],
     ['replaced', DataLossError],
   ] as const) {
     const store = await temporaryStore(t)
     const introduce = async (peer: NodeId): Promise<Introduction> => {
       if (peer === 2) return 'known'
-      return peer === 3 ? silence : { refusal: 'gone', farewell }
+      return peer === 3 ? silence : { refusal: 'gone', tombstone }
     }
     assertNotGone(store, self)
     await assert.rejects(assertWanted({ clock, store, self, peers, introduce }), error)

@@ -46,7 +46,7 @@ export function replacedError(self: NodeId): DataLossError {
     `another data directory stands for node ${self} now, or will: the cluster went on when this ` +
       'one was gone, and never takes this one back. It does no harm, and can be deleted; start ' +
       'the node with the other one, or with an empty one ' +
-      '(docs/operations.md, "A node that lost its data")',
+      '(docs/operate/recovery.md, "A node that lost its data")',
     { isFinal: true },
   )
 }
@@ -87,5 +87,5 @@ export async function assertWanted(asked: {
 }
 
 export function tombstoneIn(answer: Introduction): RemovalTombstone | undefined {
-  return typeof answer === 'object' ? answer.farewell : undefined
+  return typeof answer === 'object' ? answer.tombstone : undefined
 }

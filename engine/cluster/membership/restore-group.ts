@@ -24,7 +24,7 @@ export class DataLossError extends Error {
 
 const remedy =
   'Nobody else has what it held: with one replica of each shard nothing can be rebuilt. Give the ' +
-  'node its files back as they were when it stopped (docs/operations.md, ' +
+  'node its files back as they were when it stopped (docs/operate/recovery.md, ' +
   '"A node with damaged data")'
 
 /** The error for damaged replicas that no peer can rebuild (NODE-1). */

@@ -3,7 +3,7 @@
 
 import { decodeClusterPause } from '#engine/catalog/cluster-pause'
 import type { ChangeResources, ResourceRecord } from '#engine/catalog/resource-table'
-import type { DirectoryEventType, LoggedEvent } from '#engine/shard/event-log'
+import type { ClusterEventType, LoggedEvent } from '#engine/shard/event-log'
 import { idOf } from '#machine'
 import { apiCodec } from '#proto'
 import type { AuditRecord } from './audit-log.ts'
@@ -32,7 +32,7 @@ export interface Note {
 }
 
 export function metadataEvent(
-  type: DirectoryEventType,
+  type: ClusterEventType,
   atMs: number,
   of: { readonly key?: string; readonly message: string; readonly shard?: number },
 ): LoggedEvent {

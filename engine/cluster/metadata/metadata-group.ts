@@ -13,9 +13,9 @@ import {
 } from '#raft/core'
 import type { GroupHandle, Host } from '#raft/host'
 import type { StateStore } from '#storage'
-import type { ReportedGroupStatus } from '../group-status.ts'
 import { FailureDetector } from './failure-detector.ts'
 import { allowNewFields, assertKnown, type KnownLevels, receivingNodes } from './feature-levels.ts'
+import type { ReportedGroupStatus } from './group-status.ts'
 import { JournalWriter } from './journal-writer.ts'
 import { metadataEvent } from './journal.ts'
 import { MetadataClient, type MetadataClientOptions } from './metadata-client.ts'
@@ -68,7 +68,7 @@ export class MetadataGroup {
   readonly machine: MetadataMachine
   readonly handle: GroupHandle
   readonly client: MetadataClient
-  readonly notes: JournalWriter
+  readonly journal: JournalWriter
   private readonly o: MetadataGroupOptions
   private readonly jobs: readonly LeaderJob[]
   private bootstrapAskedMs = 0
@@ -110,7 +110,7 @@ export class MetadataGroup {
       assertKnown: (type) => assertKnown(this.levels, type),
     })
     const { client, leads } = this
-    this.notes = new JournalWriter({ client, clock, warn })
+    this.journal = new JournalWriter({ client, clock, warn })
     const failureDetector = new FailureDetector({
       ...{ client, clock, leads, isAlive, levelOf },
       signs: () => machine.signs,
@@ -184,18 +184,18 @@ export class MetadataGroup {
   recordLeader(shard: GroupId, term: number): void {
     const { self, clock } = this.o
     const message = `node ${self} leads shard ${shard} in term ${term}`
-    this.notes.event(metadataEvent('LEADER_CHANGED', clock.wallMs(), { message, shard }))
+    this.journal.event(metadataEvent('LEADER_CHANGED', clock.wallMs(), { message, shard }))
   }
 
   private recordReplacement({ group, from, to }: Replacement): void {
     const { clock, warn } = this.o
     const message = `node ${from} stays away: node ${to} gets its replica of shard ${group}`
     warn(message, { group, from, to })
-    this.notes.event(metadataEvent('NODE_DOWN', clock.wallMs(), { message, shard: group }))
+    this.journal.event(metadataEvent('NODE_DOWN', clock.wallMs(), { message, shard: group }))
   }
 
   async stopJobs(): Promise<void> {
     for (const job of this.jobs) job.stop?.()
-    await this.notes.stop()
+    await this.journal.stop()
   }
 }

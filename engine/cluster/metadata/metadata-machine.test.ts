@@ -88,7 +88,7 @@ test('queue and node events are recorded and survive a restart', async (t) => {
     const reader = new MetadataReader(() => ({ machine, client }), clock)
     const service = new EventService({
       ...{ router: undefined as never, clock, shardCount: () => 0 },
-      directory: reader,
+      metadata: reader,
     })
     const answer = await service.list(codec.decode(codec.encode(request)), call)
     const { events } = answer as MessageOutputs['ListEventsResponse']

@@ -7,17 +7,17 @@ import type { AuditLog } from './audit-log.ts'
 import type { MetadataGroup } from './metadata-group.ts'
 
 export class MetadataReader {
-  private readonly part: () => Pick<MetadataGroup, 'machine' | 'client'>
+  private readonly metadata: () => Pick<MetadataGroup, 'machine' | 'client'>
   private readonly clock: Clock
 
-  constructor(part: () => Pick<MetadataGroup, 'machine' | 'client'>, clock: Clock) {
-    this.part = part
+  constructor(metadata: () => Pick<MetadataGroup, 'machine' | 'client'>, clock: Clock) {
+    this.metadata = metadata
     this.clock = clock
   }
 
   /** Every node has a replica, so a stream continues locally whichever node leads. */
   async events(request: EventsRequest, timeoutMs: number): Promise<EventsAnswer> {
-    const { machine, client } = this.part()
+    const { machine, client } = this.metadata()
     if (request.backwards || request.after === undefined) await client.refresh(timeoutMs)
     const found = await readEvents(machine.events, this.clock, request)
     const tasks = found.events.map(() => undefined)
@@ -29,7 +29,7 @@ export class MetadataReader {
     query: Parameters<AuditLog['list']>[0],
     timeoutMs: number | undefined,
   ): ReturnType<AuditLog['list']> {
-    const { machine, client } = this.part()
+    const { machine, client } = this.metadata()
     if (timeoutMs !== undefined) await client.refresh(timeoutMs)
     return await machine.audits.list(query)
   }

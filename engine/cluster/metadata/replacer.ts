@@ -5,7 +5,7 @@
 
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
-import { hasMajority, type ReportedGroupStatus } from '../group-status.ts'
+import { hasMajority, type ReportedGroupStatus } from './group-status.ts'
 import type { Propose } from './metadata-machine.ts'
 import { type IsFit, moved, replacementFor } from './rebalance.ts'
 import { SingleFlight } from './single-flight.ts'

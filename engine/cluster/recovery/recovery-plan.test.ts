@@ -4,10 +4,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { GroupId } from '#base/brand'
+import type { GroupReport, NodeReport } from '../metadata/node-status.ts'
 import { recoverGroup } from '../metadata/recovery.ts'
 import { applyTopology } from '../metadata/topology-commands.ts'
 import { emptyTopology, type Topology, wantedIn } from '../metadata/topology.ts'
-import type { GroupReport, NodeReport } from '../node-status.ts'
 import { planRecovery } from './recovery-plan.ts'
 
 const state: Topology = {
@@ -33,7 +33,7 @@ interface Told {
   readonly leads?: boolean
 }
 
-function factsOf(all: Readonly<Record<number, readonly Told[]>>): ReadonlyMap<number, NodeReport> {
+function reportOf(all: Readonly<Record<number, readonly Told[]>>): ReadonlyMap<number, NodeReport> {
   const groupOf = ({ group, last, lastTerm, leads = false }: Told): GroupReport => ({
     ...{ group, last, lastTerm, leads, leader: 0, term: lastTerm, commit: 1, applied: 1 },
     isChanging: false,
@@ -64,7 +64,7 @@ test('RECOVERY-1, RECOVERY-2: only without a majority does the newest log contin
       { group: 2, last: 7, lastTerm: 4 },
     ],
   }
-  const planned = planRecovery({ state, lost: [1, 2], facts: factsOf(left) })
+  const planned = planRecovery({ state, lost: [1, 2], reports: reportOf(left) })
   assert.deepEqual(
     planned.map(({ group, node, number }) => ({ group, node, number })),
     [
@@ -74,7 +74,7 @@ test('RECOVERY-1, RECOVERY-2: only without a majority does the newest log contin
   )
   // The directory, with three of five lost: a later term counts for more than a longer log.
   const two = { 4: [{ group: 0, last: 90, lastTerm: 2 }], 5: [{ group: 0, last: 8, lastTerm: 3 }] }
-  const [directory, ...shards] = planRecovery({ state, lost: [1, 2, 3], facts: factsOf(two) })
+  const [directory, ...shards] = planRecovery({ state, lost: [1, 2, 3], reports: reportOf(two) })
   assert.partialDeepStrictEqual(directory, { group: 0, node: 5, last: 8, others: [4] })
   assert.ok(shards.every(({ isEmpty }) => isEmpty))
   assert.deepEqual(new Set(shards.map(({ node }) => node)), new Set([4, 5]), 'spread')

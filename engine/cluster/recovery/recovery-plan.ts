@@ -3,9 +3,9 @@
 //   RECOVERY-2. The survivor that would win an election continues: highest last term, then longest
 //       log. No other survivor has more acknowledged entries.
 
-import { hasMajority } from '../group-status.ts'
+import { hasMajority } from '../metadata/group-status.ts'
+import type { GroupReport, NodeReport } from '../metadata/node-status.ts'
 import { metadataGroupId, numberIn, type Topology } from '../metadata/topology.ts'
-import type { GroupReport, NodeReport } from '../node-status.ts'
 
 export interface PlannedRecovery {
   readonly group: number
@@ -31,17 +31,17 @@ interface Survivor extends GroupReport {
 export function planRecovery(known: {
   readonly state: Topology
   readonly lost: readonly number[]
-  readonly facts: ReadonlyMap<number, NodeReport>
+  readonly reports: ReadonlyMap<number, NodeReport>
 }): readonly PlannedRecovery[] {
   const groups = [metadataGroupId, ...known.state.placement.map((_, position) => position + 1)]
   const planned: PlannedRecovery[] = []
   for (const group of groups) {
-    const survivors = [...known.facts].flatMap(([node, report]): Survivor[] =>
+    const survivors = [...known.reports].flatMap(([node, report]): Survivor[] =>
       report.groups.filter((each) => each.group === group).map((each) => ({ ...each, node })),
     )
     const [best, ...others] = survivors.sort(byLog)
     if (best === undefined)
-      planned.push(emptyAt(known.state, [...known.facts.keys()], group, planned))
+      planned.push(emptyAt(known.state, [...known.reports.keys()], group, planned))
     else if (hasLostMajority(survivors, known.lost))
       planned.push(continuing(known.state, best, others))
   }

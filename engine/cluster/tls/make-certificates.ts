@@ -27,7 +27,7 @@ export function caFiles(directory: string): CertificateFiles {
 }
 
 /** Throws an Error with a remedy if the CA exists already or OpenSSL is missing. */
-export function makeAuthority(
+export function makeCa(
   directory: string,
   { cluster, days }: { readonly cluster: string; readonly days: number },
 ): CertificateFiles {

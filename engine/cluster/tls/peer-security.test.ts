@@ -12,7 +12,7 @@ import type { GroupId, NodeId, Term } from '#base/brand'
 import { type Clock, systemClock } from '#base/clock'
 import { freePorts } from '#engine/kernel/free-ports'
 import { PeerTransport } from '../transport/peer-transport.ts'
-import { makeAuthority, makeNodeCertificate } from './make-certificates.ts'
+import { makeCa, makeNodeCertificate } from './make-certificates.ts'
 import {
   namesIn,
   NodeCertificate,
@@ -28,7 +28,7 @@ const days = 30
 function authorityIn(t: TestContext): string {
   const directory = mkdtempSync(join(tmpdir(), 'schedd-tls-'))
   t.after(() => rmSync(directory, { recursive: true }))
-  makeAuthority(directory, { cluster, days })
+  makeCa(directory, { cluster, days })
   return directory
 }
 
@@ -86,7 +86,7 @@ async function talk(
           version: 'test',
           security,
         },
-        ...{ isDraining: () => false, surplus: () => [], sessionId: i, incarnation: i },
+        ...{ isDraining: () => false, backlogged: () => [], sessionId: i, incarnation: i },
         listen: `127.0.0.1:${ports[i]}`,
         peers: [{ node: (i === 0 ? 2 : claims) as NodeId, address: `127.0.0.1:${ports[1 - i]}` }],
         clock: systemClock,
@@ -261,6 +261,6 @@ test('a cluster may have a name that fills its limit', (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'schedd-tls-'))
   t.after(() => rmSync(directory, { recursive: true }))
   const long = 'c'.repeat(63)
-  makeAuthority(directory, { cluster: long, days })
+  makeCa(directory, { cluster: long, days })
   makeNodeCertificate(directory, { cluster: long, node: 1, hosts: ['127.0.0.1'], days })
 })

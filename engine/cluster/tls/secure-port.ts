@@ -51,7 +51,7 @@ export function createPort(
 }
 
 /** The common name of a client certificate signed by the CA, if any. */
-export function certifiedName(socket: Socket): string | undefined {
+export function clientCertificateName(socket: Socket): string | undefined {
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined
   const name: unknown = socket.getPeerCertificate().subject?.CN
   return typeof name === 'string' && name !== '' ? name : undefined

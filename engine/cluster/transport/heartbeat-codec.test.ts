@@ -7,7 +7,12 @@ import fc from 'fast-check'
 import { type GroupId, memberId, type NodeId } from '#base/brand'
 import { list, natural, record } from '#engine/shard/testing/random-values'
 import { internalCodec } from '#proto'
-import { type BeatMessage, beatMessagesMax, type NodeBeat, type SleepNote } from '#raft/host/ports'
+import {
+  type BeatMessage,
+  beatMessagesMax,
+  type NodeBeat,
+  type SleepNotice,
+} from '#raft/host/ports'
 import { message } from '../testing/random-messages.ts'
 import { beatFromWire, beatToWire, type WireBeat } from './heartbeat-codec.ts'
 import { messageToWire, type WireMessage } from './raft-codec.ts'
@@ -50,10 +55,10 @@ test('each group’s heartbeat and answer is read as it was sent, read context a
 })
 
 test('notes of sleeping groups are read as they were written', () => {
-  const note = record<SleepNote>({
-    group: fc.nat(65_535) as fc.Arbitrary<SleepNote['group']>,
-    term: natural as fc.Arbitrary<SleepNote['term']>,
-    index: natural as fc.Arbitrary<SleepNote['index']>,
+  const note = record<SleepNotice>({
+    group: fc.nat(65_535) as fc.Arbitrary<SleepNotice['group']>,
+    term: natural as fc.Arbitrary<SleepNotice['term']>,
+    index: natural as fc.Arbitrary<SleepNotice['index']>,
   })
   fc.assert(
     fc.property(list(note), list(note), (sleeps, asleep) => {

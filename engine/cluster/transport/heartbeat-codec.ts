@@ -8,7 +8,12 @@ import {
   numberOf,
   type Term,
 } from '#base/brand'
-import { type BeatMessage, beatMessagesMax, type NodeBeat, type SleepNote } from '#raft/host/ports'
+import {
+  type BeatMessage,
+  beatMessagesMax,
+  type NodeBeat,
+  type SleepNotice,
+} from '#raft/host/ports'
 
 /** `BeatColumns` as protobufjs gives it: a column that is empty is zero throughout. */
 export interface WireColumns {
@@ -42,7 +47,7 @@ export function beatToWire(beat: NodeBeat): WireBeat {
   }
 }
 
-function notesToWire(notes: readonly SleepNote[]): WireColumns | null {
+function notesToWire(notes: readonly SleepNotice[]): WireColumns | null {
   if (notes.length === 0) return null
   return {
     groups: notes.map(({ group }) => group),
@@ -51,8 +56,8 @@ function notesToWire(notes: readonly SleepNote[]): WireColumns | null {
   }
 }
 
-function notesFromWire(wire: WireColumns | null | undefined): SleepNote[] {
-  const notes: SleepNote[] = []
+function notesFromWire(wire: WireColumns | null | undefined): SleepNotice[] {
+  const notes: SleepNotice[] = []
   read(wire, (group, { term, commit }) => {
     notes.push({ group, term: term as Term, index: commit as LogIndex })
   })

@@ -60,7 +60,7 @@ export type RemovalTombstone = 'removed' | 'replaced'
 /** A peer's answer to a first ping; undefined: none. A refusal with a tombstone is final. */
 export type Introduction =
   | 'known'
-  | { readonly refusal: string; readonly farewell?: RemovalTombstone }
+  | { readonly refusal: string; readonly tombstone?: RemovalTombstone }
   | undefined
 
 export interface PeerAddress {
@@ -83,7 +83,7 @@ export interface PeerTransportOptions {
   /** This node gives its leaderships away. */
   readonly isDraining: () => boolean
   /** Shards that this node leads, with more due than it can run. */
-  readonly surplus: () => readonly number[]
+  readonly backlogged: () => readonly number[]
   /** Identifies this node's data directory. */
   readonly incarnation: number
   /** Returns the reason if the peer's incarnation is refused. */
@@ -245,7 +245,7 @@ export class PeerTransport implements PeerNetwork {
     } catch (error) {
       const { code, details } = error as ServiceError
       const tombstone = tombstoneOf(error)
-      if (tombstone !== undefined) return { refusal: details, farewell: tombstone }
+      if (tombstone !== undefined) return { refusal: details, tombstone }
       return code === status.FAILED_PRECONDITION ? { refusal: details } : undefined
     }
   }
@@ -385,7 +385,7 @@ export class PeerTransport implements PeerNetwork {
       version: this.o.version,
       clockErrorMs: 0,
       draining: this.o.isDraining(),
-      surplusShards: this.o.surplus(), // released name
+      surplusShards: this.o.backlogged(), // released name
       sessionId: this.o.sessionId,
       commandLevel,
     }

@@ -62,7 +62,7 @@ async function pair(t: TestContext, receiver: Receiver): Promise<PeerTransport> 
       clusterId: 'test',
       version: 'test',
       isDraining: () => false,
-      surplus: () => [],
+      backlogged: () => [],
       sessionId: i,
       incarnation: i,
       listen,

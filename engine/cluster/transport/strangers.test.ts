@@ -33,7 +33,7 @@ async function pair(
         clusterId,
         version: 'test',
         isDraining: () => false,
-        surplus: () => [],
+        backlogged: () => [],
         sessionId: i,
         incarnation: i,
         listen: `127.0.0.1:${ports[i]}`,
@@ -122,7 +122,7 @@ test('NODE-5: a removed node receives its tombstone and all its traffic is refus
     assert.equal(snapshot, undefined)
     assert.deepEqual([two.called, two.heard], [[], []])
     const hello = await two.from.introduce(2 as NodeId)
-    assert.deepEqual(hello, { refusal: `node 1 was ${tombstone}`, farewell: tombstone })
+    assert.deepEqual(hello, { refusal: `node 1 was ${tombstone}`, tombstone })
     assert.ok(two.told.every((each) => each === tombstone) && two.told.length > 0)
   }
 })

@@ -6,7 +6,7 @@
 import type { Clock } from '#base/clock'
 import { joinKey } from '#machine'
 import type { AttemptReport, Executor, MessageAttempt, RunningAttempt } from '../attempt.ts'
-import { AttemptsUnderWay } from '../in-flight.ts'
+import { InFlightAttempts } from '../in-flight.ts'
 import { PendingPublish } from './pending-publish.ts'
 import { PublishQueue, type PublishQueueSettings } from './publish-queue.ts'
 
@@ -29,12 +29,12 @@ export class MessageExecutor implements Executor<MessageAttempt> {
   private readonly source: SettingsSource
   private readonly clock: Clock
   private readonly queues = new Map<string, PublishQueue>()
-  private readonly underWay: AttemptsUnderWay<PendingPublish>
+  private readonly underWay: InFlightAttempts<PendingPublish>
 
   constructor(options: { readonly source: SettingsSource; readonly clock: Clock }) {
     this.source = options.source
     this.clock = options.clock
-    this.underWay = new AttemptsUnderWay({
+    this.underWay = new InFlightAttempts({
       max: messageLimits.concurrency,
       limit: 'messageLimits.concurrency',
       clock: options.clock,

@@ -9,7 +9,7 @@ import type { Clock } from '#base/clock'
 import type { FailureKind, ResultDetails } from '#machine'
 import type { AttemptReport, WebhookAttempt } from '../attempt.ts'
 import { failureOf } from '../failures.ts'
-import type { Underway } from '../in-flight.ts'
+import type { InFlightAttempt } from '../in-flight.ts'
 import { mayBeSent } from '../lease-deadline.ts'
 import { setHeader } from './authentication.ts'
 import type { Destination } from './destination.ts'
@@ -54,7 +54,7 @@ const cutOff = new Error('cut off')
  */
 export const connectionWaitMsMax = 5_000
 
-export class Delivery implements Dispatcher.DispatchHandler, Underway {
+export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
   readonly attempt: WebhookAttempt
   readonly destination: Destination
   readonly request: Dispatcher.DispatchOptions

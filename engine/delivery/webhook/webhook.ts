@@ -3,7 +3,7 @@
 import type { Clock } from '#base/clock'
 import { createAddressGuard } from '../address-guard.ts'
 import type { AttemptReport, Executor, RunningAttempt, WebhookAttempt } from '../attempt.ts'
-import { AttemptsUnderWay } from '../in-flight.ts'
+import { InFlightAttempts } from '../in-flight.ts'
 import { createResolver, type Resolve, resolveBySystem } from '../resolver.ts'
 import { Connections } from './connections.ts'
 import { createConnector } from './connector.ts'
@@ -41,13 +41,13 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
   private readonly connections: Connections
   private readonly prepare: Prepare
   private readonly tokens: OauthTokens
-  private readonly underWay: AttemptsUnderWay<Delivery>
+  private readonly underWay: InFlightAttempts<Delivery>
 
   constructor(options: WebhookExecutorOptions) {
     const { clock, certificateAuthority, concurrency } = options
     const guard = createAddressGuard(options.allowNetworks)
     this.clock = clock
-    this.underWay = new AttemptsUnderWay({ max: concurrency, limit: 'webhook.concurrency', clock })
+    this.underWay = new InFlightAttempts({ max: concurrency, limit: 'webhook.concurrency', clock })
     this.prepare = createPreparer(options)
     const resolve = createResolver({ clock, resolve: options.resolve ?? resolveBySystem })
     const connector = createConnector({ guard, resolve, certificateAuthority })

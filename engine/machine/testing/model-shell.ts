@@ -12,7 +12,7 @@ import { isHolder, timerOfTask } from '../tasks.ts'
 import { MemoryRecords } from './memory-records.ts'
 
 export class ModelShell {
-  readonly facts = new MemoryRecords()
+  readonly records = new MemoryRecords()
   machine: Machine
   readonly #prng: Prng
   readonly #bounds: Partial<Bounds>
@@ -87,11 +87,11 @@ export class ModelShell {
 
   #open(): Machine {
     const machine = createMachine({
-      facts: this.facts,
-      meta: this.facts.meta,
+      records: this.records,
+      meta: this.records.meta,
       bounds: this.#bounds,
     })
-    for (const task of this.facts.tasks())
+    for (const task of this.records.tasks())
       if (isHolder(timerOfTask(task))) machine.restoreHolder(task)
     return machine
   }
@@ -101,7 +101,7 @@ export class ModelShell {
     if (flush === undefined) {
       this.#flush = { set: this.machine.takeChanges(), isWritten: false }
     } else if (!flush.isWritten) {
-      this.facts.write(flush.set)
+      this.records.write(flush.set)
       flush.isWritten = true
     } else {
       this.machine.changesWritten()
@@ -113,7 +113,7 @@ export class ModelShell {
     const fromMs = this.machine.loadedUntilMs
     if (untilMs <= fromMs) return
     this.machine.beginLoad(untilMs)
-    this.#load = this.facts.dueRows(fromMs, untilMs)
+    this.#load = this.records.dueRows(fromMs, untilMs)
   }
 
   #loadSlice(): void {

@@ -58,7 +58,7 @@ export class ScenarioPlayer {
 
   #open(): Machine {
     const machine = createMachine({
-      facts: this.#records,
+      records: this.#records,
       meta: this.#records.meta,
       bounds: this.#bounds,
     })

@@ -105,24 +105,24 @@ test('another leadership of the home gives no share that the one before may have
 test('scopes rotate when one request cannot hold them all', async () => {
   const clock = new StandingClock()
   const asked = new Set<string>()
-  const count = allowanceLimits.asksMax * 2 + 1
+  const count = allowanceLimits.scopesMax * 2 + 1
   const names = Array.from({ length: count }, (_, at) => `default/mail/${at}`)
   const limit = { ratePerSecond: 1, burst: 1, concurrentMax: free, slowStartMs: 0 }
   const limits = new GrantLimits({
-    view: { ...onePlace(limit), placesOf: (_task, _queue, key) => [`default/mail/${key}`] },
+    view: { ...onePlace(limit), scopesOf: (_task, _queue, key) => [`default/mail/${key}`] },
     clock,
     used: () => 0,
     waiting: () => 1,
     homeOf: () => home,
-    ask: async (_, asks) => {
+    request: async (_, asks) => {
       for (const { place: name } of asks) asked.add(name)
       return asks.map(() => ({ tokens: 0, share: -1 }))
     },
-    onNews: () => {},
+    onAllowance: () => {},
   })
   for (let at = 0; at < count; at += 1) tryStart(limits, taskOfKey(String(at)))
   for (let round = 0; round < 3; round += 1) {
-    limits.askHomes()
+    limits.requestAllowances()
     await new Promise((resolve) => setImmediate(resolve))
     clock.pass(allowanceLimits.intervalMs)
   }

@@ -8,29 +8,32 @@ import type { GroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { hostOfTask } from '#engine/delivery/host-of'
 import type { TaskRecord } from '#machine'
-import { type LimitedPlace, type LimitView, type PlaceLimit, placeOfHost } from './limit-view.ts'
-import { type Allowance, type AllowanceAsk, allowanceLimits } from './rate-limiter.ts'
+import { type LimitScope, type LimitView, type ScopeLimit, scopeOfHost } from './limit-view.ts'
+import { type Allowance, type AllowanceDemand, allowanceLimits } from './rate-limiter.ts'
 
 /** The kind of limit that blocks a scope. */
 export type LimitKind = 'rate' | 'concurrency'
 
 export interface GrantLimitsOptions {
-  readonly view: Pick<LimitView, 'placesOf' | 'limitOf' | 'limitedHosts' | 'weightOf'>
+  readonly view: Pick<LimitView, 'scopesOf' | 'limitOf' | 'limitedHosts' | 'weightOf'>
   readonly clock: Clock
   /** This shard's attempts in flight in the scope. */
-  readonly used: (scope: LimitedPlace) => number
+  readonly used: (scope: LimitScope) => number
   /** This shard's tasks that wait for the scope. */
-  readonly waiting: (scope: LimitedPlace) => number
-  readonly homeOf: (scope: LimitedPlace) => GroupId
+  readonly waiting: (scope: LimitScope) => number
+  readonly homeOf: (scope: LimitScope) => GroupId
   /** Makes the machine count each attempt in flight in one more scope. */
-  readonly placeLeases?: (placeOf: (task: TaskRecord) => LimitedPlace | undefined) => void
+  readonly setLeaseScope?: (pausedScopeOf: (task: TaskRecord) => LimitScope | undefined) => void
   /** Rejects when the home did not answer in time. */
-  readonly ask: (home: GroupId, demands: readonly AllowanceAsk[]) => Promise<readonly Allowance[]>
+  readonly request: (
+    home: GroupId,
+    demands: readonly AllowanceDemand[],
+  ) => Promise<readonly Allowance[]>
   /** Called when more tasks may be able to start. */
-  readonly onNews: () => void
+  readonly onAllowance: () => void
 }
 
-const noHosts: ReadonlySet<LimitedPlace> = new Set()
+const noHosts: ReadonlySet<LimitScope> = new Set()
 const noAllowance: Allowance = { tokens: 0, share: 0 }
 
 interface Balance {
@@ -46,13 +49,13 @@ interface Balance {
 
 export class GrantLimits {
   private readonly o: GrantLimitsOptions
-  private readonly balances = new Map<LimitedPlace, Balance>()
+  private readonly balances = new Map<LimitScope, Balance>()
   /** Homes with a request in flight. */
   private readonly requesting = new Set<GroupId>()
   private readonly nextRequestMs = new Map<GroupId, number>()
   private epoch = 0
   /** The limited hosts by which attempts in flight are currently counted. */
-  private countedHosts: ReadonlySet<LimitedPlace> = noHosts
+  private countedHosts: ReadonlySet<LimitScope> = noHosts
 
   constructor(options: GrantLimitsOptions) {
     this.o = options
@@ -73,24 +76,24 @@ export class GrantLimits {
     const hosts = this.o.view.limitedHosts()
     if (hosts === this.countedHosts || hosts.size + this.countedHosts.size === 0) return
     this.countedHosts = hosts
-    this.o.placeLeases?.((task) => this.hostPlaceOf(task))
+    this.o.setLeaseScope?.((task) => this.hostScopeOf(task))
   }
 
   /** The scope of the task's host, if that has a limit. */
-  hostPlaceOf(task: Pick<TaskRecord, 'key' | 'definition'>): LimitedPlace | undefined {
+  hostScopeOf(task: Pick<TaskRecord, 'key' | 'definition'>): LimitScope | undefined {
     const hosts = this.o.view.limitedHosts()
     if (hosts.size === 0) return undefined
-    const scope = placeOfHost(hostOfTask(task))
+    const scope = scopeOfHost(hostOfTask(task))
     return hosts.has(scope) ? scope : undefined
   }
 
   /** The limited scopes of a task, the narrowest first. */
-  placesOf(taskKey: string, queue: string, concurrencyKey?: string): readonly LimitedPlace[] {
-    return this.o.view.placesOf(taskKey, queue, concurrencyKey)
+  scopesOf(taskKey: string, queue: string, concurrencyKey?: string): readonly LimitScope[] {
+    return this.o.view.scopesOf(taskKey, queue, concurrencyKey)
   }
 
   /** Takes a token from each scope for a task that starts (LIMIT-4). */
-  take(scopes: readonly LimitedPlace[]): void {
+  take(scopes: readonly LimitScope[]): void {
     for (const scope of scopes) {
       const balance = this.balanceOf(scope)
       balance.tokens -= 1
@@ -99,12 +102,12 @@ export class GrantLimits {
   }
 
   /** The weight that an operator gave to a key within its queue; 0: none. */
-  weightOf(queue: LimitedPlace, key: string): number {
+  weightOf(queue: LimitScope, key: string): number {
     return this.o.view.weightOf(queue, key)
   }
 
   /** How many tasks may be released from the scope's wait list now. */
-  roomAt(scope: LimitedPlace): number {
+  roomAt(scope: LimitScope): number {
     const limit = this.o.view.limitOf(scope)
     if (limit === undefined) return Number.POSITIVE_INFINITY
     const { tokens, share } = this.validAllowance(scope, limit)
@@ -112,7 +115,7 @@ export class GrantLimits {
   }
 
   /** The limit that blocks the scope now, if any. */
-  blockedAt(scope: LimitedPlace): LimitKind | undefined {
+  blockedAt(scope: LimitScope): LimitKind | undefined {
     const limit = this.o.view.limitOf(scope)
     if (limit === undefined) return undefined
     const { tokens, share } = this.validAllowance(scope, limit)
@@ -120,11 +123,11 @@ export class GrantLimits {
     return tokens < 1 ? 'rate' : undefined
   }
 
-  private usedAt(scope: LimitedPlace): number {
+  private usedAt(scope: LimitScope): number {
     return this.o.used(scope) + this.balanceOf(scope).taken
   }
 
-  private validAllowance(scope: LimitedPlace, limit: PlaceLimit): Allowance {
+  private validAllowance(scope: LimitScope, limit: ScopeLimit): Allowance {
     const balance = this.balanceOf(scope)
     const { tokens, share } = this.o.clock.monotonicMs() < balance.untilMs ? balance : noAllowance
     return {
@@ -134,7 +137,7 @@ export class GrantLimits {
     }
   }
 
-  private balanceOf(scope: LimitedPlace): Balance {
+  private balanceOf(scope: LimitScope): Balance {
     let balance = this.balances.get(scope)
     if (balance === undefined) {
       const never = Number.NEGATIVE_INFINITY
@@ -148,9 +151,9 @@ export class GrantLimits {
    * Requests allowances for scopes with waiting or running tasks. Returns the monotonic time by
    * which it must be called again; Infinity: only when something changes.
    */
-  askHomes(): number {
+  requestAllowances(): number {
     const nowMs = this.o.clock.monotonicMs()
-    const byHome = new Map<GroupId, AllowanceAsk[]>()
+    const byHome = new Map<GroupId, AllowanceDemand[]>()
     let againMs = Number.POSITIVE_INFINITY
     for (const [scope, balance] of this.balances) {
       const wanted = this.o.waiting(scope)
@@ -174,7 +177,7 @@ export class GrantLimits {
       // An old report is ignored: the scope may have been idle since.
       const isRecent = nowMs - balance.reportedMs < allowanceLimits.idleMs
       const growsForMs = isRecent ? nowMs - balance.growsFromMs : 0
-      if (demands.length < allowanceLimits.asksMax) {
+      if (demands.length < allowanceLimits.scopesMax) {
         demands.push({ place: scope, wanted, used, share, growsForMs })
       }
     }
@@ -190,7 +193,7 @@ export class GrantLimits {
     return againMs
   }
 
-  private requestFrom(home: GroupId, demands: readonly AllowanceAsk[], nowMs: number): void {
+  private requestFrom(home: GroupId, demands: readonly AllowanceDemand[], nowMs: number): void {
     const { epoch } = this
     this.requesting.add(home)
     this.nextRequestMs.set(home, nowMs + allowanceLimits.intervalMs)
@@ -201,13 +204,13 @@ export class GrantLimits {
         const scope = demands[position]?.place
         if (scope !== undefined) this.received(scope, answer, nowMs)
       }
-      this.o.onNews()
+      this.o.onAllowance()
     }
     // While the home has no leader, the current allowances expire and nothing starts.
-    this.o.ask(home, demands).then(settle, () => settle([]))
+    this.o.request(home, demands).then(settle, () => settle([]))
   }
 
-  private received(scope: LimitedPlace, answer: Allowance, requestedMs: number): void {
+  private received(scope: LimitScope, answer: Allowance, requestedMs: number): void {
     const { tokens, share, growsForMs = 0 } = answer
     const balance = this.balanceOf(scope)
     const nowMs = this.o.clock.monotonicMs()

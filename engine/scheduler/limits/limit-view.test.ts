@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { apiCodec } from '#proto'
-import { LimitView, placeOfHost } from './limit-view.ts'
+import { LimitView, scopeOfHost } from './limit-view.ts'
 
 const messages = {
   queue: 'Queue',
@@ -23,13 +23,13 @@ function put(store: SoloTable, kind: keyof typeof messages, key: string, message
 test('a task stands in its key and its queue, each with its own limit or the one above', () => {
   const store = new SoloTable()
   const view = new LimitView({ table: () => store.table })
-  assert.deepEqual(view.placesOf('n/t', 'mail', 'k'), [])
+  assert.deepEqual(view.scopesOf('n/t', 'mail', 'k'), [])
   put(store, 'queue', 'n/mail', {
     rateLimit: { maxDispatchesPerSecond: 2.5 },
     slowStart: { seconds: '0', nanos: 0 },
   })
-  assert.deepEqual(view.placesOf('n/t', 'mail', 'k'), ['n/mail'])
-  assert.deepEqual(view.placesOf('nn/t', 'mail', 'k'), [])
+  assert.deepEqual(view.scopesOf('n/t', 'mail', 'k'), ['n/mail'])
+  assert.deepEqual(view.scopesOf('nn/t', 'mail', 'k'), [])
   assert.deepEqual(view.limitOf('n/mail'), {
     ratePerSecond: 2.5,
     burst: 2,
@@ -37,13 +37,13 @@ test('a task stands in its key and its queue, each with its own limit or the one
     slowStartMs: 0,
   })
   put(store, 'queue', 'n/mail', { defaultKeyLimit: { maxConcurrentDispatches: 3 } })
-  assert.deepEqual(view.placesOf('n/t', 'mail', 'a/b'), ['n/mail/a/b'])
+  assert.deepEqual(view.scopesOf('n/t', 'mail', 'a/b'), ['n/mail/a/b'])
   assert.equal(view.limitOf('n/mail/a/b')?.concurrentMax, 3)
   put(store, 'key', 'n/mail/a/b', { limit: { maxConcurrentDispatches: 1 } })
   assert.equal(view.limitOf('n/mail/a/b')?.concurrentMax, 1)
   assert.equal(view.limitOf('n/mail/c')?.concurrentMax, 3)
   put(store, 'key', 'n/mail/a/b', { limit: { maxConcurrentDispatches: 0 } })
-  assert.deepEqual(view.placesOf('n/t', 'mail', 'a/b'), [], 'its own limit says: none')
+  assert.deepEqual(view.scopesOf('n/t', 'mail', 'a/b'), [], 'its own limit says: none')
 })
 
 test('quotas of attempts hold for every task of a namespace, and for no other', () => {
@@ -53,20 +53,20 @@ test('quotas of attempts hold for every task of a namespace, and for no other', 
     quotas: { maxDispatchesPerSecond: 5, maxConcurrentDispatches: 2 },
   })
   put(store, 'queue', 'n/mail', { rateLimit: { maxConcurrentDispatches: 1 } })
-  assert.deepEqual(view.placesOf('n/t', 'mail'), ['n/mail', 'n/'])
-  assert.deepEqual(view.placesOf('n/t', 'other', 'k'), ['n/'])
-  assert.deepEqual(view.placesOf('m/t', 'mail'), [])
+  assert.deepEqual(view.scopesOf('n/t', 'mail'), ['n/mail', 'n/'])
+  assert.deepEqual(view.scopesOf('n/t', 'other', 'k'), ['n/'])
+  assert.deepEqual(view.scopesOf('m/t', 'mail'), [])
   const limit = { ratePerSecond: 5, burst: 5, concurrentMax: 2, slowStartMs: 0 }
   assert.deepEqual(view.limitOf('n/'), limit)
   put(store, 'namespace', 'n', { quotas: { maxLiveTasks: '7' } })
-  assert.deepEqual(view.placesOf('n/t', 'other'), [])
+  assert.deepEqual(view.scopesOf('n/t', 'other'), [])
 })
 
 test('hosts have limits beside those of queues; the set changes only with its members', () => {
   const store = new SoloTable()
   const view = new LimitView({ table: () => store.table })
   assert.equal(view.limitedHosts().size, 0)
-  const place = placeOfHost('n/https://api.example:8443')
+  const place = scopeOfHost('n/https://api.example:8443')
   put(store, 'hostLimit', place, { limit: { maxConcurrentDispatches: 4 } })
   const hosts = view.limitedHosts()
   assert.deepEqual([...hosts], [place])
@@ -75,5 +75,5 @@ test('hosts have limits beside those of queues; the set changes only with its me
   put(store, 'queue', 'n/mail', { rateLimit: { maxConcurrentDispatches: 1 } })
   assert.equal(view.limitOf(place)?.concurrentMax, 5)
   assert.equal(view.limitedHosts(), hosts, 'attempts in flight need not be counted anew')
-  assert.deepEqual(view.placesOf('n/t', 'mail'), ['n/mail'], 'no queue has the name of a host')
+  assert.deepEqual(view.scopesOf('n/t', 'mail'), ['n/mail'], 'no queue has the name of a host')
 })

@@ -6,9 +6,9 @@ import { siblingKey } from '#machine'
 import { apiCodec, type MessageOutputs } from '#proto'
 
 /** The scope of a limit: `namespace/`, `namespace/queue[/key]` or `namespace//host`. */
-export type LimitedPlace = string
+export type LimitScope = string
 
-export interface PlaceLimit {
+export interface ScopeLimit {
   /** Starts per second; Infinity: no limit. */
   readonly ratePerSecond: number
   /** Size of the bucket, at least 1. */
@@ -23,8 +23,8 @@ const slowStartDefaultMs = 10_000
 type RateLimit = MessageOutputs['RateLimit']
 
 interface QueueLimits {
-  readonly own: PlaceLimit | undefined
-  readonly ofKeys: PlaceLimit | undefined
+  readonly own: ScopeLimit | undefined
+  readonly ofKeys: ScopeLimit | undefined
   readonly slowStartMs: number
 }
 
@@ -32,20 +32,20 @@ export class LimitView {
   private readonly table: () => ResourceReader
   private generation = -1
   private queues: ReadonlyMap<string, QueueLimits> = new Map()
-  private keys: ReadonlyMap<LimitedPlace, PlaceLimit | undefined> = new Map()
-  private weights: ReadonlyMap<LimitedPlace, number> = new Map()
-  private hosts: ReadonlySet<LimitedPlace> = new Set()
+  private keys: ReadonlyMap<LimitScope, ScopeLimit | undefined> = new Map()
+  private weights: ReadonlyMap<LimitScope, number> = new Map()
+  private hosts: ReadonlySet<LimitScope> = new Set()
 
   constructor(source: { readonly table: () => ResourceReader }) {
     this.table = source.table
   }
 
   /** The limited scopes of a task, the narrowest first. */
-  placesOf(taskKey: string, queue: string, concurrencyKey?: string): readonly LimitedPlace[] {
+  scopesOf(taskKey: string, queue: string, concurrencyKey?: string): readonly LimitScope[] {
     this.refresh()
     if (this.queues.size === 0 && this.keys.size === 0) return none
     const ofQueue = siblingKey(taskKey, queue)
-    const scopes: LimitedPlace[] = []
+    const scopes: LimitScope[] = []
     if (concurrencyKey !== undefined) {
       const ofKey = `${ofQueue}/${concurrencyKey}`
       if (this.limitOf(ofKey) !== undefined) scopes.push(ofKey)
@@ -57,12 +57,12 @@ export class LimitView {
   }
 
   /** The scopes of the limited hosts; the same object until the set changes. */
-  limitedHosts(): ReadonlySet<LimitedPlace> {
+  limitedHosts(): ReadonlySet<LimitScope> {
     this.refresh()
     return this.hosts
   }
 
-  limitOf(scope: LimitedPlace): PlaceLimit | undefined {
+  limitOf(scope: LimitScope): ScopeLimit | undefined {
     this.refresh()
     // A key may have slashes; namespaces and queues have none.
     const keyAt = scope.indexOf('/', scope.indexOf('/') + 1)
@@ -72,7 +72,7 @@ export class LimitView {
   }
 
   /** The weight that an operator gave to a key within `namespace/queue`; 0: none. */
-  weightOf(queue: LimitedPlace, key: string): number {
+  weightOf(queue: LimitScope, key: string): number {
     this.refresh()
     return this.weights.size === 0 ? 0 : (this.weights.get(`${queue}/${key}`) ?? 0)
   }
@@ -95,8 +95,8 @@ export class LimitView {
       const own = quotas === null ? undefined : limitFrom({ ...quotas, maxBurstSize: 0 }, 0)
       if (own !== undefined) queues.set(`${key}/`, { own, ofKeys: undefined, slowStartMs: 0 })
     }
-    const keys = new Map<LimitedPlace, PlaceLimit | undefined>()
-    const weights = new Map<LimitedPlace, number>()
+    const keys = new Map<LimitScope, ScopeLimit | undefined>()
+    const weights = new Map<LimitScope, number>()
     for (const { key, value } of table.list('key')) {
       const { limit, weight } = apiCodec('Key').decode(value)
       if (weight > 0) weights.set(key, weight)
@@ -116,9 +116,9 @@ export class LimitView {
   }
 }
 
-const none: readonly LimitedPlace[] = []
+const none: readonly LimitScope[] = []
 
-function limitFrom(limit: RateLimit | null, slowStartMs: number): PlaceLimit | undefined {
+function limitFrom(limit: RateLimit | null, slowStartMs: number): ScopeLimit | undefined {
   if (limit === null) return undefined
   const { maxDispatchesPerSecond: rate, maxBurstSize, maxConcurrentDispatches } = limit
   if (rate <= 0 && maxConcurrentDispatches <= 0) return undefined
@@ -131,6 +131,6 @@ function limitFrom(limit: RateLimit | null, slowStartMs: number): PlaceLimit | u
 }
 
 /** `host`: `namespace/host`, the name of its circuit breaker. */
-export function placeOfHost(host: string): LimitedPlace {
+export function scopeOfHost(host: string): LimitScope {
   return host.replace('/', '//')
 }

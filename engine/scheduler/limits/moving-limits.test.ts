@@ -117,7 +117,10 @@ test('a limit that is changed counts from then on', async () => {
 test('a low rate holds for what comes now and then, however many scopes there are (LIMIT-1)', () => {
   const limit = { ratePerSecond: 0.01, burst: 1, concurrentMax: Infinity, slowStartMs: 10_000 }
   const limiter = new DistributedRateLimiter(0)
-  const others = Array.from({ length: 2 * allowanceLimits.placesKept }, (_, i) => `default/q/${i}`)
+  const others = Array.from(
+    { length: 2 * allowanceLimits.scopesCached },
+    (_, i) => `default/q/${i}`,
+  )
   let given = 0
   const minutes = 100
   for (let minute = 0; minute < minutes; minute += 1) {

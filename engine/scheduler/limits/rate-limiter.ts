@@ -7,7 +7,7 @@
 //   LIMIT-14. A slow start continues across a failover of the home: shards remember its progress.
 
 import type { Clock } from '#base/clock'
-import type { LimitedPlace, LimitView, PlaceLimit } from './limit-view.ts'
+import type { LimitScope, LimitView, ScopeLimit } from './limit-view.ts'
 
 export const allowanceLimits = {
   /** Tokens and concurrency shares are valid this long after their request. */
@@ -19,11 +19,11 @@ export const allowanceLimits = {
   /** After this time a scope may be evicted even if its bucket is not full. */
   forgetMsMax: 3_600_000,
   /** Scopes cached before eviction begins. */
-  placesKept: 1_000,
+  scopesCached: 1_000,
   /** A slow start follows this much time without demand. */
   idleMs: 10_000,
   /** Scopes in one request. */
-  asksMax: 500,
+  scopesMax: 500,
   /** An unanswered request is retried after this time. */
   timeoutMs: 1_000,
   /** Minimum time between two requests of a shard to the same home. */
@@ -31,14 +31,14 @@ export const allowanceLimits = {
   /** A bucket holds at least the tokens that accrue in this time. */
   bucketMsMin: 100,
   /** The remainder of a divided concurrency limit rotates among the shards at this interval. */
-  turnMs: 500,
+  rotationMs: 500,
   /** A shard reports its attempts in flight in a limited scope this often. */
   reportMs: 500,
 } as const
 
 /** Sent between nodes. */
-export interface AllowanceAsk {
-  readonly place: LimitedPlace
+export interface AllowanceDemand {
+  readonly place: LimitScope
   /** Waiting tasks. */
   readonly wanted: number
   /** Attempts in flight. */
@@ -80,8 +80,8 @@ interface Bucket {
 
 export class DistributedRateLimiter {
   private readonly createdMs: number
-  private evictAt: number = allowanceLimits.placesKept
-  private readonly buckets = new Map<LimitedPlace, Bucket>()
+  private evictAt: number = allowanceLimits.scopesCached
+  private readonly buckets = new Map<LimitScope, Bucket>()
 
   constructor(nowMs: number) {
     this.createdMs = nowMs
@@ -92,7 +92,7 @@ export class DistributedRateLimiter {
   }
 
   /** `nowMs` by a monotonic clock. */
-  give(shard: number, request: AllowanceAsk, limit: PlaceLimit, nowMs: number): Allowance {
+  give(shard: number, request: AllowanceDemand, limit: ScopeLimit, nowMs: number): Allowance {
     const bucket = this.bucketOf(request.place, nowMs)
     this.resumeSlowStart(bucket, request.growsForMs ?? 0, nowMs)
     const { validMs, graceMs } = allowanceLimits
@@ -120,7 +120,7 @@ export class DistributedRateLimiter {
     bucket.wantedMs = nowMs
   }
 
-  private bucketOf(name: LimitedPlace, nowMs: number): Bucket {
+  private bucketOf(name: LimitScope, nowMs: number): Bucket {
     const known = this.buckets.get(name)
     if (known !== undefined) {
       known.usedMs = nowMs
@@ -142,17 +142,17 @@ export class DistributedRateLimiter {
 
   /** Runs whenever the number of scopes has doubled, which amortizes the scan. */
   private evict(nowMs: number): void {
-    const { forgetMs, forgetMsMax, placesKept } = allowanceLimits
+    const { forgetMs, forgetMsMax, scopesCached } = allowanceLimits
     for (const [name, { usedMs, fullAtMs }] of this.buckets) {
       const quietMs = nowMs - usedMs
       const isFull = quietMs >= forgetMs && nowMs >= fullAtMs
       if (isFull || quietMs >= forgetMsMax) this.buckets.delete(name)
     }
-    this.evictAt = Math.max(placesKept, 2 * this.buckets.size)
+    this.evictAt = Math.max(scopesCached, 2 * this.buckets.size)
   }
 
   /** LIMIT-2, LIMIT-3. */
-  private shareFor(bucket: Bucket, shard: number, limit: PlaceLimit, nowMs: number): number {
+  private shareFor(bucket: Bucket, shard: number, limit: ScopeLimit, nowMs: number): number {
     if (limit.concurrentMax === Number.POSITIVE_INFINITY) return -1
     const requester = bucket.shards.get(shard) as ShareOfShard
     const { validMs, graceMs } = allowanceLimits
@@ -174,7 +174,7 @@ export class DistributedRateLimiter {
   }
 
   /** LIMIT-1. */
-  private tokensFor(bucket: Bucket, mayStart: number, limit: PlaceLimit, nowMs: number): number {
+  private tokensFor(bucket: Bucket, mayStart: number, limit: ScopeLimit, nowMs: number): number {
     if (limit.ratePerSecond === Number.POSITIVE_INFINITY) return mayStart
     bucket.tokens = Math.min(capacityOf(limit), bucket.tokens + filled(bucket, limit, nowMs))
     bucket.filledMs = nowMs
@@ -197,14 +197,14 @@ export class DistributedRateLimiter {
 const never = Number.NEGATIVE_INFINITY
 
 /** Tokens that accrued during an idle period must not be spent all at once. */
-function beginSlowStart(bucket: Bucket, { burst, slowStartMs }: PlaceLimit, nowMs: number): void {
+function beginSlowStart(bucket: Bucket, { burst, slowStartMs }: ScopeLimit, nowMs: number): void {
   if (slowStartMs === 0) return
   bucket.rampFromMs = nowMs
   bucket.tokens = Math.min(bucket.tokens, Math.max(1, burst / 10))
 }
 
 /** At least the tokens that accrue between two requests, or a shard could not reach the rate. */
-function capacityOf({ burst, ratePerSecond }: PlaceLimit): number {
+function capacityOf({ burst, ratePerSecond }: ScopeLimit): number {
   return Math.max(burst, (ratePerSecond * allowanceLimits.bucketMsMin) / 1_000)
 }
 
@@ -212,7 +212,7 @@ function capacityOf({ burst, ratePerSecond }: PlaceLimit): number {
  * Proportional to a shard's running and waiting tasks. The remainder rotates, so that a limit below
  * the number of shards does not always go to the same ones.
  */
-function fairShare(bucket: Bucket, shard: number, limit: PlaceLimit, nowMs: number): number {
+function fairShare(bucket: Bucket, shard: number, limit: ScopeLimit, nowMs: number): number {
   const demands = [...bucket.shards]
     .map(([id, { used, wanted }]) => ({ id, demand: used + wanted }))
     .filter(({ demand }) => demand > 0)
@@ -220,7 +220,7 @@ function fairShare(bucket: Bucket, shard: number, limit: PlaceLimit, nowMs: numb
   const all = demands.reduce((sum, { demand }) => sum + demand, 0)
   const partOf = (demand: number): number => Math.floor((limit.concurrentMax * demand) / all)
   const rest = limit.concurrentMax - demands.reduce((sum, d) => sum + partOf(d.demand), 0)
-  const rotation = Math.floor(nowMs / allowanceLimits.turnMs)
+  const rotation = Math.floor(nowMs / allowanceLimits.rotationMs)
   const at = demands.findIndex(({ id }) => id === shard)
   if (at === -1) return 0
   const rank = (at + rotation) % demands.length
@@ -228,7 +228,7 @@ function fairShare(bucket: Bucket, shard: number, limit: PlaceLimit, nowMs: numb
 }
 
 /** Tokens accrued since the last refill, at a reduced rate during a slow start. */
-function filled(bucket: Bucket, limit: PlaceLimit, nowMs: number): number {
+function filled(bucket: Bucket, limit: ScopeLimit, nowMs: number): number {
   const { ratePerSecond, slowStartMs } = limit
   const sinceMs = nowMs - bucket.filledMs
   const middleMs = bucket.filledMs + sinceMs / 2 - bucket.rampFromMs
@@ -239,10 +239,10 @@ function filled(bucket: Bucket, limit: PlaceLimit, nowMs: number): number {
 export interface AllowanceRequest {
   /** The requesting shard. */
   readonly shard: number
-  readonly asks: readonly AllowanceAsk[]
+  readonly asks: readonly AllowanceDemand[]
 }
 
-const unlimited: PlaceLimit = {
+const unlimited: ScopeLimit = {
   ratePerSecond: Number.POSITIVE_INFINITY,
   burst: 1,
   concurrentMax: Number.POSITIVE_INFINITY,
@@ -271,7 +271,7 @@ export class RateLimiterHome {
     this.limiter ??= new DistributedRateLimiter(nowMs)
     const { limiter } = this
     return asks
-      .slice(0, allowanceLimits.asksMax)
+      .slice(0, allowanceLimits.scopesMax)
       .map((ask) => limiter.give(shard, ask, this.view.limitOf(ask.place) ?? unlimited, nowMs))
   }
 }

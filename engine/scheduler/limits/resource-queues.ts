@@ -9,16 +9,16 @@
 import { SlotMap } from '#base/slot-map'
 import type {
   CircuitBreakers,
-  HostPass,
-  HostSign,
+  HostPermit,
+  HostSignal,
   HostWait,
 } from '#engine/delivery/circuit-breaker'
-import { hostOfTask, signOf } from '#engine/delivery/host-of'
+import { hostOfTask, signalOf } from '#engine/delivery/host-of'
 import {
   type AttemptRecord,
   dueExtraOf,
   idOf,
-  isPutOff,
+  isSnoozed,
   type Machine,
   missedStart,
   siblingKey,
@@ -32,10 +32,10 @@ export interface LimitedResource {
   readonly kind: string
   /** The name of the task's circuit breaker; '': the task uses no such resource. */
   readonly nameOf: (task: TaskRecord) => string
-  readonly signOf: (attempt: AttemptRecord | undefined) => HostSign
+  readonly signalOf: (attempt: AttemptRecord | undefined) => HostSignal
 }
 
-const hosts: LimitedResource = { kind: 'host', nameOf: hostOfTask, signOf }
+const hosts: LimitedResource = { kind: 'host', nameOf: hostOfTask, signalOf }
 
 /**
  * A concurrency key is limited like a host, except that a missing response counts only against the
@@ -47,8 +47,8 @@ export const concurrencyKeys: LimitedResource = {
     const concurrencyKey = extra?.concurrencyKey ?? ''
     return concurrencyKey === '' ? '' : `${siblingKey(key, queue)}/${concurrencyKey}`
   },
-  signOf: (attempt) => {
-    const sign = signOf(attempt)
+  signalOf: (attempt) => {
+    const sign = signalOf(attempt)
     return sign === 'SILENT' ? 'NONE' : sign
   },
 }
@@ -63,7 +63,7 @@ const answersPerWeight = 128
 const quickRestMs = 20
 
 interface Permit {
-  readonly pass: HostPass
+  readonly pass: HostPermit
   readonly task: number
 }
 
@@ -82,7 +82,7 @@ export class ResourceQueues {
   private lastHost: { readonly task: TaskRecord; readonly host: string } | undefined
 
   constructor(options: {
-    readonly gates: CircuitBreakers
+    readonly breakers: CircuitBreakers
     readonly monotonicMs: () => number
     /** An attempt has ended: tasks of any shard may have room now. */
     readonly onRoom: () => void
@@ -91,7 +91,7 @@ export class ResourceQueues {
   }) {
     this.of = options.of ?? hosts
     this.prefix = `${this.of.kind}|`
-    this.breakers = options.gates
+    this.breakers = options.breakers
     this.monotonicMs = options.monotonicMs
     this.onRoom = options.onRoom
   }
@@ -114,8 +114,8 @@ export class ResourceQueues {
       const attempt = record?.attempts.findLast((one) => one.token === token)
       const retryAfterMs = attempt?.details?.retryAfterMs
       // A snoozed attempt leaves no record, but the host did respond.
-      const hasAnswered = attempt === undefined && record !== undefined && isPutOff(record)
-      const sign = hasAnswered ? 'ANSWERED' : this.of.signOf(attempt)
+      const hasAnswered = attempt === undefined && record !== undefined && isSnoozed(record)
+      const sign = hasAnswered ? 'ANSWERED' : this.of.signalOf(attempt)
       this.breakers.leave(pass, sign, this.monotonicMs(), retryAfterMs)
     }
     if (this.leased.size < before) this.onRoom()
@@ -151,7 +151,7 @@ export class ResourceQueues {
         const waitList = this.waitListOf(task, host)
         const ready = machine()
         // Tasks already released from the wait list have first call on the free capacity.
-        const reserved = ready.cameBack(task.key) ? 0 : ready.releasedCount(waitList)
+        const reserved = ready.wasReleased(task.key) ? 0 : ready.releasedCount(waitList)
         const nowMs = this.monotonicMs()
         const hasRoom = this.breakers.roomAt(host, nowMs) - reserved >= 1
         if (hasRoom && !this.wouldOvertake(task, waitList, ready)) return undefined
@@ -172,7 +172,7 @@ export class ResourceQueues {
   /** LIMIT-15. A task that passed the fair queue would give its key more than its share. */
   private wouldOvertake(task: TaskRecord, waitList: string, ready: Machine): boolean {
     const fairnessKey = dueExtraOf(task)?.fairnessKey ?? ''
-    if (fairnessKey === '' || ready.cameBack(task.key)) return false
+    if (fairnessKey === '' || ready.wasReleased(task.key)) return false
     return ready.heldCount(waitList) > 0 || ready.releasedCount(waitList) > 0
   }
 
@@ -226,7 +226,7 @@ export class ResourceQueues {
   troubleAt(waitList: string): string | undefined {
     if (!waitList.startsWith(this.prefix)) return undefined
     const host = hostAt(waitList)
-    const reason = this.breakers.shutAt(host)
+    const reason = this.breakers.openReason(host)
     if (reason === undefined) return ''
     return `${idOf(host)}, which ${reason === 'SILENT' ? 'did not answer' : 'had asked for less'}`
   }

@@ -42,7 +42,10 @@ test('LEADER-9: a task held back by a later condition acquires nothing from an e
 
 test('a pause is over also for a namespace or a key whose name looks like another kind', () => {
   const paused = new Set<string>()
-  const holds = { placeOf: () => undefined, isHeld: (waitList: string) => paused.has(waitList) }
+  const holds = {
+    pausedScopeOf: () => undefined,
+    isHeld: (waitList: string) => paused.has(waitList),
+  }
   const conditions = new StartConditions([pauseCondition(holds), externalWaitLists])
   for (const waitList of ['work/mail', 'n/q/work|a', 'work/']) {
     paused.add(waitList)

@@ -53,11 +53,11 @@ function kindOf(waitList: string): string {
 }
 
 /** Namespaces, queues and keys that are paused. */
-export function pauseCondition(holds: Pick<Holds, 'placeOf' | 'isHeld'>): StartCondition {
+export function pauseCondition(holds: Pick<Holds, 'pausedScopeOf' | 'isHeld'>): StartCondition {
   return {
     kinds: [''],
     waitListFor: ({ key, definition }) =>
-      holds.placeOf(key, definition.queue, definition.extra?.concurrencyKey),
+      holds.pausedScopeOf(key, definition.queue, definition.extra?.concurrencyKey),
     roomAt: (waitList) => (holds.isHeld(waitList) ? 0 : Number.POSITIVE_INFINITY),
   }
 }
@@ -73,32 +73,32 @@ export const externalWaitLists: StartCondition = {
 
 /** Rate and concurrency limits. A task past its start deadline makes no attempt and is exempt. */
 export function limitCondition(
-  limits: Pick<GrantLimits, 'placesOf' | 'hostPlaceOf' | 'blockedAt' | 'take' | 'roomAt'>,
-  machine: () => Pick<Machine, 'heldCount' | 'releasedCount' | 'cameBack'>,
+  limits: Pick<GrantLimits, 'scopesOf' | 'hostScopeOf' | 'blockedAt' | 'take' | 'roomAt'>,
+  machine: () => Pick<Machine, 'heldCount' | 'releasedCount' | 'wasReleased'>,
 ): StartCondition {
-  const placesOf = (task: TaskRecord): readonly string[] => {
+  const scopesOf = (task: TaskRecord): readonly string[] => {
     const { key, definition } = task
-    const scopes = limits.placesOf(key, definition.queue, definition.extra?.concurrencyKey)
-    const host = limits.hostPlaceOf(task)
+    const scopes = limits.scopesOf(key, definition.queue, definition.extra?.concurrencyKey)
+    const host = limits.hostScopeOf(task)
     return host === undefined ? scopes : [host, ...scopes]
   }
   /** A new task queues behind waiting ones, so that the fair queue decides the order. */
   const isBehind = ({ key }: TaskRecord, waiting: string): boolean => {
-    const { heldCount, releasedCount, cameBack } = machine()
-    return !cameBack(key) && (heldCount(waiting) > 0 || releasedCount(waiting) > 0)
+    const { heldCount, releasedCount, wasReleased } = machine()
+    return !wasReleased(key) && (heldCount(waiting) > 0 || releasedCount(waiting) > 0)
   }
   return {
     kinds: [limitKind],
     waitListFor: (task, asOfMs) => {
       if (missedStart(task, asOfMs)) return undefined
-      for (const scope of placesOf(task)) {
+      for (const scope of scopesOf(task)) {
         const waiting = limitWaitList(scope)
         if (limits.blockedAt(scope) !== undefined || isBehind(task, waiting)) return waiting
       }
       return undefined
     },
     acquire: (task, asOfMs) => {
-      if (!missedStart(task, asOfMs)) limits.take(placesOf(task))
+      if (!missedStart(task, asOfMs)) limits.take(scopesOf(task))
     },
     roomAt: (waiting) => {
       const scope = limitedAt(waiting)

@@ -75,8 +75,8 @@ export interface QueueNumbers {
   readonly oldestDueMs: number
   readonly startedPerSecond: number
   readonly failedPerSecond: number
-  readonly latenessP50Ms: number | undefined
-  readonly latenessP99Ms: number | undefined
+  readonly delayP50Ms: number | undefined
+  readonly delayP99Ms: number | undefined
   readonly limitedBy: readonly HoldReason[]
   readonly handlersWaiting: readonly string[]
   readonly hostDelays: readonly HostDelay[]
@@ -105,8 +105,8 @@ export function combined(parts: readonly ShardQueueStats[]): QueueNumbers {
     oldestDueMs: oldest.length === 0 ? 0 : Math.min(...oldest),
     startedPerSecond: perSecond(sum(({ rates }) => rates.started)),
     failedPerSecond: perSecond(sum(({ rates }) => rates.failed)),
-    latenessP50Ms: quantileMs(delays, 0.5),
-    latenessP99Ms: quantileMs(delays, 0.99),
+    delayP50Ms: quantileMs(delays, 0.5),
+    delayP99Ms: quantileMs(delays, 0.99),
     limitedBy: [...new Set(parts.flatMap((part) => part.limitedBy))],
     handlersWaiting: [...new Set(parts.flatMap((part) => part.handlersWaiting))],
     hostDelays: joinedDelays(parts.flatMap((part) => part.hostDelays)),

@@ -13,7 +13,7 @@ import {
 import type { MessageOutputs } from '#proto'
 import type { LimitKind } from '../limits/grant-limits.ts'
 import type { HostDelay } from '../limits/host-delays.ts'
-import type { LimitedPlace } from '../limits/limit-view.ts'
+import type { LimitScope } from '../limits/limit-view.ts'
 import { limitedAt } from '../limits/wait-list-names.ts'
 
 type Unprefixed<Name> = Name extends `BLOCK_REASON_${infer Reason}` ? Reason : never
@@ -25,7 +25,7 @@ export type HoldReason = Exclude<BlockReason, 'UNSPECIFIED' | 'CAPACITY' | 'OVER
 /** The state of limits and circuit breakers, which only the leader knows. */
 export interface WaitReasons {
   /** The limit that blocks a scope now. */
-  readonly limitKindAt: (scope: LimitedPlace) => LimitKind | undefined
+  readonly limitKindAt: (scope: LimitScope) => LimitKind | undefined
   /** Whether the wait list belongs to a throttled concurrency key. */
   readonly isThrottledKey: (waitList: string) => boolean
   /** Wall clock: until when `namespace/queue/key` is throttled; 0: it is not. */

@@ -9,10 +9,10 @@ import { StandingClock } from '#engine/testing/solo-group'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import type { TaskRecord } from '#machine'
 import { GrantLimits, type GrantLimitsOptions } from '../limits/grant-limits.ts'
-import type { PlaceLimit } from '../limits/limit-view.ts'
+import type { ScopeLimit } from '../limits/limit-view.ts'
 import {
   type Allowance,
-  type AllowanceAsk,
+  type AllowanceDemand,
   allowanceLimits,
   RateLimiterHome,
 } from '../limits/rate-limiter.ts'
@@ -64,9 +64,9 @@ export interface LimitWorld {
 }
 
 /** Every task stands in the place. */
-export function onePlace(limit: PlaceLimit): LimitWorld['view'] {
+export function onePlace(limit: ScopeLimit): LimitWorld['view'] {
   return {
-    placesOf: () => [playPlaces.queue],
+    scopesOf: () => [playPlaces.queue],
     limitOf: () => limit,
     limitedHosts: () => new Set(),
     weightOf: () => 0,
@@ -83,10 +83,10 @@ interface Call {
 /** As a start condition does: nothing is taken where something blocks. */
 export function tryStart(limits: GrantLimits, task: PlayedTask): boolean {
   const { key, definition } = task
-  const host = limits.hostPlaceOf(task)
+  const host = limits.hostScopeOf(task)
   const places = [
     ...(host === undefined ? [] : [host]),
-    ...limits.placesOf(key, definition.queue, definition.extra?.concurrencyKey),
+    ...limits.scopesOf(key, definition.queue, definition.extra?.concurrencyKey),
   ]
   if (places.some((at) => limits.blockedAt(at) !== undefined)) return false
   limits.take(places)
@@ -132,12 +132,12 @@ export class LimitPlay {
       used: () => this.used[shard] ?? 0,
       waiting: () => this.waiting[shard] ?? 0,
       homeOf: () => home,
-      ask: (_, asks) => this.ask(shard, asks),
-      onNews: () => {},
+      request: (_, asks) => this.ask(shard, asks),
+      onAllowance: () => {},
     })
   }
 
-  private ask(shard: number, asks: readonly AllowanceAsk[]): Promise<readonly Allowance[]> {
+  private ask(shard: number, asks: readonly AllowanceDemand[]): Promise<readonly Allowance[]> {
     const isLost = this.random(0, 1_000) < this.w.lost || !this.isLed(homeShard)
     const arrives = this.isLed(homeShard) && (!isLost || this.random(0, 2) === 0)
     const answers = arrives ? this.limiterHome.answer({ shard, asks }) : undefined
@@ -191,7 +191,7 @@ export class LimitPlay {
       if (!this.isLed(shard)) continue
       limits.begin()
       this.startAt(shard, limits, nowMs)
-      limits.askHomes()
+      limits.requestAllowances()
     }
     this.peak = Math.max(this.peak, sum(this.used))
   }

@@ -50,7 +50,10 @@ export function decodeSchedule(bytes: Uint8Array): StoredSchedule {
 type NewFields = [number, Uint8Array, number, number, number, number?]
 
 /** The `localDays` to keep if an update leaves the intervals unchanged; otherwise undefined. */
-export function keptDays(stored: StoredSchedule, changed: SpecMessage | null): boolean | undefined {
+export function retainedLocalDays(
+  stored: StoredSchedule,
+  changed: SpecMessage | null,
+): boolean | undefined {
   const { spec } = stored.message
   if (spec === null || changed === null) return undefined
   const countedBy = (one: SpecMessage): string => {

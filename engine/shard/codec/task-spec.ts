@@ -98,7 +98,7 @@ export function encodeSpec(spec: Spec, more?: WireTask): Uint8Array {
 }
 
 /** Replaces a definition's spec, and the reduced copy that its callbacks report. */
-export function withWords(definition: TaskDefinition, spec: Spec): TaskDefinition {
+export function withSpec(definition: TaskDefinition, spec: Spec): TaskDefinition {
   const { extra } = definition
   const changed = { ...definition, spec: encodeSpec(spec) }
   if (extra === undefined || extra.callbacks.length === 0) return changed
@@ -109,7 +109,7 @@ export function withWords(definition: TaskDefinition, spec: Spec): TaskDefinitio
 const noPayload = new Uint8Array(0)
 
 /** Whether a task sets any of the rarely used fields. */
-export function saysMore(task: WireTask): boolean {
+export function hasRareFields(task: WireTask): boolean {
   const { jitter, callbacks, traceContext, concurrencyKey, fairness, orderingKey } = task
   if (concurrencyKey || fairness || orderingKey) return true
   if (jitter || callbacks?.length || traceContext) return true

@@ -6,12 +6,12 @@ import { test, type TestContext } from 'node:test'
 import fc from 'fast-check'
 import type { LogIndex } from '#base/brand'
 import type { SchedulerError } from '#engine/kernel/errors'
+import { commandToFields, decodeBatch } from '#engine/shard/codec/command-codec'
 import { nextTurn, type SoloGroup, startSoloGroup, until } from '#engine/testing/solo-group'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import type { Command, Outcome } from '#machine'
 import type { Entry } from '#raft/core'
 import type { StateMachine } from '#raft/host/ports'
-import { commandToFields, decodeBatch } from './codec/command-codec.ts'
 import {
   batchBytesMax,
   batchCommandsMax,

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { encodeSpec } from '../codec/task-spec.ts'
+import { encodeSpec } from './codec/task-spec.ts'
 import { searchedPart } from './spec-part.ts'
 
 function specTo(url: string): Buffer {

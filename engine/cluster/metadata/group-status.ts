@@ -2,8 +2,8 @@
 // it.
 
 import { type GroupId, memberId, type NodeId } from '#base/brand'
-import { type Topology, wantedIn } from './metadata/topology.ts'
 import type { GroupReport, NodeReport } from './node-status.ts'
+import { type Topology, wantedIn } from './topology.ts'
 
 /** By group; absent if no leader answered. */
 export type ReportedGroupStatus = ReadonlyMap<number, GroupReport>
@@ -47,10 +47,10 @@ export function hasMajority({ members }: GroupReport, without: number = 0): bool
  */
 export function isStillChanging(
   best: GroupReport | undefined,
-  reports: readonly { readonly id: number; readonly facts: GroupReport }[],
+  reports: readonly { readonly id: number; readonly report: GroupReport }[],
 ): boolean {
   const voting = best?.members.filter(({ votes }) => votes).map(({ node }) => node) ?? []
   return reports.some(
-    ({ id, facts }) => facts.isChanging && (facts === best || voting.includes(id)),
+    ({ id, report }) => report.isChanging && (report === best || voting.includes(id)),
   )
 }

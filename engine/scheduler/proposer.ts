@@ -7,10 +7,10 @@
 import { nodeOf } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { notLeaderError, overloaded, SchedulerError } from '#engine/kernel/errors'
+import { type CommandFields, encodeBatch, isReport } from '#engine/shard/codec/command-codec'
+import { downgrade } from '#engine/shard/codec/downgrade'
 import type { Outcome } from '#machine'
 import type { GroupHandle, ProposalOutcome } from '#raft/host'
-import { type CommandFields, encodeBatch, isReport } from './codec/command-codec.ts'
-import { downgrade } from './codec/downgrade.ts'
 
 /** Commands in one entry: bounds the work of one apply. */
 export const batchCommandsMax = 1_000

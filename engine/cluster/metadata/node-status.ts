@@ -51,12 +51,12 @@ export interface GroupReport {
   readonly stateBytes?: number
   /** Its membership is being changed. */
   readonly isChanging: boolean
-  readonly members: readonly MemberFacts[]
+  readonly members: readonly MemberReport[]
   /** Of a shard. */
   readonly tasks?: ShardReport
 }
 
-export interface MemberFacts {
+export interface MemberReport {
   readonly node: number
   readonly number: number
   readonly votes: boolean

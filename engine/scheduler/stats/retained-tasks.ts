@@ -1,8 +1,13 @@
 // Retention by count, a shard's part: counts the finished tasks of a queue or schedule and finds
 // the oldest, which api/queues/trimmer.ts removes. Queue counts are exact and need no scan.
 
-import type { KeptPlace, RetentionCounts } from '#engine/catalog/retention-counts'
+import type { RetentionCounts, RetentionScope } from '#engine/catalog/retention-counts'
 import { memoized } from '#engine/kernel/caches'
+import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
+import { type EndedRuns, scheduleKeyOf } from '#engine/shard/ended-runs'
+import { indexTermOf, isQueueIndexed } from '#engine/shard/index-terms'
+import type { TaskSource } from '#engine/shard/query/task-scan'
+import { deadQueueHash } from '#engine/shard/state-rows'
 import {
   hasEnded,
   type Machine,
@@ -14,11 +19,6 @@ import {
 } from '#machine'
 import { apiLimits } from '#proto'
 import { keys } from '#storage'
-import { decodeSchedule } from '../codec/schedule-spec.ts'
-import { type EndedRuns, scheduleKeyOf } from '../ended-runs.ts'
-import { indexTermOf, isQueueIndexed } from '../index-terms.ts'
-import { deadQueueHash } from '../state-rows.ts'
-import type { TaskSource } from './task-scan.ts'
 
 export const retainedLimits = {
   /** Queues and schedules that a shard names in one answer. */
@@ -32,25 +32,25 @@ export const retainedLimits = {
 } as const
 
 /** Requests and answers are sent between nodes, so their field names are fixed. */
-export type KeptRequest =
+export type RetainedRequest =
   /** Lists scopes that may exceed their limit. One that does is listed by at least one shard. */
   | { readonly type: 'crowds'; readonly shardCount: number }
-  | { readonly type: 'oldest'; readonly place: KeptPlace; readonly limit: number }
+  | { readonly type: 'oldest'; readonly place: RetentionScope; readonly limit: number }
 
-export interface KeptTask {
+export interface RetainedTask {
   readonly key: string
   readonly version: number
   readonly endedMs: number
 }
 
-export interface KeptTasks {
-  readonly crowds: readonly KeptPlace[]
+export interface RetainedTasks {
+  readonly crowds: readonly RetentionScope[]
   /** Finished tasks in the scope. */
   readonly count: number
   /** The limit over all shards; Infinity: there is none. */
   readonly max: number
   /** Those that may be removed by now, in order of their end times. */
-  readonly oldest: readonly KeptTask[]
+  readonly oldest: readonly RetainedTask[]
 }
 
 interface Moment extends TaskSource {
@@ -62,7 +62,7 @@ interface Moment extends TaskSource {
 
 const retentionOf = memoized((spec: Uint8Array) => decodeSchedule(spec).message.retention)
 
-export class KeptScan {
+export class RetainedScan {
   private readonly bounds: RetentionCounts
   private readonly runs: EndedRuns
   /** By index term: where the next scan starts, so that unfinished tasks are skipped only once. */
@@ -74,15 +74,15 @@ export class KeptScan {
   }
 
   /** Only while this replica leads. */
-  async answer(source: Moment, request: KeptRequest): Promise<KeptTasks> {
+  async answer(source: Moment, request: RetainedRequest): Promise<RetainedTasks> {
     if (request.type === 'oldest') {
       return { crowds: [], ...(await this.oldest(source, request.place, request.limit)) }
     }
     return { crowds: this.crowds(source.machine, request.shardCount), count: 0, max: 0, oldest: [] }
   }
 
-  private crowds(machine: Machine, shardCount: number): KeptPlace[] {
-    const found: KeptPlace[] = []
+  private crowds(machine: Machine, shardCount: number): RetentionScope[] {
+    const found: RetentionScope[] = []
     for (const { namespace, queue: id, counts } of machine.counts()) {
       for (const type of ['dead', 'queue'] as const) {
         const scope = { type, namespace, id }
@@ -93,7 +93,7 @@ export class KeptScan {
       if (found.length >= retainedLimits.crowdsMax) return found
     }
     for (const [key, count] of this.runs.entries()) {
-      const scope: KeptPlace = { type: 'schedule', ...splitKey(key) }
+      const scope: RetentionScope = { type: 'schedule', ...splitKey(key) }
       const max = this.maxOf(machine, scope)
       if (max === Number.POSITIVE_INFINITY) this.runs.forget(key)
       else if (count * 100 >= max * retainedLimits.schedulePercent) found.push(scope)
@@ -102,16 +102,16 @@ export class KeptScan {
     return found
   }
 
-  private maxOf(machine: Machine, scope: KeptPlace): number {
+  private maxOf(machine: Machine, scope: RetentionScope): number {
     const schedule = machine.readSchedule(`${scope.namespace}/${scope.id}`)
     return schedule === undefined ? Infinity : this.bounds.maxOf(scope, retentionOf(schedule.spec))
   }
 
   private async oldest(
     source: Moment,
-    scope: KeptPlace,
+    scope: RetentionScope,
     limit: number,
-  ): Promise<Omit<KeptTasks, 'crowds'>> {
+  ): Promise<Omit<RetainedTasks, 'crowds'>> {
     const { machine } = source
     const { type, namespace, id } = scope
     if (type === 'schedule') {
@@ -131,11 +131,11 @@ export class KeptScan {
 
   private async oldestAt(
     source: Moment,
-    query: { readonly term: number; readonly scope: KeptPlace; readonly limit: number },
-  ): Promise<KeptTask[]> {
+    query: { readonly term: number; readonly scope: RetentionScope; readonly limit: number },
+  ): Promise<RetainedTask[]> {
     const { store, group } = source
     const { term, scope, limit } = query
-    const found: KeptTask[] = []
+    const found: RetainedTask[] = []
     const { rowsMax: limitRows, rememberedMax } = retainedLimits
     const range = keys.indexTermRange(group, term, this.cursors.get(term) ?? 0)
     let [first, last, rows] = [undefined as number | undefined, 0, 0]
@@ -161,15 +161,19 @@ export class KeptScan {
 }
 
 /** A term lists tasks in order of creation. The queue `default` has no term of its own. */
-function termsOfQueue({ namespace, id }: KeptPlace): number[] {
+function termsOfQueue({ namespace, id }: RetentionScope): number[] {
   if (isQueueIndexed(id)) return [indexTermOf.queue(namespace, id)]
   return terminalStates.map((state) => indexTermOf.state(namespace, state))
 }
 
-async function oldestDead(source: Moment, scope: KeptPlace, limit: number): Promise<KeptTask[]> {
+async function oldestDead(
+  source: Moment,
+  scope: RetentionScope,
+  limit: number,
+): Promise<RetainedTask[]> {
   const { store, group } = source
   const range = keys.deadRange(group, deadQueueHash(scope.namespace, scope.id))
-  const found: KeptTask[] = []
+  const found: RetainedTask[] = []
   for await (const page of store.scan({ ...range, reverse: true, limitRows: limit })) {
     for (const row of page) {
       const task = finishedOf(source, row.value, scope)
@@ -182,16 +186,16 @@ async function oldestDead(source: Moment, scope: KeptPlace, limit: number): Prom
 /** In order of nominal time. The count needs only the keys. */
 async function oldestRuns(
   source: Moment,
-  { namespace, id }: KeptPlace,
+  { namespace, id }: RetentionScope,
   limit: number,
-): Promise<Pick<KeptTasks, 'count' | 'oldest'>> {
+): Promise<Pick<RetainedTasks, 'count' | 'oldest'>> {
   const { store, group, machine } = source
   // Records that were just removed must not be counted again.
   await source.written()
   const scheduleKey = `${namespace}/${id}`
   const from = keys.taskKey(group, `${scheduleKey}@`)
   const until = keys.taskKey(group, `${scheduleKey}A`)
-  const oldest: KeptTask[] = []
+  const oldest: RetainedTask[] = []
   let count = -(machine.readSchedule(scheduleKey)?.life?.runningCount ?? 0)
   for await (const page of store.scan({ from, until })) {
     for (const row of page) {
@@ -210,7 +214,7 @@ async function oldestRuns(
 function finishedOf(
   { machine }: TaskSource,
   row: Uint8Array,
-  scope: KeptPlace,
+  scope: RetentionScope,
 ): TaskRecord | undefined {
   const key = keys.decodeLeaseValue(row)
   if (!key.startsWith(`${scope.namespace}/`)) return undefined
@@ -223,7 +227,7 @@ function isRemovable({ nowMs }: Moment, task: TaskRecord): boolean {
   return task.endedAtMs + apiLimits.retentionMsMin <= nowMs
 }
 
-function retainedTask({ key, version, endedAtMs: endedMs }: TaskRecord): KeptTask {
+function retainedTask({ key, version, endedAtMs: endedMs }: TaskRecord): RetainedTask {
   return { key, version, endedMs }
 }
 

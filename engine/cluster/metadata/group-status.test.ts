@@ -8,18 +8,18 @@ import type { GroupReport } from './node-status.ts'
 
 const member = { number: 0, votes: true, match: 9, heard: true, takesSnapshot: false }
 
-function factsOf(isChanging: boolean, leads: boolean = false): GroupReport {
+function reportOf(isChanging: boolean, leads: boolean = false): GroupReport {
   const members = [1, 2, 3].map((node) => ({ ...member, node }))
   const log = { term: 2, last: 9, commit: 9, applied: 9 }
   return { group: 1, leads, leader: 1, isChanging, members, ...log }
 }
 
 test('a change is over when all its voters have heard so', () => {
-  const best = factsOf(false, true)
-  const leader = { id: 1, facts: best }
-  assert.equal(isStillChanging(best, [leader, { id: 2, facts: factsOf(false) }]), false)
-  assert.equal(isStillChanging(best, [leader, { id: 2, facts: factsOf(true) }]), true)
+  const best = reportOf(false, true)
+  const leader = { id: 1, report: best }
+  assert.equal(isStillChanging(best, [leader, { id: 2, report: reportOf(false) }]), false)
+  assert.equal(isStillChanging(best, [leader, { id: 2, report: reportOf(true) }]), true)
   // Who left the group hears nothing of it any more.
-  assert.equal(isStillChanging(best, [leader, { id: 4, facts: factsOf(true) }]), false)
+  assert.equal(isStillChanging(best, [leader, { id: 4, report: reportOf(true) }]), false)
   assert.equal(isStillChanging(undefined, []), false)
 })
