@@ -27,7 +27,7 @@ function tellingDefinition(depth: number): TaskDefinition {
 
 test('a callback tells of one task, not of what that one told', () => {
   const records = new MemoryRecords()
-  const machine = createMachine({ records: records, meta: records.meta })
+  const machine = createMachine({ records, meta: records.meta })
   machine.beginLoad(100_000)
   machine.endLoad()
   let index = 0

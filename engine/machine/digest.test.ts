@@ -40,7 +40,7 @@ const setup: CommandBatch = {
 /** One replica's records after the same entries; some of them may have rotted. */
 function replica(rot: Partial<RecordReader> = {}): Machine {
   const records = new MemoryRecords()
-  const first = createMachine({ records: records, meta: records.meta })
+  const first = createMachine({ records, meta: records.meta })
   for (const outcome of first.apply({ index: 1, term: 1 }, setup)) assert.ok(outcome.ok)
   records.write(first.takeChanges())
   const reader: RecordReader = {

@@ -146,7 +146,7 @@ test('replicas agree at every index, whatever their history (WHEEL-4, WHEEL-5, O
 })
 
 /** What a flush left behind: each index has its row per record, the counters fit (COUNT-1). */
-function assertRecordsAreWhole({ records: records, machine }: ModelShell): void {
+function assertRecordsAreWhole({ records, machine }: ModelShell): void {
   const tasks = records.tasks()
   const rows = [
     ...tasks.map(timerOfTask),
@@ -203,7 +203,7 @@ function assertReservationsHold(records: MemoryRecords): void {
 }
 
 /** A ready task that the leader's view never offers would wait for ever. */
-function assertAllReadyAreOffered({ records: records, machine }: ModelShell): void {
+function assertAllReadyAreOffered({ records, machine }: ModelShell): void {
   if (machine.loadedUntilMs <= machine.clockMs) return
   // Whatever a leader took was settled by its entry.
   machine.collectDue(1_000_000)

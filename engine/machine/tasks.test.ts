@@ -64,7 +64,7 @@ test('entries are applied once, in order, with the due index loaded ahead (APPLY
 // If this breaks: an upgrade loses what waits for workers, or leaves it behind webhooks for ever.
 test('a row from before there was a lane of work leads there', () => {
   const records = new MemoryRecords()
-  const machine = createMachine({ records: records, meta: emptyShardMeta })
+  const machine = createMachine({ records, meta: emptyShardMeta })
   const extra = { jitterMs: 0, callbacks: [], basicSpec: new Uint8Array(0), handler: 'mail' }
   const create = { type: 'CreateTask', key: 'n/a', requestHash: 1 } as const
   const commands = [{ ...create, definition: { ...definition, extra } }]
@@ -72,7 +72,7 @@ test('a row from before there was a lane of work leads there', () => {
   records.write(machine.takeChanges())
   const [row] = records.dueRows(0, Infinity)
   assert.ok(row !== undefined)
-  const later = createMachine({ records: records, meta: records.meta })
+  const later = createMachine({ records, meta: records.meta })
   later.beginLoad(10_000)
   later.addLoaded([{ ...row, priority: definition.priority }])
   later.endLoad()

@@ -58,7 +58,7 @@ export const realEnvironment: NodeEnvironment = {
   random: randomInt,
   openDirectory: openDataDirectory,
   openState: ({ state, metadataCopyFile, nodeId }) =>
-    openStateStore(state, { metadataCopyFile: metadataCopyFile, node: nodeId }),
+    openStateStore(state, { metadataCopyFile, node: nodeId }),
   openLog: (directory) => openWal({ directory: directory.wal }),
   measure: (directory) => diskReport(directory.path),
   connectPeers: (options) => new PeerTransport(options),

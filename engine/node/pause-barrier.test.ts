@@ -13,7 +13,7 @@ async function turns(): Promise<void> {
 
 test('PAUSE-1, PAUSE-2, PAUSE-3: it is on disk, what was planned and ordered before is over', async (t) => {
   const shard = await startSoloMatcher(t)
-  const { clock, scheduler: scheduler, log } = shard
+  const { clock, scheduler, log } = shard
   t.after(() => clock.pass(60_000))
   const order = {}
   const orders = new Set<object>()

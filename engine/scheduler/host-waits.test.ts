@@ -58,7 +58,7 @@ async function startHosts(t: TestContext, ofHost = perHostMax): Promise<Fixture>
   const breakers = new CircuitBreakers({ concurrency, perHostMax: ofHost })
   const free = new CircuitBreakers({ concurrency: Infinity, perHostMax: Infinity })
   const common = { monotonicMs: () => clock.monotonicMs(), onRoom: () => {} }
-  const hostQueues = new ResourceQueues({ breakers: breakers, ...common })
+  const hostQueues = new ResourceQueues({ breakers, ...common })
   const keys = new ResourceQueues({ breakers: free, of: concurrencyKeys, ...common })
   const scheduler = new LeaderScheduler({
     ...{ handle, replica, proposer, clock },

@@ -58,7 +58,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: 'beat-loses-read-context',
-    rule: 'H4',
+    rule: 'HOST-4',
     file: 'engine/cluster/transport/heartbeat-codec.ts',
     find: 'contexts: column(({ message }) => message.readContext),',
     replace: 'contexts: [],',

@@ -25,7 +25,7 @@ export const machineMutants: readonly Mutant[] = [
   },
   {
     id: 'young-ended',
-    rule: 'B11',
+    rule: 'LIMIT-11',
     file: 'engine/machine/grants.ts',
     find: 'if (!isMissed && !isTooOld(task, state.clockMs)) return false',
     replace: 'if (!isReady(task, state.clockMs)) return false',

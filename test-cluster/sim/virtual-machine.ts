@@ -331,7 +331,11 @@ export class VirtualProcess {
     const isNew = !disk.wasUsed
     disk.wasUsed = true
     const { path, clusterId, nodeId, nowMs } = request
-    const folders = { wal: `${path}/wal`, state: `${path}/state`, facts: `${path}/facts.json` }
+    const folders = {
+      wal: `${path}/wal`,
+      state: `${path}/state`,
+      metadataCopyFile: `${path}/facts.json`,
+    }
     return { path, clusterId, nodeId, ...folders, createdMs: nowMs, isNew, release: () => {} }
   }
 

@@ -27,7 +27,7 @@ export const recoveryMethods: Methods<'ClusterService', ClusterContext> = {
     }
     v.check()
     const reports = await survivorReports(node, lostNodeIds)
-    const planned = planRecovery({ state: node.topology, lost: lostNodeIds, reports: reports })
+    const planned = planRecovery({ state: node.topology, lost: lostNodeIds, reports })
     if (planned.length === 0) {
       throw unfit(
         'every shard has a majority without these nodes, and loses nothing: take them out by ' +

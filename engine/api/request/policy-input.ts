@@ -163,6 +163,6 @@ function checkRule(rule: WireRetryRule, { v, field }: FieldPath): void {
       v.add(`${field}.error_types`, `must have 1 to ${apiLimits.errorTypeCharsMax} characters`)
     }
   }
-  if (typeof action === 'number') v.add(`${field}.action`, `${action} is not an action`)
+  if (typeof action === 'number') v.add(`${field}.action`, `${String(action)} is not an action`)
   checkDuration({ v, field: `${field}.backoff` }, rule.backoff, retryRanges.ruleBackoff)
 }

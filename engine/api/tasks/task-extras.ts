@@ -69,7 +69,8 @@ export function jitterOf(jitter: WireJitter | null | undefined, context: InputCo
   checkDuration({ v, field: `${path}jitter.max` }, jitter.max, jitterRange)
   const maxMs = durationMs(jitter.max) ?? 0
   const mode = jitter.mode ?? 'JITTER_MODE_UNSPECIFIED'
-  if (typeof mode !== 'string') v.add(`${path}jitter.mode`, `${mode} is unknown: STABLE or RANDOM`)
+  if (typeof mode !== 'string')
+    v.add(`${path}jitter.mode`, `${String(mode)} is unknown: STABLE or RANDOM`)
   if (!(maxMs > 0 && maxMs <= apiLimits.jitterMsMax)) return 0
   const source = context.jitter
   if (source === undefined) return 0

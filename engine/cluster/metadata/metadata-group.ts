@@ -101,7 +101,7 @@ export class MetadataGroup {
     this.handle = host.addGroup({
       id: metadataGroupId,
       core: createRaftNode(raftConfig, state),
-      machine: machine,
+      machine,
       onLeadership: () => {},
     })
     machine.bind(this.handle)
