@@ -34,6 +34,8 @@ test('a payload is sent as its reader expects it, or a word says why not', async
     [Buffer.from('\ufeff{"a":1}'), '{"a":1}', 'application/json', /^$/],
     [Buffer.from('\ufeff{"a":1}', 'utf16le'), '{"a":1}', 'application/json', /was UTF-16/],
     [Buffer.from('{"a":1,}'), '{"a":1,}', 'text/plain; charset=utf-8', /looks like JSON, but/],
+    [Buffer.from('// a\n{}'), '// a\n{}', 'text/plain; charset=utf-8', /looks like JSON, but/],
+    [Buffer.from('```\n{}\n```'), '```\n{}\n```', 'text/plain; charset=utf-8', /looks like JSON/],
     [Buffer.from('Z\u00fcrich', 'latin1'), 'Z\ufffdrich', '', /not UTF-8/],
   ]
   for (const [bytes, payload, contentType, told] of cases) {

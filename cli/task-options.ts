@@ -194,7 +194,8 @@ function typedPayload(bytes: Uint8Array): { payload: Uint8Array; contentType: st
     return { payload, contentType: 'application/json' }
   } catch (error) {
     const why = errorMessage(error)
-    if (/^\s*[{[]/.test(read.value)) note(`it looks like JSON, but is sent as text: ${why}`)
+    // On any line: pasted JSON often follows a comment or a Markdown fence.
+    if (/^[ \t]*[{[]/m.test(read.value)) note(`it looks like JSON, but is sent as text: ${why}`)
     return { payload, contentType: 'text/plain; charset=utf-8' }
   }
 }

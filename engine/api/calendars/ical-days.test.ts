@@ -32,6 +32,15 @@ describe('days of an iCalendar file', () => {
     assert.deepEqual(datesOf(`${outlook}20270102T000000`), ['2027-01-01'])
   })
 
+  test('CR line endings and trailing spaces change nothing; a space before a fold stays', () => {
+    const clean = file('DTSTART;VALUE=DATE:20270101\nSUMMARY:New \n Year')
+    for (const text of [clean.replaceAll('\n', ''), clean.replaceAll(/\r\n(?! )/g, ' \t\r\n')]) {
+      assert.partialDeepStrictEqual(daysOfIcal(text, nowMs).days, [
+        { date: '2027-01-01', name: 'New Year' },
+      ])
+    }
+  })
+
   test('yearly days need no end; movable ones are computed ahead', () => {
     const christmas = 'DTSTART;VALUE=DATE:20201225\nDTEND;VALUE=DATE:20201227\nRRULE:FREQ=YEARLY'
     const { days, annualDays } = daysOfIcal(file(christmas), nowMs)

@@ -108,10 +108,22 @@ function movedInstances(all: readonly AllDay[]): ReadonlyMap<string, readonly nu
 
 const uidOf = (event: ICAL.Component): string => String(event.getFirstPropertyValue('uid') ?? '')
 
+/** Removes what editors add. It unfolds first, because a space before a fold is content. */
+function cleanLines(text: string): string {
+  const unfolded = text
+    .replace(/^\uFEFF/, '')
+    .replaceAll(/\r\n?/g, '\n')
+    .replaceAll(/\n[ \t]/g, '')
+  return unfolded
+    .split('\n')
+    .map((line) => line.trimEnd())
+    .join('\n')
+}
+
 function eventsOf(text: string): ICAL.Component[] {
   let parsed: unknown[]
   try {
-    parsed = ICAL.parse(text.replace(/^\uFEFF/, '')) as unknown[]
+    parsed = ICAL.parse(cleanLines(text)) as unknown[]
   } catch (error) {
     throw new IcalError(`is no iCalendar text: ${(error as Error).message}`, { cause: error })
   }
