@@ -125,7 +125,7 @@ function find(pattern: string): string[] {
 
 function printSum(results: readonly FileResult[], ms: number): void {
   const failing = results.filter((result) => !hasPassed(result))
-  if (failing.length > 0) console.log(`\nred: ${failing.map((result) => result.file).join(' ')}`)
+  if (failing.length > 0) console.log(`\nfailed: ${failing.map((result) => result.file).join(' ')}`)
   for (const result of failing) {
     const seeds = seedLines(result)
     for (const seed of seeds.slice(0, seedLinesMax)) console.log(`seed: ${result.file}: ${seed}`)

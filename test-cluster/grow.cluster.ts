@@ -47,7 +47,7 @@ test('a node joins, takes replicas, and another one leaves', { timeout: 170_000 
     const { moves } = await client.call('RebalanceCluster', { dryRun: true })
     return moves.length >= shards / 2 || `${moves.length} moves`
   })
-  const balancing = await onceHeard(/has not said that it knows/, () =>
+  const balancing = await onceHeard(/has not reported support for/, () =>
     client.call('RebalanceCluster', { maxParallel: 2 }),
   )
   await succeeded(client, balancing.operation?.operationId)

@@ -43,7 +43,7 @@ test('a node with an empty disk does not vote as who it was (NODE-2)', async (t)
   const refused = cluster
     .process(3)
     .event('warning', (line) =>
-      /node 2 refuses node 3: .*asks the directory to take it in/.test(String(line['msg'])),
+      /node 2 refuses node 3: .*requesting readmission/.test(String(line['msg'])),
     )
   await within(30_000, 'node 3 is refused', refused)
   const reader = clientFor(t, cluster, { deadlineMs: 15_000 })

@@ -219,7 +219,7 @@ function remedyOf(issue: Issue): string {
         ? `is missing; give ${articleOf(issue.expected)}`
         : `must be ${articleOf(issue.expected)} (${issue.message})`
     case 'unrecognized_keys':
-      return `there is no setting ${issue.keys.join(', ')} here; remove it or mend its name`
+      return `there is no setting ${issue.keys.join(', ')} here; remove it or correct its name`
     case 'too_small':
       return `must be at least ${issue.minimum}${unitOf(issue.origin)}`
     case 'too_big':
@@ -252,7 +252,7 @@ function relationProblems(config: NodeConfig): string[] {
   if (!ids.includes(config.node.id)) {
     problems.push(
       `node.id: ${config.node.id} is not in cluster.nodes (${ids.join(', ')}); ` +
-        'add it there or mend the id',
+        'add it there or correct the id',
     )
   }
   const addresses = nodes.flatMap((node) => [node.client, node.peer, node.admin])

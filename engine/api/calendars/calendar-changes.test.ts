@@ -121,7 +121,7 @@ test('a day that is added is shown at once and left out; the last one may come b
   assert.equal((await get(world.fixture, 'once')).stats.runCount, '1')
 })
 
-test('SCHEDULE-9: a time that has passed does not run when its day is taken out', async (t) => {
+test('SCHEDULE-11: a time that has passed does not run when its day is taken out', async (t) => {
   const world = await World.start(t, 1, 2, 3, 4)
   await world.daily()
   await world.passTo(world.nineOn(2) + hourMs)

@@ -71,7 +71,7 @@ test('two concurrent first finalizations agree', async () => {
 
 test('it is refused while a node is silent or older, with what to do', async () => {
   const { nodes, finalize, inForce } = start(runs('0.2.0', 7), undefined, runs('0.1.0', 6))
-  await assert.rejects(finalize(), /^SchedulerError: node 2 is not heard, .* start it first/)
+  await assert.rejects(finalize(), /^SchedulerError: node 2 is unreachable, .* start it first/)
   nodes[1] = runs('0.2.0', 7)
   await assert.rejects(finalize('0.2.0'), /older than 0.2.0: node 3; start that/)
   nodes[2] = runs('0.2.0', 7)

@@ -58,7 +58,7 @@ function agreed(nodes: readonly Running[], requested: string): ClusterVersion {
   if (silent.length > 0) {
     throw new SchedulerError(
       'NODE_TOO_OLD',
-      `node ${silent.join(', ')} is not heard, so nobody knows what it runs: start it first; ` +
+      `node ${silent.join(', ')} is unreachable, so its version is unknown: start it first; ` +
         '"schedctl node remove --force" is for one that is gone for good',
     )
   }

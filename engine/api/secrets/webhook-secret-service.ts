@@ -181,7 +181,7 @@ function checkGiven(v: Violations, secret: string, algorithm?: SigningAlgorithm)
   try {
     const given = parseSigningKey(secret).algorithm
     if (algorithm === undefined || given === algorithm) return
-    v.add('secret', `is a key of ${given}, not of ${algorithm}: mend one of them`)
+    v.add('secret', `is a key of ${given}, not of ${algorithm}: correct one of them`)
   } catch (error) {
     if (!(error instanceof SigningKeyError)) throw error
     v.add('secret', error.message)

@@ -32,7 +32,10 @@ test('TOPOLOGY-13: a command waits until every node has said that it knows it', 
   const mixed = known({ levels: { 1: commandLevel, 2: 6 } })
   assert.deepEqual(nodesWithout(mixed, 'ics_url'), [2, 3], 'one is old, one was not heard')
   assert.deepEqual(nodesWithout(mixed, 'SetDrain'), [], 'what all versions know')
-  assert.throws(() => assertKnown(mixed, 'ics_url'), /node 2, 3 has not said that it knows ics_url/)
+  assert.throws(
+    () => assertKnown(mixed, 'ics_url'),
+    /node 2, 3 has not reported support for ics_url/,
+  )
 })
 
 test('TOPOLOGY-13: a down node counts with its last level, a removed one does not', () => {

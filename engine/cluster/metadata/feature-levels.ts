@@ -85,7 +85,7 @@ export function assertKnown(known: KnownLevels, type: Known): void {
   }
   throw new SchedulerError(
     'NODE_TOO_OLD',
-    `node ${older.join(', ')} has not said that it knows ${type}: start this version of schedd ` +
+    `node ${older.join(', ')} has not reported support for ${type}: start this version of schedd ` +
       'on all nodes first; "schedctl node remove --force" is for one that is gone for good',
   )
 }

@@ -284,7 +284,7 @@ test('a time that was written down by other zone rules does not run, and none ru
   }
 })
 
-test('SCHEDULE-9: what a calendar left out is settled in bounded steps before the next time moves', () => {
+test('SCHEDULE-11: what a calendar left out is settled in bounded steps before the next time moves', () => {
   const calendar = { days: ['2026-01-02', '2026-01-03'], annualDays: [], weekdays: [] }
   const calendars = { generation: 1, calendar: () => calendar }
   const closed = new ScheduleCache({ ...plainSources, calendars })
@@ -305,7 +305,7 @@ test('SCHEDULE-9: what a calendar left out is settled in bounded steps before th
   assert.ok(steps > 4, `${steps} steps`)
 })
 
-test('SCHEDULE-9: a run does not come again by other zone rules because a calendar changed', () => {
+test('SCHEDULE-11: a run does not come again by other zone rules because a calendar changed', () => {
   // It ran at nine by the clock that Berlin had then, which is an hour before that of now.
   const ranMs = Date.UTC(2026, 0, 10, 7)
   const daily = { cron: ['0 9 * * *'], timeZone: 'Europe/Berlin' }

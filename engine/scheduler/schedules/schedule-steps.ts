@@ -4,7 +4,7 @@
 //       leader continues from the record. The bounds of a backlog are fixed when it is first seen,
 //       and stored in the record (`Backlog`).
 //   SCHEDULE-7. A step evaluates a bounded number of times; the next step continues from there.
-//   SCHEDULE-9. A calendar change affects only future times. Past times were decided under the old
+//   SCHEDULE-11. A calendar change affects only future times. Past times were decided under the old
 //       calendar and do not run because of the change.
 
 import {
@@ -114,7 +114,7 @@ class StepPlanner {
     return this.stepTo(timeMs)
   }
 
-  /** SCHEDULE-9. */
+  /** SCHEDULE-11. */
   planAgain(): PlannedStep | undefined {
     const { nowMs } = this.bounds
     const { nextNominalMs: plannedMs } = this.schedule
