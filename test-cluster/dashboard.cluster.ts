@@ -178,6 +178,8 @@ test('signing in and out with an API key, across tabs', async (t) => {
   await page.getByText('requires the editor role').waitFor()
   assert.equal(await page.getByText('hidden').count(), 0)
   assert.equal(await page.getByRole('button', { name: /Cancel|New/ }).count(), 0)
+  await client.call('PauseCluster', { reason: 'maintenance' })
+  await page.getByText('The cluster is paused').waitFor()
   await client.call('DeleteApiKey', { apiKeyId: apiKey?.apiKeyId ?? '' })
   await page.getByText('key is no longer valid').waitFor()
   await page.getByLabel('API key').fill(root)

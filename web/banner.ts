@@ -57,13 +57,16 @@ export function clusterBanner({ value }: Known, route: Route): ComponentChildren
 /** Renders a namespace's page, below a banner if the namespace is paused. */
 export function InNamespace(props: {
   readonly namespace: string
+  /** False: the user gets no cluster banner, so a cluster pause is shown here. */
+  readonly seesCluster: boolean
   readonly children?: ComponentChildren
 }): ComponentChildren {
-  const { namespace, children } = props
+  const { namespace, seesCluster, children } = props
   const { value } = useLive(`namespace ${namespace}`, 5_000, async (signal) => {
     const at = path`/v1/namespaces/${namespace}`
     try {
       const answer = await get<'GetNamespaceResponse'>(at, {}, signal)
+      if (answer.clusterPaused === true && !seesCluster) return 'clusterPaused'
       return answer.namespace?.paused === true ? 'paused' : 'fine'
     } catch (error) {
       if (error instanceof ApiError && error.status === 'NOT_FOUND') return 'missing'
@@ -74,7 +77,10 @@ export function InNamespace(props: {
     const text = `There is no namespace "${namespace}": choose another one.`
     return h('p', { class: 'trouble banner', role: 'alert' }, text)
   }
-  if (value !== 'paused') return children
-  const text = `The namespace ${namespace} is paused: none of its tasks start.`
+  if (value === undefined || value === 'fine') return children
+  const text =
+    value === 'clusterPaused'
+      ? 'The cluster is paused: no task starts.'
+      : `The namespace ${namespace} is paused: none of its tasks start.`
   return [h('p', { class: 'warning banner', role: 'status' }, text), children]
 }

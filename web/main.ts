@@ -122,7 +122,7 @@ function contentOf(route: Route, session: Session): ComponentChildren {
   const content = route.id === '' ? page.list : (page.one ?? page.list)
   return h(
     InNamespace,
-    { namespace },
+    { namespace, seesCluster: session.may('VIEWER') },
     h(content, { key: `${route.page} ${route.id}`, route, session }),
   )
 }

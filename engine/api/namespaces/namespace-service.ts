@@ -1,6 +1,7 @@
 // NamespaceService: tenants with their quotas and defaults. The namespace `default` always exists,
 // and a namespace that is not empty cannot be deleted.
 
+import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
 import { targetRemovals } from '#engine/catalog/disabled-targets'
 import { keyRemovals } from '#engine/catalog/key-record'
 import { ResourceView } from '#engine/catalog/resource-view'
@@ -78,7 +79,10 @@ export const namespaceMethods: Methods<'NamespaceService'> = {
   CreateNamespace: async (...args) => ({
     namespace: (await createResource(namespaces, ...args)).resource,
   }),
-  GetNamespace: async (...args) => ({ namespace: await getResource(namespaces, ...args) }),
+  GetNamespace: async (context, ...args) => ({
+    namespace: await getResource(namespaces, context, ...args),
+    clusterPaused: clusterPauseInForce(context.store.table, context.clock.wallMs()) !== null,
+  }),
   UpdateNamespace: async (...args) => ({ namespace: await updateResource(namespaces, ...args) }),
 
   async ListNamespaces(context, request, call) {

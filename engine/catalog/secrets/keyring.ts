@@ -23,7 +23,7 @@ export class DecryptionError extends Error {
 const keyBytes = 32
 const nonceBytes = 12
 const cipher = 'aes-256-gcm'
-const howToMake = 'make one by: openssl rand -base64 32'
+const howToMake = 'make one by: (umask 077; openssl rand -base64 32 > secrets.key)'
 
 export class Keyring {
   readonly #keys = new Map<string, Buffer>()
