@@ -2,6 +2,7 @@
 
 import { randomUUID } from 'node:crypto'
 import type { Operation__Output } from '../proto/index.ts'
+import { checkBulkOptions, type OwnOptions } from './bulk-checks.ts'
 import { type Calls, longPoll } from './calls.ts'
 import type { NamespaceOptions } from './client-types.ts'
 import { answered } from './errors.ts'
@@ -56,7 +57,8 @@ export class OperationClient {
   }
 }
 
-export function bulkOf(options: BulkScheduleOptions) {
+export function bulkOf(options: BulkScheduleOptions, own: OwnOptions = {}) {
+  checkBulkOptions(options, own)
   const { dryRun = false, maxAffected = 0, perSecond = 0, reason = '' } = options
   // Bulk requests nest their request id, so `Calls` does not fill it in.
   const requestId = options.requestId ?? randomUUID()

@@ -1,5 +1,6 @@
 // `client.queues`: queues, their concurrency keys and their dead letters.
 
+import { checkDeadLetterFilter } from './bulk-checks.ts'
 import type { Calls } from './calls.ts'
 import type { NamespaceOptions, ReadOptions } from './client-types.ts'
 import { answered } from './errors.ts'
@@ -21,7 +22,7 @@ import type {
   QueueStats,
 } from './queue-types.ts'
 import type { BegunOperation, BulkScheduleOptions } from './schedule-types.ts'
-import { checkBulkFilter, filterOf } from './task-filter.ts'
+import { filterOf } from './task-filter.ts'
 import { pageOf, wireEnums, wireTime } from './wire-values.ts'
 
 export type BulkOptions = BulkScheduleOptions
@@ -170,7 +171,7 @@ export class QueueClient {
   }
 
   private deadLetters(of: DeadLetterFilter, options: BulkOptions) {
-    checkBulkFilter(of)
+    checkDeadLetterFilter(of)
     const { queue = '', ...filter } = of
     const namespace = options.namespace ?? this.calls.namespace
     return { namespace, queueId: queue, filter: filterOf(filter), options: bulkOf(options) }

@@ -1,5 +1,6 @@
 // `client.schedules`: one method for each call of ScheduleService.
 
+import { checkScheduleFilter, type OwnOptions } from './bulk-checks.ts'
 import { type Calls, pages } from './calls.ts'
 import type {
   ChangeOptions,
@@ -46,7 +47,7 @@ import type {
   UpdateScheduleOptions,
 } from './schedule-types.ts'
 import { overridesOf } from './task-codec.ts'
-import { checkBulkFilter } from './task-filter.ts'
+import { elsewhere, flag } from './shape.ts'
 import { newRequestId } from './task-id.ts'
 import { taskOf } from './task-responses.ts'
 import type { Task } from './task-types.ts'
@@ -119,7 +120,8 @@ export class ScheduleClient {
     filter: ScheduleFilterOptions,
     options: BulkScheduleOptions & { readonly until?: TimeInput } = {},
   ): Promise<BegunOperation> {
-    const request = { ...this.bulk(filter, options), until: wireTime(options.until, 'until') }
+    const bulk = this.bulk(filter, options, { until: elsewhere })
+    const request = { ...bulk, until: wireTime(options.until, 'until') }
     return operationOf(await this.calls.fetch('BulkPauseSchedules', 'operation', request, options))
   }
 
@@ -128,7 +130,8 @@ export class ScheduleClient {
     filter: ScheduleFilterOptions,
     options: BulkScheduleOptions & { readonly catchUp?: boolean } = {},
   ): Promise<BegunOperation> {
-    const request = { ...this.bulk(filter, options), catchUp: options.catchUp === true }
+    const bulk = this.bulk(filter, options, { catchUp: flag })
+    const request = { ...bulk, catchUp: options.catchUp === true }
     return operationOf(await this.calls.fetch('BulkResumeSchedules', 'operation', request, options))
   }
 
@@ -137,7 +140,8 @@ export class ScheduleClient {
     filter: ScheduleFilterOptions,
     options: BulkScheduleOptions & { readonly cancelTasks?: boolean } = {},
   ): Promise<BegunOperation> {
-    const request = { ...this.bulk(filter, options), cancelTasks: options.cancelTasks === true }
+    const bulk = this.bulk(filter, options, { cancelTasks: flag })
+    const request = { ...bulk, cancelTasks: options.cancelTasks === true }
     return operationOf(await this.calls.fetch('BulkDeleteSchedules', 'operation', request, options))
   }
 
@@ -266,10 +270,10 @@ export class ScheduleClient {
     return scheduleExplanationOf(await this.calls.call('ExplainSchedule', request, options))
   }
 
-  private bulk(filter: ScheduleFilterOptions, options: BulkScheduleOptions) {
-    checkBulkFilter(filter)
+  private bulk(filter: ScheduleFilterOptions, options: BulkScheduleOptions, own: OwnOptions) {
+    checkScheduleFilter(filter)
     const { namespace } = this.calls.scope(options)
-    return { namespace, filter: scheduleFilterOf(filter), options: bulkOf(options) }
+    return { namespace, filter: scheduleFilterOf(filter), options: bulkOf(options, own) }
   }
 
   private named(scheduleId: string, options: NamespaceOptions) {

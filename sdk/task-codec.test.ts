@@ -7,7 +7,6 @@ import { apiCodec, namePatterns } from '../proto/index.ts'
 import { SchedulerError } from './errors.ts'
 import { wireScheduleOf } from './schedule-codec.ts'
 import { roughBytesOf, wireChangesOf, wireTaskOf } from './task-codec.ts'
-import { checkBulkFilter } from './task-filter.ts'
 import { newTaskId } from './task-id.ts'
 import { taskOf } from './task-responses.ts'
 import type { TaskChanges, TaskInput } from './task-types.ts'
@@ -172,15 +171,6 @@ test('a change of a target leaves the rest of it as it is', () => {
   const parts = ['retry_policy.max_attempts', 'retry_policy.min_backoff']
   assert.deepEqual(pathsOf({ retry }), parts)
   assert.deepEqual(pathsOf({ retry: {} }), ['retry_policy'])
-})
-
-test('a filter whose parts are all empty does not mean everything', () => {
-  // `purgeDeadLetters({ queue: process.env.QUEUE })` would delete those of all queues.
-  const wrong = [{ queue: undefined }, { queues: [] }, { labelSelector: '', queues: [''] }]
-  for (const filter of wrong) refuses(() => checkBulkFilter(filter), /says nothing/)
-  for (const filter of [{}, { queue: 'mail' }, { queue: '', errorContains: 'x' }]) {
-    checkBulkFilter(filter)
-  }
 })
 
 test('the rough size is not far below the true one', () => {

@@ -1,7 +1,6 @@
 // Task filters of lists, counts and bulk operations.
 
 import type { TaskFilter } from '../proto/index.ts'
-import { invalidArgument } from './errors.ts'
 import type { FailureKind, SkipReason, TaskState } from './task-types.ts'
 import {
   type TimeInput,
@@ -87,16 +86,6 @@ export function filterOf(options: TaskFilterOptions): TaskFilter {
     ...rangesOf(options),
     ...(overdueBy && { overdueBy }),
   }
-}
-
-/** Refuses a bulk filter with only empty values, likely from unset variables. `{}` means all. */
-export function checkBulkFilter(filter: object): void {
-  const parts = Object.entries(filter)
-  const isEmpty = (value: string | number | readonly string[] | null | undefined): boolean =>
-    value === undefined || value === null || value === 0 || String(value).trim() === ''
-  if (parts.length === 0 || !parts.every(([, value]) => isEmpty(value))) return
-  const names = parts.map(([name]) => name).join(', ')
-  throw invalidArgument(names, 'says nothing: give a value, or {} as the filter to mean all')
 }
 
 const ranges = ['scheduleTime', 'createTime', 'endTime', 'nominalTime', 'nextAttemptTime'] as const

@@ -1,0 +1,100 @@
+// Run-time checks of bulk calls, where a field that is dropped makes the call change more.
+
+import { invalidArgument } from './errors.ts'
+import type { DeadLetterFilter } from './queue-types.ts'
+import type { BulkScheduleOptions, ScheduleFilterOptions } from './schedule-types.ts'
+import {
+  type Check,
+  elsewhere,
+  type Fields,
+  flag,
+  listOf,
+  number,
+  shape,
+  text,
+  whole,
+} from './shape.ts'
+import type { TimeRange } from './task-filter.ts'
+
+const isEmpty = (value: unknown): boolean =>
+  value === undefined || value === null || value === 0 || String(value).trim() === ''
+
+/** Also refuses empty values, likely from unset variables. `{}` means all. */
+function bulkFilter<T extends object>(fields: Fields<T>): (filter: T) => void {
+  const checkShape = shape<T>(fields)
+  return (filter) => {
+    checkShape(filter, 'filter')
+    const parts = Object.entries(filter)
+    if (parts.length > 0 && parts.every(([, value]) => isEmpty(value))) {
+      const names = parts.map(([name]) => name).join(', ')
+      throw invalidArgument(names, 'says nothing: give a value, or {} as the filter to mean all')
+    }
+    for (const [name, value] of parts) {
+      if (typeof value === 'string' && isEmpty(value)) {
+        throw invalidArgument(`filter.${name}`, 'is empty: give a value, or leave it out')
+      }
+    }
+  }
+}
+
+const checkEnds = shape<TimeRange>({ from: elsewhere, until: elsewhere })
+
+const range: Check = (value, field) => {
+  checkEnds(value, field)
+  if (Object.values(value ?? {}).every(isEmpty)) {
+    throw invalidArgument(field, 'says nothing: give from or until, or leave it out')
+  }
+}
+
+const shared = {
+  states: listOf(text),
+  queues: listOf(text),
+  labelSelector: text,
+  target: text,
+  overdueByMs: elsewhere,
+}
+
+export const checkScheduleFilter = bulkFilter<ScheduleFilterOptions>({
+  ...shared,
+  scheduleIdPrefix: text,
+  minConsecutiveFailures: whole,
+  nextRunFrom: elsewhere,
+  nextRunUntil: elsewhere,
+})
+
+export const checkDeadLetterFilter = bulkFilter<DeadLetterFilter>({
+  ...shared,
+  queue: text,
+  scheduleId: text,
+  taskIdPrefix: text,
+  triggerSources: listOf(text),
+  scheduleTime: range,
+  createTime: range,
+  endTime: range,
+  nominalTime: range,
+  nextAttemptTime: range,
+  errorContains: text,
+  failureKinds: listOf(text),
+  httpStatuses: listOf(elsewhere),
+  deadLetterReasons: listOf(text),
+  skipReasons: listOf(text),
+  attemptCountMin: whole,
+})
+
+const optionFields: Fields<BulkScheduleOptions> = {
+  dryRun: flag,
+  maxAffected: whole,
+  perSecond: number,
+  reason: text,
+  namespace: text,
+  requestId: text,
+  deadlineMs: elsewhere,
+  signal: elsewhere,
+}
+
+/** The checks of the options that only one method takes. */
+export type OwnOptions = Readonly<Record<string, Check>>
+
+export function checkBulkOptions(options: BulkScheduleOptions, own: OwnOptions): void {
+  shape<BulkScheduleOptions>({ ...optionFields, ...own })(options, 'options')
+}
