@@ -4,12 +4,15 @@ import type { AuditPosition, AuditRecord } from '#engine/cluster/metadata/audit-
 import type { MetadataReader } from '#engine/cluster/metadata/metadata-reader'
 import { Violations } from '#engine/kernel/violations'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
-import type { MessageOutputs } from '#proto'
+import { apiLimits, type MessageOutputs } from '#proto'
 import type { CallContext } from '../request/context.ts'
-import { checkPaging } from '../request/paging.ts'
+import { checkPaging, messagesThatFit } from '../request/paging.ts'
 
 type Request = MessageOutputs['ListAuditEventsRequest']
 type WireAudit = MessageOutputs['AuditEvent']
+
+/** Refused calls are recorded too, with names of any length. No valid name is this long. */
+const shortened = (name: string): string => name.slice(0, apiLimits.urlCharsMax).toWellFormed()
 
 export class AuditService {
   private readonly metadata: Pick<MetadataReader, 'audits'>
@@ -25,12 +28,15 @@ export class AuditService {
     v.check()
     const stale = request.consistency === 'READ_CONSISTENCY_STALE'
     const query = { before, limit, matches: matcherOf(request) }
-    const found = await this.metadata.audits(query, stale ? undefined : call.timeoutMs)
-    const { records, next } = found
-    return {
-      auditEvents: records.map(toWire),
-      nextPageToken: next === undefined ? '' : `${next.index}.${next.place}`,
+    let found = await this.metadata.audits(query, stale ? undefined : call.timeoutMs)
+    let auditEvents = messagesThatFit('AuditEvent', found.records, toWire)
+    // Only the log knows where a shorter page ends. Each round asks for fewer records.
+    while (auditEvents.length < found.records.length) {
+      found = await this.metadata.audits({ ...query, limit: auditEvents.length }, undefined)
+      auditEvents = messagesThatFit('AuditEvent', found.records, toWire)
     }
+    const { next } = found
+    return { auditEvents, nextPageToken: next === undefined ? '' : `${next.index}.${next.place}` }
   }
 }
 
@@ -63,10 +69,10 @@ function toWire(record: AuditRecord): WireAudit {
     actor: record.actor,
     sourceAddress: record.source,
     method: record.method,
-    namespace: record.namespace,
-    resource: record.resource,
+    namespace: shortened(record.namespace),
+    resource: shortened(record.resource),
     statusCode: record.status,
-    requestId: record.requestId,
+    requestId: shortened(record.requestId),
     change: record.change,
   }
 }

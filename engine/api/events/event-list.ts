@@ -7,6 +7,7 @@ import type { EventsAnswer } from '#engine/scheduler/local-shard'
 import type { EventPosition, ShardEvent } from '#engine/shard/event-log'
 import type { EventsRequest } from '#engine/shard/read-events'
 import { apiLimits } from '#proto'
+import { PageBudget } from '../request/paging.ts'
 import { type Positions, type Wanted, type WireEvent, wireOf } from './event-wire.ts'
 
 export const eventListLimits = {
@@ -51,12 +52,14 @@ export async function listEvents(read: EventReader, query: EventQuery): Promise<
   const parts = await Promise.all(shards.map((shard) => partOf(read, shard, query)))
   const taken = new Map<number, number>()
   const events: WireEvent[] = []
+  const budget = new PageBudget('Event')
   while (events.length < pageSize) {
     const newest = newestOf(parts, taken)
     if (newest === undefined) return { events, next: undefined }
     const { part, event } = newest
     // This shard's unscanned events may be newer than the other shards' candidates.
     if (event === undefined) break
+    if (!budget.take(event.wire)) break
     events.push(event.wire)
     taken.set(part.shard, (taken.get(part.shard) ?? 0) + 1)
   }

@@ -1,8 +1,8 @@
-// Pagination: validation of page_size, and the encoding of page tokens.
+// Pagination: validation of page_size, the size of a page, and the encoding of page tokens.
 
 import { hash } from 'node:crypto'
 import type { Violations } from '#engine/kernel/violations'
-import { apiLimits } from '#proto'
+import { apiCodec, apiLimits, type MessageName } from '#proto'
 
 export interface Paging {
   readonly pageSize: number
@@ -15,6 +15,42 @@ export function checkPaging(v: Violations, request: Partial<Paging>): Paging {
     v.add('page_size', `must be 1 to ${apiLimits.pageSizeMax}`)
   }
   return { pageSize, pageToken: request.pageToken ?? '' }
+}
+
+/** The tag and the length that precede an item in a list. */
+const itemFrameBytes = 5
+
+/** Counts the encoded bytes of a page's items against `pageBytesMax`. */
+export class PageBudget {
+  private readonly message: MessageName
+  private bytes = 0
+
+  constructor(message: MessageName) {
+    this.message = message
+  }
+
+  /** False: the page ends before this item. The first always fits, so that paging advances. */
+  take(item: unknown): boolean {
+    const isFirst = this.bytes === 0
+    this.bytes += itemFrameBytes + apiCodec(this.message).encode(item as never).length
+    return isFirst || this.bytes <= apiLimits.pageBytesMax
+  }
+}
+
+/** The messages of as many leading items as fit into a page. */
+export function messagesThatFit<T, M>(
+  message: MessageName,
+  items: readonly T[],
+  toWire: (item: T) => M,
+): M[] {
+  const budget = new PageBudget(message)
+  const messages: M[] = []
+  for (const item of items) {
+    const wire = toWire(item)
+    if (!budget.take(wire)) break
+    messages.push(wire)
+  }
+  return messages
 }
 
 /** Identifies a query, so that its page tokens can not be used with another one. */

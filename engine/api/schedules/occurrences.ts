@@ -18,7 +18,7 @@ import {
   type TaskRecord,
 } from '#machine'
 import type { CallContext } from '../request/context.ts'
-import { checkPaging } from '../request/paging.ts'
+import { checkPaging, messagesThatFit } from '../request/paging.ts'
 import { deadlineOf, isStale, type Located } from '../request/shard-calls.ts'
 import {
   locateSchedule,
@@ -77,10 +77,10 @@ export const occurrenceMethods: ScheduleMethods = {
     const before = pageToken === '' ? untilMs : Math.min(Number(pageToken), untilMs)
     const full = request.view === 'VIEW_FULL'
     const { tasks, nextMs, clockMs } = await pageOf(context, query, states, before)
-    return {
-      tasks: tasks.map((task) => taskToWire(task, { shard: name.shard, clockMs, full })),
-      nextPageToken: String(nextMs ?? ''),
-    }
+    const view = { shard: name.shard, clockMs, full }
+    const sent = messagesThatFit('Task', tasks, (task) => taskToWire(task, view))
+    const endMs = sent.length < tasks.length ? tasks[sent.length - 1]?.origin?.nominalMs : nextMs
+    return { tasks: sent, nextPageToken: String(endMs ?? '') }
   },
 }
 

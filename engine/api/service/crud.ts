@@ -9,7 +9,7 @@ import { idOf, joinKey, type QualifiedName } from '#machine'
 import { apiCodec, type MessageName } from '#proto'
 import type { CallContext, ResourceContext } from '../request/context.ts'
 import { type MaskedChange, mergeMasked } from '../request/field-mask.ts'
-import { checkPaging, type Paging } from '../request/paging.ts'
+import { checkPaging, messagesThatFit, type Paging } from '../request/paging.ts'
 import { change, checkEtag, etagOf, notFound, pageOf, refresh } from '../request/resource-calls.ts'
 import { isStale } from '../request/shard-calls.ts'
 import { checkNamespace, checkRequestId } from '../request/validate.ts'
@@ -108,10 +108,13 @@ export async function listResources<M, C extends ResourceContext>(
   v.check()
   await refresh(context, call)
   const all = context.store.table.list(type.kind, `${namespace}/`)
-  const page = pageOf(all, paging, ({ key }) => type.pageTokenOf?.(key) ?? idOf(key))
+  const tokenOf = ({ key }: ResourceRecord): string => type.pageTokenOf?.(key) ?? idOf(key)
+  const page = pageOf(all, paging, tokenOf)
   const names = page.items.map(({ key }) => resourceName(namespace, idOf(key)))
-  const items = names.map((name) => readResource(type, context, name))
-  return { [type.plural ?? `${type.kind}s`]: items, nextPageToken: page.nextPageToken }
+  const items = messagesThatFit(type.message, names, (name) => readResource(type, context, name))
+  const cutAfter = items.length < names.length ? page.items[items.length - 1] : undefined
+  const nextPageToken = cutAfter === undefined ? page.nextPageToken : tokenOf(cutAfter)
+  return { [type.plural ?? `${type.kind}s`]: items, nextPageToken }
 }
 
 export async function updateResource<M extends { etag: string }, C extends ResourceContext>(
