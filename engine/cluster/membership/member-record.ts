@@ -41,7 +41,7 @@ export class MemberRecords {
   }
 
   /** The member begins: its log and its state are empty. */
-  async begin(group: GroupId, number, bootstrap: Membership): Promise<void> {
+  async begin(group: GroupId, number: number, bootstrap: Membership): Promise<void> {
     const { voters, learners } = bootstrap
     const batch = this.store.batch()
     // An earlier member's last installed snapshot does not apply to this one.
