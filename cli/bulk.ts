@@ -64,22 +64,34 @@ export async function announceTasks(
   filter: TaskFilter,
   { verb, noun = 'task', states }: { verb: string; noun?: string; states: readonly TaskState[] },
 ): Promise<void> {
-  await announce(session, { verb, noun }, async () => {
-    const { namespace } = session
-    const { byState, lowerBound } = await session.call('CountTasks', { namespace, filter })
-    const changed = byState.filter(({ state }) => states.some((one) => state.endsWith(`_${one}`)))
-    return { count: changed.reduce((sum, each) => sum + Number(each.count), 0), lowerBound }
-  })
+  await announce(session, { verb, noun }, () => countTasks(session, filter, states))
+}
+
+export interface Count {
+  count: number
+  lowerBound: boolean
+}
+
+export async function countTasks(
+  session: Session,
+  filter: TaskFilter,
+  states: readonly TaskState[],
+): Promise<Count> {
+  const { namespace } = session
+  const { byState, lowerBound } = await session.call('CountTasks', { namespace, filter })
+  const changed = byState.filter(({ state }) => states.some((one) => state.endsWith(`_${one}`)))
+  return { count: changed.reduce((sum, each) => sum + Number(each.count), 0), lowerBound }
 }
 
 /** Prints, for example, "this cancels 12 tasks". */
 export async function announce(
   { out, given, checkNamespace }: Session,
-  { verb, noun }: { verb: string; noun: string },
+  { verb, dryVerb, noun }: { verb: string; dryVerb?: string; noun: string },
   countMatches: () => Promise<{ count: number | string; lowerBound?: boolean }>,
 ): Promise<void> {
-  // A dry run reports the count itself.
-  if (given.dryRun) return
+  // Most dry runs report the count themselves; the others have a `dryVerb`.
+  const action = given.dryRun ? dryVerb : verb
+  if (action === undefined) return
   // The operation does not depend on the count: it either runs or reports its own error.
   const found = await countMatches().catch((error: unknown) =>
     out.verbose(`not counted: ${errorMessage(error)}`),
@@ -88,5 +100,5 @@ export async function announce(
   const count = Number(found.count)
   if (count === 0) await checkNamespace()
   const amount = found.lowerBound ? `at least ${count}` : count
-  out.note(`this ${verb} ${amount} ${noun}${count === 1 ? '' : 's'}`)
+  out.note(`this ${action} ${amount} ${noun}${count === 1 ? '' : 's'}`)
 }

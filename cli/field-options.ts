@@ -27,6 +27,7 @@ export const field = {
   flag: fieldType(asGiven),
   number: fieldType(numberOf),
   count: fieldType((text, option) => countOf(text, option, { min: -1 })),
+  quota: fieldType(countOf),
   limit: fieldType(warnAtZero(numberOf)),
   countLimit: fieldType(warnAtZero(countOf)),
   duration: fieldType((text, option) => spanOf(parseDuration(text, option))),

@@ -162,3 +162,14 @@ test('a calendar follows a file: what is wrong with that is said, and refresh fa
   assert.equal(without.code, exitCodes.usage)
   assert.match(without.stderr, /not subscribed to a file/)
 })
+
+test('the name of a calendar day may contain "="', async () => {
+  await run(['calendar', 'create', 'c', '--day', '2027-01-01=a=b'])
+  assert.match(JSON.stringify(node.calls[0]?.request), /"name":"a=b"/)
+})
+
+test('count quotas and the failures filter refuse fractions', async () => {
+  for (const words of ['ns create a --max-tasks 1.5', 'schedule list --filter failures=1.5']) {
+    assert.match((await run(words.split(' '))).stderr, /not a whole number/, words)
+  }
+})

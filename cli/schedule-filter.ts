@@ -5,7 +5,7 @@ import { type Options, repeatable } from './command.ts'
 import { UsageError } from './failure.ts'
 import { flags } from './flags.ts'
 import { parseDuration, spanOf, timestampOf } from './times.ts'
-import { listOf, numberOf, parseName } from './values.ts'
+import { countOf, listOf, parseName } from './values.ts'
 
 export type ScheduleFilter = NonNullable<RequestOf<'BulkPauseSchedules'>['filter']>
 
@@ -84,7 +84,7 @@ const fields: Readonly<Record<string, (value: string, option: string) => Schedul
   labels: (value) => ({ labelSelector: value }),
   id: (value) => ({ scheduleIdPrefix: value }),
   target: (value) => ({ target: value }),
-  failures: (value, option) => ({ minConsecutiveFailures: numberOf(value, option) ?? 0 }),
+  failures: (value, option) => ({ minConsecutiveFailures: countOf(value, option) ?? 0 }),
   overdue: (value, option) => ({ overdueBy: spanOf(parseDuration(value, option)) }),
   'next-from': (value, option) => ({ nextRunFrom: timestampOf(value, option) }),
   'next-until': (value, option) => ({ nextRunUntil: timestampOf(value, option) }),

@@ -10,7 +10,7 @@ const { node, run } = schedctlOfFile()
 
 type Fields = Record<string, unknown>
 
-const sent = (at = 0): Fields => given(node.calls[at]?.request) as Fields
+const sent = (at = 0): Fields => given(node.calls.at(at)?.request) as Fields
 const dueAt = { seconds: String(dueMs / 1_000) }
 const due = '2027-01-31T09:00:00Z'
 
@@ -125,7 +125,7 @@ describe('definitions', () => {
     ])
     assert.equal(ran.code, exitCodes.ok, ran.stderr)
     assert.match(ran.stderr, /attempt 2 is in flight .* old definition/)
-    const { updateMask, updatePendingTasks, schedule: changed } = sent()
+    const { updateMask, updatePendingTasks, schedule: changed } = sent(-1)
     assert.deepEqual((updateMask as Fields)['paths'], [
       'spec.intervals',
       'task_template.retry_policy.max_attempts',
@@ -303,7 +303,7 @@ describe('driving', () => {
       'schedule/a deleted; 3 tasks cancelled',
       'schedule/b deleted; 3 tasks cancelled',
     ])
-    assert.equal(sent(3)['allowMissing'], true)
+    assert.equal(sent(-1)['allowMissing'], true)
   })
 
   test('pause, resume, delete: all that a filter means, as an operation', async () => {
@@ -365,7 +365,7 @@ describe('driving', () => {
     node.answers = { BackfillSchedule: { operation } }
     const range = ['--from', due, '--until', due, '--rate', '50', '--max', '20', '--newest-first']
     await run(['schedule', 'backfill', 's', ...range, '--overlap', 'skip', '--queue', 'slow'])
-    const { startTime, endTime, maxPerSecond, maxAffected, newestFirst, overrides } = sent()
+    const { startTime, endTime, maxPerSecond, maxAffected, newestFirst, overrides } = sent(-1)
     assert.deepEqual([startTime, endTime, maxPerSecond, maxAffected], [dueAt, dueAt, 50, '20'])
     assert.deepEqual([newestFirst, (overrides as Fields)['queue']], [true, 'slow'])
   })

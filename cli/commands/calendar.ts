@@ -81,8 +81,8 @@ async function definitionOf(options: Options<typeof definitionOptions>) {
   return withoutUndefined({
     description: options.description,
     days: options.day?.map((text) => {
-      const [date = '', name = ''] = text.split('=')
-      return { date, name }
+      const [date = '', ...name] = text.split('=')
+      return { date, name: name.join('=') }
     }),
     annualDays: options.everyYear,
     weekdays: names && [...new Set(names.map(weekdayOf))],

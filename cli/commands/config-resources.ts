@@ -2,6 +2,7 @@
 
 import type { Resource__Output, ResourceChange__Output } from '#proto'
 import type { SchedulerError } from '#sdk'
+import { announce } from '../bulk.ts'
 import { command, type Options, repeatable } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { flags } from '../flags.ts'
@@ -97,6 +98,12 @@ async function applied(
     dryRun,
     prune,
     maxDeletions: countOf(maxDeletions, '--max-deletions') ?? 0,
+  }
+  if (prune !== '' && !dryRun) {
+    await announce(session, { verb: 'deletes', noun: 'resource' }, async () => {
+      const planned = await applyResources(session.call, { ...request, dryRun: true })
+      return { count: planned.filter(({ action }) => action === 'CHANGE_ACTION_DELETE').length }
+    })
   }
   try {
     const named = requestId === undefined ? request : { ...request, requestId }

@@ -6,7 +6,8 @@ import { assertChanges, flags } from '../flags.ts'
 import { jsonOf } from '../output.ts'
 import { namespaceKind, usageKind } from '../resource-kinds.ts'
 
-const quota = (name: string, help: string) => field.number(`quotas.${name}`, `maximum ${help}`)
+const quota = (name: string, help: string) => field.quota(`quotas.${name}`, `maximum ${help}`)
+const rate = (name: string, help: string) => field.number(`quotas.${name}`, `maximum ${help}`)
 
 const fields = {
   '--description <text>': field.text('description', 'free-form description'),
@@ -19,8 +20,8 @@ const fields = {
   '--max-schedules <count>': quota('max_schedules', 'schedules'),
   '--max-queues <count>': quota('max_queues', 'queues'),
   '--max-payload-bytes <count>': quota('max_payload_bytes', 'payload bytes of all stored tasks'),
-  '--max-writes <per second>': quota('max_writes_per_second', 'writes per second'),
-  '--rate <per second>': quota('max_dispatches_per_second', 'attempts started per second'),
+  '--max-writes <per second>': rate('max_writes_per_second', 'writes per second'),
+  '--rate <per second>': rate('max_dispatches_per_second', 'attempts started per second'),
   '--concurrency <count>': quota('max_concurrent_dispatches', 'attempts in flight'),
   '--retention <duration>': field.duration('retention.max_age', 'default retention of ended tasks'),
   '--allow-host <host>': field.texts('allowed_hosts', 'restrict webhooks to hosts: *.example.com'),

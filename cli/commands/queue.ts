@@ -1,6 +1,6 @@
 // `schedctl queue …`: create, update, get, list, stats, pause, resume, purge, drain, delete.
 
-import { announceTasks, bulkLimitOptions, bulkOf } from '../bulk.ts'
+import { announceTasks, bulkLimitOptions, bulkOf, countTasks } from '../bulk.ts'
 import { command } from '../command.ts'
 import { field, fieldsOf } from '../field-options.ts'
 import { assertChanges, flags, pauseEndOf } from '../flags.ts'
@@ -175,6 +175,7 @@ export const queueCommands = [
     summary: 'delete a queue that has no unfinished tasks',
     options: {
       '--force': 'cancel its tasks first, in an operation; new tasks are refused meanwhile',
+      '--dry-run': 'count its unfinished tasks without changing anything',
       ...flags.wait,
       ...flags.ifExists,
       ...flags.etag,
@@ -183,6 +184,8 @@ export const queueCommands = [
     async run(session, options, queueId) {
       const { write, out, namespace } = session
       const { force = false, ifExists: allowMissing = false, etag = '' } = options
+      if (options.dryRun)
+        return await previewDeletion(session, queueId, { force, allowMissing, etag })
       if (force) await announceCancellation(session, queueId)
       const response = await write('DeleteQueue', { namespace, queueId, force, allowMissing, etag })
       if (response.operation === null) out.line(`queue/${queueId} deleted`)
@@ -193,6 +196,29 @@ export const queueCommands = [
 
 const announceCancellation = (session: Session, queueId: string): Promise<void> =>
   announceTasks(session, { queues: [queueId] }, { verb: 'cancels', states: liveStates })
+
+/** DeleteQueue has no dry run, so this reads the queue and counts its tasks. */
+async function previewDeletion(
+  session: Session,
+  queueId: string,
+  { force, allowMissing, etag }: { force: boolean; allowMissing: boolean; etag: string },
+): Promise<void> {
+  const { call, done, out, namespace } = session
+  const { queue } = await call('GetQueue', { namespace, queueId }).catch((error: unknown) => {
+    const isMissing = /_NOT_FOUND$/.test(String((error as { code?: unknown }).code))
+    if (allowMissing && isMissing) return { queue: null }
+    throw error
+  })
+  if (queue === null) return out.note(`queue ${queueId} does not exist (dry run)`)
+  const report = (text: string) => done(queueKind, queue, `queue/${queueId} ${text} (dry run)`)
+  if (queueId === 'default') return await report('would not be deleted: it always exists')
+  if (etag !== '' && etag !== queue.etag) return await report('would not be deleted: wrong etag')
+  const { count, lowerBound } = await countTasks(session, { queues: [queueId] }, liveStates)
+  const tasks = `${lowerBound ? 'at least ' : ''}${count} task${count === 1 ? '' : 's'}`
+  if (force) out.note(`this would cancel ${tasks}`)
+  else if (count > 0) return await report(`has ${tasks}, so it needs --force`)
+  await report('would be deleted, unless a schedule uses it')
+}
 
 async function untilEmpty(session: Session, queueId: string): Promise<void> {
   const { call, out, namespace } = session

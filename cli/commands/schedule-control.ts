@@ -8,6 +8,7 @@ import { flags, overridesOf, pauseEndOf } from '../flags.ts'
 import { enumName, taskKind } from '../kinds.ts'
 import { followOperation } from '../operation-wait.ts'
 import { mapOf } from '../pairs.ts'
+import { announceBackfill, announceCancelledTasks } from '../schedule-counts.ts'
 import { filterHelp, type ScheduleFilter, scheduleFilterOf } from '../schedule-filter.ts'
 import { scheduleKind } from '../schedule-kinds.ts'
 import { overlapHelp, overlapNames } from '../schedule-options.ts'
@@ -105,8 +106,10 @@ export const scheduleControlCommands = [
       const { cancelTasks = false, ifExists: allowMissing = false, etag = '' } = options
       if (filter !== undefined) {
         const request = { ...(await prepareBulk(session, filter, options, 'deletes')), cancelTasks }
+        if (cancelTasks) await announceCancelledTasks(session, filter)
         return await followOperation(session, await call('BulkDeleteSchedules', request), options)
       }
+      if (cancelTasks) await announceCancelledTasks(session, ids)
       if (options.dryRun) return await preview(session, ids, 'deleted')
       for (const scheduleId of ids) {
         const request = { namespace, scheduleId, cancelTasks, allowMissing, etag }
@@ -156,7 +159,7 @@ export const scheduleControlCommands = [
           `give both, for example ${exampleRange}`,
         )
       }
-      const response = await session.write('BackfillSchedule', {
+      const request = {
         namespace: session.namespace,
         scheduleId,
         startTime: timestampOf(from, '--from'),
@@ -166,8 +169,9 @@ export const scheduleControlCommands = [
         maxAffected: countOf(options.max, '--max') ?? 0,
         dryRun: options.dryRun === true,
         newestFirst: options.newestFirst === true,
-      })
-      await followOperation(session, response, options)
+      }
+      await announceBackfill(session, request)
+      await followOperation(session, await session.write('BackfillSchedule', request), options)
     },
   }),
 ]

@@ -5,6 +5,7 @@ import { command, type Options } from '../command.ts'
 import { UsageError } from '../failure.ts'
 import { assertChanges, flags } from '../flags.ts'
 import { Output } from '../output.ts'
+import { announceUpdatedTasks } from '../schedule-counts.ts'
 import { filterHelp, scheduleFilterOf, scheduleFilterOptions } from '../schedule-filter.ts'
 import { scheduleCountKind, scheduleKind } from '../schedule-kinds.ts'
 import {
@@ -136,10 +137,11 @@ async function create(session: Session, options: Options<typeof createOptions>):
 }
 
 async function update(
-  { write, show, done, out, namespace }: Session,
+  session: Session,
   options: Options<typeof updateOptions>,
   scheduleId: string,
 ): Promise<void> {
+  const { write, show, done, out, namespace } = session
   const { settings, task } = await scheduleOf(options)
   const cleared = clearedPaths(options.clear)
   const hasTask = Object.keys(task).length > 0
@@ -166,6 +168,7 @@ async function update(
     updatePendingTasks: options.pendingTasks === true,
     allowMissing: options.allowMissing === true,
   }
+  if (request.updatePendingTasks) await announceUpdatedTasks(session, scheduleId)
   const response = await write('UpdateSchedule', request).catch(blameOptions)
   const { schedule } = response
   if (request.validateOnly) {
