@@ -199,8 +199,8 @@ export const apiLimits = {
   requestBytesMax: 4 * 1024 * 1024,
   pageSizeDefault: 100,
   pageSizeMax: 1_000,
-  /** A page ends early at about this size: full views with big payloads. */
-  pageBytesMax: 3 * 1024 * 1024,
+  /** A page ends at about this size, so that a last item with a 1 MiB payload fits into 4 MiB. */
+  pageBytesMax: 2_560 * 1024,
   filterValueCountMax: 100,
   labelSelectorCharsMax: 4_096,
   errorContainsCharsMax: 256,

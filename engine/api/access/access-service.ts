@@ -12,7 +12,14 @@ import { mergeMasked } from '../request/field-mask.ts'
 import { type Handler, type Handlers, type Methods, serve } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
 import { checkText } from '../request/policy-input.ts'
-import { change, checkEtag, etagOf, notFound, pageOf, refresh } from '../request/resource-calls.ts'
+import {
+  change,
+  checkEtag,
+  etagOf,
+  notFound,
+  pageOfMessages,
+  refresh,
+} from '../request/resource-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
 import { required, validated } from '../service/checks.ts'
 import { type ApiKeyMessage, encodeKey, hashOf, subjectCodec } from './access-records.ts'
@@ -83,9 +90,11 @@ const methods: Methods<'AccessService', AccessContext> = {
       const isInScope = namespace === '' || grants.some((grant) => grant.namespace === namespace)
       return isInScope && mayGive(caller, grants)
     })
-    const page = pageOf(keys, paging, ({ key }) => key)
-    const apiKeys = page.items.map((record) => toWire(context, record))
-    return { apiKeys, nextPageToken: page.nextPageToken }
+    const page = pageOfMessages(keys, paging, ({ key }) => key, {
+      message: 'ApiKey',
+      toWire: (record) => toWire(context, record),
+    })
+    return { apiKeys: page.items, nextPageToken: page.nextPageToken }
   },
 
   async UpdateApiKey(context, request, call) {
@@ -157,7 +166,10 @@ const methods: Methods<'AccessService', AccessContext> = {
       const grants = given.filter((grant) => mayGive(caller, [grant]))
       return grants.length === 0 ? [] : [{ subject, grants }]
     })
-    const page = pageOf(own, paging, ({ subject }) => subject)
+    const page = pageOfMessages(own, paging, ({ subject }) => subject, {
+      message: 'SubjectGrants',
+      toWire: (one) => one,
+    })
     return { subjects: page.items, nextPageToken: page.nextPageToken }
   },
 }

@@ -8,7 +8,7 @@ import { Violations } from '#engine/kernel/violations'
 import { apiLimits, type MessageOutputs, snakeCase } from '#proto'
 import type { CallContext, ResourceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
-import { checkPaging } from '../request/paging.ts'
+import { checkPaging, messagesThatFit } from '../request/paging.ts'
 import { checkNamespace, checkRequestId } from '../request/validate.ts'
 import type { ConfigApply } from './config-apply.ts'
 import type { GivenResource } from './config-calls.ts'
@@ -61,14 +61,21 @@ export const configMethods: Methods<'ConfigService', Context> = {
     const kind = kinds[first]
     if (kind === undefined) return { resources: [], nextPageToken: '' }
     const paging = { namespace, pageSize, pageToken: pageToken.slice(at + 1) }
-    const page = await context.applier.page(kind, paging, call)
-    const resources = page.found
-      .filter((message) => kind.field !== 'namespace' || message['namespace'] === namespace)
-      .filter((message) => labelsMatch(selector, labelsOf(message)))
-      .map((message) => exported(context, kind, message))
-    const next = kinds[first + 1]
-    const after = page.next !== '' ? `${kind.field}:${page.next}` : next && `${next.field}:`
-    return { resources, nextPageToken: after ?? '' }
+    // Keys make a queue larger than it is in its list. Each round asks for fewer resources.
+    for (;;) {
+      const page = await context.applier.page(kind, paging, call)
+      const found = page.found
+        .filter((message) => kind.field !== 'namespace' || message['namespace'] === namespace)
+        .filter((message) => labelsMatch(selector, labelsOf(message)))
+      const resources = messagesThatFit('Resource', found, (one) => exported(context, kind, one))
+      if (resources.length < found.length) {
+        paging.pageSize = resources.length
+        continue
+      }
+      const next = kinds[first + 1]
+      const after = page.next !== '' ? `${kind.field}:${page.next}` : next && `${next.field}:`
+      return { resources, nextPageToken: after ?? '' }
+    }
   },
 
   async ApplyResources({ applier }, request, call) {

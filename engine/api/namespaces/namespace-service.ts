@@ -16,7 +16,7 @@ import { checkLabels } from '../request/label-input.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
 import { checkHosts, checkRange, checkRetention, checkText } from '../request/policy-input.ts'
-import { pageOf, refresh } from '../request/resource-calls.ts'
+import { pageOfMessages, refresh } from '../request/resource-calls.ts'
 import { onEveryShard } from '../request/shard-calls.ts'
 import { validated } from '../service/checks.ts'
 import {
@@ -88,8 +88,13 @@ export const namespaceMethods: Methods<'NamespaceService'> = {
   async ListNamespaces(context, request, call) {
     const paging = validated((v) => checkPaging(v, request))
     await refresh(context, call)
-    const page = pageOf(context.view.namespaces(), paging, ({ message }) => message.namespace)
-    return { namespaces: page.items.map(withRecordFields), nextPageToken: page.nextPageToken }
+    const page = pageOfMessages(
+      context.view.namespaces(),
+      paging,
+      ({ message }) => message.namespace,
+      { message: 'Namespace', toWire: withRecordFields },
+    )
+    return { namespaces: page.items, nextPageToken: page.nextPageToken }
   },
 
   async DeleteNamespace(context, request, call) {

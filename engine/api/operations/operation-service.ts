@@ -22,7 +22,7 @@ import type { CallContext, ResourceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
 import { checkText } from '../request/policy-input.ts'
-import { change, notFound, ownId, pageOf, refresh } from '../request/resource-calls.ts'
+import { change, notFound, ownId, pageOfMessages, refresh } from '../request/resource-calls.ts'
 import { answerMs } from '../request/status.ts'
 import { checkNamespace, checkRequestId } from '../request/validate.ts'
 import { operationLimits } from './operation-runner.ts'
@@ -61,7 +61,10 @@ export const operationMethods: Methods<'OperationService', ResourceContext> = {
       .filter((operation) => namespace === '' || operation.namespace === namespace)
       .filter((operation) => states.length === 0 || states.includes(operation.state))
       .filter((operation) => kinds.length === 0 || kinds.includes(operation.kind))
-    const page = pageOf(found, paging, ({ operationId }) => operationId)
+    const page = pageOfMessages(found, paging, ({ operationId }) => operationId, {
+      message: 'Operation',
+      toWire: (one) => one,
+    })
     return { operations: page.items, nextPageToken: page.nextPageToken }
   },
 

@@ -17,7 +17,7 @@ import {
   change,
   checkEtag,
   notFound,
-  pageOf,
+  pageOfMessages,
   refresh,
   type WriteCall,
 } from '../request/resource-calls.ts'
@@ -118,7 +118,12 @@ export const queueMethods: Methods<'QueueService', QueueContext> = {
     const isFull = request.view === 'VIEW_FULL'
     const pageSize = isFull ? Math.min(paging.pageSize, fullPageMax) : paging.pageSize
     const descending = order.endsWith(' desc')
-    const { items, nextPageToken } = pageOf(found, { ...paging, pageSize, descending }, keyOf)
+    const { items, nextPageToken } = pageOfMessages(
+      found,
+      { ...paging, pageSize, descending },
+      keyOf,
+      { message: 'Queue', toWire: (one) => one },
+    )
     const hasStats = isFull && !isStale(request)
     return { queues: hasStats ? await withStats(context, items, call) : items, nextPageToken }
   },

@@ -10,6 +10,7 @@ import { AuditService } from '../audit/audit-service.ts'
 import { type EventReader, listEvents } from '../events/event-list.ts'
 import { type Positions, wantedOf } from '../events/event-wire.ts'
 import { make, minuteMs, type Page, start, template } from '../testing/schedule-requests.ts'
+import { pageOfMessages } from './resource-calls.ts'
 
 const idsOf = (count: number): string[] => Array.from({ length: count }, (_, i) => `n${1_000 + i}`)
 
@@ -71,6 +72,20 @@ test('pages of calendars end by size, listed or exported', async (t) => {
   assert.deepEqual(ids, idsOf(20))
 })
 
+test('pages of messages end by size, in either order', async () => {
+  const ids = idsOf(600)
+  const toWire = (queueId: string) => ({ queueId, description: 'x'.repeat(8_192) })
+  const wire = { message: 'Queue', toWire } as const
+  for (const descending of [false, true]) {
+    const pages = await pagesOf('ListQueuesResponse', (paging) => {
+      const { items, nextPageToken } = pageOfMessages(ids, { ...paging, descending }, String, wire)
+      return Promise.resolve({ queues: items, nextPageToken })
+    })
+    const listed = pages.flatMap(({ queues }) => queues.map(({ queueId }) => queueId))
+    assert.deepEqual(listed, descending ? ids.toReversed() : ids)
+  }
+})
+
 test('EVENTLIST-1: pages of events end by size', async () => {
   // As large as the result of an attempt, which an event carries in full.
   const message = 'x'.repeat(apiLimits.resultBytesMax)
@@ -126,4 +141,22 @@ test('the record of a call that was refused for a huge name fits into a page', a
   const name = 'x'.repeat(apiLimits.pageBytesMax)
   const fields = { namespace: name, resource: name, requestId: name }
   assert.deepEqual(await auditedIds(['a'], fields), ['a'])
+})
+
+test('the keys of exported queues count towards the size of a page', async (t) => {
+  const { fixture } = await start(t)
+  const reason = '€'.repeat(apiLimits.reasonCharsMax)
+  const keys = idsOf(100).map((id) => id.padEnd(apiLimits.keyBytesMax, 'x'))
+  for (const queueId of idsOf(32)) {
+    await fixture.ask('QueueService/CreateQueue', { queue: { queueId } })
+    for (const key of keys) await fixture.ask('QueueService/PauseKey', { queueId, key, reason })
+  }
+  const pages = await pagesOf('ExportResourcesResponse', (paging) =>
+    fixture.ask('ConfigService/ExportResources', paging),
+  )
+  const whole = pages.flatMap((page) => page.resources).filter((r) => r.keys.length === keys.length)
+  assert.deepEqual(
+    whole.map(({ queue }) => queue?.queueId),
+    idsOf(32),
+  )
 })

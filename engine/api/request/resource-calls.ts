@@ -5,8 +5,9 @@ import { compareText } from '#base/order'
 import type { ResourceChange, ResourceOutcome } from '#engine/catalog/resource-table'
 import { SchedulerError } from '#engine/kernel/errors'
 import { hash53 } from '#engine/kernel/hash'
+import type { MessageName } from '#proto'
 import type { CallContext, ResourceContext } from './context.ts'
-import type { Paging } from './paging.ts'
+import { messagesThatFit, type Paging } from './paging.ts'
 
 /** Tries of a change without etag when someone else writes at the same time. */
 const changeTriesMax = 8
@@ -155,4 +156,17 @@ export function pageOf<T>(
   const last = items.at(-1)
   const isLast = items.length === rest.length || last === undefined
   return { items, nextPageToken: isLast ? '' : idOf(last) }
+}
+
+/** Like `pageOf`, but gives messages, and ends before the one that would pass `pageBytesMax`. */
+export function pageOfMessages<T, M>(
+  all: readonly T[],
+  request: Paging & { readonly descending?: boolean },
+  idOf: (item: T) => string,
+  wire: { readonly message: MessageName; readonly toWire: (item: T) => M },
+): Page<M> {
+  const page = pageOf(all, request, idOf)
+  const items = messagesThatFit(wire.message, page.items, wire.toWire)
+  const cutAfter = items.length < page.items.length ? page.items[items.length - 1] : undefined
+  return { items, nextPageToken: cutAfter === undefined ? page.nextPageToken : idOf(cutAfter) }
 }

@@ -7,7 +7,7 @@ import { toTimestamp } from '#engine/kernel/wire-time'
 import type { ApiNode } from '../cluster/api-node.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
-import { pageOf } from '../request/resource-calls.ts'
+import { pageOfMessages } from '../request/resource-calls.ts'
 import { checkNamespaceOrAll } from '../service/checks.ts'
 import type { WorkerInfo } from './connected-worker.ts'
 import type { WorkerGateway } from './gateway.ts'
@@ -46,8 +46,13 @@ export const workerListMethods: Methods<'WorkerService', ApiNode> = {
       .filter((worker) => namespace === '-' || worker.namespace === namespace)
       .filter((worker) => queues.length === 0 || worker.queues.some((one) => queues.includes(one)))
       .filter(({ labels }) => labelsMatch(selector, labels))
-    const page = pageOf(found, paging, (one) => `${one.namespace}/${one.workerId}/${one.nodeId}`)
-    return { workers: page.items.map(toWire), nextPageToken: page.nextPageToken }
+    const page = pageOfMessages(
+      found,
+      paging,
+      (one) => `${one.namespace}/${one.workerId}/${one.nodeId}`,
+      { message: 'Worker', toWire },
+    )
+    return { workers: page.items, nextPageToken: page.nextPageToken }
   },
 }
 
