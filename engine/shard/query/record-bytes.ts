@@ -1,5 +1,5 @@
 // Estimates the size of records in a response, to end pages early. A slight underestimate is
-// harmless: a page ends a megabyte below the message limit (apiLimits.pageBytesMax).
+// harmless: a page ends well below the message limit (apiLimits.pageBytesMax).
 
 import type { ScheduleRecord, TaskRecord } from '#machine'
 import { apiLimits } from '#proto'
