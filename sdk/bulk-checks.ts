@@ -17,7 +17,7 @@ import {
 import type { TimeRange } from './task-filter.ts'
 
 const isEmpty = (value: unknown): boolean =>
-  value === undefined || value === null || value === 0 || String(value).trim() === ''
+  String(value).trim() === '' || value === undefined || value === null || value === 0
 
 /** Also refuses empty values, likely from unset variables. `{}` means all. */
 function bulkFilter<T extends object>(fields: Fields<T>): (filter: T) => void {

@@ -205,7 +205,7 @@ async function previewDeletion(
 ): Promise<void> {
   const { call, done, out, namespace } = session
   const { queue } = await call('GetQueue', { namespace, queueId }).catch((error: unknown) => {
-    const isMissing = /_NOT_FOUND$/.test(String((error as { code?: unknown }).code))
+    const isMissing = String((error as { code?: unknown }).code).endsWith('_NOT_FOUND')
     if (allowMissing && isMissing) return { queue: null }
     throw error
   })
