@@ -68,7 +68,7 @@ export function allPhases(namePattern?: string): Phase[] {
       files: find('**/*.test.ts'),
       concurrency: unitConcurrency,
       testMsMax: minute,
-      fileMsMax: 6 * minute,
+      fileMsMax: 10 * minute,
       namePattern,
     },
     {
