@@ -12,7 +12,8 @@ const spanMs = 14_000
 // If it broke, a run of a nightly job would be missing after a failover, or there would be two.
 test('every second, over the death of each leader: none missed, none doubled', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards: 6 } })
-  const startTime = Math.ceil((Date.now() + 1_000) / 1_000) * 1_000
+  // A schedule has no occurrences before its creation, so all must exist by the start.
+  const startTime = Math.ceil((Date.now() + 6_000) / 1_000) * 1_000
   const endTime = startTime + spanMs
   const shards = new Set<number>()
   for (let i = 0; i < scheduleCount; i += 1) {
@@ -27,6 +28,7 @@ test('every second, over the death of each leader: none missed, none doubled', a
     })
     shards.add(schedule.shard)
   }
+  assert.ok(Date.now() < startTime, 'the schedules were created before their start')
   const expected = new Map<string, { dueMs: number }>()
   const kills: Kill[] = []
   for (const nodeId of [1, 2, 3]) {
