@@ -1,5 +1,5 @@
 # A node of schedd. The same file on every machine, but for node.id.
-# All settings with their defaults: /usr/lib/schedd/engine/config.js.
+# All settings with their defaults: /usr/lib/schedd/engine/kernel/config.js.
 
 node:
   id: 1

@@ -22,7 +22,7 @@ export async function writeManuals(dist: string, share: string): Promise<StepRes
     if (code !== 0) return { ok: false, output }
     write(join(share, place), output)
   }
-  const { createProgram } = (await import(join(dist, 'cli', 'program.js'))) as {
+  const { createProgram } = (await import(join(dist, 'cli', 'commands', 'program.js'))) as {
     readonly createProgram: () => Command
   }
   const program = createProgram()
