@@ -43,7 +43,9 @@ test('a filter whose parts are all empty is refused', async () => {
 })
 
 test('a time range without an end is refused', async () => {
-  for (const endTime of [{ until: undefined }, { from: null }, {}, new Date()].map(untyped)) {
+  for (const endTime of [{ until: undefined }, { from: null }, {}, new Date('2027-01-01')].map(
+    untyped,
+  )) {
     await refused(queues.purgeDeadLetters({ endTime }), /endTime: says nothing/)
     await refused(queues.purgeDeadLetters({ queue: 'a', endTime }), /endTime: says nothing/)
   }
@@ -59,7 +61,7 @@ test('declared options reach the server', async () => {
   const common = { namespace: 'n', requestId: 'r', deadlineMs: 5000, reason: '' }
   const signal = new AbortController().signal
   const options = { ...common, signal, dryRun: true, maxAffected: 5, perSecond: 2 }
-  const until = new Date()
+  const until = new Date('2027-01-01')
   const sent = [
     schedules.pauseAll({}, { ...options, until }),
     schedules.resumeAll({ nextRunUntil: until }, { ...options, catchUp: true }),

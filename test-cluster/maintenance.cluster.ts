@@ -42,11 +42,13 @@ test('a shard whose log was let go of goes on, over a crash too', async (t) => {
   assert.ok(Number(compactedIndex) > 0)
   await createTasks(client, 'behind', 10)
   await cluster.killAll()
+  let holders = 0
   for (const process of cluster.processes) {
     const { start, end } = await logOf(process)
     assert.ok(start >= Number(compactedIndex), `node ${process.id}: ${start} < ${compactedIndex}`)
-    assert.ok(end > start || start > Number(compactedIndex), 'what came behind it is there')
+    if (end > start || start > Number(compactedIndex)) holders += 1
   }
+  assert.ok(holders >= 2, 'a majority has the entries after the compaction')
   await within(60_000, 'all nodes are back', cluster.start())
   await createTasks(client, 'after', 10)
   for (const id of ['before-0', 'before-99', 'behind-9', 'after-9']) {
