@@ -94,4 +94,9 @@ describe('repository', () => {
   })
 })
 
-const namesFiles = ['docs/invariants.md', 'README.md', 'ARCHITECTURE.md', 'CONTRIBUTING.md']
+const namesFiles = [
+  'docs/internals/invariants.md',
+  'README.md',
+  'ARCHITECTURE.md',
+  'CONTRIBUTING.md',
+]

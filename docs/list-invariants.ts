@@ -1,12 +1,13 @@
-// Generates docs/invariants.md from the heads of the source files: each invariant, the file that
-// states it and the tests that cite it. Run `node docs/list-invariants.ts`; a test checks the page.
+// Generates docs/internals/invariants.md from the heads of the source files: each invariant, the
+// file that states it and the tests that cite it. Run `node docs/list-invariants.ts`; a test checks
+// the page.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { isTestSupport, readTree, type SourceFile } from '../scripts/tidy/tree.ts'
 
 const root = join(import.meta.dirname, '..')
-export const page = join(import.meta.dirname, 'invariants.md')
+export const page = join(import.meta.dirname, 'internals', 'invariants.md')
 
 export interface Rule {
   readonly number: string

@@ -1,5 +1,6 @@
 // The bytes of the log are a promise to every later release. The example here is the one in
-// docs/storage-layout-wal.md; regenerate it by hand only together with a new format version.
+// docs/internals/storage-layout-wal.md; regenerate it by hand only together with a new format
+// version.
 
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
@@ -23,7 +24,7 @@ import {
 import { readPart, type WalPart } from './wal-parts.ts'
 import { openWal } from './wal.ts'
 
-const layoutDocument = new URL('../docs/storage-layout-wal.md', import.meta.url)
+const layoutDocument = new URL('../docs/internals/storage-layout-wal.md', import.meta.url)
 
 /** A fresh log, and one round: group 3 accepts an entry and its vote of term 2. */
 async function workedExample(): Promise<SimulatedDisk> {

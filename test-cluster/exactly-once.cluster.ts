@@ -1,5 +1,5 @@
-// The example of docs/exactly-once.md under fire: its receivers, its relays and the nodes of the
-// cluster are killed, one after the other, while orders come in.
+// The example of docs/guides/exactly-once.md under fire: its receivers, its relays and the nodes of
+// the cluster are killed, one after the other, while orders come in.
 
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'

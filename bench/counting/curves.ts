@@ -8,7 +8,7 @@ import { shown } from '../report.ts'
 import { burst, idle, type Share, type Surroundings } from './loads.ts'
 import { type Panel, plotOf } from './plot.ts'
 
-const picture = join(import.meta.dirname, '../../docs/cost-curves.svg')
+const picture = join(import.meta.dirname, '../../docs/reference/cost-curves.svg')
 const perNode = 1_000 / 3
 const nodesOf = (nodes: number): Surroundings => ({
   shape: { nodes, shards: Math.round((nodes * 16) / 3) },

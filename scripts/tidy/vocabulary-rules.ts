@@ -1,6 +1,6 @@
 // Private words that the field has a term for. They are refused in file names, identifiers,
 // comments and messages, so that a search for the field's term finds the code.
-// Owns: the list.  Does not: define the terms (docs/glossary.md).
+// Owns: the list.  Does not: define the terms (docs/internals/glossary.md).
 
 import type { Finding, TextFile } from './tree.ts'
 

@@ -4,7 +4,7 @@
 import { type Claimed, type ClaimTable, leasedStore, type LeaseOptions } from './leased-store.ts'
 import { type DedupeStore, keepMsDefault } from './store.ts'
 
-/** The signature of `ioredis`. For `node-redis` see docs/exactly-once.md. */
+/** The signature of `ioredis`. For `node-redis` see docs/guides/exactly-once.md. */
 export interface RedisClient {
   eval(script: string, keyCount: number, ...args: (string | number)[]): Promise<unknown>
 }

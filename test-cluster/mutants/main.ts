@@ -3,7 +3,7 @@
 //   --jobs <n>   trials at the same time, 2 if not said
 //   --quick      without clusters of real processes: minutes for what nothing else notices
 //   --near       only by the tests of its own folder: seconds
-//   --write      keeps the table in docs/mutation-tests.md; rows of bugs that were not tried stay
+//   --write      keeps the table in docs/internals/mutation-tests.md; other rows stay
 // Ends with 1 if a bug is noticed by nothing.
 
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -17,7 +17,7 @@ import { noticedBefore, tableOf, withTable } from './table.ts'
 import { Trials, type Verdict } from './trial.ts'
 
 const jobsDefault = 2
-const document = join(root, 'docs', 'mutation-tests.md')
+const document = join(root, 'docs', 'internals', 'mutation-tests.md')
 
 process.exitCode = (await main()) ? 0 : 1
 

@@ -4,8 +4,8 @@
 export interface Mutant {
   readonly id: string
   /**
-   * What it breaks: a rule of the head of a file (docs/invariants.md), or a class of bugs that
-   * others have had (docs/mutation-tests.md).
+   * What it breaks: a rule of the head of a file (docs/internals/invariants.md), or a class of bugs
+   * that others have had (docs/internals/mutation-tests.md).
    */
   readonly rule: string
   readonly file: string

@@ -1,5 +1,5 @@
 // The table of mutants: what breaks, what noticed it, and how soon.
-// Owns: its form, and its place in docs/mutation-tests.md.
+// Owns: its form, and its place in docs/internals/mutation-tests.md.
 
 import { mutants } from './bank.ts'
 import type { Mutant } from './mutant.ts'

@@ -3,7 +3,7 @@
 //     length u32 | CRC-32 of the bytes u32 | bytes            (big-endian)
 //   The receiver answers the hello with one byte, `welcome`, or closes the connection.
 // Other peer traffic uses gRPC, where a frame would take two or three turns of each event loop
-// instead of one (docs/decisions/0024-raft-frames-have-connections.md).
+// instead of one (docs/internals/decisions/0024-raft-frames-have-connections.md).
 
 import type { Socket } from 'node:net'
 import { crc32 } from 'node:zlib'

@@ -1,5 +1,6 @@
 // Log entries as bytes: the code and layout of each command, and the format version of a batch.
-// A code is never reused; a new command gets the next one (docs/storage-layout.md, "Log entries").
+// A code is never reused; a new command gets the next one (docs/internals/storage-layout.md, "Log
+// entries").
 
 import {
   attemptOutcomes,
