@@ -15,7 +15,7 @@ import { createNodeLog, logEvent, type NodeLog } from '#engine/node/log'
 import type { SchedNode } from '#engine/node/node'
 import { openNode } from '#engine/node/open-node'
 import { type NodeSecurity, securityOf } from '#engine/node/port-security'
-import { removedExit } from '#engine/node/start-failure'
+import { exitCodeOf, removedExit } from '#engine/node/start-failure'
 
 export { BackupDamageError } from '#engine/cluster/backup/part-file'
 export { RestoreError, restoreBackup } from '#engine/node/restore-backup'
@@ -97,7 +97,8 @@ export async function startNode(config: NodeConfig): Promise<RunningNode> {
       onEvent: (event) => {
         logEvent(logger, event)
         if (event.type === 'ready') ports?.calls.setServing(true)
-        if (event.type === 'fatal') setTimeout(() => finish(1), fatalGraceMs)
+        // A cause that no restart mends has the same exit code whenever it is found.
+        if (event.type === 'fatal') setTimeout(finish, fatalGraceMs, exitCodeOf(event.error))
         if (event.type === 'removed') end(removedExit)
         if (event.type === 'restart') end(restartExit)
       },

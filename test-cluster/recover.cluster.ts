@@ -2,10 +2,11 @@
 // can not come back.
 
 import assert from 'node:assert/strict'
-import { renameSync, rmSync } from 'node:fs'
+import { cpSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'node:test'
 import { clientFor, eventually, startFixture, within } from './cluster-fixture.ts'
+import type { NodeProcess } from './node-process.ts'
 import { listAll } from './records-check.ts'
 import { untilWhole } from './whole.ts'
 
@@ -63,6 +64,7 @@ test('a minority goes on alone, and the old majority is refused', {
   const arrival = receiver.arrivals.at(0)
   assert.ok((arrival?.token ?? 0) > 2 ** 32, 'no token is given twice')
 
+  await assertRefusedWhileRunning(cluster.process(1), third)
   // Both at once: by themselves they would be a majority.
   for (const id of [1, 2]) cluster.process(id).start()
   for (const id of [1, 2]) {
@@ -81,3 +83,16 @@ test('a minority goes on alone, and the old majority is refused', {
   assert.equal((await listAll(others)).size, count + 1, 'the new ones have all of it')
   for (const id of [1, 2]) rmSync(`${dataOf(id)}.old`, { recursive: true })
 })
+
+/** The survivor is silent while the old node starts, so its refusal meets a running node. */
+async function assertRefusedWhileRunning(old: NodeProcess, survivor: NodeProcess): Promise<void> {
+  const data = join(old.directory, 'data')
+  cpSync(data, `${data}.copy`, { recursive: true })
+  survivor.signal('SIGSTOP')
+  old.start()
+  await old.event('recovered').finally(() => survivor.signal('SIGCONT'))
+  assert.equal(await within(60_000, 'the running old node ends', old.ended()), unusableExit)
+  // Without the tombstone that it has stored now.
+  rmSync(data, { recursive: true })
+  renameSync(`${data}.copy`, data)
+}

@@ -1,4 +1,4 @@
-// Exit codes of a failed start, from which a supervisor knows whether to retry.
+// Exit codes of a failure, from which a supervisor knows whether to retry.
 
 import { RemovedError } from '#engine/cluster/membership/removal-tombstone'
 import { ConfigError } from '#engine/kernel/config'
