@@ -1,187 +1,15 @@
-// A node's configuration: one schema, all defaults in one place, every error names field and fix.
-// Precedence: flags > environment > file > defaults. The cluster section is the same on all nodes.
+// Reads and checks a node's configuration; every error names the field and its fix.
+// Precedence: environment > file > defaults. config-schema.ts has the settings.
 
 import { readFileSync } from 'node:fs'
 import { parse as parseYaml, parseDocument, visit } from 'yaml'
-import { z } from 'zod'
-import { apiLimits, readText } from '#proto'
-import { addressAdvice, isAddress, isNetwork, networkAdvice } from './addresses.ts'
+import type { z } from 'zod'
+import { readText } from '#proto'
+import { configSchema } from './config-schema.ts'
 
-/** How long audit records are kept unless the configuration says otherwise. */
-export const auditKeptDaysDefault = 90
+export { auditKeptDaysDefault } from './config-schema.ts'
 
-const address = z.string().refine(isAddress, addressAdvice)
-const network = z
-  .string()
-  .refine(isNetwork, { error: ({ input }) => `"${String(input)}" ${networkAdvice}` })
-
-/** Longer than a restart of a machine, shorter than it takes somebody to wake up. */
-const replaceAfterMsDefault = 600_000
-const replaceAdvice = 'must be 0 (never) or 3000 to 604800000, a week'
-
-const nodeSchema = z.strictObject({
-  /** A number from 1 to 8191 that no other node of the cluster has or ever had. */
-  id: z.int().min(1).max(8191),
-  /** Failure domain: replicas of a shard are spread over zones. */
-  zone: z.string().min(1).max(63).default('default'),
-  /** The machine, if several nodes share one: replicas of a shard are spread over machines too. */
-  host: z.string().min(1).max(253).optional(),
-  /** gRPC for applications. */
-  client: address,
-  /** gRPC between nodes. */
-  peer: address,
-  /** HTTP for operators. */
-  admin: address,
-})
-
-const schema = z.strictObject({
-  node: z.strictObject({
-    id: z.int().min(1).max(8191),
-    dataDirectory: z.string().min(1),
-    /**
-     * For the first start of a node added to a running cluster. `cluster.nodes` then needs to list
-     * only this node and some of the others.
-     */
-    joinToken: z.string().min(1).max(256).optional(),
-  }),
-  cluster: z.strictObject({
-    /** Nodes of different clusters never talk to each other. */
-    name: z
-      .string()
-      .regex(
-        /^[a-z0-9][a-z0-9-]{0,62}$/,
-        'must be 1 to 63 of [a-z0-9-], starting with a letter or digit',
-      ),
-    nodes: z.array(nodeSchema).min(1).max(101),
-    /** Fixed for the life of the cluster. */
-    shards: z.int().min(1).max(1024).default(16),
-    replicationFactor: z
-      .union([z.literal(1), z.literal(3), z.literal(5)], 'must be 1, 3 or 5')
-      .default(3),
-    /**
-     * A node that is down this long is replaced: its replicas are rebuilt on nodes that have none
-     * of the same shards. 0: only an operator replaces nodes.
-     */
-    replaceAfterMs: z
-      .int()
-      .refine((ms) => ms === 0 || (ms >= 3_000 && ms <= 604_800_000), replaceAdvice)
-      .default(replaceAfterMsDefault),
-    /** How long the audit log retains a record; it holds a million at most. */
-    auditKeptDays: z.int().min(1).max(3_660).default(auditKeptDaysDefault),
-  }),
-  timing: z
-    .strictObject({
-      /** One step of Raft's logical time. */
-      tickMs: z.int().min(10).max(1_000).default(50),
-      /** A follower campaigns after 1 to 2 times this without a leader. */
-      electionTicks: z.int().min(4).max(100).default(12),
-      heartbeatTicks: z.int().min(1).max(20).default(2),
-      /** An executor that is silent for this long has lost its leases. */
-      sessionTtlMs: z.int().min(3_000).max(600_000).default(6_000),
-    })
-    .prefault({}),
-  raft: z
-    .strictObject({
-      /** Log retained per group after a flush, so that a lagging follower needs no snapshot. */
-      retainedBytes: z
-        .int()
-        .min(0)
-        .max(32 << 20)
-        .default(1 << 20),
-    })
-    .prefault({}),
-  tasks: z
-    .strictObject({
-      /**
-       * This node refuses tasks with a longer payload. All nodes handle a task once it is accepted,
-       * so the limits may differ during a rolling restart.
-       */
-      payloadBytesMax: z
-        .int()
-        .min(1)
-        .max(apiLimits.payloadBytesMax)
-        .default(apiLimits.payloadBytesDefaultMax),
-    })
-    .prefault({}),
-  webhook: z
-    .strictObject({
-      /** Attempts that one node sends at the same time. */
-      concurrency: z.int().min(1).max(10_000).default(512),
-      /** Connections to one origin. */
-      connectionsPerOrigin: z.int().min(1).max(1_000).default(64),
-      /** Networks that webhooks may reach although they are private, as CIDR. */
-      allowNetworks: z.array(network).max(256).default([]),
-    })
-    .prefault({}),
-  /** Absent: no port has TLS. All files are PEM, and read again when they change. */
-  tls: z
-    .strictObject({
-      /** This node's certificate, which names the node, followed by any intermediates. */
-      certificateFile: z.string().min(1),
-      keyFile: z.string().min(1),
-      /** The CA that certificates of nodes and clients must chain to. */
-      authorityFile: z.string().min(1),
-      /**
-       * `required`: nodes speak TLS only. To migrate a running cluster, first set `accepted`
-       * everywhere (accept both, connect without TLS), then `preferred` (connect with TLS).
-       */
-      peers: z.enum(['required', 'preferred', 'accepted']).default('required'),
-      /** The client and admin ports, in order: TLS only, with or without TLS, mutual TLS only. */
-      clients: z.enum(['required', 'accepted', 'certified']).default('required'), // released name
-    })
-    .optional(),
-  admin: z
-    .strictObject({
-      /**
-       * Host names for the admin port, such as a reverse proxy's, beyond those from the
-       * configuration, certificate and network. "*": any. Checked only without `access`.
-       */
-      names: z.array(z.string().min(1).max(253)).max(100).default([]),
-    })
-    .prefault({}),
-  /** Absent: anyone who can reach the client or admin port has full access. */
-  access: z
-    .strictObject({
-      /**
-       * Holds the root key, which creates the first API keys: at least 32 characters, the same on
-       * all nodes.
-       */
-      rootKeyFile: z.string().min(1),
-      /** Absent: JWTs are not accepted. */
-      tokens: z
-        .strictObject({
-          issuer: z.string().min(1),
-          /** The value of `aud` that identifies this cluster. */
-          audience: z.string().min(1),
-          /** The provider's JSON Web Key Set, from a file or a URL. */
-          keysFile: z.string().min(1).optional(),
-          keysUrl: z.url({ protocol: /^https?$/ }).optional(),
-          /** The JWT claim that names the subject, to which `subject set` grants roles. */
-          subjectClaim: z.string().min(1).default('sub'),
-        })
-        .refine(
-          ({ keysFile, keysUrl }) => (keysFile === undefined) !== (keysUrl === undefined),
-          'needs the keys of the provider: name keysFile or keysUrl, and not both',
-        )
-        .optional(),
-    })
-    .optional(),
-  secrets: z
-    .strictObject({
-      /** The encryption key, needed to store secrets: 32 bytes in base64, the same on all nodes. */
-      keyFile: z.string().min(1).optional(),
-      /** Previous keys, needed until everything is re-encrypted. */
-      oldKeyFiles: z.array(z.string().min(1)).max(16).default([]),
-    })
-    .prefault({}),
-  log: z
-    .strictObject({
-      level: z.enum(['debug', 'info', 'warn', 'error']).default('info'),
-    })
-    .prefault({}),
-})
-
-export type NodeConfig = z.infer<typeof schema>
+export type NodeConfig = z.infer<typeof configSchema>
 
 /** An invalid configuration. `problems` has one line per field, with the fault and its fix. */
 export class ConfigError extends Error {
@@ -197,7 +25,7 @@ export class ConfigError extends Error {
 
 /** Checks a configuration and fills in the defaults. Throws {@link ConfigError}. */
 export function parseConfig(value: unknown, source: string): NodeConfig {
-  const parsed = schema.safeParse(value)
+  const parsed = configSchema.safeParse(value)
   if (!parsed.success) {
     const lineOf = (issue: Issue): string =>
       `${issue.path.join('.') || '(top level)'}: ${remedyOf(issue)}`
