@@ -105,6 +105,13 @@ test('an upgrade is ended', async () => {
   assert.partialDeepStrictEqual(lastOf('FinalizeUpgrade'), { version: '0.2.0', requestId: 'up' })
 })
 
+test('an upgrade is ended for the newest version that a node runs', async () => {
+  const nodes = [{ version: '0.10.0' }, { version: '0.9.0' }]
+  node.answers = { GetClusterStatus: { nodes }, FinalizeUpgrade: {} }
+  await run(['cluster', 'finalize'])
+  assert.partialDeepStrictEqual(lastOf('FinalizeUpgrade'), { version: '0.10.0' })
+})
+
 test('replica changes show their plan and their outcome', async () => {
   const reason = 'shard 1 has 3 of 5 replicas'
   const moves = [
@@ -210,7 +217,7 @@ test('health reports each check, and sets the exit code', async () => {
     '!!  replicas  shard 1 on node 2 is more than 10000 entries behind',
     '!!  nodes     node 3 is down',
     '!!  nodes     node 1: its disk is slow',
-    'ok  versions  nodes run 1.0 and 1.1: an upgrade is under way',
+    'ok  versions  an upgrade is under way: 1.0 on node 1; 1.1 on node 2',
     '!!  clocks    node 2 (b) is -2000 ms off: check its time synchronization',
     '!!  clocks    shard 1 is 1m30s late',
     '!!  disks     node 1 has 1 MiB left: free some, or it will stop',
@@ -247,7 +254,22 @@ test('a node that is down is one line, and versions that differ are no trouble',
   node.answers = { GetClusterStatus: mixed }
   const upgrade = await run(['cluster', 'health', '--wait', '1s'])
   assert.equal(upgrade.code, exitCodes.ok, upgrade.stdout)
-  assert.match(upgrade.stdout, /ok {2}versions {2}nodes run 0\.9\.0 and 0\.10\.0: an upgrade/)
+  assert.match(upgrade.stdout, /ok {2}versions {2}.*: 0\.9\.0 on node 2; 0\.10\.0 on node 1/)
+})
+
+test('health tells a pending finalization from a node that went back too late', async () => {
+  const healthWith = (clusterVersion: string, ...versions: string[]) => {
+    const nodes = versions.map((version, at) => ({ nodeId: at + 1, alive: true, version }))
+    const groups = { replicationFactor: 2, directory: shard(0), shards: [shard(1)] }
+    node.answers = { GetClusterStatus: { ...groups, nodes, clusterVersion } }
+    return run(['cluster', 'health'])
+  }
+  const pending = await healthWith('0.9.0', '0.10.0', '0.10.0')
+  assert.equal(pending.code, exitCodes.ok)
+  assert.match(pending.stdout, /^! {3}versions .*finalize" ends the upgrade from 0\.9\.0$/m)
+  const late = await healthWith('0.10.0', '0.10.0', '0.9.0')
+  assert.equal(late.code, exitCodes.failed)
+  assert.match(late.stdout, /^!! {2}versions {2}node 2 runs 0\.9\.0, but the cluster uses 0\.10/m)
 })
 
 test('a recovery shows the possible loss, and requires --accept-loss', async () => {

@@ -37,7 +37,9 @@ export const healthCommand = command({
   summary: 'check majorities, replicas, nodes, versions, clocks and disks',
   options: { '--wait <duration>': 'wait up to this long for all checks to pass' },
   examples: ['cluster health', 'cluster health --wait 5m   # between restarts of two nodes'],
-  notes: 'Exit codes: 0 healthy, 1 degraded but serving, 6 partly or fully unavailable.',
+  notes:
+    'Exit codes: 0 healthy, 1 degraded but serving, 6 partly or fully unavailable.\n' +
+    'An upgrade that is under way or not yet finalized counts as healthy.',
   run: health,
 })
 
@@ -118,16 +120,37 @@ function checksOf(status: Status): readonly Check[] {
   ]
 }
 
-/** Mixed versions pass, because a rolling upgrade uses --wait between nodes. */
-function versions({ nodes }: Status): Check {
-  const running = nodes.filter(({ alive }) => alive).map(({ version }) => version)
-  const all = [...new Set(running)].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
-  const [first = 'nothing', ...others] = all
-  const summary =
-    others.length === 0
-      ? `all nodes run ${first}`
-      : `nodes run ${all.join(' and ')}: an upgrade is under way`
-  return { about: 'versions', summary, problems: [] }
+/** An upgrade under way passes, because it uses --wait between nodes. */
+function versions({ nodes, clusterVersion: inForce }: Status): Check {
+  const about = 'versions'
+  const running = nodes.filter(({ alive }) => alive)
+  const all = versionsOf(running)
+  const problems = running
+    .filter(({ version }) => version !== '' && compareVersions(version, inForce) < 0)
+    .map(
+      (node) => `${nameOf(node)} runs ${node.version}, but the cluster uses ${inForce}: upgrade it`,
+    )
+  if (all.length > 1) {
+    const where = all.map((version) => {
+      const ids = running.filter((node) => node.version === version).map(({ nodeId }) => nodeId)
+      return `${version} on node ${ids.join(', ')}`
+    })
+    return { about, summary: `an upgrade is under way: ${where.join('; ')}`, problems }
+  }
+  const [only = 'nothing'] = all
+  const summary = `all nodes run ${only}`
+  const isPending = inForce !== '' && compareVersions(inForce, only) < 0
+  const pending = `${summary}; "schedctl cluster finalize" ends the upgrade from ${inForce}`
+  return { about, summary, problems, warnings: isPending ? [pending] : [] }
+}
+
+const compareVersions = (a: string, b: string): number =>
+  a.localeCompare(b, 'en', { numeric: true })
+
+/** The distinct versions of the nodes, oldest first. */
+export function versionsOf(nodes: Status['nodes']): readonly string[] {
+  const known = nodes.map(({ version }) => version).filter((version) => version !== '')
+  return [...new Set(known)].sort(compareVersions)
 }
 
 function lackOf({ shards }: Status, node: number): string {

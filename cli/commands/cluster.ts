@@ -8,7 +8,7 @@ import { list, nodeColumns, shardColumns, state } from '../kinds.ts'
 import { followOperation } from '../operation-wait.ts'
 import { jsonOf } from '../output.ts'
 import type { Session } from '../session.ts'
-import { groupName, healthCommand } from './cluster-health.ts'
+import { groupName, healthCommand, versionsOf } from './cluster-health.ts'
 import { nodeIdOf } from './node.ts'
 
 const moveOptions = {
@@ -61,9 +61,11 @@ export const clusterCommands = [
     options: { '--to <version>': 'refuse unless all nodes run this version', ...flags.requestId },
     examples: ['cluster finalize --to 0.2.0'],
     notes:
-      'This cannot be undone. Once a cluster has been finalized, the features of each newer\n' +
-      'version stay off until it is finalized too; until then every node can be rolled back.',
-    async run({ write, out }, { to: version = '' }) {
+      'Until then every node can be rolled back; this cannot be undone.\n' +
+      'It is refused while a node is down or runs an older version.',
+    async run({ call, write, out }, { to }) {
+      // Without a version, a node of 0.1.0 would finalize the oldest one instead of refusing.
+      const version = to ?? versionsOf((await call('GetClusterStatus', {})).nodes).at(-1) ?? ''
       const response = await write('FinalizeUpgrade', { version })
       if (await out.document(await jsonOf('FinalizeUpgradeResponse', response))) return
       out.line(`the cluster now uses the features of schedd ${response.clusterVersion}`)

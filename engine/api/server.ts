@@ -40,7 +40,7 @@ import { pauseMethods } from './cluster/pause-service.ts'
 import { recoveryMethods } from './cluster/recovery-service.ts'
 import { replicaMethods } from './cluster/replica-service.ts'
 import { ShardMaps } from './cluster/shard-maps.ts'
-import { runningIn, upgradeMethods } from './cluster/upgrade-service.ts'
+import { upgradeMethods, versionsOf } from './cluster/upgrade-service.ts'
 import { EventService } from './events/event-service.ts'
 import { operationMethods } from './operations/operation-service.ts'
 import type { CallContext, Proof } from './request/context.ts'
@@ -142,7 +142,7 @@ export function handlersOf(node: ApiNode): Api {
     ...serve('WorkerService', node, workerListMethods),
     ...serve('ClusterService', context, clusterMethods, nodeMethods, replicaMethods, pauseMethods),
     ...serve('ClusterService', context, maintenanceMethods, backupMethods, recoveryMethods),
-    ...serve('ClusterService', { ...context, running: () => runningIn(node) }, upgradeMethods),
+    ...serve('ClusterService', { ...context, ...versionsOf(node) }, upgradeMethods),
     'ClusterService/GetShardMap': async (request) => maps.get(request),
     'EventService/ListEvents': (request, call) => events.list(request, call),
     'EventService/ListAuditEvents': (request, call) => audits.list(request, call),

@@ -14,9 +14,7 @@ export interface ClusterVersion {
 const recordKey = 'cluster'
 const packr = new Packr({ useRecords: false })
 
-/**
- * Undefined: no version was ever finalized, and the highest level of all nodes in common applies.
- */
+/** Undefined: no upgrade was ever finalized. */
 export function clusterVersionOf(table: ResourceReader): ClusterVersion | undefined {
   const record = table.get('clusterVersion', recordKey)
   if (record === undefined) return undefined

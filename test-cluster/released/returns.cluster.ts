@@ -8,7 +8,6 @@ import { differences } from './differences.ts'
 import { startNodeAt } from './node-at.ts'
 import { answersTo } from './questions.ts'
 import { unpackReleased } from './released-program.ts'
-import { ask } from './rest.ts'
 import { readRecording, unpackData } from './stored.ts'
 
 const secondsApart = 5
@@ -31,8 +30,6 @@ test('a node of the released version becomes this one, goes back, and comes agai
     const now = await answersTo(address, questions)
     const changed = questions.flatMap((one) => differences(answers[one] ?? {}, now[one] ?? {}, one))
     assert.equal(changed.length, 0, `turn ${turn}: ${some(changed, 20)}`)
-    // Without it there is no way back once this version has used what only it knows.
-    if (turn === 0) await ask(address, 'POST /v1/cluster:finalizeUpgrade')
     assert.equal(await cluster.process(1).stop(), 0)
   }
 })

@@ -87,8 +87,6 @@ test('nodes of the released version and of this one, there and back', {
   const receiver = await startReceiver()
   const { url } = receiver
   t.after(() => receiver.close())
-  // Without it there is no way back.
-  await ask(cluster.nodes[0]?.admin ?? '', 'POST /v1/cluster:finalizeUpgrade')
   const load = new Load({
     client,
     prefix: 'u',

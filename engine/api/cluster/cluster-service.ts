@@ -3,6 +3,7 @@
 import { type GroupId, nodeOf } from '#base/brand'
 import { clusterPauseInForce, pauseWarning } from '#engine/catalog/cluster-pause'
 import { drainOf, metadataGroupId } from '#engine/cluster/metadata/topology'
+import { versionInForce } from '#engine/cluster/metadata/version-in-force'
 import { SchedulerError } from '#engine/kernel/errors'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
@@ -20,7 +21,6 @@ import { activityOf } from './activity-view.ts'
 import { type ApiNode, changeTopology, type ClusterContext, findNode, unfit } from './api-node.ts'
 import { groupName, type ShardView, viewCluster, viewNode, viewShard } from './cluster-view.ts'
 import { compareDigests } from './compare-digests.ts'
-import { versionInForce } from './upgrade-service.ts'
 
 /** Ids are padded to this length, so that page tokens sort numerically. */
 const idDigits = 10
@@ -32,7 +32,7 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
     const pause = clusterPauseInForce(node.resources.table, node.quorumBoundedClock.wallMs())
     return {
       clusterId: state.clusterName,
-      clusterVersion: versionInForce(node),
+      clusterVersion: versionInForce(state, node.resources.table).version,
       answeringNodeId: node.self,
       answerTime: toTimestamp(node.clock.wallMs()),
       health: node.isReady ? health : 'CLUSTER_HEALTH_UNAVAILABLE',

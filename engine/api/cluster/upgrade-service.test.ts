@@ -3,10 +3,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
-import { clusterVersionOf, putClusterVersion } from '#engine/catalog/cluster-version'
+import { type ClusterVersion, putClusterVersion } from '#engine/catalog/cluster-version'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { commandLevel } from '#engine/cluster/metadata/feature-levels'
+import { ownVersion, versionInForce } from '#engine/cluster/metadata/version-in-force'
 import { SchedulerError } from '#engine/kernel/errors'
 import { StandingClock } from '#engine/testing/solo-group'
 import { serve } from '../request/methods.ts'
@@ -20,17 +21,19 @@ function start(...versions: Running['runs'][]) {
   const resources = { store, view: new ResourceView(store), clock, random: createPrng(1).range }
   const nodes = [...versions]
   const running = (): Running[] => nodes.map((each, i) => ({ node: i + 1, runs: each }))
-  const handlers = serve('ClusterService', { ...resources, running }, upgradeMethods)
+  const topology: { foundedBy?: ClusterVersion } = {}
+  const inForce = (): ClusterVersion => versionInForce(topology, store.table)
+  const handlers = serve('ClusterService', { ...resources, running, inForce }, upgradeMethods)
   const finalize = async (version = '', requestId = ''): Promise<unknown> =>
     await handlers['ClusterService/FinalizeUpgrade']?.({ version, requestId } as never, {
       timeoutMs: 1_000,
     })
-  return { nodes, finalize, inForce: () => clusterVersionOf(store.table), store }
+  return { nodes, finalize, inForce, store, topology }
 }
 
 test('a version that all nodes can do is agreed on, and none before it again', async () => {
   const { nodes, finalize, inForce, store } = start(runs('0.10.0', 8), runs('0.9.1', 7))
-  await assert.rejects(finalize(), /older than 0\.10\.0: node 2; start .* or name 0\.9\.1/)
+  await assert.rejects(finalize(), /older than 0\.10\.0: node 2; start that version/)
   assert.deepEqual(await finalize('0.9.1', 'a'), { clusterVersion: '0.9.1' })
   assert.deepEqual(inForce(), { version: '0.9.1', level: 7 })
   nodes[1] = runs('0.10.0', 8)
@@ -57,16 +60,24 @@ test('a build that can do more under the same version is one to agree on', async
   assert.deepEqual(inForce(), runs('0.1.0', commandLevel))
 })
 
+test('TOPOLOGY-18: the founder is in force until a newer version is finalized', async () => {
+  const { finalize, inForce, topology } = start(ownVersion, runs('0.1.0', 6))
+  assert.deepEqual(inForce(), runs('0.1.0', 6), 'the first release left no record')
+  topology.foundedBy = ownVersion
+  assert.deepEqual(await finalize('0.1.0'), { clusterVersion: ownVersion.version })
+  assert.deepEqual(inForce(), ownVersion, 'an older node does not lower it')
+})
+
 test('two concurrent first finalizations agree', async () => {
-  const { finalize, inForce, store } = start(runs('0.1.0', 6))
+  const { finalize, inForce, store } = start(runs('0.3.0', 8))
   store.before = () => {
     store.table.apply({
-      changes: [putClusterVersion(store.table, { version: '0.1.0', level: 5 })],
+      changes: [putClusterVersion(store.table, { version: '0.2.0', level: 7 })],
       ...{ requestHash: 0, atMs: 1 },
     })
   }
   await finalize()
-  assert.deepEqual(inForce(), runs('0.1.0', 6))
+  assert.deepEqual(inForce(), runs('0.3.0', 8))
 })
 
 test('it is refused while a node is silent or older, with what to do', async () => {
@@ -84,7 +95,7 @@ test('it is refused while a node is silent or older, with what to do', async () 
     )
     return true
   })
-  assert.equal(inForce(), undefined)
+  assert.deepEqual(inForce(), runs('0.1.0', 6))
 })
 
 test('finalizing works after a snapshot has replaced the resource table', async () => {

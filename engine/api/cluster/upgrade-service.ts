@@ -2,14 +2,9 @@
 // (cluster/metadata/feature-levels.ts) and rules out a downgrade.
 
 import type { NodeId } from '#base/brand'
-import {
-  type ClusterVersion,
-  clusterVersionOf,
-  putClusterVersion,
-} from '#engine/catalog/cluster-version'
-import { commandLevel } from '#engine/cluster/metadata/feature-levels'
+import { type ClusterVersion, putClusterVersion } from '#engine/catalog/cluster-version'
+import { ownVersion, versionInForce } from '#engine/cluster/metadata/version-in-force'
 import { SchedulerError } from '#engine/kernel/errors'
-import { version as ownVersion } from '#engine/kernel/version'
 import { invalid, Violations } from '#engine/kernel/violations'
 import type { ResourceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
@@ -28,7 +23,12 @@ export interface Running {
   readonly runs: ClusterVersion | undefined
 }
 
-type UpgradeContext = ResourceContext & { readonly running: () => readonly Running[] }
+interface Versions {
+  readonly running: () => readonly Running[]
+  readonly inForce: () => ClusterVersion
+}
+
+type UpgradeContext = ResourceContext & Versions
 
 export const upgradeMethods: Methods<'ClusterService', UpgradeContext> = {
   async FinalizeUpgrade(context, { version: requested, requestId }, call) {
@@ -40,15 +40,14 @@ export const upgradeMethods: Methods<'ClusterService', UpgradeContext> = {
     checkRequestId(v, requestId)
     v.check()
     await change(context, { call, requestId, method: 'FinalizeUpgrade' }, () => {
-      const { table } = context.store
-      const before = clusterVersionOf(table)
+      const before = context.inForce()
       // Builds between two releases have the version of the one before.
-      if (before?.version === requested && before.level >= commandLevel) return []
+      if (before.version === requested && before.level >= ownVersion.level) return []
       const next = agreed(context.running(), requested)
-      const isNewer = !before || before.level < next.level || isOlder(before.version, next.version)
-      return isNewer ? [putClusterVersion(table, next)] : []
+      const isNewer = before.level < next.level || isOlder(before.version, next.version)
+      return isNewer ? [putClusterVersion(context.store.table, next)] : []
     })
-    return { clusterVersion: clusterVersionOf(context.store.table)?.version ?? '' }
+    return { clusterVersion: context.inForce().version }
   },
 }
 
@@ -72,11 +71,11 @@ function agreed(nodes: readonly Running[], requested: string): ClusterVersion {
     throw new SchedulerError(
       'NODE_TOO_OLD',
       `older than ${goal}: node ${older.map(({ node }) => node).join(', ')}; start that version ` +
-        `there first, or name ${version}, which all nodes can do`,
+        'there first',
     )
   }
   if (requested !== '' && requested !== version) {
-    throw invalid('version', `must be ${version}, which all nodes can do; or leave it empty`)
+    throw invalid('version', `must be ${version}, which all nodes run; or leave it empty`)
   }
   return { version, level: Math.min(...all.map(({ level }) => level)) }
 }
@@ -85,22 +84,19 @@ const byVersion = (a: string, b: string): number => a.localeCompare(b, 'en', { n
 const isOlder = (a: string, b: string): boolean => byVersion(a, b) < 0
 const sortedVersions = (all: ClusterVersion[]) => all.map(({ version }) => version).sort(byVersion)
 
-const own: ClusterVersion = { version: ownVersion, level: commandLevel }
+export function versionsOf(node: ApiNode): Versions {
+  return {
+    running: () => runningIn(node),
+    inForce: () => versionInForce(node.topology, node.resources.table),
+  }
+}
 
 /** The last known version of each node that might have to apply a new command. */
-export function runningIn(node: ApiNode): Running[] {
+function runningIn(node: ApiNode): Running[] {
   return node.metadata.members.map((id) => {
-    if (id === node.self) return { node: id, runs: own }
+    if (id === node.self) return { node: id, runs: ownVersion }
     const peer = node.isAlive(id) ? node.peers.get(id as NodeId) : undefined
     const runs = peer && { version: peer.version, level: peer.commandLevel }
     return { node: id, runs }
   })
-}
-
-/** The finalized version; without one, the lowest version of the reachable nodes. */
-export function versionInForce(node: ApiNode): string {
-  const finalized = clusterVersionOf(node.resources.table)
-  // The metadata group may not list this node yet, or any node.
-  const all = [own, ...runningIn(node).flatMap(({ runs }) => runs ?? [])]
-  return finalized?.version ?? sortedVersions(all)[0] ?? ownVersion
 }

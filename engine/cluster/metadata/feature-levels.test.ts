@@ -24,7 +24,7 @@ const state: Topology = {
 function known(more: Partial<KnownLevels> & { readonly levels?: Record<number, number> }) {
   const { levels = { 1: commandLevel, 2: commandLevel, 3: commandLevel } } = more
   const heard = (node: number): number | undefined => levels[node]
-  return { state, signs: {}, heard, isAlive: () => true, finalized: undefined, ...more }
+  return { state, signs: {}, heard, isAlive: () => true, finalized: commandLevel, ...more }
 }
 
 test('TOPOLOGY-13: a command waits until every node has said that it knows it', () => {
@@ -55,12 +55,12 @@ test('TOPOLOGY-13: a down node counts with its last level, a removed one does no
 
 test('TOPOLOGY-18: what is newer than what was finalized waits, and so does nothing else', () => {
   const held = known({ finalized: 6 })
-  assert.throws(() => assertKnown(held, 'ics_url'), /"schedctl cluster finalize" lets/)
+  assert.throws(() => assertKnown(held, 'ics_url'), /"schedctl cluster finalize" enables/)
   assertKnown(held, 'clusterPause')
   assertKnown(known({ finalized: commandLevel }), 'ics_url')
   assert.deepEqual(
-    [6, commandLevel, undefined].map((finalized) => allowNewFields(known({ finalized }))),
-    [false, true, true],
+    [6, commandLevel].map((finalized) => allowNewFields(known({ finalized }))),
+    [false, true],
   )
 })
 

@@ -3,8 +3,8 @@
 //       an older node would stop at it or misinterpret it.
 //   TOPOLOGY-17. Likewise, new fields of shard commands are omitted (shard/codec/downgrade.ts)
 //       until every node understands them.
-//   TOPOLOGY-18. Once an upgrade has been finalized, a later version's features wait for its own
-//       finalization; until then all nodes can roll back.
+//   TOPOLOGY-18. The features of a version wait until the upgrade to it is finalized; until then
+//       all nodes can roll back.
 
 import type { ResourceField } from '#engine/catalog/resource-store'
 import type { ResourceKind } from '#engine/catalog/resource-table'
@@ -35,7 +35,7 @@ export interface KnownLevels {
   readonly heard: (node: number) => number | undefined
   readonly isAlive: (node: number) => boolean
   /** Features above this level wait for finalization (TOPOLOGY-18). */
-  readonly finalized: number | undefined
+  readonly finalized: number
 }
 
 /** Nodes that might receive the feature without supporting it, ascending. */
@@ -49,7 +49,7 @@ export function allowNewFields(known: KnownLevels): boolean {
 }
 
 function isHeldBack({ finalized }: KnownLevels, level: number): boolean {
-  return finalized !== undefined && level > finalized
+  return level > finalized
 }
 
 /** Nodes that may receive an entry proposed now, ascending. */
@@ -79,8 +79,8 @@ export function assertKnown(known: KnownLevels, type: Known): void {
     if (!isHeldBack(known, knownSince[type] ?? 0)) return
     throw new SchedulerError(
       'UPGRADE_NOT_FINALIZED',
-      `${type} is new in the version that the nodes run, and waits: "schedctl cluster finalize" ` +
-        'lets the cluster use what is new; it can not go back to the version before then',
+      `${type} is new in the version that the nodes run, and the upgrade is not finalized: ` +
+        '"schedctl cluster finalize" enables it, and rules out a rollback',
     )
   }
   throw new SchedulerError(

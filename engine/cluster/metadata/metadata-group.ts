@@ -2,7 +2,6 @@
 
 import type { GroupId, NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
-import { clusterVersionOf } from '#engine/catalog/cluster-version'
 import type { NodeConfig } from '#engine/kernel/config'
 import {
   createRaftNode,
@@ -24,6 +23,7 @@ import { initialTopology } from './placement.ts'
 import { isFitIn, type Replacement, Replacer } from './replacer.ts'
 import { SingleFlight } from './single-flight.ts'
 import { metadataGroupId, type Topology } from './topology.ts'
+import { versionInForce } from './version-in-force.ts'
 
 /** The first leader proposes its configuration this often until it is committed. */
 const bootstrapEveryMs = 1_000
@@ -72,8 +72,8 @@ export class MetadataGroup {
   private readonly o: MetadataGroupOptions
   private readonly jobs: readonly LeaderJob[]
   private bootstrapAskedMs = 0
-  /** Cached by `maintain`, since every shard entry needs it (TOPOLOGY-17). */
-  allowsNewFields = false
+  /** Every shard entry needs it, so it is kept until the next metadata entry or `maintain`. */
+  private newFields: { readonly atIndex: number; readonly areAllowed: boolean } | undefined
   /** The replica has everything acknowledged before this process started, or gave up waiting. */
   isCurrent = false
   private readonly catchingUp = new SingleFlight()
@@ -139,17 +139,26 @@ export class MetadataGroup {
     return receivingNodes({ state: this.state, isAlive: this.o.isAlive })
   }
 
+  /** Whether shard commands may carry their newest fields (TOPOLOGY-17). */
+  get allowsNewFields(): boolean {
+    const atIndex = this.machine.appliedIndex
+    if (this.newFields?.atIndex !== atIndex) {
+      this.newFields = { atIndex, areAllowed: allowNewFields(this.levels) }
+    }
+    return this.newFields.areAllowed
+  }
+
   private get levels(): KnownLevels {
     const { signs, state, resources } = this.machine
     const { levelOf: heard, isAlive } = this.o
-    return { state, signs, heard, isAlive, finalized: clusterVersionOf(resources)?.level }
+    return { state, signs, heard, isAlive, finalized: versionInForce(state, resources).level }
   }
 
   readonly leads = (): boolean => this.handle.isLeader && this.state.clusterName !== ''
 
   /** Called every fraction of a second. */
   maintain(): void {
-    this.allowsNewFields = allowNewFields(this.levels)
+    this.newFields = undefined
     this.bootstrapIfNeeded()
     if (!this.isCurrent) this.catchingUp.run(() => this.catchUp().catch(this.o.onFatal))
     this.machine.maintain()

@@ -6,6 +6,7 @@ import { assert } from '#base/assert'
 import { compareText } from '#base/order'
 import type { NodeConfig } from '#engine/kernel/config'
 import type { Topology } from './topology.ts'
+import { ownVersion } from './version-in-force.ts'
 
 export interface PlacedNode {
   readonly id: number
@@ -17,7 +18,8 @@ export interface PlacedNode {
 export function initialTopology(cluster: NodeConfig['cluster'], createdMs: number): Topology {
   const { name: clusterName, shards, replicationFactor, nodes } = cluster
   const placement = placeShards(nodes, shards, replicationFactor)
-  return { clusterName, shards, replicationFactor, nodes, placement, createdMs }
+  const foundedBy = ownVersion
+  return { clusterName, shards, replicationFactor, nodes, placement, createdMs, foundedBy }
 }
 
 /** For each shard (index 0 is shard 1) the ids of its nodes; the first is the preferred leader. */

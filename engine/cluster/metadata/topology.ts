@@ -2,6 +2,7 @@
 // The property names are a stored format. topology-commands.ts changes it.
 
 import { type GroupId, memberId, type NodeId } from '#base/brand'
+import type { ClusterVersion } from '#engine/catalog/cluster-version'
 
 export const metadataGroupId = 0 as GroupId
 
@@ -74,6 +75,8 @@ export interface Topology {
   /** Shard 1 is at 0; the first node of each is its preferred leader. */
   readonly placement: readonly (readonly number[])[]
   readonly createdMs: number
+  /** The build that created or restored the cluster; absent if that was 0.1.0. */
+  readonly foundedBy?: ClusterVersion
   // The lists below are absent until first used. All but `leaving` and `dismissed` are sorted.
   readonly admissions?: readonly NodeAdmission[]
   readonly members?: readonly MemberNumber[]

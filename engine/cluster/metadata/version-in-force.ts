@@ -1,0 +1,20 @@
+// The version whose features a cluster may use (TOPOLOGY-18). It is the finalized one, or the one
+// that founded the cluster, so a rollback needs no preparation.
+
+import { type ClusterVersion, clusterVersionOf } from '#engine/catalog/cluster-version'
+import type { ResourceReader } from '#engine/catalog/resource-store'
+import { version } from '#engine/kernel/version'
+import { commandLevel } from './feature-levels.ts'
+import type { Topology } from './topology.ts'
+
+export const ownVersion: ClusterVersion = { version, level: commandLevel }
+
+/** The only release that did not record itself as the founder. */
+const firstRelease: ClusterVersion = { version: '0.1.0', level: 6 }
+
+export function versionInForce(
+  { foundedBy }: Pick<Topology, 'foundedBy'>,
+  resources: ResourceReader,
+): ClusterVersion {
+  return clusterVersionOf(resources) ?? foundedBy ?? firstRelease
+}
