@@ -5,6 +5,7 @@ import { type CalendarInput, wireCalendarOf } from './calendar-client.ts'
 import type { Calls } from './calls.ts'
 import type { NamespaceOptions } from './client-types.ts'
 import { type ConnectionInput, wireConnectionOf } from './connection-client.ts'
+import { joinKeySlices } from './key-slices.ts'
 import { type NamespaceSettings, wireNamespaceOf } from './namespace-client.ts'
 import { wireQueueOf } from './queue-codec.ts'
 import type { QueueInput } from './queue-types.ts'
@@ -62,7 +63,9 @@ export class ConfigClient {
   ): AsyncGenerator<MessageOutputs['Resource'], void, undefined> {
     const { labelSelector = '', namespace = this.calls.namespace } = options
     const request = { namespace, labelSelector, kinds: wireEnums('RESOURCE_KIND_', options.kinds) }
-    yield* this.calls.list('ExportResources', request, options, (page) => page.resources)
+    yield* joinKeySlices(
+      this.calls.list('ExportResources', request, options, (page) => page.resources),
+    )
   }
 
   /** A dry run of `apply`. */

@@ -48,6 +48,7 @@ export {
   type ResourceChange,
   type ResourceKind,
 } from './config-client.ts'
+export { joinKeySlices } from './key-slices.ts'
 export { type ApplyRequest, applyResources, type Change } from './resource-apply.ts'
 export type { Resource } from './resource-parts.ts'
 export {

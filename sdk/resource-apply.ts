@@ -5,6 +5,7 @@
 import { apiLimits, type MessageOutputs } from '../proto/index.ts'
 import { pages } from './calls.ts'
 import { invalidArgument, SchedulerError } from './errors.ts'
+import { KeySlices } from './key-slices.ts'
 import type { MethodName, RequestOf, ResponseOf } from './methods.ts'
 import { nameOf, type Part, partsOf, type Resource } from './resource-parts.ts'
 
@@ -31,8 +32,11 @@ export interface ApplyRequest {
 /** One change for each resource, in their order, then the deletions. */
 export async function applyResources(call: Call, all: ApplyRequest): Promise<Change[]> {
   refuseTwice(all.resources)
-  const parts = partsOf(all.resources)
-  return parts.length === 1 ? await inOneCall(call, all) : await inParts(call, all, parts)
+  const slices = new KeySlices(all.resources)
+  const { resources } = slices
+  const parts = partsOf(resources)
+  if (parts.length === 1) return await inOneCall(call, all)
+  return await inParts(call, { ...all, resources, slices }, parts)
 }
 
 function refuseTwice(resources: readonly Resource[]): void {
@@ -69,11 +73,13 @@ async function inOneCall(call: Call, all: ApplyRequest): Promise<Change[]> {
 
 // ---------------------------------------------------------------------------------------- in parts
 
-async function inParts(call: Call, all: ApplyRequest, parts: readonly Part[]): Promise<Change[]> {
+type Sliced = ApplyRequest & { readonly slices: KeySlices }
+
+async function inParts(call: Call, all: Sliced, parts: readonly Part[]): Promise<Change[]> {
   const planned = await checked(call, all, parts)
   const prunable = all.prune === '' ? [] : await findPrunable(call, all)
-  if (all.dryRun) return [...planned, ...prunable.map(({ change }) => change)]
-  const changes = await makeParts(call, all, { parts, planned })
+  if (all.dryRun) return [...all.slices.join(planned), ...prunable.map(({ change }) => change)]
+  const changes = all.slices.join(await makeParts(call, all, { parts, planned }))
   // Nothing is deleted while its possible replacement has not been applied.
   const isWhole = changes.every(({ error }) => error === null)
   for (const one of prunable) {
@@ -83,7 +89,7 @@ async function inParts(call: Call, all: ApplyRequest, parts: readonly Part[]): P
 }
 
 /** Dry-runs every part, and throws the violations of all parts at once. */
-async function checked(call: Call, all: ApplyRequest, parts: readonly Part[]): Promise<Change[]> {
+async function checked(call: Call, all: Sliced, parts: readonly Part[]): Promise<Change[]> {
   const { namespace } = all
   const planned: Change[] = []
   const wrong = new Map<string, SchedulerError['violations'][number]>()
@@ -97,7 +103,7 @@ async function checked(call: Call, all: ApplyRequest, parts: readonly Part[]): P
       const violations = error instanceof SchedulerError ? error.violations : []
       if (violations.length === 0) throw error
       for (const { field, description } of violations) {
-        const path = inAll(field, sent)
+        const path = inAll(all, field, sent)
         wrong.set(`${path} ${description}`, { field: path, description })
       }
     }
@@ -111,7 +117,7 @@ async function checked(call: Call, all: ApplyRequest, parts: readonly Part[]): P
 /** Once a part has been applied, a failed call is reported per resource instead of thrown. */
 async function makeParts(
   call: Call,
-  all: ApplyRequest,
+  all: Sliced,
   { parts, planned }: { readonly parts: readonly Part[]; readonly planned: readonly Change[] },
 ): Promise<Change[]> {
   const outcome = [...planned]
@@ -127,7 +133,8 @@ async function makeParts(
     }
     hasMade = true
     for (const [position, at] of sent.entries()) {
-      const error = made instanceof SchedulerError ? notMade(made, sent) : made[position]?.error
+      const error =
+        made instanceof SchedulerError ? notMade(all, made, sent) : made[position]?.error
       outcome[at] = { ...(planned[at] as Change), error: error ?? null }
     }
   }
@@ -149,19 +156,24 @@ async function makePart(
   }
 }
 
-function notMade({ message }: SchedulerError, sent: readonly number[]): Change['error'] {
-  return { code: 10, message: `its part failed: ${inAll(message, sent)}`, details: [] }
+function notMade(
+  all: Sliced,
+  { message }: SchedulerError,
+  sent: readonly number[],
+): Change['error'] {
+  return { code: 10, message: `its part failed: ${inAll(all, message, sent)}`, details: [] }
 }
 
 const resourcesAt = ({ resources }: ApplyRequest, at: readonly number[]): Resource[] =>
   at.map((each) => resources[each] as Resource)
 
 /** Rewrites indexes within a part to indexes within the whole request. */
-function inAll(text: string, sent: readonly number[]): string {
-  return text.replaceAll(
+function inAll({ slices }: Sliced, text: string, sent: readonly number[]): string {
+  const inSliced = text.replaceAll(
     /\bresources\[(\d+)\]/g,
     (_, at: string) => `resources[${sent[Number(at)]}]`,
   )
+  return slices.inGiven(inSliced)
 }
 
 // Pruning. When one call holds all resources, the server prunes instead.

@@ -13,7 +13,7 @@ export interface Part {
 }
 
 export const partLimits = {
-  /** Resources applied per call, so that it ends before the attempt times out. */
+  /** Resources and keys applied per call, so that it ends before the attempt times out. */
   ownMax: 100,
   /** Including dependencies; the server accepts 1,000. */
   allMax: 900,
@@ -45,12 +45,13 @@ export function partsOf(resources: readonly Resource[]): Part[] {
   let own: number[] = []
   let used = new Set(namespaces)
   let bytes = 0
+  let writes = 0
   for (const at of order) {
     const resource = resources[at] as Resource
     const uses = usedBy(resource).flatMap((name) => positions.get(name) ?? [])
     const size = sizeOf(resource) + uses.reduce((sum, each) => sum + sizeOf(resources[each]), 0)
     const isFull =
-      own.length >= partLimits.ownMax ||
+      writes >= partLimits.ownMax ||
       own.length + used.size + uses.length >= partLimits.allMax ||
       bytes + size > partLimits.bytesMax
     if (isFull && own.length > 0) {
@@ -58,10 +59,13 @@ export function partsOf(resources: readonly Resource[]): Part[] {
       own = []
       used = new Set(namespaces)
       bytes = 0
+      writes = 0
     }
     own.push(at)
     for (const each of uses) used.add(each)
     bytes += size
+    // A full slice of keys ends its part, so no part holds a queue twice (key-slices.ts).
+    writes += 1 + (resource.keys?.length ?? 0)
   }
   return [...parts, partOf(own, used)]
 }

@@ -60,15 +60,18 @@ async function exportAll(session: Session, options: Options<typeof exportOptions
   const kinds = (options.kind ?? []).map(
     (kind) => `RESOURCE_KIND_${parseName(kind, '--kind', resourceKinds)}` as const,
   )
+  const request = { namespace, kinds, labelSelector: options.selector ?? '' }
+  async function* exported(): AsyncGenerator<Resource__Output> {
+    let pageToken = ''
+    do {
+      const answer = await session.call('ExportResources', { ...request, pageToken })
+      pageToken = answer.nextPageToken
+      yield* answer.resources
+    } while (pageToken !== '')
+  }
+  const { joinKeySlices } = await import('#sdk')
   const resources: Resource__Output[] = []
-  let pageToken = ''
-  do {
-    const labelSelector = options.selector ?? ''
-    const request = { namespace, kinds, labelSelector, pageToken }
-    const answer = await session.call('ExportResources', request)
-    pageToken = answer.nextPageToken
-    resources.push(...answer.resources)
-  } while (pageToken !== '')
+  for await (const resource of joinKeySlices(exported())) resources.push(resource)
   const { textOfResources } = await import('../resource-text.ts')
   const format = output === 'json' || output === 'jsonl' ? output : 'yaml'
   session.out.line(await textOfResources(resources, format))

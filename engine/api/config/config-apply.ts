@@ -42,7 +42,7 @@ export class ConfigApply {
     this.real = context.handlersOn(context.store)
   }
 
-  /** A page of resources, without the implicit default queue and namespace. */
+  /** A page of resources. The implicit default queue and namespace have no etag. */
   async page(
     kind: ConfigKind,
     paging: { readonly namespace: string; readonly pageSize: number; readonly pageToken: string },
@@ -53,7 +53,7 @@ export class ConfigApply {
     const answer = await invoke({ handlers: this.real, call }, kind, { method, request })
     const found = answer[`${kind.field}s`] as readonly Message[]
     const next = textOf(answer, 'nextPageToken')
-    return { found: found.filter(({ etag }) => etag !== ''), next }
+    return { found, next }
   }
 
   /** The first pass. Throws INVALID_ARGUMENT with the violations of all resources. */

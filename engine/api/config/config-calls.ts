@@ -2,6 +2,7 @@
 
 import type { KeyMessage } from '#engine/catalog/key-record'
 import { SchedulerError } from '#engine/kernel/errors'
+import { hash53 } from '#engine/kernel/hash'
 import { apiCodec, type MessageName } from '#proto'
 import type { CallContext } from '../request/context.ts'
 import type { Handlers } from '../request/methods.ts'
@@ -100,8 +101,9 @@ export async function applySteps(
   to: { readonly steps: readonly StateStep[]; readonly etag: string; readonly requestId?: string },
 ): Promise<void> {
   let { etag } = to
-  for (const [position, { method, takesEtag, request: fields }] of to.steps.entries()) {
-    const requestId = to.requestId ? `${to.requestId}-${position}` : ''
+  for (const { method, takesEtag, change, request: fields } of to.steps) {
+    // Not by position: a retry has fewer steps, and would take the ids of those already done.
+    const requestId = to.requestId ? `${to.requestId}-${hash53(change.path).toString(36)}` : ''
     const named = { namespace: scope.namespace, [kind.idField]: id, requestId }
     const request = { ...fields, ...named, ...(takesEtag ? { etag } : {}) }
     const answer = await invoke(scope, kind, { method, request })

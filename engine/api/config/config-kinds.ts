@@ -65,3 +65,7 @@ export function definitionOf(kind: ConfigKind, message: Message): Message {
 }
 
 const camel = (path: string): string => path.replace(/_(.)/g, (_, c: string) => c.toUpperCase())
+
+export function labelsOf(message: Message): Readonly<Record<string, string>> {
+  return (message['labels'] ?? {}) as Readonly<Record<string, string>>
+}

@@ -4,38 +4,15 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { SchedulerError } from '#engine/kernel/errors'
 import { applyResources, SchedulerError as ClientError } from '#sdk'
-import { exported, told } from '../testing/config-fixture.ts'
+import { asking, exported, told } from '../testing/config-fixture.ts'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { configKinds, definitionOf } from './config-kinds.ts'
 
 type Asked = Parameters<typeof applyResources>[0]
 type Request = Parameters<typeof applyResources>[1]
 
-const services = {
-  Resources: 'Config',
-  Queue: 'Queue',
-  Queues: 'Queue',
-  Schedule: 'Schedule',
-  Schedules: 'Schedule',
-}
 const nothing = { namespace: '', dryRun: false, prune: '', maxDeletions: 0 }
-
-/** As the SDK calls a node; `before` sees each call. */
-function asking(fixture: ScheduleFixture, before: (request: object) => void = () => {}): Asked {
-  return async (method, request) => {
-    const noun = method.replace(/^[A-Z][a-z]+/, '') as keyof typeof services
-    before(request)
-    try {
-      return await fixture.ask(`${services[noun]}Service/${method}`, request)
-    } catch (error) {
-      if (!(error instanceof SchedulerError)) throw error
-      const { code, message, violations } = error
-      throw new ClientError(code, message, { tryAgain: 'no', violations })
-    }
-  }
-}
 
 const target = { webhook: { url: 'http://127.0.0.1:9/hook' } }
 const labels = { from: 'git' }

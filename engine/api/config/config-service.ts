@@ -1,5 +1,5 @@
-// ConfigService: configuration as code. Exports resources, and applies and prunes them
-// declaratively (config-apply.ts).
+// ConfigService: configuration as code. Exports resources (config-export.ts), and applies and
+// prunes them declaratively (config-apply.ts).
 
 import type { KeyMessage } from '#engine/catalog/key-record'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -8,21 +8,12 @@ import { Violations } from '#engine/kernel/violations'
 import { apiLimits, type MessageOutputs, snakeCase } from '#proto'
 import type { CallContext, ResourceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
-import { checkPaging, messagesThatFit } from '../request/paging.ts'
 import { checkNamespace, checkRequestId } from '../request/validate.ts'
 import type { ConfigApply } from './config-apply.ts'
 import type { GivenResource } from './config-calls.ts'
-import {
-  type ConfigKind,
-  configKinds,
-  definitionOf,
-  type Deletion,
-  type Message,
-  textOf,
-} from './config-kinds.ts'
+import { exportResources } from './config-export.ts'
+import { configKinds, type Deletion, labelsOf, type Message, textOf } from './config-kinds.ts'
 import type { Plan } from './config-plan.ts'
-import { withoutSecrets } from './config-secrets.ts'
-import { heldKeysOf, heldStateOf } from './config-states.ts'
 
 type ApplyRequest = MessageOutputs['ApplyResourcesRequest']
 type Change = MessageOutputs['ResourceChange']
@@ -34,49 +25,10 @@ export const configLimits = {
   deletionsDefault: 10,
 } as const
 
-const kindsDefault = configKinds
-  .filter(({ field }) => field !== 'namespace')
-  .map(({ name }) => name)
-
 type Context = ResourceContext & { readonly applier: ConfigApply }
 
 export const configMethods: Methods<'ConfigService', Context> = {
-  /** A page holds one kind. Its token is `kind:` followed by the token of that kind's list. */
-  async ExportResources(context, request, call) {
-    const v = new Violations()
-    const namespace = checkNamespace(v, 'namespace', request.namespace)
-    const { pageSize, pageToken } = checkPaging(v, request)
-    const selector = parseSelector(v, 'label_selector', request.labelSelector)
-    const wanted = request.kinds.length === 0 ? kindsDefault : request.kinds
-    for (const [position, name] of wanted.entries()) {
-      if (configKinds.some((kind) => kind.name === name)) continue
-      v.add(`kinds[${position}]`, `${name} can not be exported by this version`)
-    }
-    const kinds = configKinds.filter(({ name }) => wanted.includes(name))
-    const at = pageToken.indexOf(':')
-    const first =
-      pageToken === '' ? 0 : kinds.findIndex(({ field }) => field === pageToken.slice(0, at))
-    if (first < 0) v.add('page_token', 'is not a token that this call gave out')
-    v.check()
-    const kind = kinds[first]
-    if (kind === undefined) return { resources: [], nextPageToken: '' }
-    const paging = { namespace, pageSize, pageToken: pageToken.slice(at + 1) }
-    // Keys make a queue larger than it is in its list. Each round asks for fewer resources.
-    for (;;) {
-      const page = await context.applier.page(kind, paging, call)
-      const found = page.found
-        .filter((message) => kind.field !== 'namespace' || message['namespace'] === namespace)
-        .filter((message) => labelsMatch(selector, labelsOf(message)))
-      const resources = messagesThatFit('Resource', found, (one) => exported(context, kind, one))
-      if (resources.length < found.length) {
-        paging.pageSize = resources.length
-        continue
-      }
-      const next = kinds[first + 1]
-      const after = page.next !== '' ? `${kind.field}:${page.next}` : next && `${next.field}:`
-      return { resources, nextPageToken: after ?? '' }
-    }
-  },
+  ExportResources: exportResources,
 
   async ApplyResources({ applier }, request, call) {
     const v = new Violations()
@@ -106,14 +58,6 @@ export const configMethods: Methods<'ConfigService', Context> = {
   },
 }
 
-function exported({ store, clock }: Context, kind: ConfigKind, message: Message): object {
-  const held = heldStateOf(kind, message)
-  const definition = { ...withoutSecrets(definitionOf(kind, message)), ...held }
-  if (kind.field !== 'queue') return { [kind.field]: definition }
-  const queue = { namespace: textOf(message, 'namespace'), queueId: textOf(message, 'queueId') }
-  return { queue: definition, keys: heldKeysOf(store.table, queue, clock.wallMs()) }
-}
-
 /** The resources that match the selector but are not in the request, of kinds that are in it. */
 async function pruned(
   applier: ConfigApply,
@@ -134,16 +78,13 @@ async function pruned(
       pageToken = page.next
       for (const message of page.found) {
         const id = textOf(message, kind.idField)
+        const etag = textOf(message, 'etag')
         const isMeant = labelsMatch(of.selector, labelsOf(message)) && !stays.has(id)
-        if (isMeant) found.push({ kind, id, etag: textOf(message, 'etag') })
+        if (isMeant && etag !== '') found.push({ kind, id, etag })
       }
     } while (pageToken !== '')
   }
   return found
-}
-
-function labelsOf(message: Message): Readonly<Record<string, string>> {
-  return (message['labels'] ?? {}) as Readonly<Record<string, string>>
 }
 
 function changeOf({ given, action, fields, warnings }: Plan): Change {

@@ -3,6 +3,7 @@
 
 import { SchedulerError } from '#engine/kernel/errors'
 import type { MessageOutputs } from '#proto'
+import { type applyResources, SchedulerError as ClientError } from '#sdk'
 import type { ScheduleFixture } from './schedule-fixture.ts'
 
 export type Change = MessageOutputs['ResourceChange']
@@ -46,4 +47,30 @@ export async function wrongOf(promise: Promise<unknown>): Promise<string[]> {
     throw error
   }
   return []
+}
+
+const services = {
+  Resources: 'Config',
+  Queue: 'Queue',
+  Queues: 'Queue',
+  Schedule: 'Schedule',
+  Schedules: 'Schedule',
+}
+
+/** As the SDK calls a node; `before` sees each call. */
+export function asking(
+  fixture: ScheduleFixture,
+  before: (request: object) => void = () => {},
+): Parameters<typeof applyResources>[0] {
+  return async (method, request) => {
+    const noun = method.replace(/^[A-Z][a-z]+/, '') as keyof typeof services
+    before(request)
+    try {
+      return await fixture.ask(`${services[noun]}Service/${method}`, request)
+    } catch (error) {
+      if (!(error instanceof SchedulerError)) throw error
+      const { code, message, violations } = error
+      throw new ClientError(code, message, { tryAgain: 'no', violations })
+    }
+  }
 }

@@ -1,0 +1,107 @@
+// ExportResources. A page holds one kind, and its token is `kind:` followed by the token of that
+// kind's list. A queue whose keys do not fit into a page is repeated on the next ones with the rest
+// of them; the token then begins with `queue.CURSOR:`.
+
+import { type KeyMessage, recordKey } from '#engine/catalog/key-record'
+import { labelsMatch, parseSelector } from '#engine/kernel/label-selector'
+import { Violations } from '#engine/kernel/violations'
+import type { MessageOutputs } from '#proto'
+import type { CallContext, ResourceContext } from '../request/context.ts'
+import { checkPaging, messagesThatFit } from '../request/paging.ts'
+import { checkNamespace } from '../request/validate.ts'
+import type { ConfigApply } from './config-apply.ts'
+import {
+  type ConfigKind,
+  configKinds,
+  definitionOf,
+  labelsOf,
+  type Message,
+  textOf,
+} from './config-kinds.ts'
+import { withoutSecrets } from './config-secrets.ts'
+import { heldKeysOf, heldStateOf } from './config-states.ts'
+
+type Context = ResourceContext & { readonly applier: ConfigApply }
+type Request = MessageOutputs['ExportResourcesRequest']
+type Exported = Message & { readonly keys?: readonly KeyMessage[] }
+
+const kindsDefault = configKinds
+  .filter(({ field }) => field !== 'namespace')
+  .map(({ name }) => name)
+
+export async function exportResources(
+  context: Context,
+  request: Request,
+  call: CallContext,
+): Promise<{ resources: object[]; nextPageToken: string }> {
+  const { kinds, selector, afterKey, ...paging } = checkRequest(request)
+  const [kind, nextKind] = kinds
+  if (kind === undefined) return { resources: [], nextPageToken: '' }
+  const isWanted = (message: Message): boolean =>
+    (kind.field !== 'namespace' || message['namespace'] === paging.namespace) &&
+    labelsMatch(selector, labelsOf(message))
+  // Keys make a queue larger than it is in its list. Each round asks for fewer resources.
+  for (;;) {
+    const page = await context.applier.page(kind, paging, call)
+    const found = page.found.filter(isWanted).flatMap((one) => exported(context, kind, one))
+    const resources = messagesThatFit('Resource', found, (one) => one)
+    const [first] = resources
+    const slice = first && keySliceOf(first, afterKey)
+    const fitting = slice?.cursor === undefined ? resources.length : 1
+    if (fitting < found.length || (slice?.cursor !== undefined && paging.pageSize > 1)) {
+      paging.pageSize = fitting
+      continue
+    }
+    if (slice !== undefined) resources[0] = slice.resource
+    if (slice?.cursor !== undefined) {
+      return { resources, nextPageToken: `${kind.field}.${slice.cursor}:${paging.pageToken}` }
+    }
+    const after = page.next !== '' ? `${kind.field}:${page.next}` : nextKind && `${nextKind.field}:`
+    return { resources, nextPageToken: after ?? '' }
+  }
+}
+
+/** `kinds` begins with the kind of this page. */
+function checkRequest(request: Request) {
+  const v = new Violations()
+  const namespace = checkNamespace(v, 'namespace', request.namespace)
+  const { pageSize, pageToken: token } = checkPaging(v, request)
+  const selector = parseSelector(v, 'label_selector', request.labelSelector)
+  const wanted = request.kinds.length === 0 ? kindsDefault : request.kinds
+  for (const [position, name] of wanted.entries()) {
+    if (configKinds.some((kind) => kind.name === name)) continue
+    v.add(`kinds[${position}]`, `${name} can not be exported by this version`)
+  }
+  const kinds = configKinds.filter(({ name }) => wanted.includes(name))
+  const [, field, cursor = '', pageToken = ''] = /^(\w+)(?:\.([\w-]+))?:(.*)$/s.exec(token) ?? []
+  const first = token === '' ? 0 : kinds.findIndex((kind) => kind.field === field)
+  if (first < 0) v.add('page_token', 'is not a token that this call gave out')
+  v.check()
+  const afterKey = Buffer.from(cursor, 'base64url').toString()
+  return { kinds: kinds.slice(first), selector, afterKey, namespace, pageSize, pageToken }
+}
+
+/** Nothing for an implicit default, unless it is a queue whose keys have settings. */
+function exported(context: Context, kind: ConfigKind, message: Message): Exported[] {
+  const isStored = textOf(message, 'etag') !== ''
+  const held = heldStateOf(kind, message)
+  const definition = { ...withoutSecrets(definitionOf(kind, message)), ...held }
+  if (kind.field !== 'queue') return isStored ? [{ [kind.field]: definition }] : []
+  const queue = { namespace: textOf(message, 'namespace'), queueId: textOf(message, 'queueId') }
+  const keys = heldKeysOf(context.store.table, queue, context.clock.wallMs())
+  return isStored || keys.length > 0 ? [{ queue: definition, keys }] : []
+}
+
+/** A queue with those of its keys after the cursor that fit; a new cursor if more are left. */
+function keySliceOf(resource: Exported, afterKey: string): { resource: Exported; cursor?: string } {
+  if (resource.keys === undefined) return { resource }
+  const queueId = textOf(resource['queue'] as Message, 'queueId')
+  const nameOf = (key: string): string => recordKey({ namespace: '', queueId, key })
+  // The queue of the cursor may be gone.
+  const isContinued = afterKey.startsWith(nameOf(''))
+  const left = resource.keys.filter(({ key }) => !isContinued || nameOf(key) > afterKey)
+  const keys = messagesThatFit('Key', left, (key) => key)
+  if (keys.length === left.length) return { resource: { ...resource, keys } }
+  const cursor = Buffer.from(nameOf(keys.at(-1)?.key ?? '')).toString('base64url')
+  return { resource: { ...resource, keys }, cursor }
+}
