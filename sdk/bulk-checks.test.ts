@@ -51,10 +51,14 @@ test('a time range without an end is refused', async () => {
   }
 })
 
-test('an empty string beside a filled part is refused', async () => {
+test('an empty part beside a filled part is refused', async () => {
   for (const call of calls) {
     await refused(call({ queues: ['a'], labelSelector: '' }), /labelSelector: is empty/)
+    await refused(call({ queues: ['a'], target: undefined }), /target: is empty/)
+    await refused(call({ queues: [], target: 'a' }), /queues: is empty/)
   }
+  const endTime = untyped({ from: new Date('2027-01-01'), until: undefined })
+  await refused(queues.purgeDeadLetters({ endTime }), /endTime.until: is empty/)
 })
 
 test('declared options reach the server', async () => {

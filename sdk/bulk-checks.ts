@@ -29,10 +29,15 @@ function bulkFilter<T extends object>(fields: Fields<T>): (filter: T) => void {
       const names = parts.map(([name]) => name).join(', ')
       throw invalidArgument(names, 'says nothing: give a value, or {} as the filter to mean all')
     }
-    for (const [name, value] of parts) {
-      if (typeof value === 'string' && isEmpty(value)) {
-        throw invalidArgument(`filter.${name}`, 'is empty: give a value, or leave it out')
-      }
+    refuseBlanks(filter, 'filter')
+  }
+}
+
+/** 0 is a value that somebody wrote. */
+function refuseBlanks(parts: object, field: string): void {
+  for (const [name, value] of Object.entries(parts)) {
+    if (value !== 0 && isEmpty(value)) {
+      throw invalidArgument(`${field}.${name}`, 'is empty: give a value, or leave it out')
     }
   }
 }
@@ -44,6 +49,7 @@ const range: Check = (value, field) => {
   if (Object.values(value ?? {}).every(isEmpty)) {
     throw invalidArgument(field, 'says nothing: give from or until, or leave it out')
   }
+  refuseBlanks(value ?? {}, field)
 }
 
 const shared = {

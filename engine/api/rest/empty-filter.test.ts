@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { JsonValue } from '#proto'
+import { apiCodec, type JsonValue } from '#proto'
 import { refuseEmptyFilter } from './empty-filter.ts'
 
 type Json = Record<string, JsonValue>
@@ -24,15 +24,41 @@ test('a filter that names its parts and leaves all of them empty is refused', ()
   }
 })
 
-test('all is meant by {}, and a part that says something is enough', () => {
+test('all is meant by {}, and filled parts pass', () => {
   const right: Json[] = [
     {},
     { filter: {} },
     { filter: null },
-    { filter: { labelSelector: '', queues: ['mail'] } },
+    { filter: { queues: ['mail'], minAttemptCount: 0 } },
     { filter: {}, queueId: 'mail' },
     { filter: { minAttemptCount: 2 } },
   ]
   for (const json of right) refuseEmptyFilter('RedriveDeadLettersRequest', json)
   refuseEmptyFilter('ListTasksRequest', { filter: { labelSelector: '' } })
+})
+
+test('an empty part beside a filled one is refused by name', () => {
+  const wrong: [Json, RegExp][] = [
+    [{ filter: { labelSelector: '', queues: ['mail'] } }, /filter.labelSelector: is empty/],
+    [{ filter: { target: 'a', queues: [] } }, /filter.queues: is empty/],
+    [{ filter: { target: 'a', scheduleId: null } }, /filter.scheduleId: is empty/],
+    [{ filter: { endTime: { from: '2027-01-01T00:00:00Z', until: null } } }, /endTime.until: is/],
+    [{ filter: { target: 'a' }, queue_id: '' }, /queueId: is empty/],
+  ]
+  for (const [json, message] of wrong) {
+    assert.throws(() => refuseEmptyFilter('PurgeDeadLettersRequest', json), message)
+  }
+})
+
+test('a filter from an encoder that writes all defaults passes', () => {
+  const filters = {
+    BulkCancelTasksRequest: 'TaskFilter',
+    BulkPauseSchedulesRequest: 'ScheduleFilter',
+  } as const
+  for (const [request, name] of Object.entries(filters)) {
+    const defaults = Object.entries(apiCodec(name).decode(new Uint8Array(0)))
+    for (const written of [defaults, defaults.filter(([, value]) => value !== null)]) {
+      refuseEmptyFilter(request, { filter: { ...Object.fromEntries(written), queues: ['mail'] } })
+    }
+  }
 })

@@ -1,8 +1,8 @@
-// Refuses a bulk request whose filter fields are all empty: that is usually an unset variable, not
-// the wish to change everything. Protobuf cannot tell an empty string from an absent one, but JSON
+// Refuses a bulk request with an empty filter field: that is usually an unset variable, not the
+// wish to change more tasks. Protobuf cannot tell an empty string from an absent one, but JSON
 // can, so the check is here. `"filter": {}` still means all.
 
-import { JsonProblems, type JsonValue } from '#proto'
+import { internalRoot, type JsonProblem, JsonProblems, type JsonValue } from '#proto'
 
 type Members = Readonly<Record<string, JsonValue>>
 
@@ -14,12 +14,39 @@ export function refuseEmptyFilter(request: string, json: Members): void {
   const queue = queueId ?? sameId
   const members = Object.entries(isObject(filter) ? filter : {})
   if (queue !== null) members.push(['queueId', queue])
-  if (members.length === 0 || members.some(([, value]) => !isEmpty(value))) return
+  if (members.length === 0) return
+  if (members.some(([, value]) => !isEmpty(value))) {
+    if (isObject(filter) && namesEveryField(request, filter)) return
+    const problems = members.flatMap(([name, value]) =>
+      blanksIn(name === 'queueId' ? name : `filter.${name}`, value),
+    )
+    if (problems.length > 0) throw new JsonProblems(problems)
+    return
+  }
   const names = members.map(([name]) => name).join(', ')
   const description =
     `says nothing: ${names} ${members.length === 1 ? 'is' : 'are'} empty; ` +
     'give a value, or write "filter": {} alone to mean all'
   throw new JsonProblems([{ field: 'filter', description }])
+}
+
+/** Some protobuf encoders write every default, and their callers cannot leave a field out. */
+function namesEveryField(request: string, filter: Members): boolean {
+  const type = internalRoot().lookupType(`sched.v1.${request}`).fields['filter']?.resolvedType
+  const fields = type && 'fieldsArray' in type ? type.fieldsArray : []
+  const withDefault = fields.filter((field) => !field.hasPresence && !isSingleMessage(field))
+  return Object.keys(filter).length >= withDefault.length
+}
+
+const isSingleMessage = (field: { repeated: boolean; resolvedType: object | null }): boolean =>
+  !field.repeated && field.resolvedType !== null && 'fieldsArray' in field.resolvedType
+
+/** 0 and false are values that somebody wrote; the ends of a range count as fields. */
+function blanksIn(field: string, value: JsonValue): JsonProblem[] {
+  if (typeof value === 'number' || typeof value === 'boolean') return []
+  if (isEmpty(value)) return [{ field, description: 'is empty: give a value, or leave it out' }]
+  if (!isObject(value)) return []
+  return Object.entries(value).flatMap(([name, part]) => blanksIn(`${field}.${name}`, part))
 }
 
 const isObject = (value: JsonValue): value is Members =>
