@@ -21,6 +21,7 @@ test('a dry run of queue delete only counts', async () => {
   node.answers = { GetQueue: { queue: { queueId: 'mail' } }, CountTasks: { byState } }
   assert.equal(await said('queue delete mail --force --dry-run'), 'this would cancel 42 tasks\n')
   assert.deepEqual(methods(), ['GetQueue', 'CountTasks'])
+  assert.equal((await run(['queue', 'delete', 'mail', '--dry-run'])).code, 4, 'it needs --force')
 })
 
 test('changes to schedules count their tasks first', async () => {

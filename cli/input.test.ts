@@ -37,6 +37,7 @@ test('a payload is sent as its reader expects it, or a word says why not', async
     [Buffer.from('// a\n{}'), '// a\n{}', 'text/plain; charset=utf-8', /looks like JSON, but/],
     [Buffer.from('```\n{}\n```'), '```\n{}\n```', 'text/plain; charset=utf-8', /looks like JSON/],
     [Buffer.from('Z\u00fcrich', 'latin1'), 'Z\ufffdrich', '', /not UTF-8/],
+    [Buffer.alloc(0), '', '', /--data: .*data is empty/],
   ]
   for (const [bytes, payload, contentType, told] of cases) {
     const file = join(home, 'data')
@@ -44,7 +45,7 @@ test('a payload is sent as its reader expects it, or a word says why not', async
     const ran = await run([...create, '--data', `@${file}`])
     assert.match(ran.stderr, told)
     const sent = given(node.calls.at(-1)?.request['task']) as Record<string, unknown>
-    assert.deepEqual([sent['payload'], sent['contentType'] ?? ''], [payload, contentType])
+    assert.deepEqual([sent['payload'] ?? '', sent['contentType'] ?? ''], [payload, contentType])
   }
 })
 

@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises'
 import { isMap, isSeq, type Node } from 'yaml'
 import { fromJson, JsonProblems, meantAt, type MessageOutputs, readText } from '#proto'
 import { errorMessage, UsageError } from './failure.ts'
-import { camelCase, payloadOf } from './values.ts'
+import { camelCase, inputBytes } from './values.ts'
 import { Source, SourceError } from './yaml-source.ts'
 
 export interface FileResource {
@@ -71,7 +71,7 @@ const nameOf = (file: string): string => (file === '-' ? 'stdin' : file)
 async function textOf(file: string): Promise<string> {
   let bytes: Uint8Array
   try {
-    bytes = file === '-' ? await payloadOf('-') : await readFile(file)
+    bytes = file === '-' ? await inputBytes('-', '--file') : await readFile(file)
   } catch (error) {
     const why = errorMessage(error)
     throw unreadable(

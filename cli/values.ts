@@ -92,9 +92,15 @@ export async function inputBytes(path: string, option: string): Promise<Buffer> 
 }
 
 /** Literal text, `@file`, or `-` for stdin. */
-export async function payloadOf(data: string): Promise<Buffer> {
-  if (data === '-') return await buffer(process.stdin)
-  return data.startsWith('@') ? fileBytes(data.slice(1), '--data') : Buffer.from(data)
+export async function payloadOf(data: string, option = '--data'): Promise<Buffer> {
+  if (data !== '-' && !data.startsWith('@')) return Buffer.from(data)
+  const bytes = data === '-' ? await buffer(process.stdin) : fileBytes(data.slice(1), option)
+  // Usually the command that should have written it has failed.
+  if (bytes.length === 0) {
+    const source = data === '-' ? 'standard input' : data.slice(1)
+    process.stderr.write(`${option}: ${source} is empty, so nothing is sent as content\n`)
+  }
+  return bytes
 }
 
 /**

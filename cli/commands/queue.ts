@@ -2,6 +2,7 @@
 
 import { announceTasks, bulkLimitOptions, bulkOf, countTasks } from '../bulk.ts'
 import { command } from '../command.ts'
+import { exitCodes } from '../exit-codes.ts'
 import { field, fieldsOf } from '../field-options.ts'
 import { assertChanges, flags, pauseEndOf } from '../flags.ts'
 import { followOperation } from '../operation-wait.ts'
@@ -211,12 +212,16 @@ async function previewDeletion(
   })
   if (queue === null) return out.note(`queue ${queueId} does not exist (dry run)`)
   const report = (text: string) => done(queueKind, queue, `queue/${queueId} ${text} (dry run)`)
-  if (queueId === 'default') return await report('would not be deleted: it always exists')
-  if (etag !== '' && etag !== queue.etag) return await report('would not be deleted: wrong etag')
+  const refuse = (text: string): Promise<void> => {
+    process.exitCode = exitCodes.conflict
+    return report(text)
+  }
+  if (queueId === 'default') return await refuse('would not be deleted: it always exists')
+  if (etag !== '' && etag !== queue.etag) return await refuse('would not be deleted: wrong etag')
   const { count, lowerBound } = await countTasks(session, { queues: [queueId] }, liveStates)
   const tasks = `${lowerBound ? 'at least ' : ''}${count} task${count === 1 ? '' : 's'}`
   if (force) out.note(`this would cancel ${tasks}`)
-  else if (count > 0) return await report(`has ${tasks}, so it needs --force`)
+  else if (count > 0) return await refuse(`has ${tasks}, so it needs --force`)
   await report('would be deleted, unless a schedule uses it')
 }
 

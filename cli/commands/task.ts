@@ -11,7 +11,7 @@ import type { Session } from '../session.ts'
 import { dedupeOf, dedupeOptions, extraOptions, extrasOf } from '../task-extra-options.ts'
 import { assertNew, onlyNamed, taskFieldsOf, taskOptions } from '../task-options.ts'
 import { durationOf, spanOf } from '../times.ts'
-import { payloadOf, withoutUndefined } from '../values.ts'
+import { inputBytes, payloadOf, withoutUndefined } from '../values.ts'
 
 const definitionOptions = {
   ...taskOptions,
@@ -156,7 +156,9 @@ async function reportAttempt(
       'give one of them',
     )
   }
-  const report = { reportToken: token === '-' ? (await payloadOf('-')).toString().trim() : token }
+  const report = {
+    reportToken: token === '-' ? (await inputBytes('-', 'the token')).toString().trim() : token,
+  }
   if (fail !== undefined) {
     await call('FailTask', { report, failed: { message: fail, permanent } })
     out.line('reported: failed')
@@ -170,7 +172,10 @@ async function reportAttempt(
     // Scripts read this line: the command has no JSON output.
     out.line(cancelRequested ? 'cancelled: stop the work' : 'reported: goes on')
   } else {
-    await call('CompleteTask', { report, completed: { data: await payloadOf(result ?? '') } })
+    await call('CompleteTask', {
+      report,
+      completed: { data: await payloadOf(result ?? '', '--result') },
+    })
     out.line('reported: done')
   }
 }
