@@ -42,6 +42,7 @@ export function applyEntry(state: State, entry: EntryPosition, batch: CommandBat
   state.atMs = batch.atMs
   // Drop what nobody took after the previous entry: a machine without a shell must not grow.
   if (state.events.length > 0) state.events = []
+  if (state.measurements.length > 0) state.measurements = []
   if (state.revoked.length > 0) state.revoked = []
   state.expiriesLeft = state.bounds.expiriesPerEntryMax
   state.leasesLostLeft = state.bounds.leasesLostPerEntryMax

@@ -49,21 +49,19 @@ export function createMachine(options: MachineOptions): Machine {
     },
     loadNeeded: (batch) => loadNeeded(state, batch),
     apply: (entry, batch) => applyEntry(state, entry, batch),
-    takeEvents: () => takeEvents(state),
+    ...entryEffectMembers(state),
     readTask: (key) => state.tasks.read(key),
     readSchedule: (key) => state.schedules.read(key),
     readReservation: (key) => state.reservations.read(key),
     stateOf: (task) => stateAt(task, state.clockMs),
     leasesOf: (sessionId) => state.leases.of(sessionId),
     leasesAt: (scope) => state.leases.countAt(scope),
-    revoked: () => state.revoked,
     counts: () => state.counts.snapshot(),
     countsOf: (namespace, queue) => state.counts.of(namespace, queue),
     dueSample: (limit) => leader.dueSample(state, limit),
     digest: state.digest,
     watch: (key) => void state.watched.add(key),
     unwatch: (key) => void state.watched.delete(key),
-    takeTouched: () => takeTouched(state),
     nextDueMs: () => leader.nextDueMs(state),
     collectDue: (limit, asOfMs) => leader.collectDue(state, limit, asOfMs),
     get readyCount() {
@@ -89,6 +87,15 @@ export function createMachine(options: MachineOptions): Machine {
     meta: () => behind.metaOf(state),
     checkInvariants: () => checkInvariants(state),
   }
+}
+
+function entryEffectMembers(state: State) {
+  return {
+    takeEvents: () => takeEvents(state),
+    measurements: () => state.measurements,
+    revoked: () => state.revoked,
+    takeTouched: () => takeTouched(state),
+  } satisfies Partial<Machine>
 }
 
 function leaseAndWaitListMembers(state: State) {

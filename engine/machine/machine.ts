@@ -7,6 +7,7 @@
 
 import type { CommandBatch, Outcome } from './command.ts'
 import type { MachineEvent } from './events.ts'
+import type { Measurement } from './measurements.ts'
 import type { DueSample } from './ready.ts'
 import type {
   QueueCounts,
@@ -143,6 +144,8 @@ export interface Machine {
 
   /** The events of the last entry, in order. Applying the next entry discards them. */
   takeEvents(): readonly MachineEvent[]
+  /** What metrics count of the last entry. */
+  measurements(): readonly Measurement[]
 
   readTask(key: string): TaskRecord | undefined
   readSchedule(key: string): ScheduleRecord | undefined

@@ -16,6 +16,7 @@ import {
 import { LeaseIndex } from './leases.ts'
 import type { limits } from './limits.ts'
 import type { DueRow, RecordReader, RevokedLease, StoredTaskPart } from './machine.ts'
+import { measureChanged, measureCreated, type Measurement } from './measurements.ts'
 import { type QueueState, registerOrder, wakeNext } from './order-view.ts'
 import { Order } from './order.ts'
 import { Overlay } from './overlay.ts'
@@ -65,6 +66,8 @@ export interface State extends QueueState {
   readonly bounds: Bounds
   /** Events of the last entry. Not stored. */
   events: MachineEvent[]
+  /** Measurements of the last entry. Not stored. */
+  measurements: Measurement[]
   /** The entry being applied: the proposer's wall clock, and the work it may still do. */
   atMs: number
   expiriesLeft: number
@@ -134,6 +137,7 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
     dueSchedules: new ReadyLanes(1),
     bounds,
     events: [],
+    measurements: [],
     atMs: 0,
     expiriesLeft: 0,
     leasesLostLeft: 0,
@@ -176,9 +180,7 @@ export function changeTask(
 ): void {
   assert(tasks.isLegal(task.state, to), 'a legal transition', () => [task.key, task.state, to])
   const was = state.tasks.beforeChange(task)
-  const wasLease = task.lease
-  const wasState = task.state
-  const wasAttempts = task.attempts
+  const { lease: wasLease, state: wasState, attempts, nextAttemptAtMs, extra } = task
   const wasQueue = task.definition.queue
   const wasOrder = tasks.orderOf(task)
   change(task)
@@ -199,7 +201,9 @@ export function changeTask(
   const timer = state.tasks.afterChange(task)
   digestTask(state, task)
   touch(state, task.key)
-  emitChanged(state, task, { state: wasState, attempts: wasAttempts })
+  const before = { state: wasState, lease: wasLease, attempts, nextAttemptAtMs, extra }
+  emitChanged(state, task, before)
+  measureChanged(state, task, before)
   if (tasks.hasEnded(task)) state.ended.push(task)
   if (timer.kind !== 'FIRE') state.ready.forget(task.key)
   // The reason to hold it back may be gone: requeue it, so that the leader decides again.
@@ -252,6 +256,7 @@ function addTask(state: State, task: TaskRecord): void {
   digestTask(state, task)
   touch(state, task.key)
   emitCreated(state, task)
+  measureCreated(state, task)
   setTimer(state, timer)
 }
 

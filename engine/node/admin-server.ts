@@ -15,7 +15,7 @@ import { hostAndPort } from '#engine/kernel/addresses'
 import { Dashboard } from './dashboard.ts'
 import { type HttpPort, openHttpPort } from './http-port.ts'
 import type { NodeLog } from './log.ts'
-import { collectMetrics } from './metrics.ts'
+import { metricsCollector } from './metrics.ts'
 import type { SchedNode } from './node.ts'
 
 /** Timeout of the reverse DNS lookup of this node; a browser waits for it. */
@@ -35,6 +35,7 @@ export async function startAdminServer(
   { log, api, security, refusals }: AdminOptions,
 ): Promise<HttpPort> {
   const dashboard = new Dashboard()
+  const collectMetrics = metricsCollector(node, { log, refusals, security })
   const pages = refusals === undefined ? ownNamesOf(node, security) : undefined
   const route = async (request: IncomingMessage): Promise<Reply> => {
     const { url = '/', method, headers, socket } = request
@@ -54,7 +55,7 @@ export async function startAdminServer(
     if (path === '/livez') return text(200, 'ok\n')
     if (path === '/readyz') return node.isReady ? text(200, 'ok\n') : text(503, 'not ready\n')
     if (path === '/metrics') {
-      return await collectMetrics(node, log, refusals).then(
+      return await collectMetrics().then(
         (body) => text(200, body, 'text/plain; version=0.0.4'),
         (error: unknown) => text(500, `${String(error)}\n`),
       )

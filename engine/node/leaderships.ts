@@ -57,6 +57,10 @@ export class Leaderships {
     return this.isDiskSlow || this.isClockWrong || this.o.isDrained()
   }
 
+  get hasSlowDisk(): boolean {
+    return this.isDiskSlow
+  }
+
   maintain(): void {
     const { self, clock, replicas, isFit } = this.o
     const nowMs = clock.monotonicMs()

@@ -1,110 +1,155 @@
-// Prometheus metrics, collected at scrape time so that the hot path counts nothing twice.
+// A node's Prometheus metrics: those of the process here, the others in the files beside this one.
+// docs/operate/monitoring.md lists them; test-cluster/monitoring keeps that list complete.
 
-import { Gauge, Registry } from 'prom-client'
+import { X509Certificate } from 'node:crypto'
 import type { Refusals } from '#engine/api/access/refusals'
-import { splitKey } from '#machine'
+import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
+import type { Material } from '#engine/cluster/tls/node-certificate'
+import type { PortSecurity } from '#engine/cluster/tls/secure-port'
+import { version } from '#engine/kernel/version'
 import type { NodeLog } from './log.ts'
+import { addAliases } from './metrics-aliases.ts'
+import { DiskMetrics } from './metrics-disk.ts'
+import { MetricsPage, type Sample } from './metrics-page.ts'
+import { addQueueMetrics } from './metrics-queues.ts'
+import { addRaftMetrics } from './metrics-raft.ts'
 import type { SchedNode } from './node.ts'
 
-export async function collectMetrics(
+export interface MetricsSources {
+  readonly log: NodeLog
+  /** Undefined: access control is off. */
+  readonly refusals: Pick<Refusals, 'counts'> | undefined
+  /** Undefined: TLS is off. */
+  readonly security: PortSecurity | undefined
+}
+
+/** Returns the function that answers a scrape. */
+export function metricsCollector(
   node: SchedNode,
-  log: NodeLog,
-  refusals?: Pick<Refusals, 'counts'>,
-): Promise<string> {
-  const registry = new Registry()
-  const gauge = (name: string, help: string, value: number): void => {
-    addGauge(registry, name, help, []).set(value)
+  { log, refusals, security }: MetricsSources,
+): () => Promise<string> {
+  const disk = new DiskMetrics(node)
+  return async () => {
+    const page = new MetricsPage()
+    await addQueueMetrics(page, node)
+    addDispatch(page, node)
+    addRaftMetrics(page, node)
+    await disk.addTo(page)
+    addProcess(page, node)
+    const { droppedLines } = log
+    const counts = Object.entries(refusals?.counts ?? {})
+    const refused = counts.map(([reason, count]): Sample => [{ reason }, count])
+    page.counter(
+      'schedd_log_lines_dropped_total',
+      'Lines of the JSON log that its reader did not take',
+      droppedLines,
+    )
+    page.counter(
+      'schedd_calls_refused_total',
+      'Calls without a valid key (unknown) or role (forbidden)',
+      refused,
+    )
+    page.gauge(
+      'schedd_certificate_expiry_timestamp_seconds',
+      'When the certificate of the node, or of its authority, expires',
+      security === undefined ? [] : expiries(security.certificate.material),
+    )
+    addAliases(page, node, { droppedLines, refused })
+    return await page.text()
   }
-  let led = 0
-  let leases = 0
-  let elsewhere = 0
-  let ready = 0
-  let tasks = 0
-  let unflushed = 0
-  for (const { local } of node.shards.shards.values()) {
-    const { machine } = local.replica
-    unflushed += machine.dirtyCount
-    if (!local.handle.isLeader) continue
-    led += 1
-    leases += machine.leaseCount
-    elsewhere += machine.leaseCount - machine.leasesOf(node.sessionId).length
-    ready += machine.readyCount
-    tasks += machine.taskCount
-  }
-  const host = node.host.stats()
-  const memory = process.memoryUsage()
-  gauge('ready', '1 when every shard of this node has a leader', node.isReady ? 1 : 0)
-  gauge('shards_led', 'Shards that this node leads', led)
-  gauge('tasks', 'Task records in the shards that this node leads, ended ones included', tasks)
-  gauge('tasks_ready', 'Due tasks that wait for an executor, in the shards led here', ready)
-  gauge('leases', 'Attempts under way, in the shards led here', leases)
-  gauge('leases_elsewhere', 'Of them, those of other nodes and of workers', elsewhere)
-  const { running, forOthers, slots } = node.shards.executing.status()
-  gauge('executor_in_flight', 'Attempts that this node runs', running)
-  gauge('executor_in_flight_for_others', 'Of them, those of shards led elsewhere', forOthers)
-  gauge('executor_slots', 'Attempts that this node can run at the same time', slots)
-  const { takenCount } = node.shards.stealer
-  gauge('attempts_taken', 'Attempts taken from busy leaders since the start', takenCount)
-  const open = node.shards.hostBreakers.openHosts().length
-  gauge('hosts_shut', 'Hosts whose circuit breaker is open', open) // released name
-  gauge('records_unflushed', 'Records that wait to be written to the state store', unflushed)
-  gauge('raft_rounds', 'Rounds of the Raft host since the start', host.rounds)
-  gauge('raft_groups_asleep', 'Groups of this node that have nothing to do', host.groupsAsleep)
-  gauge('log_writes', 'Synced writes of the log since the start', host.writes)
-  gauge('raft_snapshots_sent', 'Snapshots sent since the start', host.snapshotsSent)
-  gauge('raft_snapshots_received', 'Snapshots received since the start', host.snapshotsReceived)
-  gauge('raft_snapshots_resumed', 'Snapshot transfers resumed', host.snapshotsResumed)
-  gauge('raft_messages_dropped', 'Messages dropped by full mailboxes', host.droppedMessages)
-  const { frames, messages, bytes, dropped } = node.transport.traffic()
-  gauge('raft_frames_sent', 'Frames sent to peers since the start', frames)
-  gauge('raft_messages_sent', 'Raft messages in these frames', messages)
-  gauge('raft_bytes_sent', 'Bytes of these frames', bytes)
-  gauge('raft_frames_dropped', 'Frames that a broken or full link kept back', dropped)
-  gauge('tick_delay_ms', 'How late the last tick came', host.tickDelayMs)
-  gauge('log_lines_dropped', 'Log lines dropped since the start', log.droppedLines)
-  gauge('memory_rss_bytes', 'Resident memory', memory.rss)
-  gauge('memory_heap_bytes', 'JavaScript heap in use', memory.heapUsed)
-  for (const { node: peer, offsetMs } of node.clocks.peers()) {
-    gauge(`clock_offset_ms_node_${peer}`, `Clock of node ${peer} minus ours`, offsetMs)
-  }
-  if (refusals !== undefined) {
-    const help = 'Unauthenticated or unauthorized calls since the start'
-    const refused = addGauge(registry, 'calls_refused', help, ['reason'])
-    for (const [reason, count] of Object.entries(refusals.counts)) refused.set({ reason }, count)
-  }
-  await addDue(registry, node)
-  return await registry.metrics()
 }
 
-function addGauge(registry: Registry, name: string, help: string, labelNames: string[]): Gauge {
-  return new Gauge({ name: `schedd_${name}`, help, labelNames, registers: [registry] })
+function addDispatch(page: MetricsPage, node: SchedNode): void {
+  const { shards } = node
+  const led = [...shards.locals.values()].filter(({ handle }) => handle.isLeader)
+  const machines = led.map(({ replica }) => replica.machine)
+  const sum = (read: (machine: (typeof machines)[number]) => number): number =>
+    machines.reduce((total, machine) => total + read(machine), 0)
+  const tasks = sum(({ taskCount }) => taskCount)
+  const ready = sum(({ readyCount }) => readyCount)
+  const leases = sum(({ leaseCount }) => leaseCount)
+  const own = sum((machine) => machine.leasesOf(node.sessionId).length)
+  const { running, forOthers, slots } = shards.executing.status()
+  const pause = clusterPauseInForce(node.resources.table, node.quorumBoundedClock.wallMs())
+  page.gauge('schedd_cluster_paused', '1 while the cluster is paused', Number(pause !== null))
+  page.gauge(
+    'schedd_cluster_shards',
+    'Shards of the cluster, without the metadata group',
+    node.topology.shards,
+  )
+  page.gauge('schedd_shards_led', 'Shards that this node leads', led.length)
+  page.gauge('schedd_tasks', 'Stored tasks in the shards led here, finished ones included', tasks)
+  page.gauge(
+    'schedd_tasks_ready',
+    'Due tasks that wait for an executor, in the shards led here',
+    ready,
+  )
+  page.gauge('schedd_leases', 'Attempts under way, in the shards led here', leases)
+  page.gauge(
+    'schedd_leases_elsewhere',
+    'Those of them that other nodes and workers run',
+    leases - own,
+  )
+  page.gauge('schedd_executor_slots', 'Attempts that this node can run at the same time', slots)
+  page.gauge('schedd_executor_in_flight', 'Attempts that this node runs', running)
+  page.gauge(
+    'schedd_executor_in_flight_for_others',
+    'Those of them whose shards are led elsewhere',
+    forOthers,
+  )
+  page.counter(
+    'schedd_attempts_taken_total',
+    'Attempts taken over from busy leaders',
+    shards.stealer.takenCount,
+  )
+  page.gauge(
+    'schedd_circuit_breakers_open',
+    'Receiver hosts whose circuit breaker is open',
+    shards.hostBreakers.openHosts().length,
+  )
 }
 
-/** Queues per scrape: those with the most due tasks. */
-const queuesMax = 500
+function addProcess(page: MetricsPage, node: SchedNode): void {
+  const { rss, heapUsed } = process.memoryUsage()
+  const { user, system } = process.cpuUsage()
+  // Not `cluster` and `node`: many Prometheus setups attach target labels of these names.
+  const identity = { cluster_name: node.config.cluster.name, node_id: node.self, version }
+  page.gauge('schedd_node_info', 'Always 1; the labels identify the node', [[identity, 1]])
+  page.gauge(
+    'schedd_ready',
+    '1 from when all its shards first had a leader until it stops',
+    Number(node.isReady),
+  )
+  page.gauge(
+    'process_start_time_seconds',
+    'When the process started',
+    performance.timeOrigin / 1_000,
+  )
+  page.counter('process_cpu_seconds_total', 'User and system CPU time', (user + system) / 1e6)
+  page.gauge('process_resident_memory_bytes', 'Resident memory', rss)
+  page.gauge('schedd_memory_heap_bytes', 'JavaScript heap in use', heapUsed)
+}
 
-/** Due tasks in the shards led here: their number, age and wait reasons. */
-async function addDue(registry: Registry, node: SchedNode): Promise<void> {
-  const gauge = addGauge.bind(undefined, registry)
-  const held = gauge('tasks_held', 'Due tasks that wait for something but executors', ['reason'])
-  const queue = ['namespace', 'queue'] as const
-  const ready = gauge('queue_ready', 'Due tasks', [...queue])
-  const oldest = gauge('queue_oldest_ready_seconds', 'How long the oldest is due', [...queue])
-  const byQueue = new Map<string, { count: number; sinceMs: number }>()
-  for (const { local } of node.shards.shards.values()) {
-    if (!local.handle.isLeader) continue
-    const due = await local.dueNow()
-    for (const [reason, count] of due.held) held.inc({ reason }, count)
-    for (const [name, { pending, retrying, oldestMs }] of due.queues) {
-      const { count, sinceMs } = byQueue.get(name) ?? { count: 0, sinceMs: Infinity }
-      const sum = { count: count + pending + retrying, sinceMs: Math.min(sinceMs, oldestMs) }
-      byQueue.set(name, sum)
-    }
-  }
-  const most = [...byQueue].sort(([, a], [, b]) => b.count - a.count).slice(0, queuesMax)
-  for (const [name, { count, sinceMs }] of most) {
-    const { namespace, id } = splitKey(name)
-    ready.set({ namespace, queue: id }, count)
-    oldest.set({ namespace, queue: id }, Math.max(0, node.clock.wallMs() - sinceMs) / 1_000)
+/** During a rotation the file holds several authorities: the node depends on its own issuer. */
+function expiries({ certificate, authority, endsMs }: Material): Sample[] {
+  const own = new X509Certificate(certificate)
+  const blocks = String(authority).match(
+    /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g,
+  )
+  const all = (blocks ?? []).flatMap(tryCertificate)
+  const issuers = all.filter(({ publicKey }) => own.verify(publicKey))
+  // With an intermediate certificate in between, none of them is the issuer.
+  const ends = (issuers.length > 0 ? issuers : all).map(({ validTo }) => Date.parse(validTo))
+  const samples: Sample[] = [[{ certificate: 'node' }, endsMs / 1_000]]
+  if (ends.length > 0) samples.push([{ certificate: 'authority' }, Math.max(...ends) / 1_000])
+  return samples
+}
+
+/** The node starts with a file of which only the first certificate is sound. */
+function tryCertificate(pem: string): X509Certificate[] {
+  try {
+    return [new X509Certificate(pem)]
+  } catch {
+    return []
   }
 }

@@ -34,6 +34,7 @@ import { apiLimits, shardOf } from '#proto'
 import { createRaftNode, type Membership, type RestoredState } from '#raft/core'
 import type { GroupHandle } from '#raft/host'
 import { AdaptiveRate } from './adaptive-rate.ts'
+import { TaskCounters } from './metrics-counters.ts'
 import type { NodeContext } from './node-context.ts'
 import { NodeExecutor } from './node-executor.ts'
 import type { RunningMember } from './replica-manager.ts'
@@ -72,6 +73,7 @@ export class ShardSet {
   private readonly rate: AdaptiveRate
   readonly executing: NodeExecutor
   readonly stealer: WorkStealer
+  readonly counters: TaskCounters
   private sweptAtMs = 0
   private flushFrom = 0
   private readonly flushScheduler = new FlushScheduler()
@@ -80,6 +82,7 @@ export class ShardSet {
 
   constructor(options: NodeContext) {
     this.o = options
+    this.counters = new TaskCounters(options.config.metrics.queuesMax)
     const { concurrency, connectionsPerOrigin: perHostMax } = options.config.webhook
     this.hostBreakers = new CircuitBreakers({ concurrency, perHostMax })
     const { clock, quorumBoundedClock } = options
@@ -160,17 +163,18 @@ export class ShardSet {
     // Followers may learn of commits a heartbeat late: leaders answer calls and send revocations.
     const seed = o.environment.random(0, 2 ** 31)
     const config = { ...o.raftConfig, self: id, seed, announcesCommits: false }
-    const core = createRaftNode(config, restored)
     // No await from here on, so no leadership is announced before the scheduler exists.
     const parts: { scheduler?: LeaderScheduler } = {}
     const pump = (): void => parts.scheduler && o.wakeups.soon(parts.scheduler)
+    const countTerm = this.counters.watch(replica)
     const handle = o.host.addGroup({
       id: group,
-      core,
+      core: createRaftNode(config, restored),
       machine: replica,
       onLeadership: ({ role, term }) => {
         const leading = role === 'leader'
         this.locals.get(group)?.leadershipChanged()
+        if (leading) countTerm(term)
         if (leading) parts.scheduler?.lead(term)
         else parts.scheduler?.follow()
         o.tell({ type: 'leader', group, leading, term })

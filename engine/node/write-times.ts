@@ -1,7 +1,8 @@
-// A histogram of the last minute's synced log writes, for status reports.
+// Histograms of synced log writes: of the last minute for status reports, of all for metrics.
 
 import { createHistogram, type RecordableHistogram } from 'node:perf_hooks'
 import type { Clock } from '#base/clock'
+import { Histogram } from './metrics-histogram.ts'
 
 const stretchMs = 10_000
 /** Six whole ones make the minute; another one is being filled. */
@@ -15,7 +16,10 @@ interface Stretch {
   readonly times: RecordableHistogram
 }
 
+const boundsMs = [0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 10_000]
+
 export class WriteTimes {
+  readonly sinceStart: Histogram = new Histogram(boundsMs)
   private readonly clock: Clock
   private readonly stretches: readonly Stretch[]
 
@@ -26,6 +30,7 @@ export class WriteTimes {
   }
 
   add(tookMs: number): void {
+    this.sinceStart.observe(tookMs)
     const { number } = this
     const stretch = this.stretches[number % stretchCount] as Stretch
     if (stretch.number !== number) {

@@ -12,6 +12,7 @@ import {
   createMachine,
   emptyShardMeta,
   type Machine,
+  type Measurement,
   type RecordChange,
   type RevokedLease,
   type TaskRecord,
@@ -59,6 +60,8 @@ export interface ApplyListener {
   revoked(leases: readonly RevokedLease[]): void
   /** Watched tasks that changed. */
   touched(keys: readonly string[]): void
+  /** What an entry of this term did to tasks. */
+  measured(term: Term, measurements: readonly Measurement[]): void
 }
 
 interface EncodedFlush {
@@ -200,6 +203,7 @@ export class ShardReplica implements StateMachine {
       this.digests.note(entry.index, this.current.digest)
       const revoked = this.current.revoked()
       if (revoked.length > 0) this.listener.revoked?.(revoked)
+      this.listener.measured?.(entry.term, this.current.measurements())
       const events = this.current.takeEvents()
       this.eventLog.append(entry.index, events)
       this.endedRuns.note(events)

@@ -1,0 +1,14 @@
+// The section `metrics` of a node's configuration.
+
+import { z } from 'zod'
+
+export const metricsConfig = z.strictObject({
+  queuesMax: z
+    .int()
+    .min(0)
+    .max(2_000)
+    .default(100)
+    .describe(
+      'Queues that get series of their own in `/metrics`; the rest are summed as `(other)`.',
+    ),
+})

@@ -1,0 +1,67 @@
+// Measurements: what an entry did to tasks, in the terms that metrics count. No state depends on
+// them, and unlike events they are neither stored nor sent. They are taken at the change itself,
+// because the record loses the due time at a grant and keeps nothing of a released attempt.
+
+import type { Lease, SkipReason, TaskRecord } from './records.ts'
+import { type AttemptOutcome, type TaskState, taskStates } from './states.ts'
+
+export type Measurement = { readonly key: string; readonly queue: string } & (
+  | { readonly type: 'created' }
+  | { readonly type: 'skipped'; readonly reason: SkipReason; readonly count: number }
+  | { readonly type: 'started'; readonly delayMs: number }
+  | { readonly type: 'released'; readonly outcome: AttemptOutcome }
+  | {
+      readonly type: 'attempted'
+      readonly outcome: AttemptOutcome
+      readonly durationMs: number
+      readonly isRetried: boolean
+    }
+  | { readonly type: 'finished'; readonly state: TaskState }
+)
+
+interface Sink {
+  readonly measurements: Measurement[]
+}
+
+type Before = Pick<TaskRecord, 'state' | 'attempts' | 'lease' | 'nextAttemptAtMs' | 'extra'>
+
+export function measureCreated({ measurements }: Sink, task: TaskRecord): void {
+  const { key } = task
+  const { queue } = task.definition
+  const run = task.origin?.run
+  if (task.state !== 'SKIPPED') measurements.push({ key, queue, type: 'created' })
+  else if (run !== undefined) {
+    // One record stands for a whole range of occurrences (SCHEDULE-2).
+    const count = run.missedCount + 1
+    measurements.push({ key, queue, type: 'skipped', reason: run.skipReason, count })
+  }
+}
+
+export function measureChanged({ measurements }: Sink, task: TaskRecord, was: Before): void {
+  const { key, lease, state } = task
+  if (state === was.state) return
+  const { queue } = task.definition
+  if (was.lease === undefined && lease !== undefined) {
+    // A task that was created overdue has waited here only since its creation.
+    const delayMs = lease.grantedAtMs - Math.max(was.nextAttemptAtMs, task.createdAtMs)
+    measurements.push({ key, queue, type: 'started', delayMs: Math.max(0, delayMs) })
+  }
+  if (was.lease !== undefined && lease === undefined) {
+    measurements.push(attemptEnd(task, was, was.lease))
+  }
+  if (taskStates[state].isTerminal) measurements.push({ key, queue, type: 'finished', state })
+}
+
+function attemptEnd(task: TaskRecord, was: Before, lease: Lease): Measurement {
+  const { key } = task
+  const { queue } = task.definition
+  const attempt = task.attempts === was.attempts ? undefined : task.attempts.at(-1)
+  if (attempt === undefined) {
+    const isSnoozed = (task.extra?.snoozeCount ?? 0) > (was.extra?.snoozeCount ?? 0)
+    return { key, queue, type: 'released', outcome: isSnoozed ? 'SNOOZED' : 'NOT_SENT' }
+  }
+  const { outcome, startedAtMs, endedAtMs } = attempt
+  const durationMs = Math.max(0, endedAtMs - (startedAtMs || lease.grantedAtMs))
+  const isRetried = task.state === 'RETRYING'
+  return { key, queue, type: 'attempted', outcome, durationMs, isRetried }
+}

@@ -1,0 +1,127 @@
+// Counts what happens to tasks, by queue, since this process started.
+//   METRICS-1. A log entry is counted only by the process that led its term. A term has at most one
+//       leader, so no follower, later leader or replay after a restart counts it again.
+//   METRICS-2. A bounded number of queues has series of their own; the rest share one set.
+
+import type { ShardReplica } from '#engine/shard/replica'
+import {
+  type AttemptOutcome,
+  type Measurement,
+  siblingKey,
+  type SkipReason,
+  type TaskState,
+} from '#machine'
+import { Histogram } from './metrics-histogram.ts'
+
+/** The counters of a deleted queue stay this long, so that their last values are scraped. */
+export const deletedQueueKeptMs = 600_000
+
+/** Stands for the queues beyond the bound. No namespace or queue can have this name. */
+export const otherQueues = '(other)/(other)'
+
+const boundsMs = [5, 10, 25, 50, 100, 250, 500, 1e3, 2_500, 5e3, 1e4, 3e4, 6e4, 3e5, 18e5]
+
+export class QueueCounters {
+  created = 0
+  retries = 0
+  readonly attempts = new Map<AttemptOutcome, number>()
+  readonly finished = new Map<TaskState, number>()
+  readonly skipped = new Map<SkipReason, number>()
+  readonly delay: Histogram = new Histogram(boundsMs)
+  readonly duration: Histogram = new Histogram(boundsMs)
+  /** When a scrape first found the queue deleted. */
+  deletedAtMs: number | undefined
+
+  add(measurement: Measurement): void {
+    switch (measurement.type) {
+      case 'created':
+        this.created += 1
+        return
+      case 'skipped':
+        return increase(this.skipped, measurement.reason, measurement.count)
+      case 'started':
+        return this.delay.observe(measurement.delayMs)
+      case 'released':
+        return increase(this.attempts, measurement.outcome, 1)
+      case 'attempted':
+        if (measurement.isRetried) this.retries += 1
+        this.duration.observe(measurement.durationMs)
+        return increase(this.attempts, measurement.outcome, 1)
+      case 'finished':
+        increase(this.finished, measurement.state, 1)
+    }
+  }
+}
+
+function increase<Key>(counts: Map<Key, number>, key: Key, by: number): void {
+  counts.set(key, (counts.get(key) ?? 0) + by)
+}
+
+const untouched = new QueueCounters()
+
+export class TaskCounters {
+  electionsWon = 0
+  readonly #queuesMax: number
+  /** By `namespace/queue`: those for which something was counted. */
+  readonly #active = new Map<string, QueueCounters>()
+  readonly #others = new QueueCounters()
+  /** Consecutive changes mostly hit one queue; this finds it without building its name. */
+  #last: { prefix: string; queue: string; counters: QueueCounters } | undefined
+
+  constructor(queuesMax: number) {
+    this.#queuesMax = queuesMax
+  }
+
+  /**
+   * Returns the function to call with each term that the replica leads (METRICS-1). A leader that
+   * stepped down still counts those of its entries that commit later.
+   */
+  watch(replica: Pick<ShardReplica, 'listen'>): (term: number) => void {
+    const ledTerms: number[] = []
+    replica.listen({
+      measured: (term, measurements) => {
+        while ((ledTerms[0] ?? term) < term) ledTerms.shift()
+        if (ledTerms[0] !== term) return
+        for (const measurement of measurements) this.#countersOf(measurement).add(measurement)
+      },
+    })
+    return (term) => {
+      this.electionsWon += 1
+      ledTerms.push(term)
+    }
+  }
+
+  /**
+   * The series of a scrape, by `namespace/queue` (METRICS-2). Idle queues are listed at 0 while
+   * there is room, and give way to active ones. `existing`: all queues of the cluster.
+   */
+  series(existing: readonly string[], nowMs: number): Map<string, QueueCounters> {
+    this.#forgetDeleted(new Set(existing), nowMs)
+    const series = new Map(this.#active)
+    for (const name of existing) {
+      if (series.size < this.#queuesMax && !series.has(name)) series.set(name, untouched)
+    }
+    return series.set(otherQueues, this.#others)
+  }
+
+  #forgetDeleted(existing: ReadonlySet<string>, nowMs: number): void {
+    for (const [name, counters] of this.#active) {
+      counters.deletedAtMs = existing.has(name) ? undefined : (counters.deletedAtMs ?? nowMs)
+      if (nowMs - (counters.deletedAtMs ?? nowMs) < deletedQueueKeptMs) continue
+      this.#active.delete(name)
+      this.#last = undefined
+    }
+  }
+
+  #countersOf({ key, queue }: Measurement): QueueCounters {
+    const last = this.#last
+    if (last?.queue === queue && key.startsWith(last.prefix)) return last.counters
+    const name = siblingKey(key, queue)
+    if (!this.#active.has(name) && this.#active.size < this.#queuesMax) {
+      this.#active.set(name, new QueueCounters())
+    }
+    const counters = this.#active.get(name) ?? this.#others
+    this.#last = { prefix: siblingKey(key, ''), queue, counters }
+    return counters
+  }
+}

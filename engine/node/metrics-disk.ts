@@ -1,0 +1,52 @@
+// Disk space for scrapes. Measuring reads every file's size, so it is done seldom, and a scrape
+// does not wait for a disk that hangs: that is when the other metrics are needed most.
+
+import type { DiskReport } from '#engine/cluster/metadata/node-status'
+import type { MetricsPage } from './metrics-page.ts'
+import type { NodeContext } from './node-context.ts'
+
+/** Disk space is measured for scrapes at most this often. */
+const measureEveryMs = 5_000
+/** A scrape waits this long for a measurement, then reports the previous one. */
+const waitMsMax = 1_000
+
+type Source = Pick<NodeContext, 'clock' | 'environment' | 'files'>
+
+export class DiskMetrics {
+  readonly #node: Source
+  #last: DiskReport | undefined
+  #nextAtMs = Number.NEGATIVE_INFINITY
+
+  constructor(node: Source) {
+    this.#node = node
+  }
+
+  async addTo(page: MetricsPage): Promise<void> {
+    const { clock } = this.#node
+    if (clock.monotonicMs() >= this.#nextAtMs) {
+      const { promise: isLate, resolve } = Promise.withResolvers<void>()
+      const timer = clock.after(waitMsMax, resolve)
+      await Promise.race([this.#measure(), isLate])
+      timer.cancel()
+    }
+    const last = this.#last
+    page.gauge(
+      'schedd_disk_free_bytes',
+      'Free space on the file system of the data directory',
+      last?.diskFreeBytes ?? [],
+    )
+    page.gauge(
+      'schedd_disk_used_bytes',
+      'Size of the data directory: log and state',
+      last?.diskUsedBytes ?? [],
+    )
+  }
+
+  async #measure(): Promise<void> {
+    const { clock, environment, files } = this.#node
+    this.#nextAtMs = Number.POSITIVE_INFINITY
+    // A folder may vanish during the measurement; the previous one then stays.
+    this.#last = await environment.measure(files).catch(() => this.#last)
+    this.#nextAtMs = clock.monotonicMs() + measureEveryMs
+  }
+}
