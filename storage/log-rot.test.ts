@@ -400,16 +400,22 @@ describe('the log and its files', () => {
   })
 
   // An older release opens a newer log, misreads it, and writes on.
-  it('refuses a format of the future', async () => {
-    const image = (await whole()).disk.image()
-    const path = segmentsIn(image).at(-1) as string
-    const bytes = (image.get(path) as Uint8Array).slice()
-    const header = decodeSegmentHeader(bytes)
-    bytes.set(encodeSegmentHeader({ ...header, version: 3 }))
-    const disk = new SimulatedDisk(new Map([...image, [path, bytes]]))
-    await assert.rejects(open(disk), { code: 'WAL_FORMAT_TOO_NEW' })
-    assert.deepEqual(disk.image().get(path), bytes)
-  })
+  // Or data from before the task index is opened, and searches silently miss tasks.
+  for (const [version, message] of [
+    [3, /or a newer one$/],
+    [1, /start schedd 0\.1\.0 on this data first/],
+  ] as const) {
+    it(`refuses format ${version}`, async () => {
+      const image = (await whole()).disk.image()
+      const path = segmentsIn(image).at(-1) as string
+      const bytes = (image.get(path) as Uint8Array).slice()
+      const header = decodeSegmentHeader(bytes)
+      bytes.set(encodeSegmentHeader({ ...header, version }))
+      const disk = new SimulatedDisk(new Map([...image, [path, bytes]]))
+      await assert.rejects(open(disk), { code: 'WAL_FORMAT_TOO_NEW', message, isFinal: true })
+      assert.deepEqual(disk.image().get(path), bytes)
+    })
+  }
 
   // A crash while a segment was being made keeps the node from starting, or leaves the file for
   // ever.

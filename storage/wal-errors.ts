@@ -31,16 +31,22 @@ export class WalDamageError extends Error {
   }
 }
 
-/** The log has a format version that this release does not read. */
+/**
+ * The log has a format version that this release does not read. Format 1 also stands for a state
+ * that may lack the task index and the counts, which only 0.1.0 can add.
+ */
 export class WalFormatError extends Error {
   override readonly name = 'WalFormatError'
   readonly code = 'WAL_FORMAT_TOO_NEW'
+  /** A restart does not help. */
+  readonly isFinal = true
 
   constructor(file: string, found: number, known: number) {
-    super(
-      `${file} has format version ${found}, this release reads version ${known}:` +
-        ` run the release that wrote it${found > known ? ', or a newer one' : ''}`,
-    )
+    const advice =
+      found > known
+        ? 'run the release that wrote it, or a newer one'
+        : 'start schedd 0.1.0 on this data first, which converts it, and stop it with SIGTERM'
+    super(`${file} has format version ${found}, this release reads version ${known}: ${advice}`)
   }
 }
 
