@@ -3,11 +3,9 @@
 // there or back.
 
 import assert from 'node:assert/strict'
-import { join } from 'node:path'
-import test, { type TestContext } from 'node:test'
-import { pathToFileURL } from 'node:url'
+import test from 'node:test'
 import type { SchedulerClient } from '#sdk'
-import { clusterFor, eventually, within } from '../cluster-fixture.ts'
+import { eventually, within } from '../cluster-fixture.ts'
 import type { ProcessCluster } from '../cluster.ts'
 import { checkDeliveries, some } from '../delivery-check.ts'
 import { Load } from '../load.ts'
@@ -19,15 +17,11 @@ import { resourceKinds } from './fill/resources.ts'
 import { schedules } from './fill/schedules.ts'
 import type { Step } from './fill/step.ts'
 import { lateTasks, tasks, workerTasks } from './fill/tasks.ts'
-import { rootKey, writeRootKey } from './node-at.ts'
-import { unpackReleased } from './released-program.ts'
+import { assertReplicasAgree, startReleased, type Version } from './mixed-cluster.ts'
 import { ask, Refused } from './rest.ts'
 import { work } from './work.ts'
 
-const shardCount = 4
 const fridayMs = Date.parse('2027-03-26T08:10:00Z')
-
-type Version = 'released' | 'new'
 
 /** Which node becomes what, one after the other: a majority of them, and back. */
 const turns: readonly (readonly [id: number, version: Version])[] = [
@@ -37,52 +31,10 @@ const turns: readonly (readonly [id: number, version: Version])[] = [
   [2, 'released'],
 ]
 
-interface Mixed {
-  readonly cluster: ProcessCluster
-  readonly client: SchedulerClient
-  readonly turn: (id: number, version: Version) => Promise<void>
-  /** Which version was made the leader of a shard while a node ran the new one. */
-  readonly ledBy: ReadonlySet<Version>
-}
-
-async function startReleased(t: TestContext): Promise<Mixed> {
-  const released = await unpackReleased()
-  t.after(() => released.remove())
-  const versions = new Map<number, Version>()
-  const ledBy = new Set<Version>()
-  const cluster = await clusterFor(t, {
-    shards: shardCount,
-    access: { rootKeyFile: writeRootKey(released.folder) },
-    of: (id) => ({
-      program: () => (versions.get(id) === 'new' ? newFolder : released.folder),
-      onLine: ({ event, leading, group }) => {
-        const isMixed = [...versions.values()].includes('new')
-        const leads = event === 'leader' && leading === true && group !== 0
-        if (isMixed && leads) ledBy.add(versions.get(id) ?? 'released')
-      },
-    }),
-  })
-  await cluster.start()
-  // Clients come last.
-  const sdk = pathToFileURL(join(released.folder, 'sdk', 'index.ts')).href
-  const { SchedulerClient: Client } = (await import(sdk)) as typeof import('#sdk')
-  const client = new Client({ endpoints: cluster.endpoints, apiKey: rootKey })
-  t.after(() => client.close())
-  await client.connect()
-  const turn = async (id: number, version: Version): Promise<void> => {
-    assert.equal(await within(40_000, `the stop of node ${id}`, cluster.process(id).stop()), 0)
-    versions.set(id, version)
-    await within(40_000, `node ${id} is ready as ${version}`, cluster.restart(id))
-  }
-  return { cluster, client, turn, ledBy }
-}
-
-const newFolder = join(import.meta.dirname, '../..')
-
 test('nodes of the released version and of this one, there and back', {
   timeout: 170_000,
 }, async (t) => {
-  const { cluster, client, turn, ledBy } = await startReleased(t)
+  const { cluster, client, install, ledBy } = await startReleased(t)
   await answeringFor(t)
   const receiver = await startReceiver()
   const { url } = receiver
@@ -98,17 +50,18 @@ test('nodes of the released version and of this one, there and back', {
   const running = load.run()
   t.after(() => load.stop())
   for (const [id, version] of turns) {
-    await turn(id, version)
+    await install(id, version)
+    await within(40_000, `node ${id} is ready as ${version}`, cluster.ready())
     await fill(cluster, `${version}-${id}`)
     await passLeadersOn(client)
-    await assertSame(client)
+    await assertReplicasAgree(client)
     t.diagnostic(`node ${id} is ${version}: ${load.acknowledged.size} tasks were taken`)
   }
   load.stop()
   await within(40_000, 'all is registered', running)
   assert.equal(load.errors.length, 0, some(load.errors.map((error) => error.message)))
   await eventually('every task is at its end', () => openTasks(client, load.acknowledged))
-  await assertSame(client)
+  await assertReplicasAgree(client)
   assert.deepEqual([...ledBy].sort(), ['new', 'released'])
   const report = checkDeliveries(load.acknowledged, receiver.arrivals)
   assert.deepEqual([...report.missing, ...report.faults, ...report.repeated.keys()], [])
@@ -158,19 +111,4 @@ async function passLeadersOn(client: SchedulerClient): Promise<void> {
       client.call('TransferLeader', { shardId, targetNodeId: (leaderNodeId % 3) + 1 }),
     )
   await Promise.allSettled(passed)
-}
-
-/** Of everything that each replica has applied, its digest is that of the others. */
-async function assertSame(client: SchedulerClient): Promise<void> {
-  for (let shardId = 1; shardId <= shardCount; shardId += 1) {
-    const compared = await eventually(`digests of shard ${shardId}`, async () => {
-      const answer = await client.call('CompareShardDigests', { shardId }).catch(String)
-      if (typeof answer === 'string') return answer
-      const told = answer.replicas.filter(({ digest }) => digest !== '').length
-      return told === 3 ? answer : `${told} replicas have one`
-    })
-    const { equal, index, replicas } = compared
-    const digests = replicas.map(({ nodeId, digest }) => `node ${nodeId} has ${digest}`)
-    assert.ok(equal, `shard ${shardId} differs at entry ${index}: ${digests.join(', ')}`)
-  }
 }

@@ -1,0 +1,75 @@
+// Three nodes that begin as the released version, each of which can be given either version.
+
+import assert from 'node:assert/strict'
+import { join } from 'node:path'
+import type { TestContext } from 'node:test'
+import { pathToFileURL } from 'node:url'
+import type { SchedulerClient } from '#sdk'
+import { clusterFor, eventually, within } from '../cluster-fixture.ts'
+import type { ProcessCluster } from '../cluster.ts'
+import { rootKey, writeRootKey } from './node-at.ts'
+import { unpackReleased } from './released-program.ts'
+
+export type Version = 'released' | 'new'
+
+export interface MixedCluster {
+  readonly cluster: ProcessCluster
+  /** Of the released SDK, since clients are upgraded last. */
+  readonly client: SchedulerClient
+  readonly folders: Readonly<Record<Version, string>>
+  readonly versionOf: (id: number) => Version
+  /** Restarts the node as a package does: it does not wait until the node is ready. */
+  readonly install: (id: number, version: Version) => Promise<void>
+  /** The versions that became the leader of a shard while a node ran the new one. */
+  readonly ledBy: ReadonlySet<Version>
+}
+
+const shardCount = 4
+
+export async function startReleased(t: TestContext): Promise<MixedCluster> {
+  const released = await unpackReleased()
+  t.after(() => released.remove())
+  const folders = { released: released.folder, new: join(import.meta.dirname, '../..') }
+  const versions = new Map<number, Version>()
+  const versionOf = (id: number): Version => versions.get(id) ?? 'released'
+  const ledBy = new Set<Version>()
+  const cluster = await clusterFor(t, {
+    shards: shardCount,
+    access: { rootKeyFile: writeRootKey(released.folder) },
+    of: (id) => ({
+      program: () => folders[versionOf(id)],
+      onLine: ({ event, leading, group }) => {
+        const isMixed = [...versions.values()].includes('new')
+        const leads = event === 'leader' && leading === true && group !== 0
+        if (isMixed && leads) ledBy.add(versionOf(id))
+      },
+    }),
+  })
+  await cluster.start()
+  const sdk = pathToFileURL(join(released.folder, 'sdk', 'index.ts')).href
+  const { SchedulerClient: Client } = (await import(sdk)) as typeof import('#sdk')
+  const client = new Client({ endpoints: cluster.endpoints, apiKey: rootKey })
+  t.after(() => client.close())
+  await client.connect()
+  const install = async (id: number, version: Version): Promise<void> => {
+    assert.equal(await within(40_000, `the stop of node ${id}`, cluster.process(id).stop()), 0)
+    versions.set(id, version)
+    cluster.process(id).start()
+  }
+  return { cluster, client, folders, versionOf, install, ledBy }
+}
+
+/** The replicas of each shard have the same digest. */
+export async function assertReplicasAgree(client: SchedulerClient): Promise<void> {
+  for (let shardId = 1; shardId <= shardCount; shardId += 1) {
+    const compared = await eventually(`digests of shard ${shardId}`, async () => {
+      const answer = await client.call('CompareShardDigests', { shardId }).catch(String)
+      if (typeof answer === 'string') return answer
+      const told = answer.replicas.filter(({ digest }) => digest !== '').length
+      return told === 3 ? answer : `${told} replicas have one`
+    })
+    const { equal, index, replicas } = compared
+    const digests = replicas.map(({ nodeId, digest }) => `node ${nodeId} has ${digest}`)
+    assert.ok(equal, `shard ${shardId} differs at entry ${index}: ${digests.join(', ')}`)
+  }
+}

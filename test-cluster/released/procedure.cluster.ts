@@ -1,0 +1,160 @@
+// If this breaks, an operator who follows docs/operate/upgrade.md gets stuck, cannot roll back, or
+// loses or repeats a task. The commands are read from that page. Each runs the schedctl that its
+// machine has at that moment; `apt install` is played by a restart of the node as that version.
+
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { mkdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import test from 'node:test'
+import { eventually, within } from '../cluster-fixture.ts'
+import { checkDeliveries, some } from '../delivery-check.ts'
+import { Load } from '../load.ts'
+import { startReceiver } from '../receiver.ts'
+import { openTasks } from '../records-check.ts'
+import { assertReplicasAgree, type MixedCluster, startReleased } from './mixed-cluster.ts'
+import { rootKey } from './node-at.ts'
+import { ask } from './rest.ts'
+
+const page = readFileSync(join(import.meta.dirname, '../../docs/operate/upgrade.md'), 'utf8')
+const machines = [1, 2, 3]
+
+/** The lines of a section's code block. */
+function commandsOf(heading: string, block = 0): string[] {
+  const section = page.split(/^## /m).find((text) => text.startsWith(`${heading}\n`)) ?? ''
+  const text = [...section.matchAll(/^```sh.*\n([^`]+)```/gm)][block]?.[1]
+  assert.ok(text !== undefined, `the page has no block ${block} under "${heading}"`)
+  return text.trim().split('\n')
+}
+
+test('up, back, up again and finalized under load, as the page says', {
+  timeout: 280_000,
+}, async (t) => {
+  const mixed = await startReleased(t)
+  const { client } = mixed
+  const receiver = await startReceiver()
+  t.after(() => receiver.close())
+  const calendars = await startReceiver()
+  t.after(() => calendars.close())
+  const load = new Load({
+    client,
+    prefix: 'u',
+    count: 1_000_000,
+    perSecond: 30,
+    task: (taskId) => ({ webhook: receiver.url, payload: taskId, retry: { maxAttempts: 1 } }),
+    dueInMs: (position) => 100 + ((position * 7_919) % 2_000),
+  })
+  const running = load.run()
+  t.after(() => load.stop())
+
+  await follow(mixed, 1, commandsOf('Prepare'))
+  assert.match(await follow(mixed, 1, commandsOf('Upgrade')), /an upgrade is under way/)
+  await assertFinalizeIsRefusedWhileMixed(mixed)
+  await follow(mixed, 2, commandsOf('Upgrade'))
+  assert.match(await follow(mixed, 3, commandsOf('Upgrade')), /finalize" ends the upgrade/)
+  await assert.rejects(useNewFeatures(mixed, 'early', calendars.url), /UPGRADE_NOT_FINALIZED/)
+
+  for (const id of machines) {
+    await follow(mixed, id, commandsOf('Roll back'))
+    // A node that rolled back replays what the newer ones wrote.
+    if (id === 1) await assertReplicasAgree(client)
+  }
+  await follow(mixed, 3, commandsOf('Roll back', 1))
+
+  for (const id of machines) await follow(mixed, id, commandsOf('Upgrade'))
+  await assertFinalizeIsRefusedWhileDown(mixed)
+  await follow(mixed, 1, commandsOf('Finalize'))
+  await useNewFeatures(mixed, 'late', calendars.url)
+  assert.match(await follow(mixed, 1, commandsOf('Roll back', 1)), /^ok {2}versions {2}all/m)
+
+  load.stop()
+  await within(40_000, 'all is registered', running)
+  assert.equal(load.errors.length, 0, some(load.errors.map((error) => error.message)))
+  await eventually('every task is at its end', () => openTasks(client, load.acknowledged))
+  await assertReplicasAgree(client)
+  const report = checkDeliveries(load.acknowledged, receiver.arrivals)
+  assert.deepEqual([...report.missing, ...report.faults, ...report.repeated.keys()], [])
+  t.diagnostic(`${load.acknowledged.size} tasks, each delivered once`)
+})
+
+/** Runs commands of the page on a machine, and returns what the last schedctl printed. */
+async function follow(mixed: MixedCluster, id: number, lines: readonly string[]): Promise<string> {
+  let printed = ''
+  for (const line of lines) {
+    if (line.startsWith('apt ')) await aptInstall(mixed, id, line)
+    else {
+      const { code, output } = await schedctl(mixed, id, line)
+      assert.equal(code, 0, `machine ${id}: ${line}\n${output}`)
+      printed = output
+    }
+  }
+  return printed
+}
+
+async function aptInstall({ folders, install }: MixedCluster, id: number, line: string) {
+  const version = (['released', 'new'] as const).find((each) => {
+    const manifest = readFileSync(join(folders[each], 'package.json'), 'utf8')
+    return line.includes(`/schedd_${(JSON.parse(manifest) as { version: string }).version}_`)
+  })
+  assert.ok(version !== undefined, `${line}: neither the released version nor this one`)
+  await install(id, version)
+}
+
+/** Runs the schedctl of machine `id` against the node on machine `at`. */
+function schedctl(mixed: MixedCluster, id: number, line: string, at = id) {
+  const { cluster, folders, versionOf } = mixed
+  const [program, ...words] = line.split(' ')
+  assert.equal(program, 'schedctl')
+  const args = words.map((word) => {
+    if (!word.startsWith('/')) return word
+    mkdirSync(join(cluster.directory, word), { recursive: true })
+    return join(cluster.directory, word)
+  })
+  const env = {
+    SCHEDCTL_ENDPOINTS: cluster.endpoints[at - 1],
+    SCHEDCTL_API_KEY: rootKey,
+    SCHEDCTL_CONFIG: join(cluster.directory, 'schedctl.yaml'),
+    SCHEDCTL_TIMEOUT: '30s',
+  }
+  const main = join(folders[versionOf(id)], 'cli/main.ts')
+  return new Promise<{ code: unknown; output: string }>((resolve) => {
+    execFile(process.execPath, [main, ...args], { env }, (error, stdout, stderr) =>
+      resolve({ code: error === null ? 0 : error.code, output: stdout + stderr }),
+    )
+  })
+}
+
+/** Only node 1 is new. It is refused by either version, with or without `--to`. */
+async function assertFinalizeIsRefusedWhileMixed(mixed: MixedCluster): Promise<void> {
+  const [line = ''] = commandsOf('Finalize')
+  const tries = [schedctl(mixed, 1, line), schedctl(mixed, 1, 'schedctl cluster finalize', 2)]
+  for (const { code, output } of await Promise.all(tries)) {
+    assert.notEqual(code, 0, output)
+    assert.match(output, /NODE_TOO_OLD/)
+  }
+}
+
+async function assertFinalizeIsRefusedWhileDown(mixed: MixedCluster): Promise<void> {
+  const { cluster } = mixed
+  assert.equal(await cluster.process(3).stop(), 0)
+  await eventually('node 1 misses node 3', async () => {
+    const { node } = await ask(cluster.nodes[0]?.admin ?? '', 'GET /v1/cluster/nodes/3')
+    return (node as { readonly alive?: boolean }).alive !== true || 'it is taken for alive'
+  })
+  const { output } = await schedctl(mixed, 1, commandsOf('Finalize')[0] ?? '')
+  assert.match(output, /node 3 is unreachable/)
+  cluster.process(3).start()
+  await follow(mixed, 1, commandsOf('Roll back', 1))
+}
+
+/** What the page says waits for the finalization: first what is left out, then what is refused. */
+async function useNewFeatures({ cluster }: MixedCluster, id: string, url: string): Promise<void> {
+  const post = (path: string, body: object) =>
+    ask(cluster.nodes[0]?.admin ?? '', `POST /v1/namespaces/default/${path}`, body)
+  const target = { worker: { handler: 'none' } }
+  const dedupe = { key: id, onConflict: 'debounce', window: '1h', maxWait: '1h' }
+  for (const delay of ['50m', '5h']) await post('tasks', { task: { target, delay, dedupe } })
+  const spec = { intervals: [{ every: '24h' }], timeZone: 'Europe/Berlin' }
+  await post('schedules', { schedule: { scheduleId: id, spec, taskTemplate: { target } } })
+  await post('calendars', { calendar: { calendarId: id, icsUrl: `${url}holidays.ics` } })
+}
