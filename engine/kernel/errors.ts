@@ -11,45 +11,53 @@ interface ErrorKind {
   readonly tryAgain: TryAgain
 }
 
+/** The comments are the meanings in docs/reference/errors.md. */
 export const errorTable = {
-  /** Never entered a log; the hint names the leader. */
+  /** This node does not lead the shard; the metadata names the leader. Nothing was written. */
   NOT_LEADER: { grpc: status.UNAVAILABLE, tryAgain: 'yes' },
-  /** No leader is known or reachable. */
+  /** The shard has no reachable leader at the moment. */
   NO_LEADER: { grpc: status.UNAVAILABLE, tryAgain: 'yes' },
-  /** Will never be committed. */
+  /** The leader changed, and the write will never be committed. */
   PROPOSAL_DROPPED: { grpc: status.UNAVAILABLE, tryAgain: 'yes' },
   /** The node is stopping. */
   STOPPING: { grpc: status.UNAVAILABLE, tryAgain: 'yes' },
-  /** Entered a log, the answer was lost. */
+  /** The write was sent but not confirmed, so it may have been applied. */
   OUTCOME_UNKNOWN: { grpc: status.DEADLINE_EXCEEDED, tryAgain: 'sameRequestId' },
-  /** A limit was reached; the message says which. */
+  /** A limit or quota was reached; the message and the metadata name it. */
   OVERLOADED: { grpc: status.RESOURCE_EXHAUSTED, tryAgain: 'yes' },
+  /** A field is wrong; the details list each one with its fix. */
   INVALID_ARGUMENT: { grpc: status.INVALID_ARGUMENT, tryAgain: 'no' },
+  /** Another request has created a task with this id. */
   TASK_EXISTS: { grpc: status.ALREADY_EXISTS, tryAgain: 'no' },
+  /** There is no such task, or its retention has passed. */
   TASK_NOT_FOUND: { grpc: status.NOT_FOUND, tryAgain: 'no' },
-  /** The task is in a terminal state. */
+  /** The task has ended and cannot change. */
   TASK_ENDED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** The task has not ended; the request needs `force`. */
   TASK_NOT_ENDED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** The task is not a dead letter. */
   TASK_NOT_FAILED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
-  /** The task is not COMPLETED. */
+  /** The task has no result, since it is not `COMPLETED`. */
   TASK_NOT_COMPLETED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
-  /** An attempt is under way. */
+  /** An attempt of the task is running. */
   TASK_IN_FLIGHT: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** Another task holds the dedupe key; the metadata names it. */
   DEDUPE_KEY_HELD: { grpc: status.ALREADY_EXISTS, tryAgain: 'no' },
-  /** The etag is not the current one. */
+  /** The resource has changed since the `etag` was read. Read it again, then decide. */
   VERSION_MISMATCH: { grpc: status.ABORTED, tryAgain: 'no' },
-  /** The request id was used before, with other content. */
+  /** The request id was used before for a different request. */
   REQUEST_REUSED: { grpc: status.INVALID_ARGUMENT, tryAgain: 'no' },
-  /** Someone else holds the task, or nobody does. */
+  /** The attempt is no longer this caller's: its lease has ended or passed to another. */
   STALE_LEASE: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
+  /** The executor's session has expired, and its leases with it. */
   SESSION_NOT_FOUND: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
+  /** Another request has created a schedule with this id. */
   SCHEDULE_EXISTS: { grpc: status.ALREADY_EXISTS, tryAgain: 'no' },
+  /** There is no such schedule. */
   SCHEDULE_NOT_FOUND: { grpc: status.NOT_FOUND, tryAgain: 'no' },
   /** A queue, namespace, calendar, operation or key already exists. */
   RESOURCE_EXISTS: { grpc: status.ALREADY_EXISTS, tryAgain: 'no' },
+  /** There is no such queue, namespace, calendar, operation, key or other resource. */
   RESOURCE_NOT_FOUND: { grpc: status.NOT_FOUND, tryAgain: 'no' },
   /** The resource is not empty, or an operation on it is in progress. */
   RESOURCE_BUSY: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
@@ -59,22 +67,25 @@ export const errorTable = {
   CONNECTION_FAILED: { grpc: status.UNAVAILABLE, tryAgain: 'yes' },
   /** The node has no such replica, or the replica cannot serve the request. */
   REPLICA_UNFIT: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
-  /** Some node does not support the request yet; all nodes must run this version. */
+  /** A node runs an older version, or is down so that its version is unknown. */
   NODE_TOO_OLD: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
-  /** The feature is new in the running version, which the operator has not finalized. */
+  /** The feature is new in this version, and waits for `schedctl cluster finalize`. */
   UPGRADE_NOT_FINALIZED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
-  /** A backup can not be made or used; the message says why and what to do. */
+  /** A backup cannot be made or used; the message says why. */
   BACKUP_FAILED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** The node lacks a setting; the message names it. */
   NOT_CONFIGURED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** A resume token is older than the retained events. */
   EVENTS_GONE: { grpc: status.OUT_OF_RANGE, tryAgain: 'no' },
+  /** The schedule had an occurrence during the call. Make the call again. */
   STALE_OCCURRENCE: { grpc: status.ABORTED, tryAgain: 'no' },
-  /** The caller's credentials are missing or unknown. */
+  /** The API key, token or certificate is missing, unknown, revoked or expired. */
   UNAUTHENTICATED: { grpc: status.UNAUTHENTICATED, tryAgain: 'no' },
-  /** The message names the required role. */
+  /** The caller lacks a role; the message names it. */
   PERMISSION_DENIED: { grpc: status.PERMISSION_DENIED, tryAgain: 'no' },
+  /** This server does not offer the call. */
   UNIMPLEMENTED: { grpc: status.UNIMPLEMENTED, tryAgain: 'no' },
+  /** A bug in schedd; the node's log has more. */
   INTERNAL: { grpc: status.INTERNAL, tryAgain: 'no' },
 } as const satisfies Record<string, ErrorKind>
 

@@ -1,0 +1,17 @@
+// If this breaks: the reference says something other than the code does.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { errorTable } from '#engine/kernel/errors'
+import { committedTextOf, textOf } from './generated-page.ts'
+import { errorMeanings, errorsPage } from './list-errors.ts'
+
+for (const page of [errorsPage]) {
+  test(`${page.path} is up to date`, () => {
+    assert.equal(committedTextOf(page), textOf(page), `run: node docs/${page.generator}`)
+  })
+}
+
+test('every error code has a one-line comment as its meaning', () => {
+  assert.deepEqual([...errorMeanings().keys()], Object.keys(errorTable))
+})
