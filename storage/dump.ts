@@ -1,3 +1,3 @@
-// Printers of on-disk data, for `schedctl inspect`.
+// Printers of on-disk data, for tests and debugging.
 
 export { dumpWal } from './dump-wal.ts'

@@ -3,7 +3,7 @@
 // both callers and a burst, a timer samples event loop delay; when it is too high, fewer tasks
 // start, in fewer and cheaper batches. Without callers a burst drains at full speed. Delay is
 // measured rather than loop utilization because other work, such as compactions, may hold the CPUs.
-// Measurements: docs/reference/performance.md, "Clients come first".
+// Measurements: docs/internals/decisions/0025-bursts-are-paced.md.
 
 import type { Clock } from '#base/clock'
 import type { SlowStart } from './slow-start.ts'

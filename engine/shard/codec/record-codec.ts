@@ -1,5 +1,5 @@
 // Layouts of the records in the state store: tasks, reservations, schedules and the meta row. The
-// store adds a format byte and a CRC (docs/internals/storage-layout.md, "State").
+// store adds a format byte and a CRC (docs/internals/storage-layout.md, "State records").
 
 import {
   type AttemptDetails,

@@ -1,0 +1,57 @@
+// Runs one page against a cluster of its own, as the first process of new namespaces: whatever the
+// examples start ends with it. Arguments: the page, and an empty folder. See run-page.ts.
+
+import { randomBytes } from 'node:crypto'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { ProcessCluster } from '../cluster.ts'
+import { debianPackages } from '../servers/debian-packages.ts'
+import { serverFolder, ServerProcess } from '../servers/server-process.ts'
+import { parsePage } from './page.ts'
+import { hostNamesIn, isolate, onLoopback, startExampleHosts } from './sandbox.ts'
+import { Reader } from './steps.ts'
+
+const [path = '', folder = ''] = process.argv.slice(2)
+const text = onLoopback(readFileSync(path, 'utf8'))
+const { steps, needs } = parsePage(text)
+const hosts = hostNamesIn(text)
+
+await isolate(dirname(folder), folder, hosts)
+const env = await startExampleHosts(folder, hosts)
+const rootKey = randomBytes(32).toString('hex')
+const rootKeyFile = join(folder, 'root.key')
+writeFileSync(rootKeyFile, rootKey, { mode: 0o600 })
+if (needs.includes('access')) env['SCHEDCTL_API_KEY'] = rootKey
+if (needs.includes('redis')) await startRedisOnItsPort()
+
+// The addresses are those of `npm start`, which are also the default of schedctl.
+const cluster = await ProcessCluster.create({
+  nodes: needs.includes('three nodes') ? 3 : 1,
+  shards: 2,
+  basePort: 7400,
+  directory: join(folder, 'cluster'),
+  env,
+  ...(needs.includes('access') ? { access: { rootKeyFile } } : {}),
+})
+await cluster.start()
+
+const reader = new Reader(folder, { ...process.env, ...env, SCHEDCTL_TIMEOUT: '60s' })
+reader.install()
+for (const step of steps) {
+  try {
+    await reader.take(step)
+    if (step.type !== 'output' && step.type !== 'file')
+      console.log(`line ${step.line}:\n${reader.output()}`)
+  } catch (error) {
+    console.error(`${path}:${step.line}: ${(error as Error).message}\n\n${step.code}\n`)
+    console.error(`It printed:\n${reader.output()}`)
+    process.exit(1)
+  }
+}
+process.exit(0)
+
+async function startRedisOnItsPort(): Promise<void> {
+  const { root, env } = await debianPackages(['redis-server'])
+  const command = { file: `${root}/usr/bin/redis-server`, args: ['--bind', '127.0.0.1'], env }
+  await new ServerProcess({ port: 6379, folder: serverFolder('redis'), command }).start()
+}

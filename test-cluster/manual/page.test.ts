@@ -1,0 +1,72 @@
+// If this breaks, an example of the manual can be skipped without anybody having said so.
+
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import fc from 'fast-check'
+import { manualPages, missingLine, parsePage, root } from './page.ts'
+
+const block = (language: string, code: string): string => `\`\`\`${language}\n${code}\n\`\`\`\n`
+
+test('every block of the manual is run, only shown, or marked with a reason', () => {
+  const problems = manualPages().flatMap((page) =>
+    parsePage(readFileSync(join(root, page), 'utf8')).problems.map((one) => `${page}:${one}`),
+  )
+  assert.deepEqual(problems, [])
+})
+
+test('markers apply to the next block only', () => {
+  const page = [
+    '<!-- not run: needs systemd -->\n',
+    block('sh', 'a'),
+    '<!-- before: b -->\n<!-- exit code: 3 -->\n',
+    block('sh', 'c'),
+    block('sh', 'd').replaceAll(/^(?=.)/gm, '   '),
+  ]
+  assert.deepEqual(parsePage(page.join('')).steps, [
+    { type: 'sh', line: 7, code: 'b\nc', exitCode: 3, isBackground: false },
+    { type: 'sh', line: 10, code: 'd', exitCode: 0, isBackground: false },
+  ])
+})
+
+test('what would hide an example is a problem', () => {
+  const pages = [
+    block('', 'a'),
+    block('shel', 'a'),
+    'Text\n\n    schedctl task list\n',
+    `<!-- not run -->\n${block('sh', 'a')}`,
+    `<!-- output -->\nText\n${block('text', 'a')}`,
+    '<!-- needs: a pony -->',
+  ]
+  for (const page of pages) assert.equal(parsePage(page).problems.length, 1, page)
+})
+
+test('expected output is matched by whole lines, in order', () => {
+  const output = 'id:   a (1)\nstate: PENDING\n'
+  assert.equal(missingLine('id: … (1)\nstate: PENDING', output), undefined)
+  assert.equal(missingLine('state: PENDING\nid: …', output), 'id: …')
+  assert.equal(missingLine('state: PEND', output), 'state: PEND')
+})
+
+test('any text can be parsed, and any output matches itself', () => {
+  const piece = fc.constantFrom(
+    '```',
+    'sh',
+    '\n',
+    '  ',
+    '<!--',
+    '-->',
+    'run: ',
+    '(',
+    '\\',
+    '[',
+    'é',
+  )
+  const text = fc.array(piece, { maxLength: 40 }).map((pieces) => pieces.join(''))
+  const property = fc.property(text, (page) => {
+    parsePage(page)
+    assert.equal(missingLine(page, page), undefined)
+  })
+  fc.assert(property, { seed: 1, numRuns: 500 })
+})

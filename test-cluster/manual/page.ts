@@ -1,0 +1,151 @@
+// Reads a page of the manual as a list of steps: its code blocks and the markers above them.
+// Owns: the syntax of the markers (README.md in this folder).  Does not: run a step (steps.ts).
+
+import { globSync } from 'node:fs'
+import { join } from 'node:path'
+
+export const root = join(import.meta.dirname, '../..')
+
+/** Contributors' pages are left out: their commands are the test suites themselves. */
+export function manualPages(): string[] {
+  const patterns = [
+    'README.md',
+    'docs/{quickstart,concepts}.md',
+    'docs/{guides,operate,reference}/*.md',
+  ]
+  return globSync(patterns, { cwd: root }).sort()
+}
+
+export type Step = { readonly line: number; readonly code: string } & (
+  | {
+      readonly type: 'sh' | 'ts' | 'python'
+      readonly exitCode: number
+      readonly isBackground: boolean
+    }
+  | { readonly type: 'yaml' | 'output' }
+  | { readonly type: 'file'; readonly name: string }
+)
+
+const knownNeeds = ['three nodes', 'access', 'postgres', 'redis'] as const
+export type Need = (typeof knownNeeds)[number]
+
+export interface Page {
+  readonly steps: readonly Step[]
+  readonly needs: readonly Need[]
+  /** Mistakes in blocks and markers, as `line: message`. */
+  readonly problems: readonly string[]
+}
+
+interface Part {
+  readonly type: 'block' | 'marker' | 'prose'
+  /** The language of a block, or the name of a marker. */
+  readonly name: string
+  readonly text: string
+  readonly line: number
+}
+
+const pageMarkers = ['page not run', 'needs', 'run']
+const blockMarkers = ['not run', 'background', 'exit code', 'before', 'after', 'file', 'output']
+const bareMarkers = ['background', 'output']
+const markerPattern = new RegExp(
+  `^(${[...pageMarkers, ...blockMarkers].join('|')})(?::|$)(.*)`,
+  's',
+)
+const programs: Readonly<Record<string, 'sh' | 'ts' | 'python'>> = {
+  sh: 'sh',
+  bash: 'sh',
+  ts: 'ts',
+  js: 'ts',
+  python: 'python',
+}
+/** A block in any other language is a mistake, so that a typo cannot hide an example. */
+const shownOnly = ['text', 'json', 'sql', 'ini', 'promql', 'proto', 'http']
+
+export function parsePage(text: string): Page {
+  const steps: Step[] = []
+  const needs: Need[] = []
+  const problems: string[] = []
+  const parts = partsOf(text)
+  let markers: Part[] = []
+  for (const part of parts) {
+    const problem = problemOf(part, markers)
+    if (problem !== undefined) problems.push(`${part.line}: ${problem}`)
+    if (part.type === 'block') steps.push(...stepsOf(part, markers))
+    if (part.type !== 'marker') markers = []
+    else if (part.name === 'needs') needs.push(...(part.text.split(', ') as Need[]))
+    else if (part.name === 'run') steps.push(...stepsOf({ ...part, name: 'sh' }, []))
+    else if (blockMarkers.includes(part.name)) markers.push(part)
+  }
+  const isRun = !parts.some(({ type, name }) => type === 'marker' && name === 'page not run')
+  return isRun ? { steps, needs, problems } : { steps: [], needs: [], problems: [] }
+}
+
+function problemOf({ type, name, text }: Part, markers: readonly Part[]): string | undefined {
+  if (type === 'prose') {
+    if (markers.length > 0)
+      return `the marker "${markers[0]?.name}" must stand directly above a block`
+    return name === 'indented' ? 'use a fenced block with a language' : undefined
+  }
+  if (type === 'block') {
+    const known = [...Object.keys(programs), 'yaml', ...shownOnly]
+    if (known.includes(name) || markers.some((marker) => marker.name === 'not run'))
+      return undefined
+    return `give the block one of the languages ${known.join(', ')}`
+  }
+  if (text === '' && !bareMarkers.includes(name)) return `"${name}" needs a text after a colon`
+  if (name === 'needs' && !text.split(', ').every((need) => knownNeeds.includes(need as Need))) {
+    return `a page can need ${knownNeeds.join(', ')}`
+  }
+  return undefined
+}
+
+function stepsOf({ name, text, line }: Part, markers: readonly Part[]): Step[] {
+  const marked = new Map(markers.map((marker) => [marker.name, marker.text]))
+  const code = [marked.get('before'), text, marked.get('after')].filter(Boolean).join('\n')
+  const file = marked.get('file')
+  if (marked.has('not run')) return []
+  if (marked.has('output')) return [{ type: 'output', line, code }]
+  if (file !== undefined) return [{ type: 'file', name: file, line, code }]
+  if (name === 'yaml') return [{ type: 'yaml', line, code }]
+  const type = programs[name]
+  if (type === undefined) return []
+  const exitCode = Number(marked.get('exit code') ?? 0)
+  return [{ type, line, code, exitCode, isBackground: marked.has('background') }]
+}
+
+// A fenced block, which may be indented in a list; a comment; or any other line with text.
+const partPattern =
+  /^(?<indent> *)```(?<language>\S*)\n(?<code>[^]*?)^ *```$|^ *<!--(?<comment>[^]*?)-->|^.*\S.*$/gm
+
+function partsOf(page: string): Part[] {
+  return [...page.matchAll(partPattern)].flatMap((found): Part[] => {
+    const { indent, language, code, comment } = found.groups ?? {}
+    const before = page.slice(0, found.index)
+    const line = before.split('\n').length
+    if (code !== undefined) {
+      const text = code.replaceAll(new RegExp(`^${indent}`, 'gm'), '').trimEnd()
+      return [{ type: 'block', name: language ?? '', text, line }]
+    }
+    if (comment === undefined) {
+      const isIndented = found[0].startsWith('    ') && before.endsWith('\n\n')
+      return [{ type: 'prose', name: isIndented ? 'indented' : '', text: found[0], line }]
+    }
+    const [, name, text = ''] = markerPattern.exec(comment.trim()) ?? []
+    return name === undefined ? [] : [{ type: 'marker', name, text: text.trim(), line }]
+  })
+}
+
+/** The first expected line that the output lacks. Lines count in order; `…` stands for any text. */
+export function missingLine(expected: string, output: string): string | undefined {
+  const squeeze = (line: string): string => line.trim().replaceAll(/\s+/g, ' ')
+  let rest = output.split('\n').map(squeeze)
+  for (const line of expected.split('\n').map(squeeze)) {
+    if (line === '' || line === '…') continue
+    const pieces = line.split('…').map((piece) => piece.replaceAll(/[^\w ]/g, '\\$&'))
+    const pattern = new RegExp(`^${pieces.join('.*')}$`)
+    const at = rest.findIndex((printed) => pattern.test(printed))
+    if (at < 0) return line
+    rest = rest.slice(at + 1)
+  }
+  return undefined
+}

@@ -1,0 +1,73 @@
+// The machine that a page's examples see: loopback as its only network, one writable folder, and a
+// receiver that answers for every host name on the page. It is called inside new namespaces.
+// Owns: mounts, names and the receiver.  Does not: start schedd (page-main.ts).
+
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
+import { createServer, type RequestListener } from 'node:http'
+import { createServer as createTlsServer } from 'node:https'
+import { networkInterfaces } from 'node:os'
+import { join } from 'node:path'
+import { programNamed } from '../chaos/programs.ts'
+
+/** The port of the receiver that `npm start` runs. */
+const demoPort = 7490
+
+/** Nodes at private addresses stand for the page's own cluster. */
+export const onLoopback = (text: string): string =>
+  text.replaceAll(/\b10\.\d+\.\d+\.\d+(?=:740[02]\b)/g, '127.0.0.1')
+
+export function hostNamesIn(text: string): string[] {
+  const names = text.match(/(?<=:\/\/)[a-z][\w.-]*\w|\b[a-z][\w.-]*\.(internal|example\.com)\b/g)
+  return [...new Set(['localhost', 'example.com', ...(names ?? [])])]
+}
+
+/** `writable` stays so. An example that installs or deletes something fails, and harms nothing. */
+export async function isolate(writable: string, folder: string, hosts: string[]): Promise<void> {
+  const isInside = process.pid === 1 && Object.keys(networkInterfaces()).length === 0
+  assert.ok(isInside, 'examples run only in namespaces of their own')
+  const ip = await programNamed('ip', 'iproute2')
+  execFileSync(ip.path, ['link', 'set', 'lo', 'up'], { env: { ...process.env, ...ip.env } })
+  writeFileSync(join(folder, 'hosts'), hosts.map((host) => `127.0.0.1 ${host}\n`).join(''))
+  const mount = (...args: string[]): unknown => execFileSync('mount', ['-n', ...args])
+  mount('--bind', join(folder, 'hosts'), '/etc/hosts')
+  mount('--bind', '/dev/null', '/etc/resolv.conf')
+  mount('--bind', writable, writable)
+  // The sockets of the machine's services, such as systemd's, are no business of an example.
+  mount('-t', 'tmpfs', 'tmpfs', '/run')
+  mount('-o', 'remount,bind,ro', '/')
+}
+
+/**
+ * Answers 200, or the status in a path such as `/status/410`, and logs each request as a line of
+ * JSON. Returns the variables that make programs trust it and that name the log.
+ */
+export async function startExampleHosts(
+  folder: string,
+  hosts: string[],
+): Promise<Record<string, string>> {
+  const [key, certificate, log] = ['hosts.key', 'hosts.pem', 'received.jsonl'].map((name) =>
+    join(folder, name),
+  ) as [string, string, string]
+  const names = `subjectAltName=${hosts.map((host) => `DNS:${host}`).join()}`
+  const request = 'req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=examples'
+  const files = ['-addext', names, '-keyout', key, '-out', certificate]
+  execFileSync('openssl', [...request.split(' '), ...files], { stdio: 'pipe' })
+  writeFileSync(log, '')
+  const answer: RequestListener = (request, response) => {
+    const { method, url = '', headers } = request
+    let body = ''
+    request.on('data', (chunk: Buffer) => (body += chunk.toString()))
+    request.on('end', () => {
+      appendFileSync(log, `${JSON.stringify({ method, url, headers, body })}\n`)
+      response.writeHead(Number(/^\/status\/(\d{3})/.exec(url)?.[1] ?? 200)).end('ok')
+    })
+  }
+  const tls = createTlsServer({ key: readFileSync(key), cert: readFileSync(certificate) }, answer)
+  const plain = [80, demoPort].map((port) => createServer(answer).listen(port, '127.0.0.1'))
+  await Promise.all([tls.listen(443, '127.0.0.1'), ...plain].map((one) => once(one, 'listening')))
+  const trust = ['NODE_EXTRA_CA_CERTS', 'CURL_CA_BUNDLE', 'SSL_CERT_FILE']
+  return { RECEIVED: log, ...Object.fromEntries(trust.map((name) => [name, certificate])) }
+}

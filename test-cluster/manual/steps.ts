@@ -1,0 +1,147 @@
+// Runs the steps of one page in order, as a reader at one terminal would.
+// Owns: the reader's folder and shell variables.  Does not: start servers (page-main.ts).
+
+import assert from 'node:assert/strict'
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from 'node:fs'
+import { symlinkSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { parse } from 'yaml'
+import { parseConfig } from '#engine'
+import { eventually, within } from '../cluster-fixture.ts'
+import { missingLine, root, type Step } from './page.ts'
+
+type Program = Extract<Step, { readonly exitCode: number }>
+
+const stepMsMax = 120_000
+
+/** Examples leave out the client that every one of them would begin with. */
+const typeScriptHost = `import { writeFileSync } from 'node:fs'
+import { SchedulerClient } from '@schedd/client'
+const [file, readyFile] = process.argv.slice(2)
+const apiKey = process.env.SCHEDCTL_API_KEY
+globalThis.endpoints = ['127.0.0.1:7400']
+globalThis.client = new SchedulerClient({ endpoints, ...(apiKey ? { apiKey } : {}) })
+await import(file)
+if (readyFile === undefined) process.exit(0)
+writeFileSync(readyFile, '')
+`
+
+/** The smallest configuration; an example shows only the sections that it adds. */
+const baseConfig: Readonly<Record<string, object>> = {
+  node: { id: 1, dataDirectory: 'data' },
+  cluster: { name: 'prod', nodes: [{ id: 1, client: 'a:1', peer: 'a:2', admin: 'a:3' }] },
+}
+
+export class Reader {
+  private readonly folder: string
+  private readonly env: NodeJS.ProcessEnv
+  private outputFile = ''
+  private isStillPrinting = false
+
+  constructor(folder: string, env: NodeJS.ProcessEnv) {
+    this.folder = folder
+    const path = `${join(folder, 'home/bin')}:${dirname(process.execPath)}:${env['PATH']}`
+    this.env = { ...env, HOME: join(folder, 'home'), PATH: path, PYTHONUNBUFFERED: '1' }
+  }
+
+  /** Installs the commands and the SDK, from the sources. */
+  install(): void {
+    const schedctl = `#!/bin/sh\nexec '${process.execPath}' '${join(root, 'cli/main.ts')}'`
+    this.write('home/bin/schedctl', `${schedctl} "$@"\n`)
+    this.write('home/bin/schedd', `${schedctl} serve "$@"\n`)
+    const sdk = 'home/node_modules/@schedd/client'
+    const exports = { '.': './index.js', './receiver': './receiver.js' }
+    this.write(`${sdk}/package.json`, JSON.stringify({ type: 'module', exports }))
+    this.write(`${sdk}/index.js`, `export * from '${join(root, 'sdk/index.ts')}'`)
+    this.write(`${sdk}/receiver.js`, `export * from '${join(root, 'sdk/receiver/index.ts')}'`)
+    symlinkSync(join(root, 'node_modules'), join(this.folder, 'node_modules'))
+    for (const name of ['sdk', 'examples', 'deploy', 'proto']) {
+      symlinkSync(join(root, name), join(this.folder, 'home', name))
+    }
+    this.write('home/host.mjs', typeScriptHost)
+    this.write('variables', '')
+  }
+
+  async take(step: Step): Promise<void> {
+    if (step.type === 'file') this.write(`home/${step.name}`, `${step.code}\n`)
+    else if ('exitCode' in step) await this.run(step)
+    else if (step.type === 'yaml') await this.checkYaml(step)
+    else await this.expect(step.code)
+  }
+
+  /** What the last program has printed so far. */
+  output(): string {
+    return this.outputFile === '' ? '' : readFileSync(this.outputFile, 'utf8')
+  }
+
+  private async run(step: Program): Promise<void> {
+    const readyFile = join(this.folder, `${step.line}.ready`)
+    const child = this.start(step, this.commandOf(step, readyFile))
+    this.isStillPrinting = step.isBackground
+    if (!step.isBackground) {
+      const [code] = (await within(stepMsMax, 'its end', once(child, 'exit'))) as [number | null]
+      assert.ok(code === step.exitCode, `it exits with ${code}, not ${step.exitCode}`)
+    } else if (step.type === 'ts') {
+      const isSettled = (): boolean => existsSync(readyFile) || child.exitCode !== null
+      const ask = (): Promise<true | string> => Promise.resolve(isSettled() || 'it is starting')
+      await eventually('its last line', ask, { timeoutMs: stepMsMax })
+      assert.ok(existsSync(readyFile), `it exits with ${child.exitCode}`)
+    }
+  }
+
+  private commandOf(step: Program, readyFile: string): string {
+    if (step.type === 'python') return `python3 ${this.write(`home/${step.line}.py`, step.code)}`
+    if (step.type === 'ts') {
+      const file = this.write(`home/${step.line}.mts`, step.code)
+      return `node ~/host.mjs ${file} ${step.isBackground ? readyFile : ''}`
+    }
+    const keep = `trap '(export -p; echo "cd $PWD") > ${join(this.folder, 'variables')}' EXIT`
+    return step.isBackground ? step.code : `${keep}\n${step.code}`
+  }
+
+  private start(step: Program, command: string): ChildProcess {
+    // A file, because a server that the step leaves running would hold a pipe open.
+    this.outputFile = join(this.folder, `${step.line}.out`)
+    const output = openSync(this.outputFile, 'w')
+    const script = `. ${join(this.folder, 'variables')}\nset -ae -o pipefail\n${command}`
+    const cwd = join(this.folder, 'home')
+    const child = spawn('bash', ['-c', script], {
+      cwd,
+      env: this.env,
+      stdio: ['ignore', output, output],
+    })
+    closeSync(output)
+    return child
+  }
+
+  private async expect(expected: string): Promise<void> {
+    const ask = (): Promise<true | string> => {
+      const missing = missingLine(expected, this.output())
+      return Promise.resolve(missing === undefined || `it lacks the line "${missing}"`)
+    }
+    await eventually('the output', ask, { timeoutMs: this.isStillPrinting ? stepMsMax : 0 })
+  }
+
+  private async checkYaml({ line, code }: Step): Promise<void> {
+    const value = parse(code) as Record<string, object>
+    if ('resources' in value) {
+      const apply = `schedctl apply -f ${this.write(`${line}.yaml`, code)}`
+      await this.run({ type: 'sh', line, code: apply, exitCode: 0, isBackground: false })
+      return
+    }
+    const completed = Object.entries(baseConfig).map(([name, base]) => [
+      name,
+      { ...base, ...value[name] },
+    ])
+    parseConfig({ ...value, ...Object.fromEntries(completed) }, 'as a node configuration')
+  }
+
+  private write(name: string, text: string): string {
+    const path = join(this.folder, name)
+    mkdirSync(dirname(path), { recursive: true })
+    writeFileSync(path, text, { mode: 0o700 })
+    return path
+  }
+}
