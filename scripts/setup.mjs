@@ -1,5 +1,6 @@
 // Installs the packages of package-lock.json, brings proto/gen up to date, and finds a Node that
-// can run the sources. `setup.mjs script.ts argument ...` then runs that script on it.
+// can run the sources. `setup.mjs script.ts argument ...` then runs that script on it;
+// with `--omit=dev` before the script, the tools for tests and checks are not installed.
 // Owns: node_modules and its stamp.  Does not: change package.json or the lock file.
 // Plain JavaScript without dependencies: it must run on Node 18 before anything is installed.
 // It is the first word of the npm scripts and not a `pre` script, since npm skips those with
@@ -13,8 +14,9 @@ import { delimiter, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const nodeMajorMin = 24
+const omitDev = '--omit=dev'
 /** While npm works it says nothing. */
-const progressEveryMs = 10_000
+const progressEveryMs = 5_000
 const root = join(dirname(fileURLToPath(import.meta.url)), '..')
 const lockFile = join(root, 'package-lock.json')
 const modules = join(root, 'node_modules')
@@ -68,16 +70,23 @@ const npmFailures = [
 ]
 
 async function main() {
-  const hash = lockHash()
-  if (readStamp() !== hash) {
-    if (!installedMatchesLock()) await install()
-    writeStamp(hash)
+  const omitsDev = process.argv[2] === omitDev
+  const script = process.argv.slice(omitsDev ? 3 : 2)
+  const whole = lockHash()
+  const partial = `${whole} ${omitDev}`
+  const stamp = readStamp()
+  if (stamp !== whole && !(omitsDev && stamp === partial)) {
+    if (installedMatchesLock()) writeStamp(whole)
+    else {
+      await install({ omitsDev, extendsPartial: stamp === partial })
+      writeStamp(omitsDev ? partial : whole)
+    }
   }
   const problem = pinnedNodeProblem()
   if (problem !== undefined) fallBackToOwnNode(problem)
   const node = problem === undefined ? pinnedNode : process.execPath
   generate(node)
-  if (process.argv.length > 2) runScript(node, process.argv.slice(2))
+  if (script.length > 0) runScript(node, script)
 }
 
 /** The generator compares its own stamp, and does nothing if no input has changed. */
@@ -127,18 +136,23 @@ function installedMatchesLock() {
   }
 }
 
-async function install() {
+async function install({ omitsDev, extendsPartial }) {
   const isHere = ({ os, cpu, libc }) =>
     (os?.includes(process.platform) ?? true) &&
     (cpu?.includes(process.arch) ?? true) &&
     (libc?.includes('glibc') ?? true)
   const locked = Object.entries(JSON.parse(readFileSync(lockFile, 'utf8')).packages)
-  const count = locked.filter(([path, entry]) => path !== '' && isHere(entry)).length
-  console.error(
-    `setup: installing the ${count} locked packages into node_modules/ (npm ci): ` +
-      'once, for a minute or so',
-  )
-  const args = ['ci', '--no-audit', '--no-fund', '--loglevel=error', '--prefer-offline']
+  const isWanted = ({ dev = false }) => (omitsDev ? !dev : dev || !extendsPartial)
+  const wanted = locked.filter(([path, entry]) => path !== '' && isHere(entry) && isWanted(entry))
+  const purpose = omitsDev ? 'running schedd' : 'tests and checks'
+  console.error(`setup: installing ${wanted.length} packages for ${purpose} into node_modules/`)
+  console.error('setup: this happens once, and takes up to a minute')
+  const args = [
+    // npm ci would first delete the files of a cluster that `npm start` may be running.
+    ...(extendsPartial ? ['install', '--no-save'] : ['ci']),
+    omitsDev ? omitDev : '--include=dev',
+    ...['--include=optional', '--no-audit', '--no-fund', '--loglevel=error', '--prefer-offline'],
+  ]
   // Elsewhere npm refuses the pinned Node (EBADPLATFORM); its Linux binary is then taken out again
   // below.
   if (!hasPinnedNode) args.push('--force')

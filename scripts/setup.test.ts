@@ -76,12 +76,21 @@ describe('setup', () => {
     const project = createProject(installWell)
     const first = project.run()
     assert.equal(first.code, 0)
-    assert.match(first.said, /installing the 1 locked packages into node_modules.*a minute or so/)
+    assert.match(first.said, /installing 1 packages for tests and checks into node_modules/)
     assert.deepEqual(project.run(), { code: 0, said: '' })
     assert.equal(project.installs(), 1)
     writeFileSync(join(project.root, 'package-lock.json'), lockText('2'))
     assert.equal(project.run().code, 0)
     assert.equal(project.installs(), 2)
+  })
+
+  test('leaves the tools out for a run, and adds them for tests without deleting the rest', () => {
+    const project = createProject(installWell)
+    for (const args of [['--omit=dev'], ['--omit=dev'], [], ['--omit=dev'], []]) {
+      assert.equal(project.run({}, ...args).code, 0)
+    }
+    const calls = readFileSync(join(project.root, 'installs'), 'utf8')
+    assert.match(calls, /^ci --omit=dev .*\ninstall --no-save --include=dev .*\n$/)
   })
 
   test('accepts what npm has installed by hand, if it is exactly what is locked', () => {
