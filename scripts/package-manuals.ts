@@ -2,11 +2,13 @@
 // Owns: their places below `share/`, and the form of a manual page.  Does not: write any text: the
 // commands describe themselves, and the documents are those of the repository.
 
-import { cpSync, globSync, mkdirSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import type { Command, Option } from 'commander'
-import { root, runCommand, type StepResult } from './steps.ts'
+import { nameOf, nodePath, readLock, shipped } from './package-dependencies.ts'
+import { type Architecture, copy, dist, runTool, type Target, write } from './package-files.ts'
+import { root } from './steps.ts'
 
 const completions = {
   bash: 'bash-completion/completions/schedctl',
@@ -14,13 +16,11 @@ const completions = {
   fish: 'fish/vendor_completions.d/schedctl.fish',
 } as const
 
-/** `dist`: the built program, which is asked. */
-export async function writeManuals(dist: string, share: string): Promise<StepResult> {
+export async function writeManuals({ home, architecture }: Target): Promise<string> {
+  const share = join(home, 'share')
   for (const [shell, place] of Object.entries(completions)) {
     const tool = join(dist, 'bin', 'schedctl.js')
-    const { code, output } = await runCommand(process.execPath, [tool, 'completion', shell])
-    if (code !== 0) return { ok: false, output }
-    write(join(share, place), output)
+    write(join(share, place), await runTool(process.execPath, [tool, 'completion', shell]))
   }
   const { createProgram } = (await import(join(dist, 'cli', 'commands', 'program.js'))) as {
     readonly createProgram: () => Command
@@ -31,22 +31,31 @@ export async function writeManuals(dist: string, share: string): Promise<StepRes
     'man/man1/schedctl.1.gz': manualPage(program, { name: 'schedctl', section: 1 }),
     'man/man8/schedd.8.gz': manualPage(serve ?? program, { name: 'schedd', section: 8 }),
   }
-  for (const [place, page] of Object.entries(pages)) write(join(share, place), gzipSync(page))
-  const documents = join(share, 'doc', 'schedd')
-  for (const file of [
-    'README.md',
-    ...globSync('docs/{,guides/,operate/,reference/}*.{md,svg}', { cwd: root }),
-  ]) {
-    cpSync(join(root, file), join(documents, file))
+  for (const [place, page] of Object.entries(pages)) {
+    write(join(share, place), gzipSync(page, { level: 9 }))
   }
+  const documents = join(share, 'doc', 'schedd')
+  const manual = globSync(['*.md', 'docs/**/*.{md,svg,png,json}'], { cwd: root })
+  for (const file of manual) copy(join(root, file), join(documents, file))
   // Under the name by which Debian looks for it.
-  cpSync(join(root, 'LICENSE'), join(documents, 'copyright'))
-  return { ok: true }
+  write(join(documents, 'copyright'), copyright(architecture))
+  return `${manual.length} documents`
 }
 
-function write(file: string, content: string | Uint8Array): void {
-  mkdirSync(dirname(file), { recursive: true })
-  writeFileSync(file, content)
+function copyright(architecture: Architecture): string {
+  const bundled = Object.entries(shipped(readLock(), architecture)).map(
+    ([path, { version, license }]) =>
+      `  ${nameOf(path)} ${version}: ${license ?? 'see its folder'}`,
+  )
+  return [
+    readFileSync(join(root, 'LICENSE'), 'utf8'),
+    `schedd comes with Node.js (see ${nodePath(architecture)}/LICENSE) and the`,
+    'packages below. Their notices are in their folders in /usr/lib/schedd/node_modules.',
+    'Debian has the Apache License 2.0 in /usr/share/common-licenses/Apache-2.0.',
+    '',
+    ...new Set(bundled),
+    '',
+  ].join('\n')
 }
 
 export function manualPage(

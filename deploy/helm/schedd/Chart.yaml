@@ -1,0 +1,8 @@
+apiVersion: v2
+name: schedd
+description: A clustered task scheduler
+type: application
+version: 0.2.0
+appVersion: "0.2.0"
+# For pods numbered from 1, as nodes are, and for minDomains.
+kubeVersion: ">=1.30.0-0"

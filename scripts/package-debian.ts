@@ -1,0 +1,80 @@
+// The Debian package.
+// Owns: the place of each file on a machine, and the control files.  Does not: gather the files.
+
+import { createHash } from 'node:crypto'
+import { chmodSync, mkdirSync, readFileSync, statSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
+import {
+  architectures,
+  copy,
+  dateSeconds,
+  filesIn,
+  nameAndSize,
+  packages,
+  runTool,
+  type Target,
+  version,
+  write,
+} from './package-files.ts'
+import { root } from './steps.ts'
+
+const sources = join(root, 'deploy/debian')
+/** Debian sorts a prerelease before its release if it is written with a tilde. */
+const debianVersion = version.replace('-', '~')
+
+export async function makeDebianPackage(target: Target): Promise<string> {
+  const machine = join(target.scratch, 'debian')
+  const architecture = architectures[target.architecture].debian
+  const control = readFileSync(join(sources, 'control'), 'utf8')
+  installProgram(target, machine)
+  copy(join(target.home, 'share'), join(machine, 'usr/share'))
+  copy(join(root, 'deploy/schedd.service'), join(machine, 'usr/lib/systemd/system/schedd.service'))
+  copy(join(sources, 'lintian-overrides'), join(machine, 'usr/share/lintian/overrides/schedd'))
+  write(join(machine, 'usr/share/doc/schedd/changelog.gz'), changelog(control))
+  const files = filesIn(machine)
+  const sums = files.map((file) => `${md5(join(machine, file))}  ${file}\n`)
+  const sizes = files.map((file) => Math.ceil(statSync(join(machine, file)).size / 1024))
+  write(join(machine, 'DEBIAN/md5sums'), sums.join(''))
+  write(
+    join(machine, 'DEBIAN/control'),
+    control
+      .replace('@VERSION@', debianVersion)
+      .replace('@ARCHITECTURE@', architecture)
+      .replace('@KIBIBYTES@', String(sizes.reduce((sum, size) => sum + size))),
+  )
+  for (const script of ['postinst', 'prerm', 'postrm']) {
+    copy(join(sources, script), join(machine, 'DEBIAN', script))
+    chmodSync(join(machine, 'DEBIAN', script), 0o755)
+  }
+  await runTool('chmod', ['-R', 'u=rwX,go=rX', machine])
+  const file = join(packages, `schedd_${debianVersion}_${architecture}.deb`)
+  const compression = target.isQuick ? ['-Zgzip', '-z1'] : ['-Zxz']
+  const args = ['--root-owner-group', ...compression, '--build', machine, file]
+  await runTool('dpkg-deb', args, 'dpkg')
+  return nameAndSize(file)
+}
+
+/** `/usr/lib/schedd` and the two commands, without the manuals. */
+export function installProgram({ home }: Target, machine: string): void {
+  copy(home, join(machine, 'usr/lib/schedd'), (file) => file !== join(home, 'share'))
+  mkdirSync(join(machine, 'usr/bin'), { recursive: true })
+  for (const name of ['schedctl', 'schedd']) {
+    symlinkSync(`../lib/schedd/bin/${name}`, join(machine, 'usr/bin', name))
+  }
+}
+
+function changelog(control: string): Uint8Array {
+  const maintainer = /^Maintainer: (.*)$/m.exec(control)?.[1]
+  const date = new Date(dateSeconds * 1_000).toUTCString().replace('GMT', '+0000')
+  const lines = [
+    `schedd (${debianVersion}) stable; urgency=medium`,
+    '  * Read /usr/share/doc/schedd/docs/operate/upgrade.md before you upgrade.',
+    ` -- ${maintainer}  ${date}\n`,
+  ]
+  return gzipSync(lines.join('\n\n'), { level: 9 })
+}
+
+function md5(file: string): string {
+  return createHash('md5').update(readFileSync(file)).digest('hex')
+}

@@ -1,0 +1,89 @@
+// Copying, writing and archiving for the packages, such that the same sources give the same bytes.
+
+import { cpSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { basename, dirname, join, relative } from 'node:path'
+import { root, runCommand } from './steps.ts'
+
+/** By Node's names. */
+export const architectures = {
+  x64: { debian: 'amd64', triplet: 'x86_64-linux-gnu' },
+  arm64: { debian: 'arm64', triplet: 'aarch64-linux-gnu' },
+} as const
+
+export type Architecture = keyof typeof architectures
+
+/** One architecture's files on their way into its packages. */
+export interface Target {
+  readonly architecture: Architecture
+  /** What the tarball holds, and `/usr/lib/schedd` on a machine. */
+  readonly home: string
+  /** For what a step needs in between; deleted at the end. */
+  readonly scratch: string
+  /** Compress little, for tests. */
+  readonly isQuick: boolean
+}
+
+export const dist: string = join(root, 'dist')
+export const packages: string = join(dist, 'packages')
+export const { version } = readJson(join(root, 'package.json')) as { readonly version: string }
+
+/** Everything in the packages has this date. */
+export const dateSeconds: number = Number(process.env['SOURCE_DATE_EPOCH'] ?? 1_767_225_600)
+
+/** Ends a step; the message says what to do. */
+export class PackageFailure extends Error {}
+
+/** Returns what the tool printed. `from` is the Debian package that has the tool. */
+export async function runTool(
+  tool: string,
+  args: readonly string[],
+  from: string = tool,
+): Promise<string> {
+  const { code, output } = await runCommand('env', [
+    `SOURCE_DATE_EPOCH=${dateSeconds}`,
+    'LC_ALL=C',
+    tool,
+    ...args,
+  ])
+  if (code === 127) throw new PackageFailure(`${tool} is missing: install the package "${from}"`)
+  if (code !== 0) throw new PackageFailure(`${tool} failed:\n${output}`)
+  return output
+}
+
+/** Without the umask, the user and the time of whoever packages. */
+export async function tar(args: readonly string[], owner = 0): Promise<void> {
+  const owners = [`--owner=${owner}`, `--group=${owner}`, '--numeric-owner']
+  await runTool('tar', [
+    '--sort=name',
+    `--mtime=@${dateSeconds}`,
+    '--mode=u=rwX,go=rX',
+    ...owners,
+    ...args,
+  ])
+}
+
+export function copy(from: string, to: string, filter = (_file: string): boolean => true): void {
+  mkdirSync(dirname(to), { recursive: true })
+  cpSync(from, to, { recursive: true, verbatimSymlinks: true, filter })
+}
+
+export function write(file: string, content: string | Uint8Array, mode = 0o644): void {
+  mkdirSync(dirname(file), { recursive: true })
+  writeFileSync(file, content, { mode })
+}
+
+/** Regular files, relative to the folder and sorted. */
+export function filesIn(folder: string): string[] {
+  return globSync(['**/*', '**/.*'], { cwd: folder, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map((entry) => relative(folder, join(entry.parentPath, entry.name)))
+    .sort()
+}
+
+export function nameAndSize(file: string): string {
+  return `${basename(file)}, ${Math.ceil(statSync(file).size / (1 << 20))} MiB`
+}
+
+export function readJson(file: string): unknown {
+  return JSON.parse(readFileSync(file, 'utf8'))
+}

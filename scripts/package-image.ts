@@ -1,0 +1,134 @@
+// The OCI image: the files of the Debian package on the few system files that they need. Made with
+// umoci, without a container engine, a base image or root, for either architecture on any Debian.
+// Owns: the system files, the user, the image's configuration.  Does not: push the image.
+
+import { existsSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { installProgram } from './package-debian.ts'
+import {
+  architectures,
+  copy,
+  dateSeconds,
+  nameAndSize,
+  packages,
+  runTool,
+  tar,
+  type Target,
+  version,
+  write,
+} from './package-files.ts'
+
+/** The id of the user and the group `schedd`; the Helm chart names it too. */
+const userId = 65_532
+
+/** What Node links to, a shell for start scripts, and OpenSSL for `schedctl certificate`. */
+const systemPackages = ['libc6', 'libgcc-s1', 'libstdc++6', 'busybox', 'openssl']
+const shellTools = 'sh cat cp df dirname du env grep kill ls mkdir mv ps readlink rm sleep timeout'
+const notNeeded = /\/(gconv|usr\/share\/(man|gcc|gdb|lintian)|doc\/[^/]+\/(?!copyright$).*)$/
+
+export async function makeImage(target: Target): Promise<string> {
+  const { scratch } = target
+  const architecture = architectures[target.architecture].debian
+  const layout = join(scratch, 'oci')
+  const image = ['--image', `${layout}:${version}`]
+  const created = new Date(dateSeconds * 1_000).toISOString()
+  await runTool('umoci', ['init', '--layout', layout])
+  await runTool('umoci', ['new', ...image])
+  for (const layer of [await systemLayer(target), await programLayer(target)]) {
+    await runTool('umoci', ['raw', 'add-layer', ...image, `--history.created=${created}`, layer])
+  }
+  await runTool('umoci', [
+    'config',
+    ...image,
+    '--no-history',
+    `--created=${created}`,
+    '--os=linux',
+    `--architecture=${architecture}`,
+    ...settings.map((setting) => `--config.${setting}`),
+  ])
+  await runTool('umoci', ['gc', '--layout', layout])
+  const file = join(packages, `schedd-${version}-linux-${target.architecture}.oci.tar`)
+  await tar(['-cf', file, '-C', layout, ...readdirSync(layout).sort()])
+  return nameAndSize(file)
+}
+
+const settings = [
+  `user=${userId}:${userId}`,
+  // No entry point, so that `schedctl …` can take the place of the command.
+  ...['schedd', '--config', '/etc/schedd/schedd.yaml'].map((word) => `cmd=${word}`),
+  'env=PATH=/usr/bin:/bin',
+  // The user's home is the data directory, which holds data and nothing else.
+  'env=NODE_DISABLE_COMPILE_CACHE=1',
+  'volume=/var/lib/schedd',
+  ...[7400, 7401, 7402].map((port) => `exposedports=${port}/tcp`),
+  'label=org.opencontainers.image.title=schedd',
+  `label=org.opencontainers.image.version=${version}`,
+  'label=org.opencontainers.image.licenses=MIT',
+]
+
+async function programLayer(target: Target): Promise<string> {
+  const folder = join(target.scratch, 'program')
+  const licence = 'share/doc/schedd/copyright'
+  installProgram(target, folder)
+  copy(join(target.home, licence), join(folder, 'usr', licence))
+  await tar(['-cf', `${folder}.tar`, '-C', folder, 'usr'])
+  return `${folder}.tar`
+}
+
+async function systemLayer(target: Target): Promise<string> {
+  const unpacked = join(target.scratch, 'unpacked')
+  const folder = join(target.scratch, 'system')
+  for (const file of await downloadSystem(target)) {
+    await runTool('dpkg-deb', ['-x', file, unpacked], 'dpkg')
+    const control = await runTool('dpkg-deb', ['-f', file], 'dpkg')
+    // Where vulnerability scanners look in an image that has no package manager.
+    const name = /^Package: (.*)$/m.exec(control)?.[1] ?? ''
+    write(join(unpacked, 'var/lib/dpkg/status.d', name), control)
+  }
+  copy(unpacked, folder, (file) => !notNeeded.test(file))
+  // Debian 13 moved /bin and /lib into /usr; its packages expect links in their place.
+  for (const name of ['bin', 'lib', 'lib64']) {
+    const hasMoved = !existsSync(join(folder, name)) && existsSync(join(folder, 'usr', name))
+    if (hasMoved) symlinkSync(`usr/${name}`, join(folder, name))
+  }
+  for (const tool of shellTools.split(' ')) symlinkSync('busybox', join(folder, 'bin', tool))
+  const user = `schedd:x:${userId}:${userId}::/var/lib/schedd:/bin/sh`
+  write(join(folder, 'etc/passwd'), `root:x:0:0::/:/bin/sh\n${user}\n`)
+  write(join(folder, 'etc/group'), `root:x:0:\nschedd:x:${userId}:\n`)
+  write(join(folder, 'etc/nsswitch.conf'), 'hosts: files dns\n')
+  copy('/usr/lib/os-release', join(folder, 'etc/os-release'))
+  for (const empty of ['dev', 'etc/schedd', 'proc']) mkdirSync(join(folder, empty))
+  const layer = `${folder}.tar`
+  await tar(['-cf', layer, '-C', folder, ...readdirSync(folder).sort()])
+  for (const writable of ['tmp', 'var/lib/schedd']) mkdirSync(join(folder, writable))
+  await tar(['-rf', layer, '-C', folder, '--mode=1777', 'tmp'])
+  await tar(['-rf', layer, '-C', folder, '--mode=700', 'var/lib/schedd'], userId)
+  rmSync(unpacked, { recursive: true })
+  return layer
+}
+
+/** From this machine's apt sources, with separate lists for the target's architecture. */
+async function downloadSystem({ scratch, architecture }: Target): Promise<string[]> {
+  const apt = join(scratch, 'apt')
+  const archives = join(apt, 'archives')
+  for (const folder of ['lists', 'archives']) {
+    mkdirSync(join(apt, folder, 'partial'), { recursive: true })
+  }
+  write(join(apt, 'status'), '')
+  const { debian } = architectures[architecture]
+  const options = [
+    `APT::Architecture=${debian}`,
+    `APT::Architectures=${debian}`,
+    `Dir::State::lists=${join(apt, 'lists')}`,
+    `Dir::State::status=${join(apt, 'status')}`,
+    `Dir::Cache=${apt}`,
+    'Debug::NoLocking=1',
+    'Acquire::Retries=3',
+    ...(process.getuid?.() === 0 ? ['APT::Sandbox::User=root'] : []),
+  ].flatMap((option) => ['-o', option])
+  await runTool('apt-get', [...options, 'update'], 'apt')
+  const install = ['install', '--download-only', '--no-install-recommends', '--yes']
+  await runTool('apt-get', [...options, ...install, ...systemPackages], 'apt')
+  const files = readdirSync(archives).filter((name) => name.endsWith('.deb'))
+  return files.sort().map((name) => join(archives, name))
+}
