@@ -1,6 +1,7 @@
 // SchedulerClient, the entry point of the SDK: task methods, and a sub-client per other resource.
 
 import type { ListTasksRequest } from '../proto/index.ts'
+import type { TraceContext } from './base/tracing.ts'
 import { Batcher } from './batcher.ts'
 import { CalendarClient } from './calendar-client.ts'
 import { Calls, longPoll, pages } from './calls.ts'
@@ -62,6 +63,7 @@ import {
   resultOf,
   taskOf,
 } from './task-responses.ts'
+import { tracedBatch, tracedCreate, withTrace } from './task-tracing.ts'
 import type {
   Attempt,
   DeadLetter,
@@ -140,20 +142,30 @@ export class SchedulerClient {
    * event-loop turn share a batch, unless `autoBatch` is off or the call has a `requestId`.
    */
   async createTask(input: TaskInput, options?: CallOptions): Promise<Task> {
-    const { task } = await this.create(input, true, options)
+    const { task } = await tracedCreate(input, (trace) => this.create(input, true, options, trace))
     return taskOf(answered(task, 'CreateTask'))
   }
 
   /** Like `createTask`, but does not return the task: the cheapest way to create one. */
   async submitTask(input: TaskInput, options?: CallOptions): Promise<SubmittedTask> {
-    const { taskId, existing } = await this.create(input, false, options)
+    const { taskId, existing } = await tracedCreate(input, (trace) =>
+      this.create(input, false, options, trace),
+    )
     return { taskId, existing }
   }
 
   /** Creates any number of tasks, with one result each, in order. Only invalid options reject. */
-  async batchCreateTasks(
+  batchCreateTasks(
     inputs: readonly TaskInput[],
     options: BatchCreateOptions = {},
+  ): Promise<BatchResult[]> {
+    return tracedBatch(inputs, (trace) => this.createAll(inputs, options, trace))
+  }
+
+  private async createAll(
+    inputs: readonly TaskInput[],
+    options: BatchCreateOptions,
+    trace: TraceContext | undefined,
   ): Promise<BatchResult[]> {
     const budget = this.calls.budget(options)
     const returnTasks = options.returnTasks === true
@@ -164,7 +176,8 @@ export class SchedulerClient {
       try {
         const requestId = this.stickyShard.requestIdOf(input, position, options.requestId)
         const of = { namespace: this.namespace, requestId }
-        entries.push(new BatchEntry(wireTaskOf(input, requestId), of, results, position))
+        const wire = withTrace(wireTaskOf(input, requestId), trace)
+        entries.push(new BatchEntry(wire, of, results, position))
       } catch (error) {
         if (!(error instanceof SchedulerError)) throw error
         results[position] = failedResult(input.taskId ?? '', error)
@@ -375,9 +388,10 @@ export class SchedulerClient {
     input: TaskInput,
     returnTask: boolean,
     options: CallOptions | undefined,
+    trace: TraceContext | undefined,
   ): Promise<Created> {
     const requestId = options?.requestId ?? this.stickyShard.newRequestId(input)
-    const wire = wireTaskOf(input, requestId)
+    const wire = withTrace(wireTaskOf(input, requestId), trace)
     if (this.autoBatch && options?.requestId === undefined) {
       return this.batcher.add(wire, { requestId, returnTask }, options)
     }

@@ -1,5 +1,6 @@
 // The transactional outbox: creates tasks atomically with other writes to PostgreSQL.
 
+import { activeTraceContext } from './base/tracing.ts'
 import { checkedTable, migrationLock, type PostgresClient } from './receiver/postgres-client.ts'
 import { wireTaskOf } from './task-codec.ts'
 import type { TaskInput } from './task-types.ts'
@@ -34,7 +35,10 @@ export async function enqueueTasks(
   options: { readonly table?: string } = {},
 ): Promise<string[]> {
   const table = checkedTable(options.table ?? outboxTableDefault)
-  const named = tasks.map((task) => ({ ...task, taskId: wireTaskOf(task).taskId }))
+  // The relay runs outside the caller's trace, so the context is stored with the task.
+  const traceContext = activeTraceContext()
+  const traced = traceContext === undefined ? {} : { traceContext }
+  const named = tasks.map((task) => ({ ...traced, ...task, taskId: wireTaskOf(task).taskId }))
   const texts = named.map(storedTask)
   const insert = `insert into ${table} (task) select text::json from unnest($1::text[]) as text`
   await transaction.query(insert, [texts])

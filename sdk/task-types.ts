@@ -191,7 +191,7 @@ export interface TaskInput extends TaskChanges {
    * retrying task blocks the rest. If set, the server chooses `taskId`.
    */
   readonly orderingKey?: string
-  /** W3C trace context, sent with every attempt. */
+  /** The W3C trace context that its attempts continue. Default: OpenTelemetry's active span. */
   readonly traceContext?: { readonly traceparent: string; readonly tracestate?: string }
 }
 

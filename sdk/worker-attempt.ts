@@ -2,6 +2,7 @@
 
 import type { MessageOutputs } from '../proto/index.ts'
 import { cutText, encodeResult } from './base/handler-result.ts'
+import { inProcessSpan, type Processing } from './base/tracing.ts'
 import { taskOf } from './task-responses.ts'
 import {
   type AbortCause,
@@ -10,6 +11,7 @@ import {
   NonRetryableError,
   outcomeOfError,
   type ReportedOutcome,
+  Snooze,
 } from './worker-outcomes.ts'
 import type { WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
 
@@ -57,7 +59,11 @@ export class WorkerAttempt {
     try {
       const task = workerTaskOf(this.assignment)
       const handler = handlerOf(handlers, task.worker?.handler ?? '')
-      const result = await handler(task, this.context(report.progress))
+      const context = this.context(report.progress)
+      const result = await inProcessSpan(
+        () => processingOf(task, context),
+        () => handler(task, context),
+      )
       return { completed: await encodeResult(result) }
     } catch (error) {
       return outcomeOfError(error)
@@ -67,13 +73,14 @@ export class WorkerAttempt {
   }
 
   private context(reportProgress: () => void): WorkerContext {
-    const { attempt, lastAttempt, idempotencyKey } = this.assignment
+    const { task, attempt, lastAttempt, idempotencyKey } = this.assignment
     return {
       signal: this.controller.signal,
       attemptNumber: attempt?.attemptNumber ?? 1,
       lastAttempt,
       idempotencyKey,
       fencingToken: Number(this.leaseToken),
+      traceContext: task?.traceContext ?? undefined,
       heartbeat: (progress) => {
         this.progress = cutText(progress, progressBytesMax)
         reportProgress()
@@ -87,6 +94,20 @@ function workerTaskOf(assignment: MessageOutputs['WorkerAssignment']): WorkerTas
   const task = taskOf(assignment.task)
   const payload = decodedPayload(task.payload, task.contentType)
   return { ...task, payload: payload as never, payloadBytes: task.payload }
+}
+
+function processingOf(task: WorkerTask<never>, context: WorkerContext): Processing {
+  return {
+    queue: task.queue,
+    attributes: {
+      'schedd.task.id': task.taskId,
+      'schedd.handler': task.worker?.handler,
+      'schedd.attempt.number': context.attemptNumber,
+    },
+    traceContext: context.traceContext,
+    isInRequest: false,
+    isFailure: (thrown) => !(thrown instanceof Snooze),
+  }
 }
 
 function handlerOf(handlers: Handlers, name: string): WorkerHandler<never> {

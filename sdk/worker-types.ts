@@ -31,6 +31,8 @@ export interface WorkerContext {
    * writes from an attempt that was presumed dead.
    */
   readonly fencingToken: number
+  /** The attempt's W3C trace context, if any. With OpenTelemetry set up it is active already. */
+  readonly traceContext?: { readonly traceparent: string; readonly tracestate: string } | undefined
   /** Reports progress, up to 1 KiB of text. Leases are renewed without it. */
   readonly heartbeat: (progress: string) => void
 }

@@ -2,6 +2,7 @@
 //   RECEIVER-5. A handler sees nothing of a request before its signature has been verified.
 //   RECEIVER-6. If the sender disconnects, the work continues; the next attempt gets its result.
 
+import { inProcessSpan, type Processing } from '../base/tracing.ts'
 import {
   type Answer,
   answerOfStored,
@@ -105,7 +106,10 @@ async function handleOnce<Context>(
   }
   const work = async (context: Context, signal: AbortSignal): Promise<Done> => {
     const delivery = deliveryOf(received, signal)
-    const returned: unknown = await settings.handle(delivery, context)
+    const returned: unknown = await inProcessSpan(
+      () => processingOf(delivery),
+      () => settings.handle(delivery, context),
+    )
     const answer = await wireAnswerOf(returned, (why) => report(new TypeError(why), delivery.id))
     return { answer: storedOf(answer), final: isFinal(answer) }
   }
@@ -115,6 +119,16 @@ async function handleOnce<Context>(
   } catch (error) {
     report(error, received.id)
     return textResponse(500, 'the work failed; it can be tried again')
+  }
+}
+
+function processingOf({ id, attempt, headers }: Delivery): Processing {
+  const traceparent = headerOf(headers, 'traceparent') ?? ''
+  return {
+    queue: undefined,
+    attributes: { 'schedd.task.id': id, 'schedd.attempt.number': attempt },
+    traceContext: { traceparent, tracestate: headerOf(headers, 'tracestate') ?? '' },
+    isInRequest: true,
   }
 }
 

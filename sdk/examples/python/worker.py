@@ -12,11 +12,17 @@ import threading
 import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import nullcontext
 
 import grpc
 from google.protobuf.duration_pb2 import Duration
 from sched.v1 import worker_service_pb2 as api
 from sched.v1.worker_service_pb2_grpc import WorkerServiceStub
+
+try:
+    from opentelemetry import propagate, trace
+except ImportError:  # tracing is optional
+    trace = None
 
 CAPACITY = 4
 LEASE_SECONDS = 15
@@ -30,6 +36,21 @@ def greet(payload, stop):
 
 
 HANDLERS = {"greet": greet}
+
+
+def span_of(task):
+    """A span below the attempt's, in which the handler runs."""
+    if trace is None:
+        return nullcontext()
+    given = task.trace_context
+    return trace.get_tracer(__name__).start_as_current_span(
+        f"process {task.queue}",
+        context=propagate.extract({"traceparent": given.traceparent, "tracestate": given.tracestate}),
+        kind=trace.SpanKind.CONSUMER,
+        attributes={"schedd.task.id": task.task_id},
+        record_exception=False,  # a message may quote the payload
+        set_status_on_exception=False,
+    )
 
 
 class Worker:
@@ -107,7 +128,8 @@ class Worker:
         report.report.task_id, report.report.lease_token = key
         try:
             handler = HANDLERS[task.target.worker.handler]
-            result = handler(json.loads(task.payload), self.running[key])
+            with span_of(task):
+                result = handler(json.loads(task.payload), self.running[key])
             report.completed.data = json.dumps(result).encode()
         except Exception as error:  # whatever it is, the retry policy of the task decides
             report.failed.message = str(error)

@@ -1,0 +1,57 @@
+// Gives new tasks the caller's trace context, inside a span that covers the call and its retries.
+
+import type { Task as WireTask } from '../proto/index.ts'
+import { type SendSpan, startSend, type TraceContext } from './base/tracing.ts'
+import type { BatchResult } from './client-types.ts'
+import { SchedulerError } from './errors.ts'
+import type { TaskInput } from './task-types.ts'
+
+type Send<Result> = (traceContext?: TraceContext) => Promise<Result>
+
+/** A task that names its own context gets no span here. */
+export function tracedCreate<Created extends { readonly taskId: string }>(
+  input: TaskInput,
+  send: Send<Created>,
+): Promise<Created> {
+  if (!lacksContext(input)) return send()
+  const span = startSend(() => ({ queue: input.queue || 'default', attributes: {} }))
+  return span === undefined ? send() : within(span, send, ({ taskId }) => ({ taskId }))
+}
+
+/** One span for the whole batch. It fails if any task does. */
+export async function tracedBatch(
+  inputs: readonly TaskInput[],
+  send: Send<BatchResult[]>,
+): Promise<BatchResult[]> {
+  const attributes = { 'messaging.batch.message_count': inputs.length }
+  const describe = () => ({ queue: undefined, attributes })
+  const span = inputs.some(lacksContext) ? startSend(describe) : undefined
+  if (span === undefined) return await send()
+  return await within(span, send, (results) => ({
+    errorType: results.find(({ error }) => error !== undefined)?.error?.code,
+  }))
+}
+
+export function withTrace<Wire extends WireTask>(wire: Wire, traceContext?: TraceContext): Wire {
+  return traceContext === undefined || wire.traceContext ? wire : { ...wire, traceContext }
+}
+
+async function within<Result>(
+  span: SendSpan,
+  send: Send<Result>,
+  outcomeOf: (result: Result) => Parameters<SendSpan['end']>[0],
+): Promise<Result> {
+  try {
+    const result = await send(span.traceContext)
+    span.end(outcomeOf(result))
+    return result
+  } catch (error) {
+    span.end({ errorType: error instanceof SchedulerError ? error.code : 'Error' })
+    throw error
+  }
+}
+
+/** What is no object is left for the input checks to refuse. */
+function lacksContext(input: TaskInput): boolean {
+  return typeof input === 'object' && input !== null && input.traceContext === undefined
+}
