@@ -43,6 +43,7 @@ import { ShardMaps } from './cluster/shard-maps.ts'
 import { upgradeMethods, versionsOf } from './cluster/upgrade-service.ts'
 import { EventService } from './events/event-service.ts'
 import { operationMethods } from './operations/operation-service.ts'
+import { tracedMethod, withCallerTrace } from './request/caller-trace.ts'
 import type { CallContext, Proof } from './request/context.ts'
 import { withKnownNamespaces } from './request/known-namespace.ts'
 import { type Handler, type Handlers, serve } from './request/methods.ts'
@@ -112,14 +113,14 @@ interface Api {
 /** The gRPC server and simulated clients call the same handlers. */
 export function handlersOf(node: ApiNode): Api {
   const { resources: store, router, keyring, quorumBoundedClock: clock } = node
-  const { random } = node.environment
+  const { random, tracer } = node.environment
   const { payloadBytesMax } = node.config.tasks
   const view = new ResourceView(store)
   const shardCount = (): number => shardCountOf(node)
   const context = { node, store, view, clock, random, payloadBytesMax, router, shardCount, keyring }
   const warn: Warn = (message, fields) => node.warn(message, fields)
   const guard = guardOf(node, warn)
-  const gateway = new WorkerGateway({ ...context, nodeId: node.self })
+  const gateway = new WorkerGateway({ ...context, nodeId: node.self, tracer })
   node.cluster.workersHere = () => workersHere(gateway)
   node.cluster.rootKeyId = guard?.callers.rootKeyId ?? ''
   const metadata = new MetadataReader(() => node.metadata, clock)
@@ -154,7 +155,7 @@ export function handlersOf(node: ApiNode): Api {
       new PollStream(gateway, call as unknown as PollCall, demand).run(),
   }
   const write = (record: AuditRecord): void => node.metadata.journal.audit(record)
-  const checked = withKnownNamespaces(methods, context)
+  const checked = withKnownNamespaces(withCallerTrace(methods, tracer), context)
   const authorized = guard?.withRoles(checked) ?? checked
   const audited = withAudit(authorized, { clock, random, write, warn, table: () => store.table })
   return { unary: guard?.withCallers(audited) ?? audited, streams, gateway, maps, guard }
@@ -188,7 +189,11 @@ export interface PublicServer {
   /** Health of the whole server: SERVING or NOT_SERVING. */
   setServing(serving: boolean): void
   /** Answers a call of `Service/Method` that came through the REST gateway. */
-  answer(path: string, request: object, call: Pick<CallContext, 'peer' | 'proof'>): Promise<object>
+  answer(
+    path: string,
+    request: object,
+    call: Pick<CallContext, 'peer' | 'proof' | 'trace'>,
+  ): Promise<object>
   /** Undefined if access control is off. */
   readonly refusals: Refusals | undefined
   close(): Promise<void>
@@ -217,7 +222,8 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
   })
   const unaryOf = (path: string) => {
     const maxMs = longPolls.has(path) ? waitMaxMs : deadlineMaxMs
-    const limits = { clock: node.clock, maxMs, proofOf: guard && proofOf }
+    const readsTrace = path === tracedMethod && node.environment.tracer !== undefined
+    const limits = { clock: node.clock, maxMs, readsTrace, proofOf: guard && proofOf }
     return unary(limits, answerOf(api, path), onError)
   }
   const streamOf = (path: string) => {

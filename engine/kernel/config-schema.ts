@@ -4,6 +4,7 @@
 import { z } from 'zod'
 import { apiLimits } from '#proto'
 import { addressAdvice, isAddress, isNetwork, networkAdvice } from './addresses.ts'
+import { tracingSchema } from './tracing-config.ts'
 import { metricsConfig } from './metrics-config.ts'
 
 /** How long audit records are kept unless the configuration says otherwise. */
@@ -224,5 +225,6 @@ export const configSchema = z.strictObject({
     .describe('Without it anyone who can reach the client or admin port has full access.'),
   secrets: secrets.prefault({}).describe('Encryption of stored secrets.'),
   metrics: metricsConfig.prefault({}).describe('What `/metrics` reports.'),
+  tracing: tracingSchema,
   log: log.prefault({}).describe('The log on standard output, one JSON object a line.'),
 })

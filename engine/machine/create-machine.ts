@@ -48,7 +48,6 @@ export function createMachine(options: MachineOptions): Machine {
       return state.tasks.dirtyBytes + state.schedules.dirtyBytes + state.reservations.dirtyBytes
     },
     loadNeeded: (batch) => loadNeeded(state, batch),
-    apply: (entry, batch) => applyEntry(state, entry, batch),
     ...entryEffectMembers(state),
     readTask: (key) => state.tasks.read(key),
     readSchedule: (key) => state.schedules.read(key),
@@ -91,6 +90,10 @@ export function createMachine(options: MachineOptions): Machine {
 
 function entryEffectMembers(state: State) {
   return {
+    apply: (entry, batch, transitions) => {
+      state.transitions = transitions
+      return applyEntry(state, entry, batch)
+    },
     takeEvents: () => takeEvents(state),
     measurements: () => state.measurements,
     revoked: () => state.revoked,

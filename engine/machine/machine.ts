@@ -18,6 +18,7 @@ import type {
 } from './records.ts'
 import type { ScheduleRecord } from './schedule-records.ts'
 import type { VisibleTaskState } from './states.ts'
+import type { TaskTransition } from './transitions.ts'
 
 /** Reads stored records, without the overlay. Undefined: never existed or was removed. */
 export interface RecordReader {
@@ -139,8 +140,11 @@ export interface Machine {
 
   /** The time up to which the due index must be loaded before `batch` is applied, if any. */
   loadNeeded(batch: CommandBatch): number | undefined
-  /** Applies one entry (APPLY-1). Raft's empty entries come with no commands. */
-  apply(entry: EntryPosition, batch: CommandBatch): Outcome[]
+  /**
+   * Applies one entry (APPLY-1). Raft's empty entries come with no commands. Each change of a task
+   * is appended to `transitions`.
+   */
+  apply(entry: EntryPosition, batch: CommandBatch, transitions?: TaskTransition[]): Outcome[]
 
   /** The events of the last entry, in order. Applying the next entry discards them. */
   takeEvents(): readonly MachineEvent[]

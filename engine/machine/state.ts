@@ -36,6 +36,7 @@ import { SessionTable } from './session-table.ts'
 import { type TaskState, taskStates } from './states.ts'
 import * as tasks from './tasks.ts'
 import { Timers } from './timers.ts'
+import type { TaskTransition } from './transitions.ts'
 
 const recordBytes = 200
 const reservationBytes = 100
@@ -68,6 +69,8 @@ export interface State extends QueueState {
   events: MachineEvent[]
   /** Measurements of the last entry. Not stored. */
   measurements: Measurement[]
+  /** Where the entry being applied leaves its transitions, if the shell asks for them. */
+  transitions: TaskTransition[] | undefined
   /** The entry being applied: the proposer's wall clock, and the work it may still do. */
   atMs: number
   expiriesLeft: number
@@ -138,6 +141,7 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
     bounds,
     events: [],
     measurements: [],
+    transitions: undefined,
     atMs: 0,
     expiriesLeft: 0,
     leasesLostLeft: 0,
@@ -183,6 +187,7 @@ export function changeTask(
   const { lease: wasLease, state: wasState, attempts, nextAttemptAtMs, extra } = task
   const wasQueue = task.definition.queue
   const wasOrder = tasks.orderOf(task)
+  const copy = state.transitions && { ...task }
   change(task)
   task.state = to
   task.version += 1
@@ -204,6 +209,7 @@ export function changeTask(
   const before = { state: wasState, lease: wasLease, attempts, nextAttemptAtMs, extra }
   emitChanged(state, task, before)
   measureChanged(state, task, before)
+  state.transitions?.push({ was: copy, task: { ...task } })
   if (tasks.hasEnded(task)) state.ended.push(task)
   if (timer.kind !== 'FIRE') state.ready.forget(task.key)
   // The reason to hold it back may be gone: requeue it, so that the leader decides again.
@@ -257,6 +263,7 @@ function addTask(state: State, task: TaskRecord): void {
   touch(state, task.key)
   emitCreated(state, task)
   measureCreated(state, task)
+  state.transitions?.push({ was: undefined, task: { ...task } })
   setTimer(state, timer)
 }
 

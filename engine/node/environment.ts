@@ -19,6 +19,7 @@ import type { ConnectionRegistry } from '#engine/delivery/brokers/connection-reg
 import { MessageExecutor } from '#engine/delivery/brokers/message-executor'
 import { WebhookThread } from '#engine/delivery/webhook/webhook-thread'
 import type { NodeConfig } from '#engine/kernel/config'
+import type { TaskTracer } from '#engine/shard/task-tracer'
 import type { LogStore } from '#raft/host/ports'
 import {
   type DataDirectory,
@@ -37,6 +38,8 @@ export interface NodeEnvironment {
   readonly clock: Clock
   /** Cryptographically strong: unguessable ids are made from it. */
   readonly random: RandomInt
+  /** Absent: no spans are recorded. */
+  readonly tracer?: TaskTracer | undefined
   openDirectory(request: DataDirectoryRequest): DataDirectory
   openState(directory: DataDirectory): Promise<StateStore>
   openLog(directory: DataDirectory): Promise<LogStore>

@@ -9,6 +9,7 @@ import type { Router } from '#engine/cluster/router'
 import type { Executor } from '#engine/delivery/attempt'
 import { ExecutorSession, type TargetGuard } from '#engine/scheduler/executor-session'
 import type { Slots } from '#engine/scheduler/leader-options'
+import type { TaskTracer } from '#engine/shard/task-tracer'
 import type { RevokedLease } from '#machine'
 import type { AdaptiveRate } from './adaptive-rate.ts'
 
@@ -26,6 +27,7 @@ export interface NodeExecutorOptions {
   readonly executor: Executor
   readonly rate: AdaptiveRate
   readonly targets?: TargetGuard
+  readonly tracer?: TaskTracer | undefined
   readonly router: () => Router
   /** Uniform in [0, 65536): the jitter of retries. */
   readonly random: () => number

@@ -118,6 +118,7 @@ export class ShardSet {
       ...session,
       executor: options.executor,
       rate: this.rate,
+      tracer: options.environment.tracer,
       targets: new DisabledTargets({ store: () => options.resources, clock, warn: options.warn }),
       random: this.jitter,
       isLedHere: (group) => this.shards.get(group)?.scheduler.active === true,
@@ -158,7 +159,7 @@ export class ShardSet {
     const { o, flushScheduler } = this
     const { clock, store, onFatal } = o
     const options = { group, store, clock, bootstrap, onFatal, flushScheduler }
-    const replica = await ShardReplica.open(options)
+    const replica = await ShardReplica.open({ ...options, tracer: o.environment.tracer })
     const restored = await this.restore(replica, bootstrap)
     // Followers may learn of commits a heartbeat late: leaders answer calls and send revocations.
     const seed = o.environment.random(0, 2 ** 31)
@@ -175,6 +176,7 @@ export class ShardSet {
         const leading = role === 'leader'
         this.locals.get(group)?.leadershipChanged()
         if (leading) countTerm(term)
+        if (leading) replica.ledTerm = term
         if (leading) parts.scheduler?.lead(term)
         else parts.scheduler?.follow()
         o.tell({ type: 'leader', group, leading, term })
@@ -190,11 +192,7 @@ export class ShardSet {
     const sources = this.workSourcesOf(handle, replica, { pump, limits: grants, keys })
     const scheduler = new LeaderScheduler({
       ...sources,
-      handle,
-      replica,
-      proposer,
-      session,
-      clock,
+      ...{ handle, replica, proposer, session, clock },
       clocks: o.clocks,
       slots: this.executing.slots,
       currentSession: (node) => o.peers.sessionOf(node),

@@ -9,11 +9,17 @@ import {
   type SpecWebhook,
 } from '#engine/shard/codec/task-spec'
 import { payloadOf } from '#engine/shard/task-output'
+import type { TraceHeaders } from '#engine/shard/task-tracer'
 import { idOf, namespaceOf, type TaskRecord } from '#machine'
 import { apiLimits } from '#proto'
 
 /** The attempt that the task's lease allows, or why it can never be made. */
-export function attemptOf(task: TaskRecord, spec: Spec, shard: number): Attempt | string {
+export function attemptOf(
+  task: TaskRecord,
+  spec: Spec,
+  shard: number,
+  trace: TraceHeaders | undefined = spec.traceContext ?? undefined,
+): Attempt | string {
   const { lease, definition, origin } = task
   if (lease === undefined) return 'the task has no lease'
   const { webhook, queue } = spec.target ?? {}
@@ -36,7 +42,7 @@ export function attemptOf(task: TaskRecord, spec: Spec, shard: number): Attempt 
   const content: Omit<Content, 'headers'> = {
     body,
     contentType: spec.contentType,
-    ...(spec.traceContext ? { trace: spec.traceContext } : {}),
+    ...(trace === undefined || namesTrace((webhook ?? queue)?.headers) ? {} : { trace }),
   }
   if (webhook) return { ...common, webhook: { ...content, ...requestOf(webhook) } }
   const orderingKey = definition.extra?.orderingKey ?? ''
@@ -44,6 +50,11 @@ export function attemptOf(task: TaskRecord, spec: Spec, shard: number): Attempt 
   if (!queue || destination === undefined) return 'the task has no target that a node delivers to'
   const { connection, headers } = queue
   return { ...common, message: { ...content, connection, headers, destination } }
+}
+
+/** The target's own `traceparent` wins: receivers discard both if a request has two. */
+function namesTrace(headers: Readonly<Record<string, string>> = {}): boolean {
+  return Object.keys(headers).some((name) => name.toLowerCase() === 'traceparent')
 }
 
 function requestOf(webhook: SpecWebhook): Omit<WebhookRequest, keyof Omit<Content, 'headers'>> {

@@ -12,6 +12,7 @@ import { SessionDeadline } from '#engine/delivery/lease-deadline'
 import { type AttemptRules, judge } from '#engine/delivery/retry-rules'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
+import type { TaskTracer } from '#engine/shard/task-tracer'
 import type { AttemptResult, FailureKind, Machine, Outcome, TaskRecord } from '#machine'
 import { attemptOf } from './attempt-of.ts'
 import { rulesOf, snoozeIfUnsent } from './retry-policy.ts'
@@ -56,6 +57,7 @@ interface ExecutorSessionOptions {
   readonly onResult: () => void
   /** Absent: every target is enabled. */
   readonly targets?: TargetGuard
+  readonly tracer?: TaskTracer | undefined
 }
 
 export class ExecutorSession {
@@ -143,7 +145,7 @@ export class ExecutorSession {
     if (!this.trust.isHeld(this.o.clock.monotonicMs())) {
       return notStarted(nowMs, 'its session was not renewed in time')
     }
-    const prepared = tryAttemptOf(task, this.group)
+    const prepared = tryAttemptOf(task, this.group, this.o.tracer)
     if (typeof prepared === 'string') {
       return { ...notStarted(nowMs, prepared), ...failedAs('FAILED_PERMANENT', 'CONFIGURATION') }
     }
@@ -245,10 +247,14 @@ export class ExecutorSession {
 }
 
 /** An unreadable definition must fail only its own task, not the node. */
-function tryAttemptOf(task: TaskRecord, shard: number): PreparedAttempt | string {
+function tryAttemptOf(
+  task: TaskRecord,
+  shard: number,
+  tracer?: TaskTracer,
+): PreparedAttempt | string {
   try {
     const spec = decodeSpec(task.definition.spec)
-    const attempt = attemptOf(task, spec, shard)
+    const attempt = attemptOf(task, spec, shard, tracer?.headersOf(task))
     return typeof attempt === 'string' ? attempt : { attempt, rules: rulesOf(spec) }
   } catch (error) {
     return `its definition can not be read: ${String(error)}`

@@ -16,6 +16,7 @@ import {
   type RecordChange,
   type RevokedLease,
   type TaskRecord,
+  type TaskTransition,
 } from '#machine'
 import type { Entry, Membership, SnapshotMeta } from '#raft/core'
 import type { GroupHandle } from '#raft/host'
@@ -32,6 +33,7 @@ import { type NamespaceBytes, payloadBytesAfter } from './payload-bytes.ts'
 import { QueueRateTracker } from './queue-rates.ts'
 import { installStream, snapshotOf, stageStream } from './shard-snapshot.ts'
 import { encodeChanges, recordReader } from './state-rows.ts'
+import type { TaskTracer } from './task-tracer.ts'
 
 /** Changed records that trigger a flush. */
 export const flushRecordsMax = 1_000
@@ -53,6 +55,7 @@ export interface ReplicaOptions {
   readonly onFatal: (error: unknown) => void
   /** Shared by all shards of the node. Absent: this is the only shard. */
   readonly flushScheduler?: FlushScheduler
+  readonly tracer?: TaskTracer | undefined
 }
 
 export interface ApplyListener {
@@ -76,6 +79,9 @@ export class ShardReplica implements StateMachine {
   private readonly clock: Clock
   private readonly onFatal: (error: unknown) => void
   private readonly flushScheduler: FlushScheduler
+  private readonly tracer: TaskTracer | undefined
+  /** The last term that this process led: it alone traces the entries of that term. */
+  ledTerm: Term | undefined
   private current!: Machine
   private window!: DueIndexLoader
   private stored!: StoredMeta
@@ -102,6 +108,7 @@ export class ShardReplica implements StateMachine {
     this.clock = options.clock
     this.rates = new QueueRateTracker(options.clock.wallMs())
     this.onFatal = options.onFatal
+    this.tracer = options.tracer
     this.flushScheduler = options.flushScheduler ?? new FlushScheduler()
   }
 
@@ -199,7 +206,11 @@ export class ShardReplica implements StateMachine {
         break
       }
       this.decoded = undefined
-      results.push(this.current.apply({ index: entry.index, term: entry.term }, batch))
+      const { index, term } = entry
+      const transitions: TaskTransition[] | undefined =
+        this.tracer && term === this.ledTerm ? [] : undefined
+      results.push(this.current.apply({ index, term }, batch, transitions))
+      if (transitions !== undefined) this.tracer?.record(transitions, this.clock.wallMs())
       this.digests.note(entry.index, this.current.digest)
       const revoked = this.current.revoked()
       if (revoked.length > 0) this.listener.revoked?.(revoked)

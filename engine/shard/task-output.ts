@@ -218,7 +218,10 @@ export function isUndelivered(kind: FailureKind = 'NONE'): boolean {
   return ['CONNECT', 'DNS', 'TLS', 'BLOCKED', 'CONFIGURATION'].includes(kind)
 }
 
-function outcomeToWire({ outcome, details }: AttemptRecord): MessageOutputs['Attempt']['outcome'] {
+export function outcomeToWire({
+  outcome,
+  details,
+}: AttemptRecord): MessageOutputs['Attempt']['outcome'] {
   const failed = outcome === 'FAILED_RETRYABLE' || outcome === 'FAILED_PERMANENT'
   if (failed && isUndelivered(details?.kind)) return 'ATTEMPT_OUTCOME_UNDELIVERABLE'
   if (outcome === 'NOT_SENT') return 'ATTEMPT_OUTCOME_RELEASED'

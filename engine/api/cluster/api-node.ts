@@ -18,6 +18,7 @@ import type { NodeConfig } from '#engine/kernel/config'
 import { SchedulerError } from '#engine/kernel/errors'
 import { ClockQuorum } from '#engine/scheduler/clock-quorum'
 import { LocalShard } from '#engine/scheduler/local-shard'
+import type { TaskTracer } from '#engine/shard/task-tracer'
 import type { CallContext, ResourceContext } from '../request/context.ts'
 import { notFound } from '../request/resource-calls.ts'
 import type { Warn } from '../service/leader-job.ts'
@@ -28,7 +29,11 @@ export interface ApiNode {
   readonly clock: Clock
   readonly quorumBoundedClock: Clock
   readonly clocks: ClockQuorum
-  readonly environment: { readonly random: RandomInt; readKeyFile(path: string): string }
+  readonly environment: {
+    readonly random: RandomInt
+    readonly tracer?: TaskTracer | undefined
+    readKeyFile(path: string): string
+  }
   readonly router: Router
   readonly cluster: NodeCalls
   readonly peers: PeerRegistry

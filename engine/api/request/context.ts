@@ -5,6 +5,7 @@ import type { RandomInt } from '#base/prng'
 import type { ResourceStore } from '#engine/catalog/resource-store'
 import type { ResourceView } from '#engine/catalog/resource-view'
 import type { Router } from '#engine/cluster/router'
+import type { TraceHeaders } from '#engine/shard/task-tracer'
 import type { MessageOutputs } from '#proto'
 
 /** Access to the resources of the metadata group: namespaces, queues, calendars and so on. */
@@ -36,6 +37,8 @@ export interface CallContext {
   readonly untilMs?: number
   /** The client's address. Absent: an internal call. */
   readonly peer?: string
+  /** The request's trace headers, unchecked. */
+  readonly trace?: TraceHeaders | undefined
   /** The caller's name in the audit log. Absent, like the next three, without access control. */
   readonly actor?: string
   readonly proof?: Proof

@@ -19,6 +19,7 @@ import {
   type StatusDetail,
   statusDetailsKey,
 } from '#proto'
+import { traceOf } from './caller-trace.ts'
 import type { CallContext, Demand, Proof } from './context.ts'
 
 export type { Handler } from './methods.ts'
@@ -86,6 +87,7 @@ export function callWithin(
 interface CallLimits {
   readonly clock: Clock
   readonly maxMs: number
+  readonly readsTrace?: boolean
   /** Absent without access control. */
   readonly proofOf?: ((call: ServerUnaryCall<unknown, unknown>) => Proof) | undefined
 }
@@ -101,6 +103,7 @@ export function unary<Q, A>(
     const context = callWithin(limits.clock, timeLeftMs(call, limits), {
       ...from,
       peer: call.getPeer(),
+      ...(limits.readsTrace === true && { trace: traceOf((name) => call.metadata.get(name)) }),
     })
     handle(call.request, context).then(
       (answer) => done(null, answer),

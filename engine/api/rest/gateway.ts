@@ -19,6 +19,7 @@ import {
   toJson,
   valueAt,
 } from '#proto'
+import { traceOf } from '../request/caller-trace.ts'
 import type { CallContext } from '../request/context.ts'
 import { richStatusOf } from '../request/status.ts'
 import { refuseEmptyFilter } from './empty-filter.ts'
@@ -31,7 +32,7 @@ export interface GatewayOptions {
   readonly answer: (
     method: string,
     request: object,
-    call: Pick<CallContext, 'peer' | 'proof'>,
+    call: Pick<CallContext, 'peer' | 'proof' | 'trace'>,
   ) => Promise<object>
   /** Called for unexpected errors, which have no error code. */
   readonly onError: (path: string, error: unknown) => void
@@ -61,7 +62,12 @@ export class RestGateway {
       const peer = `${request.socket.remoteAddress ?? ''}:${request.socket.remotePort ?? 0}`
       const authorization = request.headers.authorization ?? ''
       const proof = { authorization, certificate: clientCertificateName(request.socket) }
-      const response = await answer(found.route.method, message, { peer, proof })
+      const trace = traceOf((name) => request.headers[name])
+      const response = await answer(found.route.method, message, {
+        peer,
+        proof,
+        ...(trace && { trace }),
+      })
       const answerJson = toJson(found.route.response, response as never, { emptyLists: true })
       const body = JSON.stringify(answerJson)
       return { status: 200, headers: {}, body }

@@ -18,6 +18,7 @@ import type {
   WorkOrder,
 } from '#engine/scheduler/work-calls'
 import { leaseToWire, taskToWire } from '#engine/shard/task-output'
+import type { TaskTracer } from '#engine/shard/task-tracer'
 import { countedAttempts, idOf, splitKey, type TaskRecord } from '#machine'
 import { shardOf } from '#proto'
 import { ConnectedWorker, type WorkerLease } from './connected-worker.ts'
@@ -39,6 +40,7 @@ export interface GatewayOptions {
   readonly clock: Clock
   readonly random: RandomInt
   readonly shardCount: () => number
+  readonly tracer?: TaskTracer | undefined
 }
 
 type Order = { worker: ConnectedWorker; order: WorkOrder; names: string[] }
@@ -217,7 +219,7 @@ export class WorkerGateway {
     worker.credits -= 1
     const timeoutAtMs = this.o.clock.monotonicMs() + task.definition.attemptTimeoutMs
     worker.hold({ key, token, shard: link.group, timeoutAtMs })
-    worker.stream.send({ assignment: assignmentOf(task, link.group, clockMs) })
+    worker.stream.send({ assignment: assignmentOf(task, link.group, clockMs, this.o.tracer) })
   }
 
   // ---- results and renewals
@@ -376,11 +378,18 @@ function nameOf({ namespace, queue, handlers }: Interest): string {
   return `${namespace}/${queue}/${[...handlers].sort().join(',')}`
 }
 
-export function assignmentOf(task: TaskRecord, shard: number, clockMs: number): object {
+export function assignmentOf(
+  task: TaskRecord,
+  shard: number,
+  clockMs: number,
+  tracer?: TaskTracer,
+): object {
   const { lease, definition, key } = task
   const { maxAttempts } = definition.retry
+  const wire = taskToWire(task, { shard, clockMs, full: true, isForReceiver: true })
+  const traceContext = tracer?.headersOf(task)
   return {
-    task: taskToWire(task, { shard, clockMs, full: true, isForReceiver: true }),
+    task: traceContext === undefined ? wire : { ...wire, traceContext },
     attempt: lease === undefined ? null : leaseToWire(lease),
     // An occurrence's task id is the schedule's and its nominal time.
     idempotencyKey: idOf(key),

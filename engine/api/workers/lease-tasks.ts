@@ -117,7 +117,7 @@ async function leaseNow(gateway: WorkerGateway, wanted: Wanted): Promise<object[
       for (const task of tasks) {
         const at = left.indexOf(task.lease?.sessionId ?? 0)
         if (at >= 0) left.splice(at, 1)
-        assignments.push(assignmentOf(task, group, clockMs))
+        assignments.push(assignmentOf(task, group, clockMs, gateway.o.tracer))
         bytesMax -= task.definition.spec.length + itemBytes
       }
     } catch (error) {
@@ -148,7 +148,9 @@ async function leasedBefore(gateway: WorkerGateway, wanted: Wanted): Promise<obj
       const isOwn = ({ key }: TaskRecord): boolean =>
         wanted.interests.some(({ namespace }) => namespace === namespaceOf(key))
       return records.flatMap((task) =>
-        task?.lease !== undefined && isOwn(task) ? [assignmentOf(task, group, clockMs)] : [],
+        task?.lease !== undefined && isOwn(task)
+          ? [assignmentOf(task, group, clockMs, gateway.o.tracer)]
+          : [],
       )
     }),
   )

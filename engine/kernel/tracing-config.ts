@@ -1,0 +1,100 @@
+// The `tracing` section of a node's configuration, and OpenTelemetry's variables that override it.
+
+import { z } from 'zod'
+
+const endpointAdvice =
+  'must be an http or https URL without user, password or query, such as http://localhost:4318'
+
+export const tracingSchema = z
+  .strictObject({
+    endpoint: z
+      .string()
+      .refine(isEndpoint, `${endpointAdvice}; credentials go in OTEL_EXPORTER_OTLP_HEADERS`)
+      .optional()
+      .describe('Base URL of an OTLP/HTTP collector; without one the node records no spans.'),
+    sampleRatio: z
+      .number()
+      .min(0)
+      .max(1)
+      .default(1)
+      .describe('Share of the tasks without a trace context of their own that are traced.'),
+    serviceName: z
+      .string()
+      .min(1)
+      .max(255)
+      .default('schedd')
+      .describe('The service.name of all spans of this node.'),
+  })
+  .prefault({})
+  .describe('OpenTelemetry traces of tasks.')
+
+export type TracingConfig = z.infer<typeof tracingSchema>
+
+export interface TracingSettings {
+  /** Where spans are posted. */
+  readonly url: string
+  readonly serviceName: string
+  readonly sampleRatio: number
+  /** A task with a trace context follows its caller's decision instead of `sampleRatio`. */
+  readonly followsParent: boolean
+}
+
+type Environment = Readonly<Record<string, string | undefined>>
+type Variables = (name: string) => string | undefined
+
+/**
+ * Undefined: tracing is off. A string: it is off because of this fault in a variable. That must not
+ * keep a node from starting, since platforms set these variables for every process.
+ */
+export function tracingSettings(
+  config: TracingConfig,
+  env: Environment,
+): TracingSettings | string | undefined {
+  // OpenTelemetry treats an empty variable as unset.
+  const read: Variables = (name) => env[`OTEL_${name}`]?.trim() || undefined
+  const exporters = (read('TRACES_EXPORTER') ?? 'otlp').toLowerCase().split(/\s*,\s*/)
+  if (read('SDK_DISABLED')?.toLowerCase() === 'true' || exporters.includes('none')) return undefined
+  const exact = read('EXPORTER_OTLP_TRACES_ENDPOINT')
+  const endpoint = exact ?? read('EXPORTER_OTLP_ENDPOINT') ?? config.endpoint
+  if (endpoint === undefined) return undefined
+  if (!exporters.includes('otlp')) return 'OTEL_TRACES_EXPORTER must be otlp or none'
+  if (!isEndpoint(endpoint)) {
+    return `OTEL_EXPORTER_OTLP_${exact === undefined ? '' : 'TRACES_'}ENDPOINT ${endpointAdvice}`
+  }
+  const protocol = read('EXPORTER_OTLP_TRACES_PROTOCOL') ?? read('EXPORTER_OTLP_PROTOCOL')
+  // A collector takes JSON on the same port and path as protobuf.
+  if (protocol?.startsWith('http/') === false) {
+    return "OTEL_EXPORTER_OTLP_PROTOCOL must be http/json: use the collector's HTTP port, 4318"
+  }
+  const sampling = samplingOf(config, read)
+  if (typeof sampling === 'string') return sampling
+  return {
+    url: exact ?? `${endpoint.replace(/\/(v1\/traces\/?)?$/, '')}/v1/traces`,
+    serviceName: config.serviceName,
+    ...sampling,
+  }
+}
+
+function samplingOf(
+  config: TracingConfig,
+  read: Variables,
+): Pick<TracingSettings, 'sampleRatio' | 'followsParent'> | string {
+  const name = read('TRACES_SAMPLER')?.toLowerCase() ?? 'parentbased_traceidratio'
+  const followsParent = name.startsWith('parentbased_')
+  const root = name.replace(/^parentbased_/, '')
+  if (root === 'always_on') return { followsParent, sampleRatio: 1 }
+  if (root === 'always_off') return { followsParent, sampleRatio: 0 }
+  if (root !== 'traceidratio') {
+    return 'OTEL_TRACES_SAMPLER must be always_on, always_off or traceidratio, or parentbased_ one'
+  }
+  const sampleRatio = Number(read('TRACES_SAMPLER_ARG') ?? config.sampleRatio)
+  if (sampleRatio >= 0 && sampleRatio <= 1) return { followsParent, sampleRatio }
+  return 'OTEL_TRACES_SAMPLER_ARG must be a number from 0 to 1'
+}
+
+/** The endpoint is logged, so it must not hold a secret. */
+function isEndpoint(text: string): boolean {
+  const url = URL.parse(text)
+  if (url === null || !['http:', 'https:'].includes(url.protocol)) return false
+  return url.username === '' && url.password === '' && !/[?#\s]/.test(text)
+}
