@@ -1,4 +1,4 @@
-// Exit codes of schedctl: part of its contract, documented in docs/schedctl.md.
+// Exit codes of schedctl: part of its contract, documented in docs/reference/schedctl.md.
 
 export const exitCodes = {
   ok: 0,

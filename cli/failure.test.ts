@@ -9,7 +9,7 @@ import { failureOf, UsageError } from './failure.ts'
 
 const endpoints = ['h1:7400', 'h2:7400']
 
-// Every code of the engine's table and of the client, as docs/schedctl.md lists them.
+// Every code of the engine's table and of the client (docs/reference/errors.md).
 const table: readonly [string, number][] = [
   ['INVALID_ARGUMENT', exitCodes.usage],
   ['TASK_NOT_FOUND', exitCodes.notFound],

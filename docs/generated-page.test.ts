@@ -4,9 +4,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { errorTable } from '#engine/kernel/errors'
 import { committedTextOf, textOf } from './generated-page.ts'
+import { commandsPage } from './list-commands.ts'
 import { errorMeanings, errorsPage } from './list-errors.ts'
+import { limitsPage } from './list-limits.ts'
+import { methodsPage } from './list-methods.ts'
 
-for (const page of [errorsPage]) {
+for (const page of [errorsPage, limitsPage, commandsPage, methodsPage]) {
   test(`${page.path} is up to date`, () => {
     assert.equal(committedTextOf(page), textOf(page), `run: node docs/${page.generator}`)
   })

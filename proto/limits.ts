@@ -1,4 +1,4 @@
-// The limits of the public API. The server enforces them; docs/limits.md is generated from them.
+// The limits of the public API. The server enforces them; docs/reference/limits.md shows them.
 // A limit may be raised by a release; lowering one is a breaking change.
 
 const secondMs = 1_000

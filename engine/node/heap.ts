@@ -1,4 +1,4 @@
-// V8 garbage collector settings for a node. They do not bound memory; limits do (docs/limits.md).
+// V8 garbage collector settings for a node. They do not bound memory; named limits do.
 
 import { setFlagsFromString } from 'node:v8'
 

@@ -115,6 +115,7 @@ function schedctl(mixed: MixedCluster, id: number, line: string, at = id) {
     SCHEDCTL_API_KEY: rootKey,
     SCHEDCTL_CONFIG: join(cluster.directory, 'schedctl.yaml'),
     SCHEDCTL_TIMEOUT: '30s',
+    NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'],
   }
   const main = join(folders[versionOf(id)], 'cli/main.ts')
   return new Promise<{ code: unknown; output: string }>((resolve) => {

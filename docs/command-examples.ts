@@ -1,0 +1,82 @@
+// An example for each schedctl command: the first one of its --help, or one that is made here.
+
+import type { Command } from 'commander'
+
+/** The id that examples use for each noun. */
+const ids: Readonly<Record<string, string>> = {
+  task: 'order-1',
+  schedule: 'report',
+  queue: 'mail',
+  calendar: 'holidays',
+  connection: 'orders',
+  target: 'https://example.com/hook',
+  ns: 'shop',
+  key: 'KEY_ID',
+  secret: 'default',
+  credential: 'api',
+  op: 'op-jxiv32pvhg',
+  node: '2',
+  shard: '7',
+  context: 'prod',
+  backup: '20261127T132600Z-1a2b3c4d',
+}
+
+/** What follows the command, where its id alone is not enough. */
+const endings: Readonly<Record<string, string>> = {
+  'task create': '--id order-1 --url https://example.com/hook --in 10s',
+  'task update': 'order-1 --priority 9',
+  'task report': 'TOKEN --result done',
+  'schedule list': '--filter failures=3',
+  'queue update': 'mail --rate 100',
+  'queue purge': 'mail --dry-run',
+  'queue key pause': 'mail customer-7 --for 1h',
+  'queue key resume': 'mail customer-7',
+  'queue key limit': 'mail customer-7 --concurrency 2',
+  'calendar update': 'holidays --ics holidays.ics',
+  'certificate authority': '--cluster prod',
+  'certificate node': '2 --cluster prod --host node2.example.com',
+  'certificate client': 'alice',
+  'connection update': 'orders --tls',
+  'ns update': 'shop --max-tasks 100000',
+  'key create': '--grant shop=editor --expires-in 90d',
+  'key update': 'KEY_ID --grant shop=viewer',
+  'subject set': 'alice --grant shop=editor',
+  'secret rotate': 'default --overlap 2d',
+  'credential update': 'api --bearer --secret-file token.txt',
+  'node update': '2 --zone b',
+  'backup list': '-d /mnt/backups/schedd',
+  'backup verify': '20261127T132600Z-1a2b3c4d -d /mnt/backups/schedd --wait',
+  'context set': 'prod -e node1.example.com:7400,node2.example.com:7400 -n shop',
+  'config view': '--show-origin',
+  diff: '-f cluster.yaml',
+  events: '--task order-1',
+  audit: '--resource queues/mail',
+  serve: '-c schedd.yaml',
+}
+
+/** Without the leading `schedctl`. */
+export function exampleOf(command: Command): string {
+  const path = pathOf(command)
+  const own = helpOf(command).match(/(?<=^ {2}schedctl ).*[^\\\n]$/m)?.[0]
+  if (own !== undefined) {
+    return own.replace(/ +# .*/, '').replace('https://…', 'https://example.com/hook')
+  }
+  const id = ids[path.split(' ')[0] ?? ''] ?? 'ID'
+  const values = command.registeredArguments.filter(({ required }) => required).map(() => id)
+  return [path, ...(endings[path] === undefined ? values : [endings[path]])].join(' ')
+}
+
+export function pathOf(command: Command): string {
+  const { parent } = command
+  return parent === null ? '' : `${pathOf(parent)} ${command.name()}`.trim()
+}
+
+/** Commander gives the text that follows the options only to its output. */
+function helpOf(command: Command): string {
+  let text = ''
+  const writeOut = (part: string): void => {
+    text += part
+  }
+  command.configureOutput({ writeOut }).outputHelp()
+  return text
+}

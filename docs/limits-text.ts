@@ -1,0 +1,168 @@
+// The text of docs/reference/limits.md. list-limits.ts replaces the names in braces by values.
+
+export const limitsText: string = `
+# Limits
+
+A request that exceeds a limit is refused, unless the value is marked as truncated.
+Lengths without a unit are in characters. A release may raise a limit, but does not lower one.
+Limits that an operator sets are in the [configuration](configuration.md).
+
+## Names
+
+| name | length | characters |
+|---|---|---|
+| namespace | {namespaceCharsMax} | \`a-z 0-9 -\` |
+| task id | {taskIdCharsMax} | \`A-Z a-z 0-9 _ . : ~ -\` |
+| schedule id | {scheduleIdCharsMax} | as a task id |
+| worker id, handler | {workerIdCharsMax}, {handlerCharsMax} | as a task id |
+| queue id | {queueIdCharsMax} | \`A-Z a-z 0-9 _ . -\` |
+| calendar, secret, credential or connection id | {resourceIdCharsMax} | as a queue id |
+| request id | {requestIdCharsMax} | visible ASCII |
+| ordering, concurrency or fairness key | {keyBytesMax} | |
+| dedupe key | {dedupeKeyBytesMax} | |
+| description, reason | {descriptionCharsMax}, {reasonCharsMax} | |
+
+## Tasks
+
+| what | limit | default |
+|---|---|---|
+| payload | {payloadBytesDefaultMax}; \`tasks.payloadBytesMax\` allows up to {payloadBytesMax} | |
+| due time | {horizonMs} ahead | now |
+| priority | 0 to {priorityMax} | |
+| labels | {labelCountMax}; key {labelKeyCharsMax}, value {labelValueCharsMax} | |
+| metadata | {metadataCountMax} entries, {metadataBytesMax} in all | |
+| metadata entry | key {metadataKeyCharsMax}, value {metadataValueCharsMax} | |
+| callbacks | {callbackCountMax} | |
+| jitter | {jitterMsMax} | |
+| start deadline | {startDeadlineMsMin} to {startDeadlineMsMax} | |
+| dedupe window | {dedupeWindowMsMin} to {dedupeWindowMsMax} | until the task ends |
+| fairness weight | 1 to {fairnessWeightMax} | 1 |
+| retention after its end | {retentionMsMin} to {retentionMsMax} | {retentionMsDefault} |
+| attempts on record | the last {machine/limits#attemptsKeptMax} | |
+
+## Retries
+
+| what | limit | default |
+|---|---|---|
+| attempts | {attemptsMax}, or unlimited | until the maximum age |
+| maximum age | {retryAgeMsMin} to {retryAgeMsMax} | {retryAgeMsDefault} |
+| first backoff | {minBackoffMsMin} to {minBackoffMsMax} | {minBackoffMsDefault} |
+| longest backoff | {maxBackoffMsMax} | {maxBackoffMsDefault} |
+| longest backoff, if attempts are counted | {maxBackoffMsMax} | {maxBackoffCountedMsDefault} |
+| multiplier | {backoffMultiplierMin} to {backoffMultiplierMax} | {backoffMultiplierDefault} |
+| longest \`Retry-After\` obeyed | {maxRetryAfterMsMax} | {maxRetryAfterMsDefault} |
+| retry rules | {retryRuleCountMax}, with {retryRuleErrorTypeCountMax} error types each | |
+
+## Webhooks and brokers
+
+| what | limit | default |
+|---|---|---|
+| attempt timeout | {attemptTimeoutMsMin} to {attemptTimeoutPushMsMax} | {attemptTimeoutMsDefault} |
+| connecting a webhook | {delivery/webhook/connector#connectTimeoutMs} | |
+| URL | {urlCharsMax} | |
+| headers | {headerCountMax}; name {headerNameCharsMax}, value {headerValueCharsMax} | |
+| headers of an SQS message | {api/tasks/message-input#sqsHeadersMax} | |
+| stored response (truncated) | {responseBytesMax} | {responseBytesDefault} |
+| time to report after a 202 | {delivery/webhook/response-rules#reportMsMax} | |
+
+## Workers
+
+| what | limit | default |
+|---|---|---|
+| timeout | {attemptTimeoutMsMin} to {attemptTimeoutWorkerMsMax} | {attemptTimeoutMsDefault} |
+| queues of a worker | {workerQueueCountMax} | |
+| capacity | {workerCapacityMax} | |
+| lease on a stream | {workerLeaseMsMin} to {workerLeaseMsMax} | {workerLeaseMsDefault} |
+| lease of a poll | {leaseTasksTtlMsMin} to {leaseTasksTtlMsMax} | {leaseTasksTtlMsDefault} |
+| one poll (\`LeaseTasks\`) | {leaseTasksMax} tasks, {leaseTasksWaitMsMax} of waiting | |
+| snooze | {api/workers/worker-reports#snoozeMsMin} to {api/workers/worker-reports#snoozeMsMax} | |
+| result (truncated) | {responseBytesMax} | |
+| error message (truncated) | {machine/limits#errorCharsMax} | |
+| stack trace (truncated) | {api/workers/worker-reports#stackBytesMax} | |
+| progress (truncated) | {api/workers/worker-reports#progressBytesMax} | |
+
+## Schedules and calendars
+
+| what | limit | default |
+|---|---|---|
+| cron expressions | {schedule/spec#cronMax}, of length {schedule/cron-syntax#cronTextMax} | |
+| recurrence rules | {schedule/spec#rrulesMax}, of length {schedule/rrule-syntax#rruleTextMax} | |
+| intervals | {schedule/spec#intervalsMax} | |
+| length of an interval | {schedule/spec#everyMinMs} to {schedule/spec#everyMaxMs} | |
+| single times | {schedule/spec#timesMax} | |
+| calendars of a schedule | {calendarUseCountMax} | |
+| concurrent runs | {concurrentRunsMax} | |
+| buffered runs | {bufferLimitMax} | {bufferLimitDefault} |
+| catch-up window | {catchupWindowMsMin} to {catchupWindowMsMax} | {catchupWindowMsDefault} |
+| catch-up runs | {catchupRunsMax} | {catchupRunsDefault} |
+| catch-up grace | {misfireGraceMsMin} to {misfireGraceMsMax} | {misfireGraceMsDefault} |
+| runs of a backfill | {backfillCountMax} | {backfillCountDefault} |
+| backfill runs per second | {backfillPerSecondMax} | {backfillPerSecondDefault} |
+| times in a preview | {matchingTimesMax} | {matchingTimesDefault} |
+| days of a calendar | {calendarDayCountMax} | |
+| iCalendar file | {calendarIcsBytesMax} | |
+
+## Queues
+
+| what | limit | default |
+|---|---|---|
+| rate limit | {dispatchesPerSecondMax} per second | none |
+| priority aging | {priorityAgingMsMin} to {priorityAgingMsMax} | {priorityAgingMsDefault} |
+| overdue after | {overdueAfterMsMin} to {overdueAfterMsMax} | |
+| dead letters | {deadLetterCountMax} | {deadLetterCountDefault} |
+| retention by count | {keptCountMax} | |
+| redrives per second | | {redrivePerSecondDefault} |
+
+## Calls
+
+| what | limit | default |
+|---|---|---|
+| request | {requestBytesMax} | |
+| tasks in a batch | {batchCountMax} | |
+| page | {pageSizeMax} items, about {pageBytesMax} | {pageSizeDefault} items |
+| values of a filter field | {filterValueCountMax} | |
+| label selector | {labelSelectorCharsMax} | |
+| deadline | {api/request/status#deadlineMaxMs} | {api/request/status#defaultDeadlineMs} |
+| waiting for a task or operation | {waitMsMax} | {waitMsDefault} |
+| resources in one \`apply\` | {api/config/config-service#resourcesMax} | |
+| event streams of a node | {api/events/event-watch#watchersMax} | |
+
+## The cluster
+
+These count over all namespaces. Beyond them, a creation fails with \`OVERLOADED\`.
+
+| what | limit |
+|---|---|
+| namespaces | {catalog/resource-table#namespacesMax} |
+| queues | {catalog/resource-table#queuesMax} |
+| keys with their own limit, weight or pause | {catalog/resource-table#keysMax} |
+| calendars | {catalog/resource-table#calendarsMax} |
+| connections | {catalog/resource-table#connectionsMax} |
+| signing secrets | {catalog/resource-table#secretsMax} |
+| credentials | {catalog/resource-table#credentialsMax} |
+| API keys | {catalog/resource-table#apiKeysMax} |
+| hosts with a limit | {catalog/resource-table#hostLimitsMax} |
+| all of these together | {catalog/resource-table#tableBytesMax} |
+
+## What is remembered
+
+| what | at most |
+|---|---|
+| request ids | {requestIdMemoryMs} |
+| request ids of one task or schedule | the last {machine/limits#idempotencyRecordsMax} |
+| request ids of other writes | the last {catalog/resource-table#requestsRememberedMax} |
+| events | {shard/event-log#eventsRetainedMs}, and {shard/event-log#eventsRetainedMax} per shard |
+| finished operations | {api/operations/operation-runner#keptMs} |
+| audit records | \`cluster.auditKeptDays\`, and {cluster/metadata/audit-log#keptMax} of them |
+| size of the audit log | {cluster/metadata/audit-log#keptBytesMax} |
+`
+
+/** API limits that users hardly meet, or that the text takes from where they are enforced. */
+export const unlistedLimits: readonly string[] = `
+  contentTypeCharsMax consecutiveFailuresMin consecutiveFailuresMax traceparentCharsMax
+  tracestateCharsMax routingKeyBytesMax attemptsDefault attemptsUnlimited retryAgeOfRunsMsMin
+  retryJitterDefault errorTypeCharsMax resultBytesMax errorMessageCharsMax errorStackBytesMax
+  progressBytesMax snoozeMsMin snoozeMsMax cronCountMax cronCharsMax intervalCountMax intervalMsMin
+  intervalMsMax rruleCountMax rruleCharsMax singleTimeCountMax nextTimesCount slowStartMsDefault
+  slowStartMsMax errorContainsCharsMax creationMemoryMs applyResourceCountMax applyDeletionsDefault
+`.split(/\s+/)

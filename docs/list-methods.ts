@@ -1,0 +1,131 @@
+// Generates docs/reference/methods.md from the .proto files and the role table.
+
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import protobuf from 'protobufjs'
+import { ruleOf } from '#engine/api/access/roles'
+import { code, type GeneratedPage, readSource, writePage } from './generated-page.ts'
+import { exampleOf, type MethodExample } from './method-examples.ts'
+
+export interface ApiMethod {
+  readonly service: string
+  readonly name: string
+  /** Such as `GET /v1/caller`. Streams have none. */
+  readonly routes: readonly string[]
+  readonly comment: string
+  readonly example: MethodExample | undefined
+}
+
+interface ApiService {
+  readonly name: string
+  readonly file: string
+  readonly comment: string
+  readonly methods: readonly ApiMethod[]
+}
+
+export const methodsPage: GeneratedPage = {
+  path: 'reference/methods.md',
+  generator: 'list-methods.ts',
+  render() {
+    const services = apiServices()
+    const index = services.map(({ name, methods }) => {
+      return `- **${linkTo(name)}**: ${methods.map((method) => linkTo(method.name)).join(', ')}`
+    })
+    return [head, index.join('\n'), ...services.map(serviceText)].join('\n\n')
+  },
+}
+
+const head = `
+# API methods
+
+Every call of \`sched.v1\`, with its REST path, the [role](../operate/access.md#roles) that it needs
+and an example. [API conventions](api.md) apply to all of them, and the linked \`.proto\` files
+describe every field. An example is a request line and a JSON body; curl sends it like this:
+
+<!-- needs: access -->
+\`\`\`sh
+curl --fail-with-body -X POST http://127.0.0.1:7402/v1/namespaces/default/queues \\
+  -H "authorization: Bearer $SCHEDCTL_API_KEY" -H 'content-type: application/json' \\
+  -d '{"queue":{"queueId":"mail"}}'
+\`\`\`
+
+A role is needed in the request's namespace, unless it is marked cluster-wide. The namespace \`-\`
+means all, and needs the role cluster-wide.`
+
+/** The services that most users need come first; the others follow by name. */
+const firstServices = ['TaskService', 'ScheduleService', 'QueueService', 'WorkerService']
+
+export function apiServices(): ApiService[] {
+  const rank = ({ name }: ApiService): string => `${firstServices.indexOf(name) + 1 || 9}${name}`
+  return readdirSync(join(import.meta.dirname, '../proto/sched/v1'))
+    .flatMap(servicesIn)
+    .sort((a, b) => (rank(a) < rank(b) ? -1 : 1))
+}
+
+function servicesIn(file: string): ApiService[] {
+  const source = readSource(`proto/sched/v1/${file}`)
+  const { root } = protobuf.parse(source, { alternateCommentMode: true, keepCase: true })
+  return (root.lookup('sched.v1') as protobuf.Namespace).nestedArray
+    .filter((each) => each instanceof protobuf.Service)
+    .map(({ name: service, comment, methodsArray }) => {
+      const methods = methodsArray.map((method) => {
+        const { name } = method
+        const routes = routesOf(method)
+        const example = routes[0] === undefined ? undefined : exampleOf(name, routes[0])
+        return { service, name, routes, example, comment: method.comment ?? '' }
+      })
+      return { name: service, file, comment: comment ?? '', methods }
+    })
+}
+
+type Binding = Readonly<Record<string, unknown>>
+
+function routesOf(method: protobuf.Method): string[] {
+  const options = (method.parsedOptions ?? []) as readonly Record<string, Binding>[]
+  const first = options.map((option) => option['(google.api.http)']).find(Boolean)
+  if (first === undefined) return []
+  const bindings = [first, first['additional_bindings'] ?? []].flat() as Binding[]
+  return bindings.flatMap((binding) =>
+    ['get', 'post', 'put', 'patch', 'delete']
+      .filter((verb) => verb in binding)
+      .map((verb) => `${verb.toUpperCase()} ${String(binding[verb])}`),
+  )
+}
+
+const linkTo = (heading: string): string => `[${heading}](#${heading.toLowerCase()})`
+
+function serviceText({ name, file, comment, methods }: ApiService): string {
+  const source = `Fields: [${code(file)}](../../proto/sched/v1/${file}).`
+  return [`## ${name}`, comment, source, ...methods.map(methodText)].join('\n\n')
+}
+
+function methodText(method: ApiMethod): string {
+  const { name, routes, comment, example } = method
+  const where = routes.length === 0 ? 'A gRPC stream' : routes.map(code).join(' or ')
+  const parts = [`### ${name}`, `${where}. Role: ${roleOf(method)}.`, comment]
+  if (example !== undefined) {
+    const lines = [`${example.verb} ${example.path}`, example.body ?? []].flat()
+    parts.push(['```http', ...lines, '```'].join('\n'))
+  }
+  return parts.join('\n\n')
+}
+
+/** Calls whose role is checked by their handler or depends on the request. */
+const specialRoles: Readonly<Record<string, string>> = {
+  PollTasks: '`worker`',
+  CancelOperation: 'the one that starts such an operation',
+  GetCaller: 'any',
+}
+
+function roleOf({ service, name }: ApiMethod): string {
+  const special = specialRoles[name]
+  if (special !== undefined) return special
+  if (service === 'AccessService') return '`admin` wherever the grants apply'
+  const { role, of, emptyIsAll } = ruleOf(`${service}/${name}`)
+  if (role === undefined) return 'any'
+  const needed = code(role.replace('ROLE_', '').toLowerCase())
+  if (of === 'cluster') return `${needed}, cluster-wide`
+  return emptyIsAll === true ? `${needed}, cluster-wide without a namespace` : needed
+}
+
+if (import.meta.main) writePage(methodsPage)
