@@ -16,6 +16,7 @@ import type { SchedNode } from '#engine/node/node'
 import { openNode } from '#engine/node/open-node'
 import { type NodeSecurity, securityOf } from '#engine/node/port-security'
 import { exitCodeOf, removedExit } from '#engine/node/start-failure'
+import { openTracer } from '#engine/node/tracing/open-tracer'
 
 export { BackupDamageError } from '#engine/cluster/backup/part-file'
 export { RestoreError, restoreBackup } from '#engine/node/restore-backup'
@@ -81,6 +82,7 @@ export async function startNode(config: NodeConfig): Promise<RunningNode> {
   const { promise: ended, resolve: finish } = Promise.withResolvers<number>()
   // The first request wins. It may come while the ports are still being opened.
   const { promise: stopRequested, resolve: end } = Promise.withResolvers<number>()
+  const tracer = await openTracer(config, log)
   const security = securityOf(config, {
     clock: systemClock,
     warn: (message, fields) => logger.warn({ event: 'warning', ...fields }, message),
@@ -92,6 +94,7 @@ export async function startNode(config: NodeConfig): Promise<RunningNode> {
       config,
       environment: {
         ...realEnvironment,
+        tracer,
         connectPeers: (options) => new PeerTransport({ ...options, security: security.peers }),
       },
       onEvent: (event) => {
@@ -118,7 +121,7 @@ export async function startNode(config: NodeConfig): Promise<RunningNode> {
     calls.setServing(false)
     await calls.close()
     await node.stop()
-    await adminServer.close()
+    await Promise.all([adminServer.close(), tracer?.close()])
     security.close()
     logger.info({ event: 'stopped' }, 'stopped')
     finish(code)

@@ -1,0 +1,116 @@
+// Sends ended spans to a collector, in batches, through OpenTelemetry's SDK.
+//   TRACE-3. Nothing waits for the collector. At most `spansPendingMax` spans are queued or in
+//       flight; others are dropped and counted.
+
+import { ROOT_CONTEXT, SpanStatusCode, trace, type Tracer } from '@opentelemetry/api'
+import type { Resource } from '@opentelemetry/resources'
+import {
+  AlwaysOnSampler,
+  BatchSpanProcessor,
+  type SpanExporter,
+  TracerProvider,
+} from '@opentelemetry/sdk-trace'
+import type { Clock } from '#base/clock'
+import { version } from '#engine/kernel/version'
+import type { EndedSpan } from './task-spans.ts'
+
+/** Spans that wait for the collector; more are dropped. */
+export const spansPendingMax = 16_384
+/** Spans in one request. They are encoded on the event loop, so this bounds its pause. */
+export const spansPerRequestMax = 256
+/** A smaller batch is sent after this long. */
+export const spanDelayMs = 1_000
+/** A stopping node waits this long for the collector to take its last spans. */
+export const spanFlushMsMax = 2_000
+/** Lost spans are logged at most this often. */
+const lossLogIntervalMs = 60_000
+
+export interface SpanExportOptions {
+  readonly exporter: SpanExporter
+  readonly resource: Resource
+  readonly clock: Clock
+  readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
+}
+
+export class SpanExport {
+  private readonly o: SpanExportOptions
+  private readonly provider: TracerProvider
+  private readonly tracer: Tracer
+  /** The SDK takes ids from a generator only; it is asked while this span is being started. */
+  private starting = { traceId: '', spanId: '' }
+  private pendingCount = 0
+  private lostCount = 0
+  private loggedAtMs = Number.NEGATIVE_INFINITY
+
+  constructor(options: SpanExportOptions) {
+    this.o = options
+    const processor = new BatchSpanProcessor({
+      exporter: this.counting(options.exporter),
+      maxQueueSize: spansPendingMax,
+      maxExportBatchSize: spansPerRequestMax,
+      scheduledDelayMillis: spanDelayMs,
+    })
+    this.provider = new TracerProvider({
+      resource: options.resource,
+      // Only spans of sampled tasks get here.
+      sampler: new AlwaysOnSampler(),
+      idGenerator: {
+        generateTraceId: () => this.starting.traceId,
+        generateSpanId: () => this.starting.spanId,
+      },
+      spanProcessors: [processor],
+    })
+    this.tracer = this.provider.getTracer('schedd', version)
+  }
+
+  add(ended: EndedSpan): void {
+    if (this.pendingCount >= spansPendingMax) {
+      this.lose(1, 'the collector takes spans more slowly than they are made')
+      return
+    }
+    const { name, kind, attributes, parent, link, startMs, endMs } = ended
+    this.starting = ended.context
+    const links = link === undefined ? [] : [{ context: link }]
+    const context = parent === undefined ? ROOT_CONTEXT : trace.setSpanContext(ROOT_CONTEXT, parent)
+    const startTime = new Date(startMs)
+    const span = this.tracer.startSpan(name, { kind, attributes, links, startTime }, context)
+    if (attributes['error.type'] !== undefined) span.setStatus({ code: SpanStatusCode.ERROR })
+    this.pendingCount += 1
+    // The two times may come from the clocks of two leaders.
+    span.end(new Date(Math.max(startMs, endMs)))
+  }
+
+  lose(count: number, cause: string): void {
+    this.lostCount += count
+    const nowMs = this.o.clock.monotonicMs()
+    if (nowMs - this.loggedAtMs < lossLogIntervalMs) return
+    this.loggedAtMs = nowMs
+    this.o.warn(`spans are being dropped: ${cause}`, { spansDropped: this.lostCount })
+  }
+
+  async close(): Promise<void> {
+    const { promise: late, resolve } = Promise.withResolvers<void>()
+    const timer = this.o.clock.after(spanFlushMsMax, resolve)
+    // A failed export has been counted already.
+    await Promise.race([this.provider.shutdown().catch(() => {}), late])
+    timer.cancel()
+  }
+
+  private counting(exporter: SpanExporter): SpanExporter {
+    return {
+      export: (spans, done) =>
+        exporter.export(spans, (result) => {
+          this.pendingCount -= spans.length
+          if (result.error !== undefined) this.lose(spans.length, causeOf(result.error))
+          done(result)
+        }),
+      shutdown: () => exporter.shutdown(),
+    }
+  }
+}
+
+/** A refused connection to a name with several addresses has a code and no message. */
+function causeOf({ code, message }: Error & { readonly code?: unknown }): string {
+  if (typeof code === 'number') return `the collector answered with status ${code}`
+  return `the export failed (${typeof code === 'string' ? code : message})`
+}

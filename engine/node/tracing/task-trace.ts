@@ -1,0 +1,73 @@
+// The trace of one task: its trace id, its parent, whether it is sampled, and the ids of its spans.
+//   TRACE-1. All of these follow from the task's record. The node that sends an attempt and the
+//       leader that records its end agree on its span without storing or sending anything.
+
+import { hash } from 'node:crypto'
+import { type SpanContext, TraceFlags } from '@opentelemetry/api'
+import type { TracingSettings } from '#engine/kernel/tracing-config'
+import { decodeSpec, type Spec } from '#engine/shard/codec/task-spec'
+import type { TaskRecord } from '#machine'
+import { parseHeaders } from './trace-headers.ts'
+
+export interface TraceRules extends Pick<TracingSettings, 'sampleRatio' | 'followsParent'> {
+  readonly clusterName: string
+}
+
+export class TaskTrace {
+  readonly spec: Spec
+  /** The caller's span, or that of the task which a callback reports. */
+  readonly parent: SpanContext | undefined
+  readonly isSampled: boolean
+  private readonly traceId: string
+  private readonly seed: string
+
+  constructor(task: TaskRecord, rules: TraceRules) {
+    this.spec = decodeSpec(task.definition.spec)
+    this.parent = parentOf(task, this.spec, rules)
+    // The number and the time tell apart tasks that reuse an id.
+    const { key, number, createdAtMs } = task
+    const { traceId = '', spanId = '' } = this.parent ?? {}
+    this.seed = `${rules.clusterName} ${key} ${number} ${createdAtMs} ${traceId} ${spanId}`
+    this.traceId = this.parent?.traceId ?? hash('sha256', this.seed).slice(0, 32)
+    this.isSampled =
+      this.parent !== undefined && rules.followsParent
+        ? (this.parent.traceFlags & TraceFlags.SAMPLED) !== 0
+        : shareOf(this.traceId) < rules.sampleRatio
+  }
+
+  /** The parent of all other spans of the task. */
+  get creation(): SpanContext {
+    return this.contextOf('creation')
+  }
+
+  /** Named by the version of the task that ended it. */
+  wait(version: number): SpanContext {
+    return this.contextOf(`wait ${version}`)
+  }
+
+  /** Named by its fencing token, since a snoozed attempt's number is used again. */
+  attempt(token: number): SpanContext {
+    return this.contextOf(`attempt ${token}`)
+  }
+
+  private contextOf(name: string): SpanContext {
+    const context = {
+      traceId: this.traceId,
+      spanId: hash('sha256', `${this.seed} ${name}`).slice(0, 16),
+      traceFlags: this.isSampled ? TraceFlags.SAMPLED : TraceFlags.NONE,
+    }
+    const traceState = this.parent?.traceState
+    return traceState === undefined ? context : { ...context, traceState }
+  }
+}
+
+function parentOf(task: TaskRecord, spec: Spec, rules: TraceRules): SpanContext | undefined {
+  const cause = task.extra?.cause
+  if (cause !== undefined) return new TaskTrace(cause.task, rules).creation
+  return spec.traceContext ? parseHeaders(spec.traceContext) : undefined
+}
+
+/** In [0, 1), from the end of the id, which is its random part. */
+function shareOf(traceId: string): number {
+  return Number.parseInt(traceId.slice(-13), 16) / 2 ** 52
+}

@@ -1,0 +1,29 @@
+// W3C Trace Context: reads and writes `traceparent` and `tracestate`.
+
+import { createTraceState, isSpanContextValid, type SpanContext } from '@opentelemetry/api'
+import type { TraceHeaders } from '#engine/shard/task-tracer'
+import { apiLimits } from '#proto'
+
+/** Later versions may append fields, and ff is no version. */
+const traceparentPattern = /^(?!ff)([\da-f]{2})-([\da-f]{32})-([\da-f]{16})-([\da-f]{2})(-.*)?$/
+
+/** Undefined: the headers are not valid, and the standard says to begin a new trace. */
+export function parseHeaders({ traceparent, tracestate }: TraceHeaders): SpanContext | undefined {
+  const match = traceparentPattern.exec(traceparent.trim())
+  if (match === null) return undefined
+  const [, version, traceId = '', spanId = '', flags = '', more] = match
+  if (version === '00' && more !== undefined) return undefined
+  const context = { traceId, spanId, traceFlags: Number.parseInt(flags, 16), isRemote: true }
+  if (!isSpanContextValid(context)) return undefined
+  return tracestate === '' ? context : { ...context, traceState: createTraceState(tracestate) }
+}
+
+/** The result is always valid as a task's `trace_context`. */
+export function formatHeaders(context: SpanContext): TraceHeaders {
+  const flags = context.traceFlags.toString(16).padStart(2, '0')
+  const state = context.traceState?.serialize() ?? ''
+  return {
+    traceparent: `00-${context.traceId}-${context.spanId}-${flags}`,
+    tracestate: state.length <= apiLimits.tracestateCharsMax ? state : '',
+  }
+}
