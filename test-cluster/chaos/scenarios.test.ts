@@ -1,4 +1,4 @@
-// If this breaks: a kind of fault is there that no scenario has, or docs/reliability.md is silent
+// If this breaks: a kind of fault is there that no scenario has, or docs/internals/testing.md is silent
 // about one.
 
 import assert from 'node:assert/strict'
@@ -34,8 +34,8 @@ test('63 masks are 63 ways to cut', () => {
   assert.equal(new Set(ways).size, 63)
 })
 
-test('docs/reliability.md names every scenario', () => {
-  const path = join(import.meta.dirname, '..', '..', 'docs', 'reliability.md')
+test('docs/internals/testing.md names every scenario', () => {
+  const path = join(import.meta.dirname, '..', '..', 'docs', 'internals', 'testing.md')
   const text = readFileSync(path, 'utf8')
   const unnamed = scenarios.filter(({ name }) => !text.includes(`\`${name}\``))
   assert.deepEqual(

@@ -1,5 +1,5 @@
 // The scenarios that have a name.
-// Owns: what goes wrong in each.  Does not: say what was found (docs/reliability.md).
+// Owns: what goes wrong in each.  Does not: say what was found (docs/internals/testing.md).
 
 import type { Direction } from './network.ts'
 import type { Damage, Fault, Scenario, Step } from './scenario.ts'
