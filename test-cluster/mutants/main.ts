@@ -3,21 +3,18 @@
 //   --jobs <n>   trials at the same time, 2 if not said
 //   --quick      without clusters of real processes: minutes for what nothing else notices
 //   --near       only by the tests of its own folder: seconds
-//   --write      keeps the table in docs/internals/mutation-tests.md; other rows stay
+//   --write      records in noticed-by.json which detector noticed each
 // Ends with 1 if a bug is noticed by nothing.
 
-import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { mutants } from './bank.ts'
-import { type Reach, root } from './detectors.ts'
+import type { Reach } from './detectors.ts'
 import type { Mutant } from './mutant.ts'
 import { shared } from './share.ts'
-import { noticedBefore, tableOf, withTable } from './table.ts'
+import { noticedBefore, recordVerdict, tableOf } from './table.ts'
 import { Trials, type Verdict } from './trial.ts'
 
 const jobsDefault = 2
-const document = join(root, 'docs', 'internals', 'mutation-tests.md')
 
 process.exitCode = (await main()) ? 0 : 1
 
@@ -54,7 +51,7 @@ function isMeant(words: readonly string[]): (mutant: Mutant) => boolean {
 interface Pass {
   readonly jobs: number
   readonly reach: Reach
-  /** Each row is written when it is known: a pass that is cut short is not lost. */
+  /** Each verdict is written when it is known: a pass that is cut short is not lost. */
   readonly keeps: boolean
 }
 
@@ -64,7 +61,7 @@ async function tryAll(
   { jobs, reach, keeps }: Pass,
 ): Promise<readonly Verdict[]> {
   const trials = new Trials()
-  const before = noticedBefore(readFileSync(document, 'utf8'))
+  const before = noticedBefore()
   const verdicts: Verdict[] = []
   const queue = [...chosen.entries()]
   async function worker(): Promise<void> {
@@ -75,7 +72,7 @@ async function tryAll(
       const { caughtBy, ms, said } = verdict
       const by = caughtBy ?? `NOTHING (${verdict.tried} tried)`
       console.log(`${mutant.id.padEnd(32)} ${by}, ${(ms / 1000).toFixed(1)} s: ${said}`)
-      if (keeps) writeFileSync(document, withTable(readFileSync(document, 'utf8'), [verdict]))
+      if (keeps) recordVerdict(verdict)
     }
   }
   await Promise.all(Array.from({ length: jobs }, worker))
