@@ -1,5 +1,5 @@
-// If this breaks: a kind of fault is there that no scenario has, or docs/internals/testing.md is silent
-// about one.
+// If this breaks: a kind of fault is there that no scenario has, or docs/internals/testing.md is
+// silent about one.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
