@@ -5,8 +5,8 @@ import { isDiskFull, messageOf } from './files.ts'
 
 const rebuild =
   'This node can no longer vouch for what it has acknowledged, so it must not vote. Move the' +
-  ' whole data directory away and join this machine again under a new node id: its replicas are' +
-  ' rebuilt from their peers (docs/internals/storage-layout.md, "When the log is damaged").'
+  ' whole data directory away, check the disk, and start the node with an empty one under the' +
+  ' same id (docs/operate/recovery.md, "A node that lost its data").'
 
 /** The log on disk is not what was written. Never thrown for a tail that a crash may have torn. */
 export class WalDamageError extends Error {
