@@ -137,6 +137,8 @@ export const peerChannelOptions = {
   'grpc.initial_reconnect_backoff_ms': 50,
   'grpc.min_reconnect_backoff_ms': 50,
   'grpc.max_reconnect_backoff_ms': 1_000,
+  // A restarted container has a new address; by default gRPC keeps the old one for 30 s.
+  'grpc.dns_min_time_between_resolutions_ms': 1_000,
   'grpc.use_local_subchannel_pool': 1,
   'grpc.keepalive_time_ms': 5_000,
   'grpc.keepalive_timeout_ms': 3_000,
