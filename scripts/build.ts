@@ -25,7 +25,7 @@ const dist = join(root, 'dist')
 interface PackageJson {
   readonly [key: string]: unknown
   readonly imports: Readonly<Record<string, string>>
-  readonly devDependencies: Readonly<Record<string, string>>
+  readonly optionalDependencies: Readonly<Record<string, string>>
 }
 
 export function buildSteps(): Step[] {
@@ -115,8 +115,8 @@ function writePackage(): string {
     files: ['**/*', '!client', '!packages'],
     dependencies,
     // Brings its own Node where one is pinned; elsewhere npm leaves it out.
-    optionalDependencies: pickPinnedNode(source.devDependencies),
-    ...optionalDrivers(source.devDependencies),
+    optionalDependencies: pickPinnedNode(source.optionalDependencies),
+    ...optionalDrivers(source.optionalDependencies),
   }
   writeFileSync(join(dist, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
   cpSync(join(root, 'LICENSE'), join(dist, 'LICENSE'))
@@ -130,7 +130,7 @@ function writePackage(): string {
 }
 
 /** Packages without which a node delivers no messages to brokers. */
-export const brokerDrivers = /^(@aws-sdk|@nats-io|@platformatic)\/|^(ioredis|rabbitmq-client)$/
+const brokerDrivers = /^(@aws-sdk|@nats-io|@platformatic)\/|^(ioredis|rabbitmq-client)$/
 
 /** Broker drivers are optional peer dependencies: operators install the ones they need. */
 function optionalDrivers(dependencies: Readonly<Record<string, string>>): object {

@@ -5,7 +5,6 @@
 import { createHash } from 'node:crypto'
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import { brokerDrivers } from './build.ts'
 import {
   type Architecture,
   architectures,
@@ -23,12 +22,9 @@ export interface Locked {
   readonly integrity?: string
   readonly license?: string
   readonly dev?: boolean
-  readonly devOptional?: boolean
   readonly os?: string | readonly string[]
   readonly cpu?: string | readonly string[]
   readonly libc?: string | readonly string[]
-  readonly dependencies?: Readonly<Record<string, string>>
-  readonly optionalDependencies?: Readonly<Record<string, string>>
 }
 
 /** By the path in `node_modules`. */
@@ -83,17 +79,16 @@ export async function gatherDependencies(target: Target): Promise<string> {
   return `${wanted.length} packages${await strip(addons, target.architecture)}`
 }
 
-/** The dependencies of production and the broker drivers, for Linux with glibc. */
+/** The dependencies of production for Linux with glibc, without types and Node itself. */
 export function shipped(lock: Lock, architecture: Architecture): Lock {
-  const drivers = driversIn(lock)
   const allows = (list: Locked['os'], value: string): boolean =>
     [list ?? value].flat().includes(value)
   return Object.fromEntries(
     Object.entries(lock).filter(
-      ([path, { dev, devOptional, os, cpu, libc }]) =>
+      ([path, { dev, os, cpu, libc }]) =>
         path !== '' &&
-        (drivers.has(path) || (!dev && !devOptional)) &&
-        !/\/(@types\/|undici-types$)/.test(path) &&
+        !dev &&
+        !/\/(@types\/|undici-types$|node-linux-)/.test(path) &&
         allows(os, 'linux') &&
         allows(cpu, architecture) &&
         allows(libc, 'glibc'),
@@ -126,27 +121,6 @@ function isLoaded(name: string, file: string, architecture: Architecture): boole
     !notLoaded.some((pattern) => pattern.test(file)) &&
     !otherBuilds.some((pattern) => pattern.test(`${name}:${file}`))
   )
-}
-
-/** Broker drivers are development dependencies in the repository; a machine needs them. */
-function driversIn(lock: Lock): ReadonlySet<string> {
-  const found = new Set<string>()
-  const queue = Object.keys(lock).filter((path) =>
-    brokerDrivers.test(path.replace(/^node_modules\//, '')),
-  )
-  for (let path = queue.pop(); path !== undefined; path = queue.pop()) {
-    if (found.has(path)) continue
-    found.add(path)
-    const { dependencies, optionalDependencies } = lock[path] ?? {}
-    for (const name of Object.keys({ ...dependencies, ...optionalDependencies })) {
-      // The nearest folder above that has it, as Node looks.
-      const folders = path.split('/node_modules/').map((_, i, all) => all.slice(0, i + 1))
-      const places = folders.map((above) => `${above.join('/node_modules/')}/node_modules/${name}`)
-      const nearest = places.findLast((place) => lock[place] !== undefined)
-      queue.push(nearest ?? `node_modules/${name}`)
-    }
-  }
-  return found
 }
 
 /** The package's folder. npm installs only the binaries of this machine's architecture. */
