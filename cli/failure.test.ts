@@ -90,3 +90,12 @@ test('wrong arguments and our own bugs differ', () => {
   assert.deepEqual(usage, { what: 'what', why: 'why', remedy: 'remedy', exitCode: 2 })
   assert.equal(failureOf(new TypeError('oops'), endpoints).exitCode, exitCodes.failed)
 })
+
+test('a full quota is not answered with the advice to retry', () => {
+  const adviceFor = (limit: string): string => {
+    const error = new SchedulerError('OVERLOADED', 'full', { tryAgain: 'yes', metadata: { limit } })
+    return JSON.stringify(failureOf(error, endpoints))
+  }
+  assert.match(adviceFor('max_queues'), /raise the quota/)
+  assert.match(adviceFor('max_writes_per_second'), /retry in a moment/)
+})

@@ -118,7 +118,7 @@ export class RestGateway {
       return refused(what, 404)
     }
     if (others.length === 0) {
-      return refused(`there is no ${path}; docs/reference/api.md says where every call is`, 404)
+      return refused(`there is no ${path}; docs/reference/methods.md lists all paths`, 404)
     }
     const answer = refused(`${path} knows ${others.join(', ')}, not ${verb}`, 405)
     return { ...answer, headers: { allow: others.join(', ') } }
