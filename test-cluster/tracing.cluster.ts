@@ -2,11 +2,15 @@
 // would have holes or secrets, or a collector's outage would hold up tasks.
 
 import assert from 'node:assert/strict'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { test, type TestContext } from 'node:test'
+import { credentials, makeGenericClientConstructor, Metadata } from '@grpc/grpc-js'
 import { Redis } from 'ioredis'
+import { parse } from 'yaml'
+import { serviceDefinition } from '#proto'
 import { Snooze, Worker } from '#sdk'
 import { setUpTracing } from '../sdk/testing/application-tracing.ts'
-import { eventually, startFixture } from './cluster-fixture.ts'
+import { clientFor, clusterFor, eventually, startFixture } from './cluster-fixture.ts'
 import type { ClusterOptions } from './cluster.ts'
 import { type Answer, headerOf, type ReceivedRequest } from './receiver.ts'
 import { startRedis } from './servers/redis.ts'
@@ -172,6 +176,17 @@ async function callersOverRest({ cluster, collector, receiver, sent }: Fixture) 
   assert.deepEqual(sent('own'), [caller('4')])
 }
 
+async function callerOverGrpc({ cluster, collector, receiver }: Fixture, t: TestContext) {
+  const Tasks = makeGenericClientConstructor(serviceDefinition('TaskService') as never, 'tasks')
+  const tasks = new Tasks(cluster.endpoints[0] ?? '', credentials.createInsecure())
+  t.after(() => tasks.close())
+  const metadata = new Metadata()
+  metadata.set('traceparent', caller('8'))
+  const task = { taskId: 'grpc', target: { webhook: { url: receiver.url } } }
+  assert.ifError(await new Promise((done) => tasks['CreateTask']?.({ task }, metadata, done)))
+  assert.equal((await collector.of('grpc', 'COMPLETED'))[0]?.traceId, '8'.repeat(32))
+}
+
 async function debouncedAndCancelled({ client, collector, receiver }: Fixture) {
   const dedupe = { key: 'k', onConflict: 'DEBOUNCE' } as const
   const task = { webhook: receiver.url, delayMs: 3_600_000, dedupe }
@@ -209,6 +224,7 @@ test('one node', { concurrency: true }, async (t) => {
     'a long poll gets the context, and deleting the task ends the attempt': longPoll,
     'each run of a schedule is a trace of its own': scheduleRuns,
     "a request's headers give the trace and its sampling": callersOverRest,
+    'so does gRPC metadata': callerOverGrpc,
     'a debounced task moves to the trace of its last caller': debouncedAndCancelled,
     'a message carries the context of its attempt': broker,
   }
@@ -267,6 +283,24 @@ test('TRACE-3: tasks and a stop do not wait for the collector', async (t) => {
   await client.batchCreateTasks(Array.from({ length: 500 }, () => ({ webhook: receiver.url })))
   await receiver.waitForCount(500)
   assert.equal(await node.stop(), 0)
+})
+
+test('the section turns tracing on, and samples tasks without a context', async (t) => {
+  const collector = await SpanCollector.start(t)
+  const cluster = await clusterFor(t, { nodes: 1, shards: 1 })
+  const { configPath } = cluster.process(1)
+  const config = parse(readFileSync(configPath, 'utf8')) as object
+  const tracing = { endpoint: collector.url, sampleRatio: 0.25 }
+  writeFileSync(configPath, JSON.stringify({ ...config, tracing }))
+  await cluster.start()
+  const client = clientFor(t, cluster)
+  const task = { worker: {}, delayMs: 3_600_000 }
+  await client.batchCreateTasks(Array.from({ length: 800 }, () => task))
+  await client.createTask({ ...task, taskId: 'last', traceContext: { traceparent: caller('f') } })
+  await collector.of('last', 'PENDING')
+  // 200 are expected; these bounds are eight standard deviations away.
+  const { length } = collector.spans
+  assert.ok(length > 100 && length < 300, `${length} spans`)
 })
 
 test('without a collector the SDK is not loaded, and contexts pass through', async (t) => {

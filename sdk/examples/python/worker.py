@@ -12,7 +12,7 @@ import threading
 import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import nullcontext
+from contextlib import contextmanager
 
 import grpc
 from google.protobuf.duration_pb2 import Duration
@@ -38,19 +38,27 @@ def greet(payload, stop):
 HANDLERS = {"greet": greet}
 
 
+@contextmanager
 def span_of(task):
     """A span below the attempt's, in which the handler runs."""
     if trace is None:
-        return nullcontext()
+        yield
+        return
     given = task.trace_context
-    return trace.get_tracer(__name__).start_as_current_span(
+    with trace.get_tracer(__name__).start_as_current_span(
         f"process {task.queue}",
         context=propagate.extract({"traceparent": given.traceparent, "tracestate": given.tracestate}),
         kind=trace.SpanKind.CONSUMER,
         attributes={"schedd.task.id": task.task_id},
-        record_exception=False,  # a message may quote the payload
+        record_exception=False,
         set_status_on_exception=False,
-    )
+    ) as span:
+        try:
+            yield
+        except Exception as error:  # the type only: a message may quote the payload
+            span.set_attribute("error.type", type(error).__name__)
+            span.set_status(trace.StatusCode.ERROR)
+            raise
 
 
 class Worker:
