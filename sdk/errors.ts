@@ -34,7 +34,7 @@ export interface SchedulerErrorDetails {
 export class SchedulerError extends Error {
   override readonly name = 'SchedulerError'
   /**
-   * The server's code (`TASK_NOT_FOUND`, `OVERLOADED`, …: docs/sdk.md has the table), or one of the
+   * The server's code (`TASK_NOT_FOUND`, `OVERLOADED`, …: docs/reference/errors.md), or one of the
    * client: `UNAVAILABLE` (no node answered), `DEADLINE_EXCEEDED` (a read took too long),
    * `OUTCOME_UNKNOWN` (a write was sent, its answer is missing), `CANCELLED` (the caller's signal).
    */

@@ -54,7 +54,7 @@ export type WebhookOfTask = Required<Pick<Webhook, 'url' | 'method' | 'headers'>
 /** Bytes are sent unchanged, strings as UTF-8 (by default `text/plain`), anything else as JSON. */
 export type Payload = Uint8Array | string | number | boolean | object | null
 
-/** Omitted fields take the queue's or the server's defaults; see docs/sdk.md. */
+/** Omitted fields take the queue's or the server's defaults; see docs/guides/tasks.md. */
 export interface RetryInput {
   /** Includes the first attempt. With -1 only `maxAgeMs` limits the attempts. */
   readonly maxAttempts?: number

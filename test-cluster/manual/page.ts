@@ -10,6 +10,7 @@ export const root = join(import.meta.dirname, '../..')
 export function manualPages(): string[] {
   const patterns = [
     'README.md',
+    'sdk/README.md',
     'docs/{quickstart,concepts}.md',
     'docs/{guides,operate,reference}/*.md',
   ]
