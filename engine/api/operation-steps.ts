@@ -1,7 +1,7 @@
 // The step function of each kind of long-running operation, for the operation runner.
 
 import { calendarsOf } from '#engine/scheduler/schedules/schedule-times'
-import { backupStep } from './backup/backup-steps.ts'
+import { backupStep, type BackupStepContext } from './backup/backup-steps.ts'
 import { drainNodeStep } from './cluster/drain-step.ts'
 import { moveReplicasStep, removeNodeStep } from './cluster/move-steps.ts'
 import { scrubStep } from './cluster/scrub-step.ts'
@@ -10,10 +10,9 @@ import { deleteQueueStep } from './queues/queue-steps.ts'
 import type { ServiceContext } from './request/context.ts'
 import { bulkScheduleSteps } from './schedules/bulk-schedules.ts'
 import { backfillStep } from './schedules/schedule-backfill.ts'
-import type { ClusterStepContext } from './service/admin-operation.ts'
 import { taskSteps } from './tasks/task-steps.ts'
 
-export function operationSteps(context: ServiceContext & ClusterStepContext): OperationSteps {
+export function operationSteps(context: ServiceContext & BackupStepContext): OperationSteps {
   const calendars = calendarsOf(() => context.view)
   return {
     ...taskSteps(context),

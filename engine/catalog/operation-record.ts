@@ -53,10 +53,10 @@ export function hasEnded({ state }: Pick<OperationMessage, 'state'>): boolean {
   return ended.includes(state)
 }
 
-/** Omits the backup operations that are still running. */
+/** Omits the backup operations that are still running, and the schedule that owns backups. */
 export function withoutBackups(resources: StoredResources): StoredResources {
   const records = resources.records.filter(({ kind, value }) => {
-    if (kind !== 'operation') return true
+    if (kind !== 'operation') return kind !== 'backupSchedule'
     const { operation, request } = decodeOperation(value)
     return request.kind !== 'OPERATION_KIND_BACKUP' || hasEnded(operation)
   })

@@ -6,7 +6,7 @@ import type { ChangeResources, ResourceOutcome, ResourceTable } from './resource
 export type ResourceReader = Pick<ResourceTable, 'get' | 'list' | 'countOf' | 'generation'>
 
 /** A field that an older node would drop when it changes the resource. */
-export type ResourceField = 'ics_url'
+export type ResourceField = 'ics_url' | 'backup_storage'
 
 export interface ResourceStore {
   readonly table: ResourceReader

@@ -81,6 +81,8 @@ export const resourceLimits = {
   clusterPausesMax: 1,
   /** The version that was finalized last. */
   clusterVersionsMax: 1,
+  /** What the backup schedule has done. */
+  backupSchedulesMax: 1,
   /** Bytes of one value. */
   valueBytesMax: 256 << 10,
   /** Bytes of all values. */
@@ -109,6 +111,7 @@ const countLimits = {
   subject: 'subjectsMax',
   clusterPause: 'clusterPausesMax',
   clusterVersion: 'clusterVersionsMax',
+  backupSchedule: 'backupSchedulesMax',
 } as const
 
 export const resourceKinds = Object.keys(countLimits) as readonly ResourceKind[]

@@ -4,6 +4,7 @@
 import { z } from 'zod'
 import { apiLimits } from '#proto'
 import { addressAdvice, isAddress, isNetwork, networkAdvice } from './addresses.ts'
+import { backupSchema } from './backup-config.ts'
 import { tracingSchema } from './tracing-config.ts'
 import { metricsConfig } from './metrics-config.ts'
 
@@ -226,5 +227,6 @@ export const configSchema = z.strictObject({
   secrets: secrets.prefault({}).describe('Encryption of stored secrets.'),
   metrics: metricsConfig.prefault({}).describe('What `/metrics` reports.'),
   tracing: tracingSchema,
+  backup: backupSchema,
   log: log.prefault({}).describe('The log on standard output, one JSON object a line.'),
 })

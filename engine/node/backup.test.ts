@@ -8,16 +8,15 @@ import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { Packr } from 'msgpackr'
 import { type GroupId, logIndex, type LogIndex, type NodeId, type Term } from '#base/brand'
-import { systemClock } from '#base/clock'
 import {
   beginBackup,
   completeBackup,
-  folderOf,
   listBackups,
   type Manifest,
   readManifest,
   verifyPart,
 } from '#engine/cluster/backup/backup-folder'
+import { DirectoryStore } from '#engine/cluster/backup/directory-store'
 import { partName, type PartSummary, readPart, writePart } from '#engine/cluster/backup/part-file'
 import { membershipOf } from '#engine/cluster/membership/member-record'
 import { emptyTopology } from '#engine/cluster/metadata/topology'
@@ -32,6 +31,13 @@ import { indexRaise, restoreBackup } from './restore-backup.ts'
 const backupId = '20261127T132600Z-1a2b3c4d'
 const begun = { backupId, clusterName: 'old', shards: 2, version: 't', createdMs: 5 }
 const old = membershipOf([1, 2, 3] as NodeId[])
+const storeAt = (location: string) => new DirectoryStore(location)
+const placeOf = (location: string, group: number) => ({
+  store: storeAt(location),
+  backupId,
+  file: partName(group),
+})
+const plain = { writer: 'n', recipients: [], wrote: async () => {} }
 const packr = new Packr({ useRecords: false })
 
 /** A store with a directory and two shards, at some index. */
@@ -58,7 +64,7 @@ async function backUp(
   store: StateStore,
 ): Promise<{ location: string; parts: PartSummary[] }> {
   const location = temporaryDirectory(t)
-  await beginBackup(location, begun)
+  await beginBackup(storeAt(location), begun)
   const parts: PartSummary[] = []
   for (const group of [0, 1, 2] as GroupId[]) {
     const at = {
@@ -66,9 +72,7 @@ async function backUp(
       term: (group === 0 ? 3 : 6) as Term,
     }
     const cut = snapshotOf({ store, group, meta: { ...at, membership: old } })
-    const path = join(folderOf(location, backupId), partName(group))
-    const options = { writer: 'n', clock: systemClock, bytesPerSecond: 0, wrote: () => {} }
-    parts.push(await writePart(path, { ...options, chunks: cut.chunks(0) }))
+    parts.push(await writePart(placeOf(location, group), { ...plain, chunks: cut.chunks(0) }))
     await cut.close()
   }
   return { location, parts }
@@ -77,15 +81,16 @@ async function backUp(
 async function wholeBackup(t: TestContext): Promise<{ location: string; manifest: Manifest }> {
   const { location, parts } = await backUp(t, await sourceOf(t))
   const manifest = { ...begun, completedMs: 8, parts }
-  await completeBackup(location, manifest)
+  await completeBackup(storeAt(location), manifest)
   return { location, manifest }
 }
 
 test('a part is read as it was written', async (t) => {
   const { location, parts } = await backUp(t, await sourceOf(t))
   let rows = 0
-  const path = join(folderOf(location, backupId), partName(2))
-  const summary = await readPart(path, async (some) => void (rows += some.length))
+  const summary = await readPart(placeOf(location, 2), {
+    take: async (some) => void (rows += some.length),
+  })
   assert.deepEqual(summary, parts[2])
   assert.equal(rows, 3_001)
   assert.equal(summary.index, 72)
@@ -93,14 +98,14 @@ test('a part is read as it was written', async (t) => {
 
 test('any flipped bit, and any missing or further byte, is found', async (t) => {
   const { location, parts } = await backUp(t, await sourceOf(t))
-  const path = join(folderOf(location, backupId), partName(0))
+  const path = join(location, backupId, partName(0))
   const good = readFileSync(path)
   assert.equal(good.length, parts[0]?.bytes)
   for (let at = 0; at < good.length; at += 1) {
     const bad = Buffer.from(good)
     bad[at] = (bad[at] as number) ^ (1 << (at % 8))
     writeFileSync(path, bad)
-    await assert.rejects(readPart(path), { code: 'BACKUP_DAMAGED' }, `byte ${at}`)
+    await assert.rejects(readPart(placeOf(location, 0)), { code: 'BACKUP_DAMAGED' }, `byte ${at}`)
   }
   for (const bad of [
     good.subarray(0, -1),
@@ -108,7 +113,7 @@ test('any flipped bit, and any missing or further byte, is found', async (t) => 
     Buffer.alloc(0),
   ]) {
     writeFileSync(path, bad)
-    await assert.rejects(readPart(path), { code: 'BACKUP_DAMAGED' })
+    await assert.rejects(readPart(placeOf(location, 0)), { code: 'BACKUP_DAMAGED' })
   }
 })
 
@@ -117,19 +122,19 @@ test('a part that breaks off has no name, and leaves nothing (BACKUP-1)', async 
   async function* broken(): AsyncGenerator<Uint8Array> {
     yield* await Promise.reject<Uint8Array[]>(new Error('the disk is full'))
   }
-  const options = { writer: 'n', clock: systemClock, bytesPerSecond: 0, wrote: () => {} }
-  const path = join(location, partName(1))
-  await assert.rejects(writePart(path, { ...options, chunks: broken() }), /the disk is full/)
-  assert.deepEqual(await readdir(location), [])
+  await storeAt(location).prepare(backupId)
+  const written = writePart(placeOf(location, 1), { ...plain, chunks: broken() })
+  await assert.rejects(written, /the disk is full/)
+  assert.deepEqual(await readdir(join(location, backupId)), [])
 })
 
 test('a backup without manifest, or with a damaged one, is not whole (BACKUP-2, BACKUP-3)', async (t) => {
   const { location, parts } = await backUp(t, await sourceOf(t))
-  assert.deepEqual(await listBackups(location), [backupId])
-  assert.equal(await readManifest(location, backupId), undefined)
+  assert.deepEqual(await listBackups(storeAt(location)), [backupId])
+  assert.equal(await readManifest(storeAt(location), backupId), undefined)
   await assert.rejects(restore(t, location), /is not whole/)
-  await completeBackup(location, { ...begun, completedMs: 8, parts })
-  const path = join(folderOf(location, backupId), 'manifest.json')
+  await completeBackup(storeAt(location), { ...begun, completedMs: 8, parts })
+  const path = join(location, backupId, 'manifest.json')
   const text = readFileSync(path, 'utf8')
   writeFileSync(path, text.replace('"shards":2', '"shards":1'))
   await assert.rejects(restore(t, location), { code: 'BACKUP_DAMAGED' })
@@ -138,14 +143,14 @@ test('a backup without manifest, or with a damaged one, is not whole (BACKUP-2, 
 test('a part that is whole, but not the one of the manifest, is found', async (t) => {
   const { location, manifest } = await wholeBackup(t)
   const part = manifest.parts[1] as PartSummary
-  await verifyPart(location, manifest, part)
+  await verifyPart(storeAt(location), manifest, part)
   await assert.rejects(
-    verifyPart(location, manifest, { ...part, checksum: part.checksum + 1 }),
+    verifyPart(storeAt(location), manifest, { ...part, checksum: part.checksum + 1 }),
     /its checksum is/,
   )
-  const folder = folderOf(location, backupId)
+  const folder = join(location, backupId)
   writeFileSync(join(folder, partName(1)), readFileSync(join(folder, partName(2))))
-  await assert.rejects(verifyPart(location, manifest, part), /its group is 2/)
+  await assert.rejects(verifyPart(storeAt(location), manifest, part), /its group is 2/)
 })
 
 function configOf(path: string, node: number, more: object = {}) {
@@ -228,7 +233,7 @@ test('what does not fit is refused, and the data stays as it was', async (t) => 
 
 test('a restoration that did not end leaves nothing that starts (BACKUP-8)', async (t) => {
   const { location } = await wholeBackup(t)
-  truncateSync(join(folderOf(location, backupId), partName(2)), 900)
+  truncateSync(join(location, backupId, partName(2)), 900)
   const path = join(temporaryDirectory(t), 'data')
   const nodes = configOf(path, 1).cluster.nodes.slice(0, 1)
   const config = configOf(path, 1, { nodes, replicationFactor: 1 })

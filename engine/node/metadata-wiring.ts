@@ -1,6 +1,7 @@
 // Starts this node's metadata replica and injects the metadata leader's background jobs.
 
 import type { NodeId } from '#base/brand'
+import { BackupScheduler } from '#engine/api/backup/backup-scheduler'
 import { CalendarChanges } from '#engine/api/calendars/calendar-changes'
 import { CalendarFollower } from '#engine/api/calendars/calendar-follower'
 import { IcalDownloads } from '#engine/api/calendars/ical-download'
@@ -54,12 +55,14 @@ function leaderJobs(node: NodeParts, group: MetadataGroup): LeaderJob[] {
   const steps = operationSteps({
     ...context,
     clock: node.quorumBoundedClock,
+    s3: node.config.backup.s3,
     topology: () => group.state,
     isAlive: (other) => node.peers.isAlive(other),
     propose: (command, timeoutMs) => client.propose(command, timeoutMs),
   })
   return [
     new OperationRunner({ ...context, steps }),
+    new BackupScheduler({ ...context, clock: node.quorumBoundedClock }, node.config.backup),
     new Trimmer(context),
     new QueueWatch(context),
     new CalendarFollower({ ...context, downloads: new IcalDownloads(context) }),

@@ -7,6 +7,7 @@ import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
 import type { Material } from '#engine/cluster/tls/node-certificate'
 import type { PortSecurity } from '#engine/cluster/tls/secure-port'
 import { version } from '#engine/kernel/version'
+import { addBackupMetrics } from './backup-metrics.ts'
 import type { NodeLog } from './log.ts'
 import { addAliases } from './metrics-aliases.ts'
 import { DiskMetrics } from './metrics-disk.ts'
@@ -36,6 +37,7 @@ export function metricsCollector(
     addRaftMetrics(page, node)
     await disk.addTo(page)
     addProcess(page, node)
+    addBackupMetrics(page, node)
     const { droppedLines } = log
     const counts = Object.entries(refusals?.counts ?? {})
     const refused = counts.map(([reason, count]): Sample => [{ reason }, count])

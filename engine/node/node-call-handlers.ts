@@ -36,7 +36,7 @@ interface DiskUsage {
 
 export function nodeCallHandlers(node: NodeParts): NodeCallHandlers {
   const { self, clock, shards } = node
-  const backups = new BackupWriter(self, clock)
+  const backups = new BackupWriter(self, clock, node.config.backup.s3)
   const scrubs = new ScrubJobs(
     () => findDamage(node.files, { bytesPerSecondMax: scrubBytesPerSecondMax }),
     () => node.scrubber.hasten(),

@@ -10,11 +10,14 @@
 import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
 import { type Clock, systemClock } from '#base/clock'
 import {
+  isBackupId,
   type Manifest,
   readBegun,
   readManifest,
   verifyPart,
 } from '#engine/cluster/backup/backup-folder'
+import type { BackupStore } from '#engine/cluster/backup/backup-store'
+import { openBackupStore } from '#engine/cluster/backup/open-store'
 import { createOverdueEnder, withOverdueEnded } from '#engine/cluster/backup/overdue-tasks'
 import type { PartSummary } from '#engine/cluster/backup/part-file'
 import { MemberRecords, membershipOf } from '#engine/cluster/membership/member-record'
@@ -53,6 +56,10 @@ export interface RestoreRequest {
    * nodes (BACKUP-7). Absent: they run.
    */
   readonly expireUntilMs?: number | undefined
+  /** Private age keys, one of which opens an encrypted backup. */
+  readonly identities?: readonly string[] | undefined
+  /** Sees each batch of rows as the backup has them. */
+  readonly onRows?: (group: GroupId, rows: readonly Row[]) => void
   /** Receives progress messages. */
   readonly say?: (message: string) => void
   readonly clock?: Clock
@@ -69,9 +76,11 @@ export interface Restored {
 export async function restoreBackup(request: RestoreRequest): Promise<Restored> {
   const { config, location, backupId, expireUntilMs } = request
   const { say = () => {}, clock = systemClock } = request
-  const manifest = await wholeBackup(location, backupId)
+  const source = openBackupStore(location, config.backup.s3)
+  const manifest = await wholeBackup(source, backupId)
   refuseUnfit(config, manifest)
   refuseTime(expireUntilMs, manifest, clock.wallMs())
+  await refuseWrongKey(source, manifest, request.identities)
   const { cluster, node } = config
   const directory = openDataDirectory({
     path: node.dataDirectory,
@@ -96,7 +105,7 @@ export async function restoreBackup(request: RestoreRequest): Promise<Restored> 
       const part = manifest.parts[group.id]
       if (part === undefined) throw new RestoreError(`the backup has no part of group ${group.id}`)
       say(`group ${group.id}: ${part.rows} rows, ${part.bytes} bytes`)
-      await restoreGroup(request, { manifest, part, group, store, log })
+      await restoreGroup(request, { source, manifest, part, group, store, log })
       rows += part.rows
     }
     await writeValues(store, { restoring: undefined })
@@ -108,14 +117,34 @@ export async function restoreBackup(request: RestoreRequest): Promise<Restored> 
   }
 }
 
-async function wholeBackup(location: string, backupId: string): Promise<Manifest> {
-  const manifest = await readManifest(location, backupId)
+/** Throws {@link RestoreError} unless the backup is there and complete. */
+export async function wholeBackup(source: BackupStore, backupId: string): Promise<Manifest> {
+  const { location } = source
+  if (!isBackupId(backupId)) {
+    throw new RestoreError(`"${backupId}" is no backup's id; "schedctl backup list" shows them`)
+  }
+  const manifest = await readManifest(source, backupId)
   if (manifest !== undefined) return manifest
-  const isBegun = (await readBegun(location, backupId)) !== undefined
+  const isBegun = (await readBegun(source, backupId)) !== undefined
   throw new RestoreError(
     isBegun
       ? `backup ${backupId} at ${location} is not whole: it was never completed; take another one`
       : `there is no backup ${backupId} at ${location}`,
+  )
+}
+
+/** Runs before the data directory is made, so that the next try finds it empty. */
+async function refuseWrongKey(
+  source: BackupStore,
+  manifest: Manifest,
+  identities: readonly string[] | undefined,
+): Promise<void> {
+  const { backupId, recipients, parts } = manifest
+  if (recipients === undefined || parts[0] === undefined) return
+  if (identities !== undefined) return await verifyPart(source, manifest, parts[0], { identities })
+  throw new RestoreError(
+    `backup ${backupId} is encrypted: give --identity with the private key of ` +
+      recipients.join(' or '),
   )
 }
 
@@ -160,6 +189,7 @@ function groupsOf({ cluster, node }: NodeConfig): RestoredGroup[] {
 }
 
 interface GroupRestore {
+  readonly source: BackupStore
   readonly manifest: Manifest
   readonly part: PartSummary
   readonly group: RestoredGroup
@@ -168,19 +198,21 @@ interface GroupRestore {
 }
 
 async function restoreGroup(
-  { location, config, expireUntilMs }: RestoreRequest,
-  { manifest, part, group, store, log }: GroupRestore,
+  { config, expireUntilMs, identities, onRows }: RestoreRequest,
+  { source, manifest, part, group, store, log }: GroupRestore,
 ): Promise<void> {
   const { id, membership } = group
   const isEnding = expireUntilMs !== undefined && id !== metadataGroupId
   const restored = isEnding ? createOverdueEnder(id, expireUntilMs) : (row: Row) => row
   let batch = store.batch()
-  await verifyPart(location, manifest, part, async (rows) => {
+  const take = async (rows: readonly Row[]): Promise<void> => {
+    onRows?.(id, rows)
     for (const { key, value } of rows.map(restored)) batch.put(keys.liveKey(id, key), value)
     if (batch.size < rowsPerBatch) return
     await store.write(batch)
     batch = store.batch()
-  })
+  }
+  await verifyPart(source, manifest, part, { identities, take })
   await store.write(batch)
   const meta: SnapshotMeta = {
     index: (part.index + indexRaise) as LogIndex,

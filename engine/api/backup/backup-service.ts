@@ -1,75 +1,93 @@
 // The backup methods of ClusterService. backup-steps.ts runs the operations that they start.
 
-import { isAbsolute } from 'node:path'
 import { drawHex } from '#base/prng'
 import {
+  backupIdOf,
   isBackupId,
   listBackups,
   readBegun,
-  readManifest,
-  readVerified,
 } from '#engine/cluster/backup/backup-folder'
+import { describeBackup } from '#engine/cluster/backup/backup-listing'
+import type { BackupStore } from '#engine/cluster/backup/backup-store'
+import { openBackupStore } from '#engine/cluster/backup/open-store'
+import { bucketOf, locationProblem } from '#engine/kernel/backup-config'
 import { SchedulerError } from '#engine/kernel/errors'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
+import type { ClusterContext } from '../cluster/api-node.ts'
 import { operationOfRequest } from '../operations/operation-service.ts'
-import type { ResourceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
 import { notFound, pageOf } from '../request/resource-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
 import { startAdminOperation } from '../service/admin-operation.ts'
+import { messageOf } from '../service/errors.ts'
+import type { BackupDetails } from './backup-steps.ts'
 
-const locationMax = 1_024
+/** Backups of one page that are read at the same time. */
+const concurrentReadsMax = 16
 const kind = 'OPERATION_KIND_BACKUP'
 const restoredOffline =
   'a backup is restored before the new cluster starts, by "schedctl backup restore" on each ' +
-  'of its nodes (docs/operations.md, "Backup and restore"): a running cluster has its own history'
+  'of its nodes (see "schedctl backup restore --help"): a running cluster has its own history'
 
-export const backupMethods: Methods<'ClusterService', ResourceContext> = {
+export const backupMethods: Methods<'ClusterService', ClusterContext> = {
   RestoreBackup: () => Promise.reject(new SchedulerError('BACKUP_FAILED', restoredOffline)),
 
   async CreateBackup(context, request, call) {
     const v = new Violations()
     const requestId = checkRequestId(v, request.requestId)
-    checkLocation(v, request.location)
+    const location = checkLocation(v, context, request.location)
     const bytesPerSecond = Number(request.maxBytesPerSecond)
     if (bytesPerSecond < 0) v.add('max_bytes_per_second', 'must not be negative; 0: no limit')
     v.check()
     const known = operationOfRequest(context, requestId, call)
     if (known !== undefined) return { operation: known, backup: null }
-    const { location } = request
+    const { encryptTo: recipients } = context.node.config.backup
+    const encrypted = recipients.length > 0
+    // An older node would write the parts unencrypted.
+    if (encrypted || bucketOf(location)) context.store.assertKnown?.('backup_storage')
     const createdMs = context.clock.wallMs()
-    const backupId = `${idTime(createdMs)}-${drawHex(context.random, 4)}`
-    const details = { location, backupId, bytesPerSecond, createdMs, verifies: false }
+    const backupId = backupIdOf(createdMs, drawHex(context.random, 4))
+    const details = {
+      ...{ location, backupId, bytesPerSecond, createdMs, recipients, verifies: false },
+      namesStandIns: context.node.metadata.allowsNewFields,
+    } satisfies BackupDetails
     const what = `makes backup ${backupId} at ${location}`
     const answer = await startAdminOperation(context, { kind, details, what }, { requestId }, call)
-    return { ...answer, backup: { backupId, location, createTime: toTimestamp(createdMs) } }
+    const createTime = toTimestamp(createdMs)
+    return { ...answer, backup: { backupId, location, createTime, encrypted } }
   },
 
-  async ListBackups(_, request) {
+  async ListBackups(context, request) {
     const v = new Violations()
-    checkLocation(v, request.location)
+    const location = checkLocation(v, context, request.location)
     const paging = checkPaging(v, request)
     v.check()
-    const ids = await listBackups(request.location).catch((error: unknown) => {
-      throw invalid('location', `can not be read by the node that was asked: ${String(error)}`)
-    })
+    const ids = await reading(context, location, listBackups)
     // Newest first: the page token is a position in that order.
     const ages = ids.map((id, age) => ({ id, age: String(age).padStart(10, '0') }))
-    const page = pageOf(ages, paging, ({ age }) => age)
-    const backups = await Promise.all(page.items.map(({ id }) => backupOf(request.location, id)))
-    return { backups, nextPageToken: page.nextPageToken }
+    const { items, nextPageToken } = pageOf(ages, paging, ({ age }) => age)
+    const backups: object[] = []
+    for (let at = 0; at < items.length; at += concurrentReadsMax) {
+      const some = items.slice(at, at + concurrentReadsMax)
+      const described = await reading(context, location, (store) =>
+        Promise.all(some.map(({ id }) => describeBackup(store, id))),
+      )
+      backups.push(...described.filter((backup) => backup !== undefined))
+    }
+    return { backups, nextPageToken }
   },
 
   async VerifyBackup(context, request, call) {
     const v = new Violations()
     const requestId = checkRequestId(v, request.requestId)
-    const { location, backupId } = request
-    checkLocation(v, location)
+    const { backupId } = request
+    const location = checkLocation(v, context, request.location)
     if (!isBackupId(backupId)) v.add('backup_id', 'is none; ListBackups names them')
     v.check()
-    if ((await readBegun(location, backupId)) === undefined) {
+    if (bucketOf(location)) context.store.assertKnown?.('backup_storage')
+    if ((await reading(context, location, (store) => readBegun(store, backupId))) === undefined) {
       throw notFound('backup', `${backupId} at ${location}`)
     }
     const details = { location, backupId, bytesPerSecond: 0, createdMs: 0, verifies: true }
@@ -78,30 +96,25 @@ export const backupMethods: Methods<'ClusterService', ResourceContext> = {
   },
 }
 
-function checkLocation(v: Violations, location: string): void {
-  if (location === '') v.add('location', 'is required: a directory that every node can write')
-  else if (!isAbsolute(location)) v.add('location', 'must be an absolute path')
-  else if (location.length > locationMax)
-    v.add('location', `has more than ${locationMax} characters`)
+/** Returns the location: the given one, or else the configured one. */
+function checkLocation(v: Violations, { node }: ClusterContext, given: string): string {
+  const location = given || (node.config.backup.location ?? '')
+  const problem =
+    location === ''
+      ? 'is required without backup.location: a directory that every node can write, or s3://BUCKET'
+      : locationProblem(location)
+  if (problem !== undefined) v.add('location', problem)
+  return location
 }
 
-/** `20261127T132600Z`. */
-function idTime(ms: number): string {
-  return new Date(ms).toISOString().replace(/\.\d+/, '').replaceAll(/[-:]/g, '')
-}
-
-async function backupOf(location: string, backupId: string): Promise<object> {
-  const begun = await readBegun(location, backupId)
-  const manifest = await readManifest(location, backupId).catch(() => undefined)
-  const parts = manifest?.parts ?? []
-  return {
-    backupId,
-    location,
-    createTime: toTimestamp(begun?.createdMs ?? 0),
-    completeTime: toTimestamp(manifest?.completedMs ?? 0),
-    sizeBytes: String(parts.reduce((sum, { bytes }) => sum + bytes, 0)),
-    shardIndexes: parts.map(({ index }) => String(index)),
-    version: begun?.version ?? '',
-    verifyTime: toTimestamp((await readVerified(location, backupId)) ?? 0),
+async function reading<T>(
+  { node }: ClusterContext,
+  location: string,
+  read: (store: BackupStore) => Promise<T>,
+): Promise<T> {
+  try {
+    return await read(openBackupStore(location, node.config.backup.s3))
+  } catch (error) {
+    throw invalid('location', `can not be read by the node that was asked: ${messageOf(error)}`)
   }
 }

@@ -1,8 +1,11 @@
 // The operations that write and verify a backup, one Raft group after another (BACKUP-2).
+//   BACKUP-12. A node that stands in for a part's first writer uses a file name of its own: the
+//       first may still be writing, and would replace the file that the manifest describes.
 
 import type { NodeId } from '#base/brand'
 import { pause } from '#base/clock'
 import {
+  type Begun,
   beginBackup,
   completeBackup,
   noteVerified,
@@ -10,80 +13,130 @@ import {
   readManifest,
   verifyPart,
 } from '#engine/cluster/backup/backup-folder'
-import type { PartSummary } from '#engine/cluster/backup/part-file'
+import type { BackupStore } from '#engine/cluster/backup/backup-store'
+import type { PartState } from '#engine/cluster/backup/backup-writer'
+import { openBackupStore } from '#engine/cluster/backup/open-store'
+import { partName, type PartSummary } from '#engine/cluster/backup/part-file'
 import { metadataGroupId, type Topology } from '#engine/cluster/metadata/topology'
+import type { S3Config } from '#engine/kernel/backup-config'
 import { SchedulerError } from '#engine/kernel/errors'
 import { version } from '#engine/kernel/version'
+import { chunkBytesMax } from '#storage'
 import type { OperationStep } from '../operations/operation-runner.ts'
 import { type ClusterStepContext, pollIntervalMs, progress } from '../service/admin-operation.ts'
 import { messageOf } from '../service/errors.ts'
 
 /** Each node that has a replica is asked this often for a part before the backup is given up. */
 const roundsMax = 4
+/** A part that does not grow for this long is given to another node. */
+const stalledMs = 15 * 60_000
+/** For one poll. A busy node that misses it loses its part to another. */
+const pollTimeoutMs = 5_000
 
 /** A backup's progress: the only state that survives between two steps. */
 interface Cursor {
   readonly tries: number
   readonly parts: readonly PartSummary[]
+  /** When the current part last grew, and to what size. */
+  readonly grown?: { readonly bytes: number; readonly atMs: number }
 }
 
-interface Details {
+/** The property names are a stored format. The optional ones need feature level 7. */
+export interface BackupDetails {
   readonly location: string
   readonly backupId: string
   readonly bytesPerSecond: number
   readonly createdMs: number
   readonly verifies: boolean
+  readonly scheduleId?: string
+  readonly recipients?: readonly string[]
+  /** BACKUP-12. Version 0.1.0 could not restore such a part. */
+  readonly namesStandIns?: boolean
 }
 
-export function backupStep(context: ClusterStepContext): OperationStep {
-  return async ({ details }, cursor) => {
-    const order = details as unknown as Details
+export interface BackupStepContext extends ClusterStepContext {
+  /** Absent: only the environment names an S3 server. */
+  readonly s3?: S3Config
+}
+
+interface Order extends BackupDetails {
+  readonly store: BackupStore
+}
+
+export function backupStep(context: BackupStepContext): OperationStep {
+  return async (request, cursor) => {
+    const details = request.details as unknown as BackupDetails
     try {
-      if (order.verifies) return await verifyNext(context, order, cursor)
-      return await backUpNext(context, order, cursor)
+      const store = openBackupStore(details.location, context.s3 ?? { addressing: 'path' })
+      if (details.verifies) return await verifyNext(context, { ...details, store }, cursor)
+      return await backUpNext(context, { ...details, store }, cursor)
     } catch (error) {
       if (error instanceof SchedulerError) throw error
-      // File system errors need an operator, so they fail the operation.
+      // Errors of the store need an operator, so they fail the operation.
       throw new SchedulerError('BACKUP_FAILED', messageOf(error), { cause: error })
     }
   }
 }
 
-async function backUpNext(context: ClusterStepContext, order: Details, text: string) {
-  const { clock, cluster, topology } = context
-  const { location, backupId, bytesPerSecond } = order
+async function backUpNext(context: ClusterStepContext, order: Order, text: string) {
+  const { clock, topology } = context
+  const { store, backupId } = order
   const state = topology()
-  const { clusterName, shards } = state
-  const begun = { backupId, clusterName, shards, version, createdMs: order.createdMs }
+  const next = (cursor: Cursor, done = 0) => progress(JSON.stringify(cursor), done)
   if (text === '') {
-    await beginBackup(location, begun)
-    return progress(JSON.stringify({ tries: 0, parts: [] } satisfies Cursor), 0)
+    await beginBackup(store, begunOf(order, state))
+    return next({ tries: 0, parts: [] })
   }
   const cursor = JSON.parse(text) as Cursor
-  const group = cursor.parts.length
-  if (group > state.shards) {
-    await completeBackup(location, { ...begun, completedMs: clock.wallMs(), parts: cursor.parts })
+  const { parts } = cursor
+  if (parts.length > state.shards) {
+    await completeBackup(store, { ...begunOf(order, state), completedMs: clock.wallMs(), parts })
     return progress(undefined, 0)
   }
-  const nodes = replicasOf(state, group)
-  const node = nodes[cursor.tries % nodes.length] as NodeId
-  let problem: string | undefined
-  try {
-    const part = { group, location, backupId, bytesPerSecond }
-    const answer = await cluster.call(node, 'backup', { order: part })
-    if (answer.part !== undefined) {
-      const next: Cursor = { tries: 0, parts: [...cursor.parts, answer.part] }
-      return progress(JSON.stringify(next), 1)
-    }
-    problem = answer.problem
-  } catch (error) {
-    problem = messageOf(error)
-  }
+  const nodes = replicasOf(state, parts.length)
+  const { bytes, part, problem } = await askForPart(context, order, cursor, nodes)
+  if (part !== undefined) return next({ tries: 0, parts: [...parts, part] }, 1)
   await pause(clock, pollIntervalMs)
-  if (problem === undefined) return progress(text, 0)
+  const grown = cursor.grown?.bytes === bytes ? cursor.grown : { bytes, atMs: clock.wallMs() }
+  const isStalled = clock.wallMs() - grown.atMs > stalledMs + chunkTimeMs(order)
+  if (problem === undefined && !isStalled) return next({ ...cursor, grown })
+  // The previous leader may have finished without recording it.
+  if ((await readManifest(store, backupId)) !== undefined) return progress(undefined, 0)
   const tries = cursor.tries + 1
-  if (tries >= roundsMax * nodes.length) throw new SchedulerError('BACKUP_FAILED', problem)
-  return progress(JSON.stringify({ ...cursor, tries } satisfies Cursor), 0)
+  if (tries < roundsMax * nodes.length) return next({ tries, parts })
+  throw new SchedulerError('BACKUP_FAILED', problem ?? `shard ${parts.length} makes no progress`)
+}
+
+async function askForPart(
+  { cluster, isAlive }: ClusterStepContext,
+  { location, backupId, bytesPerSecond, recipients = [], namesStandIns }: Order,
+  { tries, parts }: Cursor,
+  nodes: readonly number[],
+): Promise<PartState> {
+  const group = parts.length
+  // Dead nodes are passed over, so the last problem is that of a node that tried.
+  const alive = nodes.filter((node) => isAlive(node as NodeId))
+  const inTurn = [...nodes.slice(tries % nodes.length), ...nodes]
+  const node = (inTurn.find((one) => alive.includes(one)) ?? inTurn[0]) as NodeId
+  const standIn = namesStandIns === true && node !== nodes[0] ? node : undefined
+  const file = partName(group, { node: standIn, isEncrypted: recipients.length > 0 })
+  const order = { group, location, backupId, bytesPerSecond, file }
+  try {
+    return await cluster.call(node, 'backup', { order }, pollTimeoutMs)
+  } catch (error) {
+    return { bytes: 0, problem: `shard ${group} at node ${node}: ${messageOf(error)}` }
+  }
+}
+
+function begunOf(order: Order, { clusterName, shards }: Topology): Begun {
+  const { backupId, createdMs, scheduleId, recipients = [] } = order
+  const encryption = recipients.length > 0 ? { recipients } : {}
+  return { backupId, clusterName, shards, version, createdMs, scheduleId, ...encryption }
+}
+
+/** The pause that the rate limit puts after one chunk. */
+function chunkTimeMs({ bytesPerSecond }: Order): number {
+  return bytesPerSecond === 0 ? 0 : (chunkBytesMax * 1_000) / bytesPerSecond
 }
 
 /** The least preferred leader comes first, to spare the leader. */
@@ -92,20 +145,20 @@ function replicasOf(state: Topology, group: number): readonly number[] {
   return (state.placement[group - 1] ?? []).toReversed()
 }
 
-async function verifyNext({ clock }: ClusterStepContext, order: Details, cursor: string) {
-  const { location, backupId } = order
-  const manifest = await readManifest(location, backupId)
+async function verifyNext({ clock }: ClusterStepContext, order: Order, cursor: string) {
+  const { store, location, backupId } = order
+  const manifest = await readManifest(store, backupId)
   if (manifest === undefined) {
-    const isBegun = (await readBegun(location, backupId)) !== undefined
+    const isBegun = (await readBegun(store, backupId)) !== undefined
     const why = isBegun ? 'is not whole: it was never completed' : 'is not there'
     throw new SchedulerError('BACKUP_FAILED', `backup ${backupId} at ${location} ${why}`)
   }
   const at = cursor === '' ? 0 : Number(cursor)
   const part = manifest.parts[at]
   if (part === undefined) {
-    await noteVerified(location, backupId, clock.wallMs())
+    await noteVerified(store, backupId, clock.wallMs())
     return progress(undefined, 0)
   }
-  await verifyPart(location, manifest, part)
+  await verifyPart(store, manifest, part)
   return progress(String(at + 1), 1)
 }

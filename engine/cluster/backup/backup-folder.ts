@@ -1,24 +1,27 @@
-// A backup on disk: a folder with a start marker, one part per group, and a manifest.
+// A backup in its store: a folder with a start marker, one part per group, and a manifest.
 //   BACKUP-2. The manifest is written after all parts; a backup without one is incomplete and is
 //       never restored.
 //   BACKUP-3. Marker and manifest are checksummed; the manifest has each part's size and checksum.
 
-import { mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
+import { type BackupStore, MissingFileError, pathOf } from './backup-store.ts'
 import {
   BackupDamageError,
+  digestOf,
   flaw,
+  isPartName,
   partName,
+  type PartReading,
   type PartSummary,
   readPart,
-  syncFolder,
 } from './part-file.ts'
 
 const format = 1
 const begunName = 'begun.json'
 const manifestName = 'manifest.json'
 const verifiedName = 'verified.json'
+/** Ten times the manifest of 1,024 shards. */
+const manifestBytesMax = 4 << 20
 
 export interface Begun {
   readonly backupId: string
@@ -26,6 +29,10 @@ export interface Begun {
   readonly shards: number
   readonly version: string
   readonly createdMs: number
+  /** The schedule that made it and may delete it. Absent: it was made on request. */
+  readonly scheduleId?: string | undefined
+  /** The public age keys that its parts are encrypted to. Absent: they are not encrypted. */
+  readonly recipients?: readonly string[] | undefined
 }
 
 export interface Manifest extends Begun {
@@ -34,66 +41,10 @@ export interface Manifest extends Begun {
   readonly parts: readonly PartSummary[]
 }
 
-export const folderOf = (location: string, backupId: string): string => join(location, backupId)
-
-/** Idempotent. The location must exist: a backup below an unmounted mount point would be lost. */
-export async function beginBackup(location: string, begun: Begun): Promise<void> {
-  const folder = folderOf(location, begun.backupId)
-  const found = await stat(location).catch(() => undefined)
-  if (!found?.isDirectory()) {
-    throw new Error(`${location} is no directory here; make or mount it first`)
-  }
-  await mkdir(folder).catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EEXIST') throw error
-  })
-  await writeChecked(folder, begunName, begun)
-  await syncFolder(location)
-}
-
-/** Undefined: there is no such backup at this location, as this machine sees it. */
-export async function readBegun(location: string, backupId: string): Promise<Begun | undefined> {
-  return (await readChecked(folderOf(location, backupId), begunName)) as Begun | undefined
-}
-
-/** BACKUP-2. */
-export async function completeBackup(location: string, manifest: Manifest): Promise<void> {
-  await writeChecked(folderOf(location, manifest.backupId), manifestName, manifest)
-}
-
-/** Undefined: the backup is incomplete. */
-export async function readManifest(location: string, id: string): Promise<Manifest | undefined> {
-  return (await readChecked(folderOf(location, id), manifestName)) as Manifest | undefined
-}
-
-/** Records a successful verification. */
-export async function noteVerified(
-  location: string,
-  backupId: string,
-  verifiedMs: number,
-): Promise<void> {
-  await writeChecked(folderOf(location, backupId), verifiedName, { verifiedMs })
-}
-
-export async function readVerified(
-  location: string,
-  backupId: string,
-): Promise<number | undefined> {
-  const read = readChecked(folderOf(location, backupId), verifiedName).catch(() => undefined)
-  return ((await read) as { readonly verifiedMs: number } | undefined)?.verifiedMs
-}
-
-/** The ids of all backups at a location, complete or not, newest first. */
-export async function listBackups(location: string): Promise<string[]> {
-  const entries = await readdir(location, { withFileTypes: true })
-  const ids: string[] = []
-  for (const entry of entries) {
-    if (!entry.isDirectory() || !isBackupId(entry.name)) continue
-    if ((await readBegun(location, entry.name).catch(() => undefined)) !== undefined) {
-      ids.push(entry.name)
-    }
-  }
-  // They begin with the time.
-  return ids.sort().toReversed()
+/** `20261127T132600Z-1a2b3c4d`: ids sort by time. */
+export function backupIdOf(createdMs: number, suffix: string): string {
+  const time = new Date(createdMs).toISOString().replace(/\.\d+/, '').replaceAll(/[-:]/g, '')
+  return `${time}-${suffix}`
 }
 
 /** Only generated ids match, which rules out path traversal. */
@@ -101,44 +52,135 @@ export function isBackupId(text: string): boolean {
   return /^\d{8}T\d{6}Z-[0-9a-f]{8}$/.test(text)
 }
 
-/** Reads a whole part. Throws {@link BackupDamageError} if it differs from the manifest. */
+/** Idempotent. */
+export async function beginBackup(store: BackupStore, begun: Begun): Promise<void> {
+  await store.prepare(begun.backupId)
+  await writeChecked(store, begun.backupId, begunName, begun)
+}
+
+/** Undefined: there is no such backup at this location, as this machine sees it. */
+export async function readBegun(store: BackupStore, id: string): Promise<Begun | undefined> {
+  return (await readChecked(store, id, begunName)) as Begun | undefined
+}
+
+/** BACKUP-2. */
+export async function completeBackup(store: BackupStore, manifest: Manifest): Promise<void> {
+  await assertPartsPresent(store, manifest)
+  await writeChecked(store, manifest.backupId, manifestName, manifest)
+}
+
+/** Undefined: the backup is incomplete. */
+export async function readManifest(store: BackupStore, id: string): Promise<Manifest | undefined> {
+  return (await readChecked(store, id, manifestName)) as Manifest | undefined
+}
+
+/** Records a successful verification. */
+export function noteVerified(store: BackupStore, id: string, verifiedMs: number): Promise<void> {
+  return writeChecked(store, id, verifiedName, { verifiedMs })
+}
+
+export async function readVerified(store: BackupStore, id: string): Promise<number | undefined> {
+  const read = await readChecked(store, id, verifiedName).catch(() => undefined)
+  return (read as { readonly verifiedMs: number } | undefined)?.verifiedMs
+}
+
+/** The folders at a location that are named like backups, newest first. */
+export async function listBackups(store: BackupStore): Promise<string[]> {
+  return (await store.folders()).filter(isBackupId).sort().toReversed()
+}
+
+/** For `catch`: a damaged file counts as absent, an unreachable store stays an error. */
+export function ignoreDamage(error: unknown): undefined {
+  if (!(error instanceof BackupDamageError)) throw error
+}
+
+export const fileOf = (part: PartSummary): string => part.file ?? partName(part.group)
+export const storedBytesOf = (part: PartSummary): number => part.encrypted?.bytes ?? part.bytes
+
+/** Checks names and sizes only. Throws {@link BackupDamageError}. */
+export async function assertPartsPresent(store: BackupStore, manifest: Manifest): Promise<void> {
+  const { backupId, parts } = manifest
+  const sizes = new Map((await store.files(backupId)).map(({ name, bytes }) => [name, bytes]))
+  for (const part of parts) {
+    const [found, wanted] = [sizes.get(fileOf(part)), storedBytesOf(part)]
+    if (found === wanted) continue
+    const what = found === undefined ? 'it is not there' : `it has ${found} of ${wanted} bytes`
+    throw flaw(pathOf(store, backupId, fileOf(part)), what)
+  }
+}
+
+/**
+ * Reads a whole part. Throws {@link BackupDamageError} if it differs from the manifest. Without a
+ * key, an encrypted part is compared by its digest and yields no rows.
+ */
 export async function verifyPart(
-  location: string,
+  store: BackupStore,
   { backupId }: Manifest,
   part: PartSummary,
-  take?: Parameters<typeof readPart>[1],
+  { identities, take }: PartReading = {},
 ): Promise<void> {
-  const path = join(folderOf(location, backupId), partName(part.group))
-  const found = await readPart(path, take)
+  const place = { store, backupId, file: fileOf(part) }
+  const path = pathOf(store, backupId, place.file)
+  if (!isPartName(place.file)) throw flaw(path, 'no part has such a name')
+  if (part.encrypted !== undefined && identities === undefined && take === undefined) {
+    if ((await digestOf(place)).sha256 === part.encrypted.sha256) return
+    throw flaw(path, 'its SHA-256 is not the one in the manifest')
+  }
+  const found = await readPart(place, { identities: part.encrypted && identities, take })
   for (const field of ['group', 'index', 'term', 'rows', 'checksum', 'bytes'] as const) {
     if (found[field] === part[field]) continue
     throw flaw(path, `its ${field} is ${found[field]}, the manifest says ${part[field]}`)
   }
 }
 
-// ----------------------------------------------------------------------------------------- files
-
-async function writeChecked(folder: string, name: string, value: object): Promise<void> {
-  const body = { format, ...value }
-  const text = JSON.stringify({ ...body, crc: crc32(JSON.stringify(body)) })
-  const temporary = join(folder, `${name}.tmp`)
-  await writeFile(temporary, `${text}\n`, { flush: true })
-  await rename(temporary, join(folder, name))
-  await syncFolder(folder)
+/**
+ * The manifest goes first, so that an interrupted removal leaves an incomplete backup. Files that
+ * no backup has are left alone.
+ */
+export async function removeBackup(store: BackupStore, backupId: string): Promise<void> {
+  const present = (await store.files(backupId)).map(({ name }) => name)
+  for (const name of [manifestName, verifiedName, ...present.filter(isPartName)]) {
+    if (present.includes(name)) await store.remove(backupId, name)
+  }
+  await store.discardUnfinished(backupId)
+  if (!present.includes(begunName)) return
+  // Last: in a bucket, the marker is all that leads to unfinished uploads.
+  await store.remove(backupId, begunName)
+  await store.discardUnfinished(backupId)
 }
 
-async function readChecked(folder: string, name: string): Promise<object | undefined> {
-  const path = join(folder, name)
-  let text: string
+/** Removes what abandoned writers left beside a complete backup's parts. */
+export async function removeStrayParts(store: BackupStore, manifest: Manifest): Promise<void> {
+  const wanted = new Set(manifest.parts.map(fileOf))
+  for (const { name } of await store.files(manifest.backupId)) {
+    if (isPartName(name) && !wanted.has(name)) await store.remove(manifest.backupId, name)
+  }
+  await store.discardUnfinished(manifest.backupId)
+}
+
+// ----------------------------------------------------------------------------------------- files
+
+function writeChecked(store: BackupStore, id: string, name: string, value: object): Promise<void> {
+  const body = { format, ...value }
+  const text = JSON.stringify({ ...body, crc: crc32(JSON.stringify(body)) })
+  return store.write(id, name, [Buffer.from(`${text}\n`)])
+}
+
+async function readChecked(store: BackupStore, id: string, name: string) {
+  const path = pathOf(store, id, name)
+  let bytes = Buffer.alloc(0)
   try {
-    text = await readFile(path, 'utf8')
+    for await (const chunk of store.read(id, name)) {
+      bytes = Buffer.concat([bytes, chunk])
+      if (bytes.length > manifestBytesMax) throw flaw(path, 'it is too long')
+    }
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
+    if (error instanceof MissingFileError) return undefined
     throw error
   }
   let parsed: Record<string, unknown>
   try {
-    parsed = JSON.parse(text) as Record<string, unknown>
+    parsed = { ...(JSON.parse(bytes.toString()) as object) }
   } catch (error) {
     throw new BackupDamageError(`${path} is damaged: it is no JSON`, { cause: error })
   }
@@ -149,5 +191,6 @@ async function readChecked(folder: string, name: string): Promise<object | undef
       `${path} has format ${String(body['format'])}, this build reads ${format}`,
     )
   }
-  return body
+  // A copy under another name is the backup of that name.
+  return { ...body, backupId: id } as object
 }

@@ -2,12 +2,14 @@
 //   BACKUP-4. A part holds everything acknowledged before it was requested: the replica waits for a
 //       read index before the snapshot, so a follower may write it too.
 
-import { join } from 'node:path'
-import type { Clock } from '#base/clock'
+import { type Clock, pause } from '#base/clock'
+import type { S3Config } from '#engine/kernel/backup-config'
 import { overloaded } from '#engine/kernel/errors'
 import type { GroupHandle } from '#raft/host'
 import type { SnapshotCut } from '#raft/host/ports'
-import { folderOf, readBegun } from './backup-folder.ts'
+import { readBegun, readManifest } from './backup-folder.ts'
+import { pathOf } from './backup-store.ts'
+import { openBackupStore } from './open-store.ts'
 import { partName, type PartSummary, writePart } from './part-file.ts'
 
 /** Parts that one node writes at a time. */
@@ -15,12 +17,16 @@ export const backupJobsMax = 4
 /** A job's result is retained this long. */
 const rememberedMs = 10 * 60_000
 const readIndexTimeoutMs = 5_000
+/** A job that nobody asks about for this long was cancelled or given to another node. */
+const abandonedMs = 60_000
 
 export interface PartOrder {
   readonly group: number
   readonly location: string
   readonly backupId: string
   readonly bytesPerSecond: number
+  /** Absent: `partName(group)`. */
+  readonly file?: string
 }
 
 export interface PartState {
@@ -41,22 +47,25 @@ interface Job {
   bytes: number
   part?: PartSummary
   problem?: string
+  askedMs: number
   endedMs: number
 }
 
 export class BackupWriter {
   private readonly self: number
   private readonly clock: Clock
+  private readonly s3: S3Config
   private readonly jobs = new Map<string, Job>()
 
-  constructor(self: number, clock: Clock) {
+  constructor(self: number, clock: Clock, s3: S3Config) {
     this.self = self
     this.clock = clock
+    this.s3 = s3
   }
 
   /** Starts writing a part, or returns its progress. A failure is reported once. */
   order(order: PartOrder, source: BackupSource): PartState {
-    const path = pathOf(order)
+    const path = pathOf(order, order.backupId, order.file ?? partName(order.group))
     this.forgetOld()
     let job = this.jobs.get(path)
     if (job === undefined) {
@@ -64,10 +73,11 @@ export class BackupWriter {
       if (underWay.length >= backupJobsMax) {
         throw overloaded('backupJobsMax', `node ${this.self} writes other backups`, 1_000)
       }
-      job = { bytes: 0, endedMs: 0 }
+      job = { bytes: 0, askedMs: 0, endedMs: 0 }
       this.jobs.set(path, job)
       void this.run(job, order, source)
     }
+    job.askedMs = this.clock.monotonicMs()
     if (job.problem !== undefined) this.jobs.delete(path)
     const { bytes, part, problem } = job
     return { bytes, part, problem }
@@ -83,26 +93,33 @@ export class BackupWriter {
   }
 
   private async write(job: Job, order: PartOrder, source: BackupSource): Promise<PartSummary> {
-    const { location, backupId, bytesPerSecond, group } = order
-    if ((await readBegun(location, backupId)) === undefined) {
+    const { location, backupId, bytesPerSecond, group, file = partName(group) } = order
+    const store = openBackupStore(location, this.s3)
+    const begun = await readBegun(store, backupId)
+    if (begun === undefined) {
       throw new Error(
-        `${folderOf(location, backupId)} is not there: the location has to be one directory ` +
+        `${pathOf(store, backupId)} is not there: the location has to be one directory or bucket ` +
           'that every node can write',
       )
     }
+    // A new leader may resume from before the end, and must not replace a part of the manifest.
+    if ((await readManifest(store, backupId)) !== undefined) throw new Error('it is complete')
     await this.awaitReadIndex(source.handle)
     const cut = await source.cutSnapshot()
     if (cut === undefined) throw new Error(`the replica of group ${group} is being replaced`)
+    const { clock } = this
+    const startedMs = clock.monotonicMs()
+    const wrote = async (bytes: number): Promise<void> => {
+      job.bytes = bytes
+      const nowMs = clock.monotonicMs()
+      if (nowMs - job.askedMs > abandonedMs) throw new Error('the part is no longer wanted')
+      const waitMs = bytesPerSecond === 0 ? 0 : startedMs + (bytes * 1_000) / bytesPerSecond - nowMs
+      if (waitMs > 0) await pause(clock, waitMs)
+    }
     try {
-      return await writePart(pathOf(order), {
-        chunks: cut.chunks(0),
-        writer: `node-${this.self}`,
-        clock: this.clock,
-        bytesPerSecond,
-        wrote: (bytes) => {
-          job.bytes = bytes
-        },
-      })
+      const { recipients = [] } = begun
+      const content = { chunks: cut.chunks(0), writer: `node-${this.self}`, recipients, wrote }
+      return await writePart({ store, backupId, file }, content)
     } finally {
       await cut.close()
     }
@@ -124,8 +141,4 @@ export class BackupWriter {
       if (endedMs !== 0 && nowMs - endedMs > rememberedMs) this.jobs.delete(path)
     }
   }
-}
-
-function pathOf({ location, backupId, group }: PartOrder): string {
-  return join(folderOf(location, backupId), partName(group))
 }

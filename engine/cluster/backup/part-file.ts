@@ -1,14 +1,14 @@
 // A backup part: one group's snapshot as a file. The chunks carry their own checksums
-// (storage/range-stream.ts, STORAGE-12).
-//   BACKUP-1. A part gets its final name only when it is complete and fsynced.
+// (storage/range-stream.ts, STORAGE-12). An encrypted part is the same file in the age format.
+//   BACKUP-1. A part gets its final name only when it is complete and durable.
 //
 //   file  = magic "SCHEDBAK", version u8, then chunks
 //   chunk = length u32, bytes of a snapshot stream
 
-import { type FileHandle, open, rename, rm } from 'node:fs/promises'
-import { dirname } from 'node:path'
-import { type Clock, pause } from '#base/clock'
+import { createHash } from 'node:crypto'
 import { chunkBytesMax, RangeReader, RangeStreamError, type Row } from '#storage'
+import { AgeError, throughAge } from './age-stream.ts'
+import { type BackupStore, MissingFileError, pathOf } from './backup-store.ts'
 
 const magic = Buffer.from('SCHEDBAK', 'latin1')
 const version = 1
@@ -21,7 +21,18 @@ export interface PartSummary {
   readonly term: number
   readonly rows: number
   readonly checksum: number
+  /** Before encryption. */
   readonly bytes: number
+  /** Absent: `partName(group)`. */
+  readonly file?: string
+  /** The file as it is stored, which can be checked without a key. Absent: not encrypted. */
+  readonly encrypted?: { readonly bytes: number; readonly sha256: string }
+}
+
+export interface PartPlace {
+  readonly store: BackupStore
+  readonly backupId: string
+  readonly file: string
 }
 
 export class BackupDamageError extends Error {
@@ -29,84 +40,130 @@ export class BackupDamageError extends Error {
   readonly code = 'BACKUP_DAMAGED'
 }
 
-/** Writes to a temporary file, then renames it. */
-export async function writePart(
-  path: string,
-  parts: {
-    readonly chunks: AsyncIterable<Uint8Array>
-    /** Distinguishes the temporary file from that of a node assigned earlier. */
-    readonly writer: string
-    readonly clock: Clock
-    /** 0: no limit. */
-    readonly bytesPerSecond: number
-    readonly wrote: (bytes: number) => void
-  },
-): Promise<PartSummary> {
-  const { chunks, writer, clock, bytesPerSecond, wrote } = parts
-  const temporary = `${path}.${writer}.tmp`
-  const file = await open(temporary, 'w')
+export interface PartContent {
+  readonly chunks: AsyncIterable<Uint8Array>
+  /** Distinguishes the unfinished file from that of a node assigned earlier. */
+  readonly writer: string
+  /** Public age keys. Empty: no encryption. */
+  readonly recipients: readonly string[]
+  /** Awaited after each chunk, with the bytes so far; a rejection abandons the part. */
+  readonly wrote: (bytes: number) => Promise<void>
+}
+
+export async function writePart(place: PartPlace, content: PartContent): Promise<PartSummary> {
+  const { store, backupId, file } = place
+  const { recipients, writer } = content
+  const path = pathOf(store, backupId, file)
   const reader = new RangeReader()
   let bytes = headBytes
-  try {
-    await file.writeFile(Buffer.concat([magic, Buffer.from([version])]))
-    const startedMs = clock.monotonicMs()
-    for await (const chunk of chunks) {
+  async function* framed(): AsyncGenerator<Uint8Array> {
+    yield Buffer.concat([magic, Buffer.from([version])])
+    for await (const chunk of content.chunks) {
       reader.accept(chunk)
       const length = Buffer.alloc(lengthBytes)
       length.writeUInt32BE(chunk.length)
-      await file.writeFile(Buffer.concat([length, chunk]))
+      yield Buffer.concat([length, chunk])
       bytes += lengthBytes + chunk.length
-      wrote(bytes)
-      if (bytesPerSecond === 0) continue
-      const dueMs = startedMs + (bytes * 1_000) / bytesPerSecond
-      const waitMs = dueMs - clock.monotonicMs()
-      if (waitMs > 0) await pause(clock, waitMs)
+      await content.wrote(bytes)
     }
-    await file.sync()
-  } catch (error) {
-    await rm(temporary, { force: true })
-    throw error
-  } finally {
-    await file.close()
+    if (reader.end === undefined) throw flaw(path, 'it breaks off')
   }
+  const isEncrypted = recipients.length > 0
+  const digest = new FileDigest()
+  const stored = isEncrypted ? digest.of(throughAge({ recipients }, framed())) : framed()
+  await store.write(backupId, file, stored, writer)
   const summary = summaryOf(reader, bytes, path)
-  await rename(temporary, path)
-  await syncFolder(dirname(path))
-  return summary
+  return {
+    ...summary,
+    ...(file === partName(summary.group) ? {} : { file }),
+    ...(isEncrypted ? { encrypted: digest.result() } : {}),
+  }
 }
 
-/**
- * Reads a part whole, and checks all of it. Rows come in batches, with keys without their group.
- * Throws {@link BackupDamageError} at the first flaw.
- */
-export async function readPart(
-  path: string,
-  take: (rows: readonly Row[]) => Promise<void> = () => Promise.resolve(),
-): Promise<PartSummary> {
-  await using file = await open(path, 'r').catch((error: unknown) => {
-    throw new BackupDamageError(`${path} can not be read: ${String(error)}`, { cause: error })
-  })
+export interface PartReading {
+  /** Private age keys, if the part is encrypted. */
+  readonly identities?: readonly string[] | undefined
+  /** Rows come in batches, with keys without their group. */
+  readonly take?: ((rows: readonly Row[]) => Promise<void>) | undefined
+}
+
+/** Reads a part whole, and checks all of it. Throws {@link BackupDamageError} at the first flaw. */
+export async function readPart(place: PartPlace, reading: PartReading = {}): Promise<PartSummary> {
+  const { identities, take } = reading
+  const path = pathOf(place.store, place.backupId, place.file)
+  const stored = bytesOf(place)
+  await using file = new ByteReader(identities ? decrypted(stored, identities, path) : stored)
+  const readExactly = async (length: number): Promise<Buffer> => {
+    const read = await file.read(length)
+    if (read.length < length) throw flaw(path, 'it breaks off')
+    return read
+  }
   const reader = new RangeReader()
   let bytes = headBytes
-  const head = await readExactly(file, headBytes, path)
+  const head = await readExactly(headBytes)
   if (!head.subarray(0, magic.length).equals(magic)) throw flaw(path, 'it is no part of a backup')
   if (head[magic.length] !== version) {
     throw flaw(path, `it has version ${head[magic.length]}, this build reads ${version}`)
   }
   while (reader.end === undefined) {
-    const length = (await readExactly(file, lengthBytes, path)).readUInt32BE()
+    const length = (await readExactly(lengthBytes)).readUInt32BE()
     if (length > chunkBytesMax) throw flaw(path, 'a chunk is too long')
-    const chunk = await readExactly(file, length, path)
+    const rows = accepted(reader, await readExactly(length), path)
     bytes += lengthBytes + length
-    await take(accepted(reader, chunk, path))
+    await take?.(rows)
   }
-  const { bytesRead } = await file.read(Buffer.alloc(1), 0, 1)
+  const bytesRead = (await file.read(1)).length
   if (bytesRead !== 0) throw flaw(path, 'something follows its end')
   return summaryOf(reader, bytes, path)
 }
 
-export function partName(group: number): string {
-  return `shard-${String(group).padStart(5, '0')}.part`
+/** The size and digest of a file as it is stored. */
+export async function digestOf(place: PartPlace): Promise<{ bytes: number; sha256: string }> {
+  const digest = new FileDigest()
+  for await (const chunk of bytesOf(place)) digest.add(chunk)
+  return digest.result()
+}
+
+/** `node`: a stand-in for the group's usual writer (BACKUP-12). */
+export function partName(
+  group: number,
+  {
+    node,
+    isEncrypted,
+  }: { readonly node?: number | undefined; readonly isEncrypted?: boolean } = {},
+): string {
+  const writer = node === undefined ? '' : `.node-${node}`
+  return `shard-${String(group).padStart(5, '0')}${writer}.part${isEncrypted ? '.age' : ''}`
+}
+
+export function isPartName(name: string): boolean {
+  return /^shard-\d{5}(\.node-\d+)?\.part(\.age)?$/.test(name)
+}
+
+export function flaw(path: string, what: string): BackupDamageError {
+  return new BackupDamageError(`${path} is damaged: ${what}`)
+}
+
+async function* bytesOf({ store, backupId, file }: PartPlace): AsyncGenerator<Uint8Array> {
+  try {
+    yield* store.read(backupId, file)
+  } catch (error) {
+    throw error instanceof MissingFileError ? new BackupDamageError(error.message) : error
+  }
+}
+
+async function* decrypted(
+  stored: AsyncIterable<Uint8Array>,
+  identities: readonly string[],
+  path: string,
+): AsyncGenerator<Uint8Array> {
+  try {
+    yield* throughAge({ identities }, stored)
+  } catch (error) {
+    if (!(error instanceof AgeError)) throw error
+    if (!error.message.includes('identity')) throw flaw(path, `decryption failed: ${error.message}`)
+    throw new Error(`${path} does not open with this key: ${error.message}`, { cause: error })
+  }
 }
 
 function accepted(reader: RangeReader, chunk: Buffer, path: string): readonly Row[] {
@@ -124,22 +181,55 @@ function summaryOf({ header, end }: RangeReader, bytes: number, path: string): P
   return { group, index, term, rows: end.rows, checksum: end.checksum, bytes }
 }
 
-async function readExactly(file: FileHandle, length: number, path: string): Promise<Buffer> {
-  const bytes = Buffer.alloc(length)
-  let at = 0
-  while (at < length) {
-    const { bytesRead } = await file.read(bytes, at, length - at)
-    if (bytesRead === 0) throw flaw(path, 'it breaks off')
-    at += bytesRead
+class FileDigest {
+  private readonly hash = createHash('sha256')
+  private bytes = 0
+
+  add(chunk: Uint8Array): void {
+    this.hash.update(chunk)
+    this.bytes += chunk.length
   }
-  return bytes
+
+  async *of(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    for await (const chunk of chunks) {
+      this.add(chunk)
+      yield chunk
+    }
+  }
+
+  result(): { bytes: number; sha256: string } {
+    return { bytes: this.bytes, sha256: this.hash.digest('hex') }
+  }
 }
 
-export async function syncFolder(path: string): Promise<void> {
-  await using folder = await open(path, 'r')
-  await folder.sync()
-}
+/** Reads given lengths from chunks of any size. */
+class ByteReader {
+  private readonly chunks: AsyncGenerator<Uint8Array>
+  private rest: Uint8Array = new Uint8Array(0)
 
-export function flaw(path: string, what: string): BackupDamageError {
-  return new BackupDamageError(`${path} is damaged: ${what}`)
+  constructor(chunks: AsyncGenerator<Uint8Array>) {
+    this.chunks = chunks
+  }
+
+  /** Shorter only at the end. */
+  async read(length: number): Promise<Buffer> {
+    const bytes = Buffer.alloc(length)
+    let at = 0
+    while (at < length) {
+      if (this.rest.length === 0) {
+        const next = await this.chunks.next()
+        if (next.done === true) break
+        this.rest = next.value
+      }
+      const some = this.rest.subarray(0, length - at)
+      bytes.set(some, at)
+      at += some.length
+      this.rest = this.rest.subarray(some.length)
+    }
+    return bytes.subarray(0, at)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.chunks.return(undefined)
+  }
 }

@@ -26,7 +26,11 @@ const shardFieldsSince = 7
 export type Known = MetadataCommand['type'] | ResourceKind | ResourceField
 
 /** Features newer than level 6, the oldest supported. */
-const knownSince: Readonly<Partial<Record<Known, number>>> = { ics_url: 7 }
+const knownSince: Readonly<Partial<Record<Known, number>>> = {
+  backupSchedule: 7,
+  backup_storage: 7,
+  ics_url: 7,
+}
 
 export interface KnownLevels {
   readonly state: Topology

@@ -1,0 +1,55 @@
+// If this breaks: a due time gets no backup or several, or a failing one is tried without a pause.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { nextTurn, systemClock } from '#base/clock'
+import { createPrng } from '#base/prng'
+import { backupScheduleOf } from '#engine/catalog/backup-schedule'
+import { ResourceView } from '#engine/catalog/resource-view'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
+import { backupSchema } from '#engine/kernel/backup-config'
+import { BackupScheduler, dueTimeOf } from './backup-scheduler.ts'
+
+const minuteMs = 60_000
+const hourMs = 60 * minuteMs
+const daily = { everyMs: 24 * hourMs, offsetMs: 3 * hourMs }
+const done = { doneDueMs: 27 * hourMs, endedMs: 28 * hourMs, consecutiveFailures: 0 }
+
+test('missed times are made up for by one backup (BACKUP-16)', () => {
+  assert.equal(dueTimeOf(done, daily, 51 * hourMs - 1), undefined)
+  assert.equal(dueTimeOf(done, daily, 51 * hourMs), 51 * hourMs)
+  assert.equal(dueTimeOf(done, daily, 110 * hourMs), 99 * hourMs)
+})
+
+test('a failed backup is tried again after a growing, bounded pause (BACKUP-16)', () => {
+  const endedMs = 52 * hourMs
+  for (const [consecutiveFailures, minutes] of [
+    [1, 0.5],
+    [3, 2],
+    [5_000, 30],
+  ] as const) {
+    const failed = { ...done, endedMs, consecutiveFailures }
+    assert.equal(dueTimeOf(failed, daily, endedMs + minutes * minuteMs - 1), undefined)
+    assert.equal(dueTimeOf(failed, daily, endedMs + minutes * minuteMs), 51 * hourMs)
+  }
+})
+
+test('a backup under a clock that was years ahead does not suspend the schedule', () => {
+  const ahead = { ...done, doneDueMs: 90_000 * hourMs, endedMs: 90_001 * hourMs }
+  assert.equal(dueTimeOf(ahead, daily, 52 * hourMs), 51 * hourMs)
+})
+
+test('two nodes that both think they lead start one backup (BACKUP-15)', async () => {
+  const store = new SoloTable()
+  const config = backupSchema.parse({ location: '/unused', every: '1d' })
+  const warnings: string[] = []
+  for (const seed of [1, 2]) {
+    const random = createPrng(seed).range
+    const context = { store, view: new ResourceView(store), clock: systemClock, random }
+    const warn = (message: string): void => void warnings.push(message)
+    new BackupScheduler({ ...context, leads: () => true, warn }, config).maintain()
+  }
+  while (warnings.length + store.table.countOf('operation') < 2) await nextTurn(systemClock)
+  assert.equal(store.table.countOf('operation'), 1)
+  assert.ok(backupScheduleOf(store.table)?.running)
+})

@@ -1,0 +1,185 @@
+// The metadata leader's job that starts backups when they are due, records how they ended and
+// applies retention. The backups themselves are operations (backup-steps.ts).
+//   BACKUP-15. A due time gets one successful backup: the operation and the schedule's record
+//       commit together, on condition of the record's version.
+//   BACKUP-16. A due time that was missed, or whose backup failed, is made up for by one backup.
+
+import { drawHex } from '#base/prng'
+import {
+  type BackupScheduleRecord,
+  backupScheduleOf,
+  putBackupSchedule,
+} from '#engine/catalog/backup-schedule'
+import { decodeOperation, hasEnded } from '#engine/catalog/operation-record'
+import { removalsOf } from '#engine/catalog/resource-table'
+import { backupIdOf } from '#engine/cluster/backup/backup-folder'
+import { openBackupStore } from '#engine/cluster/backup/open-store'
+import { pruneBackups } from '#engine/cluster/backup/retention'
+import { type BackupConfig, configuredMs } from '#engine/kernel/backup-config'
+import { startOperation } from '../operations/operation-service.ts'
+import type { ResourceContext } from '../request/context.ts'
+import { messageOf } from '../service/errors.ts'
+import { LeaderJob, type LeaderJobContext, tryChange } from '../service/leader-job.ts'
+import type { BackupDetails } from './backup-steps.ts'
+
+const roundIntervalMs = 500
+const writeTimeoutMs = 5_000
+/** After a failure. It doubles with each further one, and never exceeds the schedule's interval. */
+const retryDelayMsMin = 30_000
+const retryDelayMsMax = 30 * 60_000
+/** Ended operations of scheduled backups, so that a short interval does not crowd out others. */
+const operationsKeptMax = 20
+/** While no backup can start, as before an upgrade is finalized, the log says so this often. */
+const warningIntervalMs = 60_000
+
+const kind = 'OPERATION_KIND_BACKUP'
+
+type Context = ResourceContext & LeaderJobContext
+
+export interface BackupTimes {
+  readonly everyMs: number
+  readonly offsetMs: number
+}
+
+/** The due time for which a backup should start now, if any (BACKUP-16). */
+export function dueTimeOf(
+  schedule: Pick<BackupScheduleRecord, 'doneDueMs' | 'endedMs' | 'consecutiveFailures'>,
+  { everyMs, offsetMs }: BackupTimes,
+  nowMs: number,
+): number | undefined {
+  const { doneDueMs, endedMs, consecutiveFailures } = schedule
+  const dueMs = Math.floor((nowMs - offsetMs) / everyMs) * everyMs + offsetMs
+  // Times far ahead were recorded under a wrong clock, and must not suspend the schedule.
+  if (endedMs > nowMs + everyMs) return dueMs
+  if (dueMs <= doneDueMs) return undefined
+  const backoffMs = Math.min(retryDelayMsMin * 2 ** (consecutiveFailures - 1), retryDelayMsMax)
+  const waitMs = consecutiveFailures === 0 ? 0 : Math.min(backoffMs, everyMs)
+  // Ids have whole seconds, so the next backup begins in a later one.
+  const nextSecondMs = (Math.floor(endedMs / 1_000) + 1) * 1_000
+  return nowMs >= Math.max(endedMs + waitMs, nextSecondMs) ? dueMs : undefined
+}
+
+export class BackupScheduler {
+  private readonly context: Context
+  private readonly config: BackupConfig
+  private readonly times: BackupTimes
+  private readonly job: LeaderJob
+  /** Retention has run here since this backup ended. A new leader runs it once more. */
+  private prunedAfterId = ''
+  private nextWarningMs = 0
+
+  constructor(context: Context, config: BackupConfig) {
+    this.context = context
+    this.config = config
+    this.times = { everyMs: configuredMs(config.every), offsetMs: configuredMs(config.offset) }
+    this.job = new LeaderJob(context, roundIntervalMs, 'the backup schedule was interrupted')
+  }
+
+  maintain(): void {
+    const { location } = this.config
+    if (location === undefined || this.times.everyMs === 0) return
+    this.job.runIfDue(() => this.round(location))
+  }
+
+  stop(): void {
+    this.job.stop()
+  }
+
+  private async round(location: string): Promise<void> {
+    const { store, clock, random } = this.context
+    const schedule = backupScheduleOf(store.table) ?? newSchedule(drawHex(random, 4))
+    if (schedule.running !== undefined) return await this.recordEnd(schedule, schedule.running)
+    if (schedule.endedId !== this.prunedAfterId) return await this.prune(schedule, location)
+    const dueMs = dueTimeOf(schedule, this.times, clock.wallMs())
+    if (dueMs === undefined) return
+    await this.begin(schedule, location, dueMs).catch((error: unknown) => {
+      if (clock.monotonicMs() < this.nextWarningMs) return
+      this.nextWarningMs = clock.monotonicMs() + warningIntervalMs
+      this.context.warn('a scheduled backup can not start', { error: messageOf(error) })
+    })
+  }
+
+  /** BACKUP-15. */
+  private async begin(schedule: BackupScheduleRecord, location: string, dueMs: number) {
+    const { context } = this
+    const { scheduleId } = schedule
+    const { bytesPerSecond, encryptTo: recipients } = this.config
+    const createdMs = context.clock.wallMs()
+    const backupId = backupIdOf(createdMs, scheduleId)
+    const details = {
+      ...{ location, backupId, bytesPerSecond, createdMs, scheduleId, recipients },
+      ...{ verifies: false, namesStandIns: true },
+    } satisfies BackupDetails
+    const what = `makes scheduled backup ${backupId} at ${location}`
+    const alongside = () => [
+      putBackupSchedule({ ...schedule, running: { backupId, dueMs } }),
+      ...removalsOf(
+        this.scheduledOperations()
+          .filter(({ operation }) => hasEnded(operation))
+          .slice(operationsKeptMax)
+          .map(({ stored }) => stored),
+      ),
+    ]
+    const started = { kind, namespace: '', details, what, alongside } as const
+    await startOperation(context, started, null, { timeoutMs: writeTimeoutMs })
+  }
+
+  private async recordEnd(
+    schedule: BackupScheduleRecord,
+    { backupId, dueMs }: NonNullable<BackupScheduleRecord['running']>,
+  ): Promise<void> {
+    const found = this.scheduledOperations().find((one) => one.backupId === backupId)
+    if (found !== undefined && !hasEnded(found.operation)) return
+    const endedMs = found?.stored.updatedMs ?? this.context.clock.wallMs()
+    const ended = { ...schedule, running: undefined, endedId: backupId, endedMs }
+    switch (found?.operation.state) {
+      case 'OPERATION_STATE_SUCCEEDED': {
+        const success = { succeededId: backupId, succeededMs: endedMs, consecutiveFailures: 0 }
+        return void (await this.put({ ...ended, ...success, doneDueMs: dueMs }))
+      }
+      case 'OPERATION_STATE_CANCELLED':
+        return void (await this.put({ ...ended, doneDueMs: dueMs }))
+      default: {
+        const consecutiveFailures = schedule.consecutiveFailures + 1
+        const failureCount = schedule.failureCount + 1
+        if (!(await this.put({ ...ended, consecutiveFailures, failureCount }))) return
+        const error = found?.operation.error?.message ?? 'its operation is gone'
+        this.context.warn('a scheduled backup failed', { backupId, error, consecutiveFailures })
+      }
+    }
+  }
+
+  private async prune(schedule: BackupScheduleRecord, location: string): Promise<void> {
+    this.prunedAfterId = schedule.endedId
+    try {
+      const { keepLast, keepDays, s3 } = this.config
+      await pruneBackups(openBackupStore(location, s3), { ...schedule, keepLast, keepDays })
+    } catch (error) {
+      this.context.warn('old backups were not deleted', { error: messageOf(error) })
+      // After a failed backup the cause is usually the same, and has been counted.
+      if (schedule.consecutiveFailures > 0) return
+      await this.put({ ...schedule, failureCount: schedule.failureCount + 1 })
+    }
+  }
+
+  /** Newest first. */
+  private scheduledOperations() {
+    return this.context.store.table
+      .list('operation')
+      .map((stored) => ({ stored, ...decodeOperation(stored.value) }))
+      .filter(({ request }) => request.kind === kind && 'scheduleId' in request.details)
+      .map((one) => ({ ...one, backupId: one.request.details['backupId'] }))
+      .sort((a, b) => b.stored.version - a.stored.version)
+  }
+
+  /** False: another leader was faster. */
+  private async put(schedule: BackupScheduleRecord): Promise<boolean> {
+    return (await tryChange(this.context, [putBackupSchedule(schedule)], writeTimeoutMs)).ok
+  }
+}
+
+function newSchedule(scheduleId: string): BackupScheduleRecord {
+  const history = { endedId: '', endedMs: 0, succeededId: '', succeededMs: 0 }
+  const failures = { consecutiveFailures: 0, failureCount: 0 }
+  return { scheduleId, version: 0, doneDueMs: 0, ...history, ...failures }
+}

@@ -1,0 +1,51 @@
+// Encrypts and decrypts streams in the age format, in a thread: the cipher is plain JavaScript and
+// would hold up the event loop (measured: 80 MiB per second of CPU).
+
+import { readFileSync } from 'node:fs'
+import { extname } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import { Worker } from 'node:worker_threads'
+import { defined } from '#base/assert'
+import type { AgeKeys } from './age-thread-main.ts'
+
+/** The cipher's own failure, as opposed to one of its input. */
+export class AgeError extends Error {
+  override readonly name = 'AgeError'
+}
+
+/** Encrypts to `recipients`, or decrypts with `identities`. Input is read as output is taken. */
+export async function* throughAge(
+  keys: AgeKeys,
+  input: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  // The same file in its source form and in its built one.
+  const file = new URL(`./age-thread-main${extname(import.meta.url)}`, import.meta.url)
+  const worker = new Worker(file, { workerData: keys, name: 'age', stdin: true, stdout: true })
+  let failure: unknown
+  worker.on('error', (error: Error) => (failure ??= new AgeError(error.message)))
+  const exited = new Promise<number>((resolve) => worker.once('exit', resolve))
+  pipeline(input, defined(worker.stdin ?? undefined, 'the thread has a stdin')).catch(
+    (error: unknown) => {
+      failure ??= error
+      return worker.terminate()
+    },
+  )
+  try {
+    yield* worker.stdout
+    // Its output also ends when it fails, so only the exit says that the output is whole.
+    const code = await exited
+    if (failure !== undefined) throw failure
+    if (code !== 0) throw new AgeError(`the thread ended with code ${code}`)
+  } finally {
+    await worker.terminate()
+    worker.stdin?.destroy()
+  }
+}
+
+/** The private keys in a file as age-keygen writes it. */
+export function readIdentities(path: string): string[] {
+  const lines = readFileSync(path, 'utf8').split('\n')
+  const keys = lines.map((line) => line.trim()).filter((line) => line.startsWith('AGE-SECRET-KEY-'))
+  if (keys.length > 0) return keys
+  throw new Error(`${path} holds no AGE-SECRET-KEY line; give the file that age-keygen wrote`)
+}

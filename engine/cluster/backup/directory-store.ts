@@ -1,0 +1,181 @@
+// Backups in a directory, usually on a network file system.
+//   BACKUP-9. A backup leaves a reserve free on its disk, which may be the node's own.
+//   BACKUP-10. A directory has one file system call under way at a time: a hung mount takes one
+//       thread of the pool that the log and the state store also need, not all of them.
+
+import {
+  type FileHandle,
+  mkdir,
+  open,
+  readdir,
+  rename,
+  rm,
+  rmdir,
+  stat,
+  statfs,
+} from 'node:fs/promises'
+import { join } from 'node:path'
+import { type Clock, systemClock } from '#base/clock'
+import { type BackupStore, type Chunks, MissingFileError, type StoredFile } from './backup-store.ts'
+
+/** The reserve is a twentieth of the disk, and at most this. */
+const reserveBytesMax = 1 << 30
+/** A file is synced this often, so that no single call takes long. */
+const unsyncedBytesMax = 32 << 20
+const readBytes = 1 << 20
+/** A directory that takes longer for one call counts as hung. */
+const callTimeoutMs = 120_000
+
+const temporaryName = /^(shard-\d{5}\.[\w.-]+|(begun|manifest|verified)\.json(\.[\w-]+)?)\.tmp$/
+
+/** The end of the last call, by directory (BACKUP-10). */
+const lastCalls = new Map<string, Promise<unknown>>()
+
+export class DirectoryStore implements BackupStore {
+  readonly location: string
+  private readonly clock: Clock
+
+  constructor(location: string, clock: Clock = systemClock) {
+    this.location = location
+    this.clock = clock
+  }
+
+  /** The location must exist: a backup below an unmounted mount point would be lost. */
+  prepare(backupId: string): Promise<void> {
+    return this.call(async () => {
+      const found = await stat(this.location).catch(() => undefined)
+      if (!found?.isDirectory()) {
+        throw new Error(`${this.location} is no directory here; make or mount it first`)
+      }
+      await mkdir(join(this.location, backupId)).catch(ignoring('EEXIST'))
+      await syncFolder(this.location)
+    })
+  }
+
+  async write(backupId: string, name: string, chunks: Chunks, writer = 'new'): Promise<void> {
+    const folder = join(this.location, backupId)
+    const temporary = join(folder, `${name}.${writer}.tmp`)
+    const file = await this.open(temporary, 'w')
+    try {
+      let unsyncedBytes = 0
+      for await (const chunk of chunks) {
+        await this.call(() => this.assertRoom(chunk.length).then(() => file.writeFile(chunk)))
+        unsyncedBytes += chunk.length
+        if (unsyncedBytes < unsyncedBytesMax) continue
+        await this.call(() => file.datasync())
+        unsyncedBytes = 0
+      }
+      await this.call(() => file.sync())
+    } catch (error) {
+      await this.close(file)
+        .then(() => this.call(() => rm(temporary)))
+        .catch(() => {})
+      throw error
+    }
+    await this.close(file)
+    await this.call(async () => {
+      await rename(temporary, join(folder, name))
+      await syncFolder(folder)
+    })
+  }
+
+  async *read(backupId: string, name: string): AsyncGenerator<Uint8Array> {
+    const path = join(this.location, backupId, name)
+    const file = await this.open(path, 'r').catch(ignoring('ENOENT'))
+    if (file === undefined) throw new MissingFileError(`${path} is not there`)
+    try {
+      for (let size = 16 << 10; ; size = readBytes) {
+        const { buffer, bytesRead } = await this.call(() => file.read(Buffer.alloc(size)))
+        if (bytesRead === 0) return
+        yield buffer.subarray(0, bytesRead)
+      }
+    } finally {
+      await this.close(file)
+    }
+  }
+
+  async folders(): Promise<string[]> {
+    const entries = await this.call(() => readdir(this.location, { withFileTypes: true }))
+    return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name)
+  }
+
+  async files(backupId: string): Promise<StoredFile[]> {
+    const folder = join(this.location, backupId)
+    const files: StoredFile[] = []
+    for (const name of (await this.call(() => readdir(folder).catch(ignoring('ENOENT')))) ?? []) {
+      const found = await this.call(() => stat(join(folder, name)).catch(ignoring('ENOENT')))
+      if (found?.isFile()) files.push({ name, bytes: found.size })
+    }
+    return files
+  }
+
+  remove(backupId: string, name: string): Promise<void> {
+    return this.call(() => rm(join(this.location, backupId, name), { force: true }))
+  }
+
+  async discardUnfinished(backupId: string): Promise<void> {
+    for (const { name } of await this.files(backupId)) {
+      if (temporaryName.test(name)) await this.remove(backupId, name)
+    }
+    const folder = join(this.location, backupId)
+    await this.call(() => rmdir(folder).catch(ignoring('ENOENT', 'ENOTEMPTY', 'EEXIST')))
+  }
+
+  /** BACKUP-9. */
+  private async assertRoom(bytes: number): Promise<void> {
+    const { blocks, bavail, bsize } = await statfs(this.location)
+    const reserveBytes = Math.min((blocks * bsize) / 20, reserveBytesMax)
+    // Some network file systems report no sizes at all.
+    if (blocks === 0 || bavail * bsize - bytes >= reserveBytes) return
+    throw new Error(
+      `the disk of ${this.location} is full but for a reserve of ` +
+        `${Math.ceil(reserveBytes / 2 ** 20)} MiB; make room or keep fewer backups`,
+    )
+  }
+
+  private async open(path: string, flags: 'r' | 'w'): Promise<FileHandle> {
+    let opening: Promise<FileHandle> | undefined
+    try {
+      return await this.call(() => (opening = open(path, flags)))
+    } catch (error) {
+      // After a timeout the file may still open.
+      opening?.then((file) => this.close(file)).catch(() => {})
+      throw error
+    }
+  }
+
+  private close(file: FileHandle): Promise<void> {
+    return this.call(() => file.close(), { isOwed: true })
+  }
+
+  /** BACKUP-10. A call that timed out while it waited is not made, unless it is owed. */
+  private call<T>(act: () => Promise<T>, { isOwed = false } = {}): Promise<T> {
+    const { location } = this
+    const { promise, resolve, reject } = Promise.withResolvers<T>()
+    let isLate = false
+    const timer = this.clock.after(callTimeoutMs, () => {
+      isLate = true
+      reject(new Error(`${location} has not answered for ${callTimeoutMs} ms; check its mount`))
+    })
+    const ended: Promise<unknown> = (lastCalls.get(location) ?? Promise.resolve())
+      .then(() => (isLate && !isOwed ? undefined : act().then(resolve)))
+      .catch(reject)
+      .finally(() => {
+        timer.cancel()
+        if (lastCalls.get(location) === ended) lastCalls.delete(location)
+      })
+    lastCalls.set(location, ended)
+    return promise
+  }
+}
+
+function ignoring(...codes: string[]): (error: NodeJS.ErrnoException) => undefined {
+  return (error) => {
+    if (!codes.includes(error.code ?? '')) throw error
+  }
+}
+
+async function syncFolder(path: string): Promise<void> {
+  await using folder = await open(path, 'r')
+  await folder.sync()
+}

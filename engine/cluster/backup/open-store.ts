@@ -1,0 +1,14 @@
+// Chooses the store for a backup location.
+
+import { bucketOf, type S3Config } from '#engine/kernel/backup-config'
+import type { BackupStore } from './backup-store.ts'
+import { DirectoryStore } from './directory-store.ts'
+import { S3Client } from './s3-client.ts'
+import { S3Store } from './s3-store.ts'
+
+/** Throws if a bucket's server is not configured. Nothing is contacted yet. */
+export function openBackupStore(location: string, s3: S3Config): BackupStore {
+  const found = bucketOf(location)
+  if (found === undefined) return new DirectoryStore(location)
+  return new S3Store(location, found.prefix, new S3Client(found.bucket, s3, process.env))
+}

@@ -1,0 +1,195 @@
+// Signed requests to one S3 bucket, with timeouts and retries.
+//   BACKUP-11. Only the configured endpoint is contacted: credentials come from the configuration
+//       or the environment, and redirects are not followed.
+
+import { createHash } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import { AwsV4Signer } from 'aws4fetch'
+import { nextTurn, pause, systemClock } from '#base/clock'
+import { endpointProblem, type S3Config } from '#engine/kernel/backup-config'
+import { textOf } from './s3-xml.ts'
+
+const triesMax = 4
+/** Before the second try; each further one waits three times as long. */
+const retryDelayMs = 200
+/** For a request without data; data adds time at `bytesPerSecondMin`. */
+const requestTimeoutMs = 20_000
+const bytesPerSecondMin = 128 << 10
+/** Of one answer: a range of a file, or a page of a listing. */
+export const answerBytesMax: number = 8 << 20
+/** Hashed in one turn of the event loop. */
+const hashedBytesMax = 256 << 10
+const reasonCharsMax = 300
+
+export interface S3Request {
+  readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE'
+  /** '' is the bucket itself. */
+  readonly key: string
+  readonly query?: Readonly<Record<string, string>>
+  readonly range?: string
+  readonly body?: Uint8Array
+  /** The server moves so many bytes to answer, which extends the timeout. */
+  readonly workBytes?: number
+}
+
+export interface S3Answer {
+  readonly status: number
+  readonly headers: Readonly<Record<string, string | string[] | undefined>>
+  readonly body: Buffer
+}
+
+/** The server's refusal. `code` is S3's, such as NoSuchKey. */
+export class S3Error extends Error {
+  override readonly name = 'S3Error'
+  readonly code: string
+
+  constructor(code: string, message: string) {
+    super(message)
+    this.code = code
+  }
+}
+
+const remedies: Readonly<Record<string, string>> = {
+  NoSuchBucket: 'create the bucket or correct the location',
+  InvalidAccessKeyId: 'check the access key',
+  SignatureDoesNotMatch: 'check the secret of the access key',
+  AccessDenied: 'the key needs to list, get, put and delete objects and to list and abort uploads',
+  PermanentRedirect: "set backup.s3.endpoint and backup.s3.region to the bucket's",
+  AuthorizationHeaderMalformed: 'check backup.s3.region',
+}
+
+type Environment = Readonly<Record<string, string | undefined>>
+
+export class S3Client {
+  private readonly bucket: string
+  private readonly config: S3Config
+  private readonly env: Environment
+  private readonly endpoint: URL
+
+  constructor(bucket: string, config: S3Config, env: Environment) {
+    const endpoint = config.endpoint ?? (env['AWS_ENDPOINT_URL_S3'] || env['AWS_ENDPOINT_URL'])
+    if (!endpoint) throw new Error('no S3 server is named: set backup.s3.endpoint')
+    const problem = endpointProblem(endpoint)
+    if (problem !== undefined) throw new Error(`AWS_ENDPOINT_URL ${problem}`)
+    this.bucket = bucket
+    this.config = config
+    this.env = env
+    this.endpoint = new URL(endpoint)
+  }
+
+  /** Rejects with {@link S3Error} if the server refuses. */
+  async send(request: S3Request): Promise<S3Answer> {
+    const headers = await headersOf(request)
+    const what = `${request.method} s3://${this.bucket}/${request.key} at ${this.endpoint.origin}`
+    for (let tries = 1; ; tries += 1) {
+      const signed = await this.sign(request, headers)
+      const answer = await this.exchange(request, signed).catch((error: Error) => error)
+      if (!(answer instanceof Error) && !isRefusal(request, answer)) return answer
+      if (tries === triesMax || !isTransient(answer)) throw errorOf(what, answer)
+      await pause(systemClock, retryDelayMs * 3 ** (tries - 1))
+    }
+  }
+
+  private async sign({ method, key, query = {} }: S3Request, headers: Record<string, string>) {
+    const { bucket, config, endpoint, env } = this
+    const base =
+      config.addressing === 'path'
+        ? `${endpoint.origin}/${bucket}`
+        : `${endpoint.protocol}//${bucket}.${endpoint.host}`
+    const pairs = Object.entries(query).map((pair) => pair.map(encodeURIComponent).join('='))
+    const path = key.split('/').map(encodeURIComponent).join('/')
+    const url = `${base}/${path}${pairs.length === 0 ? '' : '?'}${pairs.join('&')}`
+    const region = config.region ?? (env['AWS_REGION'] || env['AWS_DEFAULT_REGION'] || 'us-east-1')
+    const credentials = await this.credentials()
+    const signer = new AwsV4Signer({ method, url, headers, service: 's3', region, ...credentials })
+    const { authorityFile } = config
+    const ca = authorityFile && (await readSetting('authorityFile', authorityFile))
+    return { url, headers: Object.fromEntries((await signer.sign()).headers), ca }
+  }
+
+  private async credentials() {
+    const { config, env } = this
+    const { secretAccessKeyFile: file } = config
+    const accessKeyId = config.accessKeyId ?? env['AWS_ACCESS_KEY_ID']
+    const secretAccessKey = file
+      ? await readSetting('secretAccessKeyFile', file)
+      : env['AWS_SECRET_ACCESS_KEY']
+    const sessionToken = (file ? '' : env['AWS_SESSION_TOKEN']) ?? ''
+    if (!accessKeyId || !secretAccessKey) {
+      throw new Error(
+        'there are no S3 credentials: set backup.s3.accessKeyId and secretAccessKeyFile, or ' +
+          'AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY',
+      )
+    }
+    // The error about a bad header would quote the value.
+    if (/[^!-~]/.test(accessKeyId + sessionToken)) {
+      throw new Error('the S3 access key or session token has a space or a line break; remove it')
+    }
+    return { accessKeyId, secretAccessKey, sessionToken }
+  }
+
+  private async exchange(
+    { method, body, workBytes = body?.length ?? 0 }: S3Request,
+    { url, headers, ca }: Awaited<ReturnType<S3Client['sign']>>,
+  ): Promise<S3Answer> {
+    const { Agent, request } = await import('undici')
+    const timeoutMs = Math.ceil(requestTimeoutMs + (workBytes * 1_000) / bytesPerSecondMin)
+    // Requests are few and large, so a connection for each costs little and leaves nothing open.
+    const dispatcher = new Agent({ connect: ca ? { ca } : {}, maxResponseSize: answerBytesMax })
+    try {
+      const signal = AbortSignal.timeout(timeoutMs)
+      const answer = await request(url, { method, headers, body: body ?? null, signal, dispatcher })
+      const bytes = Buffer.from(await answer.body.arrayBuffer())
+      return { status: answer.statusCode, headers: answer.headers, body: bytes }
+    } finally {
+      await dispatcher.destroy()
+    }
+  }
+}
+
+/** The server checks both digests; buckets with Object Lock insist on the second. */
+async function headersOf({ body, range }: S3Request): Promise<Record<string, string>> {
+  const [sha256, md5] = [createHash('sha256'), createHash('md5')]
+  const bytes = body ?? new Uint8Array(0)
+  for (let at = 0; at < bytes.length; at += hashedBytesMax) {
+    for (const hash of [sha256, md5]) hash.update(bytes.subarray(at, at + hashedBytesMax))
+    await nextTurn(systemClock)
+  }
+  return {
+    'x-amz-content-sha256': sha256.digest('hex'),
+    ...(body === undefined ? {} : { 'content-md5': md5.digest('base64') }),
+    ...(range === undefined ? {} : { range }),
+  }
+}
+
+/** Completing an upload can fail after the status 200 was sent. */
+function isRefusal({ method }: S3Request, { status, body }: S3Answer): boolean {
+  return status >= 300 || (method === 'POST' && body.includes('<Error>'))
+}
+
+function isTransient(answer: S3Answer | Error): boolean {
+  if (answer instanceof Error || answer.body.includes('<Code>RequestTimeout<')) return true
+  return answer.status >= 500 || [200, 408, 429].includes(answer.status)
+}
+
+function errorOf(what: string, answer: S3Answer | Error): Error {
+  if (answer instanceof Error) {
+    const reason = answer.message || (answer as NodeJS.ErrnoException).code
+    return new Error(`${what} failed ${triesMax} times: ${reason}`, { cause: answer })
+  }
+  // The rest of the body may repeat the request's headers, with the session token.
+  const xml = answer.body.toString()
+  const code = textOf(xml, 'Code')
+  const reason = `${answer.status} ${code} ${textOf(xml, 'Message')}`.slice(0, reasonCharsMax)
+  const remedy = Object.hasOwn(remedies, code) ? `; ${remedies[code]}` : ''
+  return new S3Error(code, `${what} was refused: ${reason.trim().replace(/\.$/, '')}${remedy}`)
+}
+
+async function readSetting(name: keyof S3Config, path: string): Promise<string> {
+  try {
+    return (await readFile(path, 'utf8')).trim()
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    throw new Error(`the file of backup.s3.${name} can not be read (${code})`, { cause: error })
+  }
+}

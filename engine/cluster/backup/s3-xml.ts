@@ -1,0 +1,39 @@
+// Reads the few elements of S3's answers that backups need. Their elements never nest in ones of
+// the same name, and have no attributes below the root.
+
+const entities: Readonly<Record<string, string>> = {
+  amp: '&',
+  lt: '<',
+  gt: '>',
+  quot: '"',
+  apos: "'",
+}
+
+/** The raw content of every element with this name. */
+export function elementsOf(xml: string, name: string): string[] {
+  const [start, end] = [`<${name}>`, `</${name}>`]
+  const found: string[] = []
+  for (let at = xml.indexOf(start); at !== -1; ) {
+    const until = xml.indexOf(end, at)
+    if (until === -1) break
+    found.push(xml.slice(at + start.length, until))
+    at = xml.indexOf(start, until)
+  }
+  return found
+}
+
+/** The text of the first element with this name; '' if there is none. */
+export function textOf(xml: string, name: string): string {
+  const [raw = ''] = elementsOf(xml, name)
+  return raw.replaceAll(/&(amp|lt|gt|quot|apos|#\d{1,7}|#x[\da-fA-F]{1,6});/g, decoded)
+}
+
+function decoded(whole: string, entity: string): string {
+  if (!entity.startsWith('#')) return entities[entity] ?? whole
+  const code = Number(entity.replace('#', '0'))
+  return code <= 0x10ffff ? String.fromCodePoint(code) : whole
+}
+
+export function escapeXml(text: string): string {
+  return text.replaceAll(/[&<>]/g, (character) => `&#${character.charCodeAt(0)};`)
+}

@@ -1,0 +1,144 @@
+// The `backup` section of the configuration, and the syntax of a backup's location.
+
+import { createRequire } from 'node:module'
+import { isAbsolute } from 'node:path'
+import { z } from 'zod'
+import { readDuration } from '#proto'
+
+const locationCharsMax = 1_024
+const everyMsMin = 1_000
+const everyMsMax = 366 * 86_400_000
+
+const bucketLocation = /^s3:\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])((?:\/[\w=-][\w.=-]*)*)\/?$/
+
+/** Undefined: no location in a bucket. The prefix is empty or ends with a slash. */
+export function bucketOf(location: string): { bucket: string; prefix: string } | undefined {
+  const [, bucket, path = ''] = bucketLocation.exec(location) ?? []
+  return bucket === undefined ? undefined : { bucket, prefix: `${path}/`.slice(1) }
+}
+
+/** Never quotes the location: a mistyped one may hold credentials. */
+export function locationProblem(location: string): string | undefined {
+  if (location.length > locationCharsMax) return `has more than ${locationCharsMax} characters`
+  if (isAbsolute(location) || bucketOf(location) !== undefined) return undefined
+  return location.startsWith('s3:')
+    ? 'must be s3://BUCKET or s3://BUCKET/PREFIX, with a prefix of letters, digits and . _ - = /'
+    : 'must be an absolute path, or s3://BUCKET/PREFIX'
+}
+
+export function endpointProblem(endpoint: string): string | undefined {
+  const url = URL.parse(endpoint)
+  if (url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`) return
+  return 'must be http:// or https://, a host and at most a port; the bucket goes in the location'
+}
+
+function durationProblem(text: string, minMs: number): string | undefined {
+  const reading = readDuration(text)
+  if (!reading.ok) return `${reading.wrong}; ${reading.mend}`
+  if (reading.value >= minMs && reading.value <= everyMsMax) return undefined
+  return `must be between ${minMs / 1_000}s and 366d`
+}
+
+function recipientProblem(recipient: string): string | undefined {
+  // Loaded here, so that only a configuration with encryption pays for it.
+  const age = createRequire(import.meta.url)('age-encryption') as typeof import('age-encryption')
+  try {
+    new age.Encrypter().addRecipient(recipient)
+    return undefined
+  } catch {
+    return 'must be a public key (age1...), as "age-keygen -y FILE" prints it'
+  }
+}
+
+function checked(problemOf: (text: string) => string | undefined): z.ZodString {
+  return z.string().superRefine((text, context) => {
+    const message = problemOf(text)
+    if (message !== undefined) context.addIssue({ code: 'custom', message })
+  })
+}
+
+const s3Schema = z
+  .strictObject({
+    endpoint: checked(endpointProblem)
+      .optional()
+      .describe('The URL of the S3 server; without it, AWS_ENDPOINT_URL.'),
+    region: z
+      .string()
+      .regex(/^[\w-]{1,63}$/, 'must be a region, such as eu-west-1')
+      .optional()
+      .describe('The region of the bucket; without it, AWS_REGION or us-east-1.'),
+    addressing: z
+      .enum(['path', 'virtual'])
+      .default('path')
+      .describe('Whether the bucket is named in the path or in the host name.'),
+    accessKeyId: z
+      .string()
+      .min(1)
+      .optional()
+      .describe('The access key; without it, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.'),
+    secretAccessKeyFile: z
+      .string()
+      .min(1)
+      .optional()
+      .describe('The file that holds the secret of the access key, read for each request.'),
+    authorityFile: z
+      .string()
+      .min(1)
+      .optional()
+      .describe('The CA (PEM) of an S3 server with a private certificate.'),
+  })
+  .refine(
+    (s3) => (s3.accessKeyId === undefined) === (s3.secretAccessKeyFile === undefined),
+    'accessKeyId and secretAccessKeyFile go together; give both, or neither to use the environment',
+  )
+
+export const backupSchema = z
+  .strictObject({
+    location: checked(locationProblem)
+      .optional()
+      .describe('Where backups go: a directory that all nodes share, or s3://BUCKET/PREFIX.'),
+    every: checked((text) => durationProblem(text, everyMsMin))
+      .optional()
+      .describe('The time between scheduled backups, such as 6h; without it there are none.'),
+    offset: checked((text) => durationProblem(text, 0))
+      .default('0s')
+      .describe('Shifts the schedule: every 1d with offset 3h is at 03:00 UTC.'),
+    keepLast: z
+      .int()
+      .min(1)
+      .max(10_000)
+      .default(7)
+      .describe('This many of the newest scheduled backups are kept.'),
+    keepDays: z
+      .int()
+      .min(0)
+      .max(3_660)
+      .default(0)
+      .describe('The last scheduled backup of each of this many past days (UTC) is kept too.'),
+    bytesPerSecond: z
+      .int()
+      .min(0)
+      .default(0)
+      .describe('The rate at which a scheduled backup is written; 0 is no limit.'),
+    encryptTo: z
+      .array(checked(recipientProblem))
+      .max(16)
+      .default([])
+      .describe('Public age keys; every backup is encrypted so that each of them opens it.'),
+    s3: s3Schema.prefault({}).describe('The server and credentials for s3:// locations.'),
+  })
+  .refine(({ every, location }) => every === undefined || location !== undefined, {
+    path: ['location'],
+    error: 'is missing; a schedule needs a directory or s3://BUCKET/PREFIX',
+  })
+  .prefault({})
+  .describe('Backups; the same on all nodes.')
+
+export type BackupConfig = z.infer<typeof backupSchema>
+export type S3Config = BackupConfig['s3']
+
+/** A duration of a validated configuration. Absent: 0. */
+export function configuredMs(duration: string | undefined): number {
+  const reading = readDuration(duration ?? '0s')
+  return reading.ok ? reading.value : 0
+}

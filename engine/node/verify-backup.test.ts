@@ -1,0 +1,66 @@
+// If this breaks: a backup whose checksums are right passes, though no node could run on it.
+
+import assert from 'node:assert/strict'
+import { test, type TestContext } from 'node:test'
+import { pack } from 'msgpackr'
+import { type GroupId, logIndex, type Term } from '#base/brand'
+import { beginBackup, completeBackup } from '#engine/cluster/backup/backup-folder'
+import { DirectoryStore } from '#engine/cluster/backup/directory-store'
+import { partName, type PartSummary, writePart } from '#engine/cluster/backup/part-file'
+import { membershipOf } from '#engine/cluster/membership/member-record'
+import { emptyTopology } from '#engine/cluster/metadata/topology'
+import { encodeMeta, encodeTask } from '#engine/shard/codec/record-codec'
+import { snapshotOf } from '#engine/shard/shard-snapshot'
+import { anyDefinition, temporaryDirectory } from '#engine/testing/solo-shard'
+import { emptyShardMeta, initialTask, type ShardMeta, TaskCounts } from '#machine'
+import { keys, openStateStore } from '#storage'
+import { verifyByRestoring } from './verify-backup.ts'
+
+const shard = 1 as GroupId
+const made = { key: 'default/a', definition: anyDefinition, requests: [], origin: undefined }
+const task = initialTask(made, { number: 1, atMs: 1 })
+
+function countsIn(queue: string): ShardMeta['counts'] {
+  const counts = new TaskCounts([])
+  counts.add(task, queue, task.state)
+  return counts.snapshot()
+}
+
+/** Backs up a shard with one task row, and verifies that backup. */
+async function verify(t: TestContext, head: Partial<ShardMeta>, row = encodeTask(task)) {
+  const store = await openStateStore(temporaryDirectory(t))
+  const meta = { index: logIndex(9), term: 2 as Term, membership: membershipOf([]) }
+  const counted = { ...emptyShardMeta, taskCount: 1, counts: countsIn(anyDefinition.queue) }
+  const batch = store.batch()
+  batch.put(keys.metaKey(0 as GroupId), pack({ ...meta, state: emptyTopology }))
+  batch.put(keys.metaKey(shard), encodeMeta({ shard: { ...counted, ...head }, ...meta }))
+  batch.put(keys.taskKey(shard, task.key), row)
+  await store.write(batch)
+  const source = new DirectoryStore(temporaryDirectory(t))
+  const backupId = '20261127T132600Z-1a2b3c4d'
+  const begun = { backupId, clusterName: 'scratch', shards: 1, version: 't', createdMs: 5 }
+  await beginBackup(source, begun)
+  const parts: PartSummary[] = []
+  for (const group of [0 as GroupId, shard]) {
+    const cut = snapshotOf({ store, group, meta })
+    const content = { chunks: cut.chunks(0), writer: 'n', recipients: [], wrote: async () => {} }
+    parts.push(await writePart({ store: source, backupId, file: partName(group) }, content))
+    await cut.close()
+  }
+  await store.close()
+  const manifest = { ...begun, completedMs: 8, parts }
+  await completeBackup(source, manifest)
+  const scratch = temporaryDirectory(t)
+  return await verifyByRestoring({ source, s3: { addressing: 'path' }, manifest, scratch })
+}
+
+test('what the scratch node holds is reported', async (t) => {
+  const contents = await verify(t, {})
+  assert.partialDeepStrictEqual(contents, { rows: 3, tasks: 1, tasksByState: { PENDING: 1 } })
+})
+
+test('a missing, miscounted or unreadable task is found', async (t) => {
+  await assert.rejects(verify(t, { taskCount: 2 }), /group 1 .* the number of tasks: 1, not 2/)
+  await assert.rejects(verify(t, { counts: countsIn('other') }), /the tasks by queue and state/)
+  await assert.rejects(verify(t, {}, Buffer.from('no task')), { code: 'BACKUP_DAMAGED' })
+})

@@ -1,0 +1,182 @@
+// Proves that a backup can be restored: restores it into the data directory of a scratch node,
+// opens that as a starting node does, and compares what it holds with the backup.
+//   BACKUP-17. The scratch node has storage and state machines only. With no Raft host, transport,
+//       executor or port, it can neither deliver a task nor contact a peer.
+
+import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { crc32 } from 'node:zlib'
+import type { GroupId } from '#base/brand'
+import { systemClock } from '#base/clock'
+import type { Manifest } from '#engine/cluster/backup/backup-folder'
+import type { BackupStore } from '#engine/cluster/backup/backup-store'
+import { flaw, type PartSummary } from '#engine/cluster/backup/part-file'
+import { membershipOf } from '#engine/cluster/membership/member-record'
+import { assertRestored } from '#engine/cluster/membership/node-identity'
+import { MetadataMachine } from '#engine/cluster/metadata/metadata-machine'
+import { metadataGroupId } from '#engine/cluster/metadata/topology'
+import type { S3Config } from '#engine/kernel/backup-config'
+import { type NodeConfig, parseConfig } from '#engine/kernel/config'
+import { decodeReservation, decodeSchedule, decodeTask } from '#engine/shard/codec/record-codec'
+import { ShardReplica } from '#engine/shard/replica'
+import { TaskCounts } from '#machine'
+import type { LogStore } from '#raft/host/ports'
+import { keys, type Row, type StateStore } from '#storage'
+import { realEnvironment } from './environment.ts'
+import { indexRaise, restoreBackup } from './restore-backup.ts'
+
+export interface VerifyRequest {
+  readonly source: BackupStore
+  readonly s3: S3Config
+  readonly manifest: Manifest
+  readonly identities?: readonly string[] | undefined
+  /** An empty directory, which the caller removes. */
+  readonly scratch: string
+  readonly say?: (message: string) => void
+}
+
+/** What the scratch node holds. */
+export interface BackupContents {
+  rows: number
+  tasks: number
+  readonly tasksByState: Record<string, number>
+  schedules: number
+  namespaces: number
+  queues: number
+}
+
+/** Throws RestoreError or BackupDamageError. */
+export async function verifyByRestoring(request: VerifyRequest): Promise<BackupContents> {
+  const { source, manifest, identities, say = () => {} } = request
+  const { backupId, parts } = manifest
+  const config = scratchConfig(request)
+  const read = parts.map(() => new RowChecksum())
+  const onRows = (group: GroupId, rows: readonly Row[]): void => {
+    for (const row of rows) read[group]?.add(group, row)
+  }
+  await restoreBackup({ config, location: source.location, backupId, identities, onRows, say })
+  const directory = realEnvironment.openDirectory({
+    path: config.node.dataDirectory,
+    clusterId: config.cluster.name,
+    nodeId: config.node.id,
+    nowMs: systemClock.wallMs(),
+  })
+  let store: StateStore | undefined
+  let log: LogStore | undefined
+  try {
+    store = await realEnvironment.openState(directory)
+    assertRestored(store)
+    log = await realEnvironment.openLog(directory)
+    const logged = new Map([...log.recovered()].map((one) => [one.group, one.snapshot.index]))
+    const contents = { rows: 0, tasks: 0, tasksByState: {}, schedules: 0, namespaces: 0, queues: 0 }
+    for (const part of parts) {
+      const group = part.group as GroupId
+      const expected = { part, checksum: read[group]?.value, loggedIndex: logged.get(group) }
+      await compareGroup(store, expected, contents).catch((error: Error) => {
+        throw flaw(`group ${group} of backup ${backupId}`, error.message)
+      })
+    }
+    return contents
+  } finally {
+    await log?.close()
+    await store?.close()
+    directory.release()
+  }
+}
+
+/** A cluster of one node. Nothing ever listens on its addresses (BACKUP-17). */
+function scratchConfig({ manifest, scratch, s3 }: VerifyRequest): NodeConfig {
+  const nodes = [{ id: 1, client: '127.0.0.1:1', peer: '127.0.0.1:2', admin: '127.0.0.1:3' }]
+  const name = manifest.clusterName === 'scratch' ? 'scratch-2' : 'scratch'
+  const cluster = { name, nodes, shards: manifest.shards, replicationFactor: 1 }
+  const node = { id: 1, dataDirectory: join(scratch, 'data') }
+  return parseConfig({ node, cluster, backup: { s3 } }, 'the scratch node')
+}
+
+interface Expected {
+  readonly part: PartSummary
+  readonly checksum: number | undefined
+  readonly loggedIndex: number | undefined
+}
+
+async function compareGroup(store: StateStore, expected: Expected, contents: BackupContents) {
+  const { part, checksum, loggedIndex } = expected
+  const group = part.group as GroupId
+  const found = await scanGroup(store, group, contents)
+  compare('the number of rows', found.rows, part.rows)
+  compare('the checksum of the rows', found.checksum, checksum)
+  compare('the index of the log', loggedIndex, part.index + indexRaise)
+  if (group === metadataGroupId) {
+    const { resources, appliedIndex } = await openMetadata(store)
+    compare('the applied index', appliedIndex, loggedIndex)
+    contents.namespaces = resources.countOf('namespace')
+    contents.queues = resources.countOf('queue')
+    return
+  }
+  const { machine, durable } = await openShard(store, group)
+  compare('the applied index', machine.appliedIndex, loggedIndex)
+  compare('the number of tasks', found.tasks, machine.taskCount)
+  if (durable.shard.counts === undefined) return
+  compare('the tasks by queue and state', found.counts.snapshot(), machine.counts())
+}
+
+/** Decodes every record, and counts the tasks anew. */
+async function scanGroup(store: StateStore, group: GroupId, contents: BackupContents) {
+  const sum = new RowChecksum()
+  const counts = new TaskCounts([])
+  const before = { ...contents }
+  for await (const page of store.scan(keys.groupRange(group))) {
+    for (const { key, value } of page) {
+      sum.add(group, { key: keys.rowOfKey(key), value })
+      contents.rows += 1
+      const type = keys.parseKey(key)?.type
+      if (type === 'task') {
+        const task = decodeTask(value)
+        counts.add(task, task.definition.queue, task.state)
+        contents.tasks += 1
+        contents.tasksByState[task.state] = (contents.tasksByState[task.state] ?? 0) + 1
+      } else if (type === 'schedule') {
+        decodeSchedule(value)
+        contents.schedules += 1
+      } else if (type === 'reservation') decodeReservation(value)
+    }
+  }
+  const [rows, tasks] = [contents.rows - before.rows, contents.tasks - before.tasks]
+  return { rows, tasks, counts, checksum: sum.value }
+}
+
+function openMetadata(store: StateStore): Promise<MetadataMachine> {
+  const nothing = (): void => {}
+  return MetadataMachine.open({
+    ...{ store, bootstrap: membershipOf([]), auditKeptDays: 1, wallMs: () => 0 },
+    ...{ onChange: nothing, onResources: nothing, onFatal: nothing },
+  })
+}
+
+async function openShard(store: StateStore, group: GroupId): Promise<ShardReplica> {
+  const failures: unknown[] = []
+  const onFatal = (error: unknown): void => void failures.push(error)
+  const bootstrap = membershipOf([])
+  const replica = await ShardReplica.open({ group, store, clock: systemClock, bootstrap, onFatal })
+  await replica.stop()
+  if (failures.length > 0) throw failures[0]
+  return replica
+}
+
+function compare(what: string, found: unknown, expected: unknown): void {
+  if (isDeepStrictEqual(found, expected)) return
+  const values =
+    typeof found === 'object' ? '' : `: ${JSON.stringify(found)}, not ${JSON.stringify(expected)}`
+  throw new Error(`the restored node differs in ${what}${values}`)
+}
+
+/** Over all rows of a group but its head, which a restore rewrites. */
+class RowChecksum {
+  value = 0
+  private head: Uint8Array | undefined
+
+  add(group: GroupId, { key, value }: Row): void {
+    this.head ??= keys.rowOfKey(keys.metaKey(group))
+    if (Buffer.compare(key, this.head) !== 0) this.value = crc32(value, crc32(key, this.value))
+  }
+}

@@ -1,0 +1,193 @@
+// The stores of backups against a real directory and a real S3 server, and encryption against the
+// age program. If this breaks: a backup is not stored as it was written, or half a file passes.
+
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
+import { closeSync, openSync, writeFileSync } from 'node:fs'
+import { readFile, stat } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { test, type TestContext } from 'node:test'
+import { generateX25519Identity, identityToRecipient } from 'age-encryption'
+import { systemClock } from '#base/clock'
+import { throughAge } from '#engine/cluster/backup/age-stream'
+import { type BackupStore, MissingFileError } from '#engine/cluster/backup/backup-store'
+import { DirectoryStore } from '#engine/cluster/backup/directory-store'
+import { openBackupStore } from '#engine/cluster/backup/open-store'
+import { S3Client } from '#engine/cluster/backup/s3-client'
+import { uploadPieceBytes } from '#engine/cluster/backup/s3-store'
+import { temporaryDirectory } from '#engine/testing/solo-shard'
+import { debianPackages, NoPackages } from '../servers/debian-packages.ts'
+import { minioBucket, minioKey, s3ConfigOf, startMinio } from '../servers/minio.ts'
+import { serverFor } from '../servers/server-for.ts'
+
+const id = '20261127T132600Z-1a2b3c4d'
+
+/** No two stretches of it are equal. */
+function contentOf(bytes: number): Buffer {
+  const words = Uint32Array.from({ length: Math.ceil(bytes / 4) }, (_, at) => at)
+  return Buffer.from(words.buffer, 0, bytes)
+}
+
+async function* chunksOf(content: Buffer, failure?: Error): AsyncGenerator<Uint8Array> {
+  for (let at = 0; at < content.length; at += 300_001) yield content.subarray(at, at + 300_001)
+  if (failure !== undefined) await Promise.reject(failure)
+}
+
+async function conforms(store: BackupStore): Promise<void> {
+  assert.deepEqual(await store.folders(), [])
+  await store.prepare(id)
+  const large = contentOf(uploadPieceBytes + 5)
+  await assert.rejects(store.write(id, 'f', chunksOf(large, new Error('cut off'))), /cut off/)
+  assert.deepEqual(await store.files(id), [])
+  await assert.rejects(buffer(store.read(id, 'f')), MissingFileError)
+  for (const bytes of [0, 1, uploadPieceBytes, large.length]) {
+    const content = large.subarray(0, bytes)
+    await store.write(id, 'f', chunksOf(content))
+    await store.discardUnfinished(id)
+    assert.deepEqual(await store.files(id), [{ name: 'f', bytes }])
+    assert.ok((await buffer(store.read(id, 'f'))).equals(content), `${bytes} bytes`)
+  }
+  assert.deepEqual(await store.folders(), [id])
+  await store.remove(id, 'f')
+  await store.remove(id, 'f')
+  await store.discardUnfinished(id)
+  assert.deepEqual(await store.folders(), [])
+}
+
+test('a directory stores files whole or not at all (BACKUP-1)', (t) =>
+  conforms(new DirectoryStore(temporaryDirectory(t))))
+
+test('a hung directory takes one thread, and its calls time out (BACKUP-10)', async (t) => {
+  const location = temporaryDirectory(t)
+  const timeouts: (() => void)[] = []
+  const after = (_: number, act: () => void) => (timeouts.push(act), { cancel: () => {} })
+  const store = new DirectoryStore(location, { ...systemClock, after })
+  // Opening a named pipe blocks until its other end is opened.
+  execFileSync('mkfifo', [join(location, 'pipe')])
+  const reads = Array.from({ length: 70 }, () => buffer(store.read('', 'pipe')))
+  const ended = Promise.allSettled(reads)
+  try {
+    for (let calls = 0; calls < 20; calls += 1) await stat(location)
+    for (const act of timeouts) act()
+    for (const read of reads) await assert.rejects(read, /has not answered/)
+  } finally {
+    closeSync(openSync(join(location, 'pipe'), 'w'))
+    await ended
+  }
+})
+
+test('a bucket does too, and its refusals say what to do', { timeout: 240_000 }, async (t) => {
+  const server = await serverFor(t, startMinio)
+  if (server === undefined) return
+  const s3 = s3ConfigOf(server)
+  const store = openBackupStore(`s3://${minioBucket}/a=1/b`, s3)
+  await conforms(store)
+
+  const client = new S3Client(minioBucket, s3, {})
+  const uploads = async (): Promise<number> => {
+    const { body } = await client.send({ method: 'GET', key: '', query: { uploads: '' } })
+    return body.toString().split('<Upload>').length - 1
+  }
+  assert.equal(await uploads(), 0, 'the write that was cut off aborted its upload')
+  for (const key of [`a=1/b/${id}/shard-00001.part`, 'another/file']) {
+    await client.send({ method: 'POST', key, query: { uploads: '' } })
+  }
+  await store.discardUnfinished(id)
+  assert.equal(await uploads(), 1, "a dead node's upload is aborted, and no other")
+
+  const list = { method: 'GET', key: '' } as const
+  const withEnvironment = (env: Record<string, string>) =>
+    new S3Client(minioBucket, { addressing: 'path' }, { AWS_ENDPOINT_URL: s3.endpoint, ...env })
+  const AWS_ACCESS_KEY_ID = minioKey.id
+  await withEnvironment({ AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY: minioKey.secret }).send(list)
+  await assert.rejects(withEnvironment({}).send(list), /there are no S3 credentials/)
+  await assert.rejects(
+    withEnvironment({ AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY: 'wrong' }).send(list),
+    /403 SignatureDoesNotMatch.*check the secret/,
+  )
+  await assert.rejects(openBackupStore('s3://absent', s3).folders(), /create the bucket/)
+  assert.throws(
+    () => new S3Client(minioBucket, { addressing: 'path' }, {}),
+    /set backup.s3.endpoint/,
+  )
+})
+
+/** A server with scripted answers, for what a real one does too rarely. */
+async function scripted(t: TestContext, answers: readonly (readonly [number, string])[]) {
+  const paths: string[] = []
+  const server = createServer((request, response) => {
+    const [status, body] = answers[paths.length] ?? [500, '']
+    paths.push(request.url ?? '')
+    response.writeHead(status, { location: '/elsewhere' }).end(body)
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.after(() => server.close())
+  const secretAccessKeyFile = join(temporaryDirectory(t), 'secret')
+  writeFileSync(secretAccessKeyFile, 'secret')
+  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  const s3 = { endpoint, addressing: 'path', accessKeyId: 'id', secretAccessKeyFile } as const
+  return { paths, client: new S3Client('bkt', s3, {}), store: openBackupStore('s3://bkt', s3) }
+}
+
+test('redirects are not followed (BACKUP-11), and passing failures are retried', async (t) => {
+  const failedLate = '<Error><Code>InternalError</Code></Error>'
+  const { client, paths } = await scripted(t, [
+    [307, ''],
+    [503, ''],
+    [200, failedLate],
+    [200, 'ok'],
+  ])
+  await assert.rejects(client.send({ method: 'GET', key: 'k' }), /was refused: 307/)
+  assert.equal(String((await client.send({ method: 'POST', key: 'k' })).body), 'ok')
+  assert.deepEqual(paths, Array(4).fill('/bkt/k'))
+})
+
+test('a listing is read to its last page, and a web page is none', async (t) => {
+  const page = (name: string, more = '') =>
+    [
+      200,
+      `<ListBucketResult><CommonPrefixes><Prefix>${name}/</Prefix></CommonPrefixes>${more}`,
+    ] as const
+  const more =
+    '<IsTruncated>true</IsTruncated><NextContinuationToken>a+&amp;</NextContinuationToken>'
+  const { store, paths } = await scripted(t, [page('a', more), page('b'), [200, '<html>']])
+  assert.deepEqual(await store.folders(), ['a', 'b'])
+  assert.match(paths[1] ?? '', /continuation-token=a%2B%26$/)
+  await assert.rejects(store.folders(), /does not answer as S3/)
+})
+
+test('encryption passes on failures, and never passes a shortened file', async () => {
+  const identities = [await generateX25519Identity()]
+  const recipients = await Promise.all(identities.map(identityToRecipient))
+  const content = contentOf(1 << 20)
+  const file = await buffer(throughAge({ recipients }, chunksOf(content)))
+  assert.ok((await buffer(throughAge({ identities }, chunksOf(file)))).equals(content))
+  const shortened = chunksOf(file.subarray(0, -(65_536 + 16)))
+  await assert.rejects(buffer(throughAge({ identities }, shortened)), { name: 'AgeError' })
+  const failing = chunksOf(content, new Error('cut off'))
+  await assert.rejects(buffer(throughAge({ recipients }, failing)), /cut off/)
+  const mistyped = throughAge({ identities: [`${identities[0]}Q`] }, chunksOf(file))
+  await assert.rejects(buffer(mistyped), { message: 'a key in the identity file is mistyped' })
+})
+
+test("Debian's age opens what is encrypted to its key", { timeout: 240_000 }, async (t) => {
+  const unpacked = await debianPackages(['age']).catch((error: unknown) => {
+    if (!(error instanceof NoPackages) || process.env['SCHEDD_SERVERS'] === 'required') throw error
+    t.skip(error.message)
+  })
+  if (unpacked === undefined) return
+  const cwd = temporaryDirectory(t)
+  const run = (name: string, ...args: string[]): string =>
+    execFileSync(join(unpacked.root, 'usr/bin', name), args, { cwd, stdio: 'pipe' }).toString()
+  run('age-keygen', '-o', 'key')
+  const other = await identityToRecipient(await generateX25519Identity())
+  const recipients = [other, run('age-keygen', '-y', 'key').trim()]
+  const content = contentOf(700_000)
+  writeFileSync(join(cwd, 'f.age'), await buffer(throughAge({ recipients }, chunksOf(content))))
+  run('age', '--decrypt', '-i', 'key', '-o', 'f', 'f.age')
+  assert.ok((await readFile(join(cwd, 'f'))).equals(content))
+})

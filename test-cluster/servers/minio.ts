@@ -1,0 +1,48 @@
+// A real S3 server for tests, which checks signatures: MinIO on loopback, with one bucket.
+
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { S3Config } from '#engine/kernel/backup-config'
+import { freePorts } from '#engine/kernel/free-ports'
+import { condaPackage } from './conda-packages.ts'
+import { serverFolder, ServerProcess } from './server-process.ts'
+
+export const minioBucket = 'backups'
+export const minioKey = { id: 'test-key', secret: 'test/secret+of-the-key' } as const
+
+/** Started. It keeps its objects over a crash. */
+export async function startMinio(): Promise<ServerProcess> {
+  const file = join(await condaPackage('minio-server'), 'minio')
+  const [port = 0] = await freePorts(1)
+  const folder = serverFolder('minio')
+  // It takes a folder that it finds at its first start for a bucket.
+  mkdirSync(join(folder, 'data', minioBucket), { recursive: true })
+  writeFileSync(join(folder, 'secret'), `${minioKey.secret}\n`, { mode: 0o600 })
+  const args = ['server', '--address', `127.0.0.1:${port}`, '--certs-dir', 'certs', 'data']
+  const env = {
+    HOME: folder,
+    MINIO_ROOT_USER: minioKey.id,
+    MINIO_ROOT_PASSWORD: minioKey.secret,
+    MINIO_BROWSER: 'off',
+    MINIO_UPDATE: 'off',
+    MINIO_CALLHOME_ENABLE: 'off',
+  }
+  const isUp = (): Promise<boolean> =>
+    fetch(`http://127.0.0.1:${port}/minio/health/cluster`).then(
+      (answer) => answer.arrayBuffer().then(() => answer.ok),
+      () => false,
+    )
+  const server = new ServerProcess({ port, folder, command: { file, args, env }, isUp })
+  await server.start()
+  return server
+}
+
+/** The section `backup.s3` for this server. */
+export function s3ConfigOf({ port, folder }: ServerProcess): S3Config {
+  return {
+    endpoint: `http://127.0.0.1:${port}`,
+    addressing: 'path',
+    accessKeyId: minioKey.id,
+    secretAccessKeyFile: join(folder, 'secret'),
+  }
+}
