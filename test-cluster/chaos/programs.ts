@@ -54,12 +54,15 @@ export async function build(
 
 /**
  * What puts a command into namespaces of its own: network, processes, mounts. All that it starts
- * and makes there ends with it, however it ends. Undefined: this is not permitted here.
+ * and makes there ends with it, however it ends. Undefined: this is not permitted here, or
+ * the probe fails in them. By default it asks for the tap devices that the network switch needs.
  */
-export function ownNamespaces(): readonly string[] | undefined {
+export function ownNamespaces(
+  probe: readonly string[] = ['test', '-w', '/dev/net/tun'],
+): readonly string[] | undefined {
   const options = ['--net', '--pid', '--fork', '--kill-child', '--mount-proc']
   const all = process.getuid?.() === 0 ? options : ['--user', '--map-root-user', ...options]
   const command = ['unshare', ...all]
-  const test = spawnSync('unshare', [...all, 'test', '-w', '/dev/net/tun'])
+  const test = spawnSync('unshare', [...all, ...probe])
   return test.status === 0 ? command : undefined
 }

@@ -23,7 +23,7 @@ export async function runPage(
   path: string,
   scratch: string,
 ): Promise<PageResult | undefined> {
-  const [unshare, ...options] = ownNamespaces() ?? []
+  const [unshare, ...options] = ownNamespaces(['true']) ?? []
   if (unshare === undefined) {
     const reason = 'this machine does not permit network namespaces'
     if (process.env['SCHEDD_SERVERS'] === 'required') throw new Error(reason)
