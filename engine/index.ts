@@ -21,7 +21,8 @@ import { openTracer } from '#engine/node/tracing/open-tracer'
 export { BackupDamageError } from '#engine/cluster/backup/part-file'
 export { RestoreError, restoreBackup } from '#engine/node/restore-backup'
 export { ConfigError, loadConfig, type NodeConfig, parseConfig } from '#engine/kernel/config'
-export { exitCodeOf, isFullDisk } from '#engine/node/start-failure'
+export { checkConfig } from '#engine/node/config-check'
+export { exitCodeOf, isFullDisk, unusableExit } from '#engine/node/start-failure'
 export {
   makeCa,
   makeClientCertificate,

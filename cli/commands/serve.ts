@@ -8,9 +8,12 @@ import { errorMessage } from '../failure.ts'
 import { restartWithTunedMalloc } from '../malloc-tuning.ts'
 
 interface ServeOptions {
-  readonly config: string
+  readonly config?: string
+  readonly checkConfig?: boolean
 }
 
+/** Where the Debian package puts it. */
+const packagedConfig = '/etc/schedd/schedd.yaml'
 /** A start that failed only because the disk is full is retried after this. */
 const fullDiskPauseMs = 10_000
 /** A hanging shutdown is cut short after this, or by a later signal. */
@@ -22,13 +25,33 @@ export function registerServe(program: Command): void {
   program
     .command('serve')
     .description('run a node of a cluster')
-    .requiredOption('-c, --config <file>', 'configuration, YAML or JSON')
-    .action(async (options: ServeOptions) => {
-      process.exitCode = await serve(options)
+    .option('-c, --config <file>', 'configuration, YAML or JSON')
+    .option('--check-config', `check the file (default: ${packagedConfig}), print what is in force`)
+    .action(async ({ config, checkConfig }: ServeOptions, command: Command) => {
+      if (checkConfig === true) process.exitCode = await check(config ?? packagedConfig)
+      // No default here: a bare `sudo schedd` would leave files of root in the service's data.
+      else if (config === undefined) command.error('error: a node needs -c, --config <file>')
+      else process.exitCode = await serve(config)
     })
 }
 
-async function serve(options: ServeOptions): Promise<number> {
+async function check(path: string): Promise<number> {
+  const { checkConfig, exitCodeOf, unusableExit } = await import('#engine')
+  try {
+    const { inForce, warnings, problems } = checkConfig(path, process.env)
+    process.stdout.write(inForce)
+    for (const warning of warnings) process.stderr.write(`warning: ${warning}\n`)
+    for (const problem of problems) process.stderr.write(`error: ${problem}\n`)
+    if (problems.length > 0) return unusableExit
+    process.stderr.write(`${path} is valid\n`)
+    return 0
+  } catch (error) {
+    process.stderr.write(`error: ${errorMessage(error)}\n`)
+    return exitCodeOf(error)
+  }
+}
+
+async function serve(path: string): Promise<number> {
   restartWithTunedMalloc()
   const { exitCodeOf, isFullDisk, loadConfig, restartExit, startNode } = await import('#engine')
   // A node keeps running when the reader of its output exits.
@@ -55,7 +78,7 @@ async function serve(options: ServeOptions): Promise<number> {
     if (process.env['SCHEDD_STOP_ON_STDIN_END'] === '1') {
       process.stdin.on('end', onSignal).on('error', onSignal).resume()
     }
-    const config = loadConfig(options.config, process.env)
+    const config = loadConfig(path, process.env)
     const start = async (): Promise<typeof running> => {
       for (let isFirst = true; ; isFirst = false) {
         try {

@@ -21,11 +21,10 @@ import {
 import { PeerIdentities } from '#engine/cluster/transport/peer-identities'
 import { shutDown } from '#engine/cluster/transport/shut-down'
 import { hostAndPort } from '#engine/kernel/addresses'
-import { ConfigError } from '#engine/kernel/config'
 import { SchedulerError } from '#engine/kernel/errors'
 import { apiLimits, serviceDefinition, type ServiceName } from '#proto'
 import { accessHandlers } from './access/access-service.ts'
-import { Callers } from './access/callers.ts'
+import { Callers, readRootKey } from './access/callers.ts'
 import { Guard } from './access/guard.ts'
 import { Refusals } from './access/refusals.ts'
 import { Tokens } from './access/tokens.ts'
@@ -59,7 +58,6 @@ import {
 import { resourceHandlers } from './resource-handlers.ts'
 import { credentialMethods } from './secrets/credential-service.ts'
 import { webhookSecretMethods } from './secrets/webhook-secret-service.ts'
-import { messageOf } from './service/errors.ts'
 import type { Warn } from './service/leader-job.ts'
 import { targetMethods } from './targets/target-service.ts'
 import { taskService } from './tasks/task-handlers.ts'
@@ -166,12 +164,7 @@ function guardOf(node: ApiNode, warn: Warn): Guard | undefined {
   if (config.access === undefined) return undefined
   const { rootKeyFile, tokens: rules } = config.access
   const readFile = (path: string): string => environment.readKeyFile(path)
-  let rootKey: string
-  try {
-    rootKey = readFile(rootKeyFile)
-  } catch (error) {
-    throw new ConfigError('access.rootKeyFile', [`can not be read (${messageOf(error)})`])
-  }
+  const rootKey = readRootKey(rootKeyFile, readFile)
   const tokens = rules === undefined ? undefined : new Tokens(rules, { clock, readFile, warn })
   const refusals = new Refusals({ clock, warn })
   return new Guard(new Callers(rootKey, { store, clock, tokens }), { store, clock, refusals })

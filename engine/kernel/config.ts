@@ -106,8 +106,20 @@ function relationProblems(config: NodeConfig): string[] {
   return problems
 }
 
-/** Reads a YAML or JSON file, then the environment (`SCHEDD_NODE_ID`, `SCHEDD_DATA_DIRECTORY`). */
+/** The variables that override the file, each with its section and setting. */
+export const environmentSettings = {
+  SCHEDD_NODE_ID: ['node', 'id'],
+  SCHEDD_DATA_DIRECTORY: ['node', 'dataDirectory'],
+  SCHEDD_LOG_LEVEL: ['log', 'level'],
+} as const
+
+/** Reads a YAML or JSON file, then the environment. */
 export function loadConfig(path: string, env: Environment): NodeConfig {
+  return parseConfig(withEnvironment(readConfigFile(path), env), path)
+}
+
+/** What the file says, unchecked. */
+export function readConfigFile(path: string): unknown {
   let bytes: Buffer
   try {
     bytes = readFileSync(path)
@@ -121,13 +133,11 @@ export function loadConfig(path: string, env: Environment): NodeConfig {
   const text = (read.ok ? read.value : new TextDecoder().decode(bytes)).replaceAll(/\r\n?/g, '\n')
   // Latin-1 in a comment is harmless, but a value would silently lose characters.
   if (!read.ok && hasLostLetters(text)) throw new ConfigError(path, [`${read.wrong}; ${read.mend}`])
-  let value: unknown
   try {
-    value = parseYaml(text)
+    return parseYaml(text)
   } catch (error) {
     throw new ConfigError(path, [error instanceof Error ? error.message : String(error)])
   }
-  return parseConfig(withEnvironment(value, env), path)
 }
 
 /** Whether a key or a value contains the Unicode replacement character. */
@@ -142,18 +152,12 @@ function hasLostLetters(yaml: string): boolean {
 }
 
 function withEnvironment(value: unknown, env: Environment): unknown {
-  const id = env['SCHEDD_NODE_ID']
-  const dataDirectory = env['SCHEDD_DATA_DIRECTORY']
-  const level = env['SCHEDD_LOG_LEVEL']
   if (typeof value !== 'object' || value === null) return value
-  const config = value as { node?: object; log?: object }
-  return {
-    ...config,
-    node: {
-      ...config.node,
-      ...(id === undefined ? {} : { id: Number(id) }),
-      ...(dataDirectory === undefined ? {} : { dataDirectory }),
-    },
-    ...(level === undefined ? {} : { log: { ...config.log, level } }),
+  const config: Record<string, object | undefined> = { node: {}, ...value }
+  for (const [variable, [section, name]] of Object.entries(environmentSettings)) {
+    const text = env[variable]
+    if (text === undefined) continue
+    config[section] = { ...config[section], [name]: name === 'id' ? Number(text) : text }
   }
+  return config
 }

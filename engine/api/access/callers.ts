@@ -42,16 +42,9 @@ export class Callers {
   readonly #keys = new WeakMap<ResourceRecord, StoredKey>()
   readonly #noted = new Map<string, number>()
 
-  /** `rootKey`: the text of its file. Throws a ConfigError if it is too short. */
+  /** `rootKey`: the text of its file. */
   constructor(rootKey: string, context: CallersContext) {
-    const text = rootKey.trim()
-    if (text.length < rootCharsMin) {
-      const rule = `must hold at least ${rootCharsMin} characters`
-      throw new ConfigError('access.rootKeyFile', [
-        `${rule}; make one by: (umask 077; openssl rand -hex 32 > root.key)`,
-      ])
-    }
-    this.#root = hashOf(text)
+    this.#root = hashOf(rootKey.trim())
     this.#o = context
   }
 
@@ -168,4 +161,20 @@ const letters = 'abcdefghijklmnopqrstuvwxyz234567'
 function base32(bytes: Buffer): string {
   const bits = [...bytes].map((byte) => byte.toString(2).padStart(8, '0')).join('')
   return (bits.match(/.{5}/g) ?? []).map((five) => letters[Number.parseInt(five, 2)]).join('')
+}
+
+/** Throws a ConfigError if the file cannot be read or the key is too short. */
+export function readRootKey(path: string, read: (path: string) => string): string {
+  const refusal = (problem: string): ConfigError =>
+    new ConfigError('access.rootKeyFile', [
+      `${problem}; make one by: (umask 077; openssl rand -hex 32 > root.key)`,
+    ])
+  let text: string
+  try {
+    text = read(path).trim()
+  } catch (error) {
+    throw refusal(`can not be read (${error instanceof Error ? error.message : String(error)})`)
+  }
+  if (text.length < rootCharsMin) throw refusal(`must hold at least ${rootCharsMin} characters`)
+  return text
 }

@@ -1,0 +1,25 @@
+// If this breaks, an operator cannot look a setting up, or reads a default that is not in force.
+
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { test } from 'node:test'
+import { environmentSettings } from '#engine/kernel/config'
+import { allSettings } from '#engine/kernel/config-settings'
+import { page, settingsPage } from './list-settings.ts'
+
+test('the page is what the schema says', () => {
+  assert.equal(readFileSync(page, 'utf8'), settingsPage(), 'run: node docs/list-settings.ts')
+  assert.match(settingsPage(), /`timing.tickMs` \| 10 to 1000 \| `50` \|/)
+  assert.match(settingsPage(), /`cluster.nodes\[\].peer` \| text \| required \|/)
+})
+
+test('every setting and variable is described', () => {
+  const bare = allSettings().filter(({ schema }) => !schema.description)
+  assert.deepEqual(
+    bare.map(({ path }) => path),
+    [],
+  )
+  for (const [variable, path] of Object.entries(environmentSettings)) {
+    assert.ok(settingsPage().includes(`| \`${variable}\` | Overrides \`${path.join('.')}\`.`))
+  }
+})

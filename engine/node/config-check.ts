@@ -1,0 +1,96 @@
+// `schedd --check-config`: reads the configuration and the files that it names as a start would,
+// and says what is in force. It opens no port and leaves the data directory alone, so it can run
+// beside the node.
+
+import { readFileSync } from 'node:fs'
+import { Document, isMap, isScalar, isSeq, type Node } from 'yaml'
+import { systemClock } from '#base/clock'
+import { readRootKey } from '#engine/api/access/callers'
+import { startWarnings } from '#engine/api/access/start-warnings'
+import { Tokens } from '#engine/api/access/tokens'
+import { Keyring } from '#engine/catalog/secrets/keyring'
+import {
+  ConfigError,
+  environmentSettings,
+  loadConfig,
+  type NodeConfig,
+  readConfigFile,
+} from '#engine/kernel/config'
+import { allSettings } from '#engine/kernel/config-settings'
+import { realEnvironment } from './environment.ts'
+import { securityOf } from './port-security.ts'
+
+type Environment = Readonly<Record<string, string | undefined>>
+type Warn = (message: string, fields: Readonly<Record<string, unknown>>) => void
+
+export interface ConfigReport {
+  /** YAML. A value that is not from the file has a comment that says where it is from. */
+  readonly inForce: string
+  readonly warnings: readonly string[]
+  /** Each of these would stop the node. */
+  readonly problems: readonly string[]
+}
+
+/** Throws a ConfigError if the file itself is unusable. */
+export function checkConfig(path: string, env: Environment): ConfigReport {
+  const config = loadConfig(path, env)
+  const warnings: string[] = []
+  const warn: Warn = (message, fields) => {
+    const details = Object.entries(fields).map(([name, value]) => `${name}: ${String(value)}`)
+    warnings.push([message, ...details].join('; '))
+  }
+  const problems = fileChecks(config, warn).flatMap((check) => {
+    try {
+      check()
+      return []
+    } catch (error) {
+      if (error instanceof ConfigError) return [error.message]
+      throw error
+    }
+  })
+  for (const { message, ...fields } of startWarnings(config)) warn(message, fields)
+  return { inForce: annotated(config, readConfigFile(path), env), warnings, problems }
+}
+
+/** One for each section, so that a single run reports them all. */
+function fileChecks(config: NodeConfig, warn: Warn): (() => unknown)[] {
+  const { access, secrets } = config
+  const clock = systemClock
+  const readFile = (file: string): string => readFileSync(file, 'utf8')
+  return [
+    () => securityOf(config, { clock, warn }).close(),
+    () => access && readRootKey(access.rootKeyFile, readFile),
+    () => access?.tokens && new Tokens(access.tokens, { clock, readFile, warn }),
+    () => new Keyring(secrets, readFile, realEnvironment.random),
+  ]
+}
+
+function annotated(config: NodeConfig, written: unknown, env: Environment): string {
+  const secrets = new Set(allSettings().flatMap(({ path, isSecret }) => (isSecret ? [path] : [])))
+  const variables = Object.entries(environmentSettings).filter(([name]) => env[name] !== undefined)
+  const document = new Document(config, { aliasDuplicateObjects: false })
+  const walk = (node: unknown, path: string, given: unknown): void => {
+    const part = (key: unknown): unknown => (given as Record<string, unknown>)?.[String(key)]
+    if (secrets.has(path)) hide(node)
+    if (isMap(node) && node.items.length > 0) {
+      for (const { key, value } of node.items) {
+        walk(value, path === '' ? String(key) : `${path}.${String(key)}`, part(key))
+      }
+    } else if (isSeq(node) && node.items.some(isMap)) {
+      for (const [at, item] of node.items.entries()) walk(item, `${path}[]`, part(at))
+    } else {
+      const variable = variables.find(([, setting]) => setting.join('.') === path)?.[0]
+      const origin = variable ?? (given === undefined ? 'default' : undefined)
+      if (isSeq(node) || isMap(node)) node.flow = true
+      if (origin !== undefined) (node as Node).comment = ` ${origin}`
+    }
+  }
+  walk(document.contents, '', written)
+  return document.toString({ lineWidth: 0, flowCollectionPadding: false })
+}
+
+function hide(node: unknown): void {
+  if (isScalar(node)) node.value = '(hidden)'
+  else if (isMap(node)) for (const { value } of node.items) hide(value)
+  else if (isSeq(node)) for (const item of node.items) hide(item)
+}
