@@ -1,38 +1,44 @@
-# A node of schedd. The same file on every machine, but for node.id.
-# All settings with their defaults: /usr/lib/schedd/engine/kernel/config.js.
+# A node of schedd. The file is the same on every machine, except for node.id.
+# Check it:      runuser -u schedd -- schedd --check-config
+# All settings:  /usr/share/doc/schedd/docs/reference/configuration.md
 
 node:
+  # Which entry of cluster.nodes this machine is.
   id: 1
   dataDirectory: /var/lib/schedd
 
 cluster:
-  # Nodes of different clusters never talk to each other. It is in their certificates, too.
+  # Nodes refuse peers of another name. The name is in their certificates too.
   name: prod
   # Fixed for the life of the cluster.
   shards: 16
+  # Copies of each task: 1, 3 or 5.
   replicationFactor: 3
-  # One for each machine: replicas are spread over zones.
+  # One entry for each machine. Replicas are spread over the zones.
+  # client: gRPC API. peer: between nodes. admin: REST, dashboard, health, metrics.
   nodes:
     - { id: 1, zone: a, client: 10.0.0.1:7400, peer: 10.0.0.1:7401, admin: 10.0.0.1:7402 }
     - { id: 2, zone: b, client: 10.0.1.1:7400, peer: 10.0.1.1:7401, admin: 10.0.1.1:7402 }
     - { id: 3, zone: c, client: 10.0.2.1:7400, peer: 10.0.2.1:7401, admin: 10.0.2.1:7402 }
 
-# Without these two whoever reaches a port may do everything.
+# TLS on all three ports. "schedctl certificate" makes these files.
 tls:
   certificateFile: /etc/schedd/node.pem
   keyFile: /etc/schedd/node.key
   authorityFile: /etc/schedd/authority.pem
+
+# Without this section, anyone who can reach a port has full access.
 access:
   rootKeyFile: /etc/schedd/root.key
 
-# Seals the secrets that sign webhooks.
+# Encrypts stored signing secrets and credentials. Keep a copy apart from the backups.
 secrets:
   keyFile: /etc/schedd/secrets.key
 
-# Private networks that webhooks may reach: ["10.1.0.0/16"]
 webhook:
+  # Private addresses are refused unless they are listed here: ["10.1.0.0/16"]
   allowNetworks: []
 
-# A longer payload is refused; at most 1048576.
 tasks:
+  # Longer payloads are refused; at most 1048576.
   payloadBytesMax: 262144

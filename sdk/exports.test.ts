@@ -217,6 +217,7 @@ test('the client exports exactly these values', () => {
     'defaultRetryPolicy',
     'enqueueTasks',
     'filterOf',
+    'joinKeySlices',
     'newTaskId',
     'outboxSchema',
     'wireChangesOf',

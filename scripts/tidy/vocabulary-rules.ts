@@ -73,6 +73,7 @@ const releasedNames: readonly string[] = [
   'facts.json',
   'roll-call',
   'clients: certified',
+  '(?<=`)certified(?=`)',
 ]
 
 const released = new RegExp(`\\b(?:${releasedNames.join('|')})\\b`, 'g')
