@@ -22,12 +22,13 @@ function check(text: string, env: Record<string, string> = {}) {
 }
 
 test('it prints what is in force and where it is from, and creates nothing', () => {
-  const env = { SCHEDD_LOG_LEVEL: 'debug' }
+  const env = { SCHEDD_LOG_LEVEL: 'debug', OTEL_EXPORTER_OTLP_ENDPOINT: 'http://127.0.0.1:1' }
   const { status, stdout, stderr } = check(smallest, env)
   assert.deepEqual([status, stderr], [0, `${file} is valid\n`])
   assert.deepEqual(parse(stdout), { ...loadConfig(file, env) })
   const lines = ['replicationFactor: 1', 'shards: 16 # default', 'level: debug # SCHEDD_LOG_LEVEL']
   for (const line of lines) assert.ok(stdout.includes(`  ${line}\n`), `${line} in ${stdout}`)
+  assert.match(stdout, /OTEL_\* variables: spans go to http:..127.0.0.1:1.v1.traces/)
   assert.equal(existsSync(join(folder, 'data')), false)
 })
 

@@ -17,6 +17,7 @@ import {
   readConfigFile,
 } from '#engine/kernel/config'
 import { allSettings } from '#engine/kernel/config-settings'
+import { tracingSettings } from '#engine/kernel/tracing-config'
 import { realEnvironment } from './environment.ts'
 import { securityOf } from './port-security.ts'
 
@@ -49,7 +50,14 @@ export function checkConfig(path: string, env: Environment): ConfigReport {
     }
   })
   for (const { message, ...fields } of startWarnings(config)) warn(message, fields)
-  return { inForce: annotated(config, readConfigFile(path), env), warnings, problems }
+  let inForce = annotated(config, readConfigFile(path), env)
+  const tracing = tracingSettings(config.tracing, env)
+  if (typeof tracing === 'string') warn(`tracing is off: ${tracing}`, {})
+  else if (Object.keys(env).some((name) => name.startsWith('OTEL_'))) {
+    const effect = tracing ? `spans go to ${tracing.url}, ratio ${tracing.sampleRatio}` : 'no spans'
+    inForce += `# With the OTEL_* variables: ${effect}\n`
+  }
+  return { inForce, warnings, problems }
 }
 
 /** One for each section, so that a single run reports them all. */
