@@ -15,6 +15,7 @@ import { costFigures } from './cost-figures.ts'
 import type { Figure } from './distribution.ts'
 import { Lab } from './lab.ts'
 import { lifeBench, pendingBench } from './life.ts'
+import { metricsBench } from './metrics.ts'
 import { logBench } from './log.ts'
 import { machineFacts } from './machine-load.ts'
 import type { MicroBench } from './micro.ts'
@@ -59,6 +60,7 @@ const microBenches: readonly MicroBench[] = [
   wheelBench,
   applyBench,
   lifeBench,
+  metricsBench,
   pendingBench,
   logBench,
   stateBench,

@@ -6,7 +6,7 @@ export const metricsConfig = z.strictObject({
   queuesMax: z
     .int()
     .min(0)
-    .max(2_000)
+    .max(1_000)
     .default(100)
     .describe(
       'Queues that get series of their own in `/metrics`; the rest are summed as `(other)`.',

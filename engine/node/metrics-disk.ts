@@ -21,14 +21,16 @@ export class DiskMetrics {
     this.#node = node
   }
 
-  async addTo(page: MetricsPage): Promise<void> {
+  async refresh(): Promise<void> {
     const { clock } = this.#node
-    if (clock.monotonicMs() >= this.#nextAtMs) {
-      const { promise: isLate, resolve } = Promise.withResolvers<void>()
-      const timer = clock.after(waitMsMax, resolve)
-      await Promise.race([this.#measure(), isLate])
-      timer.cancel()
-    }
+    if (clock.monotonicMs() < this.#nextAtMs) return
+    const { promise: isLate, resolve } = Promise.withResolvers<void>()
+    const timer = clock.after(waitMsMax, resolve)
+    await Promise.race([this.#measure(), isLate])
+    timer.cancel()
+  }
+
+  addTo(page: MetricsPage): void {
     const last = this.#last
     page.gauge(
       'schedd_disk_free_bytes',

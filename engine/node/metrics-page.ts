@@ -1,6 +1,7 @@
 // The page that one scrape returns. Values are counted elsewhere in plain numbers, which costs the
 // hot path far less than prom-client's labelled counters; the library only writes the text.
 
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type Metric, Registry } from 'prom-client'
 import type { Histogram } from './metrics-histogram.ts'
 
@@ -16,6 +17,9 @@ interface Line {
   readonly sharedLabels?: Labels
   readonly value: number
 }
+
+/** After writing a longer metric, a scrape lets Raft and dispatch run. */
+const turnCharsMax = 50_000
 
 export class MetricsPage {
   readonly #registry = new Registry()
@@ -46,8 +50,14 @@ export class MetricsPage {
   }
 
   /** Prometheus' text format, version 0.0.4. */
-  text(): Promise<string> {
-    return this.#registry.metrics()
+  async text(): Promise<string> {
+    let text = ''
+    for (const { name } of this.#registry.getMetricsAsArray()) {
+      const family = await this.#registry.getSingleMetricAsString(name)
+      text += `${family}\n\n`
+      if (family.length > turnCharsMax) await nextTurn()
+    }
+    return text
   }
 
   #add(family: { name: string; help: string; type: string; values: readonly Line[] }): void {

@@ -32,10 +32,12 @@ export function metricsCollector(
   const disk = new DiskMetrics(node)
   return async () => {
     const page = new MetricsPage()
+    await disk.refresh()
     await addQueueMetrics(page, node)
+    // No await from here on, so that an alias and its successor show the same moment.
     addDispatch(page, node)
     addRaftMetrics(page, node)
-    await disk.addTo(page)
+    disk.addTo(page)
     addProcess(page, node)
     addBackupMetrics(page, node)
     const { droppedLines } = log

@@ -1,0 +1,240 @@
+// If this breaks: something goes wrong in production and nobody is woken, somebody is woken by a
+// healthy cluster, or a dashboard is empty. Each alert fires here because the thing it watches is
+// broken in a real cluster that a real Prometheus scrapes.
+
+import assert from 'node:assert/strict'
+import { execFileSync, spawnSync } from 'node:child_process'
+import {
+  closeSync,
+  constants,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import test, { type TestContext } from 'node:test'
+import { makeCa, makeNodeCertificate } from '#engine'
+import { freePorts } from '#engine/kernel/free-ports'
+import {
+  clientFor,
+  clusterFor,
+  eventually,
+  type Fixture,
+  startFixture,
+} from '../cluster-fixture.ts'
+import type { ProcessCluster } from '../cluster.ts'
+import { writeRootKey } from '../released/node-at.ts'
+import { dashboardQueries } from './dashboards.ts'
+import { faultHooks, moveLeader, withClockAhead } from './faults.ts'
+import { Monitor, rules } from './monitor.ts'
+
+const job = 'schedd'
+const neglectedJob = 'schedd-neglected'
+const hourMs = 3_600_000
+
+test('every alert fires when its subject breaks', { timeout: 280_000 }, async (t) => {
+  const monitor = await Monitor.start(t)
+  if (monitor === undefined) return
+  const fixture = await startFixture(t, {
+    cluster: { shards: 2, execArguments: faultHooks },
+    client: { deadlineMs: 60_000 },
+    receiver: { respond: ({ head }) => (head.includes('/broken') ? { status: 500 } : undefined) },
+  })
+  const neglected = await neglectedNode(t)
+  await monitor.fires('ScheddNotMonitored')
+  const admins = ({ nodes }: ProcessCluster): string[] => nodes.map(({ admin }) => admin)
+  const { authorityFile } = neglected
+  monitor.watch([
+    { name: job, targets: admins(fixture.cluster) },
+    { name: neglectedJob, targets: admins(neglected.cluster), authorityFile },
+  ])
+
+  await t.test('a healthy cluster raises none', async () => {
+    const { client, receiver } = fixture
+    await monitor.sees(`count(schedd_ready{job="${job}"} == 1) == 3`)
+    await client.createTask({ webhook: receiver.url })
+    await monitor.sees('rate(schedd_attempts_total{outcome="SUCCEEDED"}[1m]) > 0')
+    await monitor.isQuiet({ alertname: 'ScheddNotMonitored' })
+    await monitor.isQuiet({ job })
+  })
+  await t.test('a neglected node', () => alertsOfNeglect(t, monitor, neglected))
+  await t.test('backups that stop', () => alertsOfBackups(monitor, neglected))
+  await t.test('queues in trouble', () => alertsOfQueues(monitor, fixture))
+  await t.test('every query of the dashboards has data', () => assertDashboards(monitor))
+  await t.test('a cluster that limps', () => alertsOfCluster(monitor, fixture))
+  await t.test('nodes that die', () => alertsOfOutage(monitor, fixture))
+
+  const unproven = rules.map(({ alert }) => alert).filter((name) => !monitor.fired.has(name))
+  assert.deepEqual(unproven, neglected.hasSmallDisk ? [] : ['ScheddDiskSpaceLow'])
+})
+
+interface NeglectedNode {
+  readonly cluster: ProcessCluster
+  readonly authorityFile: string
+  readonly hasSmallDisk: boolean
+  /** The reader of its log goes away. */
+  readonly closeLog: () => void
+}
+
+/** Its certificate ends tomorrow, its disk has 200 MiB, and it is backed up every second. */
+async function neglectedNode(t: TestContext): Promise<NeglectedNode> {
+  const directory = mkdtempSync(join(tmpdir(), 'schedd-neglected-'))
+  const data = join(directory, 'node-1', 'data')
+  mkdirSync(data, { recursive: true })
+  const mounted = spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=200m', 'none', data])
+  t.after(() => void spawnSync('umount', ['-l', data]))
+  const { certificateFile: authorityFile } = makeCa(directory, { cluster: 'local', days: 365 })
+  const own = makeNodeCertificate(directory, {
+    cluster: 'local',
+    node: 1,
+    hosts: ['127.0.0.1'],
+    days: 1,
+  })
+  const pipe = join(directory, 'log')
+  execFileSync('mkfifo', [pipe])
+  const reader = openSync(pipe, constants.O_RDONLY | constants.O_NONBLOCK)
+  const stdout = openSync(pipe, constants.O_WRONLY)
+  const cluster = await clusterFor(t, {
+    ...{ nodes: 1, directory, stdout },
+    tls: () => ({ ...own, authorityFile }),
+    access: { rootKeyFile: writeRootKey(directory) },
+  })
+  const { configPath } = cluster.process(1)
+  const backup = { location: join(directory, 'backups'), every: '1s' }
+  mkdirSync(backup.location)
+  const config = JSON.parse(readFileSync(configPath, 'utf8')) as object
+  writeFileSync(configPath, JSON.stringify({ ...config, backup }))
+  cluster.process(1).start()
+  closeSync(stdout)
+  const closeLog = (): void => closeSync(reader)
+  return { cluster, authorityFile, hasSmallDisk: mounted.status === 0, closeLog }
+}
+
+async function alertsOfNeglect(
+  t: TestContext,
+  monitor: Monitor,
+  node: NeglectedNode,
+): Promise<void> {
+  const labels = { job: neglectedJob }
+  await monitor.sees(`schedd_ready{job="${neglectedJob}"} == 1`)
+  await monitor.isQuiet({ alertname: 'ScheddLogLinesDropped' })
+  node.closeLog()
+  // A client without a key. Its refusal is also the line that the log cannot write.
+  const tls = { authority: readFileSync(node.authorityFile, 'utf8') }
+  const stranger = clientFor(t, node.cluster, { tls })
+  const refused = (): Promise<void> =>
+    assert.rejects(stranger.call('GetClusterStatus', {}), { code: 'UNAUTHENTICATED' })
+  await Promise.all(Array.from({ length: 400 }, refused))
+  await monitor.fires('ScheddCallsRefused', { ...labels, reason: 'unknown' })
+  await monitor.fires('ScheddLogLinesDropped', labels)
+  const expiry = await monitor.fires('ScheddCertificateExpiring', labels)
+  assert.match(expiry, /^The node certificate on \S+ expires in 23h/)
+  await monitor.sees(
+    'schedd_certificate_expiry_timestamp_seconds{certificate="authority"} - time() > 364 * 86400',
+  )
+  if (!node.hasSmallDisk) return t.diagnostic('mounting a small disk is not permitted here')
+  assert.match(await monitor.fires('ScheddDiskSpaceLow', labels), /has [\d.]+MiB of disk space/)
+}
+
+async function alertsOfBackups(monitor: Monitor, { cluster }: NeglectedNode): Promise<void> {
+  await monitor.sees('schedd_backup_last_success_timestamp_seconds > 0')
+  await monitor.isQuiet({ alertname: 'ScheddBackupFailing' })
+  // As when a mount is lost.
+  renameSync(join(cluster.directory, 'backups'), join(cluster.directory, 'gone'))
+  await monitor.fires('ScheddBackupFailing', { job: neglectedJob })
+  await monitor.fires('ScheddBackupOverdue', { job: neglectedJob })
+}
+
+async function alertsOfQueues(monitor: Monitor, { client, receiver }: Fixture): Promise<void> {
+  for (const queueId of ['paused', 'late', 'failing', 'cut-off', 'planned']) {
+    await client.call('CreateQueue', { queue: { queueId } })
+  }
+  await client.call('PauseQueue', { queueId: 'paused' })
+  await monitor.sees('count(schedd_queue_paused{queue="paused"} == 1) == 3')
+  await monitor.sees('count(schedd_tasks_created_total{queue="planned"}) == 3')
+  // No worker is there for these two.
+  for (const queue of ['paused', 'late']) {
+    await client.createTask({ queue, worker: {}, at: Date.now() - hourMs })
+  }
+  const webhook = new URL('/broken', receiver.url).href
+  await client.createTask({ queue: 'failing', webhook, retry: { maxAttempts: 1 } })
+  const [closedPort] = await freePorts(1)
+  const cutOff = { queue: 'cut-off', webhook: `http://127.0.0.1:${closedPort}/` }
+  await client.batchCreateTasks(Array.from({ length: 300 }, () => cutOff))
+  await client.createSchedule({
+    ...{ intervals: [{ everyMs: 1_000 }], overlap: 'BUFFER_ONE' },
+    task: { queue: 'planned', worker: {} },
+  })
+
+  assert.match(await monitor.fires('ScheddQueueLate', { queue: 'late' }), /due for 1h/)
+  await monitor.sees('schedd_queue_oldest_ready_seconds{queue="paused"} > 300')
+  await monitor.isQuiet({ alertname: 'ScheddQueueLate', queue: 'paused' })
+  assert.equal(
+    await monitor.fires('ScheddAttemptsFailing', { queue: 'failing' }),
+    '100% of the attempts of default/failing fail.',
+  )
+  assert.match(await monitor.fires('ScheddDeadLetters', { queue: 'failing' }), /failing: 1\.$/)
+  await monitor.fires('ScheddReceiverUnreachable', { job })
+  await monitor.fires('ScheddOccurrencesMissed', { queue: 'planned', reason: 'BUFFER_FULL' })
+  await monitor.isQuiet({ job, queue: 'default' })
+}
+
+/** Certificates and backups are those of the neglected node. */
+async function assertDashboards(monitor: Monitor): Promise<void> {
+  const others = dashboardQueries(neglectedJob)
+  for (const [at, { title, expr, labels }] of dashboardQueries(job).entries()) {
+    const isOfNeglected = /schedd_(certificate|backup)_/.test(expr)
+    // Without its fallback, which would hide a misspelt name.
+    const query = (isOfNeglected ? (others[at]?.expr ?? '') : expr).replace(' or vector(0)', '')
+    const { metric } = await eventually(title, async () => {
+      const found = await monitor.query(query)
+      return found.find(({ value }) => value[1] !== 'NaN') ?? `no data for ${query}`
+    })
+    for (const label of labels) assert.ok(label in metric, `${title} has no label ${label}`)
+  }
+}
+
+async function alertsOfCluster(monitor: Monitor, { cluster, client }: Fixture): Promise<void> {
+  const slowDisk = join(cluster.process(2).directory, 'slow-disk')
+  writeFileSync(slowDisk, '')
+  await client.call('PauseCluster', { reason: 'forgotten' })
+  await monitor.fires('ScheddClusterPaused', { job })
+  await client.call('ResumeCluster', {})
+  await monitor.isQuiet({ alertname: 'ScheddClusterPaused' })
+  await monitor.fires('ScheddDiskSlow', { instance: cluster.nodes[1]?.admin ?? '' })
+  rmSync(slowDisk)
+  for (let move = 0; move < 11; move += 1) await moveLeader(client, 1)
+  await monitor.fires('ScheddLeadersFlapping', { job })
+}
+
+async function alertsOfOutage(monitor: Monitor, { cluster }: Fixture): Promise<void> {
+  const [first = '', , third = ''] = cluster.nodes.map(({ admin }) => admin)
+  await cluster.process(3).kill()
+  await monitor.fires('ScheddNodeDown', { instance: third })
+  await monitor.fires('ScheddReplicasMissing', { job })
+  await monitor.isQuiet({ alertname: 'ScheddShardWithoutLeader' })
+
+  await withClockAhead(5_000, () => cluster.restart(3))
+  await monitor.fires('ScheddClockSkew', { peer: '3' })
+  for (const peer of ['1', '2']) await monitor.isQuiet({ alertname: 'ScheddClockSkew', peer })
+  await monitor.isQuiet({ alertname: 'ScheddReplicasMissing' })
+
+  await Promise.all([2, 3].map((id) => cluster.process(id).kill()))
+  await monitor.fires('ScheddShardWithoutLeader', { job })
+  await cluster.process(1).kill()
+  await monitor.fires('ScheddClusterDown', { job })
+
+  for (let start = 0; start < 3; start += 1) {
+    await cluster.process(1).kill()
+    const beforeSeconds = Date.now() / 1_000
+    cluster.process(1).start()
+    await monitor.sees(`process_start_time_seconds{instance="${first}"} > ${beforeSeconds - 0.1}`)
+  }
+  await monitor.fires('ScheddNodeNotReady', { instance: first })
+  await monitor.fires('ScheddNodeRestarting', { instance: first })
+}

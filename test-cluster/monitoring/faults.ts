@@ -1,0 +1,30 @@
+// Ways to break a node that the monitoring tests share.
+
+import { pathToFileURL } from 'node:url'
+import { join } from 'node:path'
+import type { SchedulerClient } from '#sdk'
+import { eventually } from '../cluster-fixture.ts'
+
+/** For nodes whose clock can be wrong, and whose disk is slow while `slow-disk` exists. */
+export const faultHooks: readonly string[] = ['../released/clock-hook.ts', '../slow-disk-hook.ts']
+  .map((path) => pathToFileURL(join(import.meta.dirname, path)).href)
+  .flatMap((url) => ['--import', url])
+
+/** The nodes that `start` spawns have clocks that are ahead. */
+export async function withClockAhead(ms: number, start: () => Promise<void>): Promise<void> {
+  process.env['SCHEDD_TEST_CLOCK_AHEAD_MS'] = String(ms)
+  try {
+    await start()
+  } finally {
+    delete process.env['SCHEDD_TEST_CLOCK_AHEAD_MS']
+  }
+}
+
+/** To the next of three nodes. A transfer that misses its deadline is repeated. */
+export async function moveLeader(client: SchedulerClient, shardId: number): Promise<void> {
+  await eventually(`shard ${shardId} has another leader`, async () => {
+    const { shard } = await client.call('GetShard', { shardId })
+    const targetNodeId = ((shard?.leaderNodeId ?? 0) % 3) + 1
+    return await client.call('TransferLeader', { shardId, targetNodeId }).catch(String)
+  })
+}

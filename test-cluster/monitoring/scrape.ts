@@ -1,0 +1,38 @@
+// Reads /metrics of real nodes.
+
+import type { ProcessCluster } from '../cluster.ts'
+
+export async function scrape(admin: string): Promise<string> {
+  const answer = await fetch(`http://${admin}/metrics`)
+  if (!answer.ok) throw new Error(`/metrics: ${answer.status} ${await answer.text()}`)
+  return await answer.text()
+}
+
+/** By name with labels, as printed. */
+export function samplesOf(page: string): Map<string, number> {
+  const lines = [...page.matchAll(/^(\w\S*) (\S+)$/gm)]
+  return new Map(lines.map(([, series = '', value]) => [series, Number(value)]))
+}
+
+export interface Family {
+  readonly name: string
+  readonly help: string
+  readonly type: string
+}
+
+export function familiesOf(page: string): Family[] {
+  const heads = [...page.matchAll(/^# HELP (\w+) (.*)\n# TYPE \w+ (\w+)$/gm)]
+  return heads.map(([, name = '', help = '', type = '']) => ({ name, help, type }))
+}
+
+/** Each series summed over the nodes that run. */
+export async function clusterSamples(cluster: ProcessCluster): Promise<Map<string, number>> {
+  const sums = new Map<string, number>()
+  for (const { id, admin } of cluster.nodes) {
+    if (!cluster.process(id).running) continue
+    for (const [series, value] of samplesOf(await scrape(admin))) {
+      sums.set(series, (sums.get(series) ?? 0) + value)
+    }
+  }
+  return sums
+}
