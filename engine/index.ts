@@ -19,6 +19,7 @@ import { exitCodeOf, removedExit } from '#engine/node/start-failure'
 import { openTracer } from '#engine/node/tracing/open-tracer'
 
 export { BackupDamageError } from '#engine/cluster/backup/part-file'
+export * as backupTools from '#engine/node/backup-tools'
 export { RestoreError, restoreBackup } from '#engine/node/restore-backup'
 export { ConfigError, loadConfig, type NodeConfig, parseConfig } from '#engine/kernel/config'
 export { checkConfig } from '#engine/node/config-check'

@@ -1,19 +1,20 @@
-// `schedctl backup …`: create, list and verify on a running cluster; restore before one starts.
+// `schedctl backup …`. What needs no running cluster is in backup-offline.ts.
 
 import type { Command } from 'commander'
-import { readTime } from '#proto/read'
 import { bytes } from '../cluster-kinds.ts'
-import { command, required } from '../command.ts'
-import { exitCodes } from '../exit-codes.ts'
-import { errorMessage, UsageError } from '../failure.ts'
+import { command } from '../command.ts'
 import { flags } from '../flags.ts'
 import { text } from '../kinds.ts'
 import { followOperation } from '../operation-wait.ts'
 import type { MessageKind } from '../output.ts'
 import { numberOf } from '../values.ts'
+import { listOffline, restoreOffline, verifyOffline } from './backup-offline.ts'
 
-const locationOption = {
-  '-d, --location <directory>': required('absolute path of a directory that all nodes share'),
+const locationHelp = 'directory or s3://BUCKET/PREFIX (default: backup.location)'
+const identityHelp = 'private age key that opens an encrypted backup'
+const locationOption = { '-d, --location <location>': locationHelp }
+const configOption = {
+  '-c, --config <file>': "a node's configuration: read the location from here, without a cluster",
 }
 
 const backupKind: MessageKind = {
@@ -28,6 +29,9 @@ const backupKind: MessageKind = {
     { header: 'COMPLETED', cell: (one, show) => show.time(one['completeTime']) || 'incomplete' },
     { header: 'SIZE', cell: (backup) => bytes(backup['sizeBytes']) },
     { header: 'VERIFIED', cell: (backup, show) => show.time(backup['verifyTime']) },
+    { header: 'SCHEDULED', wide: true, cell: (one) => (one['scheduled'] ? 'yes' : 'no') },
+    { header: 'ENCRYPTED', wide: true, cell: (one) => (one['encrypted'] ? 'yes' : 'no') },
+    { header: 'CLUSTER', wide: true, cell: (backup) => text(backup['clusterName']) },
     { header: 'VERSION', wide: true, cell: (backup) => text(backup['version']) },
   ],
 }
@@ -42,84 +46,76 @@ export const backupCommands = [
       ...flags.wait,
       ...flags.requestId,
     },
-    examples: ['backup create -d /mnt/backups/schedd --wait'],
+    examples: ['backup create --wait', 'backup create -d /mnt/backups/schedd --wait'],
     async run(session, options) {
-      const { location } = options
+      const { location = '' } = options
       const maxBytesPerSecond = String(numberOf(options.rate, '--rate') ?? 0)
       const response = await session.write('CreateBackup', { location, maxBytesPerSecond })
-      if (response.backup) session.out.note(`backup/${response.backup.backupId} at ${location}`)
+      const { backup } = response
+      if (backup) session.out.note(`backup/${backup.backupId} at ${backup.location}`)
       await followOperation(session, response, options)
     },
   }),
   command({
     usage: 'list',
     summary: 'list backups, newest first',
-    options: locationOption,
-    run: ({ list }, { location }) => list(backupKind, 'ListBackups', 'backups', { location }),
+    options: {
+      ...locationOption,
+      ...configOption,
+      '--offline': 'read the location from here, without a cluster or a configuration',
+    },
+    examples: ['backup list', 'backup list -c /etc/schedd/schedd.yaml'],
+    run({ list, out }, options) {
+      const { location = '', config, offline } = options
+      if (offline || config !== undefined) return listOffline(out, backupKind, options)
+      return list(backupKind, 'ListBackups', 'backups', { location })
+    },
   }),
   command({
-    usage: 'verify <id>',
-    summary: 'read and check every byte of a backup',
-    options: { ...locationOption, ...flags.wait, ...flags.requestId },
+    usage: 'verify [id]',
+    summary: 'restore a backup (default: the newest) into a scratch node and compare',
+    options: {
+      ...locationOption,
+      ...configOption,
+      '-i, --identity <file>': identityHelp,
+      '--scratch <directory>': 'where the scratch node goes (default: the temporary directory)',
+      '--offline': 'read the location from here, without a cluster or a configuration',
+      ...flags.wait,
+      ...flags.requestId,
+    },
+    examples: [
+      'backup verify -c /etc/schedd/schedd.yaml',
+      'backup verify 20261127T132600Z-1a2b3c4d -d /mnt/backups/schedd --offline',
+    ],
+    notes:
+      'With an id and none of --config, --identity, --scratch and --offline, the cluster checks\n' +
+      'the checksums instead, as an operation, and restores nothing.',
     async run(session, options, backupId) {
-      const request = { backupId, location: options.location }
-      await followOperation(session, await session.write('VerifyBackup', request), options)
+      const { location = '', config, identity, scratch, offline } = options
+      if (backupId === undefined || (offline ?? config ?? identity ?? scratch) !== undefined) {
+        return await verifyOffline(session.out, backupId, options)
+      }
+      const response = await session.write('VerifyBackup', { backupId, location })
+      session.out.note('checking checksums only; --offline restores into a scratch node')
+      await followOperation(session, response, options)
     },
   }),
   registerRestore,
 ]
-
-interface RestoreOptions {
-  readonly location: string
-  readonly config: string
-  readonly expireOverdue?: string
-}
 
 /** Runs without a session: the new cluster does not exist yet. */
 function registerRestore(backup: Command): void {
   backup
     .command('restore <id>')
     .description("restore into the empty data directory of a new cluster's node (offline)")
-    .requiredOption('-d, --location <directory>', 'directory that holds the backup')
+    .option('-d, --location <location>', locationHelp)
     .requiredOption('-c, --config <file>', 'configuration of the node that will be started')
+    .option('-i, --identity <file>', identityHelp)
     .option('--expire-overdue <time>', 'expire tasks due between the backup and this time')
     .addHelpText(
       'after',
       '\nGive the new cluster a new name, and run this on every node before starting any:\n' +
         '  schedctl backup restore 20261127T132600Z-1a2b3c4d -d /mnt/backups/schedd -c schedd.yaml',
     )
-    .action(restore)
-}
-
-/** Accepts absolute times only: "now" would differ from node to node. */
-function sameTime(text: string): number {
-  const reading = readTime(text)
-  if (reading.ok) return reading.value
-  const why = 'every node of the new cluster needs the same time'
-  throw new UsageError(`--expire-overdue: ${reading.wrong}`, why, reading.mend)
-}
-
-async function restore(backupId: string, options: RestoreOptions): Promise<void> {
-  const { location, config, expireOverdue } = options
-  const expireUntilMs = expireOverdue === undefined ? undefined : sameTime(expireOverdue)
-  const { ConfigError, loadConfig, restoreBackup } = await import('#engine')
-  try {
-    const say = (message: string): void => void process.stderr.write(`${message}\n`)
-    const request = {
-      config: loadConfig(config, process.env),
-      location,
-      backupId,
-      expireUntilMs,
-      say,
-    }
-    const { clusterName, groups, rows } = await restoreBackup(request)
-    process.stdout.write(
-      `backup/${backupId} restored for cluster ${clusterName}: ${groups.length} groups, ` +
-        `${rows} rows; restore the other nodes, then start all of them\n`,
-    )
-  } catch (error) {
-    process.stderr.write(`schedctl: the backup was not restored: ${errorMessage(error)}\n`)
-    const isUsage = error instanceof ConfigError || error instanceof UsageError
-    process.exitCode = isUsage ? exitCodes.usage : exitCodes.failed
-  }
+    .action(restoreOffline)
 }

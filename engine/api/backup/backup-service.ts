@@ -29,7 +29,7 @@ const concurrentReadsMax = 16
 const kind = 'OPERATION_KIND_BACKUP'
 const restoredOffline =
   'a backup is restored before the new cluster starts, by "schedctl backup restore" on each ' +
-  'of its nodes (see "schedctl backup restore --help"): a running cluster has its own history'
+  'of its nodes (docs/operate/backup.md, "Restore"): a running cluster has its own history'
 
 export const backupMethods: Methods<'ClusterService', ClusterContext> = {
   RestoreBackup: () => Promise.reject(new SchedulerError('BACKUP_FAILED', restoredOffline)),

@@ -1,0 +1,9 @@
+// What the CLI needs to work on backups without a running cluster.
+
+export { readIdentities } from '#engine/cluster/backup/age-stream'
+export { listBackups, noteVerified, readManifest } from '#engine/cluster/backup/backup-folder'
+export { describeBackup } from '#engine/cluster/backup/backup-listing'
+export { openBackupStore } from '#engine/cluster/backup/open-store'
+export { locationProblem } from '#engine/kernel/backup-config'
+export { wholeBackup } from './restore-backup.ts'
+export { verifyByRestoring } from './verify-backup.ts'
