@@ -140,7 +140,7 @@ export function exampleOf(method: string, route: string): MethodExample {
   const known = method.includes('Namespace') ? { namespace: 'shop' } : ids
   const path = pattern.replaceAll(
     /\{(?:\w+\.)?(\w+)\}/g,
-    (_, name: string) => (known as typeof ids)[name] ?? name.toUpperCase(),
+    (_, name: string) => known[name] ?? name.toUpperCase(),
   )
   const request = requests[method]
   if (request === undefined) return { verb, path }

@@ -18,6 +18,8 @@ import { ask } from './rest.ts'
 
 const page = readFileSync(join(import.meta.dirname, '../../docs/operate/upgrade.md'), 'utf8')
 const machines = [1, 2, 3]
+/** Less than the page's `--wait`, so that a failure names its command before the test times out. */
+const commandMsMax = 120_000
 
 /** The lines of a section's code block. */
 function commandsOf(heading: string, block = 0): string[] {
@@ -119,8 +121,12 @@ function schedctl(mixed: MixedCluster, id: number, line: string, at = id) {
   }
   const main = join(folders[versionOf(id)], 'cli/main.ts')
   return new Promise<{ code: unknown; output: string }>((resolve) => {
-    execFile(process.execPath, [main, ...args], { env }, (error, stdout, stderr) =>
-      resolve({ code: error === null ? 0 : error.code, output: stdout + stderr }),
+    execFile(
+      process.execPath,
+      [main, ...args],
+      { env, timeout: commandMsMax },
+      (error, stdout, stderr) =>
+        resolve({ code: error === null ? 0 : error.code, output: stdout + stderr }),
     )
   })
 }
