@@ -226,8 +226,12 @@ test('health reports each check, and sets the exit code', async () => {
   const lost = await run(['cluster', 'health'])
   assert.equal(lost.code, exitCodes.unavailable)
   assert.match(lost.stdout, /!! {2}majority {2}shard 1 has none/)
-  node.answers = { GetClusterStatus: [ill, well] }
-  assert.equal((await run(['cluster', 'health', '--wait', '20s'])).code, exitCodes.ok)
+  // The answers go by the number of calls so far.
+  node.calls.length = 0
+  node.answers = { GetClusterStatus: [ill, ill, well] }
+  const waited = await run(['cluster', 'health', '--wait', '20s'])
+  assert.equal(waited.code, exitCodes.ok)
+  assert.equal(waited.stderr, 'waiting: shard 1 on node 2 is more than 10000 entries behind\n')
 })
 
 test('a node that is down is one line, and versions that differ are no trouble', async () => {

@@ -32,6 +32,8 @@ interface Check {
   readonly warnings?: readonly string[]
 }
 
+const noAnswer: Check = { about: 'answer', summary: '', problems: ['no node answers'] }
+
 export const healthCommand = command({
   usage: 'health',
   summary: 'check majorities, replicas, nodes, versions, clocks and disks',
@@ -46,6 +48,7 @@ export const healthCommand = command({
 async function health(session: Session, options: { readonly wait?: string }): Promise<void> {
   const { out } = session
   const untilMs = performance.now() + (durationOf(options.wait, '--wait') ?? 0)
+  const reported = new Set<string>()
   for (;;) {
     const isLast = performance.now() >= untilMs
     const status = await session.call('GetClusterStatus', {}).catch((error: unknown) => {
@@ -55,6 +58,10 @@ async function health(session: Session, options: { readonly wait?: string }): Pr
     const checks = status === undefined ? [] : checksOf(status)
     const isHealthy = status !== undefined && checks.every(({ problems }) => problems.length === 0)
     if (status === undefined || (!isHealthy && !isLast)) {
+      // Once for each check, so that a long wait is explained without filling the screen.
+      const { about, problems } = checks.find((check) => check.problems.length > 0) ?? noAnswer
+      if (!reported.has(about)) out.note(`waiting: ${problems[0]}`)
+      reported.add(about)
       await sleep(pollMs)
       continue
     }

@@ -55,6 +55,8 @@ test('up, back, up again and finalized under load, as the page says', {
   await follow(mixed, 2, commandsOf('Upgrade'))
   assert.match(await follow(mixed, 3, commandsOf('Upgrade')), /finalize" ends the upgrade/)
   await assert.rejects(useNewFeatures(mixed, 'early', calendars.url), /UPGRADE_NOT_FINALIZED/)
+  // The released version has to read the records of this backup.
+  await follow(mixed, 1, commandsOf('Prepare').slice(-1))
 
   for (const id of machines) {
     await follow(mixed, id, commandsOf('Roll back'))
