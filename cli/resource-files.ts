@@ -25,7 +25,7 @@ interface Problem {
   readonly description: string
 }
 
-const kinds = ['queue', 'calendar', 'connection', 'schedule', 'namespace'] as const
+const kinds = ['queue', 'calendar', 'connection', 'schedule', 'namespace', 'rule'] as const
 /** More errors than this would bury the first one. */
 const problemsShownMax = 10
 

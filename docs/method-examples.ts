@@ -15,6 +15,8 @@ const ids: Readonly<Record<string, string>> = {
   queue_id: 'mail',
   calendar_id: 'holidays',
   connection_id: 'orders',
+  channel_id: 'team',
+  rule_id: 'billing',
   credential_id: 'api',
   secret_id: 'default',
   api_key_id: 'KEY_ID',
@@ -108,6 +110,11 @@ const requests: Readonly<Record<string, object | string>> = {
     connection: { connectionId: 'orders', kind: 'rabbitmq', addresses: ['mq.example.com:5672'] },
   },
   UpdateConnection: { connection: { description: 'order events' }, updateMask: 'description' },
+
+  CreateNotificationChannel: { channel: { channelId: 'team', webhook: { url } } },
+  UpdateNotificationChannel: { channel: { description: 'our chat' }, updateMask: 'description' },
+  CreateNotificationRule: { rule: { ruleId: 'billing', channels: ['team'], deadLetters: {} } },
+  UpdateNotificationRule: { rule: { lateTasks: { lateAfter: '2m' } }, updateMask: 'lateTasks' },
 
   ListEvents: 'taskId=order-1',
   ListAuditEvents: 'resource=queues/mail',

@@ -67,7 +67,7 @@ function fieldAt(type: protobuf.Type, path: string): protobuf.Field | undefined 
 }
 
 test('there are as many services and methods as clients are promised', () => {
-  assert.equal(new Set(methods.map(({ path }) => path.split('/')[1])).size, 14)
+  assert.equal(new Set(methods.map(({ path }) => path.split('/')[1])).size, 15)
   assert.ok(methods.length >= 130, `${methods.length} methods`)
 })
 
@@ -130,9 +130,10 @@ describe('every call', () => {
     const hasRequestId = ({ request }: Method): boolean =>
       request.fields['requestId'] !== undefined ||
       fieldAt(request, 'options.request_id') !== undefined
-    // It connects to a broker and changes nothing here.
+    // They reach out to another server and change nothing here.
     assert.deepEqual(offenders(writes, hasRequestId), [
       '/sched.v1.ConnectionService/TestConnection',
+      '/sched.v1.NotificationService/TestNotificationChannel',
     ])
   })
 

@@ -53,12 +53,14 @@ export class Calls {
     const budget = this.budget(options)
     const requestId = method.isWrite ? requestIdOf(request) || budget.requestId : undefined
     const named: object = method.hasRequestId ? { ...request, requestId } : request
-    const retries = new Retries(this.defaults.retry, !method.isWrite || method.hasRequestId)
+    const isRepeatable = !method.isWrite || method.hasRequestId
+    const retries = new Retries(this.defaults.retry, isRepeatable)
     for (;;) {
       const connection = this.nodeFor({ namespace, id }, retries)
+      // A call that is never repeated has no reason to save time for another try.
       const timeoutMs = Math.min(
         leftMs(budget),
-        retries.attemptTimeoutMs(this.defaults.attemptTimeoutMs),
+        isRepeatable ? retries.attemptTimeoutMs(this.defaults.attemptTimeoutMs) : Infinity,
       )
       try {
         const { signal } = budget

@@ -36,6 +36,7 @@ import { answered, SchedulerError } from './errors.ts'
 import { watchEvents } from './event-stream.ts'
 import type { MethodName, RequestOf, ResponseOf } from './methods.ts'
 import { NamespaceClient } from './namespace-client.ts'
+import { ChannelClient, RuleClient } from './notification-client.ts'
 import { OperationClient } from './operation-client.ts'
 import { type CallOptions, type SchedulerClientOptions, settingsOf } from './options.ts'
 import { QueueClient } from './queue-client.ts'
@@ -100,6 +101,10 @@ export class SchedulerClient {
   readonly credentials: CredentialClient
   /** Connections to message brokers. */
   readonly connections: ConnectionClient
+  /** Destinations of notifications. */
+  readonly channels: ChannelClient
+  /** Notification rules and their alerts. */
+  readonly rules: RuleClient
   private readonly namespace: string
   private readonly autoBatch: boolean
   private readonly cluster: Cluster
@@ -127,6 +132,8 @@ export class SchedulerClient {
     this.secrets = new SecretClient(this.calls)
     this.credentials = new CredentialClient(this.calls)
     this.connections = new ConnectionClient(this.calls)
+    this.channels = new ChannelClient(this.calls)
+    this.rules = new RuleClient(this.calls)
     this.stickyShard = new StickyShard(this.cluster, this.namespace)
     this.batches = new TaskBatches(this.cluster, settings)
     this.batcher = new Batcher(this.cluster, this.batches, settings)

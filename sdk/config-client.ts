@@ -7,6 +7,7 @@ import type { NamespaceOptions } from './client-types.ts'
 import { type ConnectionInput, wireConnectionOf } from './connection-client.ts'
 import { joinKeySlices } from './key-slices.ts'
 import { type NamespaceSettings, wireNamespaceOf } from './namespace-client.ts'
+import { type RuleInput, wireRuleOf } from './notification-client.ts'
 import { wireQueueOf } from './queue-codec.ts'
 import type { QueueInput } from './queue-types.ts'
 import { applyResources } from './resource-apply.ts'
@@ -15,7 +16,7 @@ import { wireScheduleOf } from './schedule-codec.ts'
 import type { ScheduleInput } from './schedule-types.ts'
 import { shortName, wireEnums } from './wire-values.ts'
 
-export type ResourceKind = 'QUEUE' | 'SCHEDULE' | 'CALENDAR' | 'CONNECTION' | 'NAMESPACE'
+export type ResourceKind = 'QUEUE' | 'SCHEDULE' | 'CALENDAR' | 'CONNECTION' | 'NAMESPACE' | 'RULE'
 
 /** The desired state. */
 export interface Declared {
@@ -24,6 +25,7 @@ export interface Declared {
   readonly calendars?: readonly CalendarInput[]
   readonly connections?: readonly ConnectionInput[]
   readonly schedules?: readonly ScheduleInput[]
+  readonly rules?: readonly RuleInput[]
   /** Resources as `export` returns them. */
   readonly resources?: readonly Resource[]
 }
@@ -110,7 +112,7 @@ export class ConfigClient {
 /** In dependency order. */
 function resourcesOf(declared: Declared, home: string): Resource[] {
   const { namespaces = [], queues = [], calendars = [], schedules = [], resources = [] } = declared
-  const { connections = [] } = declared
+  const { connections = [], rules = [] } = declared
   return [
     ...namespaces.map(({ namespace, ...settings }) => ({
       namespace: { ...wireNamespaceOf(settings).namespace, namespace },
@@ -126,6 +128,7 @@ function resourcesOf(declared: Declared, home: string): Resource[] {
       const schedule = wireScheduleOf(input)
       return { schedule: { ...schedule, namespace: schedule.namespace || home } }
     }),
+    ...rules.map((input) => ({ rule: wireRuleOf(input, home) })),
     ...resources,
   ]
 }

@@ -195,6 +195,7 @@ test('the client exports exactly these values', () => {
   assert.deepEqual(Object.keys(client), [
     'AttemptAborted',
     'CalendarClient',
+    'ChannelClient',
     'ConfigClient',
     'ConnectionClient',
     'CredentialClient',
@@ -204,6 +205,7 @@ test('the client exports exactly these values', () => {
     'QueueClient',
     'ReportClient',
     'RetryAfter',
+    'RuleClient',
     'ScheduleClient',
     'SchedulerClient',
     'SchedulerError',

@@ -31,6 +31,18 @@ export {
   type ConnectionInput,
   type ConnectionTest,
 } from './connection-client.ts'
+export {
+  type Alert,
+  ChannelClient,
+  type ChannelInput,
+  type ChannelTest,
+  type EmailSettings,
+  type NotificationChannel,
+  type NotificationRule,
+  RuleClient,
+  type RuleInput,
+  type RuleSettings,
+} from './notification-client.ts'
 export type { MessageInput, MessageOfTask } from './message-target.ts'
 export { enqueueTasks, outboxSchema } from './outbox.ts'
 export * from './outbox-relay.ts'

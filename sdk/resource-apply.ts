@@ -189,13 +189,30 @@ async function findPrunable(call: Call, all: ApplyRequest): Promise<Prunable[]> 
   const given = new Set(resources.map(nameOf))
   const isGiven = (kind: string): boolean => [...given].some((name) => name?.startsWith(`${kind}/`))
   const found: Prunable[] = []
-  const add = (kind: 'QUEUE' | 'SCHEDULE', resourceId: string, etag: string): void => {
+  const add = (kind: 'QUEUE' | 'SCHEDULE' | 'RULE', resourceId: string, etag: string): void => {
     // The implicit queue `default` has no etag.
     if (etag === '' || given.has(`${kind.toLowerCase() as 'queue'}/${resourceId}`)) return
     const change = { kind: `RESOURCE_KIND_${kind}`, action: 'CHANGE_ACTION_DELETE' } as const
     found.push({ change: { ...change, resourceId, fields: [], error: null, warnings: [] }, etag })
   }
   const request = { namespace, pageSize: apiLimits.pageSizeMax, filter: { labelSelector } }
+  if (isGiven('rule')) {
+    // Only the export filters rules by label, and only the list has their etags.
+    const labelled = new Set<string>()
+    const wanted: RequestOf<'ExportResources'> = {
+      namespace,
+      labelSelector,
+      kinds: ['RESOURCE_KIND_RULE'],
+    }
+    for await (const page of pages((next) => call('ExportResources', { ...wanted, ...next }))) {
+      for (const { rule } of page.resources) labelled.add(rule?.ruleId ?? '')
+    }
+    for await (const page of pages((next) =>
+      call('ListNotificationRules', { namespace, ...next }),
+    )) {
+      for (const { ruleId, etag } of page.rules) if (labelled.has(ruleId)) add('RULE', ruleId, etag)
+    }
+  }
   if (isGiven('schedule')) {
     for await (const page of pages((next) => call('ListSchedules', { ...request, ...next }))) {
       for (const { scheduleId, etag } of page.schedules) add('SCHEDULE', scheduleId, etag)
@@ -222,6 +239,8 @@ async function prune(call: Call, all: ApplyRequest, one: Prunable): Promise<Chan
   try {
     if (kind === 'RESOURCE_KIND_QUEUE')
       await call('DeleteQueue', { ...request, queueId: resourceId })
+    else if (kind === 'RESOURCE_KIND_RULE')
+      await call('DeleteNotificationRule', { ...request, ruleId: resourceId })
     else await call('DeleteSchedule', { ...request, scheduleId: resourceId })
     return null
   } catch (error) {

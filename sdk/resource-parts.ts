@@ -21,7 +21,7 @@ export const partLimits = {
   bytesMax: 1 << 20,
 } as const
 
-const kinds = ['namespace', 'calendar', 'connection', 'queue', 'schedule'] as const
+const kinds = ['namespace', 'calendar', 'connection', 'queue', 'schedule', 'rule'] as const
 export type KindField = (typeof kinds)[number]
 
 type Message = Readonly<Record<string, unknown>>
@@ -75,8 +75,9 @@ function partOf(own: readonly number[], used: ReadonlySet<number>): Part {
   return { own, used: [...used].filter((at) => !owned.has(at)) }
 }
 
-/** Only schedules use other resources. */
-function usedBy({ schedule }: Resource): string[] {
+/** Only schedules and rules use other resources. */
+function usedBy({ schedule, rule }: Resource): string[] {
+  if (rule?.queue) return [`queue/${rule.queue}`]
   if (schedule === undefined || schedule === null) return []
   const { spec, taskTemplate } = schedule
   const found = new Set([`queue/${taskTemplate?.queue || 'default'}`])

@@ -10,7 +10,14 @@ import { jsonListOf, type Kind } from '../output.ts'
 import type { Session } from '../session.ts'
 import { countOf, kebabCase, parseName } from '../values.ts'
 
-export const resourceKinds = ['QUEUE', 'CALENDAR', 'CONNECTION', 'SCHEDULE', 'NAMESPACE'] as const
+export const resourceKinds = [
+  'QUEUE',
+  'CALENDAR',
+  'CONNECTION',
+  'SCHEDULE',
+  'NAMESPACE',
+  'RULE',
+] as const
 
 const exportOptions = {
   '--kind <kind>': repeatable(resourceKinds.map(kebabCase).join(', ')),
@@ -31,7 +38,7 @@ type ApplyOptions = Options<typeof fileOptions & typeof flags.validate & typeof 
 export const resourceFileCommands = [
   command({
     usage: 'export',
-    summary: 'print queues, calendars, connections and schedules for "apply"',
+    summary: 'print queues, calendars, connections, schedules and rules for "apply"',
     options: exportOptions,
     examples: ['export > cluster.yaml'],
     run: exportAll,

@@ -13,6 +13,7 @@ import { backupCommands } from './backup.ts'
 import { benchCommand } from './bench.ts'
 import { calendarCommands } from './calendar.ts'
 import { certificateCommands } from './certificate.ts'
+import { channelCommands } from './channel.ts'
 import { clusterCommands } from './cluster.ts'
 import { registerCompletion } from './completion.ts'
 import { resourceFileCommands } from './config-resources.ts'
@@ -28,6 +29,7 @@ import { nodeCommands } from './node.ts'
 import { operationCommands } from './operation.ts'
 import { queueKeyCommands } from './queue-keys.ts'
 import { queueCommands } from './queue.ts'
+import { ruleCommands } from './rule.ts'
 import { scheduleControlCommands } from './schedule-control.ts'
 import { nextCommand, scheduleReadCommands } from './schedule-reads.ts'
 import { scheduleCommands } from './schedule.ts'
@@ -69,6 +71,8 @@ const commands: readonly Registration[] = [
     connectionCommands,
   ),
   group({ usage: 'target', summary: 'disable webhook URLs and rate-limit hosts' }, targetCommands),
+  group({ usage: 'rule', summary: 'manage notification rules and see their alerts' }, ruleCommands),
+  group({ usage: 'channel', summary: 'manage where notifications are sent' }, channelCommands),
   group({ usage: 'ns', summary: 'manage namespaces (tenants) and quotas' }, namespaceCommands),
   group({ usage: 'key', summary: 'manage API keys and their roles' }, keyCommands),
   group({ usage: 'subject', summary: 'manage the roles of client certificates' }, subjectCommands),

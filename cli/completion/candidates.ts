@@ -86,6 +86,7 @@ const kindsOfOptions: Readonly<Record<string, LiveKind | 'context'>> = {
   '--schedule <id>': 'schedule',
   '--calendar <id[=mode]>': 'calendar',
   '--credential <name>': 'credential',
+  '--channel <name>': 'channel',
   '-n, --namespace <name>': 'ns',
   '--context <name>': 'context',
 }

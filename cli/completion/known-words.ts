@@ -2,10 +2,13 @@
 // validate against.
 
 import { weekdayNames } from '../commands/calendar.ts'
+import { smtpSecurities } from '../commands/channel.ts'
 import { resourceKinds } from '../commands/config-resources.ts'
 import { brokerKinds } from '../commands/connection.ts'
 import { eventTypes } from '../commands/events.ts'
+import { conditionNames, severities } from '../commands/rule.ts'
 import { algorithms } from '../commands/secret.ts'
+import { channelKinds } from '../notification-kinds.ts'
 import { scheduleStates } from '../schedule-filter.ts'
 import {
   catchupNames,
@@ -45,6 +48,10 @@ export const knownWords: Readonly<Record<string, readonly string[]>> = {
   '--weekday <name>': weekdayNames,
   '--algorithm <name>': algorithms,
   'connection --kind <kind>': written(brokerKinds),
+  'channel --kind <kind>': channelKinds,
+  'channel --security <mode>': written(smtpSecurities),
+  'rule --on <conditions>': written(conditionNames),
+  'rule --severity <level>': written(severities),
   'export --kind <kind>': written(resourceKinds),
 }
 

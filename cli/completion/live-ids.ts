@@ -73,6 +73,14 @@ const lists = {
       short('CONNECTION_KIND_', kind),
     ])
   },
+  async channel({ client, namespace }) {
+    const { channels } = await client.call('ListNotificationChannels', { namespace, ...few })
+    return channels.map(({ channelId, kind }) => [channelId, kind ?? ''])
+  },
+  async rule({ client, namespace }) {
+    const { rules } = await client.call('ListNotificationRules', { namespace, ...few })
+    return rules.map(({ ruleId, description }) => [ruleId, description])
+  },
   async secret({ client, namespace }) {
     const { webhookSecrets } = await client.call('ListWebhookSecrets', { namespace, ...few })
     return webhookSecrets.map(({ secretId }) => [secretId, ''])

@@ -36,6 +36,7 @@ const services = [
   'WorkerService',
   'SecretService',
   'AccessService',
+  'NotificationService',
 ] as const
 
 export class FakeNode {

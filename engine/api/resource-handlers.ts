@@ -16,6 +16,7 @@ import {
   connectionUsers,
 } from './connections/connection-service.ts'
 import { namespaceMethods } from './namespaces/namespace-service.ts'
+import { ruleMethods } from './notifications/rule-service.ts'
 import { keyMethods } from './queues/key-service.ts'
 import { queueMethods } from './queues/queue-service.ts'
 import type { QueueContext } from './queues/queue-stats-reader.ts'
@@ -47,5 +48,6 @@ function definitionHandlers(context: ResourceServicesContext): Handlers {
     ...serve('QueueService', context, queueMethods, keyMethods),
     ...serve('CalendarService', { ...context, users: calendarUsers(context) }, calendarMethods),
     ...serve('ConnectionService', connections, connectionMethods),
+    ...serve('NotificationService', context, ruleMethods),
   }
 }

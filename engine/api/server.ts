@@ -41,6 +41,8 @@ import { replicaMethods } from './cluster/replica-service.ts'
 import { ShardMaps } from './cluster/shard-maps.ts'
 import { upgradeMethods, versionsOf } from './cluster/upgrade-service.ts'
 import { EventService } from './events/event-service.ts'
+import { ChannelSender } from './notifications/channel-sender.ts'
+import { channelMethods } from './notifications/channel-service.ts'
 import { operationMethods } from './operations/operation-service.ts'
 import { tracedMethod, withCallerTrace } from './request/caller-trace.ts'
 import type { CallContext, Proof } from './request/context.ts'
@@ -82,6 +84,7 @@ export const serviceNames = [
   'ConnectionService',
   'AccessService',
   'NamespaceService',
+  'NotificationService',
 ] as const satisfies readonly ServiceName[]
 
 type GrpcCall = Pick<ServerUnaryCall<unknown, unknown>, 'metadata' | 'getPeer'>
@@ -125,6 +128,7 @@ export function handlersOf(node: ApiNode): Api {
   const events = new EventService({ ...context, metadata })
   const audits = new AuditService(metadata)
   const maps = new ShardMaps({ self: node.self, clock: node.clock, read: () => shardMap(node) })
+  const sender = new ChannelSender({ ...context, config: node.config })
   const methods: Handlers = {
     ...taskService(context, () => node.nodeIds().length),
     ...resourceHandlers({
@@ -136,6 +140,7 @@ export function handlersOf(node: ApiNode): Api {
     ...accessHandlers(context, guard?.callers),
     ...serve('OperationService', context, operationMethods),
     ...serve('TargetService', context, targetMethods),
+    ...serve('NotificationService', { ...context, sender }, channelMethods),
     ...serve('SecretService', context, webhookSecretMethods, credentialMethods),
     ...serve('WorkerService', { gateway, reportTokens: new ReportTokens(keyring) }, workerMethods),
     ...serve('WorkerService', node, workerListMethods),

@@ -77,6 +77,12 @@ export const resourceLimits = {
   apiKeysMax: 10_000,
   /** Certificate subjects that have roles. */
   subjectsMax: 10_000,
+  /** Notification channels, over all namespaces. */
+  channelsMax: 1_000,
+  /** Notification rules, over all namespaces. */
+  rulesMax: 1_000,
+  /** Rules with alerts, including deleted ones whose last message is not delivered yet. */
+  ruleStatesMax: 2_000,
   /** The current or last pause of the whole cluster. */
   clusterPausesMax: 1,
   /** The version that was finalized last. */
@@ -109,6 +115,9 @@ const countLimits = {
   /** Changed when an API key was used. */
   apiKeyUse: 'apiKeysMax',
   subject: 'subjectsMax',
+  channel: 'channelsMax',
+  rule: 'rulesMax',
+  ruleState: 'ruleStatesMax',
   clusterPause: 'clusterPausesMax',
   clusterVersion: 'clusterVersionsMax',
   backupSchedule: 'backupSchedulesMax',

@@ -29,6 +29,7 @@ const wireNames: Readonly<Record<ShardCallName, string>> = {
   queueStats: 'queueStats',
   queueKeys: 'queueKeys',
   usage: 'usage',
+  conditions: 'conditions',
   retained: 'kept',
   events: 'events',
   allowances: 'allowances',

@@ -4,6 +4,7 @@
 import { z } from 'zod'
 import { apiLimits } from '#proto'
 import { addressAdvice, isAddress, isNetwork, networkAdvice } from './addresses.ts'
+import { notificationsSchema } from './notification-config.ts'
 import { backupSchema } from './backup-config.ts'
 import { tracingSchema } from './tracing-config.ts'
 import { metricsConfig } from './metrics-config.ts'
@@ -228,5 +229,6 @@ export const configSchema = z.strictObject({
   metrics: metricsConfig.prefault({}).describe('What `/metrics` reports.'),
   tracing: tracingSchema,
   backup: backupSchema,
+  notifications: notificationsSchema,
   log: log.prefault({}).describe('The log on standard output, one JSON object a line.'),
 })

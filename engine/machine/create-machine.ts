@@ -58,6 +58,7 @@ export function createMachine(options: MachineOptions): Machine {
     counts: () => state.counts.snapshot(),
     countsOf: (namespace, queue) => state.counts.of(namespace, queue),
     dueSample: (limit) => leader.dueSample(state, limit),
+    longestWaiting: (isWanted, limit) => leader.longestWaiting(state, isWanted, limit),
     digest: state.digest,
     watch: (key) => void state.watched.add(key),
     unwatch: (key) => void state.watched.delete(key),

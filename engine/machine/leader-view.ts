@@ -6,7 +6,7 @@ import { isKnownStale } from './clock.ts'
 import type { DueRow } from './machine.ts'
 import { enqueueInOrder, holdForTurn, isOutOfTurn } from './order-view.ts'
 import { enqueueTask, heldPosition, requeue } from './queue-assignment.ts'
-import type { DueSample } from './ready.ts'
+import type { DueSample, LongestWaiting } from './ready.ts'
 import type { TaskRecord } from './records.ts'
 import type { ScheduleRecord } from './schedule-records.ts'
 import type { State } from './state.ts'
@@ -145,6 +145,15 @@ export function takeWork(state: State, limit: number, asOfMs = state.clockMs): T
 export function dueSample(state: State, limit: number): DueSample {
   collectDue(state, limit)
   return state.ready.sample(limit)
+}
+
+export function longestWaiting(
+  state: State,
+  isWanted: (queue: string) => boolean,
+  limit: number,
+): LongestWaiting {
+  collectDue(state, limit)
+  return state.ready.longestWaiting(isWanted, limit)
 }
 
 export function putBackReady(state: State, key: string): void {

@@ -8,7 +8,7 @@
 import type { CommandBatch, Outcome } from './command.ts'
 import type { MachineEvent } from './events.ts'
 import type { Measurement } from './measurements.ts'
-import type { DueSample } from './ready.ts'
+import type { DueSample, LongestWaiting } from './ready.ts'
 import type {
   QueueCounts,
   ReservationRecord,
@@ -172,6 +172,8 @@ export interface Machine {
   countsOf(namespace: string, queue: string): readonly number[] | undefined
   /** Up to `limit` keys of due tasks. They are hints: some may no longer be due. */
   dueSample(limit: number): DueSample
+  /** Like `dueSample`, but the oldest few of each wanted `namespace/queue`. */
+  longestWaiting(isWanted: (queue: string) => boolean, limit: number): LongestWaiting
 
   /** Reports the task's changes through `takeTouched`, on this node only. */
   watch(key: string): void

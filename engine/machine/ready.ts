@@ -26,6 +26,17 @@ export interface DueSample {
   readonly heldCount: number
 }
 
+export interface LongestWaiting {
+  readonly keys: readonly string[]
+  /** The last key taken of each group that mixes queues: keys of any queue may follow it. */
+  readonly cutAt: readonly string[]
+}
+
+/** The oldest keys that stand for a queue; more than one, because a key is only a hint. */
+const queueKeysMax = 2
+/** The oldest keys that stand for a lane in which the tasks of all queues wait together. */
+const mixedKeysMax = 100
+
 /**
  * Prefix of the wait lists whose tasks are not held back, but wait for a worker to pull them. The
  * wait lists of pauses begin with a namespace, which cannot contain this character.
@@ -80,6 +91,28 @@ export class ReadyLanes {
       limit - held.length,
     )
     return { free, freeCount, held, heldCount }
+  }
+
+  /** The oldest keys of each group, up to `limit` in all. It visits every key, but no record. */
+  longestWaiting(isWanted: (queue: string) => boolean, limit: number): LongestWaiting {
+    const keys: string[] = []
+    const cutAt: string[] = []
+    for (const flows of [this.#ready, this.#held]) {
+      const left = new Map<string | Flow['group'], number>()
+      for (const [key, { group }] of flows) {
+        const isQueue = group.name !== '' && !group.name.startsWith(backFrom)
+        // On a wait list, an unnamed group is that of a worker's queue.
+        const isMixed = !isQueue && flows === this.#ready
+        const name = isQueue ? group.name : group
+        const first = isMixed ? mixedKeysMax : queueKeysMax
+        const count = left.get(name) ?? (!isQueue || isWanted(group.name) ? first : 0)
+        left.set(name, Math.max(0, count - 1))
+        if (count === 0) continue
+        if (isMixed && count === 1) cutAt.push(key)
+        if (keys.push(key) >= limit) return { keys, cutAt }
+      }
+    }
+    return { keys, cutAt }
   }
 
   has(key: string): boolean {

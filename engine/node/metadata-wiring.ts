@@ -5,6 +5,7 @@ import { BackupScheduler } from '#engine/api/backup/backup-scheduler'
 import { CalendarChanges } from '#engine/api/calendars/calendar-changes'
 import { CalendarFollower } from '#engine/api/calendars/calendar-follower'
 import { IcalDownloads } from '#engine/api/calendars/ical-download'
+import { notificationJobs } from '#engine/api/notifications/notification-jobs'
 import { operationSteps } from '#engine/api/operation-steps'
 import { OperationRunner } from '#engine/api/operations/operation-runner'
 import { QueueWatch } from '#engine/api/queues/queue-watch'
@@ -67,5 +68,6 @@ function leaderJobs(node: NodeParts, group: MetadataGroup): LeaderJob[] {
     new QueueWatch(context),
     new CalendarFollower({ ...context, downloads: new IcalDownloads(context) }),
     new CalendarChanges(context),
+    ...notificationJobs({ ...context, keyring: node.keyring, config: node.config }),
   ]
 }

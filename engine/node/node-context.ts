@@ -3,6 +3,7 @@
 
 import type { GroupId, NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
+import type { Keyring } from '#engine/catalog/secrets/keyring'
 import type { MetadataClient } from '#engine/cluster/metadata/metadata-client'
 import type { MetadataGroup } from '#engine/cluster/metadata/metadata-group'
 import type { Topology } from '#engine/cluster/metadata/topology'
@@ -27,6 +28,7 @@ export interface NodeContext {
   readonly sessionId: number
   readonly startedMs: number
   readonly config: NodeConfig
+  readonly keyring: Keyring
   readonly raftConfig: RaftConfig
   readonly environment: NodeEnvironment
   readonly files: DataDirectory

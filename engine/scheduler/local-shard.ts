@@ -34,6 +34,11 @@ import { queueKeys, type QueueKeys, type QueueKeysQuery } from './stats/queue-ke
 import { type QueueStatsQuery, shardQueueStats, type ShardQueueStats } from './stats/queue-stats.ts'
 import { type RetainedRequest, RetainedScan, type RetainedTasks } from './stats/retained-tasks.ts'
 import {
+  ConditionReader,
+  type ConditionsQuery,
+  type ShardConditions,
+} from './stats/shard-conditions.ts'
+import {
   explainedHold,
   heldByReason,
   holdOf,
@@ -68,6 +73,8 @@ export interface ShardCalls {
   queueStats: Call<QueueStatsQuery & Consistency, ShardQueueStats>
   queueKeys: Call<QueueKeysQuery & Consistency, QueueKeys>
   usage: Call<UsageQuery & Consistency, Usage>
+  /** For notification rules, which exist only once every node knows this call. */
+  conditions: Call<ConditionsQuery, ShardConditions>
   /** Finished tasks, for the trimmer that bounds their number. */
   retained: Call<RetainedRequest, RetainedTasks>
   events: Call<EventsRequest, EventsAnswer>
@@ -190,6 +197,7 @@ export class LocalShard implements ShardHandlers {
   private readonly o: LocalShardOptions
   private readonly waits: TaskWaits
   private readonly dueTally: DueTally
+  private readonly conditionReader: ConditionReader
   private readonly limiter: RateLimiterHome
   private readonly retainedScan: RetainedScan | undefined
   private readonly reasons: WaitReasons
@@ -205,6 +213,7 @@ export class LocalShard implements ShardHandlers {
     this.limiter = new RateLimiterHome(options.limits ?? { limitOf: () => undefined }, clock)
     this.retainedScan = bounds && new RetainedScan(bounds, replica.endedRuns)
     this.dueTally = new DueTally(() => replica.machine, clock)
+    this.conditionReader = new ConditionReader(clock)
     replica.listen({ touched: (touched) => this.waits.touched(touched) })
   }
 
@@ -302,6 +311,7 @@ export class LocalShard implements ShardHandlers {
 
   leadershipChanged(): void {
     this.limiter.reset()
+    this.conditionReader.reset()
   }
 
   async allowances(request: AllowanceRequest): Promise<AnswerOf<'allowances'>> {
@@ -315,6 +325,14 @@ export class LocalShard implements ShardHandlers {
     const { machine, rates, durable } = this.replica
     const known = { rates, nowMs: this.o.clock.wallMs(), payloadBytes: durable.payloadBytes ?? [] }
     return usageOf(machine, request, { ...known, scheduleCount })
+  }
+
+  async conditions(query: ConditionsQuery, timeoutMs: number): Promise<ShardConditions> {
+    await this.readIndex(timeoutMs)
+    this.checkLeads()
+    const { replica, reasons } = this
+    const known = { rates: replica.rates, reasons, written: () => replica.written() }
+    return await this.conditionReader.answer({ ...this.source, ...known }, query)
   }
 
   async retained(request: RetainedRequest): Promise<RetainedTasks> {

@@ -102,6 +102,11 @@ export class QueueRateTracker {
     return { started, failed, lateness: delays ?? [] } // released name
   }
 
+  /** As `namespace/queue`. */
+  trackedQueues(): Iterable<string> {
+    return this.queues.keys()
+  }
+
   /** Summed over all queues of a namespace. */
   ofNamespace(namespace: string, nowMs: number): { started: number; written: number } {
     let [started, written] = [0, 0]

@@ -15,7 +15,7 @@ const terms: readonly Term[] = [
   ['leaps', 'clock jumps'],
   ['patience', 'timeout'],
   ['told task', 'task view'],
-  ['dut(y|ies)', 'leader scheduler'],
+  ['(?<!pager )dut(y|ies)', 'leader scheduler'],
   ['desks?', 'worker matcher, work stealing, handler'],
   ['surplus', 'work stealing, backlog'],
   ['bank', 'distributed rate limiter', server],

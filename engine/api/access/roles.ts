@@ -43,6 +43,7 @@ const services: Readonly<Record<string, ServiceRule>> = {
   TargetService: ofResources,
   ConnectionService: ofResources,
   EventService: ofResources,
+  NotificationService: ofResources,
   SecretService: { reads: 'ROLE_ADMIN', writes: 'ROLE_ADMIN', of: 'namespace' },
   ConfigService: { reads: 'ROLE_EDITOR', writes: 'ROLE_ADMIN', of: 'namespace' },
   WorkerService: { reads: 'ROLE_VIEWER', writes: 'ROLE_WORKER', of: 'namespace' },

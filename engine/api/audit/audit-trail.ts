@@ -5,6 +5,7 @@
 import type { Clock } from '#base/clock'
 import type { RandomInt } from '#base/prng'
 import type { ResourceReader } from '#engine/catalog/resource-store'
+import { withoutChannelSecrets } from '#engine/catalog/secrets/channel-record'
 import { withoutMaterial } from '#engine/catalog/secrets/secret-records'
 import type { AuditRecord } from '#engine/cluster/metadata/audit-log'
 import { type JsonValue, type MessageName, type MessageOutputs, toJson } from '#proto'
@@ -34,6 +35,8 @@ const resourceFields: readonly (readonly [field: string, collection: string])[] 
   ['secretId', 'webhookSecrets'],
   ['credentialId', 'credentials'],
   ['connectionId', 'connections'],
+  ['channelId', 'notificationChannels'],
+  ['ruleId', 'notificationRules'],
   ['apiKeyId', 'apiKeys'],
   ['subject', 'subjects'],
   ['operationId', 'operations'],
@@ -143,8 +146,10 @@ function isName(value: unknown): value is string | number {
   return (typeof value === 'string' && value !== '') || (typeof value === 'number' && value > 0)
 }
 
-/** Each kind of credential has its own secret fields. */
+/** Each kind of credential and channel has its own secret fields. */
 function withoutSecrets(request: object): object {
+  const { channel } = request as { readonly channel?: MessageOutputs['NotificationChannel'] | null }
+  if (channel) return { ...request, channel: withoutChannelSecrets(channel) }
   const { credential } = request as { readonly credential?: MessageOutputs['Credential'] | null }
   return credential ? { ...request, credential: withoutMaterial(credential) } : request
 }

@@ -39,7 +39,7 @@ export async function invoke(
   { method, request }: { readonly method: string; readonly request: object },
 ): Promise<Message> {
   const codec = apiCodec(`${method}Request` as MessageName)
-  const handler = handlers[`${kind.message}Service/${method}`]
+  const handler = handlers[`${kind.service}/${method}`]
   if (handler === undefined) throw new SchedulerError('INTERNAL', `there is no method ${method}`)
   const invocation = codec.decode(codec.encode(request)) as never
   return (await handler(invocation, { ...call, isApplied: true })) as Message

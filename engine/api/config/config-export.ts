@@ -8,6 +8,7 @@ import { Violations } from '#engine/kernel/violations'
 import type { MessageOutputs } from '#proto'
 import type { CallContext, ResourceContext } from '../request/context.ts'
 import { checkPaging, messagesThatFit } from '../request/paging.ts'
+import { refresh } from '../request/resource-calls.ts'
 import { checkNamespace } from '../request/validate.ts'
 import type { ConfigApply } from './config-apply.ts'
 import {
@@ -35,7 +36,11 @@ export async function exportResources(
   call: CallContext,
 ): Promise<{ resources: object[]; nextPageToken: string }> {
   const { kinds, selector, afterKey, ...paging } = checkRequest(request)
-  const [kind, nextKind] = kinds
+  const [kind, following] = kinds
+  // During an upgrade there are no rules, and the next page may be asked of a node that knows none.
+  if (following?.field === 'rule') await refresh(context, call)
+  const isSkipped = following?.field === 'rule' && context.store.table.countOf('rule') === 0
+  const nextKind = isSkipped ? undefined : following
   if (kind === undefined) return { resources: [], nextPageToken: '' }
   const isWanted = (message: Message): boolean =>
     (kind.field !== 'namespace' || message['namespace'] === paging.namespace) &&

@@ -5,6 +5,7 @@ import type { MessageOutputs } from '#proto'
 import { calendarFields } from '../calendars/calendar-service.ts'
 import { connectionFields } from '../connections/connection-service.ts'
 import { namespaceFields } from '../namespaces/namespace-service.ts'
+import { ruleFields } from '../notifications/rule-input.ts'
 import { queueFields } from '../queues/queue-input.ts'
 import { scheduleFields } from '../schedules/schedule-input.ts'
 
@@ -14,8 +15,15 @@ export type Message = Readonly<Record<string, unknown>>
 export interface ConfigKind {
   readonly name: KindName
   /** The field of the message `Resource`. */
-  readonly field: 'queue' | 'schedule' | 'calendar' | 'connection' | 'namespace'
-  readonly message: 'Queue' | 'Schedule' | 'Calendar' | 'Connection' | 'Namespace'
+  readonly field: 'queue' | 'schedule' | 'calendar' | 'connection' | 'namespace' | 'rule'
+  readonly message:
+    | 'Queue'
+    | 'Schedule'
+    | 'Calendar'
+    | 'Connection'
+    | 'Namespace'
+    | 'NotificationRule'
+  readonly service: string
   /** The field that holds the id, in the resource and in requests. */
   readonly idField: string
   /** The user-defined fields, in snake_case as in an update mask. */
@@ -36,16 +44,27 @@ export const configKinds: readonly ConfigKind[] = [
   kindOf('Calendar', calendarFields),
   kindOf('Connection', connectionFields),
   { ...kindOf('Namespace', namespaceFields), idField: 'namespace' },
+  {
+    ...{ name: 'RESOURCE_KIND_RULE', field: 'rule', idField: 'ruleId', fields: ruleFields },
+    ...{ message: 'NotificationRule', service: 'NotificationService' },
+  },
 ]
 
 function kindOf(message: ConfigKind['message'], fields: readonly string[]): ConfigKind {
   const field = message.toLowerCase() as ConfigKind['field']
   const name = `RESOURCE_KIND_${message.toUpperCase()}` as KindName
-  return { name, field, message, idField: `${field}Id`, fields }
+  return { name, field, message, service: `${message}Service`, idField: `${field}Id`, fields }
 }
 
 /** Dependencies come first. */
-export const creationOrder = ['namespace', 'calendar', 'connection', 'queue', 'schedule'] as const
+export const creationOrder = [
+  'namespace',
+  'calendar',
+  'connection',
+  'queue',
+  'schedule',
+  'rule',
+] as const
 
 /** Users choose the keys of these fields. */
 export const mapFields: ReadonlySet<string> = new Set(['labels', 'metadata', 'headers', 'options'])

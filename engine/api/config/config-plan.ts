@@ -52,6 +52,7 @@ export async function planOf(
   })
   const isOver = kind.field === 'schedule' && hasNoTime(made)
   const warnings = [...new Set(missingReferences(copy.table, copy.namespace, message))]
+  if (kind.field === 'rule') warnings.push(...(made['warnings'] as readonly string[]))
   if (isOver && !isGivenOver && before === undefined) {
     // A file may be applied again long after a one-off time in it has passed.
     warnings.unshift(hasNoTimes)

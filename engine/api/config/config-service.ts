@@ -67,7 +67,7 @@ async function pruned(
 ): Promise<Deletion[]> {
   const found: Deletion[] = []
   // Dependents first. Namespaces are deleted by name only, and the other kinds have no labels.
-  for (const field of ['schedule', 'queue']) {
+  for (const field of ['rule', 'schedule', 'queue']) {
     const kind = given.find((each) => each.kind.field === field)?.kind
     if (kind === undefined) continue
     const stays = new Set(given.filter((each) => each.kind === kind).map(({ id }) => id))

@@ -70,6 +70,8 @@ const namespaces: EditableType<Namespace, ServiceContext> = {
     const others = queueCount(view, id) + view.calendars(id).length + view.connections(id).length
     assertNone(id, others, 'queues, calendars or connections')
     assertNone(id, secretCount(table, id), 'secrets or credentials')
+    const notifying = table.list('rule', `${id}/`).length + table.list('channel', `${id}/`).length
+    assertNone(id, notifying, 'notification rules or channels')
     const keys = keyRemovals(table, { namespace: id })
     return [...keys, ...targetRemovals(table, id), ...grantRemovals(table, id)]
   },

@@ -20,7 +20,7 @@ export async function reencryptAll(context: SecretContext, call: CallContext): P
   if (keyId === undefined) throw keyring.lacksKey()
   const endMs = clock.monotonicMs() + call.timeoutMs
   const old = (): ResourceRecord[] =>
-    (['secret', 'credential'] as const)
+    (['secret', 'credential', 'channel'] as const)
       .flatMap((kind) => store.table.list(kind))
       .filter((record) => encryptionKeyIdOf(record) !== keyId)
       .slice(0, batchMax)

@@ -50,6 +50,8 @@ export async function wrongOf(promise: Promise<unknown>): Promise<string[]> {
 }
 
 const services = {
+  NotificationRule: 'Notification',
+  NotificationRules: 'Notification',
   Resources: 'Config',
   Queue: 'Queue',
   Queues: 'Queue',

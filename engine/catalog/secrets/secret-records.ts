@@ -28,8 +28,8 @@ export function encodeSecret(
   content: { readonly shown: WebhookSecretMessage; readonly secrets: readonly SigningSecret[] },
 ): Uint8Array {
   const material = signingCodec.encode({ secrets: content.secrets })
-  const encrypted = keyring.encrypt(nameOf({ kind: 'secret', key }), material)
-  return recordCodec.encode({ open: secretCodec.encode(content.shown), ...encrypted })
+  const open = secretCodec.encode(content.shown)
+  return encodeEncrypted(keyring, { kind: 'secret', key }, { open, material })
 }
 
 export function encodeCredential(
@@ -38,19 +38,30 @@ export function encodeCredential(
   credential: CredentialMessage,
 ): Uint8Array {
   const material = credentialCodec.encode(credential)
-  const encrypted = keyring.encrypt(nameOf({ kind: 'credential', key }), material)
   const open = credentialCodec.encode(withoutMaterial(credential))
-  return recordCodec.encode({ open, ...encrypted })
+  return encodeEncrypted(keyring, { kind: 'credential', key }, { open, material })
+}
+
+export function encodeEncrypted(
+  keyring: Keyring,
+  name: Pick<ResourceRecord, 'kind' | 'key'>,
+  { open, material }: { readonly open: Uint8Array; readonly material: Uint8Array },
+): Uint8Array {
+  return recordCodec.encode({ open, ...keyring.encrypt(nameOf(name), material) })
+}
+
+export function publicPartOf(record: ResourceRecord): Uint8Array {
+  return recordCodec.decode(record.value).open
 }
 
 /** The public part of a secret. */
 export function shownSecret(record: ResourceRecord): WebhookSecretMessage {
-  return secretCodec.decode(recordCodec.decode(record.value).open)
+  return secretCodec.decode(publicPartOf(record))
 }
 
 /** The public part of a credential. */
 export function shownCredential(record: ResourceRecord): CredentialMessage {
-  return credentialCodec.decode(recordCodec.decode(record.value).open)
+  return credentialCodec.decode(publicPartOf(record))
 }
 
 /** Throws a DecryptionError. */
@@ -72,7 +83,8 @@ export function secretCount(table: ResourceReader, namespace: string): number {
   return table.list('secret', prefix).length + table.list('credential', prefix).length
 }
 
-function decrypted(keyring: Keyring, record: ResourceRecord): Uint8Array {
+/** Throws a DecryptionError. */
+export function decrypted(keyring: Keyring, record: ResourceRecord): Uint8Array {
   return keyring.decrypt(nameOf(record), recordCodec.decode(record.value))
 }
 

@@ -30,6 +30,9 @@ const knownSince: Readonly<Partial<Record<Known, number>>> = {
   backupSchedule: 7,
   backup_storage: 7,
   ics_url: 7,
+  channel: 7,
+  rule: 7,
+  ruleState: 7,
 }
 
 export interface KnownLevels {

@@ -1,0 +1,143 @@
+// Sends one notification through one channel, under the same restrictions as a task's webhook.
+//   NOTIFY-5. A notification goes only to a host that its namespace allows, at an address that the
+//       guard allows or that the operator has listed as an SMTP relay.
+
+import type { Clock } from '#base/clock'
+import type { ResourceStore } from '#engine/catalog/resource-store'
+import { ResourceView } from '#engine/catalog/resource-view'
+import { type ChannelMessage, channelOf } from '#engine/catalog/secrets/channel-record'
+import { DecryptionError, type Keyring } from '#engine/catalog/secrets/keyring'
+import { StoredSecrets } from '#engine/catalog/secrets/secret-source'
+import { createAddressGuard } from '#engine/delivery/address-guard'
+import { pagerDutyBody, slackBody, webhookBody } from '#engine/delivery/notifications/http-formats'
+import {
+  failed,
+  type Notification,
+  oneLine,
+  redacted,
+  type SendResult,
+} from '#engine/delivery/notifications/notification'
+import { type JsonPost, postJson } from '#engine/delivery/notifications/post-json'
+import { sendMail } from '#engine/delivery/notifications/send-mail'
+import { createResolver, resolveBySystem } from '#engine/delivery/resolver'
+import { credentialHeader, defaultSecret, isWithin } from '#engine/delivery/webhook/authentication'
+import { type Connector, createConnector } from '#engine/delivery/webhook/connector'
+import { hostAndPort } from '#engine/kernel/addresses'
+import { joinKey } from '#machine'
+import { disallowedHost } from '../access/allowed-hosts.ts'
+import { urlOf } from './channel-input.ts'
+
+/** Characters of an error that is stored and shown. */
+const errorCharsMax = 300
+
+export interface ChannelSenderOptions {
+  readonly store: ResourceStore
+  readonly keyring: Keyring
+  readonly clock: Clock
+  readonly config: {
+    readonly cluster: { readonly name: string }
+    readonly webhook: { readonly allowNetworks: readonly string[] }
+    readonly notifications: { readonly smtpRelays: readonly string[] }
+  }
+}
+
+export class ChannelSender {
+  readonly cluster: string
+  private readonly o: ChannelSenderOptions
+  private readonly view: ResourceView
+  private readonly secrets: StoredSecrets
+  private readonly guarded: Connector
+  private readonly toListedRelay: Connector
+  private readonly end = new AbortController()
+
+  constructor(options: ChannelSenderOptions) {
+    const { store, keyring, clock, config } = options
+    this.o = options
+    this.cluster = config.cluster.name
+    this.view = new ResourceView(store)
+    this.secrets = new StoredSecrets({ keyring, clock, table: () => store.table })
+    const resolve = createResolver({ clock, resolve: resolveBySystem })
+    const guard = createAddressGuard(config.webhook.allowNetworks)
+    this.guarded = createConnector({ guard, resolve })
+    this.toListedRelay = createConnector({ guard: { refuses: () => false }, resolve })
+  }
+
+  /** `channel` is an id in the notification's namespace. A failure is a result, not an error. */
+  async send(channel: string, notification: Notification, timeoutMs: number): Promise<SendResult> {
+    const record = this.o.store.table.get('channel', joinKey(notification.namespace, channel))
+    if (record === undefined) return failed(`there is no channel ${channel}`)
+    const deadline = AbortSignal.timeout(Math.max(1, Math.floor(timeoutMs)))
+    const signal = AbortSignal.any([deadline, this.end.signal])
+    try {
+      const result = await this.sendTo(channelOf(this.o.keyring, record), notification, signal)
+      return { ...result, error: oneLine(result.error, errorCharsMax) }
+    } catch (error) {
+      if (error instanceof DecryptionError) return failed(error.message)
+      throw error
+    }
+  }
+
+  stop(): void {
+    this.end.abort()
+    this.guarded.stop()
+    this.toListedRelay.stop()
+  }
+
+  private async sendTo(channel: ChannelMessage, notification: Notification, signal: AbortSignal) {
+    const host = hostAndPort(channel.destination).host.toLowerCase()
+    const refusal = disallowedHost(this.view, notification.namespace, host)
+    if (refusal !== undefined) return failed(refusal)
+    const { email } = channel
+    if (email) {
+      const { smtpRelays } = this.o.config.notifications
+      const isListed = smtpRelays.some((one) => one.toLowerCase() === email.relay.toLowerCase())
+      const connector = isListed ? this.toListedRelay : this.guarded
+      return await sendMail(connector, { channel: email, notification }, signal)
+    }
+    const post = this.postOf(channel, notification)
+    return typeof post === 'string' ? failed(post) : await postJson(this.guarded, post, signal)
+  }
+
+  /** A string is the reason why nothing can be sent. */
+  private postOf(channel: ChannelMessage, notification: Notification): JsonPost | string {
+    const { webhook, pagerduty } = channel
+    const url = new URL(urlOf(channel))
+    if (pagerduty) {
+      const { routingKey } = pagerduty
+      const explain = (text: string): string => redacted(text, [routingKey])
+      return { url, body: bytesOf(pagerDutyBody(notification, routingKey)), explain }
+    }
+    if (!webhook) {
+      // Slack answers with a code such as `no_service`. An error page might quote the URL.
+      const explain = (text: string): string =>
+        /^[a-z_]{1,64}$/.test(text) && !url.href.includes(text) ? text : ''
+      return { url, body: bytesOf(slackBody(notification)), explain }
+    }
+    const { namespace, id } = notification
+    const body = bytesOf(webhookBody(notification))
+    const { signingSecret, credential } = webhook
+    const keys = this.secrets.signingKeys(namespace, signingSecret || defaultSecret) ?? []
+    if (signingSecret !== '' && keys.length === 0) return `there is no secret ${signingSecret}`
+    const timestamp = String(Math.floor(this.o.clock.wallMs() / 1_000))
+    const signature = keys.map((key) => key.sign({ id, timestamp }, body)).join(' ')
+    const proof = credential === '' ? {} : this.credentialHeaders(namespace, credential, url)
+    if (typeof proof === 'string') return proof
+    const signed = signature === '' ? {} : { 'webhook-signature': signature }
+    const headers = { ...proof, 'webhook-id': id, 'webhook-timestamp': timestamp, ...signed }
+    return { url, body, headers }
+  }
+
+  private credentialHeaders(namespace: string, name: string, { hostname }: URL) {
+    const credential = this.secrets.credential(namespace, name)
+    if (credential === undefined) return `there is no credential ${name}`
+    const { allowedHosts, material } = credential
+    if (allowedHosts.length > 0 && !allowedHosts.some((one) => isWithin(hostname, one))) {
+      return `credential ${name} must not be sent to ${hostname}: see its allowed_hosts`
+    }
+    const header = credentialHeader(material)
+    if (header === undefined) return `credential ${name} is not of the kind bearer, basic or header`
+    return { [header[0]]: header[1] }
+  }
+}
+
+const bytesOf = (json: object): Uint8Array => Buffer.from(JSON.stringify(json))

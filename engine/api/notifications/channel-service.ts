@@ -1,0 +1,127 @@
+// The channels of NotificationService. Their secrets are stored encrypted and never returned.
+
+import { ruleOf, stateOf } from '#engine/catalog/notification-records'
+import type { ResourceReader } from '#engine/catalog/resource-store'
+import {
+  type ChannelMessage,
+  channelOf,
+  encodeChannel,
+  shownChannel,
+  withoutChannelSecrets,
+} from '#engine/catalog/secrets/channel-record'
+import type { Notification } from '#engine/delivery/notifications/notification'
+import { SchedulerError } from '#engine/kernel/errors'
+import { toDuration } from '#engine/kernel/wire-time'
+import { idOf } from '#machine'
+import { statusObject } from '#proto'
+import type { Methods } from '../request/methods.ts'
+import { richStatusOf } from '../request/status.ts'
+import type { SecretContext } from '../secrets/reencrypt.ts'
+import {
+  createResource,
+  deleteResource,
+  type EditableType,
+  findRecord,
+  getResource,
+  listResources,
+  noRecordFields,
+  type ResourceName,
+  updateResource,
+  withRecordFields,
+} from '../service/crud.ts'
+import { busy } from '../service/errors.ts'
+import { channelKinds, checkChannel, completeChannel } from './channel-input.ts'
+import type { ChannelSender } from './channel-sender.ts'
+import { dispatchLimits } from './dispatcher.ts'
+
+export interface ChannelContext extends SecretContext {
+  readonly sender: ChannelSender
+}
+
+/** A test gives up this long before the deadline of its call, so that the caller learns why. */
+const answerMarginMs = 500
+/** Rules that a refused deletion names. */
+const namedMax = 5
+
+const channels: EditableType<ChannelMessage, ChannelContext> = {
+  kind: 'channel',
+  message: 'NotificationChannel',
+  fields: ['description', ...channelKinds],
+  find: findRecord('channel', shownChannel),
+  toWire: (resource) => withoutChannelSecrets(withRecordFields(resource)),
+  decrypt: ({ keyring }, record) => channelOf(keyring, record),
+  complete: completeChannel,
+  check: checkChannel,
+  encode: ({ namespace, id: channelId, key }, next, { keyring }) =>
+    encodeChannel(keyring, key, { ...next, ...noRecordFields, namespace, channelId }),
+
+  cascade({ store }, name) {
+    assertUnused(store.table, name)
+    return []
+  },
+}
+
+export const channelMethods: Methods<'NotificationService', ChannelContext> = {
+  CreateNotificationChannel: async (...args) => ({
+    channel: (await createResource(channels, ...args)).resource,
+  }),
+  GetNotificationChannel: async (...args) => ({ channel: await getResource(channels, ...args) }),
+  ListNotificationChannels: (...args) => listResources(channels, ...args),
+  UpdateNotificationChannel: async (...args) => ({
+    channel: await updateResource(channels, ...args),
+  }),
+  DeleteNotificationChannel: (...args) => deleteResource(channels, ...args),
+
+  /** A refused sample is the result of the test, not a failure of the call. */
+  async TestNotificationChannel(context, request, call) {
+    const { clock, sender } = context
+    const startedMs = clock.monotonicMs()
+    const tookMs = (): number => clock.monotonicMs() - startedMs
+    const channel = await getResource(channels, context, request, call)
+    const budgetMs = Math.min(call.timeoutMs - answerMarginMs, dispatchLimits.sendTimeoutMs)
+    const send = (message: Notification) =>
+      sender.send(channel.channelId, message, budgetMs - tookMs())
+    const sample = sampleOf(context, channel)
+    let { error } = await send(sample)
+    // Otherwise the sample would stay an open incident.
+    if (error === '' && channel.pagerduty)
+      ({ error } = await send({ ...sample, status: 'resolved' }))
+    const status = statusObject(richStatusOf(new SchedulerError('CONNECTION_FAILED', error)))
+    return { error: error === '' ? null : status, duration: toDuration(tookMs()) }
+  },
+}
+
+function sampleOf(
+  { clock, random, sender }: ChannelContext,
+  channel: ChannelMessage,
+): Notification {
+  const id = `schedd-test-${random(1, 2 ** 48).toString(36)}`
+  return {
+    ...{ id, alertKey: id, status: 'firing', condition: 'test', severity: 'info' },
+    ...{ cluster: sender.cluster, namespace: channel.namespace, rule: '', queue: '' },
+    description: `Somebody tested the channel ${channel.channelId}. Nothing is wrong.`,
+    ...{ startTime: new Date(clock.wallMs()).toISOString(), subjectCount: 0, subjects: [] },
+  }
+}
+
+/** A channel that fails may go with a message still owed: it might never work again. */
+function assertUnused(table: ResourceReader, { namespace, id, key }: ResourceName): void {
+  const rules = table.list('rule', `${namespace}/`)
+  const users = rules.filter((record) => ruleOf(record).channels.includes(id)).slice(0, namedMax)
+  if (users.length > 0) {
+    const names = users.map((record) => idOf(record.key)).join(', ')
+    throw busy('channel', key, `channel ${key} is used by rule ${names}; change or delete it first`)
+  }
+  const isOwed = table
+    .list('ruleState', `${namespace}/`)
+    .flatMap((record) => stateOf(record).alerts)
+    .some(({ status, deliveries }) =>
+      deliveries.some(({ channel, isSent, error }) => {
+        if (channel !== id) return false
+        return isSent ? status === 'firing' : error === ''
+      }),
+    )
+  if (!isOwed) return
+  const problem = `channel ${key} has yet to be told that an alert has ended`
+  throw busy('channel', key, `${problem}; try again in a few seconds`)
+}

@@ -1,0 +1,187 @@
+// Delivers the messages that committed alerts owe their channels, on the metadata leader.
+//   NOTIFY-3. A message is committed before it is sent, and marked as sent afterwards. A leader
+//       that dies in between causes a repeat with the same id, never a loss.
+//   NOTIFY-4. A channel has one message in flight, so a resolve does not overtake its alert, and a
+//       channel that is down is tried at the pace of its backoff however many alerts wait.
+
+import {
+  type Alert,
+  type Delivery,
+  ruleOf,
+  type RuleState,
+  stateOf,
+} from '#engine/catalog/notification-records'
+import type { Notification, SendResult } from '#engine/delivery/notifications/notification'
+import { hash53 } from '#engine/kernel/hash'
+import { idOf, namespaceOf, siblingKey } from '#machine'
+import type { ChannelSender } from './channel-sender.ts'
+import type { StateWriter, StateWriterOptions } from './state-writer.ts'
+
+export const dispatchLimits = {
+  /** Messages in flight, over all channels. */
+  sendsMax: 32,
+  /** One try, from resolving the name to the answer. */
+  sendTimeoutMs: 15_000,
+  /** The wait after a channel's first failure; it doubles with each further one. */
+  backoffMsMin: 1_000,
+  /** The longest wait between two tries. */
+  backoffMsMax: 60_000,
+  /** The longest Retry-After that is honoured. */
+  retryAfterMsMax: 600_000,
+} as const
+
+export interface DispatcherOptions extends StateWriterOptions {
+  readonly writer: StateWriter
+  readonly sender: ChannelSender
+}
+
+interface Owed {
+  /** Of the rule. */
+  readonly key: string
+  readonly alert: Alert
+  readonly delivery: Delivery
+}
+
+interface Backoff {
+  readonly failures: number
+  readonly untilMs: number
+  /** Of the channel's record: a corrected channel is tried at once. */
+  readonly version: number | undefined
+}
+
+export class Dispatcher {
+  private readonly o: DispatcherOptions
+  /** These three are by the key of the channel. */
+  private owed = new Map<string, Owed[]>()
+  private readonly sending = new Map<string, Promise<void>>()
+  private readonly backoffs = new Map<string, Backoff>()
+  private read: { readonly table: object; readonly generation: number } | undefined
+  private isStopped = false
+
+  constructor(options: DispatcherOptions) {
+    this.o = options
+  }
+
+  maintain(): void {
+    const { store, clock, leads } = this.o
+    if (this.isStopped || store.table.countOf('ruleState') === 0 || !leads()) return
+    for (const channel of this.owedNow().keys()) {
+      if (this.sending.size >= dispatchLimits.sendsMax) return
+      if (this.sending.has(channel)) continue
+      if (clock.monotonicMs() < (this.backoffOf(channel)?.untilMs ?? 0)) continue
+      const sending = this.sendNext(channel).finally(() => this.sending.delete(channel))
+      this.sending.set(channel, sending)
+    }
+  }
+
+  /** Resolves when the messages now in flight have been settled. */
+  async settled(): Promise<void> {
+    await Promise.all(this.sending.values())
+  }
+
+  stop(): void {
+    this.isStopped = true
+    this.o.sender.stop()
+  }
+
+  private owedNow(): ReadonlyMap<string, readonly Owed[]> {
+    const { table } = this.o.store
+    if (this.read?.table === table && this.read.generation === table.generation) return this.owed
+    this.read = { table, generation: table.generation }
+    const all = table.list('ruleState').flatMap((record) => owedBy(record.key, stateOf(record)))
+    // Channels that work go first: those that hang must not take every slot.
+    all.sort((a, b) => a.delivery.failingSinceMs - b.delivery.failingSinceMs)
+    this.owed = Map.groupBy(all, ({ key, delivery }) => siblingKey(key, delivery.channel))
+    for (const channel of this.backoffs.keys()) {
+      if (!this.owed.has(channel)) this.backoffs.delete(channel)
+    }
+    return this.owed
+  }
+
+  private backoffOf(channel: string): Backoff | undefined {
+    const backoff = this.backoffs.get(channel)
+    return backoff?.version === this.versionOf(channel) ? backoff : undefined
+  }
+
+  private versionOf(channel: string): number | undefined {
+    return this.o.store.table.get('channel', channel)?.version
+  }
+
+  /** Never rejects. */
+  private async sendNext(channel: string): Promise<void> {
+    const { store, sender, clock, leads, warn } = this.o
+    const { sendTimeoutMs, backoffMsMin, backoffMsMax, retryAfterMsMax } = dispatchLimits
+    const failures = this.backoffOf(channel)?.failures ?? 0
+    const version = this.versionOf(channel)
+    const backOff = (askedMs = 0): void => {
+      const waitMs = Math.min(backoffMsMin * 2 ** failures, backoffMsMax)
+      const untilMs = clock.monotonicMs() + Math.max(waitMs, Math.min(askedMs, retryAfterMsMax))
+      this.backoffs.set(channel, { failures: failures + 1, untilMs, version })
+    }
+    try {
+      // A deposed leader must not send what its successor has already superseded.
+      await store.refresh(sendTimeoutMs)
+      const waiting = this.owedNow().get(channel) ?? []
+      // In rotation, so that a message that is always refused does not block the others.
+      const owed = waiting[failures % waiting.length]
+      if (owed === undefined || !leads()) return
+      const result = await sender.send(owed.delivery.channel, this.messageOf(owed), sendTimeoutMs)
+      if (this.isStopped) return
+      if (result.isDelivered) this.backoffs.delete(channel)
+      else backOff(result.retryAfterMs)
+      if (result.error !== '' && result.error !== owed.delivery.error) {
+        warn('a notification was not delivered', { rule: owed.key, channel, error: result.error })
+      }
+      const nowMs = clock.wallMs()
+      await this.o.writer.update([owed.key], (state) => withResult(state, owed, result, nowMs))
+    } catch (error) {
+      backOff()
+      if (this.isStopped) return
+      warn('a notification could not be sent or recorded', { channel, error: String(error) })
+    }
+  }
+
+  private messageOf({ key, alert, delivery }: Owed): Notification {
+    const { cluster } = this.o.sender
+    const { queue, severity, subjectCount, subjects, startedMs, revision } = alert
+    const record = this.o.store.table.get('rule', key)
+    const alertKey = `schedd-${hash53(`${cluster}/${key}/${alert.condition}`).toString(36)}`
+    const resolution = delivery.isRemoved ? 'closed' : alert.status
+    const endedMs = alert.status === 'firing' ? (record?.updatedMs ?? 0) : alert.revisedMs
+    const endTime = new Date(Math.max(endedMs, startedMs)).toISOString()
+    return {
+      id: `${alertKey}-${startedMs.toString(36)}-${revision}-${resolution}`,
+      alertKey,
+      ...(resolution === 'firing'
+        ? { status: 'firing' }
+        : { status: 'resolved', resolution, endTime }),
+      condition: alert.condition.toLowerCase() as Notification['condition'],
+      ...{ severity, cluster, namespace: namespaceOf(key), rule: idOf(key), queue },
+      description: record === undefined ? '' : ruleOf(record).description,
+      ...{ startTime: new Date(startedMs).toISOString(), subjectCount, subjects },
+    }
+  }
+}
+
+function owedBy(key: string, { alerts }: RuleState): Owed[] {
+  return alerts.flatMap((alert) =>
+    alert.deliveries.filter(({ isSent }) => !isSent).map((delivery) => ({ key, alert, delivery })),
+  )
+}
+
+/** If the alert has moved on meanwhile, its newer message is still owed. */
+function withResult(state: RuleState, sent: Owed, result: SendResult, nowMs: number): RuleState {
+  const alerts = state.alerts.map((alert) => {
+    if (alert.condition !== sent.alert.condition) return alert
+    const isSame =
+      alert.startedMs === sent.alert.startedMs && alert.revision === sent.alert.revision
+    const deliveries = alert.deliveries.map((delivery): Delivery => {
+      if (delivery.channel !== sent.delivery.channel) return delivery
+      const isSent = result.isDelivered && isSame && delivery.isRemoved === sent.delivery.isRemoved
+      const failingSinceMs = result.isDelivered ? 0 : delivery.failingSinceMs || nowMs
+      return { ...delivery, isSent, error: result.error, failingSinceMs }
+    })
+    return { ...alert, deliveries }
+  })
+  return { ...state, alerts }
+}

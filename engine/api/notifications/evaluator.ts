@@ -1,0 +1,145 @@
+// Evaluates all notification rules on the metadata leader: asks each shard once per round, and
+// commits the alerts that follow. It sends nothing; dispatcher.ts does.
+
+import {
+  type Alert,
+  type Condition,
+  conditions,
+  type RuleMessage,
+  ruleOf,
+  type RuleState,
+} from '#engine/catalog/notification-records'
+import type { ResourceRecord } from '#engine/catalog/resource-table'
+import { SchedulerError } from '#engine/kernel/errors'
+import type { ShardContext } from '../request/context.ts'
+import { onEveryShard } from '../request/shard-calls.ts'
+import { LeaderJob } from '../service/leader-job.ts'
+import { closed, nextAlert, nextStreak, type Streak } from './alert-steps.ts'
+import { conditionField, Observation } from './findings.ts'
+import { policyOf } from './rule-input.ts'
+import type { StateWriter, StateWriterOptions } from './state-writer.ts'
+
+export const evaluatorLimits = {
+  /** Between two rounds. */
+  intervalMs: 5_000,
+  /** A shard answers within this time, or counts as unread. */
+  timeoutMs: 5_000,
+  /** Rounds in a row with an unread shard before rules warn of it; an election takes fewer. */
+  partialRoundsMin: 2,
+} as const
+
+const failure = 'notification rules could not be evaluated; the next round tries again'
+
+export interface EvaluatorOptions extends StateWriterOptions, ShardContext {
+  readonly writer: StateWriter
+}
+
+/** What the rounds of this leadership have seen of one condition. */
+interface Memory {
+  readonly streak: Streak
+  readonly ids: ReadonlySet<string> | undefined
+}
+
+export class Evaluator {
+  private readonly o: EvaluatorOptions
+  private readonly job: LeaderJob
+  /** By the rule's record, so that a changed rule starts afresh. */
+  private memories = new WeakMap<ResourceRecord, Map<Condition, Memory>>()
+  private partialRounds = 0
+
+  constructor(options: EvaluatorOptions) {
+    this.o = options
+    this.job = new LeaderJob(options, evaluatorLimits.intervalMs, failure)
+  }
+
+  maintain(): void {
+    const { table } = this.o.store
+    if (table.countOf('rule') + table.countOf('ruleState') === 0) return
+    // Another leader may see the opposite meanwhile.
+    if (!this.job.isActive) this.memories = new WeakMap()
+    this.job.runIfDue(() => this.round())
+  }
+
+  stop(): void {
+    this.job.stop()
+  }
+
+  async round(): Promise<void> {
+    const { store, writer } = this.o
+    await store.refresh(evaluatorLimits.timeoutMs)
+    const records = new Set(store.table.list('rule'))
+    const observation = await this.observe([...records].map(ruleOf).filter(isEnabled))
+    if (!this.job.isActive) return
+    this.partialRounds = observation.hasAllShards ? 0 : this.partialRounds + 1
+    const keys = new Set([...records, ...store.table.list('ruleState')].map(({ key }) => key))
+    await writer.update([...keys], (state, key) => {
+      const record = store.table.get('rule', key)
+      // The shards were not asked about a rule that has changed since.
+      if (record !== undefined && !records.has(record)) return state
+      return this.nextState(state, record, observation)
+    })
+  }
+
+  private async observe(rules: readonly RuleMessage[]): Promise<Observation> {
+    if (rules.length === 0) return new Observation([])
+    const query = {
+      scopes: [...new Set(rules.map(({ namespace, queue }) => `${namespace}/${queue}`))],
+      readsDue: rules.some(({ lateTasks }) => lateTasks),
+      readsSchedules: rules.some(({ pausedSchedules }) => pausedSchedules),
+    }
+    const answers = await onEveryShard(this.o, evaluatorLimits, (shard, deadlineMs) =>
+      this.o.router.call(shard, 'conditions', query, deadlineMs).catch((error: unknown) => {
+        if (error instanceof SchedulerError) return undefined
+        throw error
+      }),
+    )
+    return new Observation(answers)
+  }
+
+  private nextState(
+    state: RuleState,
+    record: ResourceRecord | undefined,
+    observation: Observation,
+  ): RuleState {
+    const isWatching = record !== undefined && isEnabled(ruleOf(record))
+    const alerts = conditions.flatMap((condition) => {
+      const before = state.alerts.find((alert) => alert.condition === condition)
+      if (isWatching && ruleOf(record)[conditionField[condition]]) {
+        return this.evaluate(record, condition, before, observation) ?? []
+      }
+      return before === undefined ? [] : closed(before, this.o.clock.wallMs())
+    })
+    const isLasting = state.isPartial || this.partialRounds >= evaluatorLimits.partialRoundsMin
+    return { alerts, isPartial: isWatching && !observation.hasAllShards && isLasting }
+  }
+
+  private evaluate(
+    record: ResourceRecord,
+    condition: Condition,
+    before: Alert | undefined,
+    observation: Observation,
+  ): Alert | undefined {
+    const { clock } = this.o
+    const rule = ruleOf(record)
+    const memories = this.memories.get(record) ?? new Map<Condition, Memory>()
+    this.memories.set(record, memories)
+    const known = memories.get(condition)
+    const wasFound = (id: string): boolean => known?.ids?.has(id) ?? mayBeSubject(before, id)
+    const found = observation.find(rule, condition, wasFound)
+    const streak = nextStreak(known?.streak, found, clock.monotonicMs())
+    // A partial round may add queues, but cannot tell that one has recovered.
+    const ids = found.isComplete ? found.ids : known?.ids && new Set([...known.ids, ...found.ids])
+    memories.set(condition, { streak, ids })
+    const policy = policyOf(rule)
+    return nextAlert(before, { condition, policy, found, streak, nowMs: clock.wallMs() })
+  }
+}
+
+const isEnabled = (rule: RuleMessage): boolean => !rule.disabled
+
+/** All that a new leader knows of earlier rounds. */
+function mayBeSubject(alert: Alert | undefined, id: string): boolean {
+  if (alert?.status !== 'firing') return false
+  const { subjects, subjectCount } = alert
+  return subjectCount > subjects.length || subjects.some((subject) => subject.id === id)
+}

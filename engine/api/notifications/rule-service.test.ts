@@ -1,0 +1,98 @@
+// If this breaks: a rule that can never notify is accepted in silence, rules are lost from exports,
+// or an older node meets a record that it does not know.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { assertKnown } from '#engine/cluster/metadata/feature-levels'
+import { emptyTopology } from '#engine/cluster/metadata/topology'
+import { applyResources } from '#sdk'
+import { ruleOf } from '../access/roles.ts'
+import { apply, asking, exported, told, wrongOf } from '../testing/config-fixture.ts'
+import { NotificationFixture } from '../testing/notification-fixture.ts'
+import { ScheduleFixture } from '../testing/schedule-fixture.ts'
+
+const deadLetters = {}
+
+test('an invalid rule is refused by field', async (t) => {
+  const f = await NotificationFixture.start(t)
+  const cases: readonly (readonly [object, string])[] = [
+    [{ deadLetters: null }, 'rule'],
+    [{ channels: [] }, 'rule.channels'],
+    [{ channels: ['hook', 'hook'] }, 'rule.channels[1]'],
+    [{ channels: ['hock'] }, 'rule.channels'],
+    [{ queue: 'nowhere' }, 'rule.queue'],
+    [{ deadLetters: { minCount: -1 } }, 'rule.dead_letters.min_count'],
+    [{ failingReceivers: { minPercent: 101 } }, 'rule.failing_receivers.min_percent'],
+    [{ lateTasks: { lateAfter: {} } }, 'rule.late_tasks.late_after'],
+    [{ resolveAfter: { seconds: -1 } }, 'rule.resolve_after'],
+    [{ repeatInterval: { seconds: 1 } }, 'rule.repeat_interval'],
+    [{ severity: 9 }, 'rule.severity'],
+  ]
+  for (const [more, field] of cases) {
+    assert.deepEqual(await wrongOf(f.addRule({ deadLetters, ...more })), [field])
+  }
+})
+
+test('a rule is exported without its alerts, and applies where its channel is missing', async (t) => {
+  const f = await NotificationFixture.start(t)
+  await f.addRule({ deadLetters, lateTasks: { lateAfter: { seconds: 90 } } })
+  await f.addDeadLetter('a')
+  await f.after(0)
+  const file = await exported(f.cluster)
+  assert.doesNotMatch(JSON.stringify(file), /alerts|127.0.0.1/)
+  assert.deepEqual(told(await apply(f.cluster, file)), ['r NONE'])
+  const elsewhere = await ScheduleFixture.start(t)
+  const [made] = await apply(elsewhere, file)
+  assert.deepEqual(made?.warnings, [
+    'there is no channel hook: make it with "schedctl channel create"',
+  ])
+  assert.deepEqual(await exported(elsewhere), file)
+  const rule = { ruleId: 'r', channels: ['hook'], fireAfter: {}, resolveAfter: {}, deadLetters }
+  const [changed] = await apply(f.cluster, [{ rule }], { dryRun: true })
+  assert.deepEqual(changed?.fields, [
+    { path: 'late_tasks', oldValue: '{"lateAfter":"90s"}', newValue: '' },
+  ])
+})
+
+for (const count of [1, 101]) {
+  test(`an apply of ${count} rules prunes labelled rules only`, async (t) => {
+    const f = await NotificationFixture.start(t)
+    await f.addRule({ deadLetters })
+    await f.addRule({ ruleId: 'old', deadLetters, labels: { from: 'git' } })
+    const resources = Array.from({ length: count }, (_, at) => ({
+      rule: { ruleId: `r${at}`, channels: ['hook'], deadLetters },
+    }))
+    const request = { namespace: '', dryRun: false, prune: 'from=git', maxDeletions: 0, resources }
+    const changes = told(await applyResources(asking(f.cluster), request))
+    assert.deepEqual(changes.slice(count), ['old DELETE'])
+    assert.equal(f.context.store.table.countOf('rule'), count + 1)
+  })
+}
+
+test('a namespace with a rule or a channel is not deleted', async (t) => {
+  const f = await NotificationFixture.start(t)
+  const namespace = 'team'
+  await f.ask('NamespaceService/CreateNamespace', { namespace: { namespace } })
+  await f.addChannel({ namespace, channelId: 'hook', slack: { url: f.endpoint.url } })
+  await f.addRule({ namespace, deadLetters })
+  const remove = () => f.ask('NamespaceService/DeleteNamespace', { namespace })
+  await assert.rejects(remove(), /still holds 2 notification rules or channels/)
+  await f.ask('DeleteNotificationRule', { namespace, ruleId: 'r' })
+  await f.ask('DeleteNotificationChannel', { namespace, channelId: 'hook' })
+  await remove()
+})
+
+test("viewers read; only the namespace's admins write or send samples", () => {
+  const roles = ['ListNotificationRules', 'CreateNotificationRule', 'TestNotificationChannel']
+    .map((method) => ruleOf(`NotificationService/${method}`))
+    .map(({ role, of }) => `${role} ${of}`)
+  assert.deepEqual(roles, ['ROLE_VIEWER namespace', 'ROLE_ADMIN namespace', 'ROLE_ADMIN namespace'])
+})
+
+test('TOPOLOGY-18: notifications wait until the upgrade to level 7 is finalized', () => {
+  const levels = { state: emptyTopology, signs: {}, heard: () => 7, isAlive: () => true }
+  for (const kind of ['channel', 'rule', 'ruleState'] as const) {
+    assert.throws(() => assertKnown({ ...levels, finalized: 6 }, kind), /cluster finalize/)
+    assertKnown({ ...levels, finalized: 7 }, kind)
+  }
+})

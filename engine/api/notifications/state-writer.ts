@@ -1,0 +1,62 @@
+// Writes the states of rules. The evaluator and the dispatcher take turns, so that neither loses a
+// conditional write to the other; a conflict then means that another leader was at work.
+
+import {
+  type Alert,
+  readState,
+  type RuleState,
+  stateChanges,
+} from '#engine/catalog/notification-records'
+import type { ResourceStore } from '#engine/catalog/resource-store'
+import { namespaceOf, siblingKey } from '#machine'
+import { type LeaderJobContext, tryChange } from '../service/leader-job.ts'
+import { pruned } from './alert-steps.ts'
+
+/** States in one entry of the metadata group. */
+const batchMax = 50
+/** The metadata group confirms a write within this time, or the next round decides again. */
+const writeTimeoutMs = 5_000
+
+export interface StateWriterOptions extends LeaderJobContext {
+  readonly store: ResourceStore
+}
+
+export class StateWriter {
+  private readonly o: StateWriterOptions
+  private turn: Promise<unknown> = Promise.resolve()
+
+  constructor(options: StateWriterOptions) {
+    this.o = options
+  }
+
+  /** `next` is called once for each key. Rejects if a change was not committed. */
+  update(keys: readonly string[], next: (state: RuleState, key: string) => RuleState) {
+    const done = this.turn.then(() => this.write(keys, next))
+    this.turn = done.catch(() => {})
+    return done
+  }
+
+  private async write(
+    keys: readonly string[],
+    next: (state: RuleState, key: string) => RuleState,
+  ): Promise<void> {
+    const { table } = this.o.store
+    const changes = keys.flatMap((key) => {
+      const { alerts, isPartial } = next(readState(table, key), key)
+      const exists = (id: string): boolean =>
+        table.get('channel', siblingKey(key, id)) !== undefined
+      const kept: Alert[] = alerts.flatMap((alert) => pruned(alert, exists) ?? [])
+      const isGone = this.o.view.namespace(namespaceOf(key)) === undefined
+      return stateChanges(table, key, { alerts: isGone ? [] : kept, isPartial })
+    })
+    let refusal = ''
+    while (changes.length > 0) {
+      if (!this.o.leads()) throw new Error('this node no longer leads the metadata group')
+      const outcome = await tryChange(this.o, changes.slice(0, batchMax), writeTimeoutMs)
+      // One refused state must not hold back the others.
+      const [first] = outcome.ok ? changes.splice(0, batchMax) : changes.splice(outcome.position, 1)
+      if (!outcome.ok) refusal = `${first?.key}: ${outcome.limit ?? outcome.code}`
+    }
+    if (refusal !== '') throw new Error(`the state of a rule was refused (${refusal})`)
+  }
+}

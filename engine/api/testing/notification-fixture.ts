@@ -1,0 +1,191 @@
+// Notifications for tests from end to end: the services, one real shard, the leader's two jobs, and
+// a webhook on loopback. The clock moves only when a test moves it.
+
+import type { IncomingHttpHeaders } from 'node:http'
+import { text } from 'node:stream/consumers'
+import type { TestContext } from 'node:test'
+import type { NodeId } from '#base/brand'
+import { createPrng } from '#base/prng'
+import type { RuleMessage } from '#engine/catalog/notification-records'
+import type { ResourceStore } from '#engine/catalog/resource-store'
+import { Keyring } from '#engine/catalog/secrets/keyring'
+import { Router } from '#engine/cluster/router'
+import type { Notification } from '#engine/delivery/notifications/notification'
+import { httpServer } from '#engine/delivery/testing/test-servers'
+import { overloaded } from '#engine/kernel/errors'
+import { apiCodec, type MessageName } from '#proto'
+import { ChannelSender } from '../notifications/channel-sender.ts'
+import { channelMethods } from '../notifications/channel-service.ts'
+import { notificationJobs } from '../notifications/notification-jobs.ts'
+import { type Handler, type Handlers, serve } from '../request/methods.ts'
+import { credentialMethods } from '../secrets/credential-service.ts'
+import { webhookSecretMethods } from '../secrets/webhook-secret-service.ts'
+import { ScheduleFixture } from './schedule-fixture.ts'
+
+export interface Posted {
+  readonly path: string
+  readonly headers: IncomingHttpHeaders
+  readonly body: string
+}
+
+export interface Endpoint {
+  readonly url: string
+  /** Every request, accepted or not. */
+  readonly posted: Posted[]
+  /** `until`: the response waits for it. */
+  answer: { status: number; body?: string; headers?: Record<string, string>; until?: Promise<void> }
+}
+
+export async function startEndpoint(t: TestContext): Promise<Endpoint> {
+  const { url } = await httpServer(t, (request, response) => {
+    void text(request).then(async (body) => {
+      const { answer, posted } = endpoint
+      posted.push({ path: request.url ?? '', headers: request.headers, body })
+      await answer.until
+      response.writeHead(answer.status, answer.headers).end(answer.body)
+    })
+  })
+  const endpoint: Endpoint = { url, posted: [], answer: { status: 200 } }
+  return endpoint
+}
+
+interface Egress {
+  readonly allowNetworks?: readonly string[]
+  readonly smtpRelays?: readonly string[]
+}
+
+export const target = { webhook: { url: 'http://127.0.0.1:9/hook' } }
+
+export class NotificationFixture {
+  readonly cluster: ScheduleFixture
+  /** Where the channel `hook` leads. */
+  readonly endpoint: Endpoint
+  readonly context
+  /** A second shard, on another node, refuses every call. */
+  isShardDown = false
+  timeoutMs = 30_000
+  private jobs: ReturnType<typeof notificationJobs>
+  private readonly handlers: Handlers
+
+  private constructor(cluster: ScheduleFixture, endpoint: Endpoint, egress: Egress) {
+    this.cluster = cluster
+    this.endpoint = endpoint
+    const { allowNetworks = ['127.0.0.0/8'], smtpRelays = [] } = egress
+    const { local, clock } = cluster.shard
+    const { range: random } = createPrng(3)
+    const key = (): string => Buffer.alloc(32, 9).toString('base64')
+    const options = cluster.calendarOptions as typeof cluster.calendarOptions & {
+      readonly store: ResourceStore
+    }
+    const router = new Router({
+      ...{ self: 1 as NodeId, clock, shards: new Map([[local.group, local]]) },
+      replicasOf: () => [2 as NodeId],
+      remote: () => Promise.reject(overloaded('pendingReadsMax', 'node 2 is busy', 50)),
+    })
+    this.context = {
+      ...{ ...options, router, random, shardCount: (): number => (this.isShardDown ? 2 : 1) },
+      keyring: new Keyring({ keyFile: 'key', oldKeyFiles: [] }, key, random),
+      config: {
+        cluster: { name: 'test' },
+        webhook: { allowNetworks },
+        notifications: { smtpRelays },
+      },
+    }
+    const { context } = this
+    const sender = new ChannelSender(context)
+    this.jobs = notificationJobs(context)
+    this.handlers = {
+      ...serve('NotificationService', { ...context, sender }, channelMethods),
+      ...serve('SecretService', context, webhookSecretMethods, credentialMethods),
+    }
+  }
+
+  static async start(t: TestContext, egress: Egress = {}): Promise<NotificationFixture> {
+    const cluster = await ScheduleFixture.start(t)
+    const fixture = new NotificationFixture(cluster, await startEndpoint(t), egress)
+    await fixture.addChannel({ channelId: 'hook', webhook: { url: fixture.endpoint.url } })
+    return fixture
+  }
+
+  async ask<Answer = object>(path: string, request: object): Promise<Answer> {
+    const named = path.includes('/') ? path : `NotificationService/${path}`
+    const handler: Handler | undefined = this.handlers[named]
+    if (handler === undefined) return await this.cluster.ask<Answer>(named, request)
+    const codec = apiCodec(`${named.split('/')[1]}Request` as MessageName)
+    const call = { timeoutMs: this.timeoutMs }
+    return (await handler(codec.decode(codec.encode(request)) as never, call)) as Answer
+  }
+
+  addChannel(channel: object): Promise<object> {
+    return this.ask('CreateNotificationChannel', { channel })
+  }
+
+  /** The rule `r`, which sends to `hook` without delay unless it says otherwise. */
+  addRule(more: object): Promise<object> {
+    const rule = { ruleId: 'r', channels: ['hook'], fireAfter: {}, resolveAfter: {}, ...more }
+    return this.ask('CreateNotificationRule', { rule })
+  }
+
+  async rule(): Promise<RuleMessage> {
+    return (await this.ask<{ rule: RuleMessage }>('GetNotificationRule', { ruleId: 'r' })).rule
+  }
+
+  /** The error of a sample; '' if it was accepted. */
+  async test(channelId: string): Promise<string> {
+    type Answer = { error: { message: string } | null }
+    return (await this.ask<Answer>('TestNotificationChannel', { channelId })).error?.message ?? ''
+  }
+
+  async addTask(taskId: string, queue = 'default'): Promise<void> {
+    if (this.context.view.queue('default', queue) === undefined) {
+      await this.ask('QueueService/CreateQueue', { queue: { queueId: queue } })
+    }
+    await this.ask('TaskService/CreateTask', { task: { taskId, queue, target } })
+  }
+
+  async addDeadLetter(taskId: string, queue?: string): Promise<void> {
+    await this.addTask(taskId, queue)
+    await this.cluster.run(taskId, 'FAILED_PERMANENT')
+  }
+
+  removeTask(taskId: string): Promise<object> {
+    return this.ask('TaskService/DeleteTask', { taskId })
+  }
+
+  /** A new leader has nothing but the catalog. */
+  failOver(): void {
+    for (const job of this.jobs) job.stop()
+    this.jobs = notificationJobs(this.context)
+  }
+
+  evaluate(): Promise<void> {
+    return this.jobs[0].round()
+  }
+
+  /** Starts one message per channel. */
+  async dispatch(): Promise<void> {
+    this.jobs[1].maintain()
+    await this.jobs[1].settled()
+  }
+
+  /** Time passes and the leader does a round. Returns what was posted to the endpoint meanwhile. */
+  async after(ms: number): Promise<(Notification & { title: string; text: string })[]> {
+    const { posted } = this.endpoint
+    const from = posted.length
+    await this.cluster.pass(ms)
+    await this.evaluate()
+    for (let known = -1; known < posted.length; ) {
+      known = posted.length
+      await this.dispatch()
+    }
+    return posted.slice(from).map(({ body }) => JSON.parse(body) as never)
+  }
+
+  /** As `after`, each message as `status subject,subject`. */
+  async toldAfter(ms: number): Promise<string[]> {
+    return (await this.after(ms)).map(
+      ({ status, resolution, subjects }) =>
+        `${resolution ?? status} ${subjects.map(({ id }) => id).join()}`,
+    )
+  }
+}

@@ -1,0 +1,37 @@
+// The catalog record of a notification channel: a public part, and the whole channel encrypted.
+
+import { apiCodec, type MessageOutputs } from '#proto'
+import type { ResourceRecord } from '../resource-table.ts'
+import type { Keyring } from './keyring.ts'
+import { decrypted, encodeEncrypted, publicPartOf } from './secret-records.ts'
+
+export type ChannelMessage = MessageOutputs['NotificationChannel']
+
+const channelCodec = apiCodec('NotificationChannel')
+
+export function encodeChannel(keyring: Keyring, key: string, channel: ChannelMessage): Uint8Array {
+  const open = channelCodec.encode(withoutChannelSecrets(channel))
+  const material = channelCodec.encode(channel)
+  return encodeEncrypted(keyring, { kind: 'channel', key }, { open, material })
+}
+
+export function shownChannel(record: ResourceRecord): ChannelMessage {
+  return channelCodec.decode(publicPartOf(record))
+}
+
+/** Includes the secrets. Throws a DecryptionError. */
+export function channelOf(keyring: Keyring, record: ResourceRecord): ChannelMessage {
+  return channelCodec.decode(decrypted(keyring, record))
+}
+
+/** Clears every INPUT_ONLY field. */
+export function withoutChannelSecrets(channel: ChannelMessage): ChannelMessage {
+  const { webhook, slack, email, pagerduty, ...rest } = channel
+  return {
+    ...rest,
+    ...(webhook ? { webhook: { ...webhook, url: '' } } : {}),
+    ...(slack ? { slack: { ...slack, url: '' } } : {}),
+    ...(email ? { email: { ...email, password: '' } } : {}),
+    ...(pagerduty ? { pagerduty: { ...pagerduty, routingKey: '' } } : {}),
+  }
+}

@@ -1,0 +1,41 @@
+// The request bodies of the channels that use HTTP.
+
+import { bodyOf, type Notification, oneLine, titleOf } from './notification.ts'
+
+export const pagerDutyUrl = 'https://events.pagerduty.com/v2/enqueue'
+/** PagerDuty's own limit. */
+const summaryCharsMax = 1_024
+
+export function webhookBody(notification: Notification): object {
+  return { ...notification, title: titleOf(notification), text: bodyOf(notification) }
+}
+
+/**
+ * Slack reads `<!channel>` and `<url|label>` even without its markup, unless the three control
+ * characters are entities. `mrkdwn: false` turns off the rest: emphasis, quotes and code.
+ */
+export function slackBody(notification: Notification): object {
+  const text = `${titleOf(notification)}\n${bodyOf(notification)}`
+    .replaceAll('&', '&amp;')
+    .replaceAll('<', '&lt;')
+    .replaceAll('>', '&gt;')
+  return { text, mrkdwn: false, unfurl_links: false, unfurl_media: false }
+}
+
+/** A trigger with the key of an open alert is added to that alert, so a repeat pages nobody. */
+export function pagerDutyBody(notification: Notification, routingKey: string): object {
+  const event = { routing_key: routingKey, dedup_key: notification.alertKey }
+  if (notification.status === 'resolved') return { ...event, event_action: 'resolve' }
+  const { cluster, namespace, queue, rule, condition, severity, startTime } = notification
+  const payload = {
+    summary: oneLine(titleOf(notification), summaryCharsMax),
+    source: cluster,
+    severity,
+    timestamp: startTime,
+    group: namespace,
+    class: condition,
+    ...(queue === '' ? {} : { component: queue }),
+    custom_details: { rule, details: bodyOf(notification) },
+  }
+  return { ...event, event_action: 'trigger', client: 'schedd', payload }
+}

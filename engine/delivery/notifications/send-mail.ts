@@ -1,0 +1,94 @@
+// One mail through an SMTP relay. The mail library gets a socket that the address guard has
+// checked, never a name to resolve again (EGRESS-1).
+
+import type { Socket } from 'node:net'
+import type { ChannelMessage } from '#engine/catalog/secrets/channel-record'
+import { hostAndPort } from '#engine/kernel/addresses'
+import { AddressRefused } from '../address-guard.ts'
+import { unreachable } from '../failures.ts'
+import type { Connector } from '../webhook/connector.ts'
+import {
+  bodyOf,
+  delivered,
+  failed,
+  type Notification,
+  redacted,
+  type SendResult,
+  titleOf,
+} from './notification.ts'
+
+type EmailChannel = NonNullable<ChannelMessage['email']>
+
+export interface Mail {
+  readonly channel: EmailChannel
+  readonly notification: Notification
+}
+
+/** Never rejects. */
+export async function sendMail(
+  connector: Connector,
+  mail: Mail,
+  signal: AbortSignal,
+): Promise<SendResult> {
+  const { relay } = mail.channel
+  const late = failed(`${relay} did not answer in time`)
+  if (signal.aborted) return late
+  const { promise, resolve } = Promise.withResolvers<SendResult>()
+  const giveUp = (): void => resolve(late)
+  signal.addEventListener('abort', giveUp)
+  const { host: hostname, port } = hostAndPort(relay)
+  // To the connector, `http:` means a plain TCP connection.
+  connector.connect({ hostname, port: String(port), protocol: 'http:' }, (error, socket) => {
+    if (error !== null) return resolve(failed(whyUnreachable(error, relay)))
+    void promise.then(() => socket.destroy())
+    if (signal.aborted) return
+    submit(socket, mail).then(resolve, (cause: unknown) => resolve(refusalOf(cause, mail.channel)))
+  })
+  return await promise.finally(() => signal.removeEventListener('abort', giveUp))
+}
+
+async function submit(connection: Socket, { channel, notification }: Mail): Promise<SendResult> {
+  // Loaded on first use: most nodes never send a mail.
+  const { createTransport } = await import('nodemailer')
+  const { relay, security, username: user, password: pass, caPem, from, to } = channel
+  const isPlain = security === 'SMTP_SECURITY_NONE'
+  const secure = security === 'SMTP_SECURITY_TLS'
+  const transport = createTransport({
+    ...{ ...hostAndPort(relay), connection, secure },
+    ...{ ignoreTLS: isPlain, requireTLS: !isPlain && !secure },
+    ...(user === '' ? {} : { auth: { user, pass } }),
+    tls: caPem === '' ? {} : { ca: caPem },
+  })
+  const domain = from.slice(from.indexOf('@'))
+  const thread = `<${notification.alertKey}-${Date.parse(notification.startTime)}${domain}>`
+  const { rejected } = await transport.sendMail({
+    from,
+    to: [...to],
+    subject: titleOf(notification),
+    text: `${bodyOf(notification)}\n`,
+    messageId: `<${notification.id}${domain}>`,
+    references: thread,
+    // Keeps out-of-office replies away (RFC 3834).
+    headers: { 'Auto-Submitted': 'auto-generated' },
+  })
+  if (rejected.length === 0) return delivered
+  // Another try would repeat the mail to those who have it.
+  return { isDelivered: true, error: `${relay} refused the recipient ${rejected.join(', ')}` }
+}
+
+function whyUnreachable(error: Error, relay: string): string {
+  if (!(error instanceof AddressRefused)) return unreachable(error, relay)
+  return (
+    `${relay} is a private address or a standard mail port; an operator can allow it by ` +
+    'notifications.smtpRelays in the configuration of the nodes'
+  )
+}
+
+function refusalOf(cause: unknown, { relay, username, password }: EmailChannel): SendResult {
+  const message = cause instanceof Error ? cause.message : String(cause)
+  // The forms in which AUTH PLAIN and AUTH LOGIN send the password.
+  const encoded = [`\0${username}\0${password}`, password].map((text) =>
+    Buffer.from(text).toString('base64'),
+  )
+  return failed(`${relay}: ${redacted(message, [...encoded, password])}`)
+}
