@@ -25,6 +25,7 @@ const dist = join(root, 'dist')
 interface PackageJson {
   readonly [key: string]: unknown
   readonly imports: Readonly<Record<string, string>>
+  readonly dependencies: Readonly<Record<string, string>>
   readonly optionalDependencies: Readonly<Record<string, string>>
 }
 
@@ -57,6 +58,7 @@ function emptyDist(): string {
 /** Entry points: programs, threads, and modules that users import. */
 const entries = [
   'cli/main.js',
+  'engine/cluster/backup/age-thread-main.js',
   'engine/delivery/webhook/webhook-thread-main.js',
   'sdk/index.js',
   'sdk/receiver/index.js',
@@ -113,10 +115,12 @@ function writePackage(): string {
     bin: { schedctl: 'bin/schedctl.js', schedd: 'bin/schedd.js' },
     imports: Object.fromEntries(compiled) as unknown,
     files: ['**/*', '!client', '!packages'],
-    dependencies,
+    dependencies: Object.fromEntries(
+      Object.entries(dependencies).filter(([each]) => !brokerDrivers.test(each)),
+    ),
     // Brings its own Node where one is pinned; elsewhere npm leaves it out.
-    optionalDependencies: pickPinnedNode(source.optionalDependencies),
-    ...optionalDrivers(source.optionalDependencies),
+    optionalDependencies: source.optionalDependencies,
+    ...optionalDrivers(dependencies),
   }
   writeFileSync(join(dist, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
   cpSync(join(root, 'LICENSE'), join(dist, 'LICENSE'))
@@ -139,11 +143,6 @@ function optionalDrivers(dependencies: Readonly<Record<string, string>>): object
     peerDependencies: Object.fromEntries(drivers),
     peerDependenciesMeta: Object.fromEntries(drivers.map(([name]) => [name, { optional: true }])),
   }
-}
-
-function pickPinnedNode(dependencies: Readonly<Record<string, string>>): Record<string, string> {
-  const pinned = Object.entries(dependencies).filter(([name]) => /^node-[a-z]+-\w+$/.test(name))
-  return Object.fromEntries(pinned)
 }
 
 /** `prologue` runs before the tool and may change its arguments. */
