@@ -235,3 +235,23 @@ test('a backup of the released version verifies and restores', { timeout: 170_00
   await restored.start()
   assert.equal(await payloadOf(t, restored, taskId), 'old')
 })
+
+// If it broke, a schedule would rule out a rollback, or be silent about waiting for the upgrade.
+test('a schedule waits for the upgrade to be finalized', { timeout: 170_000 }, async (t) => {
+  const released = await unpackReleased()
+  let folder = released.folder
+  const cluster = await clusterFor(t, { ...single, of: () => ({ program: () => folder }) })
+  t.after(released.remove)
+  await cluster.start()
+  await cluster.process(1).stop()
+  folder = join(import.meta.dirname, '../..')
+  const location = temporaryDirectory(t)
+  configure(cluster, { location, every: '1s' })
+  await cluster.start()
+  await cluster.process(1).event('warning', (line) => /can not start/.test(JSON.stringify(line)))
+  assert.deepEqual(readdirSync(location), [])
+  const client = clientFor(t, cluster)
+  await assert.rejects(client.call('CreateBackup', { location: 's3://bucket' }), /not finalized/)
+  await client.call('FinalizeUpgrade', {})
+  await grown(cluster, lastSuccess, 0)
+})

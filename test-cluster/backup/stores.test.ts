@@ -12,7 +12,7 @@ import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { test, type TestContext } from 'node:test'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
-import { systemClock } from '#base/clock'
+import { nextTurn, systemClock } from '#base/clock'
 import { throughAge } from '#engine/cluster/backup/age-stream'
 import { type BackupStore, MissingFileError } from '#engine/cluster/backup/backup-store'
 import { DirectoryStore } from '#engine/cluster/backup/directory-store'
@@ -172,6 +172,24 @@ test('encryption passes on failures, and never passes a shortened file', async (
   await assert.rejects(buffer(throughAge({ recipients }, failing)), /cut off/)
   const mistyped = throughAge({ identities: [`${identities[0]}Q`] }, chunksOf(file))
   await assert.rejects(buffer(mistyped), { message: 'a key in the identity file is mistyped' })
+})
+
+test('an abandoned encryption has stopped reading when it returns', async () => {
+  const recipients = [await identityToRecipient(await generateX25519Identity())]
+  let isReading = true
+  async function* endless(): AsyncGenerator<Uint8Array> {
+    try {
+      for (;;) yield Buffer.alloc(100_000)
+    } finally {
+      // As a snapshot's iterator does, it takes a while to close.
+      for (let turns = 0; turns < 100; turns += 1) await nextTurn(systemClock)
+      isReading = false
+    }
+  }
+  const output = throughAge({ recipients }, endless())
+  await output.next()
+  await output.return(undefined)
+  assert.equal(isReading, false)
 })
 
 test("Debian's age opens what is encrypted to its key", { timeout: 240_000 }, async (t) => {

@@ -91,6 +91,8 @@ async function backUpNext(context: ClusterStepContext, order: Order, text: strin
   const { parts } = cursor
   if (parts.length > state.shards) {
     await completeBackup(store, { ...begunOf(order, state), completedMs: clock.wallMs(), parts })
+    // What a dead writer left behind only takes space: the backup is whole either way.
+    await store.discardUnfinished(backupId).catch(() => {})
     return progress(undefined, 0)
   }
   const nodes = replicasOf(state, parts.length)

@@ -24,12 +24,11 @@ export async function* throughAge(
   let failure: unknown
   worker.on('error', (error: Error) => (failure ??= new AgeError(error.message)))
   const exited = new Promise<number>((resolve) => worker.once('exit', resolve))
-  pipeline(input, defined(worker.stdin ?? undefined, 'the thread has a stdin')).catch(
-    (error: unknown) => {
-      failure ??= error
-      return worker.terminate()
-    },
-  )
+  const stdin = defined(worker.stdin ?? undefined, 'the thread has a stdin')
+  const fed = pipeline(input, stdin).catch((error: unknown) => {
+    failure ??= error
+    return worker.terminate()
+  })
   try {
     yield* worker.stdout
     // Its output also ends when it fails, so only the exit says that the output is whole.
@@ -38,7 +37,9 @@ export async function* throughAge(
     if (code !== 0) throw new AgeError(`the thread ended with code ${code}`)
   } finally {
     await worker.terminate()
-    worker.stdin?.destroy()
+    stdin.destroy()
+    // The caller may close what the input reads from as soon as this returns.
+    await fed
   }
 }
 

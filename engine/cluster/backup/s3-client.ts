@@ -68,7 +68,8 @@ export class S3Client {
 
   constructor(bucket: string, config: S3Config, env: Environment) {
     const endpoint = config.endpoint ?? (env['AWS_ENDPOINT_URL_S3'] || env['AWS_ENDPOINT_URL'])
-    if (!endpoint) throw new Error('no S3 server is named: set backup.s3.endpoint')
+    if (!endpoint)
+      throw new Error('no S3 server is named: set backup.s3.endpoint or AWS_ENDPOINT_URL')
     const problem = endpointProblem(endpoint)
     if (problem !== undefined) throw new Error(`AWS_ENDPOINT_URL ${problem}`)
     this.bucket = bucket
