@@ -1,6 +1,7 @@
 // Every setting of a node with its range, default and description. docs/reference/configuration.md
 // is generated from it. The cluster section is the same on all nodes.
 
+import { isIP } from 'node:net'
 import { z } from 'zod'
 import { apiLimits } from '#proto'
 import { addressAdvice, isAddress, isNetwork, networkAdvice } from './addresses.ts'
@@ -157,6 +158,11 @@ const tls = z.strictObject({
 })
 
 const admin = z.strictObject({
+  listenHost: z
+    .string()
+    .refine((host) => isIP(host) !== 0, 'must be an IP address, such as "0.0.0.0" or "::" for all')
+    .optional()
+    .describe("The IP address to listen on, if not that of the node's `admin`; `0.0.0.0` for all."),
   names: z
     .array(text.max(253))
     .max(100)

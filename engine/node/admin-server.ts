@@ -70,7 +70,9 @@ export async function startAdminServer(
       .then((reply) => response.writeHead(reply.status, reply.headers).end(reply.body))
       .catch(() => response.destroy())
   }
-  return await openHttpPort({ address: hostAndPort(node.ownAddress().admin), security, answer })
+  const { host, port } = hostAndPort(node.ownAddress().admin)
+  const address = { host: node.config.admin.listenHost ?? host, port }
+  return await openHttpPort({ address, security, answer })
 }
 
 const knownPaths = 'there are / (the dashboard), /livez, /readyz, /metrics and /v1/…\n'

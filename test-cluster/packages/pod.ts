@@ -43,6 +43,8 @@ const configMap = z.object({ data: z.record(z.string(), z.string()) })
 
 const bin = join(import.meta.dirname, '..', '..', 'bin')
 const firstPort = 7400
+/** Stands for `0.0.0.0`. It differs from the nodes' address, so the probes show that it is used. */
+const listenHost = '127.0.0.2'
 
 /** The objects of one kind in what `helm template` printed. */
 export function objectsOf(rendered: string, kind: string): unknown[] {
@@ -136,7 +138,7 @@ export class Pod {
     const declared = this.#container.ports.find((each) => each.name === name)
     const port = this.#port(this.#o.ordinal, declared?.containerPort ?? 0)
     return new Promise((resolve) => {
-      const request = { host: '127.0.0.1', port, path, rejectUnauthorized: false, agent: false }
+      const request = { host: listenHost, port, path, rejectUnauthorized: false, agent: false }
       get(request, (response) => resolve(response.resume().statusCode === 200)).on('error', () =>
         resolve(false),
       )
@@ -160,6 +162,7 @@ export class Pod {
     const paths = new RegExp(mounts.map(({ mountPath }) => mountPath).join('|'), 'g')
     const nameAt = (path: string) => mounts.find(({ mountPath }) => mountPath === path)?.name ?? ''
     return text
+      .replaceAll('0.0.0.0', listenHost)
       .replaceAll(paths, (path) => join(this.#o.directory, nameAt(path)))
       .replaceAll(
         new RegExp(`${names}:(\\d+)`, 'g'),

@@ -23,7 +23,9 @@ keysSecret: ""
 insecure: false
 
 # More settings for every node, as in schedd.yaml: webhook, log, tls.clients, ...
-config: {}
+config:
+  # All addresses, so that `kubectl port-forward` reaches the dashboard. With IPv6: "::".
+  admin: { listenHost: 0.0.0.0 }
 
 storage:
   size: 20Gi

@@ -21,6 +21,7 @@ test('open ports and publicly readable keys cause warnings at startup', (t) => {
   }
   assert.deepEqual(told('127.0.0.1'), [])
   assert.deepEqual(told('10.0.0.1'), ['whoever reaches a port of this node may do everything'])
+  assert.deepEqual(told('127.0.0.1', { admin: { listenHost: '0.0.0.0' } }), told('10.0.0.1'))
   const access = { rootKeyFile }
   chmodSync(rootKeyFile, 0o644)
   assert.deepEqual(told('10.0.0.1', { access }), ['everybody on this machine can read a key'])

@@ -9,9 +9,12 @@ export interface StartWarning {
   readonly [field: string]: string
 }
 
-export function startWarnings({ access, secrets, tls, node, cluster }: NodeConfig): StartWarning[] {
+export function startWarnings(config: NodeConfig): StartWarning[] {
+  const { access, secrets, tls, node, cluster } = config
+  const { listenHost } = config.admin
   const own = cluster.nodes.find(({ id }) => id === node.id)
-  const isReached = own !== undefined && !(isLoopback(own.client) && isLoopback(own.admin))
+  const admin = listenHost === undefined ? own?.admin : `${listenHost}:0`
+  const isReached = [own?.client, admin].some((one) => one !== undefined && !isLoopback(one))
   const warnings: StartWarning[] = []
   if (access === undefined && isReached) {
     const why = 'there is no section "access" (docs/operate/access.md)'
