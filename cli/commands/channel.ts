@@ -143,6 +143,7 @@ async function definitionOf(kind: Kind, options: DefinitionOptions) {
   if (username === '') fields.set('password', '')
   if (secretFile !== undefined) {
     const secret = await secretFrom(secretFile, `a channel of the kind ${kind}`)
+    if (secret.trim() === '') throw noSecret(kind)
     fields.set(secretField[kind], kind === 'email' ? secret : secret.trim())
   }
   const paths = [...fields.keys()].map((field) => `${kind}.${field}`)
@@ -155,6 +156,11 @@ async function definitionOf(kind: Kind, options: DefinitionOptions) {
     [kind]: settings,
   }
   return { channel, paths }
+}
+
+function noSecret(kind: Kind): UsageError {
+  const why = `a channel of the kind ${kind} needs its ${secretField[kind].replace('_', ' ')}`
+  return new UsageError('the secret is empty', why, 'pipe it in, or name its file in --secret-file')
 }
 
 function foreign(option: string, { owner, kind }: { owner: Kind; kind: Kind }): UsageError {

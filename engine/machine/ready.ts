@@ -99,7 +99,9 @@ export class ReadyLanes {
     const cutAt: string[] = []
     for (const flows of [this.#ready, this.#held]) {
       const left = new Map<string | Flow['group'], number>()
+      let exhausted: Flow['group'] | undefined
       for (const [key, { group }] of flows) {
+        if (group === exhausted) continue
         const isQueue = group.name !== '' && !group.name.startsWith(backFrom)
         // On a wait list, an unnamed group is that of a worker's queue.
         const isMixed = !isQueue && flows === this.#ready
@@ -107,6 +109,7 @@ export class ReadyLanes {
         const first = isMixed ? mixedKeysMax : queueKeysMax
         const count = left.get(name) ?? (!isQueue || isWanted(group.name) ? first : 0)
         left.set(name, Math.max(0, count - 1))
+        if (count <= 1) exhausted = group
         if (count === 0) continue
         if (isMixed && count === 1) cutAt.push(key)
         if (keys.push(key) >= limit) return { keys, cutAt }

@@ -20,7 +20,7 @@ export interface Finding {
   readonly subjects: readonly Subject[]
   readonly subjectCount: number
   readonly weight: number
-  /** Of all queues that were found. */
+  /** Of all queues with failing receivers, the one condition that depends on the round before. */
   readonly ids: ReadonlySet<string>
   /** False: there may be more, so finding none proves nothing. */
   readonly isComplete: boolean
@@ -55,6 +55,7 @@ export class Observation {
   readonly hasAllShards: boolean
   private readonly hasAllPaused: boolean
   private readonly unseenLateMs: number
+  private readonly byKey = new Map<string, QueueSums>()
   private readonly namespaces = new Map<string, Map<string, QueueSums>>()
 
   /** Undefined stands for a shard that did not answer. */
@@ -73,12 +74,14 @@ export class Observation {
     if (condition === 'PAUSED_SCHEDULES') return pausedIn(queues, rule, this.hasAllPaused)
     const mayMissLate = condition === 'LATE_TASKS' && this.unseenLateMs > lateAfterMsOf(rule)
     const match = matchers[condition]
-    const matches = queues.flatMap((queue) => match(queue, rule, wasFound(queue.id)) ?? [])
+    const matches = queues
+      .map((queue) => match(queue, rule, wasFound))
+      .filter((found) => found !== undefined)
     return {
       subjects: worstOf(matches),
       subjectCount: matches.length,
       weight: matches.reduce((sum, { weight }) => sum + weight, 0),
-      ids: new Set(matches.map(({ id }) => id)),
+      ids: new Set(condition === 'FAILING_RECEIVERS' ? matches.map(({ id }) => id) : []),
       isComplete: this.hasAllShards && !mayMissLate,
     }
   }
@@ -97,12 +100,12 @@ export class Observation {
   }
 
   private sumsOf(key: string): QueueSums {
+    const known = this.byKey.get(key)
+    if (known !== undefined) return known
     const [namespace, id] = [namespaceOf(key), idOf(key)]
     let queues = this.namespaces.get(namespace)
     if (queues === undefined) this.namespaces.set(namespace, (queues = new Map()))
-    let sums = queues.get(id)
-    if (sums !== undefined) return sums
-    sums = {
+    const sums: QueueSums = {
       id,
       dead: 0,
       retrying: 0,
@@ -113,11 +116,16 @@ export class Observation {
       paused: [],
     }
     queues.set(id, sums)
+    this.byKey.set(key, sums)
     return sums
   }
 }
 
-type Matcher = (queue: QueueSums, rule: RuleMessage, wasFound: boolean) => Match | undefined
+type Matcher = (
+  queue: QueueSums,
+  rule: RuleMessage,
+  wasFound: (id: string) => boolean,
+) => Match | undefined
 
 const matchers: Readonly<Record<Exclude<Condition, 'PAUSED_SCHEDULES'>, Matcher>> = {
   DEAD_LETTERS({ id, dead }, { deadLetters }) {
@@ -133,7 +141,7 @@ const matchers: Readonly<Record<Exclude<Condition, 'PAUSED_SCHEDULES'>, Matcher>
     const isMostlyFailing = failed * 100 >= attempts * minPercent
     const isFailing = failed >= minFailures && isMostlyFailing
     // Backoff makes failures rare long before the receiver is well again.
-    const isUnproven = wasFound && retrying > 0 && isMostlyFailing
+    const isUnproven = retrying > 0 && isMostlyFailing && wasFound(id)
     if (!isFailing && !isUnproven && blockedHost === '') return undefined
     const detail = (): string =>
       [
@@ -172,11 +180,17 @@ function pausedIn(queues: readonly QueueSums[], rule: RuleMessage, isComplete: b
   return { subjects: worstOf(matches), subjectCount, weight: 0, ids: new Set(), isComplete }
 }
 
+/** Selects instead of sorting: there may be thousands of matches, for each of many rules. */
 function worstOf(matches: readonly Match[]): Subject[] {
-  return matches
-    .toSorted((a, b) => b.weight - a.weight || compareText(a.id, b.id))
-    .slice(0, subjectsNamedMax)
-    .map(({ id, detail }) => ({ id, detail: oneLine(detail(), detailCharsMax) }))
+  const order = (a: Match, b: Match): number => b.weight - a.weight || compareText(a.id, b.id)
+  const worst: Match[] = []
+  for (const match of matches) {
+    const last = worst[subjectsNamedMax - 1]
+    if (last !== undefined && order(match, last) >= 0) continue
+    worst.splice(worst.findLastIndex((known) => order(known, match) < 0) + 1, 0, match)
+    if (worst.length > subjectsNamedMax) worst.pop()
+  }
+  return worst.map(({ id, detail }) => ({ id, detail: oneLine(detail(), detailCharsMax) }))
 }
 
 const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`

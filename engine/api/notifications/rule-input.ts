@@ -11,6 +11,8 @@ import { checkResourceId } from '../service/checks.ts'
 export const ruleLimits = {
   /** Channels of one rule. */
   channelsMax: 5,
+  /** Rules of one namespace that watch all its queues: each looks at every queue in every round. */
+  namespaceRulesMax: 10,
   /** How long a condition holds before its alert fires. */
   fireAfterMsDefault: 60_000,
   /** How long a condition is absent before its alert is resolved. */

@@ -10,6 +10,7 @@ import { ruleOf } from '../access/roles.ts'
 import { apply, asking, exported, told, wrongOf } from '../testing/config-fixture.ts'
 import { NotificationFixture } from '../testing/notification-fixture.ts'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
+import { ruleLimits } from './rule-input.ts'
 
 const deadLetters = {}
 
@@ -31,6 +32,16 @@ test('an invalid rule is refused by field', async (t) => {
   for (const [more, field] of cases) {
     assert.deepEqual(await wrongOf(f.addRule({ deadLetters, ...more })), [field])
   }
+})
+
+test('the rules that watch a whole namespace are limited', async (t) => {
+  const f = await NotificationFixture.start(t)
+  for (let at = 0; at < ruleLimits.namespaceRulesMax; at += 1) {
+    await f.addRule({ ruleId: `r${at}`, deadLetters })
+  }
+  assert.deepEqual(await wrongOf(f.addRule({ deadLetters })), ['rule.queue'])
+  await f.addRule({ deadLetters, queue: 'default' })
+  await f.ask('UpdateNotificationRule', { rule: { ruleId: 'r0', disabled: true } })
 })
 
 test('a rule is exported without its alerts, and applies where its channel is missing', async (t) => {
@@ -60,7 +71,7 @@ for (const count of [1, 101]) {
     await f.addRule({ deadLetters })
     await f.addRule({ ruleId: 'old', deadLetters, labels: { from: 'git' } })
     const resources = Array.from({ length: count }, (_, at) => ({
-      rule: { ruleId: `r${at}`, channels: ['hook'], deadLetters },
+      rule: { ruleId: `r${at}`, queue: 'default', channels: ['hook'], deadLetters },
     }))
     const request = { namespace: '', dryRun: false, prune: 'from=git', maxDeletions: 0, resources }
     const changes = told(await applyResources(asking(f.cluster), request))

@@ -7,7 +7,7 @@ import {
   type RuleMessage,
   ruleOf,
 } from '#engine/catalog/notification-records'
-import { Violations } from '#engine/kernel/violations'
+import { invalid, Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { joinKey } from '#machine'
 import type { MessageOutputs } from '#proto'
@@ -21,10 +21,11 @@ import {
   getResource,
   listResources,
   noRecordFields,
+  type ResourceName,
   updateResource,
   withRecordFields,
 } from '../service/crud.ts'
-import { checkRule, ruleFields } from './rule-input.ts'
+import { checkRule, ruleFields, ruleLimits } from './rule-input.ts'
 
 const partial = 'not every shard can be read: problems may be missed, and no alert is resolved'
 
@@ -47,7 +48,9 @@ const rules: EditableType<RuleMessage> = {
   },
 
   /** A misspelt name would make a rule that stays silent. What an update leaves alone may stay. */
-  admit(context, { namespace, key }, next) {
+  admit(context, name, next) {
+    assertRoom(context, name, next)
+    const { namespace, key } = name
     const record = context.store.table.get('rule', key)
     const before = record === undefined ? [] : missingOf(context, namespace, ruleOf(record))
     const v = new Violations()
@@ -59,7 +62,7 @@ const rules: EditableType<RuleMessage> = {
 }
 
 /** A file may name a channel that is created later, since no export brings channels along. */
-const appliedRules: EditableType<RuleMessage> = { ...rules, admit: () => {} }
+const appliedRules: EditableType<RuleMessage> = { ...rules, admit: assertRoom }
 const typeFor = (call: CallContext) => (call.isApplied === true ? appliedRules : rules)
 
 export const ruleMethods: Methods<'NotificationService', ResourceContext> = {
@@ -72,6 +75,15 @@ export const ruleMethods: Methods<'NotificationService', ResourceContext> = {
     rule: await updateResource(typeFor(call), context, request, call),
   }),
   DeleteNotificationRule: (...args) => deleteResource(rules, ...args),
+}
+
+function assertRoom({ store }: ResourceContext, name: ResourceName, next: RuleMessage): void {
+  if (next.queue !== '') return
+  const max = ruleLimits.namespaceRulesMax
+  const wide = store.table.list('rule', `${name.namespace}/`).filter((one) => !ruleOf(one).queue)
+  if (wide.length < max || wide.some(({ key }) => key === name.key)) return
+  const problem = `${max} rules watch the whole namespace already, which is the limit`
+  throw invalid('rule.queue', `is required: ${problem}; a rule can have several channels`)
 }
 
 function missingOf({ store, view }: ResourceContext, namespace: string, rule: RuleMessage) {

@@ -26,6 +26,8 @@ export interface Posted {
   readonly path: string
   readonly headers: IncomingHttpHeaders
   readonly body: string
+  /** Of the response. */
+  readonly status: number
 }
 
 export interface Endpoint {
@@ -40,7 +42,12 @@ export async function startEndpoint(t: TestContext): Promise<Endpoint> {
   const { url } = await httpServer(t, (request, response) => {
     void text(request).then(async (body) => {
       const { answer, posted } = endpoint
-      posted.push({ path: request.url ?? '', headers: request.headers, body })
+      posted.push({
+        path: request.url ?? '',
+        headers: request.headers,
+        body,
+        status: answer.status,
+      })
       await answer.until
       response.writeHead(answer.status, answer.headers).end(answer.body)
     })
