@@ -18,9 +18,10 @@ test('any texts come back from their elements', () => {
 })
 
 test('no answer makes the reader throw', () => {
-  const piece = fc.constantFrom('<K>', '</K>', '<', '&', '&#', '&#x', '9999999', 'fffff', ';', 'a')
+  const piece = fc.constantFrom('<K>', '</K>', '<', '&', '&#', '&#x', '9999999;', 'fffff', ';', 'a')
   const property = fc.property(fc.array(piece, { maxLength: 30 }), (pieces) => {
-    assert.ok(textOf(pieces.join(''), 'K').length <= pieces.join('').length)
+    const xml = `<K>${pieces.join('')}</K>`
+    assert.ok(textOf(xml, 'K').length < xml.length)
   })
   fc.assert(property, { seed: 2, numRuns: 3_000 })
 })
