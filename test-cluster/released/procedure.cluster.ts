@@ -36,8 +36,8 @@ test('up, back, up again and finalized under load, as the page says', {
   const { client } = mixed
   const receiver = await startReceiver()
   t.after(() => receiver.close())
-  const calendars = await startReceiver()
-  t.after(() => calendars.close())
+  const other = await startReceiver()
+  t.after(() => other.close())
   const load = new Load({
     client,
     prefix: 'u',
@@ -54,7 +54,9 @@ test('up, back, up again and finalized under load, as the page says', {
   await assertFinalizeIsRefusedWhileMixed(mixed)
   await follow(mixed, 2, commandsOf('Upgrade'))
   assert.match(await follow(mixed, 3, commandsOf('Upgrade')), /finalize" ends the upgrade/)
-  await assert.rejects(useNewFeatures(mixed, 'early', calendars.url), /UPGRADE_NOT_FINALIZED/)
+  for (const answer of await useNewFeatures(mixed, 'early', other.url)) {
+    assert.match(answer, /UPGRADE_NOT_FINALIZED/)
+  }
   // The released version has to read the records of this backup.
   await follow(mixed, 1, commandsOf('Prepare').slice(-1))
 
@@ -68,7 +70,7 @@ test('up, back, up again and finalized under load, as the page says', {
   for (const id of machines) await follow(mixed, id, commandsOf('Upgrade'))
   await assertFinalizeIsRefusedWhileDown(mixed)
   await follow(mixed, 1, commandsOf('Finalize'))
-  await useNewFeatures(mixed, 'late', calendars.url)
+  assert.deepEqual(await useNewFeatures(mixed, 'late', other.url), ['accepted', 'accepted'])
   assert.match(await follow(mixed, 1, commandsOf('Roll back', 1)), /^ok {2}versions {2}all/m)
 
   load.stop()
@@ -156,8 +158,8 @@ async function assertFinalizeIsRefusedWhileDown(mixed: MixedCluster): Promise<vo
   await follow(mixed, 1, commandsOf('Roll back', 1))
 }
 
-/** What the page says waits for the finalization: first what is left out, then what is refused. */
-async function useNewFeatures({ cluster }: MixedCluster, id: string, url: string): Promise<void> {
+/** Uses what waits for the finalization. Returns the answers to the calls that may be refused. */
+async function useNewFeatures({ cluster }: MixedCluster, id: string, url: string) {
   const post = (path: string, body: object) =>
     ask(cluster.nodes[0]?.admin ?? '', `POST /v1/namespaces/default/${path}`, body)
   const target = { worker: { handler: 'none' } }
@@ -165,5 +167,9 @@ async function useNewFeatures({ cluster }: MixedCluster, id: string, url: string
   for (const delay of ['50m', '5h']) await post('tasks', { task: { target, delay, dedupe } })
   const spec = { intervals: [{ every: '24h' }], timeZone: 'Europe/Berlin' }
   await post('schedules', { schedule: { scheduleId: id, spec, taskTemplate: { target } } })
-  await post('calendars', { calendar: { calendarId: id, icsUrl: `${url}holidays.ics` } })
+  const calls = [
+    post('calendars', { calendar: { calendarId: id, icsUrl: `${url}holidays.ics` } }),
+    post('notificationChannels', { channel: { channelId: id, webhook: { url } } }),
+  ]
+  return await Promise.all(calls.map((call) => call.then(() => 'accepted', String)))
 }
