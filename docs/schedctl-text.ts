@@ -87,7 +87,8 @@ A bulk command needs a filter or \`--all\`, and prints its number of matches bef
 
 Tab completes commands, options and the ids in the cluster. The Debian package sets this up.
 Otherwise add \`source <(schedctl completion bash)\` to \`~/.bashrc\`, the same with \`zsh\` to
-\`~/.zshrc\`, or \`schedctl completion fish | source\` to \`config.fish\`.
+\`~/.zshrc\`, or \`schedctl completion fish | source\` to \`config.fish\`. Ids are left out if
+the cluster takes longer than 700 ms; \`SCHEDCTL_COMPLETION_TIMEOUT=3s\` waits longer.
 
 ## Commands
 `

@@ -15,6 +15,7 @@ const node = new FakeNode()
 before(() => node.start())
 after(() => node.stop())
 beforeEach(() => {
+  process.env['SCHEDCTL_COMPLETION_TIMEOUT'] = '30s'
   node.calls.length = 0
   node.answers = {}
 })
@@ -106,6 +107,7 @@ test('secrets are offered by name, dead letters without what their receiver said
 })
 
 test('a silent, absent or unwilling cluster, or wrong settings: nothing, and soon', async () => {
+  delete process.env['SCHEDCTL_COMPLETION_TIMEOUT']
   node.answers = { ListTasks: 'hang' }
   const startedAt = performance.now()
   assert.deepEqual(await ids('task get '), [])

@@ -4,6 +4,7 @@
 import type { RequestOf, SchedulerClient } from '#sdk'
 import { openClient } from '../session.ts'
 import type { Settings } from '../settings.ts'
+import { parseDuration } from '../times.ts'
 
 export interface Candidate {
   readonly text: string
@@ -19,8 +20,9 @@ export interface Wanted {
 
 type States = NonNullable<NonNullable<RequestOf<'ListTasks'>['filter']>['states']>
 
-/** Users do not wait longer than this for a completion. */
-const answerMsMax = 700
+/** Users do not wait longer than this for a completion, unless their cluster is far away. */
+const timeoutDefault = '700ms'
+const timeoutVariable = 'SCHEDCTL_COMPLETION_TIMEOUT'
 const idsMax = 200
 
 interface Lookup extends Wanted {
@@ -123,7 +125,8 @@ export async function liveIds(
 ): Promise<readonly Candidate[]> {
   let client: SchedulerClient | undefined
   try {
-    client = await openClient({ ...settings, timeoutMs: answerMsMax })
+    const timeoutMs = parseDuration(process.env[timeoutVariable] || timeoutDefault, timeoutVariable)
+    client = await openClient({ ...settings, timeoutMs })
     const rows: readonly Row[] = await lists[kind]({
       ...wanted,
       client,

@@ -19,6 +19,7 @@ function shell(name: string, args: readonly string[], input = '', env: object = 
       XDG_CONFIG_HOME: home,
       TERM: 'dumb',
       SCHEDCTL_ENDPOINTS: node.address,
+      SCHEDCTL_COMPLETION_TIMEOUT: '30s',
       ...env,
     },
   })
@@ -68,7 +69,7 @@ test('bash completes commands, options, values, ids, contexts and files', async 
 test('bash shows no error if there is no cluster, or no schedctl any more', async () => {
   const typed = 'schedctl task get \t'
   for (const env of [{ SCHEDCTL_ENDPOINTS: '127.0.0.1:1' }, { SCHEDCTL_ENDPOINTS: 'nonsense' }]) {
-    const ran = await bash([typed], env)
+    const ran = await bash([typed], { ...env, SCHEDCTL_COMPLETION_TIMEOUT: '' })
     assert.deepEqual(lines(ran.stdout), ['<schedctl><task><get>'])
     assert.doesNotMatch(ran.stderr, /error|why:/)
   }
