@@ -41,6 +41,16 @@ const promises = [
   ['surface', 'what is said to be there is there'],
   ['released/opens', 'what the last release stored opens whole'],
   ['backup', 'a lost cluster is made anew'],
+  ['released/procedure', 'an upgrade and its rollback work as the manual says'],
+  ['backup/schedule', 'backups are made unattended, and restore'],
+  ['monitoring/metrics', 'Prometheus accepts the metrics, rules and dashboards'],
+  ['monitoring/counting', 'each task is counted once'],
+  ['monitoring/alerts', 'each alert fires when its subject breaks'],
+  ['notifications', 'people are told when it begins and when it is over'],
+  ['tracing', "a task's trace is whole"],
+  ['packages/chart', 'the Helm chart forms a cluster'],
+  ['manual/examples', 'the examples of the manual run'],
+  ['method-examples', 'and those of the API reference'],
   ['chaos/chaos', 'many faults at once, judged by a checker'],
 ] as const
 
