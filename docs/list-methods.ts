@@ -3,7 +3,7 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import protobuf from 'protobufjs'
-import { ruleOf } from '#engine/api/access/roles'
+import { roleText } from '#engine/api/access/role-text'
 import { code, type GeneratedPage, readSource, writePage } from './generated-page.ts'
 import { exampleOf, type MethodExample } from './method-examples.ts'
 
@@ -100,32 +100,14 @@ function serviceText({ name, file, comment, methods }: ApiService): string {
 }
 
 function methodText(method: ApiMethod): string {
-  const { name, routes, comment, example } = method
+  const { service, name, routes, comment, example } = method
   const where = routes.length === 0 ? 'A gRPC stream' : routes.map(code).join(' or ')
-  const parts = [`### ${name}`, `${where}. Role: ${roleOf(method)}.`, comment]
+  const parts = [`### ${name}`, `${where}. Role: ${roleText(`${service}/${name}`)}.`, comment]
   if (example !== undefined) {
     const lines = [`${example.verb} ${example.path}`, example.body ?? []].flat()
     parts.push(['```http', ...lines, '```'].join('\n'))
   }
   return parts.join('\n\n')
-}
-
-/** Calls whose role is checked by their handler or depends on the request. */
-const specialRoles: Readonly<Record<string, string>> = {
-  PollTasks: '`worker`',
-  CancelOperation: 'the one that starts such an operation',
-  GetCaller: 'any',
-}
-
-function roleOf({ service, name }: ApiMethod): string {
-  const special = specialRoles[name]
-  if (special !== undefined) return special
-  if (service === 'AccessService') return '`admin` wherever the grants apply'
-  const { role, of, emptyIsAll } = ruleOf(`${service}/${name}`)
-  if (role === undefined) return 'any'
-  const needed = code(role.replace('ROLE_', '').toLowerCase())
-  if (of === 'cluster') return `${needed}, cluster-wide`
-  return emptyIsAll === true ? `${needed}, cluster-wide without a namespace` : needed
 }
 
 if (import.meta.main) writePage(methodsPage)

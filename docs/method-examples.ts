@@ -107,7 +107,11 @@ const requests: Readonly<Record<string, object | string>> = {
   ApplyResources: { resources: [{ queue: { queueId: 'mail' } }], dryRun: true },
 
   CreateConnection: {
-    connection: { connectionId: 'orders', kind: 'rabbitmq', addresses: ['mq.example.com:5672'] },
+    connection: {
+      connectionId: 'orders',
+      kind: 'CONNECTION_KIND_RABBITMQ',
+      addresses: ['mq.example.com:5672'],
+    },
   },
   UpdateConnection: { connection: { description: 'order events' }, updateMask: 'description' },
 

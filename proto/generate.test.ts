@@ -12,14 +12,15 @@ test('bin/* generate without dev dependencies, and again only after a change', a
   const source = dirname(import.meta.dirname)
   const root = fs.mkdtempSync(join(tmpdir(), 'schedd-clone-'))
   t.after(() => fs.rmSync(root, { recursive: true }))
-  for (const path of fs.globSync(['bin', 'package*.json', 'proto/{sched,google,generate.ts}'], {
-    cwd: source,
-  })) {
+  const needed = ['bin', 'package*.json', 'proto/{sched,google,generate.ts,describe-sources.ts}']
+  for (const path of fs.globSync(needed, { cwd: source })) {
     fs.cpSync(join(source, path), join(root, path), { recursive: true })
   }
   fs.mkdirSync(join(root, 'node_modules/.bin'), { recursive: true })
   fs.symlinkSync(process.execPath, join(root, 'node_modules/.bin/node'))
-  for (const path of ['node_modules/@grpc', 'node_modules/protobufjs']) {
+  for (const path of ['@grpc', 'grpc-health-check', 'protobufjs'].map(
+    (name) => `node_modules/${name}`,
+  )) {
     fs.symlinkSync(join(source, path), join(root, path))
   }
   fs.mkdirSync(join(root, 'cli'))
@@ -32,6 +33,7 @@ test('bin/* generate without dev dependencies, and again only after a change', a
   fs.appendFileSync(proto, 'message Extra {}\n')
   await Promise.all([run('schedd'), run('schedctl')])
   assert.match(fs.readFileSync(schema, 'utf8'), /"Extra"/)
+  assert.match(fs.readFileSync(join(root, 'proto/gen/files.json'), 'utf8'), /"sched.v1.Extra"/)
 
   const { mtimeMs } = fs.statSync(schema)
   fs.writeFileSync(proto, fs.readFileSync(proto))

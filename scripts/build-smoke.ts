@@ -14,6 +14,7 @@ export function smokeSteps(dist: string): Step[] {
     { name: 'modules load', again, run: () => modulesLoad(dist) },
     { name: 'client needs only what it declares', again, run: async () => clientIsWhole(dist) },
     { name: 'the dashboard loads', again, run: () => dashboardLoads(dist) },
+    { name: 'the API describes itself', again, run: () => apiIsDescribed(dist) },
     { name: 'schedctl starts', again, run: () => toolStarts(dist) },
     { name: 'completion scripts exist', again, run: () => completionWorks(dist) },
   ]
@@ -81,6 +82,16 @@ async function dashboardLoads(dist: string): Promise<StepResult> {
     for (const path of ['/', '/ui/main.js', '/ui/lib/preact.js']) {
       if (!(await dashboard.read(path))) throw new Error('there is no ' + path)
     }`
+  const ran = await runCommand(process.execPath, ['--input-type=module', '-e', script])
+  return ran.code === 0 ? { ok: true } : { ok: false, output: ran.output }
+}
+
+/** OpenAPI and reflection read generated files, and only at their first call. */
+async function apiIsDescribed(dist: string): Promise<StepResult> {
+  const script = `
+    const proto = await import(${JSON.stringify(join(dist, 'proto/index.js'))})
+    proto.readApiFiles()
+    proto.readApiComments()`
   const ran = await runCommand(process.execPath, ['--input-type=module', '-e', script])
   return ran.code === 0 ? { ok: true } : { ok: false, output: ran.output }
 }

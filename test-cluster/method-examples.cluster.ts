@@ -1,11 +1,12 @@
 // If this breaks: a reader copies an example from docs/reference/methods.md, and the server does
-// not know its path or refuses a field.
+// not know its path or refuses a field; or the OpenAPI document describes another exchange.
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test from 'node:test'
+import { OpenApiChecker } from '#engine/api/testing/openapi-checker'
 import { type ApiMethod, apiServices } from '../docs/list-methods.ts'
 import { clusterFor } from './cluster-fixture.ts'
 import { ProcessCluster } from './cluster.ts'
@@ -23,7 +24,7 @@ function turnOf({ name }: ApiMethod): number {
   return name === 'AddNode' ? 3 : 1
 }
 
-test('a node accepts the path and the fields of every example', async (t) => {
+test('a node accepts the path and the fields of every example, as OpenAPI describes', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'schedd-examples-'))
   t.after(() => rmSync(directory, { recursive: true, force: true }))
   const receiver = await startReceiver()
@@ -42,6 +43,9 @@ test('a node accepts the path and the fields of every example', async (t) => {
       .replaceAll(/[\w.]*example\.com:\d+/g, spare.client)
       .replaceAll('/mnt/backups/schedd', directory)
 
+  const origin = `http://${cluster.nodes[0]?.admin}`
+  const checker = new OpenApiChecker(await (await fetch(`${origin}/v1/openapi.json`)).text())
+  const undescribed: string[] = []
   const methods = apiServices().flatMap((service) => service.methods)
   const refused: string[] = []
   let acceptedCount = 0
@@ -49,15 +53,21 @@ test('a node accepts the path and the fields of every example', async (t) => {
     if (example === undefined) continue
     const body = example.body === undefined ? null : localized(example.body)
     assert.doesNotMatch(body ?? '', /example\.com/, `${name} would leave this machine`)
-    const response = await fetch(`http://${cluster.nodes[0]?.admin}${localized(example.path)}`, {
+    const response = await fetch(`${origin}${localized(example.path)}`, {
       method: example.verb,
       headers: { 'content-type': 'application/json', authorization: `Bearer ${rootKey}` },
       body,
     })
     const answer = await response.text()
+    const problems = [
+      ...(body === null ? [] : checker.requestProblems(name, JSON.parse(body))),
+      ...checker.answerProblems(name, response.status, JSON.parse(answer)),
+    ]
+    undescribed.push(...problems.map((problem) => `${name}: ${problem}`))
     if (response.ok) acceptedCount += 1
     else if (!aboutState.test(answer)) refused.push(`${name}: ${answer}`)
   }
   assert.deepEqual(refused, [])
+  assert.deepEqual(undescribed, [])
   assert.ok(acceptedCount > 100, `only ${acceptedCount} calls succeeded`)
 })

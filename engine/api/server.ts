@@ -44,6 +44,11 @@ import { EventService } from './events/event-service.ts'
 import { ChannelSender } from './notifications/channel-sender.ts'
 import { channelMethods } from './notifications/channel-service.ts'
 import { operationMethods } from './operations/operation-service.ts'
+import {
+  reflectionDefinition,
+  reflectionHandler,
+  reflectionMethod,
+} from './reflection/reflection-service.ts'
 import { tracedMethod, withCallerTrace } from './request/caller-trace.ts'
 import type { CallContext, Proof } from './request/context.ts'
 import { withKnownNamespaces } from './request/known-namespace.ts'
@@ -86,6 +91,11 @@ export const serviceNames = [
   'NamespaceService',
   'NotificationService',
 ] as const satisfies readonly ServiceName[]
+
+const reflectedServices = [
+  ...serviceNames.map((name) => `sched.v1.${name}`),
+  'grpc.health.v1.Health',
+]
 
 type GrpcCall = Pick<ServerUnaryCall<unknown, unknown>, 'metadata' | 'getPeer'>
 
@@ -224,8 +234,7 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
     const limits = { clock: node.clock, maxMs, readsTrace, proofOf: guard && proofOf }
     return unary(limits, answerOf(api, path), onError)
   }
-  const streamOf = (path: string) => {
-    const open = api.streams[path]
+  const streamOf = (path: string, open = api.streams[path]) => {
     // grpc-js answers UNIMPLEMENTED for a method without a handler.
     if (open === undefined) return undefined
     if (guard === undefined) return serverStream(open, onError)
@@ -241,6 +250,9 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
     )
     server.addService(definition, Object.fromEntries(methods) as UntypedServiceImplementation)
   }
+  const reflection = streamOf(reflectionMethod, reflectionHandler(reflectedServices))
+  const versions: object = { v1: reflection, v1alpha: reflection }
+  server.addService(reflectionDefinition, versions as UntypedServiceImplementation)
   const health = new HealthImplementation({ '': 'NOT_SERVING' })
   health.addToServer(server)
   const byGrpc = server.createConnectionInjector(ServerCredentials.createInsecure())

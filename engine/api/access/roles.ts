@@ -66,6 +66,8 @@ const methods: Readonly<Record<string, MethodRule>> = {
   'ClusterService/WatchShardMap': anybody,
   // The stream checks the role once its first message names the namespace.
   'WorkerService/PollTasks': anybody,
+  // It describes the API, and nothing of the cluster.
+  'ServerReflection/ServerReflectionInfo': anybody,
 }
 
 type OperationKind = MessageOutputs['Operation']['kind']

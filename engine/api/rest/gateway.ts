@@ -23,6 +23,7 @@ import { traceOf } from '../request/caller-trace.ts'
 import type { CallContext } from '../request/context.ts'
 import { richStatusOf } from '../request/status.ts'
 import { refuseEmptyFilter } from './empty-filter.ts'
+import { openApiDocument, openApiPath } from './openapi.ts'
 import { errorAnswer, type HttpAnswer } from './rest-error.ts'
 import type { Found, Routes } from './routes.ts'
 
@@ -43,6 +44,8 @@ type Request = Pick<IncomingMessage, 'method' | 'url' | 'headers' | 'socket'> &
 
 export class RestGateway {
   private readonly o: GatewayOptions
+  /** The OpenAPI document, made when it is first asked for. */
+  private document: string | undefined
 
   constructor(options: GatewayOptions) {
     this.o = options
@@ -56,6 +59,7 @@ export class RestGateway {
     try {
       const url = URL.parse(path, 'http://admin')
       if (url === null) return refused(`${path} is no path`, 400)
+      if (url.pathname === openApiPath) return this.describe(verb)
       const found = routes.find(verb === 'HEAD' ? 'GET' : verb, url.pathname)
       if (found === undefined) return this.unknown(verb, url.pathname)
       const message = await this.requestOf(request, url, found)
@@ -80,6 +84,13 @@ export class RestGateway {
       if (!(error instanceof SchedulerError)) onError(path, error)
       return errorAnswer(richStatusOf(error))
     }
+  }
+
+  /** It needs no key: it is the same in every cluster, and tools fetch it without one. */
+  private describe(verb: string): HttpAnswer {
+    if (verb !== 'GET' && verb !== 'HEAD') return wrongVerb(verb, openApiPath, ['GET'])
+    this.document ??= JSON.stringify(openApiDocument(this.o.routes.all))
+    return { status: 200, headers: {}, body: this.document }
   }
 
   private async requestOf(request: Request, url: URL, found: Found): Promise<object> {
@@ -120,9 +131,13 @@ export class RestGateway {
     if (others.length === 0) {
       return refused(`there is no ${path}; docs/reference/methods.md lists all paths`, 404)
     }
-    const answer = refused(`${path} knows ${others.join(', ')}, not ${verb}`, 405)
-    return { ...answer, headers: { allow: others.join(', ') } }
+    return wrongVerb(verb, path, others)
   }
+}
+
+function wrongVerb(verb: string, path: string, allowed: readonly string[]): HttpAnswer {
+  const answer = refused(`${path} knows ${allowed.join(', ')}, not ${verb}`, 405)
+  return { ...answer, headers: { allow: allowed.join(', ') } }
 }
 
 /** An error of the HTTP layer, with its status code. */

@@ -26,11 +26,13 @@ const httpStatus: Readonly<Record<number, number>> = {
   [status.UNAVAILABLE]: 503,
 }
 
+export const httpStatusOf = (grpcCode: number): number => httpStatus[grpcCode] ?? 500
+
 export function errorAnswer({ code, message, details }: RichStatus, http?: number): HttpAnswer {
   const retry = details.find((detail) => detail.type === 'RetryInfo')
   const headers =
     retry === undefined ? {} : { 'retry-after': String(Math.ceil(retry.retryDelayMs / 1_000)) }
-  const httpCode = http ?? httpStatus[code] ?? 500
+  const httpCode = http ?? httpStatusOf(code)
   const error = {
     code: httpCode,
     message,

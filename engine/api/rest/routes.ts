@@ -6,6 +6,11 @@ import { type HttpBinding, type MessageName, serviceDefinition, type ServiceName
 export interface Route {
   /** `Service/Method`. */
   readonly method: string
+  readonly verb: string
+  /** As the binding has it: `/v1/namespaces/{task.namespace}/tasks`. */
+  readonly path: string
+  /** The request fields that the path names, in its order. */
+  readonly fields: readonly string[]
   readonly request: MessageName
   readonly response: MessageName
   /** Whether the body is the request; otherwise the query is. */
@@ -21,29 +26,30 @@ export interface Found {
 }
 
 interface Binding {
-  readonly verb: string
   readonly pattern: RegExp
-  readonly fields: readonly string[]
   readonly route: Route
 }
 
 const verbs = ['get', 'put', 'post', 'delete', 'patch'] as const
 
 export class Routes {
+  /** In the order of the services and their methods. */
+  readonly all: readonly Route[]
   private readonly bindings: readonly Binding[]
 
   constructor(services: readonly ServiceName[]) {
     const bindings = services.flatMap(bindingsOf)
+    this.all = bindings.map(({ route }) => route)
     const hasVerb = ({ route }: Binding): boolean => route.isCustom
     this.bindings = [...bindings.filter(hasVerb), ...bindings.filter((one) => !hasVerb(one))]
   }
 
   /** Undefined: no method has this verb and path. `path` is still percent-encoded. */
   find(verb: string, path: string): Found | undefined {
-    for (const { verb: own, pattern, fields, route } of this.bindings) {
-      const match = own === verb ? pattern.exec(path) : null
+    for (const { pattern, route } of this.bindings) {
+      const match = route.verb === verb ? pattern.exec(path) : null
       if (match === null) continue
-      const values = fields.map((field, at): [string, string] => [
+      const values = route.fields.map((field, at): [string, string] => [
         field,
         decodeURIComponent(match[at + 1] as string),
       ])
@@ -55,7 +61,7 @@ export class Routes {
   /** The verbs that a path supports. */
   verbsAt(path: string): string[] {
     const known = this.bindings.filter(({ pattern }) => pattern.test(path))
-    return [...new Set(known.map(({ verb }) => verb))]
+    return [...new Set(known.map(({ route }) => route.verb))]
   }
 }
 
@@ -71,12 +77,15 @@ function bindingsOf(service: ServiceName): Binding[] {
       const path = http[verb] ?? ''
       const route: Route = {
         method: `${service}/${name}`,
+        verb: verb.toUpperCase(),
+        path,
+        fields: [...path.matchAll(/\{([\w.]+)\}/g)].map(([, field]) => field as string),
         request: `${name}Request` as MessageName,
         response: `${name}Response` as MessageName,
         hasBody: http.body !== undefined,
         isCustom: /:\w+$/.test(path),
       }
-      return { verb: verb.toUpperCase(), ...patternOf(path), route }
+      return { pattern: patternOf(path), route }
     })
   })
 }
@@ -85,8 +94,7 @@ function bindingsOf(service: ServiceName): Binding[] {
  * `{task_id}` stands for one segment. An id may have a `:`: paths with a method of their own are
  * tried first, so `order:17` is an id and `order:17:cancel` cancels it.
  */
-function patternOf(path: string): Pick<Binding, 'pattern' | 'fields'> {
-  const fields = [...path.matchAll(/\{([\w.]+)\}/g)].map(([, field]) => field as string)
+function patternOf(path: string): RegExp {
   const source = path.replace(/\{[\w.]+\}/g, '([^/]+)')
-  return { pattern: new RegExp(`^${source}$`), fields }
+  return new RegExp(`^${source}$`)
 }

@@ -1,0 +1,22 @@
+// The role that a method needs, in Markdown, for the manual and the OpenAPI document.
+
+import { ruleOf } from './roles.ts'
+
+/** Calls whose role is checked by their handler or depends on the request. */
+const specialRoles: Readonly<Record<string, string>> = {
+  'WorkerService/PollTasks': '`worker`',
+  'OperationService/CancelOperation': 'the one that starts such an operation',
+  'AccessService/GetCaller': 'any',
+}
+
+/** `path` is `Service/Method`. */
+export function roleText(path: string): string {
+  const special = specialRoles[path]
+  if (special !== undefined) return special
+  if (path.startsWith('AccessService/')) return '`admin` wherever the grants apply'
+  const { role, of, emptyIsAll } = ruleOf(path)
+  if (role === undefined) return 'any'
+  const needed = `\`${role.replace('ROLE_', '').toLowerCase()}\``
+  if (of === 'cluster') return `${needed}, cluster-wide`
+  return emptyIsAll === true ? `${needed}, cluster-wide without a namespace` : needed
+}

@@ -1,0 +1,143 @@
+// gRPC server reflection, v1 and v1alpha: tools such as grpcurl ask it for the API's schema.
+// Owns: the protocol.  Does not: authenticate (the server wraps it), make descriptors (proto/).
+// Nothing is read or parsed before the first call, so a node starts as fast as without it.
+
+import { type ServerDuplexStream, type ServiceDefinition, status } from '@grpc/grpc-js'
+import protobuf from 'protobufjs'
+import { type ApiFiles, readApiFiles } from '#proto'
+import type { StreamHandler } from '../request/status.ts'
+
+/** The name under which roles and logs know it. */
+export const reflectionMethod = 'ServerReflection/ServerReflectionInfo'
+
+/** The messages of grpc.reflection.v1; v1alpha has the same. */
+const protocol = `
+  syntax = "proto3";
+  message Request {
+    string host = 1;
+    oneof question {
+      string file_by_filename = 3;
+      string file_containing_symbol = 4;
+      Extension file_containing_extension = 5;
+      string all_extension_numbers_of_type = 6;
+      string list_services = 7;
+    }
+  }
+  message Response {
+    string valid_host = 1;
+    Request original_request = 2;
+    Files files = 4;
+    ExtensionNumbers extension_numbers = 5;
+    Services services = 6;
+    Failure failure = 7;
+  }
+  message Extension { string containing_type = 1; int32 extension_number = 2; }
+  message ExtensionNumbers { string base_type_name = 1; repeated int32 extension_number = 2; }
+  message Files { repeated bytes descriptors = 1; }
+  message Services { repeated Service service = 1; }
+  message Service { string name = 1; }
+  message Failure { int32 code = 1; string message = 2; }`
+
+interface Request {
+  readonly host: string
+  /** The name of the one that is set. */
+  readonly question?: string
+  readonly fileByFilename: string
+  readonly fileContainingSymbol: string
+  readonly allExtensionNumbersOfType: string
+}
+
+type ApiFile = ApiFiles[number]
+
+let messages: protobuf.Root | undefined
+let files: ApiFiles | undefined
+
+function messageType(name: string): protobuf.Type {
+  messages ??= protobuf.parse(protocol).root
+  return messages.lookupType(name)
+}
+
+function encoder(name: string): (message: object) => Buffer {
+  return (message) => Buffer.from(messageType(name).encode(message).finish())
+}
+
+/** One service with both versions of the method, each under its version's name. */
+export const reflectionDefinition: ServiceDefinition = Object.fromEntries(
+  ['v1', 'v1alpha'].map((version) => [
+    version,
+    {
+      path: `/grpc.reflection.${version}.${reflectionMethod}`,
+      requestStream: true,
+      responseStream: true,
+      requestSerialize: encoder('Request'),
+      requestDeserialize: (bytes: Buffer) => messageType('Request').decode(bytes),
+      responseSerialize: encoder('Response'),
+      responseDeserialize: (bytes: Buffer) => messageType('Response').decode(bytes),
+    },
+  ]),
+)
+
+/** Lists `services`, by their full names. */
+export function reflectionHandler(services: readonly string[]): StreamHandler {
+  return async (stream) => {
+    const call = stream as unknown as ServerDuplexStream<Request, object>
+    files ??= readApiFiles()
+    const session = { services, files, sent: new Set<string>() }
+    const reply = (request: Request): void => {
+      const echo = { validHost: request.host, originalRequest: request }
+      // A caller that does not read its answers is not read either.
+      if (!call.write({ ...echo, ...answer(request, session) })) call.pause()
+    }
+    call.on('data', reply).on('drain', () => call.resume())
+    await new Promise((resolve) => call.once('end', resolve).once('cancelled', resolve))
+    call.off('data', reply)
+  }
+}
+
+interface Session {
+  readonly services: readonly string[]
+  readonly files: ApiFiles
+  /** The names of the files that this stream has sent. */
+  readonly sent: Set<string>
+}
+
+function answer(request: Request, session: Session): object {
+  const containing = (symbol: string): ApiFile | undefined =>
+    session.files.find(({ symbols }) => symbols.includes(symbol))
+  const withFile = (file: ApiFile | undefined, what: string): object =>
+    file === undefined ? notFound(what) : { files: { descriptors: withImports(file, session) } }
+  switch (request.question ?? '') {
+    case 'listServices':
+      return { services: { service: session.services.map((name) => ({ name })) } }
+    case 'fileByFilename':
+      return withFile(named(request.fileByFilename, session), 'file')
+    case 'fileContainingSymbol':
+      return withFile(containing(request.fileContainingSymbol), 'symbol')
+    case 'fileContainingExtension':
+      return notFound('extension')
+    case 'allExtensionNumbersOfType': {
+      const baseTypeName = request.allExtensionNumbersOfType
+      return containing(baseTypeName) ? { extensionNumbers: { baseTypeName } } : notFound('type')
+    }
+    default:
+      return { failure: { code: status.INVALID_ARGUMENT, message: 'the request asks for nothing' } }
+  }
+}
+
+function notFound(what: string): object {
+  return { failure: { code: status.NOT_FOUND, message: `the API has no such ${what}` } }
+}
+
+function named(name: string, session: Session): ApiFile | undefined {
+  return session.files.find((file) => file.name === name)
+}
+
+/** The file comes first. The protocol lets a stream send each import only once. */
+function withImports(file: ApiFile, session: Session): Buffer[] {
+  session.sent.add(file.name)
+  const imported = file.imports.flatMap((name) => {
+    const other = session.sent.has(name) ? undefined : named(name, session)
+    return other === undefined ? [] : withImports(other, session)
+  })
+  return [Buffer.from(file.base64, 'base64'), ...imported]
+}

@@ -1,0 +1,138 @@
+// The OpenAPI 3.1 document of the REST API, made from the gateway's routes, the schema and the
+// role table. Owns: paths, parameters and authentication.  Does not: describe messages or errors
+// (openapi-schemas.ts, openapi-errors.ts).
+
+import type protobuf from 'protobufjs'
+import { version } from '#engine/kernel/version'
+import { internalRoot } from '#proto'
+import { roleText } from '../access/role-text.ts'
+import { errorResponses, errorSchemas, errorsOf } from './openapi-errors.ts'
+import { behaviorOf, objectTypeOf, type Schema, Schemas } from './openapi-schemas.ts'
+import type { Route } from './routes.ts'
+
+export const openApiPath = '/v1/openapi.json'
+
+const introduction = `The REST API of schedd, a clustered task scheduler. Every node serves it on \
+its admin port and forwards calls to the right leader.
+
+- A write that is repeated with the same \`requestId\` within 24 hours returns the same answer and \
+changes nothing.
+- An update changes the fields in \`updateMask\`, or all that are set. It needs no others, even \
+required ones.
+- Answers omit fields that are unset, zero, false or empty, except empty result lists. A list ends \
+when there is no \`nextPageToken\`.
+- Durations are written in seconds, as in \`1.5s\`. Requests may also say \`10m\` or \`1h 30m\`.
+- Requests with unknown fields are rejected. Later versions add fields and enum values to answers.
+- Descriptions name fields as gRPC does: \`task_id\` is \`taskId\`. Requests accept both spellings.`
+
+const securitySchemes = {
+  bearer: {
+    type: 'http',
+    scheme: 'bearer',
+    description: 'An API key, or a token of the configured identity provider.',
+  },
+  clientCertificate: {
+    type: 'mutualTLS',
+    description: 'A client certificate whose subject has been granted roles.',
+  },
+}
+
+export function openApiDocument(routes: readonly Route[]): Schema {
+  const schemas = new Schemas()
+  const paths: Record<string, Record<string, Schema>> = {}
+  for (const route of routes) {
+    // OpenAPI forbids paths that differ only in the names of their parameters.
+    const path = route.path.replace(/\{([\w.]+)\}/g, (_, field: string) => `{${lastName(field)}}`)
+    const turn = routes.filter(({ method }) => method === route.method).indexOf(route)
+    paths[path] = { ...paths[path], [route.verb.toLowerCase()]: operationOf(route, turn, schemas) }
+  }
+  const tags = [...new Set(routes.map(({ method }) => method.replace(/\/.*/, '')))].map((name) => ({
+    name,
+    description: schemas.commentOf(`.sched.v1.${name}`),
+  }))
+  const license = { name: 'MIT', identifier: 'MIT' }
+  return {
+    openapi: '3.1.0',
+    info: { title: 'schedd', version, description: introduction, license },
+    servers: [{ url: '/', description: 'The node that served this document.' }],
+    // The empty one is for clusters without access control, and for calls with a report token.
+    security: [{ bearer: [] }, { clientCertificate: [] }, {}],
+    tags,
+    paths,
+    components: {
+      schemas: { ...schemas.byName, ...errorSchemas },
+      responses: errorResponses(),
+      securitySchemes,
+    },
+  }
+}
+
+const camelCase = (path: string): string =>
+  path.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase())
+
+const lastName = (path: string): string => camelCase(path.replace(/.*\./, ''))
+
+const json = (schema: Schema): Schema => ({ 'application/json': { schema } })
+
+/** `turn` counts the routes of one method from 0. */
+function operationOf(route: Route, turn: number, schemas: Schemas): Schema {
+  const [service = '', name = ''] = route.method.split('/')
+  const request = internalRoot().lookupType(`sched.v1.${route.request}`)
+  const response = internalRoot().lookupType(`sched.v1.${route.response}`)
+  const comment = schemas.commentOf(`.sched.v1.${service}.${name}`)
+  const success = { description: schemas.commentOf(response.fullName) }
+  return {
+    operationId: turn === 0 ? name : `${name}${turn + 1}`,
+    tags: [service],
+    summary: name.replace(/\B[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`),
+    description: `${comment}\n\nRole: ${roleText(route.method)}.`,
+    parameters: parametersOf(route, request, schemas),
+    ...(route.hasBody && { requestBody: bodyOf(route, request, schemas) }),
+    responses: { 200: { ...success, content: json(schemas.of(response)) }, ...errorsOf(route) },
+  }
+}
+
+function parametersOf(route: Route, request: protobuf.Type, schemas: Schemas): Schema[] {
+  const fields = parameterFields(request, [])
+  const inPath = route.fields.map(camelCase)
+  const described = (path: string, where: Schema): Schema => {
+    const field = fields.get(path)
+    if (field === undefined) throw new Error(`${route.method} has no field ${path}`)
+    return { ...where, description: schemas.descriptionOf(field), schema: schemas.ofValue(field) }
+  }
+  const inQuery = [...fields].filter(([path]) => !route.hasBody && !inPath.includes(path))
+  return [
+    ...inPath.map((path) => described(path, { name: lastName(path), in: 'path', required: true })),
+    ...inQuery.map(([path, field]) => {
+      const required = !path.includes('.') && behaviorOf(field) === 'REQUIRED'
+      return described(path, { name: path, in: 'query', ...(required && { required }) })
+    }),
+  ]
+}
+
+/** The fields that a parameter can name, by dotted path: no maps, and no lists of objects. */
+function parameterFields(
+  type: protobuf.Type,
+  outer: readonly protobuf.Type[],
+): Map<string, protobuf.Field> {
+  const entries = type.fieldsArray.flatMap((field): [string, protobuf.Field][] => {
+    const inner = objectTypeOf(field)
+    if (inner === undefined) return field.map ? [] : [[field.name, field]]
+    if (field.repeated || outer.includes(inner)) return []
+    const nested = [...parameterFields(inner, [...outer, type])]
+    return nested.map(([path, one]) => [`${field.name}.${path}`, one])
+  })
+  return new Map(entries)
+}
+
+function bodyOf(route: Route, request: protobuf.Type, schemas: Schemas): Schema {
+  const inPath = route.fields.map(camelCase)
+  const fields = request.fieldsArray.filter(({ name }) => !inPath.includes(name))
+  // An update can clear a field by its mask alone.
+  const needed = fields.filter(
+    (field) => behaviorOf(field) === 'REQUIRED' && route.verb !== 'PATCH',
+  )
+  const required = needed.map(({ name }) => name)
+  // Clients omit the content type with an optional body, and the gateway insists on it (HTTP-1).
+  return { required: true, content: json(schemas.ofBody(request, fields, required)) }
+}
