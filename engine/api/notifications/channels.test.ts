@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict'
 import { createHmac } from 'node:crypto'
 import { readFileSync } from 'node:fs'
+import { createServer } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { test, type TestContext } from 'node:test'
 import { SMTPServer } from 'smtp-server'
@@ -229,6 +230,17 @@ test('a server that hangs, is gone or redirects is an error of the channel', asy
   assert.deepEqual(elsewhere.posted, [])
   f.timeoutMs = 700
   for (const id of ['http', 'tls', 'smtp']) assert.match(await f.test(id), /did not answer in time/)
+})
+
+// If it broke, one relay could keep the node's event loop busy for hours.
+test('a relay that sends lines without end is cut off', async (t) => {
+  const f = await NotificationFixture.start(t)
+  const flooding = createServer((socket) => {
+    socket.on('error', () => {}).write(Buffer.alloc(200_000, '\n'))
+  })
+  const { port } = await listen(t, flooding)
+  await f.addChannel({ channelId: 'c', email: { ...addresses, relay: `127.0.0.1:${port}` } })
+  assert.match(await f.test('c'), /sent more than \d+ bytes/)
 })
 
 const url = `http://127.0.0.1:9/${hush}`

@@ -2,6 +2,7 @@
 // checked, never a name to resolve again (EGRESS-1).
 
 import type { Socket } from 'node:net'
+import { Duplex } from 'node:stream'
 import type { ChannelMessage } from '#engine/catalog/secrets/channel-record'
 import { hostAndPort } from '#engine/kernel/addresses'
 import { AddressRefused } from '../address-guard.ts'
@@ -16,6 +17,9 @@ import {
   type SendResult,
   titleOf,
 } from './notification.ts'
+
+/** Bytes that a relay may send for one mail, its TLS handshake included. */
+const relayBytesMax = 64 << 10
 
 type EmailChannel = NonNullable<ChannelMessage['email']>
 
@@ -42,9 +46,31 @@ export async function sendMail(
     if (error !== null) return resolve(failed(whyUnreachable(error, relay)))
     void promise.then(() => socket.destroy())
     if (signal.aborted) return
-    submit(socket, mail).then(resolve, (cause: unknown) => resolve(refusalOf(cause, mail.channel)))
+    const refuse = (cause: unknown): void => resolve(refusalOf(cause, mail.channel))
+    submit(bounded(socket, refuse), mail).then(resolve, refuse)
   })
   return await promise.finally(() => signal.removeEventListener('abort', giveUp))
+}
+
+/**
+ * The mail library queues any number of lines, and works them off even after the connection has
+ * ended. With TLS it would read past a listener on the socket, so it gets a stream in between.
+ */
+function bounded(socket: Socket, onExcess: (error: Error) => void): Socket {
+  const stream = new Duplex({
+    read: () => {},
+    write: (chunk: Buffer, _, done) => socket.write(chunk, done),
+    // As late as a socket closes, so that a failed handshake is reported first.
+    destroy: (error, done) => setImmediate(done, error),
+  })
+  socket.on('data', (chunk) => {
+    if (socket.bytesRead <= relayBytesMax) stream.push(chunk)
+    else onExcess(new Error(`it sent more than ${relayBytesMax} bytes; is it an SMTP server?`))
+  })
+  socket.on('error', (error) => stream.destroy(error)).on('close', () => stream.push(null))
+  // An error may come before the library listens. The caller's signal is the only timeout.
+  stream.on('error', () => {})
+  return Object.assign(stream, { setTimeout: () => stream }) as unknown as Socket
 }
 
 async function submit(connection: Socket, { channel, notification }: Mail): Promise<SendResult> {
