@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import test, { type TestContext } from 'node:test'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
+import { beginBackup, readBegun } from '#engine/cluster/backup/backup-folder'
 import { openBackupStore } from '#engine/cluster/backup/open-store'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { clientFor, clusterFor, eventually } from '../cluster-fixture.ts'
@@ -182,6 +183,24 @@ test('encrypted backups in S3 outlast an outage, and restore', { timeout: 175_00
   // Retention has run before a second backup begins.
   await grown(restored, lastSuccess, await grown(restored, lastSuccess, 0))
   assert.ok((await bucket.folders()).includes(id), "the old cluster's backups stay (BACKUP-13)")
+})
+
+// If it broke, whoever can write to the location could have the nodes encrypt to a key of theirs.
+test('the location has no say in the keys of a backup', { timeout: 170_000 }, async (t) => {
+  const location = temporaryDirectory(t)
+  const [key, other] = [await keyFor(t), await keyFor(t)]
+  const { client } = await startWith(t, single, { location, encryptTo: [key.recipient] })
+  // Slowly, so that later parts begin after the marker is replaced.
+  const { backup } = await client.call('CreateBackup', { maxBytesPerSecond: '1000' })
+  const id = backup?.backupId ?? ''
+  const store = openBackupStore(location, { addressing: 'path' })
+  const marker = async () => (await readBegun(store, id)) ?? 'it has not'
+  const begun = await eventually('the backup begins', marker, { ...patiently, everyMs: 10 })
+  await beginBackup(store, { ...begun, recipients: [other.recipient] })
+  const isComplete = async () => existsSync(join(location, id, 'manifest.json')) || 'not yet'
+  await eventually('the backup is complete', isComplete, patiently)
+  const verified = await schedctl(t, 'backup', 'verify', '-d', location, ...key.flag)
+  assert.match(verified.text, /restores whole/)
 })
 
 // If it broke, a backup would fill the disk that its node writes to, and so stop the node.

@@ -122,7 +122,7 @@ async function askForPart(
   const node = (inTurn.find((one) => alive.includes(one)) ?? inTurn[0]) as NodeId
   const standIn = namesStandIns === true && node !== nodes[0] ? node : undefined
   const file = partName(group, { node: standIn, isEncrypted: recipients.length > 0 })
-  const order = { group, location, backupId, bytesPerSecond, file }
+  const order = { group, location, backupId, bytesPerSecond, file, recipients }
   try {
     return await cluster.call(node, 'backup', { order }, pollTimeoutMs)
   } catch (error) {

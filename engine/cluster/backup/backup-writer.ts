@@ -27,6 +27,8 @@ export interface PartOrder {
   readonly bytesPerSecond: number
   /** Absent: `partName(group)`. */
   readonly file?: string
+  /** Public age keys. Never those of the marker, which anyone who writes there could replace. */
+  readonly recipients?: readonly string[]
 }
 
 export interface PartState {
@@ -117,7 +119,7 @@ export class BackupWriter {
       if (waitMs > 0) await pause(clock, waitMs)
     }
     try {
-      const { recipients = [] } = begun
+      const { recipients = [] } = order
       const content = { chunks: cut.chunks(0), writer: `node-${this.self}`, recipients, wrote }
       return await writePart({ store, backupId, file }, content)
     } finally {
