@@ -123,8 +123,10 @@ async function makeParts(
   const outcome = [...planned]
   let hasMade = false
   let failure: SchedulerError | undefined
+  // A queue's first slice has its etag, so it is sent whichever slice changes.
+  const joined = all.slices.join(planned)
   for (const { own } of parts) {
-    const sent = own.filter((at) => !isNone(planned[at]))
+    const sent = own.filter((at) => !isNone(joined[at] ?? planned[at]))
     if (sent.length === 0) continue
     const made = failure ?? (await makePart(call, all, sent))
     if (made instanceof SchedulerError) {

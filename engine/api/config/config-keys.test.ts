@@ -59,6 +59,21 @@ test('a wrong or repeated key of a later slice is named by its own position', as
   assert.deepEqual(await exported(fixture), [])
 })
 
+test('a stale etag stops an apply that changes only keys of a later slice', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const ask = asking(fixture)
+  await apply(fixture, [{ queue: { queueId: 'q' }, keys: paused(100) }])
+  const etag = (await ask('GetQueue', { queueId: 'q' })).queue?.etag ?? ''
+  const theirs = { queue: { queueId: 'q', description: 'theirs' } }
+  const racing: typeof ask = async (method, request) => {
+    if (!('dryRun' in request)) await apply(fixture, [theirs])
+    return await ask(method, request)
+  }
+  const resources = [{ queue: { queueId: 'q', etag }, keys: paused(101) }]
+  await assert.rejects(applyResources(racing, { ...nothing, resources }), /etag/)
+  assert.equal((await ask('GetQueue', { queueId: 'q' })).queue?.description, 'theirs')
+})
+
 test('keys of the implicit default queue are exported', async (t) => {
   const [from, to] = [await ScheduleFixture.start(t), await ScheduleFixture.start(t)]
   await from.ask('QueueService/PauseKey', { queueId: 'default', key: 'acme', reason: 'unpaid' })
