@@ -53,6 +53,9 @@ function progressOf(operation: Operation__Output): string {
   if (operation.kind === 'OPERATION_KIND_SCRUB') {
     return `${unchangedCount} intact, ${failedCount} damaged or not read`
   }
+  if (operation.kind === 'OPERATION_KIND_BACKUP') {
+    return `${succeededCount} ${succeededCount === '1' ? 'part' : 'parts'} done`
+  }
   const verb = dryRun ? 'would be changed' : 'changed'
   const total = totalCount === '0' ? '' : ` of ${totalCount}`
   const failed = failedCount === '0' ? '' : `, ${failedCount} failed`

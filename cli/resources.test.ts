@@ -92,6 +92,15 @@ test('--wait follows an operation to its end, and fails when it does', async () 
   assert.match(without.stdout, /operation\/op-1 started/)
 })
 
+test('the progress of a backup is counted in parts', async () => {
+  const state = 'OPERATION_STATE_SUCCEEDED'
+  const kind = 'OPERATION_KIND_BACKUP'
+  const operation = { operationId: 'op-1', kind, state, succeededCount: '3' }
+  node.answers = { CreateBackup: { operation } }
+  const ran = await run(['backup', 'create', '--wait'])
+  assert.deepEqual(lines(ran.stdout), ['operation/op-1 succeeded (3 parts done)'])
+})
+
 test('events are asked for by type; an unknown type is named with those there are', async () => {
   const event = { eventId: '1-2-0', type: 'EVENT_TYPE_TASK_FAILED', taskId: 'a', queueId: 'q' }
   node.answers = { ListEvents: { events: [event], nextPageToken: 'more' } }
