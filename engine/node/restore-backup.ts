@@ -10,7 +10,6 @@
 import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
 import { type Clock, systemClock } from '#base/clock'
 import {
-  isBackupId,
   type Manifest,
   readBegun,
   readManifest,
@@ -120,16 +119,13 @@ export async function restoreBackup(request: RestoreRequest): Promise<Restored> 
 /** Throws {@link RestoreError} unless the backup is there and complete. */
 export async function wholeBackup(source: BackupStore, backupId: string): Promise<Manifest> {
   const { location } = source
-  if (!isBackupId(backupId)) {
-    throw new RestoreError(`"${backupId}" is no backup's id; "schedctl backup list" shows them`)
-  }
   const manifest = await readManifest(source, backupId)
   if (manifest !== undefined) return manifest
   const isBegun = (await readBegun(source, backupId)) !== undefined
   throw new RestoreError(
     isBegun
       ? `backup ${backupId} at ${location} is not whole: it was never completed; take another one`
-      : `there is no backup ${backupId} at ${location}`,
+      : `there is no backup ${backupId} at ${location}; "schedctl backup list" shows them`,
   )
 }
 

@@ -14,6 +14,7 @@ import { snapshotOf } from '#engine/shard/shard-snapshot'
 import { anyDefinition, temporaryDirectory } from '#engine/testing/solo-shard'
 import { emptyShardMeta, initialTask, type ShardMeta, TaskCounts } from '#machine'
 import { keys, openStateStore } from '#storage'
+import { wholeBackup } from './restore-backup.ts'
 import { verifyByRestoring } from './verify-backup.ts'
 
 const shard = 1 as GroupId
@@ -63,4 +64,14 @@ test('a missing, miscounted or unreadable task is found', async (t) => {
   await assert.rejects(verify(t, { taskCount: 2 }), /group 1 .* the number of tasks: 1, not 2/)
   await assert.rejects(verify(t, { counts: countsIn('other') }), /the tasks by queue and state/)
   await assert.rejects(verify(t, {}, Buffer.from('no task')), { code: 'BACKUP_DAMAGED' })
+})
+
+test('a backup is found under the name that its folder was given', async (t) => {
+  const source = new DirectoryStore(temporaryDirectory(t))
+  const backupId = 'before-the-upgrade'
+  const begun = { backupId, clusterName: 'c', shards: 1, version: 't', createdMs: 5 }
+  await beginBackup(source, begun)
+  await completeBackup(source, { ...begun, completedMs: 8, parts: [] })
+  assert.equal((await wholeBackup(source, backupId)).backupId, backupId)
+  await assert.rejects(wholeBackup(source, 'latest'), /no backup latest .*backup list/)
 })
