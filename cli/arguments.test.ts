@@ -27,6 +27,7 @@ const needed: Readonly<Record<string, readonly string[]>> = {
   'calendar update': ['--description', 'new'],
   'connection create': ['--kind', 'redis', '--address', '127.0.0.1:1'],
   'connection update': ['--address', '127.0.0.1:1'],
+  'channel create': ['--kind', 'email', '--relay', '127.0.0.1:1'],
   'target limit': ['--rate', '10'],
   'ns update': ['--paused'],
   'key update': ['--description', 'new'],

@@ -2,7 +2,7 @@
 // mask.
 
 import { Option } from 'commander'
-import { mayBeEmpty, type OptionSpec, repeatable } from './command.ts'
+import { clearable, mayBeEmpty, type OptionSpec, repeatable } from './command.ts'
 import { mapOf, namesIn, setOf } from './pairs.ts'
 import { parseDuration, spanOf } from './times.ts'
 import { camelCase, countOf, numberOf } from './values.ts'
@@ -23,6 +23,7 @@ const asGiven = (value: unknown): unknown => value
 
 export const field = {
   text: fieldType(asGiven, mayBeEmpty),
+  name: fieldType(asGiven, clearable),
   texts: fieldType(asGiven, repeatable),
   flag: fieldType(asGiven),
   number: fieldType(numberOf),

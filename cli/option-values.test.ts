@@ -73,13 +73,18 @@ test('an empty value is refused everywhere but where it clears or is a text', as
     '--data',
     '--description',
     '--result',
+    'update --ca',
     'update --concurrency-key',
     'update --content-type',
     'update --credential',
     'update --data',
     'update --description',
+    'update --events-url',
     'update --ics-url',
+    'update --queue',
     'update --sign-with',
+    'update --signing-secret',
+    'update --username',
   ])
 })
 

@@ -19,7 +19,7 @@ export const severities = ['INFO', 'WARNING', 'ERROR', 'CRITICAL'] as const
 
 const fields = {
   '--channel <name>': field.texts('channels', 'channel to notify'),
-  '--queue <name>': field.text('queue', 'watch only this queue (default: the whole namespace)'),
+  '--queue <name>': field.name('queue', 'watch only this queue (default: the whole namespace)'),
   '--min-dead-letters <count>': field.quota('dead_letters.min_count', 'in one queue (default: 1)'),
   '--min-failures <count>': field.quota(
     'failing_receivers.min_failures',
