@@ -14,6 +14,7 @@ function callsWith(cutSnapshot: () => Promise<object | undefined>, done: string[
   const shard = { handle: {}, replica: { cutSnapshot } }
   const node = {
     self,
+    config: { backup: {} },
     clock: new StandingClock(),
     shards: { locals: new Map([[2 as GroupId, shard as never]]) },
     host: { write: async () => void done.push('log') },
