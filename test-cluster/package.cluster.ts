@@ -94,6 +94,7 @@ async function holdsAll(machine: Machine): Promise<void> {
   const home = join(machine.root, 'usr/lib/schedd')
   const share = ['man/man1/schedctl.1.gz', 'man/man8/schedd.8.gz', 'doc/schedd/copyright']
   share.push('bash-completion/completions/schedctl', 'doc/schedd/docs/operate/install.md')
+  share.push('../lib/schedd/deploy/monitoring/alerts.yaml')
   for (const file of share) {
     assert.ok(readFileSync(join(machine.root, 'usr/share', file)).length > 100, file)
   }
@@ -170,7 +171,7 @@ async function installsClient(machine: Machine): Promise<void> {
 }
 
 test('a machine without npm and Node runs what the packages hold', async (t) => {
-  if (!isThere('dpkg-deb')) return t.skip('there is no dpkg-deb')
+  if (!isThere('dpkg-deb') || !isThere('apt-get')) return t.skip('this is not a Debian')
   const machine = await install(t)
 
   await t.test('the configuration that comes with it is one', () => {
