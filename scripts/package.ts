@@ -92,6 +92,8 @@ function gatherProgram({ architecture, home }: Target): string {
       '#!/bin/sh',
       `# Starts ${name} on the Node that came with it, from wherever a link leads here.`,
       'home=$(dirname "$(dirname "$(readlink -f "$0")")")',
+      '# The home of the user schedd is the data directory, which must hold nothing else.',
+      '[ "$HOME" != /var/lib/schedd ] || export NODE_DISABLE_COMPILE_CACHE=1',
       `exec "$home/${nodePath(architecture)}/bin/node" "$home/bin/${name}.js" "$@"`,
     ]
     write(join(home, 'bin', name), `${lines.join('\n')}\n`, 0o755)

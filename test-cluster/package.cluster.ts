@@ -8,6 +8,7 @@ import {
   globSync,
   mkdirSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   rmSync,
   symlinkSync,
@@ -140,6 +141,10 @@ async function imageRuns(t: TestContext, { bundle }: Machine): Promise<void> {
     writeFileSync(join(rootfs, file), content)
     chmodSync(join(rootfs, file), 0o666)
   }
+  // As the user schedd runs it on a machine before a restore, which needs an empty data directory.
+  const asUser = ['env', '-u', 'NODE_DISABLE_COMPILE_CACHE', 'schedctl', '--version']
+  await run('env', [...inside, rootfs, ...asUser])
+  assert.deepEqual(readdirSync(join(rootfs, 'var/lib/schedd')), [])
   const stop = await startNode(t, [...inside, rootfs, ...container.args], process.env)
   const script = `
     schedctl -e ${client} task create --id mine --url https://example.com/ --in 1h
