@@ -14,6 +14,8 @@ const { home, node } = schedctlOfFile()
 const local: ReadonlySet<string> = new Set([
   ...['certificate node', 'certificate client', 'completion', '__complete'],
   ...['context use', 'context set', 'context delete', 'backup verify', 'backup restore'],
+  ...['import crontab', 'import kubernetes', 'import eventbridge', 'import cloud-scheduler'],
+  ...['import bullmq', 'import quartz'],
 ])
 
 /** Without these a command has nothing to do, and says so. */

@@ -29,6 +29,7 @@ export {
   makeClientCertificate,
   makeNodeCertificate,
 } from '#engine/cluster/tls/make-certificates'
+export { compileSpec, type PlainSpec, SpecError } from '#engine/schedule/index'
 export { version } from '#engine/kernel/version'
 
 export interface RunningNode {

@@ -23,6 +23,7 @@ import { credentialCommands } from './credential.ts'
 import { deadLetterCommands } from './dead-letter.ts'
 import { registerDev } from './dev.ts'
 import { eventCommands } from './events.ts'
+import { importCommands } from './import.ts'
 import { keyCommands, subjectCommands, whoamiCommand } from './key.ts'
 import { namespaceCommands } from './namespace.ts'
 import { nodeCommands } from './node.ts'
@@ -84,10 +85,11 @@ const commands: readonly Registration[] = [
   ),
   group({ usage: 'op', summary: 'track long-running operations' }, operationCommands),
   ...resourceFileCommands,
+  importCommands,
   ...eventCommands,
   group({ usage: 'cluster', summary: 'inspect and operate the cluster' }, clusterCommands),
   group({ usage: 'node', summary: 'manage the nodes of the cluster' }, nodeCommands),
-  group({ usage: 'worker', summary: 'inspect workers that pull tasks' }, workerCommands),
+  group({ usage: 'worker', summary: 'list workers, or be one for commands' }, workerCommands),
   group({ usage: 'shard', summary: 'manage shards; shard 0 is the metadata group' }, shardCommands),
   group({ usage: 'backup', summary: 'back up and restore the whole cluster' }, backupCommands),
   benchCommand,

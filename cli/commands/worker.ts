@@ -1,8 +1,10 @@
-// `schedctl worker …`: list.
+// `schedctl worker …`: list and exec.
 
 import { command, repeatable } from '../command.ts'
 import { list, map, text } from '../kinds.ts'
 import type { MessageKind } from '../output.ts'
+import { durationOf } from '../times.ts'
+import { countOf } from '../values.ts'
 
 export const workerCommands = [
   command({
@@ -15,6 +17,38 @@ export const workerCommands = [
     examples: ['worker list --queue mail -o wide'],
     run: ({ list, namespace }, { queue: queues = [], selector: labelSelector = '' }) =>
       list(workerKind, 'ListWorkers', 'workers', { namespace, queues, labelSelector }),
+  }),
+  command({
+    usage: 'exec',
+    summary: 'run commands on this machine for tasks, until stopped',
+    options: {
+      '--queue <queue>': repeatable(
+        'queue to pull from (default: crontab with --crontab, else default)',
+      ),
+      '--crontab <file>': 'allow the lines of this crontab, as "import crontab" names them',
+      '--system': 'its lines name a user (default for /etc/crontab and /etc/cron.d)',
+      '--command <name=command>': repeatable('allow this command; the payload is its input'),
+      '--concurrency <count>': 'commands at the same time (default: 100)',
+      '--stop-timeout <duration>': 'how long commands may go on after SIGTERM (default: 30s)',
+    },
+    examples: [
+      'worker exec --crontab jobs.cron',
+      "worker exec --command 'backup=/opt/backup --all'",
+    ],
+    notes:
+      'A task only names one of these commands. Whoever may create tasks in the queue can start\n' +
+      'them at any time and read their output, but cannot run anything else.',
+    async run(session, options) {
+      const { runExecWorker } = await import('../exec/exec-worker.ts')
+      const stopTimeoutMs = durationOf(options.stopTimeout, '--stop-timeout') ?? 30_000
+      await runExecWorker(session, {
+        ...options,
+        queues: options.queue ?? [options.crontab === undefined ? 'default' : 'crontab'],
+        concurrency: countOf(options.concurrency, '--concurrency', { min: 1, max: 10_000 }) ?? 100,
+        // No attempt lasts longer than a day, and a timer of many days would fire at once.
+        stopTimeoutMs: Math.min(stopTimeoutMs, 86_400_000),
+      })
+    },
   }),
 ]
 

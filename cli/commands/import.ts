@@ -1,0 +1,88 @@
+// `schedctl import …`: prints the definitions of other schedulers as resources, without a cluster.
+
+import { command, group } from '../command.ts'
+import type { GivenOptions, SourceName } from '../import/import-file.ts'
+import type { Session } from '../session.ts'
+
+const queue = {
+  '--queue <queue>': 'an existing queue for the tasks (default: one named for the source)',
+}
+const zone = { '--tz, --time-zone <name>': 'zone of entries that name none (default: UTC)' }
+const cloud = { '--to-workers': 'turn targets that schedd cannot call into tasks for workers' }
+
+const notes =
+  'Prints paused schedules for "diff" and "apply", and changes nothing. The file - is stdin.\n' +
+  'Exit code 1: some entries were not imported.'
+
+const importing =
+  (source: SourceName) =>
+  async (
+    { out }: Session,
+    options: GivenOptions & { readonly system?: boolean },
+    file: string,
+  ): Promise<void> => {
+    const { importFile } = await import('../import/import-file.ts')
+    await importFile(out, source, file, { ...options, isSystem: options.system })
+  }
+
+export const importCommands = group(
+  { usage: 'import', summary: 'translate the schedules of another scheduler for "apply"' },
+  [
+    command({
+      usage: 'crontab <file>',
+      summary: 'translate a crontab into schedules for "worker exec"',
+      options: {
+        ...queue,
+        '--tz, --time-zone <name>': "zone of the crontab's machine (default: that of this one)",
+        '--system': 'lines name a user (default for /etc/crontab and /etc/cron.d)',
+      },
+      examples: ['import crontab jobs.cron > schedules.yaml'],
+      notes,
+      run: importing('crontab'),
+    }),
+    command({
+      usage: 'kubernetes <file>',
+      summary: 'translate CronJobs, from manifests or "kubectl get -o yaml"',
+      options: { ...queue, ...zone },
+      examples: ['import kubernetes cronjobs.yaml'],
+      notes,
+      run: importing('kubernetes'),
+    }),
+    command({
+      usage: 'eventbridge <file>',
+      summary: 'translate "aws scheduler get-schedule" or "aws events list-rules"',
+      options: { ...queue, ...cloud, '--credential <name>': 'credential for SQS (default: aws)' },
+      examples: ['import eventbridge schedules.json --to-workers'],
+      notes,
+      run: importing('eventbridge'),
+    }),
+    command({
+      usage: 'cloud-scheduler <file>',
+      summary: 'translate "gcloud scheduler jobs list --format json"',
+      options: {
+        ...queue,
+        ...cloud,
+        '--credential <name>': "send this instead of Google's tokens",
+      },
+      examples: ['import cloud-scheduler jobs.json'],
+      notes,
+      run: importing('cloud-scheduler'),
+    }),
+    command({
+      usage: 'bullmq <file>',
+      summary: 'translate the JSON of getJobSchedulers() or getRepeatableJobs()',
+      options: { ...queue, ...zone },
+      examples: ['import bullmq schedulers.json --queue mail'],
+      notes,
+      run: importing('bullmq'),
+    }),
+    command({
+      usage: 'quartz <file>',
+      summary: "translate Quartz's XML, or its trigger tables as CSV or JSON",
+      options: { ...queue, ...zone },
+      examples: ['import quartz quartz_data.xml --time-zone Europe/Berlin'],
+      notes,
+      run: importing('quartz'),
+    }),
+  ],
+)

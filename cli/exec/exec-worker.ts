@@ -1,0 +1,109 @@
+// The worker of `schedctl worker exec`: runs a command for each task, and reports its output and
+// exit code.
+
+import { once } from 'node:events'
+import { apiLimits } from '#proto'
+import { Worker, type WorkerContext, type WorkerTask } from '#sdk'
+import { errorMessage } from '../failure.ts'
+import type { Session } from '../session.ts'
+import { type Allowed, allowedCommands } from './allowed-commands.ts'
+import { killRunningCommands, type Ran, runShellCommand, type ShellCommand } from './run-command.ts'
+
+export interface ExecOptions extends Allowed {
+  readonly queues: readonly string[]
+  readonly concurrency: number
+  readonly stopTimeoutMs: number
+}
+
+/** Between SIGTERM and SIGKILL; less if the attempt's timeout is short. */
+const graceMsMax = 5_000
+const progressEveryMs = 5_000
+const progressCharsMax = 250
+const failureOutputCharsMax = apiLimits.errorMessageCharsMax - 200
+
+export async function runExecWorker(session: Session, options: ExecOptions): Promise<void> {
+  const note = (text: string): void => session.out.note(text)
+  const commands = allowedCommands(options, note)
+  const overdue = new AbortController()
+  const handlers = [...commands].map(([name, command]) => {
+    const handler = async (task: WorkerTask, context: WorkerContext): Promise<object> => {
+      try {
+        const result = await runTask(command, task, context, overdue.signal)
+        note(`${task.taskId}: exit code 0`)
+        return result
+      } catch (error) {
+        note(`${task.taskId}: ${errorMessage(error).split('\n')[0]}`)
+        throw error
+      }
+    }
+    return [name, handler] as const
+  })
+  const { queues, concurrency, stopTimeoutMs } = options
+  const worker = new Worker({
+    client: await session.connect(),
+    namespace: session.namespace,
+    queues,
+    concurrency,
+    handlers: Object.fromEntries(handlers),
+    onError: (error) => note(`warning: ${error.message}`),
+  })
+  // The session turns the first SIGINT into its signal, and exits at the second.
+  const interrupt = (): boolean => process.emit('SIGINT', 'SIGINT')
+  process.on('SIGTERM', interrupt).on('SIGHUP', interrupt).on('exit', killRunningCommands)
+  const interrupted = Promise.resolve<unknown>(
+    session.signal.aborted || once(session.signal, 'abort'),
+  )
+  const started = worker.start().then(() => note(`waiting for tasks in ${queues.join(', ')}`))
+  await Promise.race([interrupted, started.then(() => interrupted)])
+  note('stopping: running commands may finish; a second signal kills them')
+  const timer = setTimeout(() => overdue.abort(new Error('the worker was stopped')), stopTimeoutMs)
+  await worker.stop({ deadlineMs: stopTimeoutMs + 2 * graceMsMax })
+  clearTimeout(timer)
+}
+
+async function runTask(
+  command: ShellCommand,
+  task: WorkerTask,
+  context: WorkerContext,
+  overdue: AbortSignal,
+): Promise<object> {
+  // The cluster discards what is reported after the timeout, and may then start the next attempt.
+  // So the command is stopped just before it.
+  const timeoutMs = task.attemptTimeoutMs ?? apiLimits.attemptTimeoutMsDefault
+  const graceMs = Math.min(graceMsMax, Math.floor(timeoutMs / 20))
+  const timeout = AbortSignal.timeout(timeoutMs - 2 * graceMs)
+  const signal = AbortSignal.any([context.signal, overdue, timeout])
+  const environment = {
+    ...command.environment,
+    TASK_ID: task.taskId,
+    TASK_ATTEMPT: String(context.attemptNumber),
+    TASK_IDEMPOTENCY_KEY: context.idempotencyKey,
+  }
+  let unreported: string | undefined
+  const onOutput = (output: string): void => {
+    unreported = output
+  }
+  const progress = setInterval(() => {
+    if (unreported !== undefined) context.heartbeat(unreported.slice(-progressCharsMax))
+    unreported = undefined
+  }, progressEveryMs)
+  const input = command.input ?? task.payloadBytes
+  const ran = await runShellCommand(
+    { ...command, environment },
+    { input, signal, graceMs, onOutput },
+  ).finally(() => clearInterval(progress))
+  const { exitCode, output, outputBytes, wasStopped } = ran
+  if (wasStopped && signal.reason === timeout.reason) {
+    throw failure('Timeout', `stopped at the timeout of ${timeoutMs / 1_000}s`, ran)
+  }
+  if (wasStopped) throw failure('Stopped', `stopped: ${errorMessage(signal.reason)}`, ran)
+  if (exitCode === null) throw failure('Signal', `ended by ${ran.signal}`, ran)
+  if (exitCode !== 0) throw failure(`ExitCode${exitCode}`, `exit code ${exitCode}`, ran)
+  return { exitCode, output, outputBytes }
+}
+
+/** `name` is the error type that retry rules match. The worker's own stack would only mislead. */
+function failure(name: string, summary: string, { output }: Ran): Error {
+  const message = `${summary}\n${output.slice(-failureOutputCharsMax).toWellFormed()}`.trimEnd()
+  return Object.assign(new Error(message), { name, stack: '' })
+}

@@ -1,0 +1,139 @@
+// Turns what BullMQ's getJobSchedulers() and getRepeatableJobs() return into schedules for workers.
+
+import { z } from 'zod'
+import { apiLimits } from '#proto'
+import type { Json } from '../output.ts'
+import { count, itemsOf, originOf, payloadOf, shaped, timeOf } from './documents.ts'
+import { assumedZone, bounded, digestOf, type Draft, entryOf, idOf } from './draft.ts'
+import { type Imported, type ImportOptions, intervalTiming, longestAttempt } from './draft.ts'
+import { longestWindow, refuse, type Timing } from './draft.ts'
+import { dialects, fieldsOf, translateCron } from './foreign-cron.ts'
+
+const backoff = z.object({
+  type: z.string(),
+  delay: count.default(0),
+  jitter: z.number().min(0).max(1).default(0),
+})
+const jobOptions = z.looseObject({
+  attempts: count.optional(),
+  backoff: z
+    .union([count.transform((delay) => ({ type: 'fixed', delay, jitter: 0 })), backoff])
+    .optional(),
+})
+const date = z.union([count, z.string()]).nullish()
+
+const scheduler = z.object({
+  key: z.string().min(1),
+  name: z.string().nullish(),
+  pattern: z.string().nullish(),
+  /** The pattern's name in Bull, and in BullMQ before version 3. */
+  cron: z.string().nullish(),
+  every: count.nullish(),
+  tz: z.string().nullish(),
+  next: count.nullish(),
+  offset: count.nullish(),
+  startDate: date,
+  endDate: date,
+  limit: count.nullish(),
+  iterationCount: count.nullish(),
+  template: z.object({ data: z.unknown().optional(), opts: jobOptions.optional() }).optional(),
+})
+
+type Scheduler = z.infer<typeof scheduler>
+
+export function importBullmq(text: string, options: ImportOptions): Imported {
+  const tool = 'JSON.stringify(await queue.getJobSchedulers())'
+  const entries = itemsOf(text, []).map((item, at) =>
+    entryOf(originOf(item, ['key'], at), (notes) =>
+      draftOf(shaped(scheduler, item, tool), options, notes),
+    ),
+  )
+  const notes = [
+    `Start a worker on the queue ${options.queue}, with a handler for each job's name.`,
+    'As in BullMQ, at most one run waits for the one before. Unlike there, two never run at once.',
+    "The queue's own options are not in the file. A run is stopped after 24 hours.",
+  ]
+  return { notes, entries }
+}
+
+function draftOf(given: Scheduler, options: ImportOptions, notes: string[]): Draft {
+  const { key, template, limit } = given
+  const name = given.name || key
+  // The key of a repeatable job is a digest, or a list, of its options.
+  const isGenerated = /^[0-9a-f]{32}$|^([^:]*:){4}/.test(key)
+  const handler = idOf(name)
+  if (handler !== name) notes.push(`Its handler is ${handler}: the job's name is not a valid one.`)
+  if (template === undefined) {
+    notes.push(
+      'The file has no data or options for it, so its payload is {} and it has no retries.',
+    )
+  }
+  const { attempts: _, backoff: __, ...others } = template?.opts ?? {}
+  const lost = Object.keys(others)
+  if (lost.length > 0) notes.push(`These options are not kept: ${lost.join(', ')}.`)
+  // The count includes the job that waits for the next time.
+  const maxRuns = limit ? limit - Math.max((given.iterationCount ?? 0) - 1, 0) : undefined
+  if (maxRuns !== undefined && maxRuns < 1) refuse('it has reached its limit', 'leave it out')
+  if (maxRuns !== undefined) notes.push(`${maxRuns} of its ${limit} runs were left in this file.`)
+  return {
+    id: idOf(`${options.queue}.${isGenerated ? `${name}-${digestOf(key)}` : key}`),
+    timing: timingOf(given, options, notes),
+    schedule: {
+      overlapPolicy: 'OVERLAP_POLICY_BUFFER_ONE',
+      catchup: { mode: 'CATCHUP_MODE_ONCE', window: longestWindow },
+      maxRuns,
+    },
+    template: {
+      target: { worker: { handler } },
+      ...payloadOf(Buffer.from(JSON.stringify(template?.data ?? {}))),
+      retryPolicy: retryPolicyOf(template?.opts ?? {}, notes),
+      attemptTimeout: longestAttempt,
+    },
+  }
+}
+
+function timingOf(given: Scheduler, options: ImportOptions, notes: string[]): Timing {
+  const msOf = (value: z.infer<typeof date>): number | undefined =>
+    typeof value === 'string' ? timeOf(value) : value || undefined
+  const range = { startMs: msOf(given.startDate), endMs: msOf(given.endDate) }
+  const pattern = given.pattern || given.cron || ''
+  // Old versions return an interval in the place of the pattern.
+  const everyMs = given.every || (/^\d+$/.test(pattern) ? Number(pattern) : 0)
+  if (everyMs > 0) {
+    return {
+      ...intervalTiming(everyMs, given.next ?? given.offset ?? range.startMs ?? 0),
+      ...range,
+    }
+  }
+  if (pattern === '') refuse('it has neither "pattern" nor "every"', 'add one of them')
+  const cron = translateCron(fieldsOf(pattern, [5, 6]), dialects.bullmq, notes)
+  return {
+    ...cron,
+    ...range,
+    timeZone: given.tz || assumedZone('its Node process', options, notes),
+  }
+}
+
+function retryPolicyOf(options: z.infer<typeof jobOptions>, notes: string[]): Json {
+  const {
+    attempts = 1,
+    backoff: { type, delay, jitter } = { type: 'fixed', delay: 0, jitter: 0 },
+  } = options
+  if (attempts <= 1) return { maxAttempts: 1 }
+  const maxAttempts = Math.min(attempts, apiLimits.attemptsMax)
+  if (maxAttempts < attempts)
+    notes.push(`It had ${attempts} attempts; the limit is ${maxAttempts}.`)
+  if (type !== 'fixed' && type !== 'exponential') {
+    notes.push(`Its backoff "${type}" is code of your own; schedd's default takes its place.`)
+    return { maxAttempts, maxAge: longestWindow }
+  }
+  const { minBackoffMsMin, minBackoffMsMax, maxBackoffMsMax } = apiLimits
+  return {
+    maxAttempts,
+    maxAge: longestWindow,
+    minBackoff: bounded('The backoff', delay, [minBackoffMsMin, minBackoffMsMax], notes),
+    maxBackoff: `${maxBackoffMsMax / 1_000}s`,
+    backoffMultiplier: type === 'fixed' ? 1 : 2,
+    jitter,
+  }
+}

@@ -1,0 +1,197 @@
+// Turns the jobs of Google Cloud Scheduler into schedules. Values of secret headers are not copied.
+
+import { z } from 'zod'
+import { apiLimits } from '#proto'
+import type { Json } from '../output.ts'
+import { count, itemsOf, originOf, payloadOf, shaped } from './documents.ts'
+import { bounded, digestOf, type Draft, entryOf, idOf, type Imported } from './draft.ts'
+import { type ImportOptions, isSecretName, refuse } from './draft.ts'
+import { dialects, fieldsOf, translateCron } from './foreign-cron.ts'
+
+const durationMs = z
+  .string()
+  .regex(/^\d{1,12}(\.\d+)?s$/)
+  .transform((text) => Number.parseFloat(text) * 1_000)
+const bytes = z
+  .string()
+  .regex(/^[\w+/-]*=*$/, 'expected base64')
+  .default('')
+  .transform((text) => Buffer.from(text, 'base64'))
+const texts = z.record(z.string(), z.string()).default({})
+
+const httpTarget = z.object({
+  uri: z.string(),
+  httpMethod: z.enum(['POST', 'GET', 'HEAD', 'PUT', 'DELETE', 'PATCH', 'OPTIONS']).default('POST'),
+  headers: texts,
+  body: bytes,
+  oidcToken: z.unknown().optional(),
+  oauthToken: z.unknown().optional(),
+})
+
+const job = z.object({
+  name: z.string().min(1),
+  description: z.string().optional(),
+  schedule: z.string(),
+  timeZone: z.string().optional(),
+  state: z.string().optional(),
+  attemptDeadline: durationMs.default(180_000),
+  retryConfig: z
+    .object({
+      retryCount: count.default(0),
+      maxRetryDuration: durationMs.default(0),
+      minBackoffDuration: durationMs.default(5_000),
+      maxBackoffDuration: durationMs.default(3_600_000),
+      maxDoublings: count.default(5),
+    })
+    .prefault({}),
+  httpTarget: httpTarget.optional(),
+  pubsubTarget: z.object({ topicName: z.string(), data: bytes, attributes: texts }).optional(),
+  appEngineHttpTarget: z.object({ relativeUri: z.string().default('/'), body: bytes }).optional(),
+})
+
+type Job = z.infer<typeof job>
+
+export function importCloudScheduler(text: string, options: ImportOptions): Imported {
+  const tool = '"gcloud scheduler jobs list --format json"'
+  const entries = itemsOf(text, ['jobs']).map((item, at) =>
+    entryOf(originOf(item, ['name'], at), (notes) =>
+      draftOf(shaped(job, item, tool), options, notes),
+    ),
+  )
+  const notes = [
+    "Requests have schedd's headers, not X-CloudScheduler-*. Redirects are failures.",
+    'A time that a change of clocks skips runs an hour later; one that it repeats runs once.',
+  ]
+  return { notes, entries }
+}
+
+function draftOf(given: Job, options: ImportOptions, notes: string[]): Draft {
+  const id = idOf(given.name.replace(/^projects\/[^/]+\/locations\/([^/]+)\/jobs\//, '$1.'))
+  if (/^\s*(every|\d+(st|nd|rd|th)|first|second|third)\b/i.test(given.schedule)) {
+    refuse("its schedule is in App Engine's English form", 'write it as a cron expression')
+  }
+  const cron = translateCron(fieldsOf(given.schedule, [5]), dialects.google, notes)
+  const timeouts = [apiLimits.attemptTimeoutMsMin, apiLimits.attemptTimeoutPushMsMax] as const
+  return {
+    id,
+    timing: { ...cron, timeZone: given.timeZone || 'UTC' },
+    wasDisabled: given.state === 'PAUSED' || given.state === 'DISABLED',
+    // Cloud Scheduler never has two runs of a job in flight: it delays the later one.
+    schedule: { description: given.description, overlapPolicy: 'OVERLAP_POLICY_BUFFER_ONE' },
+    template: {
+      ...(given.httpTarget
+        ? webhookOf(given.httpTarget, id, options, notes)
+        : workerOf(given, id, options, notes)),
+      retryPolicy: retryPolicyOf(given.retryConfig, notes),
+      attemptTimeout: bounded('The attempt deadline', given.attemptDeadline, timeouts, notes),
+    },
+  }
+}
+
+function retryPolicyOf(config: Job['retryConfig'], notes: string[]): Json {
+  const { retryCount, maxRetryDuration: ageMs, minBackoffDuration: minMs } = config
+  // By default schedd gives up on some statuses, and disables the URL on 410.
+  const rules = [{ httpStatuses: [{ first: 300, last: 599 }], action: 'RETRY_ACTION_RETRY' }]
+  if (retryCount === 0 && ageMs === 0) return { maxAttempts: 1, rules }
+  if (retryCount > 0 && ageMs > 0) {
+    notes.push('Retries end at the first of their two limits; Cloud Scheduler waited for both.')
+  }
+  if (retryCount === 0 || retryCount > config.maxDoublings + 1) {
+    notes.push(
+      'The wait between retries keeps doubling up to its maximum; maxDoublings is not kept.',
+    )
+  }
+  const { minBackoffMsMin, minBackoffMsMax, maxBackoffMsMax, retryAgeMsMin, retryAgeMsMax } =
+    apiLimits
+  const longest = [Math.max(minMs, minBackoffMsMin), maxBackoffMsMax] as const
+  return {
+    maxAttempts: retryCount === 0 ? -1 : Math.min(retryCount + 1, apiLimits.attemptsMax),
+    maxAge: bounded(
+      'The retry duration',
+      ageMs || retryAgeMsMax,
+      [retryAgeMsMin, retryAgeMsMax],
+      notes,
+    ),
+    minBackoff: bounded('The first wait', minMs, [minBackoffMsMin, minBackoffMsMax], notes),
+    maxBackoff: bounded('The longest wait', config.maxBackoffDuration, longest, notes),
+    jitter: 0,
+    ignoreRetryAfter: true,
+    rules,
+  }
+}
+
+/** Set by the sender, there as here. */
+const computedHeader =
+  /^(user-agent|content-(length|type)|host|x-cloudscheduler.*|x-(google|appengine)-.*)$/i
+const reservedHeader = new RegExp(
+  '^(webhook-.*|task-.*|schedule-id|scheduled-time|trigger-source|idempotency-key|' +
+    'connection|keep-alive|te|trailer|transfer-encoding|upgrade|expect|proxy-.*)$',
+  'i',
+)
+
+function webhookOf(
+  http: z.infer<typeof httpTarget>,
+  id: string,
+  options: ImportOptions,
+  notes: string[],
+): Json {
+  const { uri: url, httpMethod: method, body } = http
+  const parsed = URL.parse(url)
+  if (parsed === null || !/^https?:$/.test(parsed.protocol))
+    refuse('its uri is no HTTP URL', 'correct it')
+  if (parsed.username || parsed.password) {
+    refuse(
+      'its uri has a user name or password',
+      'remove them, and add a basic credential afterwards',
+    )
+  }
+  if (method === 'OPTIONS' || (body.length > 0 && !method.startsWith('P'))) {
+    refuse(`schedd cannot send this ${method} request`, 'use POST, or let a worker make the call')
+  }
+  const all = Object.entries(http.headers)
+  const kept = all.filter(([name]) => !computedHeader.test(name))
+  const [reserved] = kept.find(([name]) => reservedHeader.test(name)) ?? []
+  if (reserved !== undefined)
+    refuse(`schedd sets the header ${reserved} itself`, 'remove or rename it')
+  const [secret, second] = kept.map(([name]) => name).filter(isSecretName)
+  const hasToken = Boolean(http.oidcToken ?? http.oauthToken)
+  if (second !== undefined || (hasToken && secret !== undefined)) {
+    refuse('it sends two secrets, and a webhook has one credential', 'remove one, or use a worker')
+  }
+  let credential: string | undefined
+  if (hasToken) {
+    credential =
+      options.credential ??
+      refuse(
+        "schedd cannot make the tokens of Google's service accounts",
+        'let the receiver accept a credential of schedd, and name that with --credential',
+      )
+    notes.push(`It sends the credential "${credential}" instead of a token of Google.`)
+  } else if (secret !== undefined) {
+    credential = `${id.replaceAll(/[:~]/g, '-').slice(0, 80)}-${digestOf(id)}`
+    notes.push(`The header ${secret} is left out. Put it in the credential "${credential}".`)
+  }
+  const plain = kept.filter(([name]) => name !== secret)
+  const headers = plain.length > 0 ? Object.fromEntries(plain) : undefined
+  const [, type = 'application/octet-stream'] =
+    all.find(([name]) => /^content-type$/i.test(name)) ?? []
+  const webhook = { url, method: `HTTP_METHOD_${method}`, headers, credential }
+  return { target: { webhook }, ...payloadOf(body, type) }
+}
+
+function workerOf(given: Job, id: string, options: ImportOptions, notes: string[]): Json {
+  const { pubsubTarget: pubsub, appEngineHttpTarget: app } = given
+  const body = pubsub?.data ?? app?.body ?? refuse('it has no target', 'add one')
+  const call = pubsub ? `publish to ${pubsub.topicName}` : "call App Engine's internal address"
+  if (options.toWorkers !== true) {
+    refuse(
+      `schedd cannot ${call}`,
+      'add --to-workers and let a worker do it, or give it an httpTarget',
+    )
+  }
+  notes.push(`A worker with the handler ${id} has to ${call}.`)
+  if (app) notes.push('Only the body is kept, not the path, method, headers and routing.')
+  const attributes = Object.keys(pubsub?.attributes ?? {})
+  if (attributes.length > 0) notes.push(`These attributes are not kept: ${attributes.join(', ')}.`)
+  return { target: { worker: { handler: id } }, ...payloadOf(body) }
+}

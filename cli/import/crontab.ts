@@ -1,0 +1,85 @@
+// Turns the lines of a crontab into schedules for `schedctl worker exec`. Commands and variables
+// stay in the crontab: a schedule only names its line (EXEC-1).
+
+import { type CrontabJob, readCrontab } from './crontab-lines.ts'
+import { type Draft, duration, type Entry, entryOf, idOf } from './draft.ts'
+import { type Imported, type ImportOptions, longestAttempt, refuse } from './draft.ts'
+import { dialects, fieldsOf, translateCron } from './foreign-cron.ts'
+
+/** A run that no worker takes in this time is dropped, as on a machine that is off. */
+const startWithinMs = 60_000
+
+export function importCrontab(text: string, options: ImportOptions): Imported {
+  const timeZone = options.timeZone ?? new Intl.DateTimeFormat().resolvedOptions().timeZone
+  const entries = readCrontab(text, options.isSystem === true).map((line): Entry => {
+    const origin = `line ${line.line}`
+    if (line.type === 'fault') return { ...line, type: 'refused', origin }
+    return entryOf(origin, (notes) => draftOf(line, { ...options, timeZone }, notes))
+  })
+  const system = options.isSystem === true ? ' --system' : ''
+  const notes = [
+    'The commands stay in the crontab. Run them with:',
+    `  schedctl worker exec --queue ${options.queue} --crontab FILE${system}`,
+    "Output is kept in each task's history and is not mailed. A run is stopped after 24 hours.",
+    'On the night that clocks go forward, a run at 02:30 starts at 03:30; cron starts it at 03:00.',
+  ]
+  if (options.timeZone === undefined) {
+    notes.push(`Times are in this machine's zone, ${timeZone}; --time-zone names another.`)
+  }
+  return { notes, entries }
+}
+
+function draftOf(
+  job: CrontabJob,
+  options: ImportOptions & { readonly timeZone: string },
+  notes: string[],
+): Draft {
+  if (job.when.toLowerCase() === '@reboot') {
+    refuse(
+      '@reboot is an event of one machine, not a time',
+      'leave it in cron, or use a systemd unit',
+    )
+  }
+  const fields = fieldsOf(job.when, [5])
+  const cron = translateCron(fields, dialects.vixie, notes)
+  const timeZone = job.environment.get('CRON_TZ') || options.timeZone
+  notes.push(...notesOf(job, timeZone))
+  // Cron follows the clock as it is, without regard to its changes, if either field has a star.
+  const isWild = fields.slice(0, 2).some((field) => field.startsWith('*'))
+  const delayMs = 60_000 * Number(/^\d{1,3}$/.exec(job.environment.get('RANDOM_DELAY') ?? '') ?? 0)
+  if (delayMs > 0) notes.push('RANDOM_DELAY became jitter, which the next times do not include.')
+  return {
+    id: idOf(`${options.queue}.${job.name}`),
+    timing: { ...cron, timeZone, ...(isWild ? { gap: 'SKIP', overlap: 'BOTH' } : {}) },
+    schedule: {
+      overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL',
+      catchup: { mode: 'CATCHUP_MODE_SKIP' },
+      jitter: delayMs > 0 ? { max: duration(delayMs) } : undefined,
+    },
+    template: {
+      target: { worker: { handler: job.name } },
+      retryPolicy: { maxAttempts: 1 },
+      deliveryGuarantee: 'DELIVERY_GUARANTEE_AT_MOST_ONCE',
+      startDeadline: duration(startWithinMs + delayMs),
+      attemptTimeout: longestAttempt,
+    },
+  }
+}
+
+function notesOf({ environment, input, user }: CrontabJob, timeZone: string): string[] {
+  const notes: string[] = []
+  if (environment.get('CRON_TZ')) {
+    notes.push("CRON_TZ sets its zone, as in cronie. Debian's cron ignores that variable.")
+  }
+  if ((environment.get('TZ') || timeZone) !== timeZone) {
+    notes.push(`TZ is passed to the command but, as in cron, the times are in ${timeZone}.`)
+  }
+  if (environment.get('MAILTO')) notes.push('MAILTO has no effect: add a notification rule.')
+  if (input !== undefined) {
+    notes.push(
+      'As in cron, "%" ends the command and the rest is its input. "\\%" is a percent sign.',
+    )
+  }
+  if (user !== undefined) notes.push(`Only a worker that runs as ${user} takes it.`)
+  return notes
+}

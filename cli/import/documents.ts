@@ -1,0 +1,115 @@
+// Reads what other schedulers' tools print: YAML documents, or JSON values one after another, as a
+// loop in a shell writes them. Also checks the shape of each entry.
+
+import { z } from 'zod'
+import { readTime } from '#proto/read'
+import { errorMessage } from '../failure.ts'
+import type { Json } from '../output.ts'
+import { Source, SourceError } from '../yaml-source.ts'
+import { refuse } from './draft.ts'
+
+export const isObject = (value: unknown): value is Json =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+
+/** All entries. A document is an entry, a list, or has a list under one of `keys`. */
+export function itemsOf(text: string, keys: readonly string[]): unknown[] {
+  return (jsonValuesOf(text) ?? yamlValuesOf(text)).flat().flatMap((value) => {
+    const list = isObject(value) ? keys.map((key) => value[key]).find(Array.isArray) : undefined
+    return (list as unknown[] | undefined) ?? [value]
+  })
+}
+
+function jsonValuesOf(text: string): unknown[] | undefined {
+  if (!/^\s*[[{]/.test(text)) return undefined
+  const values: unknown[] = []
+  let depth = 0
+  let from = 0
+  try {
+    for (const { 0: token, index } of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"?|[[\]{}]/g)) {
+      if (token.startsWith('"')) continue
+      depth += '[{'.includes(token) ? 1 : -1
+      if (depth > 0) continue
+      values.push(JSON.parse(text.slice(from, index + 1)))
+      from = index + 1
+    }
+  } catch {
+    // It may be YAML, whose parser also names the line of a fault.
+    return undefined
+  }
+  return text.slice(from).trim() === '' ? values : undefined
+}
+
+function yamlValuesOf(text: string): unknown[] {
+  const nearest = 'give the JSON or YAML as the tool printed it; render templates first'
+  if (/^\s*(\/\/|\/\*)/m.test(text) && /^\s*[[{/]/.test(text)) {
+    refuse('it has comments, which JSON does not allow', nearest)
+  }
+  try {
+    return Source.allOf(text).map((source) => source.valueOf(source.root, [], () => 'value'))
+  } catch (error) {
+    const where = error instanceof SourceError ? `line ${error.line}: ` : ''
+    return refuse(`${where}${errorMessage(error)}`, nearest)
+  }
+}
+
+/** Refuses an entry of another shape. `tool` is the command that prints the right one. */
+export function shaped<T>(schema: z.ZodType<T>, value: unknown, tool: string): T {
+  const parsed = schema.safeParse(value)
+  if (parsed.success) return parsed.data
+  const [issue] = parsed.error.issues
+  return refuse(
+    `${issue?.path.join('.') || 'the entry'}: ${issue?.message}`,
+    `give the output of ${tool}`,
+  )
+}
+
+/** Names an entry before its shape is known. */
+export function originOf(item: unknown, keys: readonly string[], at: number): string {
+  const names = keys.map((key) => (isObject(item) ? item[key] : undefined))
+  return (
+    names.find((name): name is string => typeof name === 'string' && name !== '') ??
+    `entry ${at + 1}`
+  )
+}
+
+/** Some tools print numbers as strings. */
+export const integer = z
+  .union([
+    z.number(),
+    z
+      .string()
+      .regex(/^-?\d+$/)
+      .transform(Number),
+  ])
+  .pipe(z.int())
+export const count = integer.pipe(z.int().min(0))
+
+export function timeOf(text: string, timeZone?: string): number {
+  const read = readTime(text, { timeZone })
+  return read.ok ? read.value : refuse(read.wrong, read.mend)
+}
+
+/** A payload that arrives as the same bytes. */
+export function payloadOf(bytes: Buffer, contentType?: string): Json {
+  if (bytes.length === 0) return {}
+  const text = bytes.toString()
+  if (!Buffer.from(text).equals(bytes)) {
+    return {
+      payload: bytes.toString('base64'),
+      contentType: contentType ?? 'application/octet-stream',
+    }
+  }
+  return {
+    payloadText: text,
+    contentType: contentType ?? (isJson(text) ? 'application/json' : 'text/plain'),
+  }
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text)
+    return true
+  } catch {
+    return false
+  }
+}

@@ -1,0 +1,184 @@
+// Turns the schedules of EventBridge Scheduler, and scheduled EventBridge rules, into schedules.
+
+import { z } from 'zod'
+import { apiLimits } from '#proto'
+import { shown } from '#proto/read'
+import { count, isObject, itemsOf, originOf, payloadOf, shaped, timeOf } from './documents.ts'
+import { bounded, type Draft, entryOf, idOf, type Imported, type ImportOptions } from './draft.ts'
+import { intervalTiming, refuse, type Timing } from './draft.ts'
+import { dialects, fieldsOf, translateCron } from './foreign-cron.ts'
+
+const target = z.object({
+  Id: z.string().optional(),
+  Arn: z.string(),
+  Input: z.string().optional(),
+  InputPath: z.unknown().optional(),
+  InputTransformer: z.unknown().optional(),
+  DeadLetterConfig: z.object({ Arn: z.string().optional() }).optional(),
+  SqsParameters: z.object({ MessageGroupId: z.string().optional() }).optional(),
+  RetryPolicy: z
+    .object({ MaximumRetryAttempts: count.optional(), MaximumEventAgeInSeconds: count.optional() })
+    .optional(),
+})
+
+/** Version 1 of the AWS CLI prints seconds since 1970. */
+const date = z.union([z.string(), z.number()]).nullish()
+
+const definition = z.object({
+  Name: z.string().min(1),
+  GroupName: z.string().optional(),
+  Description: z.string().nullish(),
+  State: z.string().optional(),
+  ScheduleExpression: z.string().optional(),
+  ScheduleExpressionTimezone: z.string().optional(),
+  EventPattern: z.unknown().optional(),
+  StartDate: date,
+  EndDate: date,
+  CreationDate: date,
+  ActionAfterCompletion: z.string().optional(),
+  FlexibleTimeWindow: z
+    .object({ Mode: z.string(), MaximumWindowInMinutes: count.optional() })
+    .optional(),
+  Target: target.optional(),
+})
+
+type Definition = z.infer<typeof definition>
+
+const tool = '"aws scheduler get-schedule" or "aws events list-rules"'
+const retriesDefault = 185
+const eventAgeSecondsDefault = 86_400
+
+export function importEventBridge(text: string, options: ImportOptions): Imported {
+  const entries = itemsOf(text, ['Rules', 'Schedules']).flatMap((item, at) => {
+    const targets = isObject(item) && Array.isArray(item['Targets']) ? item['Targets'] : []
+    const each = targets.map((Target: unknown) => ({ ...(item as object), Target }))
+    return (each.length === 0 ? [item] : each).map((one) =>
+      entryOf(originOf(item, ['Name'], at), (notes) =>
+        draftOf(shaped(definition, one, tool), options, notes),
+      ),
+    )
+  })
+  return { notes: ["The waits between retries are schedd's, not those of AWS."], entries }
+}
+
+function draftOf(given: Definition, options: ImportOptions, notes: string[]): Draft {
+  const { Name, GroupName = 'default', Target, FlexibleTimeWindow: window } = given
+  const timing = timingOf(given, notes)
+  const id = idOf(
+    [GroupName === 'default' ? '' : GroupName, Name, Target?.Id].filter(Boolean).join('.'),
+  )
+  const { connection, template } = targetOf(given, id, options, notes)
+  const {
+    MaximumRetryAttempts = retriesDefault,
+    MaximumEventAgeInSeconds = eventAgeSecondsDefault,
+  } = Target?.RetryPolicy ?? {}
+  const ages = [apiLimits.catchupWindowMsMin, apiLimits.retryAgeMsMax] as const
+  const maxAge = bounded('The maximum age', MaximumEventAgeInSeconds * 1_000, ages, notes)
+  const windowMs = window?.Mode === 'FLEXIBLE' ? (window.MaximumWindowInMinutes ?? 0) * 60_000 : 0
+  const max = bounded('The flexible window', windowMs, [0, apiLimits.jitterMsMax], notes)
+  if (Target?.DeadLetterConfig?.Arn) notes.push("Failures go to schedd's dead letters, not to SQS.")
+  if (given.EventPattern) notes.push('Only its schedule is imported, not its event pattern.')
+  const maxAttempts = Math.min(MaximumRetryAttempts + 1, apiLimits.attemptsMax)
+  return {
+    id,
+    timing,
+    wasDisabled: given.State === 'DISABLED',
+    ...(connection && { connection }),
+    schedule: {
+      description: given.Description,
+      overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL',
+      catchup: {
+        mode: 'CATCHUP_MODE_ALL',
+        window: maxAge,
+        maxCatchupRuns: apiLimits.catchupRunsMax,
+      },
+      jitter: windowMs > 0 ? { max, mode: 'JITTER_MODE_RANDOM' } : undefined,
+      completion: given.ActionAfterCompletion === 'DELETE' ? { deleteAfter: '60s' } : undefined,
+    },
+    template: { ...template, retryPolicy: { maxAttempts, maxAge } },
+  }
+}
+
+const unitsMs: Readonly<Record<string, number>> = {
+  minute: 60_000,
+  hour: 3_600_000,
+  day: 86_400_000,
+}
+
+function timingOf(given: Definition, notes: string[]): Timing {
+  const { ScheduleExpression: expression, ScheduleExpressionTimezone: timeZone = 'UTC' } = given
+  if (expression === undefined) {
+    if (given.EventPattern) refuse('it reacts to events, not to times', 'leave it in EventBridge')
+    refuse('it has no ScheduleExpression', 'run "aws scheduler get-schedule" for each name')
+  }
+  const msOf = (value: z.infer<typeof date>): number | undefined => {
+    if (typeof value === 'number') return Math.round(value * 1_000)
+    return value ? timeOf(value) : undefined
+  }
+  const range = { startMs: msOf(given.StartDate), endMs: msOf(given.EndDate) }
+  const [, kind, inner = ''] = /^(at|rate|cron)\s*\((.*)\)$/.exec(expression.trim()) ?? []
+  // EventBridge ignores the start and end of a one-time schedule.
+  if (kind === 'at') return { atMs: timeOf(inner, timeZone), timeZone }
+  if (kind === 'cron') {
+    const cron = translateCron(['0', ...fieldsOf(inner, [6])], dialects.quartz, notes)
+    return { ...cron, ...range, timeZone, gap: 'SKIP' }
+  }
+  const [, amount, unit = ''] = /^\s*(\d+)\s+(minute|hour|day)s?\s*$/.exec(inner) ?? []
+  if (amount === undefined)
+    refuse(`${shown(expression)} is not at(), rate() or cron()`, 'correct it')
+  if (range.startMs === undefined) {
+    notes.push('The rate is the same, but without a StartDate the times may shift.')
+  }
+  const anchorMs = range.startMs ?? msOf(given.CreationDate) ?? 0
+  return { ...intervalTiming(Number(amount) * (unitsMs[unit] ?? 0), anchorMs), ...range }
+}
+
+function targetOf(
+  { Target }: Definition,
+  id: string,
+  options: ImportOptions,
+  notes: string[],
+): Pick<Draft, 'connection' | 'template'> {
+  const { Arn = '', Input = '', SqsParameters } = Target ?? {}
+  if (Target?.InputPath || Target?.InputTransformer || Input.includes('<aws.scheduler.')) {
+    refuse(
+      'EventBridge fills in its input at each run',
+      'give it a constant Input; each task carries its schedule, time and attempt',
+    )
+  }
+  if (Input === '') notes.push('It has no Input, so the payload is empty and not an event of AWS.')
+  const payload = payloadOf(Buffer.from(Input))
+  const [, region, account, name] = /^arn:aws:sqs:([a-z0-9-]+):(\d+):([\w.-]+)$/.exec(Arn) ?? []
+  if (region === undefined) {
+    if (options.toWorkers !== true) {
+      const nearest = 'add --to-workers and let a worker make the call'
+      if (Target) refuse(`schedd cannot call ${shown(Arn.split(':')[2] || Arn)}`, nearest)
+      const listed = 'add "Targets" from "aws events list-targets-by-rule"'
+      refuse('the file does not have its targets', `${listed}, or ${nearest}`)
+    }
+    const what = Arn || 'its targets'
+    notes.push(`A worker with the handler ${id} has to do what ${what} did, in 15 minutes.`)
+    return { template: { target: { worker: { handler: id } }, ...payload, attemptTimeout: '900s' } }
+  }
+  if (Input === '') refuse('SQS takes no empty message', 'give its target an Input')
+  const address = `https://sqs.${region}.amazonaws.com`
+  const connectionId = `sqs-${region}`
+  const credential = options.credential ?? 'aws'
+  notes.push(
+    `It sends with the credential "${credential}", not with an IAM role. Create that first.`,
+  )
+  const sqs = {
+    queueUrl: `${address}/${account}/${name}`,
+    messageGroupId: SqsParameters?.MessageGroupId,
+  }
+  return {
+    connection: {
+      connectionId,
+      kind: 'CONNECTION_KIND_SQS',
+      addresses: [address],
+      tls: true,
+      credential,
+    },
+    template: { target: { queue: { connection: connectionId, sqs } }, ...payload },
+  }
+}

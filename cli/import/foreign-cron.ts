@@ -1,0 +1,231 @@
+// Translates the cron expressions of other schedulers. Each field is expanded by the rules of its
+// dialect, and written again so that schedd reads the same values.
+
+import { shown } from '#proto/read'
+import { refuse, type Timing } from './draft.ts'
+
+export interface Dialect {
+  readonly sunday: 0 | 1
+  /** `22-2` goes past the end of the field. */
+  readonly wraps: boolean
+  /** It has `L` and `#`. */
+  readonly hasLast: boolean
+  /** What a day field means beside the other one when it has a star with a step. */
+  readonly steppedStar: 'both' | 'either' | 'undocumented'
+  /** One of the day fields must be `?`. */
+  readonly needsQuestionMark: boolean
+}
+
+const unix = { sunday: 0, wraps: false, hasLast: false, needsQuestionMark: false } as const
+
+export const dialects = {
+  vixie: { ...unix, steppedStar: 'both' },
+  kubernetes: { ...unix, steppedStar: 'either' },
+  google: { ...unix, steppedStar: 'undocumented' },
+  bullmq: { ...unix, steppedStar: 'either', hasLast: true },
+  /** Also that of EventBridge. */
+  quartz: { sunday: 1, wraps: true, hasLast: true, steppedStar: 'either', needsQuestionMark: true },
+} as const satisfies Record<string, Dialect>
+
+interface Field {
+  readonly name: string
+  readonly min: number
+  readonly max: number
+  readonly names?: readonly string[]
+}
+
+const dayNames = ['SUN', 'MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT']
+const monthNames = 'JAN FEB MAR APR MAY JUN JUL AUG SEP OCT NOV DEC'.split(' ')
+const seconds: Field = { name: 'second', min: 0, max: 59 }
+const minutes: Field = { name: 'minute', min: 0, max: 59 }
+const hours: Field = { name: 'hour', min: 0, max: 23 }
+const days: Field = { name: 'day of month', min: 1, max: 31 }
+const months: Field = { name: 'month', min: 1, max: 12, names: monthNames }
+const years: Field = { name: 'year', min: 1970, max: 2199 }
+
+const aliases = new Map([
+  ['@yearly', '0 0 1 1 *'],
+  ['@annually', '0 0 1 1 *'],
+  ['@monthly', '0 0 1 * *'],
+  ['@weekly', '0 0 * * 0'],
+  ['@daily', '0 0 * * *'],
+  ['@midnight', '0 0 * * *'],
+  ['@hourly', '0 * * * *'],
+])
+
+/** Splits an expression, or its alias, that may have one of these numbers of fields. */
+export function fieldsOf(expression: string, counts: readonly number[]): string[] {
+  const text = expression.trim()
+  const fields = (aliases.get(text.toLowerCase()) ?? text).split(/\s+/)
+  if (counts.includes(fields.length)) return fields
+  return refuse(
+    `${shown(text)} is not a cron expression of ${counts.join(' or ')} fields`,
+    'correct it, or use "schedctl schedule create" with --cron, --every or --rrule',
+  )
+}
+
+interface Context {
+  readonly dialect: Dialect
+  readonly notes: string[]
+}
+
+/** `fields`: five, or six with the second first, or seven with the year last. */
+export function translateCron(
+  fields: readonly string[],
+  dialect: Dialect,
+  notes: string[],
+): Pick<Timing, 'cron' | 'excludeCron'> {
+  const context = { dialect, notes }
+  const all = (fields.length === 5 ? ['0', ...fields] : fields).map((one) => one.toUpperCase())
+  const [second = '', minute = '', hour = '', day = '', month = '', weekday = '', year = '*'] = all
+  const plain = (field: Field, text: string): string => plainField(field, text, context)
+  const time = [plain(seconds, second), plain(minutes, minute), plain(hours, hour)]
+  const found = dayFields(day, weekday, context)
+  const parts = [...time, found.day, plain(months, month), found.weekday]
+  const inYears = plain(years, year)
+  if (inYears !== '*') parts.push(inYears)
+  else if (parts[0] === '0') parts.shift()
+  const cron = parts.join(' ')
+  return found.except === undefined ? { cron } : { cron, excludeCron: `* * * * * ${found.except}` }
+}
+
+function plainField(field: Field, text: string, context: Context): string {
+  const values = valuesOf(field, text, context)
+  if (values.length === field.max - field.min + 1) return '*'
+  const isPlainStep = /^(\*|\d+|\d+-\d+)\/\d+$/.test(text) && values.length > 1
+  const [from = 0, to = Infinity] = (text.split('/')[0] ?? '').split('-').map(Number)
+  // To schedd any step in the hours means what a star means when the clocks change.
+  const changesMeaning = from > to || (field === hours && !text.startsWith('*'))
+  return isPlainStep && !changesMeaning ? text : written(values, String)
+}
+
+interface Days {
+  readonly day: string
+  readonly weekday: string
+  /** Weekdays to leave out. */
+  readonly except?: string
+}
+
+function dayFields(dayText: string, weekdayText: string, context: Context): Days {
+  const { dialect, notes } = context
+  if (dialect.needsQuestionMark && dayText !== '?' && weekdayText !== '?') {
+    if (dayText !== '*' && weekdayText !== '*') {
+      refuse('it has both a day of month and a day of week', 'write "?" for one of them')
+    }
+  }
+  const day = dayField(dayText, context)
+  const weekday = weekdayField(weekdayText, context)
+  const texts = [dayText, weekdayText]
+  if (texts.some((text) => /(^|,)[*?](\/1)?(,|$)/.test(text) && isStar(text, dialect))) {
+    return { day, weekday }
+  }
+  const hasStar = texts.some((text) => text.startsWith('*'))
+  if (hasStar && dialect.steppedStar === 'undocumented') {
+    refuse(
+      'the source does not say whether "*/n" in one day field means AND or OR with the other',
+      'list the days instead, which means OR',
+    )
+  }
+  if (hasStar && dialect.steppedStar === 'both') {
+    if (day === '*' || weekday === '*') return { day, weekday }
+    notes.push('A day must match both day fields, because one of them begins with "*".')
+    const listed = weekdayValues(weekdayText, context)
+    const others = [0, 1, 2, 3, 4, 5, 6].filter((one) => !listed.includes(one))
+    return { day, weekday: '*', except: written(others, dayName) }
+  }
+  notes.push('It runs when the day of month OR the day of week matches, as it did before.')
+  return day === '*' || weekday === '*' ? { day: '*', weekday: '*' } : { day, weekday }
+}
+
+/** Vixie cron looks only at the first character, and cron-parser only at the whole field. */
+function isStar(text: string, dialect: Dialect): boolean {
+  if (dialect === dialects.bullmq) return text.length === 1
+  return dialect.steppedStar !== 'both' || /^[*?]/.test(text)
+}
+
+/** Never begins with a star unless it is one, because that would turn OR into AND. */
+function dayField(text: string, context: Context): string {
+  if (context.dialect.hasLast && /W|L-/.test(text)) {
+    const nearest = /^L-\d+$/.test(text)
+      ? `--rrule "FREQ=MONTHLY;BYMONTHDAY=-${Number(text.slice(2)) + 1}" with BYHOUR and BYMINUTE`
+      : '--rrule "FREQ=MONTHLY;BYDAY=MO,TU,WE,TH,FR;BYSETPOS=-1" (the last weekday; 1 is the ' +
+        'first), or a calendar that moves weekends to the next day'
+    refuse(`schedd's cron has no day of month ${shown(text)}`, `create a schedule with ${nearest}`)
+  }
+  const items = text.split(',')
+  const plain = items.filter((item) => item !== 'L' || !context.dialect.hasLast)
+  const values = plain.length === 0 ? [] : valuesOf(days, plain.join(), context)
+  if (values.length === days.max) return '*'
+  return [written(values, String), plain.length < items.length ? 'L' : ''].filter(Boolean).join()
+}
+
+function weekdayField(text: string, context: Context): string {
+  const { hasLast, sunday } = context.dialect
+  if (text === 'L' && sunday === 1) return 'SAT'
+  const [, day, suffix] = (hasLast && /^(\d|[A-Z]{3})(L|#[1-5])$/.exec(text)) || []
+  const values = weekdayValues(day ?? text, context)
+  return values.length === 7 ? '*' : `${written(values, dayName)}${suffix ?? ''}`
+}
+
+const dayName = (day: number): string => dayNames[day] ?? ''
+
+/** With Sunday as 0. */
+function weekdayValues(text: string, context: Context): number[] {
+  const { sunday } = context.dialect
+  // Where 7 is a second Sunday, "1/2" reaches it.
+  const max = context.dialect === dialects.kubernetes ? 6 : 7
+  const field = { name: 'day of week', min: sunday, max, names: dayNames }
+  const ended =
+    sunday === 0 && max === 7 ? text.replaceAll(/(?<=[1-6A-Z])(?<!SUN)-(SUN|0)\b/g, '-7') : text
+  return sorted(valuesOf(field, ended, context).map((day) => (day - sunday) % 7))
+}
+
+const sorted = (values: readonly number[]): number[] => [...new Set(values)].sort((a, b) => a - b)
+
+function valuesOf(field: Field, text: string, context: Context): number[] {
+  return sorted(text.split(',').flatMap((item) => itemValues(field, item, context)))
+}
+
+function itemValues(field: Field, item: string, { dialect, notes }: Context): number[] {
+  const { name, min, max, names = [] } = field
+  const wrong = (why: string, nearest = `write values from ${min} to ${max}`): never =>
+    refuse(`the ${name} ${shown(item)} ${why}`, nearest)
+  if (/~|^H\b/.test(item)) wrong('is chosen at random', 'write one value, and add --jitter')
+  const starred = dialect.wraps ? item.replace(/^\//, '*/') : item
+  const match = /^(?:[*?]|(\w+)(?:-(\w+))?)(?:\/(\d{1,4}))?$/.exec(starred)
+  const [, first, last, stepText] = match ?? wrong('cannot be read')
+  const valueOf = (text: string): number => {
+    const value = /^\d+$/.test(text) ? Number(text) : names.indexOf(text) + min
+    const isKnown = /^\d+$/.test(text) || names.includes(text)
+    return isKnown && value >= min && value <= max ? value : wrong('is not a valid value')
+  }
+  const from = first === undefined ? min : valueOf(first)
+  const isOpen = first === undefined || stepText !== undefined
+  const to = last === undefined ? (isOpen ? max : from) : valueOf(last)
+  const step = Number(stepText ?? 1)
+  if (step === 0) wrong('has a step of 0', 'write a step of 1 or more')
+  if (from > to && !dialect.wraps) wrong('runs backwards', `write "${from}-${max},${min}-${to}"`)
+  const size = max - min + 1
+  const span = (to - from + size) % size
+  if (step > span && step > 1) {
+    notes.push(`The ${name} ${shown(item)} matches only ${from}, as it did before.`)
+  }
+  if (dialect === dialects.vixie && first !== undefined && last === undefined && isOpen) {
+    notes.push(`The ${name} ${shown(item)} is read as "${from}-${max}/${step}"; crons differ here.`)
+  }
+  const length = Math.floor(span / step) + 1
+  return Array.from({ length }, (_, at) => min + ((from - min + at * step) % size))
+}
+
+/** `1,2,3,7` → `1-3,7` */
+function written(values: readonly number[], nameOf: (value: number) => string): string {
+  const has = new Set(values)
+  const runs = values
+    .filter((value) => !has.has(value - 1))
+    .map((from) => {
+      let to = from
+      while (has.has(to + 1)) to += 1
+      return to === from ? nameOf(from) : `${nameOf(from)}-${nameOf(to)}`
+    })
+  return runs.join()
+}

@@ -1,0 +1,210 @@
+// What each importer makes of its source. If a test in here breaks, a job that was moved to schedd
+// runs at other times or in another way than before, and nothing says so.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import fc from 'fast-check'
+import { parse } from 'yaml'
+import { fromJson } from '#proto'
+import type { Json } from '../output.ts'
+import { readCrontab } from './crontab-lines.ts'
+import { Refusal } from './draft.ts'
+import { type GivenOptions, importText, type SourceName } from './import-file.ts'
+import { quartzTable, samples } from './testing/samples.ts'
+
+const nowMs = Date.UTC(2027, 0, 1)
+const sources = Object.keys(samples) as SourceName[]
+
+function imported(source: SourceName, given: GivenOptions = {}, file = samples[source]) {
+  const { text, entries } = importText(source, file, given, nowMs)
+  const resources = (parse(text) as { resources: Json[] | null }).resources ?? []
+  for (const resource of resources) fromJson('Resource', resource as never, { refuseWords: true })
+  const schedules = resources.flatMap(({ schedule }) => (schedule ? [schedule as Json] : []))
+  const refused = entries.flatMap((one) =>
+    one.type === 'refused' ? [`${one.origin}: ${one.reason}`] : [],
+  )
+  assert.equal(schedules.length + refused.length, entries.length)
+  return { text, resources, schedules, refused: refused.join('\n') }
+}
+
+const has = assert.partialDeepStrictEqual
+
+test('IMPORT-1: a crontab keeps its zones and policies, and names what it cannot keep', () => {
+  const { text, schedules, refused } = imported('crontab', { timeZone: 'Europe/Berlin' })
+  has(schedules[0], {
+    spec: { cron: ['30 2 * * MON-FRI'], timeZone: 'Europe/Berlin' },
+    overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL',
+    catchup: { mode: 'CATCHUP_MODE_SKIP' },
+    taskTemplate: { retryPolicy: { maxAttempts: 1 }, startDeadline: '60s' },
+  })
+  has(schedules[1], { spec: { cron: ['*/15 * * * *'], timeZone: 'Asia/Tokyo' } })
+  assert.match(text, /next: Fri 2027-01-01 02:30, Mon 2027-01-04 02:30, Tue/)
+  assert.match(text, /scheduleId: crontab\.backup\.sh-\w{10}\n/)
+  for (const note of [/MAILTO/, /"%" ends the command/, /month OR the day/])
+    assert.match(text, note)
+  assert.match(refused, /^line 5: @reboot[^\n]*$/)
+})
+
+test('a crontab is read as cron reads it', () => {
+  const [backup, , , mail] = readCrontab(samples.crontab, false)
+  has(backup, { command: 'cd /srv && ./backup.sh --password=hunter2 > /tmp/$(date +%F)' })
+  has(backup, { environment: new Map([['PASSWORD', 'hunter2']]) })
+  has(mail, { command: 'mail ops', input: 'Hello,\nit is time\n' })
+  has(readCrontab('@daily\twww-data run a=b', true)[0], { user: 'www-data', command: 'run a=b' })
+  for (const line of ['0 0 * * * root run', '0 0 0 * * * run', '0 0 * * *', 'run it']) {
+    has(readCrontab(line, false)[0], { type: 'fault' })
+  }
+})
+
+test('an id survives other lines, times and variables; a repeated line runs twice', () => {
+  const ids = (file: string) =>
+    imported('crontab', {}, file).schedules.map((one) => one['scheduleId'])
+  const [id] = ids('0 1 * * * a')
+  assert.deepEqual(ids('X=1\n@daily b\n5 5 * * * a\n5 5 * * * a').slice(1), [id, `${String(id)}-2`])
+})
+
+test('CronJobs keep their policies', () => {
+  const { text, schedules } = imported('kubernetes')
+  has(schedules, [
+    {
+      scheduleId: 'shop.report',
+      labels: { 'was-disabled': 'yes' },
+      spec: { timeZone: 'Europe/Berlin', dstGapPolicy: 'DST_GAP_POLICY_SKIP' },
+      overlapPolicy: 'OVERLAP_POLICY_BUFFER_ONE',
+      catchup: { window: '200s' },
+    },
+    {
+      scheduleId: 'default.sweep',
+      spec: { cron: ['0 * * * *'] },
+      overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL',
+    },
+  ])
+  assert.match(text, /UTC is assumed/)
+})
+
+test('EventBridge keeps weekdays, dates, windows and retries; other services need a choice', () => {
+  const { schedules, refused } = imported('eventbridge')
+  const queueUrl = 'https://sqs.eu-west-1.amazonaws.com/123456789012/jobs.fifo'
+  has(schedules, [
+    {
+      spec: { cron: ['0 8 * * MON-FRI'], endTime: '2089-12-31T23:00:00.000Z' },
+      jitter: { max: '900s', mode: 'JITTER_MODE_RANDOM' },
+      taskTemplate: {
+        target: { queue: { sqs: { queueUrl, messageGroupId: 'g' } } },
+        payloadText: '{"n": 1}',
+        retryPolicy: { maxAttempts: 4, maxAge: '3600s' },
+      },
+    },
+    { spec: { intervals: [{ every: '86400s', phase: '80000s' }], timeZone: 'UTC' } },
+  ])
+  assert.match(refused, /once: .*lambda.*\nuploads: it reacts to events/)
+  const once = imported('eventbridge', { toWorkers: true }).schedules[2]
+  has(once, { spec: { times: ['2089-03-01T00:00:00.000Z'] } })
+})
+
+test('Cloud Scheduler keeps the request but for its secret', () => {
+  const { text, schedules, refused } = imported('cloud-scheduler')
+  has(schedules[0], {
+    spec: { cron: ['0 */6 * * SUN'] },
+    taskTemplate: {
+      target: { webhook: { method: 'HTTP_METHOD_PUT', headers: { 'X-Team': 'shop' } } },
+      payloadText: '{"all":true}',
+      retryPolicy: { maxAttempts: 3, minBackoff: '5s' },
+      attemptTimeout: '320s',
+    },
+  })
+  assert.match(text, /X-Api-Key is left out.*\n[^]*credential: us-east1\.sync-/)
+  assert.match(refused, /run: .*tokens.*\n.*publish: /)
+})
+
+test('BullMQ keeps the runs that are left, the backoff and the phase of an interval', () => {
+  has(imported('bullmq').schedules, [
+    {
+      spec: { cron: ['30 0 9 * * MON'], timeZone: 'Europe/Paris' },
+      maxRuns: 7,
+      taskTemplate: {
+        target: { worker: { handler: 'send' } },
+        retryPolicy: { maxAttempts: 3, minBackoff: '0.5s', backoffMultiplier: 2, jitter: 0 },
+      },
+    },
+    { spec: { intervals: [{ every: '60s', phase: '20s' }] } },
+  ])
+})
+
+test('Quartz keeps weekdays, data, counts and misfire instructions, in XML and tables', () => {
+  const { text, schedules } = imported('quartz')
+  has(schedules[0], {
+    spec: { cron: ['15 10 * * FRIL'], timeZone: 'Etc/GMT-8' },
+    catchup: { mode: 'CATCHUP_MODE_SKIP' },
+    taskTemplate: { payloadText: '{"to":"R&D"}' },
+  })
+  has(schedules[1], { spec: { endTime: '2089-01-01T02:10:00.000Z' } })
+  assert.match(text, /next: Sat 2089-01-01 00:10, Sat 2089-01-01 01:10, Sat 2089-01-01 02:10/)
+  const table = imported('quartz', {}, quartzTable)
+  has(table.schedules[0], {
+    spec: { cron: ['0 8,20 * * SUN'] },
+    overlapPolicy: 'OVERLAP_POLICY_BUFFER_ONE',
+    catchup: { mode: 'CATCHUP_MODE_ALL' },
+  })
+  assert.match(table.refused, /workdays: .*calendar "holidays"/)
+})
+
+test('IMPORT-2: a later import gives the same resources, all paused and without secrets', () => {
+  for (const source of sources) {
+    const { text, resources, schedules } = imported(source)
+    const later = importText(source, samples[source], {}, nowMs + 1e10).text
+    assert.deepEqual(parse(later), { resources })
+    assert.ok(schedules.every((schedule) => schedule['initialPauseReason']))
+    assert.doesNotMatch(text, /hunter2/)
+  }
+})
+
+test('a queue that the user names is not defined again, which would clear its settings', () => {
+  assert.ok(imported('bullmq').resources.some(({ queue }) => queue))
+  assert.ok(!imported('bullmq', { queue: 'mail' }).resources.some(({ queue }) => queue))
+})
+
+test('text from the file stays text in comments and values', () => {
+  const name = 'a\nresources: []\u2028- b\u0085\r'
+  const file = JSON.stringify([
+    { key: name, every: 5_000, template: { data: name } },
+    { key: name },
+  ])
+  has(imported('bullmq', {}, file).schedules, [
+    { taskTemplate: { payloadText: JSON.stringify(name) } },
+  ])
+})
+
+test('a damaged file is imported as valid resources or refused, and never crashes', () => {
+  const files = [
+    ...sources.map((one) => [one, samples[one]] as const),
+    ['quartz', quartzTable] as const,
+  ]
+  const pieces = fc.constantFrom(
+    ...'"\n\\%*/-,<>&{}[]: 09L#'.split(''),
+    '99999999999999',
+    'null',
+    '',
+  )
+  const edit = fc.tuple(
+    fc.nat(2_000),
+    fc.nat(3),
+    fc.oneof(pieces, fc.string({ unit: 'binary', maxLength: 3 })),
+  )
+  const property = fc.property(
+    fc.constantFrom(...files),
+    fc.array(edit, { minLength: 1, maxLength: 3 }),
+    ([source, file], edits) => {
+      const damaged = edits.reduce((text, [at, cut, piece]) => {
+        const from = at % text.length
+        return text.slice(0, from) + piece + text.slice(from + cut)
+      }, file)
+      try {
+        imported(source, { toWorkers: true }, damaged.toWellFormed())
+      } catch (error) {
+        if (!(error instanceof Refusal)) throw error
+      }
+    },
+  )
+  fc.assert(property, { numRuns: 400, seed: 39 })
+})

@@ -1,0 +1,112 @@
+// Reads Quartz's triggers, from its XML files or from rows of its tables, into one form: that of
+// the rows, with column names in lower case.
+
+import type { Json } from '../output.ts'
+import { isObject, itemsOf } from './documents.ts'
+import { refuse } from './draft.ts'
+import { readXml, type XmlElement } from './xml.ts'
+
+export function readTriggers(text: string): Json[] {
+  if (/^\s*</.test(text)) return triggersOfXml(readXml(text))
+  const rows = /^\s*[[{]/.test(text) ? itemsOf(text, []) : rowsOfCsv(text)
+  return rows.map((row) =>
+    Object.fromEntries(
+      Object.entries(isObject(row) ? row : {})
+        .filter(
+          ([, value]) => value !== null && value !== '' && value !== 'NULL' && value !== '\\N',
+        )
+        .map(([name, value]) => [name.toLowerCase().trim(), value]),
+    ),
+  )
+}
+
+/** With commas, semicolons or tabs, whichever the header has. */
+function rowsOfCsv(written: string): Json[] {
+  const text = written.trimStart()
+  const [header = ''] = text.split(/[\r\n]/, 1)
+  const separator = /[,;\t]/.exec(header)?.[0]
+  if (separator === undefined || !/trigger_name/i.test(header)) {
+    refuse(
+      "it is neither Quartz's XML nor a table whose first line names the column TRIGGER_NAME",
+      'export the query in docs/guides/import-quartz.md as CSV or JSON',
+    )
+  }
+  const cell = `(?:"((?:[^"]|"")*)"|([^"${separator}\\r\\n]*))(${separator}|\\r\\n?|\\n|$)`
+  const rows: string[][] = [[]]
+  let readChars = 0
+  for (const [whole, quoted, bare = '', end] of text.matchAll(new RegExp(cell, 'gy'))) {
+    rows.at(-1)?.push(quoted?.replaceAll('""', '"') ?? bare.trim())
+    if (end !== separator) rows.push([])
+    readChars += whole.length
+  }
+  if (readChars < text.length)
+    refuse(`row ${rows.length} has a stray quote`, 'export it as CSV again')
+  const [names = [], ...others] = rows.filter((row) => row.some((value) => value !== ''))
+  return others.map((row, at) => {
+    if (row.length !== names.length) {
+      refuse(
+        `row ${at + 2} has ${row.length} values for ${names.length} columns`,
+        'quote values with commas',
+      )
+    }
+    return Object.fromEntries(names.map((name, column) => [name, row[column]]))
+  })
+}
+
+const childrenOf = (parents: readonly XmlElement[], name: string): XmlElement[] =>
+  parents.flatMap(({ children }) => children.filter((child) => child.name === name))
+
+const textOf = (element: XmlElement | undefined, name: string): string | undefined =>
+  element?.children.find((child) => child.name === name)?.text.trim() || undefined
+
+const columns = {
+  trigger_name: 'name',
+  trigger_group: 'group',
+  job_name: 'job-name',
+  job_group: 'job-group',
+  priority: 'priority',
+  calendar_name: 'calendar-name',
+  start_time: 'start-time',
+  end_time: 'end-time',
+  misfire_instr: 'misfire-instruction',
+  cron_expression: 'cron-expression',
+  time_zone_id: 'time-zone',
+  repeat_count: 'repeat-count',
+  repeat_interval: 'repeat-interval',
+  start_delay: 'start-time-seconds-in-future',
+}
+
+function triggersOfXml(root: XmlElement): Json[] {
+  if (root.name !== 'job-scheduling-data') {
+    refuse(
+      `its root is <${root.name}>, not the <job-scheduling-data> of Quartz 1.8 and later`,
+      "for triggers from Spring or from code, export Quartz's tables",
+    )
+  }
+  const schedules = childrenOf([root], 'schedule')
+  const jobs = childrenOf(schedules, 'job')
+  const triggers = childrenOf(schedules, 'trigger').flatMap(({ children }) => children)
+  return triggers.map((trigger) => {
+    const job = jobs.find(
+      (one) =>
+        textOf(one, 'name') === textOf(trigger, 'job-name') &&
+        (textOf(one, 'group') ?? 'DEFAULT') === (textOf(trigger, 'job-group') ?? 'DEFAULT'),
+    )
+    // The trigger's data comes last, because it overrides the job's.
+    const data = childrenOf(childrenOf(job ? [job, trigger] : [trigger], 'job-data-map'), 'entry')
+    const values = Object.entries(columns).map(([column, name]) => [column, textOf(trigger, name)])
+    return {
+      ...(Object.fromEntries(values) as Json),
+      // A simple trigger that has neither a count nor an interval runs once.
+      ...(textOf(trigger, 'repeat-interval') ? {} : { repeat_count: 0 }),
+      trigger_type: trigger.name.toUpperCase(),
+      description: textOf(trigger, 'description') ?? textOf(job, 'description'),
+      job_class_name: textOf(job, 'job-class') ?? textOf(job, 'job-type'),
+      data:
+        job &&
+        Object.fromEntries(
+          data.map((one) => [textOf(one, 'key') ?? '', textOf(one, 'value') ?? '']),
+        ),
+    }
+  })
+}

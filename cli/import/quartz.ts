@@ -1,0 +1,180 @@
+// Turns Quartz's cron triggers and simple triggers into schedules for workers.
+
+import { z } from 'zod'
+import { apiLimits } from '#proto'
+import { shown } from '#proto/read'
+import type { Json } from '../output.ts'
+import { count, integer, originOf, payloadOf, shaped, timeOf } from './documents.ts'
+import { assumedZone, type Draft, entryOf, idOf, type Imported } from './draft.ts'
+import { type ImportOptions, intervalTiming, longestAttempt, longestWindow } from './draft.ts'
+import { refuse, type Timing } from './draft.ts'
+import { dialects, fieldsOf, translateCron } from './foreign-cron.ts'
+import { readTriggers } from './quartz-triggers.ts'
+
+const numberOrText = z.union([integer, z.string()]).optional()
+
+const trigger = z.object({
+  trigger_name: z.string(),
+  trigger_group: z.string().default('DEFAULT'),
+  trigger_type: z.string(),
+  trigger_state: z.string().default(''),
+  job_name: z.string(),
+  job_group: z.string().default('DEFAULT'),
+  job_class_name: z.string().optional(),
+  description: z.string().optional(),
+  priority: integer.default(5),
+  calendar_name: z.string().optional(),
+  start_time: numberOrText,
+  start_delay: count.optional(),
+  end_time: numberOrText,
+  misfire_instr: numberOrText,
+  cron_expression: z.string().optional(),
+  time_zone_id: z.string().optional(),
+  repeat_count: integer.optional(),
+  repeat_interval: count.default(0),
+  is_nonconcurrent: z.union([z.boolean(), z.number(), z.string()]).optional(),
+  data: z.record(z.string(), z.string()).optional(),
+})
+
+type Trigger = z.infer<typeof trigger>
+
+export function importQuartz(text: string, options: ImportOptions): Imported {
+  const tool = 'the query in docs/guides/import-quartz.md, or complete the XML'
+  const entries = readTriggers(text).map((row, at) =>
+    entryOf(originOf(row, ['trigger_name'], at), (notes) =>
+      draftOf(shaped(trigger, row, tool), options, notes),
+    ),
+  )
+  const notes = [
+    `schedd loads no classes. Start a worker on the queue ${options.queue}.`,
+    'Jobs without a trigger are left out. A run is stopped after 24 hours.',
+    'Runs that may overlap add up while no worker is connected.',
+  ]
+  return { notes, entries }
+}
+
+const nameOf = (group: string, name: string): string =>
+  idOf(group === 'DEFAULT' ? name : `${group}.${name}`)
+
+function draftOf(given: Trigger, options: ImportOptions, notes: string[]): Draft {
+  if (given.calendar_name !== undefined) {
+    refuse(
+      `the days of its calendar ${shown(given.calendar_name)} are not in the file`,
+      'import it without the calendar, then add one made with "schedctl calendar create"',
+    )
+  }
+  const handler = nameOf(given.job_group, given.job_name)
+  const timing = timingOf(given, options, notes)
+  if (given.job_class_name) notes.push(`The handler ${handler} replaces ${given.job_class_name}.`)
+  if (given.data === undefined)
+    notes.push("The job's data is not read from this file: add a payload.")
+  if (given.priority !== 5) notes.push(`Its priority, ${given.priority}, is not kept.`)
+  const isAlone = /^(1|t|true|y)$/i.test(String(given.is_nonconcurrent))
+  if (isAlone)
+    notes.push('Its runs do not overlap each other, but may overlap those of other triggers.')
+  if (given.is_nonconcurrent === undefined) {
+    notes.push('Runs may overlap. For @DisallowConcurrentExecution, set OVERLAP_POLICY_BUFFER_ONE.')
+  }
+  const repeats = given.repeat_count ?? -1
+  const isCounted = timing.interval && repeats >= 0 && timing.startMs === undefined
+  return {
+    id: nameOf(given.trigger_group, given.trigger_name),
+    timing,
+    wasDisabled: /PAUSED|ERROR/.test(given.trigger_state),
+    schedule: {
+      description: given.description,
+      overlapPolicy: isAlone ? 'OVERLAP_POLICY_BUFFER_ONE' : 'OVERLAP_POLICY_ALLOW_ALL',
+      catchup: catchupOf(given, notes),
+      maxRuns: isCounted ? repeats + 1 : undefined,
+    },
+    template: {
+      target: { worker: { handler } },
+      ...payloadOf(Buffer.from(JSON.stringify(given.data ?? {}))),
+      retryPolicy: { maxAttempts: 1 },
+      attemptTimeout: longestAttempt,
+    },
+  }
+}
+
+/** Quartz.NET stores ticks of 100 ns since the year 1, which are too long to pass for numbers. */
+const ticksAt1970 = 621_355_968_000_000_000n
+
+function timingOf(given: Trigger, options: ImportOptions, notes: string[]): Timing {
+  const { trigger_type: type, repeat_count: repeats, repeat_interval: everyMs } = given
+  const machineZone = (): string => assumedZone("Quartz's process", options, notes)
+  const msOf = (value: number | string | undefined): number | undefined => {
+    if (typeof value !== 'string') return value !== undefined && value > 0 ? value : undefined
+    if (/^\d{18}$/.test(value)) return Number((BigInt(value) - ticksAt1970) / 10_000n)
+    return timeOf(value, /(Z|[+-]\d\d:\d\d)$/.test(value) ? undefined : machineZone())
+  }
+  const [startMs, endMs] = [msOf(given.start_time), msOf(given.end_time)]
+  if (given.start_delay) notes.push('Its delay after the start of the application is not kept.')
+  if (type === 'CRON') {
+    const fields = fieldsOf(given.cron_expression ?? '', [6, 7])
+    const timeZone = zoneOfJava(given.time_zone_id ?? machineZone())
+    const cron = translateCron(fields, dialects.quartz, notes)
+    return { ...cron, startMs, endMs, timeZone, gap: 'SKIP', overlap: 'LAST' }
+  }
+  if (type !== 'SIMPLE') {
+    refuse(
+      `triggers of the type ${shown(type)} are not read`,
+      'create a schedule with --every or --rrule',
+    )
+  }
+  if (repeats === undefined) refuse('it has no repeat count', 'add it; -1 repeats for ever')
+  if (repeats === 0) {
+    if (startMs !== undefined) return { atMs: startMs, timeZone: 'UTC' }
+    refuse('it runs once, when the application starts', 'let the application create a task then')
+  }
+  if (startMs === undefined) {
+    notes.push('It counted from each start of the application; here the times are fixed.')
+  }
+  const lastMs = repeats > 0 && startMs !== undefined ? startMs + repeats * everyMs : Infinity
+  const untilMs = Math.min(lastMs, endMs ?? Infinity)
+  const timing = intervalTiming(everyMs, startMs ?? 0)
+  return { ...timing, startMs, endMs: untilMs === Infinity ? undefined : untilMs }
+}
+
+/** Java's `GMT+08:00` is `Etc/GMT-8`: those names have the opposite sign. */
+function zoneOfJava(name: string): string {
+  const [, sign, hours] = /^GMT([+-])(\d\d?)(?::?00)?$/.exec(name) ?? []
+  return sign === undefined ? name : `Etc/GMT${sign === '+' ? '-' : '+'}${Number(hours)}`
+}
+
+/** The names of misfire instructions, in the order of their numbers from -1. */
+const cronMisfires = ['IGNOREMISFIREPOLICY', 'SMARTPOLICY', 'FIREONCENOW', 'DONOTHING']
+const simpleMisfires = [
+  'IGNOREMISFIREPOLICY',
+  'SMARTPOLICY',
+  'FIRENOW',
+  'RESCHEDULENOWWITHEXISTINGREPEATCOUNT',
+  'RESCHEDULENOWWITHREMAININGREPEATCOUNT',
+  'RESCHEDULENEXTWITHREMAININGCOUNT',
+  'RESCHEDULENEXTWITHEXISTINGCOUNT',
+]
+
+function catchupOf(given: Trigger, notes: string[]): Json {
+  const { misfire_instr: written = 0, repeat_count: repeats = 0 } = given
+  const isCron = given.trigger_type === 'CRON'
+  const names = isCron ? cronMisfires : simpleMisfires
+  const name =
+    typeof written === 'number'
+      ? (names[written + 1] ?? '')
+      : written.toUpperCase().replaceAll(/^MISFIRE_INSTRUCTION|_/g, '')
+  if (!names.includes(name))
+    refuse(`${shown(written)} is no misfire instruction for it`, 'correct it')
+  if (name === 'IGNOREMISFIREPOLICY') {
+    return {
+      mode: 'CATCHUP_MODE_ALL',
+      window: longestWindow,
+      maxCatchupRuns: apiLimits.catchupRunsMax,
+    }
+  }
+  const isEndless = !isCron && repeats < 0
+  if (/DONOTHING|NEXT/.test(name) || (name === 'SMARTPOLICY' && isEndless)) {
+    return { mode: 'CATCHUP_MODE_SKIP' }
+  }
+  if (!isCron && repeats !== 0)
+    notes.push('A missed run is made up once, and does not move later ones.')
+  return { mode: 'CATCHUP_MODE_ONCE', window: longestWindow }
+}

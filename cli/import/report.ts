@@ -1,0 +1,168 @@
+// Checks drafts with the server's own evaluator, and writes them as a resource file whose comments
+// hold the next times, the differences and the refusals.
+
+import { stringify } from 'yaml'
+import { compileSpec, type PlainSpec, SpecError } from '#engine'
+import { apiLimits } from '#proto'
+import type { Json } from '../output.ts'
+import { type Draft, duration, type Entry, entryOf, type Imported } from './draft.ts'
+import { isSecretName, refuse, type Timing } from './draft.ts'
+
+const nextTimesCount = 3
+
+export interface ReportOptions {
+  readonly source: string
+  readonly queue: string
+  /** A queue that the user named is theirs, and a definition here would clear its settings. */
+  readonly definesQueue: boolean
+  readonly nowMs: number
+}
+
+export interface Report {
+  readonly text: string
+  readonly entries: readonly Entry[]
+}
+
+export function reportOf(imported: Imported, options: ReportOptions): Report {
+  const ids = new Set<string>()
+  const next = new Map<Draft, number[]>()
+  const entries = imported.entries.map((entry) => {
+    if (entry.type === 'refused') return entry
+    return entryOf(entry.origin, (notes) => {
+      const { draft } = entry
+      notes.push(...new Set(entry.notes), ...checkPayload(draft.template))
+      next.set(draft, nextTimes(draft.timing, options.nowMs, nextTimesCount))
+      if (ids.has(draft.id)) refuse(`an earlier entry has the id ${draft.id}`, 'rename one of them')
+      ids.add(draft.id)
+      if (draft.wasDisabled) notes.push('It was switched off at the source.')
+      return draft
+    })
+  })
+  const taken = entries.filter((entry) => entry.type === 'taken')
+  const refused = entries.filter((entry) => entry.type === 'refused')
+  const lines = [
+    ...imported.notes.map((note) => comment(note)),
+    ...refused.flatMap((entry) => ['', ...refusalLines(entry).map((line) => comment(line))]),
+    '',
+    'resources:',
+    ...supportOf(
+      taken.map(({ draft }) => draft),
+      options,
+    ).flatMap((resource) => [
+      comment('Remove this once it has settings of your own: "apply" would clear them.', '  '),
+      itemOf(resource),
+    ]),
+    ...taken.flatMap(({ origin, draft, notes }) => {
+      const times = (next.get(draft) ?? []).map((ms) => localTime(ms, draft.timing.timeZone))
+      const about = [origin, `next: ${times.join(', ')}`, ...notes.map((note) => `note: ${note}`)]
+      const schedule = scheduleOf(draft, options)
+      return ['', ...about.map((line) => comment(line, '  ')), itemOf({ schedule })]
+    }),
+  ]
+  return { text: lines.join('\n').trimStart(), entries }
+}
+
+export function refusalLines(entry: Entry & { readonly type: 'refused' }): string[] {
+  const { origin, reason, nearest } = entry
+  return [`not imported: ${origin}`, `  why: ${reason}`, `  try: ${nearest}`].map(oneLine)
+}
+
+/** A line break in a name would end the comment, and what follows would be applied. */
+const oneLine = (text: string): string => text.replaceAll(/[\p{C}\p{Zl}\p{Zp}]/gu, ' ')
+const comment = (text: string, indent = ''): string => `${indent}# ${oneLine(text)}`
+
+function itemOf(resource: Json): string {
+  const style = { blockQuote: false, doubleQuotedAsJSON: true, aliasDuplicateObjects: false }
+  const text = stringify({ resources: [resource] }, { ...style, lineWidth: 0 })
+  return text.slice('resources:\n'.length, -1)
+}
+
+function supportOf(drafts: readonly Draft[], { queue, definesQueue }: ReportOptions): Json[] {
+  const connections = new Map(
+    drafts.map(({ connection }) => [connection?.['connectionId'], connection]),
+  )
+  return [
+    ...(definesQueue && drafts.length > 0 ? [{ queue: { queueId: queue } }] : []),
+    ...[...connections.values()].flatMap((connection) => (connection ? [{ connection }] : [])),
+  ]
+}
+
+function scheduleOf(draft: Draft, { source, queue }: ReportOptions): Json {
+  const { description, ...policies } = draft.schedule
+  return {
+    scheduleId: draft.id,
+    description:
+      typeof description === 'string' && description !== ''
+        ? description.slice(0, apiLimits.descriptionCharsMax).toWellFormed()
+        : undefined,
+    labels: { 'imported-from': source, ...(draft.wasDisabled ? { 'was-disabled': 'yes' } : {}) },
+    // Unlike a state, this leaves a schedule running that was resumed after an earlier import.
+    initialPauseReason: `imported from ${source}`,
+    spec: specOf(draft.timing),
+    ...policies,
+    taskTemplate: { queue, ...draft.template },
+  }
+}
+
+function specOf(timing: Timing): Json {
+  const { cron, excludeCron, interval, atMs, timeZone, gap, overlap } = timing
+  const iso = (ms: number | undefined) => (ms === undefined ? ms : new Date(ms).toISOString())
+  const phase = interval?.phaseMs ? duration(interval.phaseMs) : undefined
+  const hasChanges = cron !== undefined && !/^(Etc\/)?UTC$/.test(timeZone)
+  return {
+    cron: cron && [cron],
+    excludeCron: excludeCron && [excludeCron],
+    intervals: interval && [{ every: duration(interval.everyMs), phase }],
+    times: atMs === undefined ? undefined : [iso(atMs)],
+    startTime: iso(timing.startMs),
+    endTime: iso(timing.endMs),
+    timeZone,
+    dstGapPolicy: hasChanges ? gap && `DST_GAP_POLICY_${gap}` : undefined,
+    dstOverlapPolicy: hasChanges ? overlap && `DST_OVERLAP_POLICY_${overlap}` : undefined,
+  }
+}
+
+/** Refuses a timing that is invalid or over. */
+export function nextTimes(timing: Timing, fromMs: number, count: number): number[] {
+  const listed = <T>(value: T | undefined): T[] => (value === undefined ? [] : [value])
+  const spec: PlainSpec = {
+    cron: listed(timing.cron),
+    excludeCron: listed(timing.excludeCron),
+    intervals: listed(timing.interval).map((interval) => ({ ...interval, anchor: 'EPOCH' })),
+    times: listed(timing.atMs),
+    excludeTimes: [],
+    startMs: timing.startMs,
+    endMs: timing.endMs,
+    timeZone: timing.timeZone,
+    gap: timing.gap ?? 'SHIFT_FORWARD',
+    overlap: timing.overlap ?? 'FIRST',
+  }
+  try {
+    const times = compileSpec(spec, '').preview(fromMs, count)
+    if (times.length > 0) return times
+  } catch (error) {
+    if (!(error instanceof SpecError)) throw error
+    refuse(`schedd does not accept its times (${error.message})`, 'correct them in the file')
+  }
+  return refuse('it has no time in the future', 'leave it out, or give it a later time')
+}
+
+function checkPayload({ payloadText, payload, target }: Json): string[] {
+  const text = typeof payloadText === 'string' ? payloadText : ''
+  const bytes =
+    typeof payload === 'string' ? Buffer.byteLength(payload, 'base64') : Buffer.byteLength(text)
+  if (bytes > apiLimits.payloadBytesDefaultMax) {
+    refuse(`its payload has ${bytes} bytes`, 'keep the data in a store, and send a reference')
+  }
+  const names = `${text} ${JSON.stringify(target)}`.matchAll(/(?<![\w-])([\w-]{1,40})(?:=|"\s*:)/g)
+  const secret = [...names].find(([, name = '']) => name !== 'credential' && isSecretName(name))
+  if (secret === undefined) return []
+  return [`"${secret[1]}" in its payload or URL may be a secret. Check before you share this file.`]
+}
+
+function localTime(ms: number, timeZone: string): string {
+  // Swedish dates are written as in ISO 8601.
+  const time = new Date(ms).toLocaleString('sv-SE', { timeZone })
+  const day = new Date(ms).toLocaleString('en-US', { timeZone, weekday: 'short' })
+  return `${day} ${time.replace(/:00$/, '')}`
+}
