@@ -1,0 +1,139 @@
+// If this breaks, the commands of docs/reference/grpc.md give a user code that does not compile or
+// cannot call a node; or code that was generated from the last release no longer can.
+// Compilers and libraries come from Debian, which has no protobuf library for C#.
+
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import fs from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test, type TestContext } from 'node:test'
+import { promisify } from 'node:util'
+import { clusterFor } from '../cluster-fixture.ts'
+import { debianPackages, NoPackages } from '../servers/debian-packages.ts'
+
+const proto = join(import.meta.dirname, '../../proto')
+const page = fs.readFileSync(join(import.meta.dirname, '../../docs/reference/grpc.md'), 'utf8')
+const protoc = ['protobuf-compiler', 'libprotobuf-dev']
+const python = ['python3-grpcio', 'python3-protobuf', 'protobuf-compiler-grpc', ...protoc]
+const pythonPath = 'export PYTHONPATH="$PWD:$ROOT/usr/lib/python3/dist-packages"'
+const pending = 'TASK_STATE_PENDING\n'
+
+/** The shell blocks under a heading of the page. */
+function commandsFor(language: string): string {
+  const section = page.split('\n### ').find((text) => text.startsWith(`${language}\n`)) ?? ''
+  const blocks = [...section.matchAll(/```sh\n(.*?)```/gs)].map(([, block]) => block)
+  assert.notEqual(blocks.length, 0, language)
+  return blocks.join('')
+}
+
+interface Project {
+  readonly folder: string
+  /** Runs a script in the folder and returns its output. A warning counts as a failure. */
+  readonly run: (script: string) => Promise<string>
+}
+
+/** An empty folder. Scripts find the packages under $ROOT, and this folder under $HERE. */
+async function projectWith(t: TestContext, packages: string[]): Promise<Project | undefined> {
+  const unpacked = await debianPackages(packages).catch((error: unknown) => {
+    if (!(error instanceof NoPackages) || process.env['SCHEDD_SERVERS'] === 'required') throw error
+    t.skip(error.message)
+  })
+  if (unpacked === undefined) return undefined
+  const folder = fs.mkdtempSync(join(tmpdir(), 'schedd-generated-'))
+  t.after(() => fs.rmSync(folder, { recursive: true, force: true }))
+  const env = {
+    ...process.env,
+    ...unpacked.env,
+    PATH: `${unpacked.root}/usr/bin:${process.env['PATH']}`,
+    PYTHONDONTWRITEBYTECODE: '1',
+    PROTO: proto,
+    ROOT: unpacked.root,
+    HERE: import.meta.dirname,
+  }
+  const run = async (script: string): Promise<string> => {
+    const args = ['-e', '-o', 'pipefail', '-c', script]
+    const { stdout, stderr } = await promisify(execFile)('bash', args, { cwd: folder, env })
+    assert.equal(stderr, '')
+    return stdout
+  }
+  return { folder, run }
+}
+
+async function startNode(t: TestContext): Promise<string> {
+  const cluster = await clusterFor(t, { nodes: 1, shards: 1 })
+  await cluster.start()
+  return cluster.endpoints[0] ?? ''
+}
+
+test('Go: it compiles and calls a node', async (t) => {
+  const libraries = ['protobuf', 'genproto', 'grpc'].map((name) => `golang-google-${name}-dev`)
+  // Otherwise apt gives gRPC version 1.3, which cannot encode the messages of today's plugin.
+  libraries.unshift('golang-github-golang-protobuf-1-5-dev')
+  const plugins = ['protoc-gen-go', 'protoc-gen-go-grpc']
+  const project = await projectWith(t, [...plugins, 'golang-1.19-go', ...libraries, ...protoc])
+  if (project === undefined) return
+  await project.run(`mkdir -p src/example.com/app; cd src/example.com/app; ${commandsFor('Go')}`)
+  await project.run(`
+    export GOROOT="$ROOT/usr/lib/go-1.19" GOPATH="$PWD:$ROOT/usr/share/gocode:/usr/share/gocode"
+    export GO111MODULE=off CGO_ENABLED=0 GOCACHE="$PWD/cache"
+    "$GOROOT/bin/go" build -o call "$HERE/call.go"`)
+  assert.equal(await project.run(`./call ${await startNode(t)}`), pending)
+})
+
+test("Python: it imports beside Python's own sched, and calls a node", async (t) => {
+  const project = await projectWith(t, python)
+  if (project === undefined) return
+  await project.run(commandsFor('Python'))
+  await project.run('for stub in schedd_api/v1/*.pyi; do python3 -m ast $stub > /dev/null; done')
+  const output = await project.run(`${pythonPath}; python3 "$HERE/call.py" ${await startNode(t)}`)
+  assert.equal(output, pending)
+})
+
+test('Python: code from the last release calls a node', async (t) => {
+  const project = await projectWith(t, python)
+  if (project === undefined) return
+  const files = ['task_service', 'task', 'task_state', 'policy', 'target']
+  await project.run(`
+    protoc --descriptor_set_in="$PROTO/baseline.binpb" --python_out=. --grpc_out=. \\
+      --plugin=protoc-gen-grpc="$(command -v grpc_python_plugin)" \\
+      sched/v1/{${files.join()}}.proto google/api/{annotations,field_behavior,http}.proto \\
+      google/rpc/status.proto
+    touch sched/__init__.py
+    sed '/^assert sched/d; s/schedd_api/sched/' "$HERE/call.py" > call.py`)
+  assert.equal(await project.run(`${pythonPath}; python3 call.py ${await startNode(t)}`), pending)
+})
+
+test('Java: it compiles and calls a node', async (t) => {
+  const libraries = [
+    'grpc',
+    'protobuf',
+    'netty',
+    'guava',
+    'perfmark',
+    'geronimo-annotation-1.3-spec',
+  ]
+  const project = await projectWith(t, [
+    'protobuf-compiler-grpc-java-plugin',
+    ...libraries.map((name) => `lib${name}-java`),
+    ...protoc,
+  ])
+  if (project === undefined) return
+  if ((await project.run('command -v javac || true')) === '') return t.skip('there is no javac')
+  await project.run(commandsFor('Java'))
+  const classPath = '-cp "classes:$ROOT/usr/share/java/*"'
+  await project.run(`
+    javac -J-XX:TieredStopAtLevel=1 -proc:none -g:none -d classes ${classPath} \\
+      $(find generated -name '*.java') "$HERE/call-task.java"`)
+  assert.equal(await project.run(`java ${classPath} CallTask ${await startNode(t)}`), pending)
+})
+
+test('C#: messages are generated', async (t) => {
+  const project = await projectWith(t, python)
+  if (project === undefined) return
+  await project.run(commandsFor('C#'))
+  const generated = join(project.folder, 'Generated')
+  assert.equal(fs.readdirSync(generated).length, fs.readdirSync(join(proto, 'sched/v1')).length)
+  const task = fs.readFileSync(join(generated, 'Task.cs'), 'utf8')
+  assert.match(task, /namespace Sched\.V1 \{.*public sealed partial class Task /s)
+})
