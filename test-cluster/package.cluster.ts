@@ -175,7 +175,7 @@ async function installsClient(machine: Machine): Promise<void> {
   assert.match(readFileSync(join(client, 'README.md'), 'utf8'), /npm install \.\/schedd-client/)
 }
 
-test('a machine without npm and Node runs what the packages hold', async (t) => {
+test('a machine without npm and Node runs the packages', { timeout: 280_000 }, async (t) => {
   if (!isThere('dpkg-deb') || !isThere('apt-get')) return t.skip('this is not a Debian')
   const machine = await install(t)
 
