@@ -4,6 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'node:test'
@@ -14,7 +15,7 @@ import { startReceiver } from '../receiver.ts'
 import { openTasks } from '../records-check.ts'
 import { assertReplicasAgree, type MixedCluster, startReleased } from './mixed-cluster.ts'
 import { rootKey } from './node-at.ts'
-import { ask } from './rest.ts'
+import { ask, Refused } from './rest.ts'
 
 const page = readFileSync(join(import.meta.dirname, '../../docs/operate/upgrade.md'), 'utf8')
 const machines = [1, 2, 3]
@@ -160,8 +161,7 @@ async function assertFinalizeIsRefusedWhileDown(mixed: MixedCluster): Promise<vo
 
 /** Uses what waits for the finalization. Returns the answers to the calls that may be refused. */
 async function useNewFeatures({ cluster }: MixedCluster, id: string, url: string) {
-  const post = (path: string, body: object) =>
-    ask(cluster.nodes[0]?.admin ?? '', `POST /v1/namespaces/default/${path}`, body)
+  const post = (path: string, body: object) => write(cluster.nodes[0]?.admin ?? '', path, body)
   const target = { worker: { handler: 'none' } }
   const dedupe = { key: id, onConflict: 'debounce', window: '1h', maxWait: '1h' }
   for (const delay of ['50m', '5h']) await post('tasks', { task: { target, delay, dedupe } })
@@ -172,4 +172,15 @@ async function useNewFeatures({ cluster }: MixedCluster, id: string, url: string
     post('notificationChannels', { channel: { channelId: id, webhook: { url } } }),
   ]
   return await Promise.all(calls.map((call) => call.then(() => 'accepted', String)))
+}
+
+/** Repeats the request while leaders change, as they do on a busy machine. */
+function write(address: string, path: string, fields: object): Promise<object> {
+  const body = { ...fields, requestId: randomUUID() }
+  return eventually(`an answer to ${path}`, () =>
+    ask(address, `POST /v1/namespaces/default/${path}`, body).catch((error: unknown) => {
+      if (error instanceof Refused && [429, 503, 504].includes(error.status)) return error.message
+      throw error
+    }),
+  )
 }
