@@ -33,14 +33,19 @@ export const isSystemPath = (file: string): boolean =>
 const assignment = /^(?:"([^"=]+)"|'([^'=]+)'|([^\s="'*@]+))[ \t]*=[ \t]*(.*)$/s
 /** A leading "-" only keeps cronie from logging the line. */
 const job = /^-?(@\S+|(?:\S+[ \t]+){4}\S+)[ \t]+(\S.*)$/s
+const timeField = /^([*?][\d/,]*|\d[\d/,-]*|(MON|TUE|WED|THU|FRI|SAT|SUN)([,-]\S+)?)(\s|$)/i
 const usualUsers = /^(root|www-data|nobody|apache|nginx|ubuntu|ec2-user|daemon|pi)[ \t]/
 
 export function readCrontab(text: string, isSystem: boolean): (CrontabJob | CrontabFault)[] {
   const found: (CrontabJob | CrontabFault)[] = []
   const counts = new Map<string, number>()
   let environment = new Map<string, string>()
-  for (const [at, written] of text.split(/\r\n?|\n/).entries()) {
-    const content = written.trimStart()
+  const lines = text.split(/\r\n?|\n/).map((line) => line.trimStart())
+  // One known user gives the whole file away; the others would be run as commands.
+  const seemsSystem = lines.some(
+    (line) => /^[@*\d]/.test(line) && usualUsers.test(job.exec(line)?.[2] ?? ''),
+  )
+  for (const [at, content] of lines.entries()) {
     if (content === '' || content.startsWith('#')) continue
     const [, double, single, bare, value] = assignment.exec(content) ?? []
     if (value !== undefined && !content.includes('\0')) {
@@ -48,13 +53,14 @@ export function readCrontab(text: string, isSystem: boolean): (CrontabJob | Cron
       environment = new Map(environment).set(double ?? single ?? bare ?? '', unquoted)
       continue
     }
-    const read = jobOf(content, isSystem)
+    const read = jobOf(content, { isSystem, seemsSystem })
     if ('reason' in read) {
       found.push({ type: 'fault', line: at + 1, ...read })
       continue
     }
     const { user, command, input } = read
-    const first = `${programOf(command)}-${digestOf(JSON.stringify([user, command.trim(), input]))}`
+    const digest = digestOf(JSON.stringify([user, command.trim(), input?.trim()]))
+    const first = `${programOf(command)}-${digest}`
     const count = (counts.get(first) ?? 0) + 1
     counts.set(first, count)
     const name = count === 1 ? first : `${first}-${count}`
@@ -68,7 +74,7 @@ type Fault = Pick<CrontabFault, 'reason' | 'nearest'>
 /** Faults never quote the command, which may hold a password. */
 function jobOf(
   content: string,
-  isSystem: boolean,
+  { isSystem, seemsSystem }: { readonly isSystem: boolean; readonly seemsSystem: boolean },
 ): Pick<CrontabJob, 'when' | 'user' | 'command' | 'input'> | Fault {
   const fault = (reason: string, nearest: string): Fault => ({ reason, nearest })
   const [, when, rest = ''] = job.exec(content) ?? []
@@ -78,14 +84,14 @@ function jobOf(
       'correct the line; a command cannot continue on the next one',
     )
   }
-  if (/^([*?][\d/,]*|\d[\d/,-]*)(\s|$)/.test(rest)) {
+  if (timeField.test(rest)) {
     return fault(
       'it has more than five time fields',
       'write five, and add seconds after the import',
     )
   }
-  if (!isSystem && usualUsers.test(rest)) {
-    return fault('it seems to name a user before the command', 'add --system')
+  if (!isSystem && seemsSystem) {
+    return fault('the lines of this file seem to name a user', 'add --system')
   }
   const [, user, command] = isSystem ? (/^(\w[\w.-]*\$?)[ \t]+([^\s-].*)$/s.exec(rest) ?? []) : []
   if (isSystem && command === undefined) {

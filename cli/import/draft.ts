@@ -83,8 +83,10 @@ const nameCharsMax = 110
 
 /** A name that had to be changed gets a digest, so that different names stay different. */
 export function idOf(name: string): string {
-  const id = name.replaceAll(/[^A-Za-z0-9_.:~-]+/g, '-').slice(0, nameCharsMax)
-  return id === name && /[^.]/.test(id) ? id : `${id}-${digestOf(name)}`
+  const words = name.normalize().replaceAll(/[^A-Za-z0-9_.:~-]+/g, '-')
+  // On a command line, an id that begins with "-" would be taken for an option.
+  const id = words.replace(/^[-.]+/, '').slice(0, nameCharsMax)
+  return id === name ? id : `${id || 'job'}-${digestOf(name.normalize())}`
 }
 
 export const duration = (ms: number): string => `${Math.round(ms) / 1_000}s`

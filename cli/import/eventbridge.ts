@@ -28,16 +28,19 @@ const definition = z.object({
   Name: z.string().min(1),
   GroupName: z.string().optional(),
   Description: z.string().nullish(),
-  State: z.string().optional(),
+  State: z
+    .string()
+    .regex(/^(ENABLED\w*|DISABLED)$/)
+    .optional(),
   ScheduleExpression: z.string().optional(),
   ScheduleExpressionTimezone: z.string().optional(),
   EventPattern: z.unknown().optional(),
   StartDate: date,
   EndDate: date,
   CreationDate: date,
-  ActionAfterCompletion: z.string().optional(),
+  ActionAfterCompletion: z.enum(['NONE', 'DELETE']).optional(),
   FlexibleTimeWindow: z
-    .object({ Mode: z.string(), MaximumWindowInMinutes: count.optional() })
+    .object({ Mode: z.enum(['OFF', 'FLEXIBLE']), MaximumWindowInMinutes: count.optional() })
     .optional(),
   Target: target.optional(),
 })

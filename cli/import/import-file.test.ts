@@ -51,7 +51,14 @@ test('a crontab is read as cron reads it', () => {
   has(backup, { environment: new Map([['PASSWORD', 'hunter2']]) })
   has(mail, { command: 'mail ops', input: 'Hello,\nit is time\n' })
   has(readCrontab('@daily\twww-data run a=b', true)[0], { user: 'www-data', command: 'run a=b' })
-  for (const line of ['0 0 * * * root run', '0 0 0 * * * run', '0 0 * * *', 'run it']) {
+  has(readCrontab('@daily backup run\n@daily root run', false)[0], { type: 'fault' })
+  for (const line of [
+    '0 0 0 * * MON run',
+    '0 0 * * * root run',
+    '0 0 0 * * * run',
+    '0 0 * * *',
+    'run it',
+  ]) {
     has(readCrontab(line, false)[0], { type: 'fault' })
   }
 })
@@ -98,6 +105,8 @@ test('EventBridge keeps weekdays, dates, windows and retries; other services nee
     { spec: { intervals: [{ every: '86400s', phase: '80000s' }], timeZone: 'UTC' } },
   ])
   assert.match(refused, /once: .*lambda.*\nuploads: it reacts to events/)
+  const misspelt = samples.eventbridge.replace('FLEXIBLE', 'flexible')
+  assert.match(imported('eventbridge', {}, misspelt).refused, /FlexibleTimeWindow.Mode/)
   const once = imported('eventbridge', { toWorkers: true }).schedules[2]
   has(once, { spec: { times: ['2089-03-01T00:00:00.000Z'] } })
 })
@@ -162,6 +171,11 @@ test('IMPORT-2: a later import gives the same resources, all paused and without 
 test('a queue that the user names is not defined again, which would clear its settings', () => {
   assert.ok(imported('bullmq').resources.some(({ queue }) => queue))
   assert.ok(!imported('bullmq', { queue: 'mail' }).resources.some(({ queue }) => queue))
+})
+
+test('a name in another script becomes an id that is no option', () => {
+  const { text } = imported('quartz', {}, samples.quartz.replace('monthly', '月次'))
+  assert.match(text, /scheduleId: job-\w{10}\n/)
 })
 
 test('text from the file stays text in comments and values', () => {
