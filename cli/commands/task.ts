@@ -56,7 +56,9 @@ export const taskCommands = [
         out.note(`${name} was created by an earlier request and has since been deleted; ${remedy}`)
       } else {
         const cause = dedupe === undefined ? 'from an earlier request' : 'with this dedupe key'
-        const outcome = response.existing ? `already exists ${cause}` : 'created'
+        const replaces = dedupe?.onConflict === 'REPLACE' || dedupe?.onConflict === 'DEBOUNCE'
+        const found = `already exists ${cause}${replaces ? ' and has the new definition' : ''}`
+        const outcome = response.existing ? found : 'created'
         await reportDue(out, response.task, `${name} ${outcome}`)
       }
     },
