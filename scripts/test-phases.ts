@@ -51,6 +51,7 @@ const promises = [
   ['packages/chart', 'the Helm chart forms a cluster'],
   ['manual/examples', 'the examples of the manual run'],
   ['method-examples', 'and those of the API reference'],
+  ['discovery', 'tools find the API by OpenAPI and reflection'],
   ['chaos/chaos', 'many faults at once, judged by a checker'],
 ] as const
 
