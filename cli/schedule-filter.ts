@@ -19,7 +19,7 @@ export const scheduleFilterOptions = {
 export const filterHelp = `Filters are field=value; several are joined by AND. The fields:
   state=active,paused,completed     queue=mail,reports
   labels=team=a,!old                id=<prefix of ids>
-  target=https://example.com/hook   failures=3 (in a row, at least)
+  target=example.com (the host)   failures=3 (in a row, at least)
   overdue=10m (the next run is at least this late)
   next-from=<time>, next-until=<time> (time of the next run)`
 

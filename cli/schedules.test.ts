@@ -221,7 +221,7 @@ describe('lists', () => {
       ...['schedule', 'list', '--filter', 'state=active,paused', '--filter', 'id=re'],
       ...['--filter', 'labels=team=a,!old', '--filter', 'failures=3', '--filter', 'overdue=10m'],
       ...['--filter', `next-from=${due}`, '--filter', `next-until=${due}`, '--queue', 'mail'],
-      ...['--filter', 'target=http://127.0.0.1:9/hook', '--order-by', 'next-run desc'],
+      ...['--filter', 'target=127.0.0.1:9', '--order-by', 'next-run desc'],
     ])
     const [header, row] = lines(ran.stdout)
     assert.match(header ?? '', /^SCHEDULE {2}STATE {3}WHEN {9}NEXT {22}LAST {2}RUNS {2}TARGET$/)
@@ -232,7 +232,7 @@ describe('lists', () => {
       scheduleIdPrefix: 're',
       labelSelector: 'team=a,!old',
       queues: ['mail'],
-      target: 'http://127.0.0.1:9/hook',
+      target: '127.0.0.1:9',
       nextRunFrom: dueAt,
       nextRunUntil: dueAt,
       minConsecutiveFailures: 3,

@@ -8,6 +8,7 @@ import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { targetOf } from '#engine/shard/query/task-filter'
 import { idOf, lifeOf, type ScheduleRecord } from '#machine'
 import type { MessageOutputs } from '#proto'
+import { checkTargetFilter } from '../tasks/filter-input.ts'
 import { type TimesContext, tryTimesOf } from './schedule-calls.ts'
 import { nextRunMs, stateOf } from './schedule-output.ts'
 
@@ -24,6 +25,7 @@ export function scheduleMatcher(context: TimesContext, v: Violations, filter: Fi
   const overdueMs = durationMs(filter.overdueBy)
   if (minConsecutiveFailures < 0) v.add('filter.min_consecutive_failures', 'must not be negative')
   if (overdueMs !== undefined && overdueMs < 0) v.add('filter.overdue_by', 'must not be negative')
+  checkTargetFilter({ v, field: 'filter.target' }, target)
   const checks: Match[] = []
   if (states.length > 0) checks.push((schedule) => states.includes(stateOf(schedule)))
   if (scheduleIdPrefix !== '') checks.push(({ key }) => idOf(key).startsWith(scheduleIdPrefix))

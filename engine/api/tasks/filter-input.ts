@@ -50,6 +50,7 @@ export function filterOf(given: FieldPath, wire: WireFilter | null | undefined):
   if (selector.length > 0) set('labels', selector)
   set('scheduleId', wire.scheduleId || undefined)
   set('idPrefix', wire.taskIdPrefix || undefined)
+  checkTargetFilter(within(given, 'target'), wire.target)
   set('target', wire.target || undefined)
   set('concurrencyKey', wire.concurrencyKey || undefined)
   set('orderingKey', wire.orderingKey || undefined)
@@ -63,6 +64,13 @@ export function filterOf(given: FieldPath, wire: WireFilter | null | undefined):
   if (wire.minAttemptCount > 0) set('attemptCountMin', wire.minAttemptCount)
   set('overdueByMs', timestampMs(wire.overdueBy))
   return filter
+}
+
+/** A URL would silently match nothing. */
+export function checkTargetFilter({ v, field }: FieldPath, target: string): void {
+  if (!/^https?:\/\//i.test(target)) return
+  const host = URL.parse(target)?.host || 'example.com'
+  v.add(field, `is a URL, but webhooks are matched by host: write ${host}`)
 }
 
 function boundsOf({ v, field }: FieldPath, range: WireRange | null): TimeBounds | undefined {
