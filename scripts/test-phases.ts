@@ -52,6 +52,7 @@ const promises = [
   ['manual/examples', 'the examples of the manual run'],
   ['method-examples', 'and those of the API reference'],
   ['discovery', 'tools find the API by OpenAPI and reflection'],
+  ['import', 'an imported crontab runs its commands'],
   ['chaos/chaos', 'many faults at once, judged by a checker'],
 ] as const
 
