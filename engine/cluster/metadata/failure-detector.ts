@@ -34,7 +34,8 @@ export interface FailureDetectorOptions {
 export class FailureDetector {
   private readonly o: FailureDetectorOptions
   /** Infinity: this node does not lead. */
-  private nextMs = Number.POSITIVE_INFINITY
+  private settledMs = Number.POSITIVE_INFINITY
+  private nextMs = 0
   private readonly flight = new SingleFlight()
 
   constructor(options: FailureDetectorOptions) {
@@ -45,11 +46,18 @@ export class FailureDetector {
   maintain(): void {
     const { leads, clock, client } = this.o
     const nowMs = clock.monotonicMs()
-    if (!leads()) this.nextMs = Number.POSITIVE_INFINITY
-    else if (this.nextMs === Number.POSITIVE_INFINITY) this.nextMs = nowMs + settleMs
+    if (!leads()) {
+      this.settledMs = Number.POSITIVE_INFINITY
+      return
+    }
+    if (this.settledMs === Number.POSITIVE_INFINITY) this.settledMs = nowMs + settleMs
     if (nowMs < this.nextMs || this.flight.isRunning) return
     this.nextMs = nowMs + intervalMs
-    const { events, signs } = this.look(clock.wallMs())
+    // Levels do not wait: a node that dies without a recorded one holds back all newer features.
+    const { events, signs } =
+      nowMs < this.settledMs
+        ? { events: [], signs: { ...this.o.signs(), levels: this.levels() } }
+        : this.look(clock.wallMs())
     if (isDeepStrictEqual(signs, { levels: [], ...this.o.signs() })) return
     this.flight.run(() => client.propose({ type: 'Note', events, audits: [], signs }, timeoutMs))
   }

@@ -1,0 +1,40 @@
+// If this breaks, a node that dies in a young cluster stops its backups and notifications, or a new
+// leader declares nodes down that it has had no time to hear.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { setImmediate as turn } from 'node:timers/promises'
+import { systemClock } from '#base/clock'
+import { FailureDetector } from './failure-detector.ts'
+import { allHealthy, type Note } from './journal.ts'
+
+test('a new leader records levels at once, and silence only after it has settled', async () => {
+  let nowMs = 0
+  let signs = allHealthy
+  const detector = new FailureDetector({
+    client: {
+      propose: async (command) => {
+        signs = (command as Note).signs ?? signs
+        return undefined as never
+      },
+    },
+    clock: { ...systemClock, monotonicMs: () => nowMs, wallMs: () => nowMs },
+    leads: () => true,
+    signs: () => signs,
+    nodes: () => [1, 2],
+    isAlive: (node) => node === 1,
+    levelOf: () => 7,
+    offsetMs: () => 0,
+  })
+  const levels = [1, 2].map((node) => ({ node, level: 7 }))
+  for (const [atMs, down] of [
+    [0, []],
+    [4_000, []],
+    [5_000, [2]],
+  ] as const) {
+    nowMs = atMs
+    detector.maintain()
+    await turn()
+    assert.deepEqual(signs, { down, skewed: [], levels }, `at ${atMs} ms`)
+  }
+})
