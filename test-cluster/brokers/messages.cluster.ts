@@ -117,7 +117,7 @@ async function checkTask(
 ): Promise<void> {
   const { taskId, state, deliveryGuarantee } = task
   const count = arrived.length
-  const what = `${taskId} is ${state} and came ${count} times`
+  const what = `${taskId} is ${state} and came ${count} times: ${task.lastError?.message}`
   for (const { body } of arrived) assert.equal(body, `body of ${taskId}`)
   if (deliveryGuarantee === 'AT_MOST_ONCE') assert.ok(count <= 1, what)
   else assert.equal(state, 'COMPLETED', what)

@@ -73,7 +73,9 @@ export class Tenants implements Party {
       const first = arrivals[0]
       if (first === undefined) continue
       const shard = this.shardOf(key)
-      found.set(shard, [...(found.get(shard) ?? []), first.token])
+      // A task has had its turn even if that attempt never reached the receiver.
+      const token = this.sim.recordOf(key)?.attempts[0]?.token ?? first.token
+      found.set(shard, [...(found.get(shard) ?? []), Math.min(token, first.token)])
     }
     for (const tokens of found.values()) tokens.sort((a, b) => a - b)
     return found
