@@ -14,7 +14,7 @@ import type { MetadataCommand } from './metadata-machine.ts'
 import { drainOf, invitationOf, type Topology } from './topology.ts'
 
 /** This build's level. Raise it for every new command or field. */
-export const commandLevel = 8
+export const commandLevel = 9
 
 /** What shards may do from which level on. */
 const shardsSince = {
