@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import type { GroupId, LogIndex, Term } from '#base/brand'
 import { systemClock } from '#base/clock'
 import { commandToFields, encodeBatch } from '#engine/shard/codec/command-codec'
+import { latestStateFormat } from '#engine/shard/codec/record-codec'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
 import { ShardReplica } from '#engine/shard/replica'
 import type { Command } from '#machine'
@@ -110,7 +111,7 @@ async function open(store: StateStore): Promise<Fed> {
     throw error
   }
   const options = { group, store, clock: systemClock, bootstrap: alone, onFatal }
-  return new Fed(await ShardReplica.open({ ...options, allowsPackedState: () => true }))
+  return new Fed(await ShardReplica.open({ ...options, stateFormat: () => latestStateFormat }))
 }
 
 async function run(parent: string): Promise<Figure[]> {

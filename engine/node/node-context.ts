@@ -14,6 +14,7 @@ import type { PeerNetwork } from '#engine/cluster/transport/peer-transport'
 import type { Executor } from '#engine/delivery/attempt'
 import type { NodeConfig } from '#engine/kernel/config'
 import type { ClockQuorum } from '#engine/scheduler/clock-quorum'
+import type { StateFormat } from '#engine/shard/codec/record-codec'
 import type { Membership, RaftConfig, RestoredState, SnapshotMeta } from '#raft/core'
 import type { Host } from '#raft/host'
 import type { DataDirectory, StateStore } from '#storage'
@@ -54,7 +55,8 @@ export interface NodeContext {
   readonly stopping: boolean
   /** Every node understands the new fields of shard commands (TOPOLOGY-17). */
   readonly allowsNewFields: () => boolean
-  readonly allowsPackedState: () => boolean
+  /** The newest format that no rollback would have to read (FORMAT-1). */
+  readonly stateFormat: () => StateFormat
   readonly tell: (event: NodeEvent) => void
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
   readonly onFatal: (error: unknown) => void

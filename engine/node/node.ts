@@ -31,6 +31,7 @@ import type { Executor } from '#engine/delivery/attempt'
 import { ConnectionRegistry } from '#engine/delivery/brokers/connection-registry'
 import type { NodeConfig } from '#engine/kernel/config'
 import { ClockQuorum, quorumBoundedClock } from '#engine/scheduler/clock-quorum'
+import type { StateFormat } from '#engine/shard/codec/record-codec'
 import { defaultRaftConfig, type RaftConfig } from '#raft/core'
 import { createHost, type Host } from '#raft/host'
 import type { LogStore, RecoveredGroup } from '#raft/host/ports'
@@ -239,8 +240,11 @@ export class SchedNode implements NodeParts {
   }
 
   readonly allowsNewFields = (): boolean => this.startedMetadata?.allowsNewFields === true
-  readonly allowsPackedState = (): boolean =>
-    this.startedMetadata?.shardFeatures.packedState === true
+  readonly stateFormat = (): StateFormat => {
+    const features = this.startedMetadata?.shardFeatures
+    if (features?.stateFormat3 === true) return 3
+    return features?.packedState === true ? 2 : 1
+  }
   readonly propose: Propose = (command, timeoutMs) => this.resources.propose(command, timeoutMs)
 
   isDrained(node = this.self): boolean {

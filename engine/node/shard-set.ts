@@ -158,8 +158,8 @@ export class ShardSet {
     { id, bootstrap }: RunningMember,
   ): Promise<void> {
     const { o, flushScheduler } = this
-    const { clock, store, onFatal, allowsPackedState } = o
-    const options = { group, store, clock, bootstrap, onFatal, flushScheduler, allowsPackedState }
+    const { clock, store, onFatal, stateFormat } = o
+    const options = { group, store, clock, bootstrap, onFatal, flushScheduler, stateFormat }
     const replica = await ShardReplica.open({ ...options, tracer: o.environment.tracer })
     const restored = await this.restore(replica, bootstrap)
     // Followers may learn of commits a heartbeat late: leaders answer calls and send revocations.

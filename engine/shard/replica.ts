@@ -3,8 +3,8 @@
 // everything that only a leader does is in engine/scheduler.
 //   STORAGE-3. A flush is one atomic, synced batch of records, due rows, applied index and digest:
 //       state and applied index can not disagree after a crash.
-//   FORMAT-1. A replica writes state format 2 only once no node can roll back to an older build,
-//       or after it has installed such a state, and never returns to format 1.
+//   FORMAT-1. A replica writes a newer state format only once no node can roll back to an older
+//       build, or after it has installed such a state, and never returns to an older format.
 
 import { assert } from '#base/assert'
 import type { GroupId, LogIndex, Term } from '#base/brand'
@@ -25,7 +25,7 @@ import type { GroupHandle } from '#raft/host'
 import type { SnapshotAnswer, SnapshotCut, SnapshotStream, StateMachine } from '#raft/host/ports'
 import { keys, stagedChunks, type StateBatch, type StateStore } from '#storage'
 import { decodeBatch } from './codec/command-codec.ts'
-import { decodeMeta, decodeTask, type StoredMeta } from './codec/record-codec.ts'
+import { decodeMeta, decodeTask, type StateFormat, type StoredMeta } from './codec/record-codec.ts'
 import { DigestRing } from './digest-ring.ts'
 import { DueIndexLoader } from './due-index-loader.ts'
 import { EndedRuns } from './ended-runs.ts'
@@ -58,8 +58,8 @@ export interface ReplicaOptions {
   /** Shared by all shards of the node. Absent: this is the only shard. */
   readonly flushScheduler?: FlushScheduler
   readonly tracer?: TaskTracer | undefined
-  /** Whether the upgrade to a build that reads state format 2 is finalized. Absent: it is not. */
-  readonly allowsPackedState?: () => boolean
+  /** The newest state format of a finalized upgrade. Absent: 1. */
+  readonly stateFormat?: () => StateFormat
 }
 
 export interface ApplyListener {
@@ -89,7 +89,7 @@ export class ShardReplica implements StateMachine {
   private readonly onFatal: (error: unknown) => void
   private readonly flushScheduler: FlushScheduler
   private readonly tracer: TaskTracer | undefined
-  private readonly allowsPackedState: () => boolean
+  private readonly stateFormat: () => StateFormat
   /** The last term that this process led: it alone traces the entries of that term. */
   ledTerm: Term | undefined
   private current!: Machine
@@ -119,7 +119,7 @@ export class ShardReplica implements StateMachine {
     this.rates = new QueueRateTracker(options.clock.wallMs())
     this.onFatal = options.onFatal
     this.tracer = options.tracer
-    this.allowsPackedState = options.allowsPackedState ?? (() => false)
+    this.stateFormat = options.stateFormat ?? (() => 1)
     this.flushScheduler = options.flushScheduler ?? new FlushScheduler()
   }
 
@@ -332,12 +332,12 @@ export class ShardReplica implements StateMachine {
       raft: applied.index,
       machine: set.meta.appliedIndex,
     }))
-    const isPacked = this.stored.format !== undefined || this.allowsPackedState()
+    const format = Math.max(this.stored.format ?? 1, this.stateFormat()) as StateFormat
     const stored: StoredMeta = {
       shard: { ...set.meta, appliedTerm: applied.term },
       membership: applied.membership,
       payloadBytes: payloadBytesAfter(this.stored.payloadBytes ?? [], set.changes),
-      ...(isPacked ? { format: 2 } : {}),
+      ...(format === 1 ? {} : { format }),
     }
     const batch = this.store.batch()
     this.eventLog.flushInto(batch, set.meta.appliedIndex)

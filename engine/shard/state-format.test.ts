@@ -10,22 +10,22 @@ import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { Command } from '#machine'
 import type { Entry } from '#raft/core'
 import { keys, type Row, scanIndex } from '#storage'
-import { packedFormat } from './codec/packed-task.ts'
+import { latestStateFormat } from './codec/record-codec.ts'
 import { decodeSpec, encodeSpec } from './codec/task-spec.ts'
 
 async function open(t: TestContext, clock: StandingClock): Promise<DrivenReplica> {
   const driven = await DrivenReplica.open(await temporaryStore(t), clock)
-  driven.allowsPackedState = false
+  driven.stateFormat = 1
   return driven
 }
 
-/** What only format 2 has, of the rows on disk. */
+/** What format 1 lacks, of the rows on disk. */
 async function newForms({ store }: DrivenReplica): Promise<string[]> {
   const rows: Row[] = []
   for await (const page of store.scan(keys.groupRange(soloGroup))) rows.push(...page)
   const forms = rows.flatMap(({ key, value }) => {
     const type = keys.parseKey(key)?.type
-    const isPacked = (type === 'task' || type === 'meta') && value[0] === packedFormat
+    const isPacked = (type === 'task' || type === 'meta') && (value[0] ?? 0) <= latestStateFormat
     return type === 'page' || isPacked ? [type] : []
   })
   return [...new Set(forms)].sort()
@@ -49,12 +49,12 @@ test('FORMAT-1: a replica that changes its format between crashes agrees with on
     for (let round = 0; round < 150; round += 1) {
       if (round === 40) assert.deepEqual(await newForms(upgraded), [], `seed: ${seed}`)
       // After a start the cluster's level is not known at first.
-      upgraded.allowsPackedState = round >= 40 && round < 60
+      upgraded.stateFormat = round < 40 || round >= 90 ? 1 : round < 60 ? 2 : 3
       const more = round % 12 === 0 ? burst(prng, `b${round}`, clock.wallMs()) : []
       append(log, [...nextCommands(prng, old), ...more])
       for (const driven of [old, upgraded]) {
         await driven.follow(log)
-        if (round === 50 || prng.range(0, 5) === 0) await driven.replica.flush()
+        if (round === 50 || round === 80 || prng.range(0, 5) === 0) await driven.replica.flush()
       }
       assert.equal(upgraded.digest, old.digest, `seed: ${seed}, round ${round}`)
       if (prng.range(0, 12) === 0) await upgraded.restart()
@@ -71,7 +71,7 @@ test('FORMAT-1: a replica that changes its format between crashes agrees with on
 test('FORMAT-1: a snapshot brings its format to a replica that has not heard of the finalization', async (t) => {
   const clock = new StandingClock()
   const [leader, follower] = [await open(t, clock), await open(t, clock)]
-  leader.allowsPackedState = true
+  leader.stateFormat = latestStateFormat
   const log: Entry[] = []
   const creations = burst(createPrng(1), 'b', clock.wallMs())
   append(log, creations)

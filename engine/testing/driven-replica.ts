@@ -7,7 +7,14 @@ import type { LogIndex, Term } from '#base/brand'
 import type { Prng } from '#base/prng'
 import { createPlainSchedule, fireOccurrence } from '#engine/machine/testing/plain-schedule'
 import { commandToFields, encodeBatch } from '#engine/shard/codec/command-codec'
-import { decodeMeta, decodeTask, encodeMeta, encodeTask } from '#engine/shard/codec/record-codec'
+import {
+  decodeMeta,
+  decodeTask,
+  encodeMeta,
+  encodeTask,
+  latestStateFormat,
+  type StateFormat,
+} from '#engine/shard/codec/record-codec'
 import { asMembership, ShardReplica } from '#engine/shard/replica'
 import type { AttemptResult, Command, TaskDefinition } from '#machine'
 import type { Entry } from '#raft/core'
@@ -23,8 +30,8 @@ export class DrivenReplica {
   readonly clock: StandingClock
   readonly fatal: unknown[] = []
   replica!: ShardReplica
-  /** False: the upgrade to state format 2 is not finalized. */
-  allowsPackedState = true
+  /** Of the last finalized upgrade. */
+  stateFormat: StateFormat = latestStateFormat
   /** As the host does: no flush while a snapshot is swapped in. */
   private installing = false
   /** Ends a wait for timers that will never be loaded. */
@@ -58,7 +65,7 @@ export class DrivenReplica {
         this.fatal.push(error)
         this.failWait(error)
       },
-      allowsPackedState: () => this.allowsPackedState,
+      stateFormat: () => this.stateFormat,
     })
     const handle: Pick<GroupHandle, 'appliedMeta' | 'flushed'> = {
       appliedMeta: () => {

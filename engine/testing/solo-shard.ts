@@ -10,6 +10,7 @@ import type { RetentionCounts } from '#engine/catalog/retention-counts'
 import { LocalShard } from '#engine/scheduler/local-shard'
 import { Proposer } from '#engine/scheduler/proposer'
 import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
+import { latestStateFormat } from '#engine/shard/codec/record-codec'
 import { ShardReplica } from '#engine/shard/replica'
 import type { TaskDefinition } from '#machine'
 import type { RestoredState } from '#raft/core'
@@ -98,7 +99,7 @@ async function openShard(
     clock,
     bootstrap: soloMembership,
     onFatal: (error) => failures.push(error),
-    allowsPackedState: () => true,
+    stateFormat: () => latestStateFormat,
   })
   const group = startSoloGroup(replica, options)
   replica.bind(group.handle, () => {})

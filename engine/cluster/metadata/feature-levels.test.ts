@@ -68,6 +68,10 @@ test('FORMAT-1: the packed state waits for the finalization, and for every node'
   const older = { levels: { 1: commandLevel, 2: commandLevel, 3: 7 } }
   const packs = [{ finalized: 7 }, older, {}].map((one) => shardFeaturesOf(known(one)).packedState)
   assert.deepEqual(packs, [false, false, true])
+  const thirds = [{ finalized: 8 }, older, {}].map(
+    (one) => shardFeaturesOf(known(one)).stateFormat3,
+  )
+  assert.deepEqual(thirds, [false, false, true])
 })
 
 test('an entry of a newer version ends the node by name, and is not skipped', () => {

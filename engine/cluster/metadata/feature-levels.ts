@@ -22,6 +22,8 @@ const shardsSince = {
   newFields: 7,
   /** Replicas write state format 2, which snapshots and backups carry on (FORMAT-1). */
   packedState: 8,
+  /** The same for state format 3. */
+  stateFormat3: 9,
 } as const
 
 export type ShardFeatures = Readonly<Record<keyof typeof shardsSince, boolean>>
@@ -56,8 +58,11 @@ export function nodesWithout(known: KnownLevels, type: Known): number[] {
 }
 
 export function shardFeaturesOf(known: KnownLevels): ShardFeatures {
-  const { newFields, packedState } = shardsSince
-  return { newFields: isInForce(known, newFields), packedState: isInForce(known, packedState) }
+  return {
+    newFields: isInForce(known, shardsSince.newFields),
+    packedState: isInForce(known, shardsSince.packedState),
+    stateFormat3: isInForce(known, shardsSince.stateFormat3),
+  }
 }
 
 /** Whether the feature may be used (TOPOLOGY-13, TOPOLOGY-18). */

@@ -76,8 +76,8 @@ test('FORMAT-1: a build fails at the meta row of a format that it does not know'
   const bytes = encodeMeta(meta)
   assert.deepEqual(decodeMeta(bytes), meta)
   assert.throws(() => packr.unpack(bytes), /end of buffer not reached/, 'as 0.2.0 reads it')
-  bytes[0] = 3
-  assert.throws(() => decodeMeta(bytes), /format 3, .* upgrade this node/)
+  bytes[0] = 4
+  assert.throws(() => decodeMeta(bytes), /format 4, .* upgrade this node/)
 })
 
 test('the meta row is read as it was written', () => {

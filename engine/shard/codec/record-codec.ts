@@ -20,9 +20,10 @@ import { requests, task } from './task-layout.ts'
 
 /**
  * 1: task records are msgpack, and each index entry is a row. 2: records that were written since
- * are packed, and entries may lie in pages. Every state is read in either format.
+ * are packed, and entries may lie in pages. 3: so are rows of events. Older rows stay readable.
  */
-export type StateFormat = 1 | 2
+export type StateFormat = 1 | 2 | 3
+export const latestStateFormat = 3
 
 /** The first byte of a msgpack array at least. Smaller ones name a state format. */
 const firstArrayByte = 0x90
@@ -127,11 +128,11 @@ export function encodeMeta({ shard, format, ...rest }: StoredMeta): Uint8Array {
 
 export function decodeMeta(stored: Uint8Array): StoredMeta {
   const [first = firstArrayByte] = stored
-  if (first === packedFormat) return { ...decodeMeta(stored.subarray(1)), format: first }
+  if (first === 2 || first === 3) return { ...decodeMeta(stored.subarray(1)), format: first }
   if (first < firstArrayByte) {
     throw new RangeError(
-      `the state has format ${first}, this build reads up to ${packedFormat}: it was written by ` +
-        'a newer schedd; upgrade this node',
+      `the state has format ${first}, this build reads up to ${latestStateFormat}: it was ` +
+        'written by a newer schedd; upgrade this node',
     )
   }
   const { membership, payloadBytes, ...shard } = meta.decode(packr.unpack(stored))
