@@ -17,8 +17,12 @@ export interface Release {
 }
 
 export const firstRelease: Release = { version: '0.1.0', commit: 'c888b94' }
-export const lastRelease: Release = { version: '0.2.0', commit: 'e481b7ab' }
-export const releases: readonly Release[] = [firstRelease, lastRelease]
+export const lastRelease: Release = { version: '0.3.0', commit: '8f05284e' }
+export const releases: readonly Release[] = [
+  firstRelease,
+  { version: '0.2.0', commit: 'e481b7ab' },
+  lastRelease,
+]
 
 export interface ReleasedProgram {
   readonly folder: string
