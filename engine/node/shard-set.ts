@@ -34,6 +34,7 @@ import { apiLimits, shardOf } from '#proto'
 import { createRaftNode, type Membership, type RestoredState } from '#raft/core'
 import type { GroupHandle } from '#raft/host'
 import { AdaptiveRate } from './adaptive-rate.ts'
+import { IndexBackfill } from './index-backfill.ts'
 import { TaskCounters } from './metrics-counters.ts'
 import type { NodeContext } from './node-context.ts'
 import { NodeExecutor } from './node-executor.ts'
@@ -74,6 +75,7 @@ export class ShardSet {
   readonly executing: NodeExecutor
   readonly stealer: WorkStealer
   readonly counters: TaskCounters
+  private readonly backfill: IndexBackfill
   private sweptAtMs = 0
   private flushFrom = 0
   private readonly flushScheduler = new FlushScheduler()
@@ -82,6 +84,8 @@ export class ShardSet {
 
   constructor(options: NodeContext) {
     this.o = options
+    const replicas = (): ShardReplica[] => [...this.locals.values()].map(({ replica }) => replica)
+    this.backfill = new IndexBackfill(options, replicas)
     this.counters = new TaskCounters(options.config.metrics.queuesMax)
     const { concurrency, connectionsPerOrigin: perHostMax } = options.config.webhook
     this.hostBreakers = new CircuitBreakers({ concurrency, perHostMax })
@@ -436,6 +440,7 @@ export class ShardSet {
       else if (sweep && session.hasIdleLease(local.replica.machine)) this.stealer.doubt(group)
     }
     this.executing.maintain()
+    this.backfill.maintain()
   }
 
   async stop(): Promise<void> {

@@ -20,6 +20,8 @@ const indexedStates: ReadonlySet<string> = new Set(['RETRYING', ...terminalState
 /** This queue holds most tasks, so an index would be no faster than a full scan. */
 const unindexedQueue = 'default'
 
+const createdTerm = recurring('created')
+
 export const indexTermOf = {
   label: (namespace: string, key: string, value: string): number =>
     hash53(`${namespace}\nlabel\n${key}\n${value}`),
@@ -34,6 +36,8 @@ export const indexTermOf = {
   keyed: recurring('keyed'),
   /** The dead letters of a queue. */
   dead: recurring('dead'),
+  /** Every task of a namespace (creation-index.ts). */
+  created: (namespace: string): number => createdTerm(namespace, ''),
 } as const
 
 export function isQueueIndexed(queue: string): boolean {

@@ -25,7 +25,14 @@ import type { GroupHandle } from '#raft/host'
 import type { SnapshotAnswer, SnapshotCut, SnapshotStream, StateMachine } from '#raft/host/ports'
 import { keys, stagedChunks, type StateBatch, type StateStore } from '#storage'
 import { decodeBatch } from './codec/command-codec.ts'
-import { decodeMeta, decodeTask, type StateFormat, type StoredMeta } from './codec/record-codec.ts'
+import {
+  decodeMeta,
+  decodeTask,
+  encodeMeta,
+  type StateFormat,
+  type StoredMeta,
+} from './codec/record-codec.ts'
+import { backfillInto, formatAfter } from './creation-index.ts'
 import { DigestRing } from './digest-ring.ts'
 import { DueIndexLoader } from './due-index-loader.ts'
 import { EndedRuns } from './ended-runs.ts'
@@ -298,6 +305,25 @@ export class ShardReplica implements StateMachine {
     if (this.handle?.appliedMeta() !== undefined) act()
   }
 
+  /** Takes one step of the creation index's backfill. It excludes flushes as a flush does. */
+  async backfill(): Promise<void> {
+    while (this.flushing !== undefined) await this.flushing
+    if (this.stopped || this.handle?.appliedMeta() === undefined) return
+    this.flushing = this.backfillNow().finally(() => {
+      this.flushing = undefined
+    })
+    await this.flushing
+  }
+
+  private async backfillNow(): Promise<void> {
+    const { group, store } = this
+    const batch = store.batch()
+    const stored = await backfillInto(batch, { group, store }, this.stored)
+    batch.put(keys.metaKey(group), encodeMeta(stored))
+    await store.write(batch)
+    this.stored = stored
+  }
+
   /** Resolves when all earlier terms are on disk: their leaders may have served first pages. */
   async writtenBefore(): Promise<void> {
     if (this.stored.shard.appliedTerm !== this.term) await this.written()
@@ -332,12 +358,11 @@ export class ShardReplica implements StateMachine {
       raft: applied.index,
       machine: set.meta.appliedIndex,
     }))
-    const format = Math.max(this.stored.format ?? 1, this.stateFormat()) as StateFormat
     const stored: StoredMeta = {
       shard: { ...set.meta, appliedTerm: applied.term },
       membership: applied.membership,
       payloadBytes: payloadBytesAfter(this.stored.payloadBytes ?? [], set.changes),
-      ...(format === 1 ? {} : { format }),
+      ...formatAfter(this.stored, this.stateFormat()),
     }
     const batch = this.store.batch()
     this.eventLog.flushInto(batch, set.meta.appliedIndex)

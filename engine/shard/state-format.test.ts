@@ -112,5 +112,6 @@ test('an entry that removes one task from each of many pages is flushed', async 
   for await (const page of scanIndex(driven.store, keys.indexEntriesRange(soloGroup))) {
     entryCount += page.length
   }
-  assert.equal(entryCount, Object.keys(labels).length * blockCount * (blockSize - 1))
+  // One term for each label, and that of the creation index.
+  assert.equal(entryCount, (Object.keys(labels).length + 1) * blockCount * (blockSize - 1))
 })

@@ -126,7 +126,7 @@ function encodeRecord({ batch, group, format, terms }: Flush, change: RecordChan
   const { key } = change
   if (change.type === 'task') {
     const { stored, record } = change
-    indexChange(terms, change)
+    indexChange(terms, change, format)
     for (const row of deadKeys(group, deadRowOf(key, stored))) batch.del(row)
     for (const row of deadKeys(group, deadRowOf(key, record))) {
       batch.put(row, keys.encodeLeaseValue(key))

@@ -2,13 +2,15 @@
 //   INDEX-1. A task's index entries are a pure function of its stored record.
 //   INDEX-2. Entries and record are written in one batch: a crash leaves both or neither.
 
-import type { RecordChange } from '#machine'
+import { namespaceOf, type RecordChange } from '#machine'
 import { type IndexWriter, keys } from '#storage'
-import { stateTermsOf, termsOf } from './index-terms.ts'
+import type { StateFormat } from './codec/record-codec.ts'
+import { creationIndexFormat } from './creation-index.ts'
+import { indexTermOf, stateTermsOf, termsOf } from './index-terms.ts'
 
 type TaskChange = Extract<RecordChange, { type: 'task' }>
 
-export function indexChange(index: IndexWriter, change: TaskChange): void {
+export function indexChange(index: IndexWriter, change: TaskChange, format: StateFormat): void {
   const { key, stored, record } = change
   const isSame = stored !== undefined && record !== undefined && stored.number === record.number
   // Most changes affect only times and counts, and leave the terms as they are.
@@ -17,6 +19,12 @@ export function indexChange(index: IndexWriter, change: TaskChange): void {
   const termsNow = isSameDefinition ? stateTermsOf : termsOf
   const had = stored === undefined ? undefined : termsNow(key, stored)
   const has = record === undefined ? undefined : termsNow(key, record)
+  if (!isSame && format >= creationIndexFormat) {
+    const created = indexTermOf.created(namespaceOf(key))
+    // The backfill may not have reached the stored task; removing a missing entry does no harm.
+    had?.add(created)
+    has?.add(created)
+  }
   for (const term of had ?? []) {
     const stays = isSame && has?.has(term) === true
     if (!stays) index.remove(term, stored?.number ?? 0)

@@ -15,8 +15,9 @@ import {
   latestStateFormat,
   type StateFormat,
 } from '#engine/shard/codec/record-codec'
+import { indexTermOf } from '#engine/shard/index-terms'
 import { asMembership, ShardReplica } from '#engine/shard/replica'
-import type { AttemptResult, Command, TaskDefinition } from '#machine'
+import { type AttemptResult, type Command, namespaceOf, type TaskDefinition } from '#machine'
 import type { Entry } from '#raft/core'
 import type { GroupHandle } from '#raft/host'
 import { keys, type Row, scanIndex, type StateStore } from '#storage'
@@ -147,18 +148,26 @@ export class DrivenReplica {
       rows.push(...own.map(inFirstFormat).map(text))
     }
     const allTimes = { fromMs: 0, untilMs: Number.MAX_SAFE_INTEGER }
-    for (const range of [keys.dueRange(soloGroup, allTimes), keys.indexEntriesRange(soloGroup)]) {
-      for await (const page of scanIndex(this.store, range)) rows.push(...page.map(text))
+    for await (const page of scanIndex(this.store, keys.dueRange(soloGroup, allTimes))) {
+      rows.push(...page.map(text))
+    }
+    for await (const page of scanIndex(this.store, keys.indexEntriesRange(soloGroup))) {
+      rows.push(...page.filter((entry) => !isOfCreationIndex(entry)).map(text))
     }
     return rows
   }
+}
+
+export function isOfCreationIndex({ key, value }: Row): boolean {
+  const namespace = namespaceOf(keys.decodeLeaseValue(value))
+  return keys.indexEntryOf(key)?.term === indexTermOf.created(namespace)
 }
 
 function inFirstFormat({ key, value }: Row): Row {
   const type = keys.parseKey(key)?.type
   if (type === 'task') return { key, value: encodeTask(decodeTask(value)) }
   if (type !== 'meta') return { key, value }
-  const { format: _, ...meta } = decodeMeta(value)
+  const { format: _, backfill: __, ...meta } = decodeMeta(value)
   return { key, value: encodeMeta(meta) }
 }
 

@@ -73,8 +73,9 @@ export function readCursors(text: string, shardCount: number): number[] {
 function unordered(): Error {
   return invalid(
     'order_by',
-    `"${newestFirst}" has no index for tasks that have not started, and there are too many to ` +
-      'sort: filter by a label, a target, a named queue or states other than PENDING and READY, ' +
-      'or order by "next_attempt_time"',
+    `"${newestFirst}" has no index yet for tasks that have not started, and there are too many ` +
+      'to sort. Nodes build it in the background after "schedctl cluster finalize". Until then, ' +
+      'filter by a label, a target, a named queue or states other than PENDING and READY, or ' +
+      'order by "next_attempt_time"',
   )
 }

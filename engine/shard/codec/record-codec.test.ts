@@ -76,6 +76,8 @@ test('FORMAT-1: a build fails at the meta row of a format that it does not know'
   const bytes = encodeMeta(meta)
   assert.deepEqual(decodeMeta(bytes), meta)
   assert.throws(() => packr.unpack(bytes), /end of buffer not reached/, 'as 0.2.0 reads it')
+  const indexing = { ...meta, format: 3, backfill: { belowNumber: 7, afterKey: 'a/b' } } as const
+  assert.deepEqual(decodeMeta(encodeMeta(indexing)), indexing)
   bytes[0] = 4
   assert.throws(() => decodeMeta(bytes), /format 4, .* upgrade this node/)
 })

@@ -20,7 +20,8 @@ import { requests, task } from './task-layout.ts'
 
 /**
  * 1: task records are msgpack, and each index entry is a row. 2: records that were written since
- * are packed, and entries may lie in pages. 3: so are rows of events. Older rows stay readable.
+ * are packed, and entries may lie in pages. 3: so are rows of events, and flushes maintain the
+ * creation index. Older rows stay readable.
  */
 export type StateFormat = 1 | 2 | 3
 export const latestStateFormat = 3
@@ -85,6 +86,8 @@ export interface StoredMeta {
   readonly payloadBytes?: readonly (readonly [namespace: string, bytes: number])[]
   /** Absent: 1. It never goes back (FORMAT-1). */
   readonly format?: Exclude<StateFormat, 1>
+  /** The tasks that the creation index still lacks: below this number, and after this key. */
+  readonly backfill?: { readonly belowNumber: number; readonly afterKey: string }
 }
 
 export interface StoredMembership {
@@ -97,7 +100,7 @@ export interface StoredMembership {
 
 const numbers = listOf(number)
 
-const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'>>(12, {
+const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'>>(13, {
   appliedIndex: number,
   appliedTerm: number,
   clockMs: number,
@@ -117,7 +120,8 @@ const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'>>(12, 
   }),
   counts: optional(listOf(recordLayout(3, { namespace: text, queue: text, counts: numbers })), 0),
   payloadBytes: optional(verbatim(), 0),
-  creationsUntilMs: optional(number),
+  creationsUntilMs: optional(number, 0),
+  backfill: optional(recordLayout(2, { belowNumber: number, afterKey: text })),
 })
 
 /** The format goes in front: there a build without formats fails rather than skip it. */
@@ -135,6 +139,6 @@ export function decodeMeta(stored: Uint8Array): StoredMeta {
         'written by a newer schedd; upgrade this node',
     )
   }
-  const { membership, payloadBytes, ...shard } = meta.decode(packr.unpack(stored))
-  return payloadBytes === undefined ? { shard, membership } : { shard, membership, payloadBytes }
+  const { membership, payloadBytes, backfill, ...shard } = meta.decode(packr.unpack(stored))
+  return { shard, membership, ...(payloadBytes && { payloadBytes }), ...(backfill && { backfill }) }
 }

@@ -1,13 +1,14 @@
 // Pages through a shard's tasks in reverse order of creation, which is that of their numbers.
-// Index terms are in that order. Pending tasks have no term of their own, so a filter that only
-// they can be found for is answered from the records, and only while these are few.
+// Index terms are in that order. A filter that no narrower term covers reads the creation index;
+// until a shard has that, it is answered from the records, and only while these are few.
 
-import { countedStates, type Machine, noSession, terminalStates } from '#machine'
+import { countedStates, type Machine, noSession, type VisibleTaskState } from '#machine'
+import { hasCreationIndex } from '../creation-index.ts'
 import { indexTermOf } from '../index-terms.ts'
 import type { TaskFilter } from './task-filter.ts'
 import { type AccessPath, planOf } from './task-plan.ts'
-import { scanTasks, TaskPage, type TaskQuery, type TaskSource } from './task-scan.ts'
-import type { Written } from './task-search.ts'
+import { TaskPage, type TaskQuery, type TaskSource } from './task-scan.ts'
+import { searchTasks, type Written } from './task-search.ts'
 import { entriesBefore, type IndexEntry, numberCeiling } from './term-entries.ts'
 
 /**
@@ -27,7 +28,7 @@ export interface NewestQuery extends Omit<TaskQuery, 'after'> {
 export interface NewestTasks extends Pick<TaskPage, 'tasks'> {
   /** Where the next page starts, and the time that the search has reached. Null: the end. */
   readonly next: { readonly before: number; readonly createdAtMs: number } | null
-  /** No index has the filter's tasks in this order, and they are too many to sort. */
+  /** The creation index is not complete yet, and the tasks are too many to sort. */
   readonly isUnordered?: boolean
 }
 
@@ -87,11 +88,12 @@ async function entriesOf(
   written: Written,
 ): Promise<Entries | undefined> {
   const { machine } = source
-  const { idPrefix, scheduleId, ...others } = query.filter
-  const plan = planByNumber(machine, query.namespace, others)
-  const isPrefixed = idPrefix !== undefined || scheduleId !== undefined
-  if (isPrefixed || (plan === undefined && countOf(machine, query.namespace) <= query.scanMax)) {
-    const sorted = await scanEntries(source, query)
+  // A new shard gets the creation index with its first flush.
+  if (!hasCreationIndex(source)) await written(true)
+  const plan = planByNumber(source, query.namespace, query.filter)
+  const isFew = plan === undefined && countOf(machine, query.namespace) <= query.scanMax
+  if (isFew || hasOtherOrder(machine, query)) {
+    const sorted = await sortedEntries(source, query, written)
     if (sorted !== undefined) return merged(source, [], sorted)
   }
   if (plan === undefined) return undefined
@@ -102,23 +104,39 @@ async function entriesOf(
   return merged(source, terms, leases)
 }
 
-/** Undefined: the matching tasks may be pending, and no term covers them. */
+/** The filter names a range of ids or of due times, which may hold few of many tasks. */
+function hasOtherOrder({ clockMs }: Machine, { namespace, filter }: NewestQuery): boolean {
+  if (filter.idPrefix !== undefined || filter.scheduleId !== undefined) return true
+  return planOf(namespace, filter, clockMs).some(({ type }) => type === 'due')
+}
+
+/** Undefined: the matching tasks may be pending, and no term covers them yet. */
 function planByNumber(
-  machine: Machine,
+  source: TaskSource,
   namespace: string,
-  filter: TaskFilter,
+  whole: TaskFilter,
 ): readonly AccessPath[] | undefined {
+  const { idPrefix: _, scheduleId: __, ...filter } = whole
+  const { machine } = source
   const plan = planOf(namespace, filter, machine.clockMs)
   if (plan.every(({ type }) => type === 'term' || type === 'leases')) return plan
   if (plan.some(({ type }) => type === 'workers')) {
-    const { target: _, ...others } = filter
-    return planByNumber(machine, namespace, others)
+    const { target: ___, ...others } = filter
+    return planByNumber(source, namespace, others)
   }
-  if (countOf(machine, namespace, 'PENDING') > 0) return undefined
-  const terms = (['RETRYING', ...terminalStates] as const).map((state) =>
-    indexTermOf.state(namespace, state),
-  )
-  return [{ type: 'leases' }, ...terms.map((term) => ({ type: 'term', term }) as const)]
+  const everyTask = hasCreationIndex(source)
+    ? [{ type: 'term', term: indexTermOf.created(namespace) } as const]
+    : undefined
+  if (countOf(machine, namespace, 'PENDING') > 0) return everyTask
+  if (filter.states === undefined && everyTask !== undefined) return everyTask
+  const states = (filter.states ?? countedStates).flatMap(unlessPending)
+  return planOf(namespace, { states }, machine.clockMs)
+}
+
+/** The stored state behind a visible one, if no task is stored as pending. */
+function unlessPending(state: VisibleTaskState): VisibleTaskState[] {
+  if (state === 'PENDING') return []
+  return [state === 'READY' ? 'RETRYING' : state]
 }
 
 function countOf(machine: Machine, namespace: string, state?: 'PENDING'): number {
@@ -135,16 +153,21 @@ function leasedEntries(machine: Machine): IndexEntry[] {
 }
 
 /** All matching tasks, newest first; undefined: more than `scanMax` records would be read. */
-async function scanEntries(
+async function sortedEntries(
   source: TaskSource,
   { namespace, filter, scanMax }: NewestQuery,
+  written: Written,
 ): Promise<IndexEntry[] | undefined> {
   const entries: IndexEntry[] = []
   const size = Math.min(scanMax + 1, readSizeMax)
   const bounds = { scanMax: size, limit: size, bytesMax: Infinity }
   let after = ''
   for (let scanned = 0; scanned <= scanMax; scanned += size) {
-    const { tasks, next } = await scanTasks(source, { namespace, filter, after, ...bounds })
+    const { tasks, next } = await searchTasks(
+      source,
+      { namespace, filter, after, ...bounds },
+      written,
+    )
     entries.push(...tasks.map(({ key, number }) => ({ key, number })))
     if (next === undefined) return entries.sort(newestFirst)
     after = next

@@ -8,12 +8,12 @@ import { parseSelector } from '#engine/kernel/label-selector'
 import { Violations } from '#engine/kernel/violations'
 import { soloGroup } from '#engine/testing/solo-group'
 import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
-import type { Command, TaskRecord, VisibleTaskState } from '#machine'
+import { type Command, namespaceOf, type TaskRecord, type VisibleTaskState } from '#machine'
 import { keys, scanIndex } from '#storage'
 import { commandToFields } from '../codec/command-codec.ts'
 import { decodeTask } from '../codec/record-codec.ts'
 import { encodeSpec } from '../codec/task-spec.ts'
-import { termsOf } from '../index-terms.ts'
+import { indexTermOf, termsOf } from '../index-terms.ts'
 import { groupFailures } from './failure-groups.ts'
 import { findNewest, type NewestQuery } from './newest-tasks.ts'
 import { matcherOf, type TaskFilter } from './task-filter.ts'
@@ -238,7 +238,7 @@ async function play(t: TestContext, seed: number): Promise<void> {
     assert.deepEqual(found.sort(), meant.toSorted(), what)
     const bounds = { limit: prng.pick([3, 1_000]), scanMax: prng.pick([20, 1_000]) }
     const newest = await newestOf(shard, { namespace, filter, ...bounds })
-    if (newest !== undefined || bounds.scanMax > 400) assert.deepEqual(newest, meant, what)
+    assert.deepEqual(newest, meant, what)
     if (round % 8 === 0) await checkGroups(shard, namespace, what)
   }
   await shard.replica.flush()
@@ -253,9 +253,8 @@ async function play(t: TestContext, seed: number): Promise<void> {
   for await (const page of shard.store.scan(keys.taskRange(soloGroup))) {
     for (const { value } of page) {
       const task = decodeTask(value)
-      expected.push(
-        ...[...termsOf(task.key, task)].map((term) => `${term} ${task.number} ${task.key}`),
-      )
+      const terms = [...termsOf(task.key, task), indexTermOf.created(namespaceOf(task.key))]
+      expected.push(...terms.map((term) => `${term} ${task.number} ${task.key}`))
     }
   }
   assert.deepEqual(actual.sort(), expected.sort(), `seed: ${seed}: INDEX-1`)
@@ -345,5 +344,5 @@ test('the newest tasks of a time range are found without reading the later ones'
     findNewest(sourceOf(shard), { ...asked, filter }, () => shard.replica.written())
   const page = await find({ queues: ['mail'], createTime })
   assert.deepEqual([page.tasks.length, page.tasks[0]?.key, page.next], [30, 'shop/m3-29', null])
-  assert.equal((await find({})).isUnordered, true, 'pending tasks have no term')
+  assert.deepEqual(await find({ createTime }), page, 'the creation index has them, too')
 })
