@@ -45,6 +45,24 @@ test('what need not be sent is not', () => {
   assert.equal(codec.encode(decoded).length, 3)
 })
 
+test('an encoding that fails, or that begins inside another, leaves the others whole', () => {
+  const codec = apiCodecByFullName('sched.v1.Task')
+  const task = { taskId: 'a', target: { webhook: { url: 'https://a.example' } } }
+  const first = codec.encode(task)
+  const expected = Buffer.from(first)
+  assert.throws(() => codec.encode({ queue: 'q', target: { webhook: { method: 'FETCH' } } }))
+  assert.deepStrictEqual(codec.encode(task), expected)
+  const nested = {
+    taskId: 'a',
+    get target(): object {
+      codec.encode({ queue: 'another message' })
+      return task.target
+    },
+  }
+  assert.deepStrictEqual(codec.encode(nested), expected)
+  assert.deepStrictEqual(first, expected)
+})
+
 test('hot methods have fast codecs, the others proto-loader has', () => {
   const paths = Object.entries(loadSchedV1())
     .filter(([name]) => name.endsWith('Service'))

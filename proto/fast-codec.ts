@@ -26,6 +26,11 @@ export interface Codec<Input extends object = object, Output extends object = ob
 type EncodeFunction = (message: object, writer: protobuf.Writer) => void
 type DecodeFunction = (reader: protobuf.Reader, end: number) => object
 
+/** A new writer grows by doubling, and leaves three times the message's size as garbage. */
+let idleWriter: protobuf.Writer | undefined
+/** The writer of a larger message is not used again, so that its memory is freed. */
+const keptBytesMax = 1 << 20
+
 /** Compiles `type` and what it contains. Costs some milliseconds: once per type and mode. */
 export function compileCodec<Input extends object, Output extends object>(
   type: protobuf.Type,
@@ -36,9 +41,13 @@ export function compileCodec<Input extends object, Output extends object>(
   const decode = link(context, decoderSource) as DecodeFunction
   return {
     encode: (message) => {
-      const writer = protobuf.Writer.create()
+      // Taken while in use, because a getter of the message may encode too, or throw.
+      const writer = idleWriter ?? protobuf.Writer.create()
+      idleWriter = undefined
       encode(message, writer)
-      return writer.finish() as Buffer
+      const bytes = writer.finish() as Buffer
+      if (bytes.length <= keptBytesMax) idleWriter = writer.reset()
+      return bytes
     },
     decode: (bytes) => {
       const reader = protobuf.Reader.create(bytes)
@@ -108,7 +117,9 @@ const codecRuntime = {
 
   writeLong(writer: protobuf.Writer, signed: boolean, value: unknown): void {
     const long = longBits(value)
-    if (signed) writer.int64(long)
+    // Seconds and counts fit in 32 bits, where the varint is the same and needs no object.
+    if (typeof long === 'number' && long >>> 0 === long) writer.uint32(long)
+    else if (signed) writer.int64(long)
     else writer.uint64(long)
   },
 

@@ -28,20 +28,25 @@ export function messageType(name: MessageName): protobuf.Type {
   return schemaRoot().lookupType(`${publicPackage}.${name}`)
 }
 
-const codecs = new Map<string, Codec>()
-
-function codecOf(fullName: string, mode: CodecMode): Codec {
-  const key = `${mode} ${fullName}`
-  const known = codecs.get(key)
-  if (known !== undefined) return known
-  const codec = compileCodec(schemaRoot().lookupType(fullName), mode)
-  codecs.set(key, codec)
-  return codec
+/** Codecs by the name after `prefix`, each compiled on first use. A lookup builds no text. */
+function codecsIn(prefix: string, mode: CodecMode): (name: string) => Codec {
+  const codecs = new Map<string, Codec>()
+  return (name) => {
+    const known = codecs.get(name)
+    if (known !== undefined) return known
+    const codec = compileCodec(schemaRoot().lookupType(prefix + name), mode)
+    codecs.set(name, codec)
+    return codec
+  }
 }
+
+const codecByFullName = codecsIn('', 'string')
+const publicCodecOf = codecsIn(`${publicPackage}.`, 'string')
+const internalCodecOf = codecsIn(`${internalPackage}.`, 'number')
 
 /** A fast codec for any message by its full name: objects as proto-loader gives them (PROTO-2). */
 export function apiCodecByFullName(fullName: string): Codec {
-  return codecOf(fullName, 'string')
+  return codecByFullName(fullName)
 }
 
 export type MessageName = keyof MessageInputs
@@ -50,7 +55,7 @@ export type MessageName = keyof MessageInputs
 export function apiCodec<Name extends MessageName>(
   name: Name,
 ): Codec<MessageInputs[Name], MessageOutputs[Name]> {
-  const codec: unknown = codecOf(`${publicPackage}.${name}`, 'string')
+  const codec: unknown = publicCodecOf(name)
   return codec as Codec<MessageInputs[Name], MessageOutputs[Name]>
 }
 
@@ -58,6 +63,6 @@ export function apiCodec<Name extends MessageName>(
 export function internalCodec<T extends object = Record<string, unknown>>(
   name: string,
 ): Codec<T, T> {
-  const codec: unknown = codecOf(`${internalPackage}.${name}`, 'number')
+  const codec: unknown = internalCodecOf(name)
   return codec as Codec<T, T>
 }
