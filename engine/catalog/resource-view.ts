@@ -36,10 +36,20 @@ const implicitNamespace: Resource<NamespaceMessage> = {
   message: { ...apiCodec('Namespace').decode(nothing), namespace: defaultNamespace },
 }
 
+interface QueueLookup {
+  readonly table: ResourceReader
+  readonly generation: number
+  readonly namespace: string
+  readonly id: string
+  readonly found: Resource<QueueMessage> | undefined
+}
+
 export class ResourceView {
   readonly #source: { readonly table: ResourceReader }
   /** By existing namespace. */
   readonly #implicitQueues = new Map<string, Resource<QueueMessage>>()
+  /** A new task asks for its queue five times, and the next task mostly for the same. */
+  #lastQueue: QueueLookup | undefined
 
   /** `table` is read on each use, because installing a snapshot replaces it. */
   constructor(source: { readonly table: ResourceReader }) {
@@ -53,6 +63,17 @@ export class ResourceView {
 
   /** Every namespace has the queue `default`, whether it was created or not. */
   queue(namespace: string, id: string): Resource<QueueMessage> | undefined {
+    const { table } = this.#source
+    const { generation } = table
+    const last = this.#lastQueue
+    const isCurrent = last?.table === table && last.generation === generation
+    if (isCurrent && last.id === id && last.namespace === namespace) return last.found
+    const found = this.#findQueue(namespace, id)
+    this.#lastQueue = { table, generation, namespace, id, found }
+    return found
+  }
+
+  #findQueue(namespace: string, id: string): Resource<QueueMessage> | undefined {
     const record = this.#source.table.get('queue', `${namespace}/${id}`)
     if (record !== undefined) return queueOf(record)
     return id === defaultQueue ? this.#implicitQueue(namespace) : undefined

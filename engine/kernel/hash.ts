@@ -21,30 +21,39 @@ export function hash53(text: string): number {
  * client may recompute from the current time.
  */
 export function contentBits(...parts: readonly unknown[]): number {
-  return mix(parts.reduce((bits: number, part) => digested(bits, part), 0x811c9dc5)) & 0x1fffff
+  let bits = 0x811c9dc5 | 0
+  for (const part of parts) bits = digested(bits, part)
+  return mix(bits) & 0x1fffff
 }
 
 function digested(bits: number, value: unknown): number {
-  if (value instanceof Uint8Array) {
-    let h = Math.imul(bits ^ value.length, 0x01000193)
-    for (const byte of value) h = Math.imul(h ^ byte, 0x01000193)
-    return h
+  if (typeof value === 'string') return digestedScalar(bits, 'string', value)
+  if (typeof value !== 'object' || value === null) {
+    return digestedScalar(bits, typeof value, String(value))
   }
-  if (typeof value === 'object' && value !== null) {
-    let h = Math.imul(bits ^ 0x7b, 0x01000193)
-    const parts = value as Readonly<Record<string, unknown>>
-    for (const key of countedKeys(parts)) h = digested(digested(h, key), parts[key])
-    return h
-  }
-  // Hashes the text `${typeof value} ${value}` without building it.
-  const [type, text] = [typeof value, String(value)]
+  if (value instanceof Uint8Array) return digestedBytes(bits, value)
+  let h = Math.imul(bits ^ 0x7b, 0x01000193)
+  const parts = value as Readonly<Record<string, unknown>>
+  for (const key of countedKeys(parts)) h = digested(digestedScalar(h, 'string', key), parts[key])
+  return h
+}
+
+/** Hashes the text `${type} ${text}` without building it. */
+function digestedScalar(bits: number, type: string, text: string): number {
   const h = Math.imul(bits ^ (type.length + 1 + text.length), 0x01000193)
   return digestedText(Math.imul(digestedText(h, type) ^ 0x20, 0x01000193), text)
 }
 
 function digestedText(bits: number, text: string): number {
-  let h = bits
+  let h = bits | 0
   for (let i = 0; i < text.length; i += 1) h = Math.imul(h ^ text.charCodeAt(i), 0x01000193)
+  return h
+}
+
+function digestedBytes(bits: number, bytes: Uint8Array): number {
+  const { length } = bytes
+  let h = Math.imul(bits ^ length, 0x01000193)
+  for (let i = 0; i < length; i += 1) h = Math.imul(h ^ (bytes[i] ?? 0), 0x01000193)
   return h
 }
 
@@ -55,8 +64,8 @@ const orders = new Map<string, { readonly of: readonly string[]; readonly order:
 /** The keys that are hashed, in canonical order. */
 function countedKeys(value: object): readonly string[] {
   const of = Object.keys(value)
-  if (Array.isArray(value)) return of
-  const [first = ''] = of
+  const first = of[0]
+  if (first === undefined || Array.isArray(value)) return of
   const known = orders.get(first)
   if (known !== undefined && isSameList(known.of, of)) return known.order
   const order = of.filter((key) => !/Time$|^until$/.test(key)).sort()

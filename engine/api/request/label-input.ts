@@ -30,14 +30,14 @@ function checkMap(
   if (map === undefined) return
   const keys = Object.keys(map)
   if (keys.length > limits.count) v.add(`${path}${limits.name}`, tooMany(keys, limits.count))
+  const fieldOf = (key: string): string => `${path}${limits.name}[${JSON.stringify(key)}]`
   for (const key of keys) {
-    const field = `${path}${limits.name}[${JSON.stringify(key)}]`
     if (!namePatterns.labelKey.test(key)) {
-      v.add(field, `the key must be 1 to ${limits.key} of [A-Za-z0-9_./-]`)
+      v.add(fieldOf(key), `the key must be 1 to ${limits.key} of [A-Za-z0-9_./-]`)
     }
     const value = map[key] ?? ''
     if (value.length > limits.value || !value.isWellFormed()) {
-      v.add(field, `the value must have at most ${limits.value} characters`)
+      v.add(fieldOf(key), `the value must have at most ${limits.value} characters`)
     }
   }
 }
@@ -46,8 +46,8 @@ export function checkMetadata(metadata: TextMap, context: InputContext): void {
   checkMap(metadata, context, metadataLimits)
   const { violations: v, path } = context
   let bytes = 0
-  for (const [key, value] of Object.entries(metadata ?? {})) {
-    bytes += Buffer.byteLength(key) + Buffer.byteLength(value)
+  for (const key in metadata) {
+    bytes += Buffer.byteLength(key) + Buffer.byteLength(metadata[key] ?? '')
   }
   if (bytes <= apiLimits.metadataBytesMax) return
   v.add(

@@ -36,6 +36,7 @@ type Parser<F extends Field> = (
 
 /** The connections that a task's messages go through: its own and those of its callbacks. */
 export function connectionsOf(task: WireTask): string[] {
+  if (!task.target?.queue && !task.callbacks?.length) return []
   const targets = [task.target, ...(task.callbacks ?? []).map(({ target }) => target)]
   return targets.flatMap((target) => target?.queue?.connection ?? [])
 }

@@ -81,7 +81,7 @@ export function jitterOf(jitter: WireJitter | null | undefined, context: InputCo
 /** Accepts '': the caller decides whether a key is required. */
 export function checkConcurrencyKey(v: Violations, field: string, key: string): void {
   const max = apiLimits.keyBytesMax
-  if (Buffer.byteLength(key) <= max && key.isWellFormed()) return
+  if (key === '' || (Buffer.byteLength(key) <= max && key.isWellFormed())) return
   v.add(field, `must be at most ${max} bytes of UTF-8`)
 }
 

@@ -141,7 +141,7 @@ const jsonStart = /^[\s{["\-\dtfn]/
 
 /** Detects the content type, so that receivers and workers need not guess it. */
 function isJson(payload: Uint8Array): boolean {
-  const [first] = payload
+  const first = payload[0]
   if (first === undefined || !jsonStart.test(String.fromCharCode(first))) return false
   try {
     JSON.parse(utf8.decode(payload))
@@ -167,6 +167,7 @@ export function callbacksOf<Event extends string>(
 ): (Omit<Callback, 'events'> & { readonly events: Event[] })[] {
   const { violations: v, path } = context
   const { callbacks = [], queue, priority, labels, retention } = owner
+  if (callbacks.length === 0) return []
   if (callbacks.length > apiLimits.callbackCountMax) {
     v.add(`${path}callbacks`, tooMany(callbacks, apiLimits.callbackCountMax))
     return []

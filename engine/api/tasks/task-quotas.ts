@@ -101,6 +101,7 @@ export class TaskQuotas {
       const queue = named || defaultQueue
       const { quotas } = view.namespace(namespace)?.message ?? {}
       const ofQueue = view.queue(namespace, queue)?.message.maxTasks
+      if (!quotas && (ofQueue ?? '0') === '0') continue
       const max = Number(quotas?.maxLiveTasks ?? 0)
       add({ limit: 'max_live_tasks', namespace, queue: '', max })
       add({ limit: 'max_tasks', namespace, queue, max: Number(ofQueue ?? 0) })

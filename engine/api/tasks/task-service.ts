@@ -2,13 +2,14 @@
 // Each validates, writes at the shard's leader and encodes the reply. Task ids are generated here.
 
 import { defined } from '#base/assert'
+import type { GroupId } from '#base/brand'
 import { drawHex, type RandomInt } from '#base/prng'
 import { defaultNamespace } from '#engine/kernel/default-names'
 import { afterWrite, SchedulerError } from '#engine/kernel/errors'
 import { contentBits } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import type { WireTask } from '#engine/kernel/wire-types'
-import type { WriteAnswer, WriteRequest } from '#engine/scheduler/local-shard'
+import type { WriteRequest } from '#engine/scheduler/local-shard'
 import { payloadLengthOf } from '#engine/shard/spec-part'
 import { taskToWire } from '#engine/shard/task-output'
 import {
@@ -85,6 +86,21 @@ interface NewTask {
   readonly command: Extract<Command, { type: 'CreateTask' }>
 }
 
+interface Creations {
+  readonly shard: GroupId
+  readonly tasks: readonly NewTask[]
+  readonly returnTasks: boolean
+}
+
+/** The reply for one task: itself, or the holder of its dedupe key. Or else why it was refused. */
+interface Result {
+  readonly taskId?: string
+  readonly task?: object | null
+  readonly existing?: boolean
+  readonly deleted?: boolean
+  readonly error: unknown
+}
+
 export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
   async CreateTask(context, request, call) {
     const v = new Violations()
@@ -98,14 +114,11 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
     v.check()
     if (request.validateOnly) return { task: null, existing: false }
     await admit(context, [created], call)
-    const write = creationsOf([created], true)
-    const answer = await context.router.call(
-      created.name.shard,
-      'write',
-      write,
-      deadlineOf(context, call),
-    )
-    return await resultOf(context, created, { answer, at: 0, call, returnTasks: true })
+    const write = { shard: created.name.shard, tasks: [created], returnTasks: true }
+    const [result] = await create(context, write, call)
+    const { error, ...reply } = defined(result, 'the task has a result')
+    if (error !== null) throw error
+    return reply
   },
 
   async BatchCreateTasks(context, request, call) {
@@ -124,7 +137,7 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
     v.check()
     const allReferences = tasks.map((task) => referencesOf(task, request.namespace))
     await resolveReferences(context, allReferences, call)
-    const results: { error?: unknown }[] = Array.from({ length: tasks.length })
+    const results = tasks.map((): { error?: unknown } => ({}))
     const valid: NewTask[] = []
     const { nowMs, latestMs } = momentOf(context)
     for (const [position, references] of allReferences.entries()) {
@@ -142,21 +155,12 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
     await admit(context, valid, call)
     const byShard = Map.groupBy(valid, ({ name }) => name.shard)
     const writes = [...byShard].map(async ([shard, group]) => {
-      let answer: WriteAnswer
-      try {
-        const write = creationsOf(group, returnTasks)
-        answer = await context.router.call(shard, 'write', write, deadlineOf(context, call))
-      } catch (error) {
-        for (const { origin, name } of group) results[origin.position] = failed(name.id, error)
-        return
-      }
-      for (const [at, created] of group.entries()) {
-        try {
-          const result = await resultOf(context, created, { answer, at, call, returnTasks })
-          results[created.origin.position] = { ...result, error: null }
-        } catch (error) {
-          results[created.origin.position] = failed(created.name.id, error)
-        }
+      const written = await create(context, { shard, tasks: group, returnTasks }, call).catch(
+        (error: unknown) => group.map(() => ({ error })),
+      )
+      for (const [at, { origin, name }] of group.entries()) {
+        const result = defined(written[at], 'each task has a result')
+        results[origin.position] = result.error === null ? result : failed(name.id, result.error)
       }
     })
     await Promise.all(writes)
@@ -216,15 +220,16 @@ function newTask(context: TaskContext, task: WireTask, origin: Origin, v: Violat
   const id = task.taskId || newTaskId(context.random, task, origin, reservation)
   const name = locate(context, namespace, id)
   const jitter = { stableKey: name.key, random: context.random }
-  const input = { violations: v, path, nowMs, latestMs, jitter, ...inputRules(context, namespace) }
+  const { connections, payloadBytesMax } = inputRules(context, namespace)
+  const input = { violations: v, path, nowMs, latestMs, jitter, connections, payloadBytesMax }
   checkReferences(context, references, input)
   const definition = definitionOf(inherit(context, namespace, task), input)
   const requestHash = hashOf(context, 'create', requestId, requestId === '' ? 0 : contentOf(task))
-  const create = { type: 'CreateTask', key: name.key, definition, requestHash } as const
+  const plain = { type: 'CreateTask', key: name.key, definition, requestHash } as const
   const command =
     reservation === undefined
-      ? create
-      : { ...create, claim: reservation, ...memoryOf(reservation, requestId) }
+      ? plain
+      : { ...plain, claim: reservation, ...memoryOf(reservation, requestId) }
   return { origin, name, command }
 }
 
@@ -253,34 +258,47 @@ async function admit(context: TaskContext, tasks: NewTask[], call: CallContext):
   }
 }
 
+/** Writes the tasks of one shard in one call. Rejects if that call fails as a whole. */
+async function create(
+  context: TaskContext,
+  { shard, tasks, returnTasks }: Creations,
+  call: CallContext,
+): Promise<Result[]> {
+  const write = creationsOf(tasks, returnTasks)
+  const answer = await context.router.call(shard, 'write', write, deadlineOf(context, call))
+  const results: Result[] = []
+  for (const [at, task] of tasks.entries()) {
+    const { name } = task
+    try {
+      const { existingTask: holder, repeated } = accepted(answer.outcomes[at], name.key)
+      const existing = repeated || holder !== undefined
+      const taskId = holder === undefined ? name.id : idOf(holder)
+      if (!returnTasks) {
+        results.push({ taskId, task: null, existing, deleted: false, error: null })
+        continue
+      }
+      // The write returned the record under the new key, but a dedupe key's holder has another.
+      const read =
+        holder === undefined
+          ? undefined
+          : await afterWrite(readShard(context, shard, { tasks: [holder] }, call))
+      const record = read === undefined ? answer.tasks[at] : read.tasks[0]
+      const shown =
+        record ?? asCreated(holder ?? name.key, task.command.definition, context.clock.wallMs())
+      const wire = taskToWire(shown, { shard, clockMs: (read ?? answer).clockMs, full: false })
+      results.push({ taskId, task: wire, existing, deleted: record === undefined, error: null })
+    } catch (error) {
+      results.push({ error })
+    }
+  }
+  return results
+}
+
 function creationsOf(tasks: readonly NewTask[], returnTasks: boolean): WriteRequest {
   const commands = tasks.map(({ command }) => command)
   let bytes = commands.length * commandBytes
   for (const { key, definition } of commands) bytes += key.length + definition.spec.length
   return writeOf(commands, bytes, returnTasks ? commands.map(({ key }) => key) : [])
-}
-
-/** The result of one creation: the new task, or the holder of its dedupe key. */
-async function resultOf(
-  context: TaskContext,
-  { name, command }: NewTask,
-  written: { answer: WriteAnswer; at: number; call: CallContext; returnTasks: boolean },
-): Promise<object> {
-  const { answer, at, call } = written
-  const { shard } = name
-  const { existingTask, repeated } = accepted(answer.outcomes[at], name.key)
-  const existing = repeated || existingTask !== undefined
-  const key = existingTask ?? name.key
-  if (!written.returnTasks) return { taskId: idOf(key), task: null, existing }
-  // The write returned the record under the new key, but the holder has another one.
-  const holder =
-    existingTask === undefined
-      ? undefined
-      : await afterWrite(readShard(context, shard, { tasks: [key] }, call))
-  const record = holder === undefined ? answer.tasks[at] : holder.tasks[0]
-  const shown = record ?? asCreated(key, command.definition, context.clock.wallMs())
-  const task = taskToWire(shown, { shard, clockMs: (holder ?? answer).clockMs, full: false })
-  return { taskId: idOf(key), task, existing, deleted: record === undefined }
 }
 
 /** For a task that an earlier try created and that was deleted since: the reply of that try. */

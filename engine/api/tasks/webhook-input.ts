@@ -111,11 +111,12 @@ function adviceFor(reserved: string): string {
 
 /** task-defaults.ts checks that the secret and the credential exist. */
 function checkOptions(v: Violations, field: string, webhook: WireWebhook): void {
-  const names = { signing_secret: webhook.signingSecret, credential: webhook.credential }
-  for (const [name, id] of Object.entries(names)) {
-    if (!id || namePatterns.resourceId.test(id)) continue
+  const checkId = (name: string, id: string | undefined): void => {
+    if (!id || namePatterns.resourceId.test(id)) return
     v.add(`${field}.${name}`, 'must be 1 to 100 of [A-Za-z0-9_.-]')
   }
+  checkId('signing_secret', webhook.signingSecret)
+  checkId('credential', webhook.credential)
   if (webhook.unsigned === true && webhook.signingSecret) {
     v.add(`${field}.unsigned`, 'contradicts signing_secret: leave one of them out')
   }
