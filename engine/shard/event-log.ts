@@ -14,6 +14,9 @@ export const eventsRetainedMax = 100_000
 /** How long events are retained at most. */
 export const eventsRetainedMs = 3_600_000
 
+/** Events that one search decodes before it gives the event loop back: about 10 ms. */
+const searchedMax = 20_000
+
 export interface EventPosition {
   readonly index: number
   /** The offset within the entry, from 0. This name is sent between nodes. */
@@ -37,6 +40,24 @@ interface Row {
   readonly index: number
   readonly atMs: number
   readonly count: number
+  /** Known once the row has been decoded, so that later searches can pass it over. */
+  types?: ReadonlySet<string>
+}
+
+/** What can be decided about an event without its task. It is sent between nodes. */
+export interface EventSieve {
+  readonly keyPrefix: string
+  /** Empty: all. */
+  readonly types: readonly string[]
+  /** The search ends at the first event before this time. */
+  readonly stopBeforeMs: number
+  readonly untilMs: number
+}
+
+export interface SievedEvents {
+  readonly events: readonly ShardEvent[]
+  /** The last event that was looked at; undefined if there is no more to look at. */
+  readonly last: ShardEvent | undefined
 }
 
 /** The events of one entry; never empty. */
@@ -192,7 +213,32 @@ export class EventLog {
 
   /** Up to `limit` events before a position, the newest first. */
   async before(position: EventPosition, limit: number): Promise<ShardEvent[]> {
-    return firstMatches(this.newestFirst(), limit, (event) => compare(event, position) < 0)
+    const events = this.newestFirst(position.index, (row) => this.eventsOf(row))
+    return firstMatches(events, limit, (event) => compare(event, position) < 0)
+  }
+
+  /** As `before`, but only what passes the sieve. It may stop with fewer than `limit`. */
+  search(position: EventPosition, limit: number, sieve: EventSieve): SievedEvents {
+    const { keyPrefix, types, stopBeforeMs, untilMs } = sieve
+    const events: ShardEvent[] = []
+    let searchedCount = 0
+    for (const event of this.newestFirst(position.index, (row) => this.candidatesOf(row, sieve))) {
+      if (compare(event, position) >= 0) continue
+      if (event.atMs < stopBeforeMs) break
+      const isOfType = types.length === 0 || types.includes(event.type)
+      if (isOfType && event.atMs < untilMs && event.key.startsWith(keyPrefix)) events.push(event)
+      searchedCount += 1
+      if (events.length >= limit || searchedCount >= searchedMax) return { events, last: event }
+    }
+    return { events, last: undefined }
+  }
+
+  /** Decoding is what takes the time, so a row that cannot hold a match is not decoded. */
+  private candidatesOf(row: Row, { keyPrefix, types }: EventSieve): ShardEvent[] {
+    if (types.length > 0 && types.every((type) => row.types?.has(type) === false)) return []
+    const events = this.eventsOf(row, keyPrefix)
+    if (events.length > 0) row.types ??= new Set(events.map(({ type }) => type))
+    return events
   }
 
   private *oldestFirst(fromIndex: number): Generator<ShardEvent> {
@@ -200,9 +246,12 @@ export class EventLog {
     yield* this.inMemory(fromIndex)
   }
 
-  private *newestFirst(): Generator<ShardEvent> {
+  private *newestFirst(toIndex: number, read: (row: Row) => ShardEvent[]): Generator<ShardEvent> {
     yield* [...this.inMemory(0)].toReversed()
-    for (const row of this.rowsOnDisk.toReversed()) yield* this.eventsOf(row).toReversed()
+    const rows = this.rowsOnDisk
+    // A row holds the entries after those of the row before it.
+    const reached = rows.filter((_, at) => (rows[at - 1]?.index ?? -1) < toIndex)
+    for (const row of reached.toReversed()) yield* read(row).toReversed()
   }
 
   private get rowsOnDisk(): readonly Row[] {
@@ -222,9 +271,12 @@ export class EventLog {
     return () => this.waiters.delete(wake)
   }
 
-  private eventsOf(row: Row): ShardEvent[] {
+  /** None if the row's bytes do not contain `text`. */
+  private eventsOf(row: Row, text = ''): ShardEvent[] {
     const bytes = this.store.get(keys.eventsKey(this.group, row))
-    return bytes === undefined ? [] : (packr.unpack(bytes) as EventFields[]).map(eventOf)
+    if (bytes === undefined) return []
+    if (!Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes(text)) return []
+    return (packr.unpack(bytes) as EventFields[]).map(eventOf)
   }
 }
 

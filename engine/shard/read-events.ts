@@ -1,7 +1,7 @@
 // Reads a page of an event log, forwards with a long poll or backwards.
 
 import type { Clock } from '#base/clock'
-import type { EventLog, EventPosition, ShardEvent } from './event-log.ts'
+import type { EventLog, EventPosition, EventSieve, ShardEvent } from './event-log.ts'
 
 export interface EventsRequest {
   /** Where to start; undefined: at the end of the log. */
@@ -11,6 +11,8 @@ export interface EventsRequest {
   readonly limit: number
   /** Waits this long for an event if there is none. */
   readonly waitMs: number
+  /** With `backwards`. An older node ignores it, so the caller still filters the answer. */
+  readonly sieve?: EventSieve
 }
 
 export interface FoundEvents {
@@ -19,14 +21,21 @@ export interface FoundEvents {
   readonly next: EventPosition
   /** False: some events after the position are no longer retained. */
   readonly reaches: boolean
+  /** Set if the sieve was used. `openMs`: the time at `next`, unless the search is over. */
+  readonly sieved?: { readonly openMs: number | undefined }
 }
 
 export async function readEvents(
   log: EventLog,
   clock: Clock,
-  { after, backwards, limit, waitMs }: EventsRequest,
+  { after, backwards, limit, waitMs, sieve }: EventsRequest,
 ): Promise<FoundEvents> {
   const from = after ?? log.end
+  if (backwards && sieve !== undefined) {
+    const { events, last } = log.search(from, limit, sieve)
+    const { index, place } = last ?? events.at(-1) ?? from
+    return { events, next: { index, place }, reaches: true, sieved: { openMs: last?.atMs } }
+  }
   if (!backwards && !log.reaches(from)) return { events: [], next: from, reaches: false }
   let events = await (backwards ? log.before(from, limit) : log.after(from, limit))
   if (events.length === 0 && waitMs > 0 && !backwards) {

@@ -10,7 +10,9 @@ import { anyDefinition } from '#engine/testing/solo-shard'
 import type { Command } from '#machine'
 import { apiCodec, type MessageOutputs } from '#proto'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
+import { listEvents } from './event-list.ts'
 import { EventService } from './event-service.ts'
+import { wantedOf } from './event-wire.ts'
 
 const call = { timeoutMs: 20_000 }
 const shardCount = 2
@@ -100,4 +102,43 @@ test('a range of time is exact to the millisecond', async (t) => {
   const at = (nanos: number) => ({ seconds: '1700000000', nanos })
   const time = { from: at(251_000_000), until: at(252_000_000) }
   assert.deepEqual((await list({ time })).sort(), ['1 in', '2 in'])
+})
+
+test('a filter is applied by the shard, and by the caller if an older shard ignores it', async (t) => {
+  const { fixture, create } = await start(t)
+  const { local, replica } = fixture.shard
+  await create('rare', 'rarely')
+  await fixture.apply({
+    type: 'CancelTask',
+    key: 'default/rarely',
+    reason: '',
+    requestHash: 0,
+    expectedVersion: 0,
+  })
+  for (let batch = 0; batch < 5; batch += 1) {
+    await replica.flush()
+    await create(...Array.from({ length: 1_000 }, (_, i) => `other-${batch}-${i}`))
+  }
+  const ask = async (filter: Partial<Parameters<typeof wantedOf>[0]>, isOlder = false) => {
+    const sent: number[] = []
+    const wanted = wantedOf({ namespace: 'default', types: [], filter: {}, ...filter })
+    const { events, next } = await listEvents(
+      async (_, { sieve, ...request }) => {
+        const asked = isOlder || sieve === undefined ? request : { ...request, sieve }
+        const answer = await local.events(asked, call.timeoutMs)
+        sent.push(answer.events.length)
+        return answer
+      },
+      { shards: [1], from: new Map(), wanted, pageSize: 100 },
+    )
+    assert.equal(next, undefined)
+    return { ids: events.map(({ taskId }) => taskId), sent }
+  }
+  const cancelled = { types: ['EVENT_TYPE_TASK_CANCELLED'] }
+  // The second time, the rows' types are known.
+  for (const _ of [1, 2]) assert.deepEqual(await ask(cancelled), { ids: ['rarely'], sent: [1] })
+  assert.deepEqual(await ask({ taskId: 'rare' }), { ids: ['rare'], sent: [3] })
+  assert.deepEqual(await ask({ namespace: 'quiet' }), { ids: [], sent: [0] })
+  const older = await ask(cancelled, true)
+  assert.deepEqual(older, { ids: ['rarely'], sent: [101, 1_000, 1_000, 1_000, 1_000, 902] })
 })

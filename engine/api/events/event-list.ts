@@ -4,7 +4,7 @@
 // by their heads and never sorted.
 
 import type { EventsAnswer } from '#engine/scheduler/local-shard'
-import type { EventPosition, ShardEvent } from '#engine/shard/event-log'
+import type { EventPosition, EventSieve, ShardEvent } from '#engine/shard/event-log'
 import type { EventsRequest } from '#engine/shard/read-events'
 import { apiLimits } from '#proto'
 import { PageBudget } from '../request/paging.ts'
@@ -74,23 +74,41 @@ async function partOf(read: EventReader, shard: number, query: EventQuery): Prom
   const { from, wanted, pageSize } = query
   const found: Found[] = []
   let before = from.get(shard)
+  // The few events of the metadata group have keys of other forms.
+  const sieve = shard === 0 ? {} : { sieve: sieveOf(wanted) }
   for (let reads = 1; ; reads += 1) {
     // Without a filter, the first read fills the page; each event read costs a read of its task.
     const limit =
       reads === 1 ? Math.min(pageSize + 1, apiLimits.pageSizeMax) : apiLimits.pageSizeMax
-    const answer = await read(shard, { after: before, backwards: true, limit, waitMs: 0 })
+    const answer = await read(shard, { after: before, backwards: true, limit, waitMs: 0, ...sieve })
     for (const [i, event] of answer.events.entries()) {
       const wire = wireOf(shard, event, { task: answer.tasks[i], answer, wanted })
       if (wire !== undefined) found.push({ event, wire })
     }
     before = answer.next
-    const lastMs = answer.events.at(-1)?.atMs ?? 0
-    const isOver =
-      answer.events.length < limit || lastMs < wanted.fromMs - eventListLimits.clockSlackMs
-    if (isOver) return { shard, found, reached: before, openMs: undefined }
+    const openMs = openMsOf(answer, limit, wanted)
     const isEnough = found.length > pageSize || reads >= eventListLimits.readsPerPageMax
-    if (isEnough) return { shard, found, reached: before, openMs: lastMs }
+    if (openMs === undefined || isEnough) return { shard, found, reached: before, openMs }
   }
+}
+
+/** Spares the shard reading and sending the tasks of events that cannot match. */
+function sieveOf({ namespace, taskId, scheduleId, types, fromMs, untilMs }: Wanted): EventSieve {
+  return {
+    // The id of a run begins with that of its schedule.
+    keyPrefix: namespace === '-' ? '' : `${namespace}/${taskId || scheduleId || ''}`,
+    types: types.map((type) => type.replace('EVENT_TYPE_', '')),
+    stopBeforeMs: fromMs - eventListLimits.clockSlackMs,
+    untilMs,
+  }
+}
+
+function openMsOf(answer: EventsAnswer, limit: number, { fromMs }: Wanted): number | undefined {
+  // Between nodes, undefined may turn into null.
+  if (answer.sieved !== undefined) return answer.sieved.openMs ?? undefined
+  const lastMs = answer.events.at(-1)?.atMs ?? 0
+  const isOver = answer.events.length < limit || lastMs < fromMs - eventListLimits.clockSlackMs
+  return isOver ? undefined : lastMs
 }
 
 /** The part with the newest head. `event` is undefined if that head is not scanned yet. */
