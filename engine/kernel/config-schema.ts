@@ -6,7 +6,7 @@ import { z } from 'zod'
 import { apiLimits } from '#proto'
 import { addressAdvice, isAddress, isNetwork, networkAdvice } from './addresses.ts'
 import { notificationsSchema } from './notification-config.ts'
-import { oidcSchema } from './oidc-config.ts'
+import { oidcSchema, requireVerifiedEmail } from './oidc-config.ts'
 import { backupSchema } from './backup-config.ts'
 import { tracingSchema } from './tracing-config.ts'
 import { metricsConfig } from './metrics-config.ts'
@@ -186,6 +186,7 @@ const tokens = z
     subjectClaim: text
       .default('sub')
       .describe('The claim that names the subject, to which `schedctl subject set` grants roles.'),
+    requireVerifiedEmail,
   })
   .refine(
     ({ keysFile, keysUrl }) => (keysFile === undefined) !== (keysUrl === undefined),

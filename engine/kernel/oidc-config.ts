@@ -5,6 +5,12 @@ import { isLoopback } from './addresses.ts'
 
 const text = z.string().min(1)
 
+/** Off by default: some providers vouch for every address, and never send the claim. */
+export const requireVerifiedEmail = z
+  .boolean()
+  .default(false)
+  .describe('With `subjectClaim: email`, also refuses a token without the claim `email_verified`.')
+
 export const oidcSchema = z.strictObject({
   issuer: z
     .url({ protocol: /^https?$/, abort: true })
@@ -21,6 +27,7 @@ export const oidcSchema = z.strictObject({
   subjectClaim: text
     .default('sub')
     .describe('The claim that names the subject, to which `schedctl subject set` grants roles.'),
+  requireVerifiedEmail,
 })
 
 /** The client secret and people's tokens travel over this connection. */

@@ -22,7 +22,8 @@ test('signing in', { timeout: 280_000 }, async (t) => {
     const clientSecretFile = join(temporaryDirectory(t), 'client.secret')
     writeFileSync(clientSecretFile, `${providerClient.secret}\n`, { mode: 0o600 })
     const client = { clientId: providerClient.id, clientSecretFile }
-    return { oidc: { issuer: provider.issuer, ...client, name: 'Example', subjectClaim: 'email' } }
+    const subject = { subjectClaim: 'email', requireVerifiedEmail: true }
+    return { oidc: { issuer: provider.issuer, ...client, name: 'Example', ...subject } }
   }
   const guarded = await startGuarded(t, { nodes: 3, access })
   if (guarded === undefined || provider === undefined) return
@@ -144,6 +145,9 @@ async function refusals(t: TestContext, { newBrowser, provider }: Setting): Prom
   await alert(page, /does not confirm.*"state"/)
   await logIn(page, 'unverified')
   await alert(page, /has not verified unverified@example.com/)
+  await page.context().clearCookies()
+  await logIn(page, 'unchecked')
+  await alert(page, /does not say that it has verified unchecked@example.com.*requireVerifiedEmail/)
 }
 
 async function renewals(t: TestContext, { newBrowser, provider, client }: Setting): Promise<void> {

@@ -23,7 +23,10 @@ export interface IdentityProvider {
   renewalCount: number
 }
 
-/** Anybody may log in, as NAME@example.com; the address of `unverified` is not verified. */
+/**
+ * Anybody may log in, as NAME@example.com. The address of `unverified` is not verified, and nothing
+ * is said about that of `unchecked`.
+ */
 export async function startIdentityProvider(
   t: TestContext,
   redirectUri: string,
@@ -76,7 +79,8 @@ function configurationOf(state: IdentityProvider, redirectUri: string): Configur
     renderError: (context, { error }) => void (context.body = error),
     findAccount(_, name) {
       if (state.removed.has(name)) return undefined
-      const email = { email: `${name}@example.com`, email_verified: name !== 'unverified' }
+      const proof = name === 'unchecked' ? {} : { email_verified: name !== 'unverified' }
+      const email = { email: `${name}@example.com`, ...proof }
       return { accountId: name, claims: () => ({ sub: name, ...email }) }
     },
   }

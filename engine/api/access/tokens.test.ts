@@ -15,9 +15,10 @@ import { StandingClock } from '#engine/testing/solo-group'
 import { Callers } from './callers.ts'
 import { Tokens } from './tokens.ts'
 
-const rules = { issuer: 'us', audience: 'schedd', keysFile: 'keys', subjectClaim: 'sub' }
+const subject = { subjectClaim: 'sub', requireVerifiedEmail: false }
+const rules = { issuer: 'us', audience: 'schedd', keysFile: 'keys', ...subject }
 
-async function provider() {
+async function provider(more: Partial<typeof rules> = {}) {
   const clock = new StandingClock()
   const keys: object[] = []
   const newKey = async (kid: string) => {
@@ -35,7 +36,7 @@ async function provider() {
     JSON.stringify({ keys }).slice(0, file.isHalfWritten ? 9 : undefined)
   const warnings: string[] = []
   const warn = (message: string): void => void warnings.push(message)
-  const tokens = new Tokens(rules, { clock, readFile, warn })
+  const tokens = new Tokens({ ...rules, ...more }, { clock, readFile, warn })
   const callers = new Callers('r'.repeat(32), { store: new SoloTable(), clock, tokens })
   const who = async (token: string): Promise<string> => {
     try {
@@ -62,6 +63,29 @@ test('ACCESS-4: a token counts if the provider signed it, for this cluster, unti
   assert.match(await who(`${head}.${body}.${'A'.repeat(86)}`), /not taken/)
   clock.wall += 120_000
   assert.match(await who(token), /has expired/)
+})
+
+test('an address names a subject unless the provider doubts it, or proof is required', async () => {
+  const verdicts = async (more: Partial<typeof rules>): Promise<boolean[]> => {
+    const { sign, who } = await provider(more)
+    const tokens = [true, 'true', undefined, false, 'false', 0].map((proof) =>
+      sign({ email: 'alice@example.com', email_verified: proof }),
+    )
+    const actors = await Promise.all((await Promise.all(tokens)).map(who))
+    return actors.map((actor) => actor.startsWith('user/alice'))
+  }
+  const byEmail = { subjectClaim: 'email' }
+  const strict = { requireVerifiedEmail: true }
+  assert.deepEqual(await verdicts(byEmail), [true, true, true, false, false, false])
+  assert.deepEqual(await verdicts({ ...byEmail, ...strict }), [
+    true,
+    true,
+    false,
+    false,
+    false,
+    false,
+  ])
+  assert.deepEqual(await verdicts(strict), [true, true, true, true, true, true])
 })
 
 test('a secret that both sides know is no signature', async () => {

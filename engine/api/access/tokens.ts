@@ -15,6 +15,7 @@ import { ConfigError, type NodeConfig } from '#engine/kernel/config'
 import { SchedulerError } from '#engine/kernel/errors'
 import { messageOf } from '../service/errors.ts'
 import type { Warn } from '../service/leader-job.ts'
+import { doubtAboutEmail } from './verified-email.ts'
 
 export type TokenRules = NonNullable<NonNullable<NodeConfig['access']>['tokens']>
 
@@ -107,6 +108,8 @@ export class Tokens {
     if (typeof subject !== 'string' || subject === '') {
       throw new errors.JWTInvalid(`its claim "${subjectClaim}" is no text`)
     }
+    const doubt = doubtAboutEmail(payload, this.#rules)
+    if (doubt !== undefined) throw new errors.JWTInvalid(doubt)
     return { subject, untilMs: ((payload.exp ?? 0) + toleranceSeconds) * 1_000 }
   }
 

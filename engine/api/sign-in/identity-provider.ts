@@ -5,6 +5,7 @@ import * as oidc from 'openid-client'
 import type { Clock } from '#base/clock'
 import { ConfigError, type NodeConfig } from '#engine/kernel/config'
 import { SchedulerError } from '#engine/kernel/errors'
+import { doubtAboutEmail } from '../access/verified-email.ts'
 import { messageOf } from '../service/errors.ts'
 import type { Session, Visit } from './sealer.ts'
 
@@ -80,13 +81,15 @@ export class IdentityProvider {
   }
 
   async #subjectOf(tokens: Tokens): Promise<string> {
-    const { subjectClaim } = this.#rules
+    const { subjectClaim, requireVerifiedEmail } = this.#rules
     const inToken = tokens.claims()
     if (inToken === undefined) throw refused('it sent no ID token')
     const configuration = await this.#configuration()
     // The standard lets a provider keep claims such as `email` for its UserInfo endpoint.
+    const isProofDue = subjectClaim === 'email' && requireVerifiedEmail
     const isElsewhere =
-      inToken[subjectClaim] === undefined &&
+      (inToken[subjectClaim] === undefined ||
+        (isProofDue && inToken['email_verified'] === undefined)) &&
       configuration.serverMetadata().userinfo_endpoint !== undefined
     const claims = isElsewhere
       ? await oidc.fetchUserInfo(configuration, tokens.access_token, inToken.sub).catch(translate)
@@ -95,9 +98,8 @@ export class IdentityProvider {
     if (typeof subject !== 'string' || subject === '') {
       throw refused(`it sent no claim "${subjectClaim}"; check access.oidc.scopes and subjectClaim`)
     }
-    // At some providers anybody can enter anybody's address. Some send the flag as text.
-    const isUnverified = [false, 'false'].some((no) => no === claims['email_verified'])
-    if (subjectClaim === 'email' && isUnverified) throw refused(`it has not verified ${subject}`)
+    const doubt = doubtAboutEmail(claims, this.#rules)
+    if (doubt !== undefined) throw refused(doubt)
     return subject
   }
 
