@@ -195,6 +195,8 @@ async function retryGroup(scene: Scene): Promise<void> {
   repair()
   await press(page, `Retry 11: ${title}`)
   await look(page, 'retry-group')
+  assert.equal(await dialog.getByLabel('Do nothing if more match than').inputValue(), '11')
+  assert.match(await commandIn(dialog), / --ended-until .* --max 11/)
   await press(dialog, 'Retry 11 dead letters')
   await page.getByText('11 of 11 done').waitFor()
   await page.getByRole('link', { name: title }).waitFor({ state: 'detached' })

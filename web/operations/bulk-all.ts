@@ -47,7 +47,8 @@ export function BulkButton(props: BulkProps): ComponentChildren {
   ]
 }
 
-async function countOf({ route, kind, filter }: BulkProps): Promise<Counted> {
+async function countOf({ route, kind, ...props }: BulkProps): Promise<Counted> {
+  const filter = kind === retry ? await untilNewest(route, props.filter) : props.filter
   const at = path`/v1/namespaces/${route.namespace}/tasks:count`
   const ofKind = kind.noun === 'dead letter' ? { 'filter.states': 'TASK_STATE_FAILED' } : {}
   const answer = await get<'CountTasksResponse'>(at, { ...queryOf(filter), ...ofKind })
@@ -55,6 +56,20 @@ async function countOf({ route, kind, filter }: BulkProps): Promise<Counted> {
     .filter(({ state = '' }) => kind.states.test(state))
     .reduce((sum, { count = 0 }) => sum + Number(count), 0)
   return { amount, isLowerBound: answer.lowerBound === true, filter }
+}
+
+/**
+ * Dead letters keep coming while a receiver is down. Those that come after the count are left out,
+ * or they would exceed the bound. The time is the cluster's: the browser's clock may be wrong.
+ */
+async function untilNewest({ namespace }: Route, filter: Filter): Promise<Filter> {
+  const { states: _, ...ofDeadLetters } = filter
+  const query = { ...queryOf(ofDeadLetters), pageSize: '1' }
+  const at = path`/v1/namespaces/${namespace}/deadLetters`
+  const [newest] = (await get<'ListDeadLettersResponse'>(at, query)).deadLetters ?? []
+  if (newest?.task?.endTime === undefined) return filter
+  const until = new Date(Date.parse(newest.task.endTime) + 1).toISOString()
+  return { ...filter, endTime: { ...filter.endTime, until } }
 }
 
 const rateField: Field = { name: 'rate', label: 'Per second', api: 'maxPerSecond', isHalf: true }
@@ -82,8 +97,6 @@ function formOf(
   const { amount, isLowerBound, filter } = found
   const many = `${isLowerBound ? 'At least ' : ''}${plural(amount, noun)}`
   const perSecond = String(all.perSecond ?? '')
-  // Dead letters keep coming while a receiver is down, and retrying a few more does no harm.
-  const isBounded = kind !== retry && !isLowerBound
   const send = async (values: Values, requestId: string): Promise<string> => {
     const options = {
       maxPerSecond: numberIn('rate', values['rate']) ?? 0,
@@ -114,7 +127,7 @@ function formOf(
       maxField,
       ...(kind === retry ? fixFields : []),
     ],
-    initial: { rate: perSecond, max: isBounded ? String(amount) : '' },
+    initial: { rate: perSecond, max: isLowerBound ? '' : String(amount) },
     command(values) {
       const { rate, max, reason } = values
       return all.command({ namespace, ...optionsOf(filter), rate, max, reason }, values)
