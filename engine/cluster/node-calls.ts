@@ -23,6 +23,11 @@ export interface NodeCallTable {
   digests: Call<{ group: number; from: number }, DigestAnswer>
   /** The summed activity counts of these shards (shard/activity.ts), from a time step on. */
   activity: Call<{ groups: readonly number[]; from: number }, ActivityAnswer>
+  /** The same for one namespace. It is a call of its own, so that an older node refuses it. */
+  namespaceActivity: Call<
+    { groups: readonly number[]; from: number; namespace: string },
+    ActivityAnswer
+  >
   /** Starts writing a backup part from the node's replica, or polls its progress. */
   backup: Call<{ order: PartOrder }, PartState>
   /** Starts verifying all of the node's files, or polls the result. */

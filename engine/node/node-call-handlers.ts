@@ -6,6 +6,7 @@ import { type BackupSource, BackupWriter } from '#engine/cluster/backup/backup-w
 import { type DiskReport, groupReport, type NodeReport } from '#engine/cluster/metadata/node-status'
 import { drainOf, metadataGroupId } from '#engine/cluster/metadata/topology'
 import {
+  type ActivityAnswer,
   type DigestAnswer,
   type NodeCallHandlers,
   transferTimeoutMs,
@@ -53,11 +54,12 @@ export function nodeCallHandlers(node: NodeParts): NodeCallHandlers {
     },
     transfer: ({ group, target }) => transfer(sourceOf(node, group).handle, target, clock),
     digests: ({ group, from }) => digestsFrom(replicaOf(group)?.digests, from),
-    activity: ({ groups, from }) => {
-      const sums = new Map<number, Uint32Array>()
-      for (const group of groups) replicaOf(group)?.rates.activity.addTo(sums, from)
-      return { steps: [...sums].map(([step, counts]) => [step, [...counts]] as const) }
-    },
+    activity: ({ groups, from }) =>
+      summedActivity(groups, (group, sums) => replicaOf(group)?.rates.activity.addTo(sums, from)),
+    namespaceActivity: ({ groups, from, namespace }) =>
+      summedActivity(groups, (group, sums) =>
+        replicaOf(group)?.rates.namespaceActivity.addTo(sums, `${namespace}/`, from),
+      ),
     backup: ({ order }) => backups.order(order, sourceOf(node, order.group)),
     scrub: ({ job }) => scrubs.order(job),
     compact: ({ group }) => compact(node, group),
@@ -154,4 +156,13 @@ function digestsFrom(ring: DigestRing | undefined, from: number): DigestAnswer {
     if (digest !== undefined) digests.push(digest)
   }
   return { applied, digests }
+}
+
+function summedActivity(
+  groups: readonly number[],
+  addTo: (group: number, sums: Map<number, Uint32Array>) => void,
+): ActivityAnswer {
+  const sums = new Map<number, Uint32Array>()
+  for (const group of groups) addTo(group, sums)
+  return { steps: [...sums].map(([step, counts]) => [step, [...counts]] as const) }
 }

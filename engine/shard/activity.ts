@@ -10,6 +10,7 @@ export const activityLimits = {
 
 /** The first columns of a step. The buckets of the dispatch delay follow them. */
 export const activityCounts = ['created', 'started', 'completed', 'failed'] as const
+export const activityColumns = { created: 0, started: 1, completed: 2, failed: 3 } as const
 export const activityShape: RingShape = {
   ...activityLimits,
   columns: activityCounts.length + delayBuckets,

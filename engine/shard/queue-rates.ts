@@ -2,8 +2,9 @@
 // They live in memory only; after a restart the log replay restores the recent ones.
 
 import { dueAtMs, type MachineEvent, QueueNamer, type TaskRecord } from '#machine'
-import { activityCounts, activityShape, CounterRing } from './activity.ts'
+import { activityColumns, activityCounts, activityShape, CounterRing } from './activity.ts'
 import { bucketOf, delayBuckets } from './dispatch-delay.ts'
+import { NamespaceActivity } from './namespace-activity.ts'
 
 export const rateLimits = {
   /** The window over which rates are reported. */
@@ -51,6 +52,8 @@ export class QueueRateTracker {
   private readonly names = new QueueNamer()
   /** The whole shard's last hour. Nothing is known here of the time before `sinceMs`. */
   readonly activity: CounterRing & { sinceMs: number }
+  /** The same by namespace, each named as in its keys: `shop/`. */
+  readonly namespaceActivity = new NamespaceActivity()
 
   constructor(nowMs: number) {
     this.activity = Object.assign(new CounterRing(activityShape), { sinceMs: nowMs })
@@ -74,12 +77,12 @@ export class QueueRateTracker {
           const outcome = readTask(event.key)?.attempts.at(-1)?.outcome
           if (outcome !== undefined && failures.has(outcome)) {
             this.track(event).counts.add(columns.failed, event.atMs)
-            this.noteActivity('failed', event)
+            this.noteActivity(activityColumns.failed, event)
           }
           break
         }
         case 'TASK_COMPLETED':
-          this.noteActivity('completed', event)
+          this.noteActivity(activityColumns.completed, event)
           break
         case 'LEASE_LOST':
         case 'TARGET_DISABLED':
@@ -88,7 +91,7 @@ export class QueueRateTracker {
         case 'TASK_SKIPPED':
           break
         default:
-          if (event.type === 'TASK_CREATED') this.noteActivity('created', event)
+          if (event.type === 'TASK_CREATED') this.noteActivity(activityColumns.created, event)
           this.track(event).counts.add(columns.written, event.atMs)
       }
     }
@@ -119,18 +122,20 @@ export class QueueRateTracker {
     return { started, written }
   }
 
-  private noteActivity(column: (typeof activityCounts)[number], { atMs }: MachineEvent): void {
-    this.activity.add(activityCounts.indexOf(column), atMs)
+  private noteActivity(column: number, { key, queue, atMs }: MachineEvent): void {
+    this.activity.add(column, atMs)
+    const counts = this.namespaceActivity.countsAt(this.names.of(key, queue)[0], atMs)
+    counts[column] = (counts[column] ?? 0) + 1
   }
 
   private noteStart(event: MachineEvent, task: TaskRecord | undefined): void {
     const { counts, delays } = this.track(event)
     counts.add(columns.started, event.atMs)
-    this.noteActivity('started', event)
+    this.noteActivity(activityColumns.started, event)
     if (task === undefined) return
     const bucket = bucketOf(event.atMs - attemptDueMs(task))
     delays.add(bucket, event.atMs)
-    this.activity.add(activityCounts.length + bucket, event.atMs)
+    this.noteActivity(activityCounts.length + bucket, event)
   }
 
   private track({ key, queue, atMs }: MachineEvent): TrackedQueue {

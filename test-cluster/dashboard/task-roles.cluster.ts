@@ -1,11 +1,11 @@
 // If this breaks: the pages of tasks and failures offer what a role may not do, hide what it may,
-// or show a payload to a viewer.
+// or show a payload to a viewer; or a tenant's charts count the tasks of others.
 
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import type { Page } from 'playwright-core'
 import { startReceiver } from '../receiver.ts'
-import { signIn, startGuarded } from './guarded.ts'
+import { type Guarded, signIn, startGuarded } from './guarded.ts'
 
 /** The buttons that change something, once the page shows `text`. */
 async function buttonsAt(page: Page, place: string, text: string): Promise<string[]> {
@@ -50,10 +50,45 @@ test('each role gets its own controls, and an admin repairs a group', async (t) 
       if (role !== 'ADMIN') return
       await page.getByRole('button', { name: /^Retry 1: / }).click()
       await page.getByText('Change them first').click()
+      // It fails after the count, so it is neither retried nor a reason to refuse.
+      await client.createTask({ taskId: 'later', webhook: broken.url, delayMs: 0 })
+      await client.waitTask('later')
       await page.getByLabel('New URL').fill(receiver.url)
       await page.getByRole('button', { name: 'Retry 1 dead letter' }).click()
-      await page.getByText('No failures.').waitFor()
+      await page.getByRole('list', { name: 'Bulk operations' }).getByText('succeeded').waitFor()
       assert.equal((await client.waitTask('lost')).state, 'COMPLETED')
+      assert.equal((await client.waitTask('later')).state, 'FAILED')
+      await client.deleteTask('later')
+      await page.getByText('No failures.').waitFor()
     })
   }
+  await t.test('a tenant sees its own activity, and no other', (one) => activity(one, guarded))
 })
+
+async function activity(t: TestContext, guarded: Guarded): Promise<void> {
+  const { client, receiver, url } = guarded
+  const namespace = 'shop'
+  await client.call('CreateNamespace', { namespace: { namespace } })
+  for (const taskId of ['a', 'b']) {
+    const task = { namespace, taskId, target: { webhook: { url: receiver.url } } }
+    await client.call('CreateTask', { task })
+    await client.call('WaitTask', { namespace, taskId })
+  }
+  const { key } = await guarded.keyFor('VIEWER', namespace)
+  const page = await guarded.newBrowser(t)
+  const drawn = page.waitForResponse(/\/activity/)
+  await signIn(page, key)
+  await page.getByRole('img', { name: 'Attempts per second in shop' }).waitFor()
+  await page.getByRole('img', { name: 'Dispatch delay in shop' }).waitFor()
+  await page.getByText('2 of 2 tasks in the last hour').waitFor()
+  const { steps } = (await (await drawn).json()) as { steps: Record<string, string>[] }
+  const total = (name: string): number => steps.reduce((sum, one) => sum + +(one[name] ?? 0), 0)
+  const counts = ['createdCount', 'startedCount', 'completedCount', 'failedCount'].map(total)
+  assert.deepEqual(counts, [2, 2, 2, 0])
+  const headers = { authorization: `Bearer ${key}` }
+  for (const other of ['cluster', 'namespaces/default', 'namespaces/-', 'namespaces/none']) {
+    assert.equal((await fetch(`${url}v1/${other}/activity`, { headers })).status, 403, other)
+  }
+  const unknown = client.call('GetNamespaceActivity', { namespace: 'none' })
+  await assert.rejects(unknown, /there is no namespace "none"/)
+}

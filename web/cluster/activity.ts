@@ -1,57 +1,87 @@
-// Charts of the whole cluster's last hour.
+// Charts of the last hour, of one namespace or of the whole cluster.
 
-import { type ComponentChildren, h } from 'preact'
+import { type ComponentChildren, h, type RenderableProps } from 'preact'
 import { useRef } from 'preact/hooks'
 import { mergeSteps, type Step } from '../activity-steps.ts'
-import { get } from '../api.ts'
+import { get, path } from '../api.ts'
 import { Chart } from '../chart.ts'
-import { errorAlert, sideBySide } from '../controls.ts'
+import { callout, errorAlert, sideBySide } from '../controls.ts'
 import { durationMs, span } from '../format.ts'
 import { useLive } from '../live.ts'
+import { plural } from '../wording.ts'
 
-export function ActivityCharts(): ComponentChildren {
-  const steps = useRef<readonly Step[]>([])
-  const stepMs = useRef(10_000)
-  const { error } = useLive('activity', 5_000, async (signal) => {
-    // The counts of the last two steps may have grown since.
-    const since = steps.current.at(-2)?.startTime ?? ''
-    const fresh = await get<'GetActivityResponse'>('/v1/cluster/activity', { since }, signal)
-    steps.current =
-      since === '' ? (fresh.steps ?? []) : mergeSteps(steps.current, fresh.steps ?? [])
-    stepMs.current = durationMs(fresh.step)
-    return steps.current.length
+interface History {
+  readonly steps: readonly Step[]
+  readonly stepMs: number
+  readonly missingShardCount: number
+}
+
+const noHistory: History = { steps: [], stepMs: 10_000, missingShardCount: 0 }
+
+/** Without a namespace: the whole cluster. Give each namespace a `key` of its own. */
+export function ActivityCharts(
+  props: RenderableProps<{ readonly namespace?: string }>,
+): ComponentChildren {
+  const { namespace } = props
+  const at =
+    namespace === undefined ? '/v1/cluster/activity' : path`/v1/namespaces/${namespace}/activity`
+  const known = useRef(noHistory)
+  const { value = noHistory, error } = useLive(at, 5_000, async (signal) => {
+    known.current = await extended(known.current, at, signal)
+    return known.current
   })
-  // The last step is incomplete, and would look like a drop.
-  const whole = steps.current.slice(0, -1)
-  const times = whole.map(({ startTime = '' }) => Date.parse(startTime) / 1_000)
-  const rate = (value: string | undefined): number => (Number(value ?? 0) * 1_000) / stepMs.current
-  const delayOf = (value: string | undefined): number | null =>
-    value === undefined ? null : Math.max(1, durationMs(value))
+  const { missingShardCount } = value
+  const warning =
+    `The charts leave out ${plural(missingShardCount, 'shard')}, ` +
+    'whose nodes do not answer or run an older version.'
   return h(
     'div',
     { class: 'stack activity' },
     errorAlert(error),
-    sideBySide(
-      h(Chart, {
-        title: 'Attempts per second, all namespaces',
-        times,
-        format: (value) => value.toLocaleString('en', { maximumFractionDigits: 2 }),
-        lines: [
-          { name: 'started', tone: 'accent', values: whole.map((s) => rate(s.startedCount)) },
-          { name: 'failed', tone: 'bad', values: whole.map((s) => rate(s.failedCount)) },
-          { name: 'tasks created', tone: 'muted', values: whole.map((s) => rate(s.createdCount)) },
-        ],
-      }),
-      h(Chart, {
-        title: 'Dispatch delay, all namespaces',
-        times,
-        format: span,
-        isLogarithmic: true,
-        lines: [
-          { name: 'median', tone: 'accent', values: whole.map((s) => delayOf(s.latencyP50)) },
-          { name: 'p99', tone: 'warn', values: whole.map((s) => delayOf(s.latencyP99)) },
-        ],
-      }),
-    ),
+    missingShardCount > 0 && callout('warn', warning),
+    charts(value, namespace === undefined ? ', all namespaces' : ` in ${namespace}`),
+  )
+}
+
+/** Asks only for the newest steps, unless the known ones are incomplete. */
+async function extended(known: History, at: string, signal: AbortSignal): Promise<History> {
+  // The counts of the last two steps may have grown since.
+  const since = known.missingShardCount > 0 ? '' : (known.steps.at(-2)?.startTime ?? '')
+  const fresh = await get<'GetNamespaceActivityResponse'>(at, { since }, signal)
+  const { steps = [], missingShardCount = 0 } = fresh
+  const merged = since === '' ? steps : mergeSteps(known.steps, steps)
+  return { steps: merged, stepMs: durationMs(fresh.step), missingShardCount }
+}
+
+function charts({ steps, stepMs }: History, scope: string): ComponentChildren {
+  // The last step is incomplete, and would look like a drop.
+  const whole = steps.slice(0, -1)
+  const times = whole.map(({ startTime = '' }) => Date.parse(startTime) / 1_000)
+  const rates = (field: keyof Step): number[] =>
+    whole.map((step) => (Number(step[field] ?? 0) * 1_000) / stepMs)
+  const delays = (field: 'latencyP50' | 'latencyP99'): (number | null)[] =>
+    whole.map((step) => (step[field] === undefined ? null : Math.max(1, durationMs(step[field]))))
+  return sideBySide(
+    h(Chart, {
+      title: `Attempts per second${scope}`,
+      times,
+      format: (value) => value.toLocaleString('en', { maximumFractionDigits: 2 }),
+      lines: [
+        { name: 'started', tone: 'accent', values: rates('startedCount') },
+        { name: 'succeeded', tone: 'good', values: rates('completedCount') },
+        { name: 'failed', tone: 'bad', values: rates('failedCount') },
+        { name: 'tasks created', tone: 'muted', values: rates('createdCount') },
+      ],
+    }),
+    h(Chart, {
+      title: `Dispatch delay${scope}`,
+      times,
+      format: span,
+      isLogarithmic: true,
+      lines: [
+        { name: 'median', tone: 'accent', values: delays('latencyP50') },
+        { name: 'p99', tone: 'warn', values: delays('latencyP99') },
+      ],
+    }),
   )
 }

@@ -16,6 +16,7 @@ import { clockTime, dayOf } from '../zone.ts'
 import { Tonight } from './tonight.ts'
 
 export function Overview({ route, session }: PageProps): ComponentChildren {
+  const { namespace } = route
   const reading = useSignals({ route, session })
   return page(
     'Overview',
@@ -24,10 +25,7 @@ export function Overview({ route, session }: PageProps): ComponentChildren {
     h(OperationProgress, { route, session, onProgress: () => {} }),
     h(Figures, { route, queues: reading.signals.queues }),
     mainAndAside(
-      [
-        h(Tonight, { route }),
-        session.mayCall('ClusterService/GetActivity') && h(ActivityCharts, {}),
-      ],
+      [h(Tonight, { route }), h(ActivityCharts, { key: namespace, namespace })],
       h(NextRuns, { route }),
     ),
   )

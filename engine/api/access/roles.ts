@@ -61,6 +61,7 @@ const methods: Readonly<Record<string, MethodRule>> = {
   'OperationService/ListOperations': { role: 'ROLE_VIEWER', of: 'namespace', emptyIsAll: true },
   'NamespaceService/GetNamespace': { role: 'ROLE_VIEWER', of: 'namespace' },
   'NamespaceService/GetNamespaceUsage': { role: 'ROLE_VIEWER', of: 'namespace' },
+  'ClusterService/GetNamespaceActivity': { role: 'ROLE_VIEWER', of: 'namespace' },
   // Every client needs the map for routing.
   'ClusterService/GetShardMap': anybody,
   'ClusterService/WatchShardMap': anybody,

@@ -4,10 +4,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { NodeId } from '#base/brand'
 import { activityLimits, stepOf } from '#engine/shard/activity'
+import { namespaceActivityLimits } from '#engine/shard/namespace-activity'
 import { QueueRateTracker } from '#engine/shard/queue-rates'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import type { MachineEvent, TaskRecord } from '#machine'
-import { activityOf } from './activity-view.ts'
+import { activityOf, namespaceActivityOf } from './activity-view.ts'
 import type { ApiNode } from './api-node.ts'
 
 const { stepMs, stepsMax } = activityLimits
@@ -16,27 +17,37 @@ const startMs = 1_800_000_000_000
 interface Replica {
   readonly leads: boolean
   readonly rates: QueueRateTracker
+  readonly isOlder?: boolean
+}
+
+interface Asked {
+  readonly from: number
+  readonly namespace?: string
 }
 
 /** A cluster of one shard, whose replicas are these. */
 function clusterOf(replicas: readonly Replica[], nowMs: number): ApiNode {
   const status = (node: number): object => {
-    const { leads, rates } = replicas[node - 1] as Replica
-    const tasks = { countsSinceMs: rates.activity.sinceMs }
+    const { leads, rates, isOlder } = replicas[node - 1] as Replica
+    const countsSinceMs = rates.activity.sinceMs
+    const namespaceCountsSinceMs = Math.max(countsSinceMs, rates.namespaceActivity.sinceMs)
+    const tasks = { countsSinceMs, ...(isOlder !== true && { namespaceCountsSinceMs }) }
     return { groups: [{ group: 1, leads, tasks }] }
   }
-  const activity = (node: number, from: number): object => {
+  const activity = (node: number, { from, namespace }: Asked): object => {
     const sums = new Map<number, Uint32Array>()
-    replicas[node - 1]?.rates.activity.addTo(sums, from)
+    const { rates } = replicas[node - 1] as Replica
+    if (namespace === undefined) rates.activity.addTo(sums, from)
+    else rates.namespaceActivity.addTo(sums, `${namespace}/`, from)
     return { steps: [...sums].map(([place, counts]) => [place, [...counts]] as const) }
   }
   return {
     clock: { wallMs: () => nowMs },
-    topology: { nodes: replicas.map((_, i) => ({ id: (i + 1) as NodeId })) },
+    topology: { shards: 1, nodes: replicas.map((_, i) => ({ id: (i + 1) as NodeId })) },
     isAlive: () => true,
     cluster: {
-      tryCall: async (node: number, name: string, { from }: { from: number }) =>
-        name === 'status' ? status(node) : activity(node, from),
+      tryCall: async (node: number, name: string, asked: Asked) =>
+        name === 'status' ? status(node) : activity(node, asked),
     },
   } as unknown as ApiNode
 }
@@ -53,6 +64,7 @@ function busyBook(sinceMs: number, untilMs: number): QueueRateTracker {
 }
 
 interface Told {
+  readonly missingShardCount?: number
   readonly steps: readonly { readonly startedCount: string; readonly latencyP99: object | null }[]
 }
 
@@ -86,4 +98,49 @@ test('an hour is kept, and what is older is forgotten', async () => {
   rates.activity.addTo(sums, 0)
   assert.equal(sums.size, stepsMax)
   assert.equal(Math.min(...sums.keys()), stepOf(startMs) + 50)
+})
+
+function start(rates: QueueRateTracker, namespace: string, atMs: number): void {
+  const event = { type: 'TASK_STARTED', atMs, key: `${namespace}/t`, queue: 'mail', attempt: 1 }
+  rates.note([event as MachineEvent], () => undefined)
+}
+
+const ofNamespace = (cluster: ApiNode, namespace: string) =>
+  namespaceActivityOf(cluster, namespace, 0) as Promise<Told>
+
+test('a namespace has its own counts, also where a clock went back', async () => {
+  const nowMs = startMs + 3 * stepMs - 1
+  const rates = busyBook(startMs, nowMs)
+  for (const step of [2, 0, 2]) start(rates, 'shop-2', startMs + step * stepMs)
+  const cluster = clusterOf([{ leads: true, rates }], nowMs)
+  const shop = await ofNamespace(cluster, 'shop')
+  assert.deepEqual([startsOf(shop), shop.missingShardCount], [[10, 10, 10], 0])
+  assert.deepEqual(shop.steps[1]?.latencyP99, { seconds: '0', nanos: 45_000_000 })
+  const other = await ofNamespace(cluster, 'shop-2')
+  assert.deepEqual([startsOf(other), other.steps[0]?.latencyP99], [[1, 0, 2], null])
+  assert.deepEqual(startsOf(await ofNamespace(cluster, 'sho')), [0, 0, 0])
+})
+
+test('a shard that only older nodes hold is said to be missing', async () => {
+  const nowMs = startMs + 2 * stepMs - 1
+  const older = { leads: true, rates: busyBook(startMs, nowMs), isOlder: true }
+  const none = await ofNamespace(clusterOf([older], nowMs), 'shop')
+  assert.deepEqual([startsOf(none), none.missingShardCount], [[0], 1])
+  const newer = { leads: false, rates: busyBook(startMs + stepMs, nowMs) }
+  const some = await ofNamespace(clusterOf([older, newer], nowMs), 'shop')
+  assert.deepEqual([startsOf(some), some.missingShardCount], [[10], 0])
+})
+
+test('with many namespaces the history gets shorter, and stays exact', async () => {
+  const rates = new QueueRateTracker(startMs)
+  const [stepCount, namespaceCount] = [60, 900]
+  for (let step = 0; step < stepCount; step += 1) {
+    for (let i = 0; i < namespaceCount; i += 1) start(rates, `n${i}`, startMs + step * stepMs)
+  }
+  const cluster = clusterOf([{ leads: true, rates }], startMs + stepCount * stepMs - 1)
+  const starts = startsOf(await ofNamespace(cluster, 'n0'))
+  assert.deepEqual(new Set(starts), new Set([1]))
+  // A name and a count take more than 64 bytes.
+  const stepsAtMost = namespaceActivityLimits.bytesMax / (namespaceCount * 64)
+  assert.ok(starts.length > 20 && starts.length < stepsAtMost, `${starts.length} steps`)
 })

@@ -1,7 +1,8 @@
-// The cluster's activity in the last hour: sums each shard's counts (shard/activity.ts) from the
-// replica with the longest history. All replicas count the entries that they apply, so a chart does
-// not change after a failover.
+// The activity of the cluster or of a namespace in the last hour: sums each shard's counts
+// (shard/activity.ts) from the replica with the longest history. All replicas count the entries
+// that they apply, so a chart does not change after a failover.
 
+import type { ActivityAnswer } from '#engine/cluster/node-calls'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import {
   activityCounts,
@@ -12,16 +13,81 @@ import {
 } from '#engine/shard/activity'
 import { quantileMs } from '#engine/shard/dispatch-delay'
 import type { ApiNode } from './api-node.ts'
-import { collectReports, type NodeReports } from './cluster-view.ts'
+import { collectReports } from './cluster-view.ts'
 
 export async function activityOf(node: ApiNode, sinceMs: number): Promise<object> {
+  const { now, replicas } = await chooseReplicas(node, sinceMs, 'countsSinceMs')
+  // No replica has counts from before this step, as in a young cluster.
+  const from = Math.min(now, ...replicas.map(({ firstStep }) => firstStep))
+  const answers = await Promise.all(
+    byNode(replicas).map(({ id, groups }) =>
+      node.cluster.tryCall(id, 'activity', { groups, from }),
+    ),
+  )
+  return summed(answers, { from, now })
+}
+
+export async function namespaceActivityOf(
+  node: ApiNode,
+  namespace: string,
+  sinceMs: number,
+): Promise<object> {
+  const { now, replicas } = await chooseReplicas(node, sinceMs, 'namespaceCountsSinceMs')
+  // Shards drop old steps at different times, and a sum over some would look like a lull.
+  const latest = Math.max(...replicas.map(({ firstStep }) => firstStep))
+  const from = replicas.length === 0 ? now : Math.min(now, latest)
+  let missingShardCount = node.topology.shards
+  const answers = await Promise.all(
+    byNode(replicas).map(async ({ id, groups }) => {
+      const answer = await node.cluster.tryCall(id, 'namespaceActivity', {
+        groups,
+        from,
+        namespace,
+      })
+      if (answer !== undefined) missingShardCount -= groups.length
+      return answer
+    }),
+  )
+  return { ...summed(answers, { from, now }), missingShardCount }
+}
+
+interface Replica {
+  readonly id: number
+  readonly group: number
+  readonly firstStep: number
+}
+
+/** Chooses a replica per shard. Among those that cover the range, the leader is preferred. */
+async function chooseReplicas(
+  node: ApiNode,
+  sinceMs: number,
+  start: 'countsSinceMs' | 'namespaceCountsSinceMs',
+): Promise<{ readonly now: number; readonly replicas: readonly Replica[] }> {
   const now = stepOf(node.clock.wallMs())
   const earliest = Math.max(stepOf(sinceMs), now - activityLimits.stepsMax + 1)
-  const known = bestReplicas(await collectReports(node), earliest * activityLimits.stepMs)
-  const from = Math.min(now, stepOf(known.sinceMs))
-  const answers = await Promise.all(
-    [...known.byNode].map(([id, groups]) => node.cluster.tryCall(id, 'activity', { groups, from })),
-  )
+  const best = new Map<number, Replica>()
+  for (const [id, { groups }] of await collectReports(node)) {
+    for (const { group, leads, tasks } of groups) {
+      const startMs = tasks?.[start]
+      if (startMs === undefined) continue
+      const firstStep = Math.max(earliest, stepOf(startMs))
+      const known = best.get(group)?.firstStep ?? Number.POSITIVE_INFINITY
+      const isBetter = firstStep < known || (firstStep === known && leads)
+      if (isBetter) best.set(group, { id, group, firstStep })
+    }
+  }
+  return { now, replicas: [...best.values()] }
+}
+
+function byNode(replicas: readonly Replica[]): { id: number; groups: number[] }[] {
+  const nodes = Map.groupBy(replicas, ({ id }) => id)
+  return [...nodes].map(([id, own]) => ({ id, groups: own.map(({ group }) => group) }))
+}
+
+function summed(
+  answers: readonly (ActivityAnswer | undefined)[],
+  { from, now }: { readonly from: number; readonly now: number },
+): object {
   const sums = new Map<number, Uint32Array>()
   for (const [step, counts] of answers.flatMap((answer) => answer?.steps ?? [])) {
     const sum = sums.get(step) ?? emptyCounts()
@@ -31,30 +97,6 @@ export async function activityOf(node: ApiNode, sinceMs: number): Promise<object
   const range = Array.from({ length: Math.max(0, now - from + 1) }, (_, i) => from + i)
   const steps = range.map((step) => stepToWire(step, sums.get(step) ?? emptyCounts()))
   return { steps, step: toDuration(activityLimits.stepMs) }
-}
-
-interface Known {
-  /** No replica has counts from before this time, as in a young cluster. */
-  readonly sinceMs: number
-  readonly byNode: ReadonlyMap<number, readonly number[]>
-}
-
-/** Chooses a replica per shard. Among those that cover the range, the leader is preferred. */
-function bestReplicas(reports: NodeReports, fromMs: number): Known {
-  const best = new Map<number, { id: number; sinceMs: number; leads: boolean }>()
-  for (const [id, { groups }] of reports) {
-    for (const { group, leads, tasks } of groups) {
-      if (tasks === undefined) continue
-      const sinceMs = Math.max(fromMs, tasks.countsSinceMs ?? Number.POSITIVE_INFINITY)
-      const known = best.get(group)
-      const isBetter =
-        known === undefined || sinceMs < known.sinceMs || (sinceMs === known.sinceMs && leads)
-      if (isBetter) best.set(group, { id, sinceMs, leads })
-    }
-  }
-  const byNode = new Map<number, number[]>()
-  for (const [group, { id }] of best) byNode.set(id, [...(byNode.get(id) ?? []), group])
-  return { sinceMs: Math.min(...[...best.values()].map(({ sinceMs }) => sinceMs)), byNode }
 }
 
 function stepToWire(step: number, counts: Uint32Array): object {

@@ -14,10 +14,10 @@ import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
 import { checkText } from '../request/policy-input.ts'
 import { pageOf } from '../request/resource-calls.ts'
-import { checkRequestId } from '../request/validate.ts'
+import { checkNamespace, checkRequestId } from '../request/validate.ts'
 import { startAdminOperation } from '../service/admin-operation.ts'
 import { validated } from '../service/checks.ts'
-import { activityOf } from './activity-view.ts'
+import { activityOf, namespaceActivityOf } from './activity-view.ts'
 import { type ApiNode, changeTopology, type ClusterContext, findNode, unfit } from './api-node.ts'
 import { groupName, type ShardView, viewCluster, viewNode, viewShard } from './cluster-view.ts'
 import { compareDigests } from './compare-digests.ts'
@@ -49,6 +49,14 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
   },
 
   GetActivity: ({ node }, { since }) => activityOf(node, timestampMs(since) ?? 0),
+
+  GetNamespaceActivity({ node, view }, request) {
+    const namespace = validated((v) => checkNamespace(v, 'namespace', request.namespace))
+    // A deleted namespace of the same name was another tenant's.
+    const createdAtMs = view.namespace(namespace)?.record?.createdMs ?? 0
+    const sinceMs = Math.max(createdAtMs, timestampMs(request.since) ?? 0)
+    return namespaceActivityOf(node, namespace, sinceMs)
+  },
 
   async ListNodes({ node }, request) {
     const paging = validated((v) => checkPaging(v, request))

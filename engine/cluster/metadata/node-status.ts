@@ -76,6 +76,8 @@ export interface ShardReport {
   readonly digest?: IndexedDigest | undefined
   /** The start of its activity counts. */
   readonly countsSinceMs?: number
+  /** The start of those by namespace; absent on an older node, which has none. */
+  readonly namespaceCountsSinceMs?: number
 }
 
 export function groupReport(self: NodeId, handle: GroupHandle, shard?: LocalShard): GroupReport {
@@ -111,6 +113,7 @@ export function groupReport(self: NodeId, handle: GroupHandle, shard?: LocalShar
 
 function shardReport({ replica }: LocalShard): ShardReport {
   const { machine } = replica
+  const { activity, namespaceActivity } = replica.rates
   let live = 0
   for (const { counts } of machine.counts()) {
     for (const state of liveStates) live += counts[taskStates[state].record] ?? 0
@@ -122,7 +125,8 @@ function shardReport({ replica }: LocalShard): ShardReport {
     ready: machine.readyCount,
     leases: machine.leaseCount,
     digest: replica.digests.latest,
-    countsSinceMs: replica.rates.activity.sinceMs,
+    countsSinceMs: activity.sinceMs,
+    namespaceCountsSinceMs: Math.max(activity.sinceMs, namespaceActivity.sinceMs),
   }
 }
 

@@ -1,0 +1,88 @@
+// A shard's activity of the last hour by namespace, with the columns of activity.ts.
+// A ring for each namespace would take 160 KB, so a finished step keeps only the counts that are
+// not 0. When many namespaces are busy, the history of all gets shorter, and `sinceMs` says so.
+
+import { activityLimits, activityShape, emptyCounts, stepOf } from './activity.ts'
+
+export const namespaceActivityLimits = {
+  /** Of the finished steps. An hour of a namespace that is busy throughout takes about 50 KB. */
+  bytesMax: 2 << 20,
+  /** One more namespace finishes the step early; it goes on in a second record. */
+  openNamespacesMax: 256,
+} as const
+
+/** What the heap spends on a finished step and on each name in it, beside the cells. */
+const overheadBytes = { step: 320, name: 64 } as const
+const { columns } = activityShape
+
+interface FinishedStep {
+  readonly step: number
+  readonly namespaces: readonly string[]
+  /** Pairs of a position, which is the namespace's index × `columns` + the column, and a count. */
+  readonly cells: Uint32Array
+}
+
+export class NamespaceActivity {
+  /** Counts from before this time were dropped for lack of room. */
+  sinceMs = 0
+  private step = 0
+  private readonly open = new Map<string, Uint32Array>()
+  /** In the order of counting. A step recurs if a new leader's clock is behind. */
+  private readonly finished: FinishedStep[] = []
+  private finishedBytes = 0
+
+  /** The counts of a namespace at this time, by column, for the caller to increase at once. */
+  countsAt(namespace: string, atMs: number): Uint32Array {
+    const step = stepOf(atMs)
+    if (step !== this.step) this.finishStep()
+    this.step = step
+    const known = this.open.get(namespace)
+    if (known !== undefined) return known
+    if (this.open.size >= namespaceActivityLimits.openNamespacesMax) this.finishStep()
+    const counts = emptyCounts()
+    this.open.set(namespace, counts)
+    return counts
+  }
+
+  /** Adds a namespace's steps from `firstStep` on to `sums`, which is keyed by step. */
+  addTo(sums: Map<number, Uint32Array>, namespace: string, firstStep: number): void {
+    for (const { step, namespaces, cells } of [...this.finished, this.packed()]) {
+      const first = step < firstStep ? -1 : namespaces.indexOf(namespace) * columns
+      if (first < 0) continue
+      const sum = sums.get(step) ?? emptyCounts()
+      sums.set(step, sum)
+      for (let at = 0; at < cells.length; at += 2) {
+        const column = (cells[at] ?? 0) - first
+        if (column >= columns) break
+        if (column >= 0) sum[column] = (sum[column] ?? 0) + (cells[at + 1] ?? 0)
+      }
+    }
+  }
+
+  private finishStep(): void {
+    if (this.open.size === 0) return
+    const packed = this.packed()
+    this.open.clear()
+    this.finished.push(packed)
+    this.finishedBytes += bytesOf(packed)
+    for (let [oldest] = this.finished; oldest !== undefined; [oldest] = this.finished) {
+      const isExpired = oldest.step <= this.step - activityLimits.stepsMax
+      if (!isExpired && this.finishedBytes <= namespaceActivityLimits.bytesMax) return
+      this.finished.shift()
+      this.finishedBytes -= bytesOf(oldest)
+      this.sinceMs = Math.max(this.sinceMs, (oldest.step + 1) * activityLimits.stepMs)
+    }
+  }
+
+  private packed(): FinishedStep {
+    const cells: number[] = []
+    for (const [index, counts] of [...this.open.values()].entries()) {
+      counts.forEach((count, column) => count > 0 && cells.push(index * columns + column, count))
+    }
+    return { step: this.step, namespaces: [...this.open.keys()], cells: Uint32Array.from(cells) }
+  }
+}
+
+function bytesOf({ namespaces, cells }: FinishedStep): number {
+  return overheadBytes.step + namespaces.length * overheadBytes.name + cells.byteLength
+}
