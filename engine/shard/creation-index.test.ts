@@ -1,0 +1,179 @@
+// If this breaks: after an upgrade, a list of the newest tasks misses some, names one twice or is
+// refused for ever, or entries of removed tasks pile up (INDEX-4).
+
+import assert from 'node:assert/strict'
+import { test, type TestContext } from 'node:test'
+import { createPrng, type Prng } from '#base/prng'
+import { append, DrivenReplica, isOfCreationIndex } from '#engine/testing/driven-replica'
+import { soloGroup, StandingClock } from '#engine/testing/solo-group'
+import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
+import type { Command } from '#machine'
+import type { Entry } from '#raft/core'
+import { keys, scanIndex } from '#storage'
+import { decodeMeta, decodeTask } from './codec/record-codec.ts'
+import { decodeSpec, encodeSpec } from './codec/task-spec.ts'
+import { backfillLimits, lacksEntries } from './creation-index.ts'
+import { findNewest } from './query/newest-tasks.ts'
+
+const namespaces = ['shop', 'shop-1'] as const
+const idCount = 1_500
+const guards = { expectedVersion: 0, requestHash: 0 }
+
+/** The plain model: a `Set` keeps the order of insertion, which is that of creation. */
+class Tasks {
+  readonly log: Entry[] = []
+  readonly keys = new Set<string>()
+
+  create(key: string, definition = anyDefinition): Command {
+    this.keys.add(key)
+    return { type: 'CreateTask', key, definition, requestHash: 0 }
+  }
+
+  /** Any change of any task. One that is removed may come again under the same key. */
+  change(prng: Prng): Command[] {
+    const key = `${prng.pick(namespaces)}/t${prng.range(0, idCount)}`
+    if (!this.keys.has(key)) return [this.create(key)]
+    const kind = prng.pick(['cancel', 'remove', 'replace'])
+    if (kind === 'cancel') return [{ type: 'CancelTask', key, ...guards }]
+    this.keys.delete(key)
+    const removal: Command = { type: 'DeleteTask', key, ...guards, memoryMs: 0, force: true }
+    return kind === 'remove' ? [removal] : [removal, this.create(key)]
+  }
+
+  newest(namespace: string): string[] {
+    return [...this.keys].filter((key) => key.startsWith(`${namespace}/`)).reverse()
+  }
+}
+
+async function open(t: TestContext): Promise<DrivenReplica> {
+  const driven = await DrivenReplica.open(await temporaryStore(t), new StandingClock())
+  driven.stateFormat = 2
+  return driven
+}
+
+/** Undefined: the shard refused. */
+async function newestOf({ store, replica }: DrivenReplica, namespace: string) {
+  const source = { group: soloGroup, store, machine: replica.machine }
+  const found: string[] = []
+  for (let before = 0; ; ) {
+    const query = { namespace, filter: {}, before, limit: 300, scanMax: 400 }
+    const { tasks, next, isUnordered } = await findNewest(source, query, () => replica.written())
+    if (isUnordered) return undefined
+    found.push(...tasks.map(({ key }) => key))
+    if (next === null) return found
+    before = next.before
+  }
+}
+
+/** INDEX-4, of what is on disk. */
+async function assertEntries({ store }: DrivenReplica, what: string): Promise<void> {
+  const { format, backfill } = decodeMeta(store.get(keys.metaKey(soloGroup)) as Uint8Array)
+  const [expected, actual]: [string[], string[]] = [[], []]
+  for await (const rows of store.scan(keys.taskRange(soloGroup))) {
+    for (const { key, number } of rows.map(({ value }) => decodeTask(value))) {
+      const isLeft = backfill && number < backfill.belowNumber && key > backfill.afterKey
+      if (format === 3 && !isLeft) expected.push(`${number} ${key}`)
+    }
+  }
+  for await (const entries of scanIndex(store, keys.indexEntriesRange(soloGroup))) {
+    for (const { key, value } of entries.filter(isOfCreationIndex)) {
+      actual.push(`${keys.indexEntryOf(key)?.number} ${keys.decodeLeaseValue(value)}`)
+    }
+  }
+  assert.ok(actual.sort().join() === expected.sort().join(), `${what}: INDEX-4`)
+}
+
+async function disturb(prng: Prng, driven: DrivenReplica, other: DrivenReplica): Promise<void> {
+  const { replica } = driven
+  const events = [
+    () => replica.flush(),
+    () => replica.backfill(),
+    () => Promise.all([replica.backfill(), replica.flush()]),
+    () => Promise.all([replica.flush(), replica.backfill()]),
+    () => driven.install(other),
+    () => {
+      // The process dies during the step, whose write is never made.
+      void replica.backfill()
+      return driven.restart()
+    },
+  ]
+  await prng.pick(events)()
+}
+
+async function play(t: TestContext, seed: number): Promise<void> {
+  const prng = createPrng(seed)
+  const tasks = new Tasks()
+  const pair = [await open(t), await open(t)] as const
+  const change = (count: number): void => {
+    append(tasks.log, Array.from({ length: count }, () => tasks.change(prng)).flat())
+  }
+  for (let entry = 0; entry < 25; entry += 1) change(300)
+  for (const driven of pair) {
+    await driven.follow(tasks.log)
+    await driven.replica.flush()
+  }
+  for (let round = 0; round < 16; round += 1) {
+    const what = `seed: ${seed}, round ${round}`
+    const [driven, other] = prng.pick([pair, [pair[1], pair[0]] as const])
+    // Nodes hear of the finalization at different times, and anew after each start.
+    driven.stateFormat = round >= 2 ? prng.pick([2, 3, 3, 3] as const) : 2
+    change(prng.range(1, 200))
+    for (const each of pair) await each.follow(tasks.log)
+    await disturb(prng, driven, other)
+    await assertEntries(driven, what)
+    await driven.follow(tasks.log)
+    const namespace = prng.pick(namespaces)
+    const found = await newestOf(driven, namespace)
+    const expected = lacksEntries(driven.replica.durable) ? undefined : tasks.newest(namespace)
+    assert.ok(found?.join() === expected?.join(), `${what}: the list`)
+  }
+  for (const driven of pair) {
+    await finish(driven)
+    await assertEntries(driven, `seed: ${seed}`)
+    for (const one of namespaces) assert.deepEqual(await newestOf(driven, one), tasks.newest(one))
+    assert.deepEqual(driven.fatal, [])
+  }
+  assert.equal(pair[0].digest, pair[1].digest)
+}
+
+/** Returns the number of steps. */
+async function finish(driven: DrivenReplica): Promise<number> {
+  driven.stateFormat = 3
+  await driven.replica.flush()
+  let stepCount = 0
+  for (; lacksEntries(driven.replica.durable); stepCount += 1) {
+    assert.ok(stepCount < 20, 'the backfill comes to an end')
+    await driven.replica.backfill()
+  }
+  return stepCount
+}
+
+test('INDEX-4: the backfill indexes each task once, through changes, crashes and snapshots', async (t) => {
+  const first = Number(process.env['FIRST_SEED'] ?? 1)
+  const count = Number(process.env['SEEDS'] ?? 3)
+  for (let seed = first; seed < first + count; seed += 1) await play(t, seed)
+})
+
+test('a step of the backfill is bounded by bytes, too', async (t) => {
+  const [tasks, driven] = [new Tasks(), await open(t)]
+  const payload = new Uint8Array(backfillLimits.bytesMax / 8)
+  const spec = encodeSpec({ ...decodeSpec(new Uint8Array(0)), payload })
+  for (let at = 0; at < 24; at += 1) {
+    append(tasks.log, [tasks.create(`shop/t${at}`, { ...anyDefinition, spec })])
+  }
+  await driven.follow(tasks.log)
+  await driven.replica.written()
+  assert.equal(await finish(driven), 4, 'three steps of eight tasks, and one that finds none')
+  await assertEntries(driven, 'at the end')
+})
+
+test('a new shard has the index from its first flush', async (t) => {
+  const [tasks, driven] = [new Tasks(), await open(t)]
+  driven.stateFormat = 3
+  append(
+    tasks.log,
+    Array.from({ length: 450 }, (_, at) => tasks.create(`shop/t${at}`)),
+  )
+  await driven.follow(tasks.log)
+  assert.deepEqual(await newestOf(driven, 'shop'), tasks.newest('shop'))
+})
