@@ -49,6 +49,7 @@ const promises = [
   ['forecast', 'queues are as late as forecast'],
   ['package', 'a machine without npm runs it'],
   ['surface', 'what is said to be there is there'],
+  ['released/backfill', 'tasks of an older release get the creation index'],
   ['released/opens', 'what each release stored opens whole'],
   ['backup', 'a lost cluster is made anew'],
   ['released/procedure', 'an upgrade and its rollback work as the manual says'],

@@ -39,6 +39,7 @@ const placeOf = (location: string, group: number) => ({
 })
 const plain = { writer: 'n', recipients: [], wrote: async () => {} }
 const packr = new Packr({ useRecords: false })
+const halfIndexed = { format: 3, backfill: { belowNumber: 9, afterKey: 'a/b' } } as const
 
 /** A store with a directory and two shards, at some index. */
 async function sourceOf(t: TestContext): Promise<StateStore> {
@@ -50,7 +51,7 @@ async function sourceOf(t: TestContext): Promise<StateStore> {
   batch.put(keys.metaKey(0 as GroupId), packr.pack(directory))
   for (const group of [1, 2] as GroupId[]) {
     const shard = { ...emptyShardMeta, appliedIndex: 70 + group, appliedTerm: 6, clockMs: 9 }
-    const packed = group === 2 ? ({ format: 2 } as const) : {}
+    const packed = group === 2 ? halfIndexed : {}
     batch.put(keys.metaKey(group), encodeMeta({ shard, membership: old, ...packed }))
     for (let i = 0; i < 3_000; i += 1) {
       batch.put(keys.liveKey(group, Buffer.from(`t${i}`)), Buffer.alloc(200, i + group))
@@ -202,8 +203,9 @@ test('nodes restore the same, above all that was given out (BACKUP-6, BACKUP-7)'
         assert.partialDeepStrictEqual(state, { clusterName: 'new', createdMs: 8 })
         assert.ok(!('drains' in state))
       } else {
-        const { shard, membership, format } = decodeMeta(bytes)
-        assert.equal(format, group === 2 ? 2 : undefined, 'FORMAT-1: the state keeps its format')
+        const { shard, membership, ...kept } = decodeMeta(bytes)
+        const message = 'FORMAT-1, INDEX-4: the state keeps its format and its backfill'
+        assert.deepEqual(kept, group === 2 ? halfIndexed : {}, message)
         assert.partialDeepStrictEqual(shard, { appliedIndex: index, clockMs: 9 })
         assert.equal(membership.voters.length, 3)
       }

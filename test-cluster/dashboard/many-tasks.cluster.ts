@@ -25,7 +25,6 @@ test('many tasks on three nodes', async (t) => {
   await t.test('pages add up, newest first', () => newestFirst(shown))
   await t.test('5,000 rows are drawn as needed, and Back keeps the place', () => longList(page))
   await t.test('a bulk action ends although its node dies', () => bulkAction(shown, leader))
-  await t.test('waiting tasks that are too many to sort are listed apart', () => tooMany(shown))
   assert.deepEqual(errors, [])
 })
 
@@ -104,20 +103,4 @@ async function bulkAction({ page, client, cluster }: Shown, leader: number): Pro
   await run.click()
   await page.getByText('4501 would be changed').waitFor()
   assert.equal(await countOf('PENDING'), 4_501)
-}
-
-async function tooMany(shown: Shown): Promise<void> {
-  const { page } = shown
-  await createTasks(shown, 5_000, 21_000)
-  await page.goto('/#/default/tasks')
-  await page.getByText('too many to sort in').waitFor()
-  await page
-    .getByRole('row', { name: / cancelled old / })
-    .first()
-    .waitFor()
-  await page.getByRole('link', { name: 'upcoming tasks' }).click()
-  await page
-    .getByRole('row', { name: / pending default / })
-    .first()
-    .waitFor()
 }

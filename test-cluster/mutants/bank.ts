@@ -9,6 +9,7 @@ import { apiMutants } from './api-mutants.ts'
 import { catalogMutants } from './catalog-mutants.ts'
 import { clusterMutants } from './cluster-mutants.ts'
 import { codecMutants } from './codec-mutants.ts'
+import { creationIndexMutants } from './creation-index-mutants.ts'
 import { deliveryMutants } from './delivery-mutants.ts'
 import { machineCommandMutants } from './machine-command-mutants.ts'
 import { machineMutants } from './machine-mutants.ts'
@@ -30,6 +31,7 @@ export const mutants: readonly Mutant[] = [
   ...catalogMutants,
   ...clusterMutants,
   ...codecMutants,
+  ...creationIndexMutants,
   ...deliveryMutants,
   ...machineCommandMutants,
   ...machineMutants,

@@ -85,11 +85,11 @@ test('up, back, up again and finalized under load, as the page says', {
   await assertNoWayBack(mixed)
 })
 
-/** The release cannot read the packed state. It must stop rather than serve a part of it. */
+/** The release would not maintain state format 3. It must stop rather than serve a part of it. */
 async function assertNoWayBack({ cluster, client, install }: MixedCluster): Promise<void> {
   await install(1, 'released')
   assert.notEqual(await within(40_000, 'the end of node 1', cluster.process(1).ended()), 0)
-  assert.match(cluster.process(1).lastLines(), /end of buffer not reached/)
+  assert.match(cluster.process(1).lastLines(), /the state has format 3/)
   await install(1, 'new')
   await assertReplicasAgree(client)
 }

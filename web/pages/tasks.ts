@@ -137,7 +137,7 @@ function useTasks(route: Route) {
   return { paged: { ...paged, error: undefined }, order }
 }
 
-/** There are too many waiting tasks to sort, or a node of an older version leads a shard. */
+/** The creation index is not built yet, or a node of an older version leads a shard. */
 function isOrderRefused({ status, violations }: ApiError): boolean {
   return status === 'UNIMPLEMENTED' || violations.some(({ field }) => field === 'order_by')
 }
@@ -149,7 +149,8 @@ function orderNote(route: Route, order: Order): ComponentChildren {
     due: 'Sorted by due time.',
     newest: ['Newest first. See also ', upcoming, ', soonest first.'],
     started: [
-      'Newest first. Tasks that have not started are too many to sort in: see ',
+      'Newest first. Tasks that have not started are too many to sort in until the upgrade is ',
+      'finalized and their index is built: see ',
       upcoming,
       '.',
     ],

@@ -139,7 +139,7 @@ function unlessPending(state: VisibleTaskState): VisibleTaskState[] {
   return [state === 'READY' ? 'RETRYING' : state]
 }
 
-function countOf(machine: Machine, namespace: string, state?: 'PENDING'): number {
+export function countOf(machine: Machine, namespace: string, state?: 'PENDING'): number {
   return machine
     .counts()
     .filter((queue) => queue.namespace === namespace)

@@ -1,7 +1,8 @@
 // Counts the tasks that match a filter, by visible state: from the machine's counters where they
 // suffice, otherwise by a bounded search.
 
-import { countedStates, type VisibleTaskState } from '#machine'
+import { countedStates, type TaskRecord, type VisibleTaskState } from '#machine'
+import { countOf, findNewest } from './newest-tasks.ts'
 import type { TaskFilter } from './task-filter.ts'
 import { waitingStates } from './task-plan.ts'
 import type { TaskSource } from './task-scan.ts'
@@ -31,7 +32,12 @@ export async function countTasks(
 ): Promise<CountedTasks> {
   const { states: _, queues: __, ...others } = query.filter
   const isCounted = Object.values(others).every((value) => value === undefined)
-  return isCounted ? fromCounters(source, query) : await bySearch(source, query, written)
+  if (isCounted) return fromCounters(source, query)
+  // A search begins at the oldest task, and would stop long before it reaches a recent range.
+  const seeksRange =
+    others.createTime !== undefined && countOf(source.machine, query.namespace) > countScanMax
+  const inRange = seeksRange ? await byCreation(source, query, written) : undefined
+  return inRange ?? (await bySearch(source, query, written))
 }
 
 function fromCounters({ machine }: TaskSource, query: TaskCountQuery): CountedTasks {
@@ -73,12 +79,39 @@ async function bySearch(
   for (let looked = 0; looked < countScanMax; looked += pageLimit) {
     const page = { namespace, filter, after, scanMax: pageLimit, limit: pageLimit }
     const { tasks, next } = await searchTasks(source, page, written)
-    for (const task of tasks) {
-      const state = source.machine.stateOf(task)
-      byState[state] = (byState[state] ?? 0) + 1
-    }
+    tally(byState, source, tasks)
     if (next === undefined) return { byState, lowerBound: false }
     after = next
   }
   return { byState, lowerBound: true }
+}
+
+/** Undefined: the shard has no creation index yet. */
+async function byCreation(
+  source: TaskSource,
+  { namespace, filter }: TaskCountQuery,
+  written: () => Promise<void>,
+): Promise<CountedTasks | undefined> {
+  const byState: Record<string, number> = {}
+  const bounds = { scanMax: pageLimit, limit: pageLimit }
+  let before = 0
+  for (let looked = 0; looked < countScanMax; looked += pageLimit) {
+    const page = await findNewest(source, { namespace, filter, before, ...bounds }, written)
+    if (page.isUnordered) return undefined
+    tally(byState, source, page.tasks)
+    if (page.next === null) return { byState, lowerBound: false }
+    before = page.next.before
+  }
+  return { byState, lowerBound: true }
+}
+
+function tally(
+  byState: Record<string, number>,
+  { machine }: TaskSource,
+  tasks: readonly TaskRecord[],
+): void {
+  for (const task of tasks) {
+    const state = machine.stateOf(task)
+    byState[state] = (byState[state] ?? 0) + 1
+  }
 }

@@ -16,6 +16,7 @@ import { encodeSpec } from '../codec/task-spec.ts'
 import { indexTermOf, termsOf } from '../index-terms.ts'
 import { groupFailures } from './failure-groups.ts'
 import { findNewest, type NewestQuery } from './newest-tasks.ts'
+import { countScanMax, countTasks } from './task-counts.ts'
 import { matcherOf, type TaskFilter } from './task-filter.ts'
 import { searchTasks } from './task-search.ts'
 
@@ -345,4 +346,27 @@ test('the newest tasks of a time range are found without reading the later ones'
   const page = await find({ queues: ['mail'], createTime })
   assert.deepEqual([page.tasks.length, page.tasks[0]?.key, page.next], [30, 'shop/m3-29', null])
   assert.deepEqual(await find({ createTime }), page, 'the creation index has them, too')
+})
+
+test('few tasks among many are counted by creation time, and sorted by it', async (t) => {
+  const shard = await startSoloShard(t)
+  const create = (key: string, fireAtMs: number): Command => {
+    return { type: 'CreateTask', key, definition: { ...anyDefinition, fireAtMs }, requestHash: 0 }
+  }
+  const [soonMs, laterMs] = [startMs + 86_400_000, startMs + 2 * 86_400_000]
+  await write(shard, [create('shop/first', soonMs), create('shop/second', soonMs - 1)])
+  for (let from = 0; from < countScanMax; from += 1_000) {
+    const some = Array.from({ length: 1_000 }, (_, at) => create(`shop/t${from + at}`, laterMs))
+    await write(shard, some)
+  }
+  shard.clock.pass(60_000)
+  await write(shard, [create('shop/z', laterMs)])
+  const written = () => shard.replica.written()
+  const filter = { createTime: { fromMs: shard.clock.wallMs() } }
+  const counted = await countTasks(sourceOf(shard), { namespace: 'shop', filter }, written)
+  assert.deepEqual(counted, { byState: { PENDING: 1 }, lowerBound: false })
+  const dueSoon = { nextAttemptTime: { untilMs: laterMs } }
+  const query = { namespace: 'shop', filter: dueSoon, before: 0, limit: 10, scanMax: 100 }
+  const { tasks, next } = await findNewest(sourceOf(shard), query, written)
+  assert.deepEqual([...tasks.map(({ key }) => key), next], ['shop/second', 'shop/first', null])
 })

@@ -1,0 +1,98 @@
+// If this breaks, who upgrades with many tasks never gets them listed newest first, gets a list
+// that leaves some out, or cannot roll back before the finalization.
+
+import assert from 'node:assert/strict'
+import { join } from 'node:path'
+import test from 'node:test'
+import type { Page } from 'playwright-core'
+import type { SchedulerClient } from '#sdk'
+import { clientFor, clusterFor, eventually } from '../cluster-fixture.ts'
+import { browserFor, open } from '../dashboard-tab.ts'
+import { lastWithoutCreationIndex, unpackReleased } from './released-program.ts'
+
+/** More than are sorted without an index. */
+const thousands = 22
+const deadlineMs = 120_000
+const refusal = /has no index yet .* "schedctl cluster finalize"/
+
+test('tasks of 0.3.0 are listed newest first after the finalization and a kill -9', {
+  timeout: 280_000,
+}, async (t) => {
+  const released = await unpackReleased(lastWithoutCreationIndex)
+  t.after(() => released.remove())
+  let program = released.folder
+  const cluster = await clusterFor(t, {
+    nodes: 1,
+    shards: 2,
+    of: () => ({ program: () => program }),
+  })
+  await cluster.start()
+  const client = clientFor(t, cluster)
+  for (let batch = 0; batch < thousands; batch += 1) await createBatch(client, batch)
+  await client.cancelTask('0-0')
+  const restart = async (): Promise<void> => {
+    await cluster.killAll()
+    await cluster.start()
+  }
+
+  program = join(import.meta.dirname, '../..')
+  await restart()
+  await assert.rejects(newestIds(client), refusal)
+  const browser = await browserFor(t)
+  const page = browser && (await open(t, browser, cluster.nodes[0]?.admin ?? ''))
+  if (page !== undefined) await assertListedApart(page)
+  await page?.goto('about:blank')
+
+  await client.call('FinalizeUpgrade', {}, { deadlineMs })
+  await createBatch(client, thousands)
+  await restart()
+  const ids = await eventually('the index is built', () => newestIds(client).catch(refused), {
+    timeoutMs: deadlineMs,
+  })
+  assert.equal(new Set(ids).size, (thousands + 1) * 1_000)
+  const isInPlace = (id: string, at: number): boolean =>
+    id.startsWith(`${thousands - Math.floor(at / 1_000)}-`)
+  assert.ok(ids.every(isInPlace), 'batch follows batch, each task once')
+  await page?.goto('/#/default/tasks')
+  await page?.getByText('Newest first. See also').waitFor()
+  await page
+    ?.locator('tbody tr')
+    .first()
+    .getByRole('link', { name: ids[0] ?? '' })
+    .waitFor()
+})
+
+async function createBatch(client: SchedulerClient, batch: number): Promise<void> {
+  const inputs = Array.from({ length: 1_000 }, (_, at) => {
+    return { taskId: `${batch}-${at}`, worker: {}, delayMs: 86_400_000 }
+  })
+  const results = await client.batchCreateTasks(inputs, { deadlineMs })
+  assert.deepEqual(
+    results.flatMap(({ error }) => error ?? []),
+    [],
+  )
+}
+
+async function newestIds(client: SchedulerClient): Promise<string[]> {
+  const ids: string[] = []
+  const options = { orderBy: 'create_time desc', pageSize: 1_000, deadlineMs } as const
+  for await (const { taskId } of client.tasks(options)) ids.push(taskId)
+  return ids
+}
+
+function refused(error: Error): string {
+  assert.match(error.message, refusal)
+  return error.message
+}
+
+/** Without the index, the dashboard sorts what has started and links to the rest. */
+async function assertListedApart(page: Page): Promise<void> {
+  await page.goto('/#/default/tasks')
+  await page.getByText('too many to sort in').waitFor()
+  await page.getByRole('row', { name: / cancelled default / }).waitFor()
+  await page.getByRole('link', { name: 'upcoming tasks' }).click()
+  await page
+    .getByRole('row', { name: / pending default / })
+    .first()
+    .waitFor()
+}
