@@ -7,6 +7,7 @@ export {
   openDataDirectory,
 } from './data-directory.ts'
 export { type DiskDamage, findDamage } from './disk-check.ts'
+export { visitDueEntries } from './due-entries.ts'
 export { scanIndex } from './index-scan.ts'
 export { IndexWriter } from './index-writer.ts'
 export * as keys from './keys.ts'

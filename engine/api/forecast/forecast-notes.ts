@@ -1,5 +1,6 @@
 // Says in sentences what a forecast does not know.
 
+import { countLimits } from '#engine/scheduler/forecast/queue-plan'
 import type { ShardForecast } from '#engine/scheduler/forecast/shard-forecast'
 import type { Span } from '#engine/scheduler/forecast/slot-counts'
 import { idOf, namespaceOf } from '#machine'
@@ -41,11 +42,17 @@ export function notesOf(
     notes.push('Other namespaces and queues share the cluster; their load is not included.')
   }
   if (unmeasured.length > 0) {
-    const names = unmeasured.slice(0, namesMax).join(', ')
-    const more = unmeasured.length > namesMax ? ` and ${unmeasured.length - namesMax} more` : ''
     notes.push(
-      `The concurrency limit of ${names}${more} is left out until an attempt there has ended and ` +
-        'shows how long one takes.',
+      `The concurrency limit of ${listOf(unmeasured)} is left out until an attempt there has ` +
+        'ended and shows how long one takes.',
+    )
+  }
+  const sampled = [...new Set(parts.flatMap((part) => part.sampledQueues ?? []))].sort()
+  if (sampled.length > 0) {
+    notes.push(
+      `The tasks of the large queues (${listOf(sampled.map(idOf))}) are told apart by a sample ` +
+        `of 1 in ${countLimits.sampleEvery}. Their sum is exact; 100,000 tasks of one may be ` +
+        'off by 5 %, and 10,000 by 16 %.',
     )
   }
   if (overdueCount > 0) {
@@ -62,4 +69,9 @@ export function notesOf(
     notes.push(`Changes to schedules in the last ${Math.ceil(planAgeMs / 1_000)} s may be missing.`)
   }
   return notes
+}
+
+function listOf(names: readonly string[]): string {
+  const more = names.length > namesMax ? ` and ${names.length - namesMax} more` : ''
+  return `${names.slice(0, namesMax).join(', ')}${more}`
 }

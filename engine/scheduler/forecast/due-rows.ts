@@ -1,16 +1,86 @@
-// The forecast's only access to the due index.
+// The forecast's only access to the store's tasks: the due index, the index of queues, and records.
 
+import { defined } from '#base/assert'
 import type { GroupId } from '#base/brand'
-import { decodeDueRow } from '#engine/shard/codec/due-codec'
-import type { DueRow } from '#machine'
-import { keys, type ReadView, scanIndex } from '#storage'
+import { decodeTask } from '#engine/shard/codec/record-codec'
+import { indexTermOf } from '#engine/shard/index-terms'
+import { splitKey, timerKinds } from '#machine'
+import { keys, type ReadView, scanIndex, visitDueEntries } from '#storage'
+import { type Pacer, workCosts } from './pacer.ts'
 import type { Span } from './slot-counts.ts'
 
-/** Pages of the timers of all kinds that are due in the span. */
-export async function* dueRows(
-  view: ReadView,
-  group: GroupId,
+export interface Reading {
+  readonly view: Pick<ReadView, 'get' | 'scan'>
+  readonly group: GroupId
+  readonly pacer: Pacer
+}
+
+export interface DueTask {
+  readonly key: string
+  readonly number: number
+  readonly dueMs: number
+}
+
+/** A read is decoded in one turn, and its rows live until it is counted. */
+const bytesPerRead = 32 << 10
+const fireKind = timerKinds.indexOf('FIRE')
+
+/** Visits the waiting tasks that are due in the span, unless `goesOn` ends it between two reads. */
+export async function visitDueTasks(
+  { view, group, pacer }: Reading,
   span: Span,
-): AsyncGenerator<readonly DueRow[]> {
-  for await (const page of scanIndex(view, keys.dueRange(group, span))) yield page.map(decodeDueRow)
+  visit: (task: DueTask) => void,
+  goesOn: () => boolean,
+): Promise<void> {
+  const visitEntry = (dueMs: number, number: number, value: Uint8Array): void => {
+    const { kind, key } = keys.decodeDueValue(value)
+    if (kind === fireKind) visit({ key, number, dueMs })
+  }
+  for await (const rows of view.scan({ ...keys.dueRange(group, span), bytesPerRead })) {
+    for (const row of rows) {
+      const entryCount = visitDueEntries(row, visitEntry)
+      if (pacer.spend(workCosts.row + entryCount * workCosts.entry)) await pacer.rest()
+    }
+    if (!goesOn()) return
+  }
+}
+
+/** Whether the span has at most this many timers. It reads no further. */
+export async function hasAtMost(
+  { view, group, pacer }: Reading,
+  span: Span,
+  timerCount: number,
+): Promise<boolean> {
+  let left = timerCount
+  for await (const rows of view.scan({ ...keys.dueRange(group, span), bytesPerRead })) {
+    for (const row of rows) left -= visitDueEntries(row, () => {})
+    if (pacer.spend(rows.length * workCosts.row)) await pacer.rest()
+    if (left < 0) return false
+  }
+  return true
+}
+
+/** The queue (`namespace/queue`) of each task in these queues, by the task's number. */
+export async function membersOf(
+  { view, group, pacer }: Reading,
+  queues: readonly string[],
+): Promise<Map<number, string>> {
+  const members = new Map<number, string>()
+  for (const queue of queues) {
+    const { namespace, id } = splitKey(queue)
+    const range = keys.indexTermRange(group, indexTermOf.queue(namespace, id))
+    for await (const rows of scanIndex(view, range)) {
+      for (const { key } of rows) {
+        members.set(defined(keys.indexEntryOf(key), 'a term has index entries').number, queue)
+      }
+      if (pacer.spend(rows.length * workCosts.row)) await pacer.rest()
+    }
+  }
+  return members
+}
+
+export function queueInRecord({ view, group, pacer }: Reading, key: string): string {
+  pacer.spend(workCosts.taskRecord)
+  const bytes = view.get(keys.taskKey(group, key))
+  return decodeTask(defined(bytes, 'a row of the due index has a task')).definition.queue
 }

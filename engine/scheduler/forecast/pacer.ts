@@ -6,8 +6,9 @@ import { memoized } from '#engine/kernel/caches'
 
 /** The cost of each kind of work, in about microseconds. */
 export const workCosts = {
-  dueRow: 1,
-  taskRecord: 15,
+  row: 1.5,
+  entry: 0.25,
+  taskRecord: 30,
   schedule: 20,
   compilation: 50,
   nextTime: 2,
@@ -17,8 +18,8 @@ export const workCosts = {
 export const paceLimits = {
   /** Work in one turn of the event loop, in the unit of `workCosts`. */
   sliceMax: 2_000,
-  /** From one slice to the next, which leaves three quarters of the time to other work. */
-  sliceEveryMs: 8,
+  /** Between two slices. On a busy node a rest lasts longer, since all other work goes first. */
+  restMs: 2,
 } as const
 
 export class Pacer {
@@ -54,7 +55,7 @@ export class Pacer {
   /** Callers go on one at a time, in the order in which they came. */
   rest(): Promise<void> {
     this.#sliceWork = 0
-    this.#lastRest = this.#lastRest.then(() => pause(this.#clock, paceLimits.sliceEveryMs))
+    this.#lastRest = this.#lastRest.then(() => pause(this.#clock, paceLimits.restMs))
     return this.#lastRest
   }
 

@@ -5,7 +5,7 @@
 import { type Clock, nextTurn } from '#base/clock'
 import { setBounded } from '#engine/kernel/caches'
 import type { ShardReplica } from '#engine/shard/replica'
-import { idOf, namespaceOf, siblingKey } from '#machine'
+import { idOf, namespaceOf, type RecordChange, siblingKey } from '#machine'
 import type { StateStore } from '#storage'
 import type { LimitView } from '../limits/limit-view.ts'
 import { plainSources, type TimeSources } from '../schedules/schedule-times.ts'
@@ -19,6 +19,8 @@ import { type Drain, type QueueThroughput, ThroughputMeter } from './throughput-
 export const shardForecastLimits = {
   /** A call waits this long for counting to finish. */
   waitMs: 2_000,
+  /** A replica that is not asked for this long leads no more, and drops its counts. */
+  unaskedMaxMs: 600_000,
   /** Plans that a shard keeps: one for each namespace and what-if. */
   plansMax: 16,
   /** Plans that a shard builds at a time; a further call gets no runs. */
@@ -47,6 +49,8 @@ export interface ForecastQuery extends GroupQuery, Span {
 export interface ShardForecast {
   /** Includes the tasks that are due already. */
   readonly taskSlots: readonly QueueSlots[]
+  /** The queues in `taskSlots` that were told apart by a sample. Version 0.3.0 sends none. */
+  readonly sampledQueues?: readonly string[]
   readonly runSlots: readonly QueueSlots[]
   readonly sources: readonly RunSource[]
   /** Everything that is due before this is counted. */
@@ -85,6 +89,7 @@ export class ShardForecaster {
   readonly #plans = new Map<string, CachedPlan>()
   #buildCount = 0
   #countedFromMs = 0
+  #askedMs = 0
   /** Absent until the first forecast, so that a follower pays nothing for it. */
   #tasks: TaskHistogram | undefined
 
@@ -95,13 +100,14 @@ export class ShardForecaster {
       [queue, siblingKey(queue, '')].some((scope) => limits?.limitOf(scope) !== undefined),
     )
     replica.listen({
-      flushed: (changes) => this.#tasks?.flushed(changes),
+      flushed: (changes) => this.#flushed(changes),
       dispatched: (atMs, measurements) => this.#meter.note(atMs, measurements),
     })
   }
 
   async answer(query: ForecastQuery): Promise<ShardForecast> {
     const { replica, store, clock } = this.#o
+    this.#askedMs = clock.monotonicMs()
     await replica.written()
     if (this.#tasks?.isValid !== true || this.#isRecountDue(this.#tasks, query)) {
       this.#tasks = new TaskHistogram({ replica, store, pacer: pacerOf(clock) })
@@ -115,13 +121,14 @@ export class ShardForecaster {
     const { plan, span } = cached.built ?? {}
     const isWanted = (queue: string): boolean => matches(query, queue)
     const sources = (await plan?.sourcesIn(query.focus ?? query, isWanted)) ?? []
-    const taskSlots = await this.#read(tasks.counts, query)
+    const taskSlots = await this.#readTasks(tasks, query)
     const runSlots = await this.#read(plan?.counts, query)
     const isWhole = taskSlots.isWhole && runSlots.isWhole
     const plannedUntilMs = Math.min(span?.untilMs ?? 0, plan?.counts.limitMs ?? 0)
     const nowMs = clock.wallMs()
     return {
       taskSlots: taskSlots.found,
+      sampledQueues: taskSlots.sampledQueues,
       runSlots: runSlots.found,
       sources: sources.sort((a, b) => b.count - a.count).slice(0, shardForecastLimits.sourcesMax),
       countedUntilMs: isWhole ? Math.min(tasks.countedUntilMs, plannedUntilMs) : 0,
@@ -134,10 +141,18 @@ export class ShardForecaster {
     }
   }
 
+  #flushed(changes: readonly RecordChange[]): void {
+    if (this.#o.clock.monotonicMs() - this.#askedMs > shardForecastLimits.unaskedMaxMs) {
+      this.#tasks = undefined
+      this.#plans.clear()
+    }
+    this.#tasks?.flushed(changes)
+  }
+
   /** A histogram that ran out of pages never grows again, so it is replaced now and then. */
-  #isRecountDue({ counts }: TaskHistogram, { fromMs, untilMs }: Span): boolean {
+  #isRecountDue({ limitMs }: TaskHistogram, { fromMs, untilMs }: Span): boolean {
     const isOld = fromMs - this.#countedFromMs >= shardForecastLimits.reuseMaxMs
-    return isOld && counts.limitMs < untilMs
+    return isOld && limitMs < untilMs
   }
 
   /** Starts a build unless the cached plan is fresh. The old plan serves until it is done. */
@@ -171,6 +186,25 @@ export class ShardForecaster {
     const plan = await RunPlan.build(grouped, span.untilMs, { sources, pacer })
     const reuseMs = plan.workCount > freshWorkMax ? plan.workCount * reuseMsPerWork : 0
     return { plan, span, freshUntilMs: clock.wallMs() + Math.min(reuseMs, reuseMaxMs / 2) }
+  }
+
+  async #readTasks({ counts, sampled }: TaskHistogram, query: ForecastQuery) {
+    const { found, isWhole } = await this.#read(counts, query)
+    const sampledQueues: string[] = []
+    let slotCount = found.reduce((sum, { slots }) => sum + slots.length, 0)
+    for (const namespace of query.focus === undefined ? sampled.namespaces() : []) {
+      if (!matches({ ...query, queue: '' }, namespace)) continue
+      await nextTurn(this.#o.clock)
+      for (const slots of sampled.read(namespace, query)) {
+        if (!matches(query, slots.queue)) continue
+        slotCount += slots.slots.length
+        if (slotCount > shardForecastLimits.slotsMax)
+          return { found, sampledQueues, isWhole: false }
+        found.push(slots)
+        sampledQueues.push(slots.queue)
+      }
+    }
+    return { found, sampledQueues, isWhole }
   }
 
   async #read(counts: SlotCounts | undefined, query: ForecastQuery) {

@@ -23,6 +23,8 @@ export interface QueueSlots {
 }
 
 interface Page {
+  readonly queue: string
+  readonly hour: number
   /** Slots that are not 0. */
   usedCount: number
   readonly counts: Int32Array
@@ -33,6 +35,8 @@ export class SlotCounts {
   readonly #queues = new Map<string, Map<number, Page>>()
   #pageCount = 0
   #limitMs = Infinity
+  /** Neighbouring tasks mostly share their page. */
+  #last: Page | undefined
 
   /** Times from here on are not counted, because that would take more than `pagesMax` pages. */
   get limitMs(): number {
@@ -43,7 +47,7 @@ export class SlotCounts {
   add(queue: string, atMs: number, count: number): void {
     if (atMs >= this.#limitMs) return
     const hour = Math.floor(atMs / pageMs)
-    const page = this.#queues.get(queue)?.get(hour) ?? this.#newPage(queue, hour)
+    const page = this.#pageOf(queue, hour)
     const slot = Math.floor((atMs - hour * pageMs) / slotMs)
     const before = page.counts[slot] ?? 0
     page.counts[slot] = before + count
@@ -72,8 +76,15 @@ export class SlotCounts {
     return found
   }
 
+  #pageOf(queue: string, hour: number): Page {
+    if (this.#last?.hour !== hour || this.#last.queue !== queue) {
+      this.#last = this.#queues.get(queue)?.get(hour) ?? this.#newPage(queue, hour)
+    }
+    return this.#last
+  }
+
   #newPage(queue: string, hour: number): Page {
-    const page = { usedCount: 0, counts: new Int32Array(slotsPerPage) }
+    const page = { queue, hour, usedCount: 0, counts: new Int32Array(slotsPerPage) }
     this.#queues.set(queue, (this.#queues.get(queue) ?? new Map<number, Page>()).set(hour, page))
     this.#pageCount += 1
     return page
@@ -81,6 +92,7 @@ export class SlotCounts {
 
   #dropPage(queue: string, hour: number): void {
     const pages = this.#queues.get(queue)
+    this.#last = undefined
     if (pages?.delete(hour) === true) this.#pageCount -= 1
     if (pages?.size === 0) this.#queues.delete(queue)
   }

@@ -7,8 +7,10 @@ import fc from 'fast-check'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import type { Command } from '#machine'
-import { paceLimits, Pacer, pacerOf, workCosts } from './pacer.ts'
-import { pageMs, pagesMax, SlotCounts, slotMs } from './slot-counts.ts'
+import { keys, type ReadView } from '#storage'
+import { paceLimits, Pacer, pacerOf } from './pacer.ts'
+import { type CountLimits, countLimits } from './queue-plan.ts'
+import { pageMs, pagesMax, type QueueSlots, SlotCounts, slotMs } from './slot-counts.ts'
 import { TaskHistogram } from './task-histogram.ts'
 
 const dayMs = 24 * pageMs
@@ -22,19 +24,28 @@ async function apply({ local }: SoloShard, commands: readonly Command[]): Promis
 const change = fc.record({
   type: fc.constantFrom('CreateTask', 'CreateTask', 'UpdateTask', 'CancelTask'),
   key: fc.constantFrom('a/1', 'a/2', 'a/3', 'b/1', 'b/2'),
-  queue: fc.constantFrom('default', 'mail'),
+  queue: fc.constantFrom('default', 'mail', 'sms'),
   afterMs: fc.constantFrom(-pageMs, 5_000, 3 * pageMs, 20 * pageMs, 2 * dayMs),
   next: fc.constantFrom('nothing', 'flush', 'scan', 'settle'),
 })
 
+/** From records, from the index of queues, and from a sample that is whole or half. */
+const limitsToTry: readonly CountLimits[] = [
+  countLimits,
+  { recordsMax: 0, listedMax: 100, sampleEvery: 2 },
+  { recordsMax: 0, listedMax: 1, sampleEvery: 1 },
+  { recordsMax: 1, listedMax: 0, sampleEvery: 2 },
+]
+
 test('FORECAST-1: the histogram equals the waiting tasks, however scans and flushes interleave', async (t) => {
   const property = fc.asyncProperty(
     fc.array(change, { minLength: 15, maxLength: 30 }),
-    async (all) => {
+    fc.constantFrom(...limitsToTry),
+    async (all, limits) => {
       const shard = await startSoloShard(t)
       const { replica, store, clock } = shard
       const fromMs = clock.wallMs()
-      const histogram = new TaskHistogram({ replica, store, pacer: new Pacer(clock) })
+      const histogram = new TaskHistogram({ replica, store, pacer: new Pacer(clock), limits })
       replica.listen({ flushed: (changes) => histogram.flushed(changes) })
       const pending: Promise<void>[] = []
       for (const [at, { type, key, queue, afterMs, next }] of all.entries()) {
@@ -47,15 +58,22 @@ test('FORECAST-1: the histogram equals the waiting tasks, however scans and flus
       }
       const span = { fromMs, untilMs: fromMs + 3 * dayMs }
       await Promise.all([...pending, histogram.extend(span), replica.written()])
-      const counted = histogram.counts.queues().flatMap((queue) => {
-        const { slots, counts } = histogram.counts.read(queue, span)
-        return slots.flatMap((slot, at) => Array<string>(counts[at] ?? 0).fill(`${queue} ${slot}`))
-      })
+      const { counts: exact, sampled } = histogram
+      const isGuess = limits.sampleEvery > 1 && sampled.namespaces().length > 0
+      const nameOf = (queue: string): string => (isGuess ? queue.charAt(0) : queue)
+      const counted = [
+        ...exact.queues().map((queue) => exact.read(queue, span)),
+        ...sampled.namespaces().flatMap((namespace) => sampled.read(namespace, span)),
+      ].flatMap(({ queue, slots, counts }) =>
+        slots.flatMap((slot, at) =>
+          Array<string>(counts[at] ?? 0).fill(`${nameOf(queue)} ${slot}`),
+        ),
+      )
       const waiting = [...new Set(all.map(({ key }) => key))].flatMap((key) => {
         const task = replica.machine.readTask(key)
         if (task?.state !== 'PENDING') return []
         const slot = Math.floor((task.nextAttemptAtMs - fromMs) / slotMs)
-        return `${key[0]}/${task.definition.queue} ${slot}`
+        return `${nameOf(`${key[0]}/${task.definition.queue}`)} ${slot}`
       })
       assert.deepEqual(counted.sort(), waiting.sort())
     },
@@ -67,17 +85,18 @@ test('FORECAST-1: the histogram equals the waiting tasks, however scans and flus
     { ...task, key: 'a/3', next: 'settle' },
     { ...task, type: 'UpdateTask', queue: 'mail', next: 'settle' },
   ] as const
-  await fc.assert(property, { seed: 49, numRuns: 15, examples: [[[...movesToAnotherQueue]]] })
+  const examples = limitsToTry.map((limits) => [[...movesToAnotherQueue], limits])
+  await fc.assert(property, { seed: 49, numRuns: 30, examples: examples as never })
 })
 
-const taskCount = 6_000
+type Placed = (at: number) => { readonly queue: string; readonly afterMs: number }
 
-async function filledShard(t: TestContext, queues: readonly string[]) {
+async function filledShard(t: TestContext, taskCount: number, place: Placed) {
   const shard = await startSoloShard(t)
   const fromMs = shard.clock.wallMs()
   const create = (at: number): Command => {
-    const queue = queues[at % queues.length] ?? ''
-    const definition = { ...anyDefinition, queue, fireAtMs: fromMs + pageMs + at * 1_000 }
+    const { queue, afterMs } = place(at)
+    const definition = { ...anyDefinition, queue, fireAtMs: fromMs + afterMs }
     return { type: 'CreateTask', key: `default/${at}`, definition, requestHash: 0 }
   }
   for (let first = 0; first < taskCount; first += 500) {
@@ -86,32 +105,62 @@ async function filledShard(t: TestContext, queues: readonly string[]) {
       Array.from({ length: 500 }, (_, at) => create(first + at)),
     )
   }
+  await shard.replica.written()
   const all = { namespace: '', queue: '', whatIf: undefined, focus: undefined }
   const span = { fromMs, untilMs: fromMs + dayMs }
-  const count = async (): Promise<number> => {
+  const forecast = async () => {
     for (;;) {
-      const { taskSlots, countedUntilMs } = await shard.local.forecast({ ...all, ...span })
-      if (countedUntilMs < span.untilMs) continue
-      return taskSlots.flatMap(({ counts }) => counts).reduce((sum, one) => sum + one, 0)
+      const answer = await shard.local.forecast({ ...all, ...span })
+      if (answer.countedUntilMs >= span.untilMs) return answer
     }
   }
-  return { shard, create, count, pacer: pacerOf(shard.clock) }
+  const count = async (): Promise<number> => sumOf((await forecast()).taskSlots)
+  return { shard, create, forecast, count, read: countReads(t, shard) }
+}
+
+function sumOf(all: readonly QueueSlots[], isWanted = (_slot: number): boolean => true): number {
+  const counts = all.flatMap((one) => one.counts.filter((_, at) => isWanted(one.slots[at] ?? 0)))
+  return counts.reduce((sum, one) => sum + one, 0)
+}
+
+/** The rows that are read from the store and its views from now on. */
+function countReads(t: TestContext, { store }: SoloShard) {
+  const read = { records: 0, rows: 0 }
+  const counted = (scan: ReadView['scan']): ReadView['scan'] =>
+    async function* (range) {
+      for await (const rows of scan(range)) {
+        read.rows += rows.length
+        yield rows
+      }
+    }
+  const openView = store.view.bind(store)
+  t.mock.method(store, 'scan', counted(store.scan.bind(store)))
+  t.mock.method(store, 'view', (): ReadView => {
+    const view = openView()
+    const get = (key: Uint8Array) => {
+      read.records += Number(keys.parseKey(key)?.type === 'task')
+      return view.get(key)
+    }
+    return { ...view, get, scan: counted(view.scan.bind(view)) }
+  })
+  return read
 }
 
 test('tasks are read once: a further forecast reads none, and still sees a new one', async (t) => {
-  const { shard, create, count, pacer } = await filledShard(t, ['default'])
-  assert.equal(await count(), taskCount)
+  const place: Placed = (at) => ({ queue: 'default', afterMs: pageMs + at * 1_000 })
+  const { shard, create, count, read } = await filledShard(t, 6_000, place)
+  assert.equal(await count(), 6_000)
   // With one queue, not even the first reads a record.
-  assert.equal(pacer.workCount, taskCount * workCosts.dueRow)
-  await apply(shard, [create(taskCount)])
-  const views = t.mock.method(shard.store, 'view')
-  assert.equal(await count(), taskCount + 1)
-  assert.equal(pacer.workCount, taskCount * workCosts.dueRow)
-  assert.equal(views.mock.callCount(), 0)
+  assert.deepEqual(read, { records: 0, rows: 6_000 })
+  await apply(shard, [create(6_000)])
+  assert.equal(await count(), 6_001)
+  assert.deepEqual(read, { records: 0, rows: 6_000 })
 })
 
 test('FORECAST-2: the first count gives up the event loop after every slice', async (t) => {
-  const { count, pacer } = await filledShard(t, ['default', 'mail'])
+  const place: Placed = (at) => ({ queue: at % 2 ? 'mail' : 'default', afterMs: pageMs + at })
+  const { shard, count } = await filledShard(t, countLimits.recordsMax, place)
+  const pacer = pacerOf(shard.clock)
   let [seen, mostInTurn, isDone] = [0, 0, false]
   const look = (): void => {
     mostInTurn = Math.max(mostInTurn, pacer.workCount - seen)
@@ -119,9 +168,43 @@ test('FORECAST-2: the first count gives up the event loop after every slice', as
     if (!isDone) setImmediate(look)
   }
   look()
-  assert.equal(await count().finally(() => (isDone = true)), taskCount)
-  assert.equal(pacer.workCount, taskCount * (workCosts.dueRow + workCosts.taskRecord))
+  assert.equal(await count().finally(() => (isDone = true)), countLimits.recordsMax)
+  assert.ok(pacer.workCount > 10 * paceLimits.sliceMax)
   assert.ok(mostInTurn <= 2 * paceLimits.sliceMax, `${mostInTurn} in one turn`)
+})
+
+test('FORECAST-4: large queues are sampled, a small one is exact, and next week is not read', async (t) => {
+  const [spread, burst, later] = [20_000, 16_000, 10_000]
+  const place: Placed = (at) => {
+    if (at >= spread + burst) return { queue: 'mail', afterMs: 7 * dayMs + at }
+    if (at >= spread) return { queue: 'mail', afterMs: 3 * pageMs }
+    const queue = at % 200 === 0 ? 'rare' : at % 2 === 0 ? 'default' : 'mail'
+    return { queue, afterMs: 4 * pageMs + at * 1_000 }
+  }
+  const { shard, create, forecast, read } = await filledShard(t, spread + burst + later, place)
+  const { taskSlots, sampledQueues } = await forecast()
+  assert.deepEqual(sampledQueues?.toSorted(), ['default/default', 'default/mail'])
+  // The burst lies in pages of 32. The rest is the look ahead, and the index of the small queue.
+  assert.ok(read.rows < spread + burst / 16 + countLimits.recordsMax, `${read.rows} rows`)
+  assert.ok(read.records < (spread + burst) / 50, `${read.records} records`)
+
+  const of = (queue: string, all = taskSlots) => all.filter((one) => one.queue.endsWith(queue))
+  const burstSlot = (3 * pageMs) / slotMs
+  const isBurst = (slot: number): boolean => slot === burstSlot
+  assert.equal(sumOf(taskSlots), spread + burst)
+  assert.equal(sumOf(of('/rare')), spread / 200)
+  assert.equal(sumOf(of('/mail'), isBurst), burst)
+  const mailCount = sumOf(of('/mail'), (slot) => !isBurst(slot))
+  assert.ok(Math.abs(mailCount / (spread / 2) - 1) < 0.16, `${mailCount} in mail`)
+  // No lumps of a sample's weight, which would look late behind a rate limit.
+  assert.ok(of('/default').every(({ counts }) => Math.max(...counts) <= 10))
+
+  // A task that is created after the scan is counted by its queue.
+  await apply(shard, [{ ...create(spread + 1), key: 'default/new' } as Command])
+  await apply(shard, [{ type: 'CancelTask', key: 'default/0', ...guards }])
+  const after = (await forecast()).taskSlots
+  assert.equal(sumOf(of('/mail', after), isBurst), burst + 1)
+  assert.equal(sumOf(of('/rare', after)), spread / 200 - 1)
 })
 
 test('a histogram that runs out of pages gives up its last hours, and says so', () => {

@@ -1,39 +1,58 @@
 // Counts a shard's waiting tasks by queue and due time. Each part of the due index is read once,
 // when a forecast first reaches it; from then on every flush corrects the counts.
-//   FORECAST-1. Before `countedUntilMs`, the histogram equals the waiting tasks in the store.
+//   FORECAST-1. Before `countedUntilMs`, the histogram equals the waiting tasks in the store: by
+//       queue in `counts`, and by namespace for those in `sampled`.
+//   FORECAST-4. A scan reads no timer beyond its span, and a bounded number of other rows besides
+//       one record for every `sampleEvery` tasks.
 
-import { defined } from '#base/assert'
-import { decodeTask } from '#engine/shard/codec/record-codec'
 import type { ShardReplica } from '#engine/shard/replica'
+import { type Machine, QueueNamer, type RecordChange, type ShardMeta, siblingKey } from '#machine'
+import type { ReadView, StateStore } from '#storage'
 import {
-  countedStates,
-  type DueRow,
-  type Machine,
-  namespaceOf,
-  type QueueCounts,
-  type RecordChange,
-  siblingKey,
-} from '#machine'
-import { keys, type ReadView, type StateStore } from '#storage'
-import { dueRows } from './due-rows.ts'
-import { type Pacer, workCosts } from './pacer.ts'
+  type DueTask,
+  hasAtMost,
+  membersOf,
+  queueInRecord,
+  type Reading,
+  visitDueTasks,
+} from './due-rows.ts'
+import type { Pacer } from './pacer.ts'
+import {
+  busyQueues,
+  type CountLimits,
+  countLimits,
+  mixedQueues,
+  planQueues,
+  type QueuePlan,
+  waitingStates,
+} from './queue-plan.ts'
+import { SampledCounts } from './sampled-counts.ts'
 import { pageMs, SlotCounts, type Span } from './slot-counts.ts'
 
-const waitingStates = ['PENDING', 'RETRYING'] as const
+/** With a scan every hour, the count starts anew after two days. */
+const sampledSpansMax = 48
 
 interface Sources {
   readonly replica: ShardReplica
   readonly store: StateStore
   readonly pacer: Pacer
+  readonly limits?: CountLimits
 }
 
-/** By namespace: the queues that have waiting tasks. */
-type BusyQueues = ReadonlyMap<string, readonly string[]>
+/** The tasks that a scan did not tell apart. A task created since is counted by its queue. */
+interface SampledSpan extends Span {
+  readonly queues: ReadonlySet<string>
+  readonly untilNumber: number
+}
 
 export class TaskHistogram {
   readonly #o: Sources
+  readonly #limits: CountLimits
   readonly #machine: Machine
+  readonly #namer = new QueueNamer()
+  readonly #sampledSpans: SampledSpan[] = []
   readonly counts: SlotCounts = new SlotCounts()
+  readonly sampled: SampledCounts
   /** Flushes correct the counts before this time. A scan may still be on its way there. */
   #boundMs = 0
   #scannedUntilMs = 0
@@ -43,23 +62,31 @@ export class TaskHistogram {
 
   constructor(sources: Sources) {
     this.#o = sources
+    this.#limits = sources.limits ?? countLimits
     this.#machine = sources.replica.machine
+    this.sampled = new SampledCounts(this.#limits.sampleEvery)
+  }
+
+  /** The counts from here on did not fit into memory. */
+  get limitMs(): number {
+    return Math.min(this.counts.limitMs, this.sampled.limitMs)
   }
 
   get countedUntilMs(): number {
-    return Math.min(this.#scannedUntilMs, this.counts.limitMs)
+    return Math.min(this.#scannedUntilMs, this.limitMs)
   }
 
   /** False after a snapshot replaced the state or a scan failed: only a new histogram helps. */
   get isValid(): boolean {
-    return !this.#hasFailed && this.#machine === this.#o.replica.machine
+    const isWorn = this.#sampledSpans.length > sampledSpansMax
+    return !this.#hasFailed && !isWorn && this.#machine === this.#o.replica.machine
   }
 
   /** Resolves when the span is counted. The scan goes on even if nobody waits for it. */
-  async extend({ fromMs, untilMs }: Span): Promise<void> {
+  async extend({ untilMs }: Span): Promise<void> {
     this.#wantedUntilMs = Math.max(this.#wantedUntilMs, hourAfter(untilMs))
     if (this.#scannedUntilMs >= untilMs) return
-    this.#counting ??= this.#count(fromMs).finally(() => (this.#counting = undefined))
+    this.#counting ??= this.#count().finally(() => (this.#counting = undefined))
     await this.#counting
   }
 
@@ -68,28 +95,38 @@ export class TaskHistogram {
     for (const change of changes) {
       if (change.type !== 'task') continue
       const { key, stored, record, removeDue, putDue } = change
-      const [before, after] = [stored?.definition.queue ?? '', record?.definition.queue ?? '']
-      if (removeDue?.kind === 'FIRE') this.#correct(key, before, removeDue.dueMs, -1)
-      if (putDue?.kind === 'FIRE') this.#correct(key, after, putDue.dueMs, 1)
+      const before = stored?.definition.queue ?? ''
+      const after = record?.definition.queue ?? ''
+      if (removeDue?.kind === 'FIRE') this.#correct(removeDue, before, -1)
+      if (putDue?.kind === 'FIRE') this.#correct(putDue, after, 1)
       // A task that only moves to another queue keeps its row.
       if (putDue !== undefined || before === after || record === undefined) continue
-      if (!waitingStates.some((state) => state === record.state)) continue
-      this.#correct(key, before, record.nextAttemptAtMs, -1)
-      this.#correct(key, after, record.nextAttemptAtMs, 1)
+      if (!waitingStates.includes(record.state)) continue
+      const task = { key, number: record.number, dueMs: record.nextAttemptAtMs }
+      this.#correct(task, before, -1)
+      this.#correct(task, after, 1)
     }
   }
 
-  #correct(key: string, queue: string, dueMs: number, by: number): void {
-    if (dueMs < this.#boundMs) this.counts.add(siblingKey(key, queue), dueMs, by)
+  #correct({ key, number, dueMs }: DueTask, queueId: string, by: number): void {
+    if (dueMs >= this.#boundMs) return
+    const [namespace, queue] = this.#namer.of(key, queueId)
+    if (!this.#isInSampledSpan(number, dueMs, queue)) this.counts.add(queue, dueMs, by)
+    else this.sampled.add(namespace, this.sampled.isSampled(number) ? queue : undefined, dueMs, by)
   }
 
-  /** The shards of a node take turns with spans that double, so the next hours come first. */
-  async #count(nowMs: number): Promise<void> {
+  #isInSampledSpan(number: number, dueMs: number, queue: string): boolean {
+    for (const { fromMs, untilMs, untilNumber, queues } of this.#sampledSpans) {
+      if (dueMs < untilMs) return dueMs >= fromMs && number < untilNumber && queues.has(queue)
+    }
+    return false
+  }
+
+  async #count(): Promise<void> {
     try {
       while (this.isValid && this.#scannedUntilMs < this.#wantedUntilMs) {
-        const aheadMs = Math.max(0, this.#scannedUntilMs - nowMs)
-        const untilMs = Math.min(this.#wantedUntilMs, hourAfter(nowMs + 2 * aheadMs))
-        await this.#o.pacer.exclusively(() => this.#scanUntil(untilMs))
+        const span = { fromMs: this.#scannedUntilMs, untilMs: this.#wantedUntilMs }
+        await this.#o.pacer.exclusively(() => this.#countSpan(span))
       }
     } catch (error) {
       this.#hasFailed = true
@@ -97,55 +134,65 @@ export class TaskHistogram {
     }
   }
 
-  async #scanUntil(nextMs: number): Promise<void> {
-    const { replica, store } = this.#o
-    let cut: { view: ReadView; queues: BusyQueues } | undefined
+  async #countSpan(span: Span): Promise<void> {
+    const { replica, store, pacer } = this.#o
+    const { group } = replica
+    const isFew = await this.#isFew(span)
+    let cut: { view: ReadView; plan: QueuePlan } | undefined
     // No write of the shard is under way in this turn: each change is in the view or is reported
     // to `flushed` under the new bound, never both.
     await replica.betweenFlushes(() => {
-      cut = { view: store.view(), queues: busyQueues(replica.durable.shard.counts ?? []) }
-      this.#boundMs = cut.queues.size === 0 ? this.#wantedUntilMs : nextMs
+      cut = { view: store.view(), plan: this.#plan(span, replica.durable.shard, isFew) }
+      this.#boundMs = span.untilMs
     })
     this.#hasFailed ||= cut === undefined
     if (cut === undefined) return
+    const { view, plan } = cut
     try {
-      if (cut.queues.size > 0) await this.#scan(cut.view, cut.queues)
-      this.#scannedUntilMs = this.#boundMs
+      if (plan.others.size > 0) await this.#scan({ view, group, pacer }, span, plan)
+      this.#scannedUntilMs = span.untilMs
     } finally {
-      await cut.view.close()
+      await view.close()
     }
   }
 
-  async #scan(view: ReadView, queues: BusyQueues): Promise<void> {
-    const { replica, pacer } = this.#o
-    const span = { fromMs: this.#scannedUntilMs, untilMs: this.#boundMs }
-    for await (const page of dueRows(view, replica.group, span)) {
-      for (const row of page) {
-        if (pacer.spend(workCosts.dueRow)) await pacer.rest()
-        if (row.kind !== 'FIRE') continue
-        this.counts.add(siblingKey(row.key, this.#queueOf(row, view, queues)), row.dueMs, 1)
+  /** Whether reading the record of every task in the span is cheap. */
+  async #isFew(span: Span): Promise<boolean> {
+    const { replica, store, pacer } = this.#o
+    const { recordsMax } = this.#limits
+    const busy = busyQueues(replica.durable.shard.counts ?? [])
+    if (busy.reduce((sum, queue) => sum + queue.waitingCount, 0) <= recordsMax) return true
+    if (mixedQueues(planQueues(busy, 0)).length === 0) return false
+    return await hasAtMost({ view: store, group: replica.group, pacer }, span, recordsMax)
+  }
+
+  #plan(span: Span, { counts = [], nextNumber }: ShardMeta, isFew: boolean): QueuePlan {
+    const plan = planQueues(busyQueues(counts), isFew ? 0 : this.#limits.listedMax)
+    const mixed = isFew ? [] : mixedQueues(plan)
+    if (mixed.length === 0) return plan
+    this.sampled.expect(mixed)
+    this.#sampledSpans.push({ ...span, queues: new Set(mixed), untilNumber: nextNumber })
+    return plan
+  }
+
+  async #scan(reading: Reading, span: Span, { listed, others }: QueuePlan): Promise<void> {
+    const members = await membersOf(reading, listed)
+    const isSampling = this.#sampledSpans.at(-1)?.fromMs === span.fromMs
+    let namespace = '/'
+    let candidates: readonly string[] = []
+    const count = ({ key, number, dueMs }: DueTask): void => {
+      if (!key.startsWith(namespace)) {
+        namespace = siblingKey(key, '')
+        candidates = others.get(namespace.slice(0, -1)) ?? []
       }
+      const known = members.get(number) ?? (candidates.length === 1 ? candidates[0] : undefined)
+      if (known !== undefined) this.counts.add(known, dueMs, 1)
+      else if (!isSampling) this.counts.add(namespace + queueInRecord(reading, key), dueMs, 1)
+      else if (!this.sampled.isSampled(number)) this.sampled.add(namespace, undefined, dueMs, 1)
+      else this.sampled.add(namespace, namespace + queueInRecord(reading, key), dueMs, 1)
     }
+    await visitDueTasks(reading, span, count, () => this.isValid)
   }
-
-  /** Most rows do not name the queue. The record is read only if there is more than one. */
-  #queueOf({ key, extra }: DueRow, view: ReadView, queues: BusyQueues): string {
-    if (extra !== undefined) return extra.queue
-    const [only, other] = queues.get(namespaceOf(key)) ?? []
-    if (only !== undefined && other === undefined) return only
-    this.#o.pacer.spend(workCosts.taskRecord)
-    const bytes = view.get(keys.taskKey(this.#o.replica.group, key))
-    return decodeTask(defined(bytes, 'a row of the due index has a task')).definition.queue
-  }
-}
-
-function busyQueues(all: readonly QueueCounts[]): BusyQueues {
-  const found = new Map<string, string[]>()
-  for (const { namespace, queue, counts } of all) {
-    if (!waitingStates.some((state) => (counts[countedStates.indexOf(state)] ?? 0) > 0)) continue
-    found.set(namespace, [...(found.get(namespace) ?? []), queue])
-  }
-  return found
 }
 
 function hourAfter(atMs: number): number {
