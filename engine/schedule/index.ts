@@ -3,6 +3,8 @@
 
 export type { CalendarUse, PlainCalendar } from './calendar-days.ts'
 export { compileSpec, type Evaluator, type SkippedTime } from './evaluator.ts'
+export { CronError } from './cron-syntax.ts'
+export { cronWords } from './cron-words.ts'
 export { definitionFaults } from './definition-faults.ts'
 export { jitterMs, stableJitterMs } from './jitter.ts'
 export { type PlainSpec, SpecError, type SpecViolation } from './spec.ts'

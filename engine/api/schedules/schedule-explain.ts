@@ -82,7 +82,11 @@ export const explainMethods: ScheduleMethods = {
     const { nowMs, atMs } = question
     const explanations =
       atMs === undefined ? special(times, nowMs, aheadMs) : [inSpec(times, atMs, nowMs)]
-    return { summary: summaryOf(given, true), explanations, nextTimes: next(times, atMs ?? nowMs) }
+    return {
+      summary: summaryOf(key, given, true),
+      explanations,
+      nextTimes: next(times, atMs ?? nowMs),
+    }
   },
 }
 
@@ -94,7 +98,7 @@ async function saved(
   const { nowMs, atMs, aheadMs, call } = question
   const { schedule } = read
   const { message, localDays = false } = decodeSchedule(schedule.spec)
-  const summary = message.spec === null ? '' : summaryOf(message.spec, localDays)
+  const summary = message.spec === null ? '' : summaryOf(schedule.key, message.spec, localDays)
   let times: ScheduleTimes
   try {
     times = context.cache.timesOf(schedule)

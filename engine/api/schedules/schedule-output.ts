@@ -64,7 +64,7 @@ export function scheduleToWire(schedule: ScheduleRecord, view: ScheduleView): ob
     tzdataVersion,
     shard: view.shard,
     expireTime: toTimestamp(expiresMs(life)),
-    specSummary: message.spec === null ? '' : summaryOf(message.spec, localDays),
+    specSummary: message.spec === null ? '' : summaryOf(schedule.key, message.spec, localDays),
   }
 }
 

@@ -1,19 +1,21 @@
 // Describes a schedule's times in one English sentence.
 
+import { setBounded } from '#engine/kernel/caches'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
+import { CronError, cronWords } from '#engine/schedule/index'
 import type { MessageOutputs } from '#proto'
 import { iso } from '../tasks/task-explain.ts'
 
 type Spec = NonNullable<MessageOutputs['Schedule']['spec']>
 
-const weekdays = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday']
-const shortDays = ['SUN', 'MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT']
-
-/** `every day at 02:00, Europe/Berlin`. `localDays`: as it is stored (schedule-spec.ts). */
-export function summaryOf(spec: Spec, localDays: boolean): string {
+/**
+ * `every day at 02:00, Europe/Berlin`. The schedule's `key` determines `H`. `localDays`: as it is
+ * stored (schedule-spec.ts).
+ */
+export function summaryOf(key: string, spec: Spec, localDays: boolean): string {
   const { cron, intervals, rrules, times } = spec
   const parts = [
-    ...cron.map(cronWords),
+    ...cron.map((text) => wordsOf(text, key)),
     ...intervals.map((interval) => intervalWords(interval, daysOf(interval, spec, localDays))),
     ...rrules.map((rule) => `by the rule ${rule}`),
     ...(times.length === 0 ? [] : [timesWords(times.length)]),
@@ -22,7 +24,7 @@ export function summaryOf(spec: Spec, localDays: boolean): string {
   const hasLocalDays = intervals.some((one) => daysOf(one, spec, localDays) === 'LOCAL')
   const namesZone = isUtc(spec) || hasLocalDays || dependsOnZone(spec)
   const zone = namesZone ? [spec.timeZone || 'UTC'] : []
-  return [what, ...limitsOf(spec), ...zone].join(', ')
+  return [what, ...limitsOf(key, spec), ...zone].join(', ')
 }
 
 function isUtc({ timeZone }: Spec): boolean {
@@ -45,9 +47,9 @@ function daysOf({ every, anchor }: Interval, spec: Spec, localDays: boolean): ke
 
 const dayWord = { PLAIN: '', LOCAL: ' at the same local time', ELAPSED: ' of 24 hours' } as const
 
-function limitsOf(spec: Spec): string[] {
+function limitsOf(key: string, spec: Spec): string[] {
   const { excludeCron, excludeTimes, calendars, startTime, endTime } = spec
-  const clauses = excludeCron.map((text) => `but not at ${cronWords(text)}`)
+  const clauses = excludeCron.map((text) => `but not ${wordsOf(text, key)}`)
   if (excludeTimes.length > 0) clauses.push(`but not at ${timesWords(excludeTimes.length)}`)
   for (const { calendarId, mode } of calendars) {
     if (mode === 'CALENDAR_MODE_ONLY') clauses.push(`only on days of calendar ${calendarId}`)
@@ -98,77 +100,22 @@ export function spanWords(ms: number): string {
   return parts.length === 0 ? '0 seconds' : parts.join(' ')
 }
 
-/** Simple expressions in words, others verbatim. */
-function cronWords(text: string): string {
-  const plain = text.trim().toUpperCase()
-  const alias = aliasWords[plain]
-  if (alias !== undefined) return alias
-  const fields = plain.split(/\s+/)
-  if (fields.length === 6 && fields[0] === '0') fields.shift()
-  const known = fields.length === 5 ? plainWords(fields) : undefined
-  return known ?? `cron "${text.trim()}"`
-}
+/** A page of schedules mostly has few expressions, and parsing one is slow. */
+const said = new Map<string, string>()
+const saidMax = 1_000
 
-const aliasWords: Readonly<Record<string, string>> = {
-  '@YEARLY': 'every year on the 1st of January at 00:00',
-  '@ANNUALLY': 'every year on the 1st of January at 00:00',
-  '@MONTHLY': 'on the 1st of every month at 00:00',
-  '@WEEKLY': 'every Sunday at 00:00',
-  '@DAILY': 'every day at 00:00',
-  '@MIDNIGHT': 'every day at 00:00',
-  '@HOURLY': 'every hour',
-  '@MINUTELY': 'every minute',
-  '@SECONDLY': 'every second',
-  '@WEEKDAYS': 'Monday to Friday at 00:00',
-  '@WEEKENDS': 'every Saturday and Sunday at 00:00',
-}
-
-function plainWords(fields: readonly string[]): string | undefined {
-  const [minute = '', hour = '', dayOfMonth = '', month = '', dayOfWeek = ''] = fields
-  const everyDay = dayOfMonth === '*' && month === '*' && dayOfWeek === '*'
-  if (everyDay && hour === '*') {
-    if (minute === '*') return 'every minute'
-    const step = /^\*\/(\d+)$/.exec(minute)?.[1]
-    if (step !== undefined && 60 % Number(step) === 0) return `every ${step} minutes`
-    return isNumber(minute) ? `every hour at minute ${minute}` : undefined
+/** An expression that this build refuses is shown as it is. */
+function wordsOf(text: string, key: string): string {
+  const isHashed = /(?:^|\s)H/i.test(text)
+  const known = said.get(text)
+  if (known !== undefined) return known
+  try {
+    const words = cronWords(text, key)
+    if (isHashed) return `${words} (H, chosen by the id)`
+    setBounded(said, text, words, saidMax)
+    return words
+  } catch (error) {
+    if (!(error instanceof CronError)) throw error
+    return `cron "${text.trim()}"`
   }
-  const times = timesOfDay(minute, hour)
-  if (times === undefined) return undefined
-  if (everyDay) return `every day at ${times}`
-  if (month !== '*') return undefined
-  if (dayOfMonth === '*') {
-    const days = dayWords(dayOfWeek)
-    return days === undefined ? undefined : `${days} at ${times}`
-  }
-  if (dayOfWeek !== '*') return undefined
-  if (dayOfMonth === 'L') return `on the last day of every month at ${times}`
-  return isNumber(dayOfMonth) ? `on day ${dayOfMonth} of every month at ${times}` : undefined
-}
-
-function timesOfDay(minute: string, hour: string): string | undefined {
-  if (!isNumber(minute) || !hour.split(',').every(isNumber)) return undefined
-  const two = (text: string): string => text.padStart(2, '0')
-  return hour
-    .split(',')
-    .map((one) => `${two(one)}:${two(minute)}`)
-    .join(', ')
-}
-
-function dayWords(text: string): string | undefined {
-  const dayOf = (name: string): string | undefined => {
-    const at = shortDays.indexOf(name)
-    return at === -1 && isNumber(name) ? weekdays[Number(name) % 7] : weekdays[at]
-  }
-  const range = /^(\w+)-(\w+)$/.exec(text)
-  if (range !== null) {
-    const [from, until] = [dayOf(range[1] ?? ''), dayOf(range[2] ?? '')]
-    return from === undefined || until === undefined ? undefined : `${from} to ${until}`
-  }
-  const days = text.split(',').map(dayOf)
-  if (days.includes(undefined)) return undefined
-  return `every ${days.join(', ')}`
-}
-
-function isNumber(text: string): boolean {
-  return /^\d{1,2}$/.test(text)
 }
