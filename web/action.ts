@@ -70,7 +70,7 @@ export function Action(props: ActionProps): ComponentChildren {
   return [
     // Not `disabled`, which would drop the keyboard's focus.
     h('button', { ...buttonLook(props), 'aria-disabled': isBusy, onClick: press }, label),
-    asked && h(Dialog, { title: name, close }, h('p', null, asked), commandLine(command), footer),
+    asked && h(Dialog, { title: name, close, question: asked }, commandLine(command), footer),
   ]
 }
 

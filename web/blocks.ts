@@ -6,13 +6,14 @@ import { copyButton } from './copy.ts'
 import { shortCount } from './format.ts'
 import { icon } from './icons.ts'
 import { isOffline, type Live } from './live.ts'
+import { type ListLink, trailBar } from './trail.ts'
 
 interface Heading {
   readonly title: ComponentChildren
   /** One sentence below the title. */
   readonly lead?: ComponentChildren
   /** The list that this page is one of. */
-  readonly back?: { readonly href: string; readonly label: string }
+  readonly back?: ListLink
   /** An id to offer for copying. */
   readonly copy?: string
 }
@@ -26,10 +27,10 @@ export function page(
   const header = h(
     'header',
     null,
+    back && trailBar(back),
     h(
       'div',
       { class: 'heading' },
-      back && h('a', { class: 'back', href: back.href }, icon('back'), back.label),
       h('div', { class: 'title' }, h('h1', null, title), copy && copyButton(copy, 'id')),
       lead && h('p', { class: 'lead' }, lead),
     ),
@@ -127,7 +128,10 @@ interface Choice {
 }
 
 function choiceText({ label, count }: Choice): ComponentChildren {
-  return [label, count !== undefined && [' ', h('span', { class: 'count' }, shortCount(count))]]
+  return [
+    h('span', null, label),
+    count !== undefined && [' ', h('span', { class: 'count' }, shortCount(count))],
+  ]
 }
 
 /** Links to the views of one page. */
@@ -153,7 +157,12 @@ export function chips(
     const isOn = chosen.includes(value)
     const onClick = (): void =>
       onChange(isOn ? chosen.filter((each) => each !== value) : [...chosen, value])
-    const look = { type: 'button', class: 'chip', 'aria-pressed': isOn } as const
+    const isZero = Number(chip.count) === 0 && !isOn
+    const look = {
+      type: 'button',
+      class: isZero ? 'chip zero' : 'chip',
+      'aria-pressed': isOn,
+    } as const
     return h('button', { key: value, ...look, onClick }, choiceText(chip))
   })
   return h('div', { class: 'chips', role: 'group', 'aria-label': label }, buttons)

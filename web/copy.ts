@@ -52,10 +52,13 @@ export function codeBlock(text: string, label: string): ComponentChildren {
 /** The same action for a terminal; schedctl.ts builds the text. */
 export function commandLine(command: string | undefined): ComponentChildren {
   if (command === undefined || command === '') return null
+  const words = command
+    .split(/(\s+)/)
+    .map((word) => (word.startsWith('-') ? h('span', null, word) : word))
   return h(
     'div',
     { class: 'command', role: 'group', 'aria-label': 'As a schedctl command' },
-    h('code', null, command),
+    h('code', null, words),
     copyButton(command, 'command'),
   )
 }

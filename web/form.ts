@@ -74,7 +74,12 @@ export function Form(props: FormProps): ComponentChildren {
       h(
         'footer',
         null,
-        h('button', { type: 'button', onClick: finish }, 'Cancel'),
+        // Beside "Cancel 8 tasks", a button "Cancel" would seem to do the same.
+        h(
+          'button',
+          { type: 'button', onClick: finish },
+          button.startsWith('Cancel') ? 'Go back' : 'Cancel',
+        ),
         h(
           'button',
           { class: isDangerous ? 'main dangerous' : 'main', 'aria-disabled': isBusy },

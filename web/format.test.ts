@@ -14,6 +14,8 @@ test('spans have at most two units and are never longer than they are', () => {
   const now = Date.parse('2027-01-01T00:00:00Z')
   assert.equal(format.fromNow('2027-01-01T00:00:12Z', now), 'in 12 s')
   assert.equal(format.fromNow('2026-12-31T23:57:00Z', now), '3 min ago')
+  assert.equal(format.fromNow('2027-01-01T00:25:43Z', now), 'in 25 min')
+  assert.equal(format.fromNow('2026-12-31T23:59:53.900Z', now), '6 s ago')
 })
 
 test('payloads come back as they were written, whatever they are', () => {

@@ -25,11 +25,13 @@ function twoUnits(ms: number, [large, largeName]: Unit, [small, smallName]: Unit
   return rest === 0 ? whole : `${whole} ${rest} ${smallName}`
 }
 
-/** Such as `in 12 s` or `3 min ago`. */
+/** Such as `in 12 s` or `3 min ago`: no finer than a page that is polled can keep true. */
 export function fromNow(time: string, nowMs: number): string {
   const ms = Date.parse(time) - nowMs
   if (Math.abs(ms) < secondMs) return 'now'
-  return ms > 0 ? `in ${span(ms)}` : `${span(-ms)} ago`
+  const unitMs = Math.abs(ms) < 2 * minuteMs ? secondMs : minuteMs
+  const text = span(Math.floor(Math.abs(ms) / unitMs) * unitMs)
+  return ms > 0 ? `in ${text}` : `${text} ago`
 }
 
 /** A duration of the API, such as `1.5s`. */

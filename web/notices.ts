@@ -57,7 +57,7 @@ export function Notices(): ComponentChildren {
   }, [])
   return h(
     'div',
-    { class: 'notices', role: 'status' },
+    { class: 'notices', role: 'status', 'aria-atomic': false },
     notices.map(({ id, text, isBad, command }) =>
       h(
         'div',

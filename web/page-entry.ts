@@ -11,6 +11,8 @@ export interface PageEntry {
   readonly icon: IconName
   /** Where the navigation lists it; `hidden` pages are reached by links only. */
   readonly group: 'work' | 'monitor' | 'manage' | 'hidden'
+  /** For a hidden page: the one that the navigation marks instead. */
+  readonly listedAs?: string
   /** Its place within the group, lowest first. */
   readonly order: number
   readonly list: (props: PageProps) => ComponentChildren

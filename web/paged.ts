@@ -105,18 +105,37 @@ export function pagedCard<Item>(
 /** A changed filter starts again on the first page. */
 export const firstPage = { page: '', row: '' } as const
 
-export function searchField(route: Route, name: string, label: string): ComponentChildren {
+export function searchField(
+  route: Route,
+  name: string,
+  label: string,
+  suggestions?: readonly string[],
+): ComponentChildren {
   const { query } = route
-  return h('input', {
+  const list = suggestions && `suggested-${name}`
+  const input = h('input', {
     // Uncontrolled, so that a poll does not undo what is being typed.
-    key: name,
-    ref: (input: HTMLInputElement | null) => showQuery(input, query[name] ?? ''),
+    ref: (element: HTMLInputElement | null) => showQuery(element, query[name] ?? ''),
     type: 'search',
+    list,
     placeholder: capitalized(label),
     'aria-label': label,
     onChange: (event) =>
       go(route, { query: { ...query, ...firstPage, [name]: event.currentTarget.value.trim() } }),
   })
+  // Without the example that a label may end with.
+  const shortLabel = capitalized(label.replace(/[:,].*/, ''))
+  return h(
+    'span',
+    { key: name, class: 'search-field', 'data-label': shortLabel },
+    input,
+    suggestions &&
+      h(
+        'datalist',
+        { id: list },
+        suggestions.map((value) => h('option', { value })),
+      ),
+  )
 }
 
 function showQuery(input: HTMLInputElement | null, text: string): void {

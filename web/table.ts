@@ -1,8 +1,9 @@
 // Tables. Long ones draw only the rows near the window; styles/table.css makes narrow ones cards.
 
-import { type ComponentChildren, h } from 'preact'
+import { type ComponentChildren, h, isValidElement } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Selection } from './selection.ts'
+import { leaveTrail } from './trail.ts'
 
 export interface Column<Row> {
   readonly title: string
@@ -34,6 +35,7 @@ const wholeRowsMax = 200
 const blockRowCount = 25
 /** A block is drawn while it is this near to the window. */
 const nearMargin = '1200px 0px'
+const unwrappedCharsMax = 24
 
 export function table<Row>(
   rows: readonly Row[],
@@ -47,7 +49,28 @@ export function table<Row>(
     rows.length > wholeRowsMax
       ? h(LongTable<Row>, props)
       : h('table', null, headOf(props), h('tbody', null, rowsOf(props, 0, rows.length)))
-  return h('div', { class: `scroll ${size}` }, content)
+  const onClick = (event: MouseEvent): void =>
+    openRow(event, () => rows.map((row) => String(options.keyOf(row))))
+  return h('div', { class: `scroll ${size}`, onClick }, content)
+}
+
+/** The link that names a row. */
+export const rowLink = 'td.first > a, td.first > .described > a'
+
+/** A click on a row follows its link, unless it was meant for a control or has marked text. */
+function openRow(event: MouseEvent, keys: () => readonly string[]): void {
+  if (!(event.target instanceof Element)) return
+  const link = event.target.closest('tr')?.querySelector<HTMLAnchorElement>(rowLink)
+  if (!link) return
+  const control = event.target.closest('a, button, td details, td form, dialog, .tick, .buttons')
+  if (control === link) leaveTrail(link.hash, keys())
+  else if (control === null && getSelection()?.isCollapsed !== false) link.click()
+}
+
+/** Users choose names, so a column that is usually short may have to wrap. */
+function isLongName(content: ComponentChildren): boolean {
+  const text = isValidElement(content) ? content.props.children : content
+  return typeof text === 'string' && text.length > unwrappedCharsMax
 }
 
 function classOf<Row>({ isNumber, isLong, isActions }: Column<Row>): string {
@@ -81,8 +104,10 @@ function rowsOf<Row>(props: TableProps<Row>, from: number, until: number): Compo
   return rows.slice(from, until).map((row, i) => {
     const key = String(keyOf(row))
     const cells = columns.map((column, at) => {
-      const look = `${classOf(column)} ${at === 0 ? 'first' : ''}`
-      return h('td', { class: look, 'data-title': column.title }, column.cell(row))
+      const content = column.cell(row)
+      const isLong = column.isLong === true || isLongName(content)
+      const look = `${classOf({ ...column, isLong })} ${at === 0 ? 'first' : ''}`
+      return h('td', { class: look, 'data-title': column.title }, content)
     })
     const tick =
       selection &&

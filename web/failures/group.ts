@@ -80,7 +80,7 @@ export function GroupCard(
     { class: 'card failure-group' },
     h(
       'div',
-      { class: 'figures' },
+      { class: 'amounts' },
       figure(deadLetterCount, 'failed', href),
       figure(retryingCount, 'retrying', retryingHref(route, group)),
     ),

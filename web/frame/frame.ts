@@ -47,7 +47,7 @@ export function Frame(props: NavigationProps): ComponentChildren {
         },
         icon('menu'),
       ),
-      h('span', { class: 'brand' }, h('img', { src: '/ui/icon.svg', alt: '' }), 'schedd'),
+      brand(route),
       h(Search, { route, session }),
       h('span', { class: 'spacer' }),
       health(status, route),
@@ -56,6 +56,16 @@ export function Frame(props: NavigationProps): ComponentChildren {
     h(Navigation, props),
     h('main', { id: 'content', ref: main, tabIndex: -1 }, banners(status, props), contentOf(props)),
     h(Notices, {}),
+  )
+}
+
+function brand({ namespace }: Route): ComponentChildren {
+  return h(
+    'span',
+    { class: 'brand' },
+    h('img', { src: '/ui/icon.svg', alt: '' }),
+    h('span', { class: 'product' }, 'schedd'),
+    h('span', { class: 'where' }, namespace),
   )
 }
 

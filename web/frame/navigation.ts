@@ -10,7 +10,7 @@ import { isInTrouble } from '../overview/problems.ts'
 import type { PageEntry } from '../page-entry.ts'
 import { go, linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
-import { listedPages } from './pages.ts'
+import { listedPages, pageNamed } from './pages.ts'
 
 const groups = { work: '', monitor: 'Monitor', manage: 'Manage' } as const
 
@@ -54,7 +54,10 @@ function pageLink(entry: PageEntry, route: Route, badge: Badge | undefined): Com
   const { amount = 0, unit = '', tone = '' } = badge ?? {}
   const look = {
     href: linkTo(route, { page: entry.page }),
-    'aria-current': entry.page === route.page ? ('page' as const) : undefined,
+    'aria-current':
+      entry.page === (pageNamed(route.page)?.listedAs ?? route.page)
+        ? ('page' as const)
+        : undefined,
     // The count is the link's description, so that its name stays the same.
     title: amount === 0 ? undefined : `${count(amount)} ${unit}`,
   }
@@ -97,6 +100,10 @@ function NamespaceChoice({ route, session }: PageProps): ComponentChildren {
     'div',
     { class: 'namespace' },
     h('label', { for: 'namespace-choice' }, 'Namespace'),
-    h('select', { id: 'namespace-choice', value: route.namespace, onChange: choose }, options),
+    h(
+      'select',
+      { id: 'namespace-choice', title: route.namespace, value: route.namespace, onChange: choose },
+      options,
+    ),
   )
 }

@@ -15,7 +15,14 @@ const hidden = { group: 'hidden', order: 0 } as const
 export const pages: readonly PageEntry[] = [
   { page: 'tasks', title: 'Tasks', icon: 'tasks', ...work, list: Tasks, one: TaskPage },
   { page: 'failures', title: 'Failures', icon: 'failures', ...monitor(10), list: Failures },
-  { page: 'dead-letters', title: 'Dead letters', icon: 'failures', ...hidden, list: Failures },
+  {
+    page: 'dead-letters',
+    title: 'Dead letters',
+    icon: 'failures',
+    ...hidden,
+    listedAs: 'failures',
+    list: Failures,
+  },
   { page: 'receivers', title: 'Receivers', icon: 'receivers', ...monitor(12), list: Receivers },
   { page: 'workers', title: 'Workers', icon: 'workers', ...monitor(14), list: Workers },
   { page: 'operations', title: 'Operations', icon: 'operations', ...monitor(16), list: Operations },

@@ -15,7 +15,9 @@ export function noteLine(...text: ComponentChildren[]): ComponentChildren {
 }
 
 export function nameCell(route: Route, task: Task): ComponentChildren {
-  return [resourceLink(route, 'tasks', idOf(task)), noteLine(targetText(task.target))]
+  const target = targetText(task.target)
+  const line = h('span', { class: 'one-line', title: target }, target)
+  return [resourceLink(route, 'tasks', idOf(task)), noteLine(line)]
 }
 
 export function stateCell({

@@ -1,6 +1,7 @@
 // The search fields above a list of tasks, with the names that exist as suggestions.
 
-import { cloneElement, type ComponentChildren, h, type VNode } from 'preact'
+import { type ComponentChildren, h } from 'preact'
+import { useState } from 'preact/hooks'
 import { get, path } from '../api.ts'
 import { icon, toolbar } from '../controls.ts'
 import { useLive } from '../live.ts'
@@ -31,14 +32,15 @@ export function FilterBar(props: {
 }): ComponentChildren {
   const { route, names, range, seenLabels = [] } = props
   const suggestions: Suggestions = { ...useSuggestions(route.namespace), labels: seenLabels }
-  const fields = names.flatMap((name) => {
-    const field = searchField(route, name, labels[name]) as VNode
-    const options = suggestions[name]?.map((value) => h('option', { value }))
-    if (options === undefined) return [field]
-    const list = `suggested-${name}`
-    return [cloneElement(field, { list }), h('datalist', { id: list }, options)]
-  })
-  return toolbar(h(RangePicker, { route, fallback: range }), ...fields, causeChip(route))
+  const fields = names.map((name) => searchField(route, name, labels[name], suggestions[name]))
+  const [isUnfolded, setUnfolded] = useState(false)
+  const unfold = h(
+    'button',
+    { class: 'unfolds', 'aria-expanded': isUnfolded, onClick: () => setUnfolded(!isUnfolded) },
+    'Filters',
+    icon('down'),
+  )
+  return toolbar(h(RangePicker, { route, fallback: range }), unfold, ...fields, causeChip(route))
 }
 
 /** The part of a filter that a failure group has set, and that no field shows. */
