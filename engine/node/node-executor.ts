@@ -11,7 +11,7 @@ import { ExecutorSession, type TargetGuard } from '#engine/scheduler/executor-se
 import type { Slots } from '#engine/scheduler/leader-options'
 import type { TaskTracer } from '#engine/shard/task-tracer'
 import type { RevokedLease } from '#machine'
-import type { AdaptiveRate } from './adaptive-rate.ts'
+import type { SlowStart } from './slow-start.ts'
 
 /** Timeout of a report to the shard's leader; it is then retried. */
 const reportTimeoutMs = 3_000
@@ -25,7 +25,7 @@ export interface NodeExecutorOptions {
   readonly ttlMs: number
   readonly clock: Clock
   readonly executor: Executor
-  readonly rate: AdaptiveRate
+  readonly slowStart: SlowStart
   readonly targets?: TargetGuard
   readonly tracer?: TaskTracer | undefined
   readonly router: () => Router
@@ -47,13 +47,13 @@ export class NodeExecutor {
   private readonly reporting = new Set<GroupId>()
   readonly slots: Slots = {
     reserve: (wanted) => {
-      const { executor, rate, clock } = this.o
-      const allowed = rate.room(clock.monotonicMs())
+      const { executor, slowStart, clock } = this.o
+      const allowed = slowStart.room(clock.monotonicMs())
       const taken = Math.max(
         0,
         Math.min(wanted, executor.room - this.reserved, allowed - this.reserved),
       )
-      if (taken < wanted && allowed < executor.room) rate.heldBack()
+      if (taken < wanted && allowed < executor.room) slowStart.heldBack()
       this.reserved += taken
       return taken
     },
@@ -64,10 +64,10 @@ export class NodeExecutor {
 
   constructor(options: NodeExecutorOptions) {
     this.o = options
-    const { executor, rate } = options
+    const { executor, slowStart } = options
     this.counted = {
       start: (attempt, done) => {
-        rate.started()
+        slowStart.started()
         return executor.start(attempt, done)
       },
     }
@@ -75,8 +75,8 @@ export class NodeExecutor {
 
   /** Slots that are neither in use nor reserved. */
   get room(): number {
-    const { executor, rate, clock } = this.o
-    return Math.min(executor.room, rate.room(clock.monotonicMs())) - this.reserved
+    const { executor, slowStart, clock } = this.o
+    return Math.min(executor.room, slowStart.room(clock.monotonicMs())) - this.reserved
   }
 
   get concurrency(): number {

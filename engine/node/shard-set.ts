@@ -33,7 +33,7 @@ import type { RevokedLease, TaskRecord } from '#machine'
 import { apiLimits, shardOf } from '#proto'
 import { createRaftNode, type Membership, type RestoredState } from '#raft/core'
 import type { GroupHandle } from '#raft/host'
-import { AdaptiveRate } from './adaptive-rate.ts'
+import { BurstPace, grantsPerBatch } from './burst-pace.ts'
 import { IndexBackfill } from './index-backfill.ts'
 import { TaskCounters } from './metrics-counters.ts'
 import type { NodeContext } from './node-context.ts'
@@ -71,7 +71,7 @@ export class ShardSet {
     concurrency: Infinity,
     perHostMax: Infinity,
   })
-  private readonly rate: AdaptiveRate
+  private readonly pace: BurstPace
   readonly executing: NodeExecutor
   readonly stealer: WorkStealer
   readonly counters: TaskCounters
@@ -80,7 +80,6 @@ export class ShardSet {
   private flushFrom = 0
   private readonly flushScheduler = new FlushScheduler()
   private slotsCame = false
-  private calls = 0
 
   constructor(options: NodeContext) {
     this.o = options
@@ -99,18 +98,7 @@ export class ShardSet {
     this.holds = holds
     const view = (): ResourceView => new ResourceView(options.resources)
     this.schedules = new ScheduleCache(sourcesOf(view, options.environment.random))
-    const isAlone = (): boolean => options.nodeIds().length === 1
     const slowStart = new SlowStart(quorumBoundedClock, () => holds.clusterResumedMs)
-    this.rate = new AdaptiveRate(clock, { waiting: () => this.dueCount(), isAlone, slowStart })
-    options.wakeups.watch(() => {
-      let calls = 0
-      for (const local of this.locals.values()) calls += local.callCount
-      const hasCallers = calls > this.calls
-      this.calls = calls
-      const nextMs = this.rate.stepped(options.clock.monotonicMs(), hasCallers)
-      if (nextMs > 0) this.onSlotFree()
-      return nextMs
-    })
     const session = {
       sessionId: options.sessionId,
       nodeId: options.self,
@@ -121,13 +109,14 @@ export class ShardSet {
     this.executing = new NodeExecutor({
       ...session,
       executor: options.executor,
-      rate: this.rate,
+      slowStart,
       tracer: options.environment.tracer,
       targets: new DisabledTargets({ store: () => options.resources, clock, warn: options.warn }),
       random: this.jitter,
       isLedHere: (group) => this.shards.get(group)?.scheduler.active === true,
       onResult: (group) => this.onResult(group),
     })
+    this.pace = this.paceSteps(slowStart)
     this.stealer = new WorkStealer({
       ...session,
       executor: this.executing,
@@ -143,6 +132,27 @@ export class ShardSet {
         return table()
       },
     })
+  }
+
+  private paceSteps(slowStart: SlowStart): BurstPace {
+    const { clock, wakeups } = this.o
+    const pace = new BurstPace({
+      clock,
+      slots: this.executing.slots,
+      batchSize: grantsPerBatch,
+      callCount: () => [...this.locals.values()].reduce((sum, one) => sum + one.callCount, 0),
+      resumeAt: (atMs) => wakeups.resumeAt(atMs),
+    })
+    wakeups.paceBy({
+      beginStep: () => pace.beginStep(),
+      endStep: () => {
+        const waitMs = Math.max(pace.endStep(), slowStart.endStep())
+        // The shards that got no slots ask again in the next step.
+        if (waitMs > 0) this.onSlotFree()
+        return waitMs
+      },
+    })
+    return pace
   }
 
   /** Every shard placed here has started and has a leader. */
@@ -199,7 +209,7 @@ export class ShardSet {
       ...sources,
       ...{ handle, replica, proposer, session, clock },
       clocks: o.clocks,
-      slots: this.executing.slots,
+      slots: this.pace,
       currentSession: (node) => o.peers.sessionOf(node),
       holds: this.holds,
       ...{ limits: grants, hosts, keys },
@@ -311,15 +321,6 @@ export class ShardSet {
     let count = 0
     for (const { local } of this.shards.values()) {
       if (local.handle.isLeader) count += local.replica.machine.readyCount
-    }
-    return count
-  }
-
-  /** Includes due tasks not yet collected, so that a burst is detected at its first step. */
-  private dueCount(): number {
-    let count = this.waitingCount()
-    for (const { local } of this.shards.values()) {
-      if (local.handle.isLeader) count += local.replica.machine.uncollectedCount()
     }
     return count
   }

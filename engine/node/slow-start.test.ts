@@ -3,14 +3,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StandingClock } from '#engine/testing/solo-group'
-import { AdaptiveRate, heldStepMsMax } from './adaptive-rate.ts'
 import { SlowStart, slowStartMs, slowStartPerSecond } from './slow-start.ts'
 
 test('behind a pause attempts begin slowly, twice as many each second, then as they can', () => {
   const clock = new StandingClock()
   let resumedMs = 0
-  const slowStart = new SlowStart(clock, () => resumedMs)
-  const rate = new AdaptiveRate(clock, { waiting: () => 100, isAlone: () => true, slowStart })
+  const rate = new SlowStart(clock, () => resumedMs)
   assert.equal(rate.room(clock.monotonicMs()), Infinity)
   // What began before the pause is not made up for: nothing would start for many seconds.
   for (let i = 0; i < 100_000; i += 1) rate.started()
@@ -33,7 +31,8 @@ test('behind a pause attempts begin slowly, twice as many each second, then as t
   const next = second()
   assert.ok(Math.abs(next / first - 2) < 0.2, `${first}, then ${next}`)
   rate.heldBack()
-  assert.equal(rate.stepped(clock.monotonicMs(), false), heldStepMsMax, 'it is looked at again')
+  assert.equal(rate.endStep(), 100, 'it is looked at again')
+  assert.equal(rate.endStep(), 0, 'unless nothing was held back')
   clock.pass(slowStartMs)
   assert.equal(rate.room(clock.monotonicMs()), Infinity)
 })

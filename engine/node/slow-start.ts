@@ -9,6 +9,8 @@ export const slowStartMs = 10_000
 export const slowStartPerSecond = 200
 /** Unused rate accumulates for at most this long. */
 const savedMs = 100
+/** Starts that a step waits for, since a small batch costs nearly as much as a large one. */
+const startsPerStep = 200
 
 export class SlowStart {
   private readonly clock: Clock
@@ -18,6 +20,7 @@ export class SlowStart {
   private savedAtMs = 0
   /** While true, each start takes a token from `saved`. */
   private isSlow = false
+  private isHeld = false
 
   constructor(clock: Clock, resumedMs: () => number) {
     this.clock = clock
@@ -52,5 +55,17 @@ export class SlowStart {
 
   started(): void {
     if (this.isSlow) this.saved -= 1
+  }
+
+  /** More could be started than there was room for. */
+  heldBack(): void {
+    this.isHeld = true
+  }
+
+  /** After a scheduler step: the ms until the next one; 0 if nothing was held back. */
+  endStep(): number {
+    const { isHeld } = this
+    this.isHeld = false
+    return isHeld ? Math.min(savedMs, (startsPerStep * 1_000) / this.rate) : 0
   }
 }

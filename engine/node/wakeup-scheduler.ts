@@ -18,7 +18,16 @@ const restPerRun = 4
 export const stepMsMax = 50
 
 export interface Pumped {
+  /** When it last took slots of the executor, by the monotonic clock. */
+  readonly grantedAtMs: number
   pump(): void
+}
+
+/** Is told of each run, and may put off the next. */
+export interface Pacer {
+  beginStep(): void
+  /** Returns the ms for which the next run waits, unless `resumeAt` is called. */
+  endStep(): number
 }
 
 export class WakeupScheduler {
@@ -27,10 +36,11 @@ export class WakeupScheduler {
   private readonly due = new Set<Pumped>()
   private readonly all = new Set<Pumped>()
   private scheduled = false
-  private runs = 0
   /** The next run begins then, or later. */
   private nextMs = Number.NEGATIVE_INFINITY
-  private onRun: () => number = () => 0
+  private pausedUntilMs = Number.NEGATIVE_INFINITY
+  private pacer: Pacer | undefined
+  private runTimer: Timer | undefined
   private timer: Timer | undefined
   private timerAtMs = Number.POSITIVE_INFINITY
   private stopped = false
@@ -49,20 +59,29 @@ export class WakeupScheduler {
     this.due.delete(pumped)
   }
 
-  /** `onRun` is called after each run and returns the minimum ms until the next. */
-  watch(onRun: () => number): void {
-    this.onRun = onRun
+  paceBy(pacer: Pacer): void {
+    this.pacer = pacer
+  }
+
+  /** Shortens the wait that the pacer asked for. */
+  resumeAt(atMs: number): void {
+    this.pausedUntilMs = Math.min(this.pausedUntilMs, atMs)
+    if (this.runTimer === undefined) return
+    this.runTimer.cancel()
+    this.schedule()
   }
 
   /** Pumps soon, once for all calls of this turn. */
   soon(pumped: Pumped): void {
     this.due.add(pumped)
-    if (this.scheduled || this.stopped) return
+    if (!this.scheduled && !this.stopped) this.schedule()
+  }
+
+  private schedule(): void {
     this.scheduled = true
-    const nowMs = this.clock.monotonicMs()
-    const waitMs = this.nextMs - nowMs
+    const waitMs = Math.max(this.nextMs, this.pausedUntilMs) - this.clock.monotonicMs()
+    this.runTimer = waitMs > 0 ? this.clock.after(waitMs, this.run) : undefined
     if (waitMs <= 0) this.clock.soon(this.run)
-    else this.clock.after(waitMs, this.run)
   }
 
   /** Pumps everyone at `wallMs`, or earlier. */
@@ -88,20 +107,22 @@ export class WakeupScheduler {
   }
 
   private readonly run = (): void => {
-    this.scheduled = false
+    this.runTimer = undefined
     if (this.stopped) return
     const beganMs = this.clock.monotonicMs()
-    const due = [...this.due]
+    // Round robin: when slots are scarce the first shard takes them all, and is last next time.
+    const due = [...this.due].sort((a, b) => a.grantedAtMs - b.grantedAtMs)
     this.due.clear()
-    // Rotate the order: when slots are scarce, the first shard takes them all.
-    this.runs += 1
-    const first = this.runs % Math.max(due.length, 1)
+    this.pacer?.beginStep()
     try {
-      for (const pumped of [...due.slice(first), ...due.slice(0, first)]) pumped.pump()
+      for (const pumped of due) pumped.pump()
     } catch (error) {
       this.onError(error)
     }
     const restMs = (this.clock.monotonicMs() - beganMs) * restPerRun
-    this.nextMs = beganMs + Math.max(Math.min(Math.max(stepMs, restMs), stepMsMax), this.onRun())
+    this.nextMs = beganMs + Math.min(Math.max(stepMs, restMs), stepMsMax)
+    this.pausedUntilMs = beganMs + (this.pacer?.endStep() ?? 0)
+    this.scheduled = false
+    if (this.due.size > 0) this.schedule()
   }
 }

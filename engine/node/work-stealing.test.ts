@@ -21,8 +21,8 @@ import { encodeSpec } from '#engine/shard/codec/task-spec'
 import { nextTurn, soloGroup, soloNode, until } from '#engine/testing/solo-group'
 import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import type { Command, TaskRecord } from '#machine'
-import { AdaptiveRate } from './adaptive-rate.ts'
 import { NodeExecutor } from './node-executor.ts'
+import { SlowStart } from './slow-start.ts'
 import { WorkStealer } from './work-stealer.ts'
 
 const ttlMs = 6_000
@@ -158,7 +158,7 @@ async function start(t: TestContext): Promise<Fixture> {
   const isLedHere = (): boolean => false
   const executor = new NodeExecutor({
     ...{ ...identity, executor: elsewhere, isLedHere, random: () => 0, onResult: () => {} },
-    rate: new AdaptiveRate(clock, { waiting: () => 0, isAlone: () => false }),
+    slowStart: new SlowStart(clock, () => 0),
   })
   const taker = new WorkStealer({
     ...{ ...identity, executor, isLedHere, isSettled: () => true, isBusy: () => fixture.isBusy },

@@ -69,6 +69,8 @@ interface Plan {
 
 export class LeaderScheduler {
   private readonly o: LeaderSchedulerOptions
+  /** When it last planned grants for this node's executor, by the monotonic clock. */
+  grantedAtMs = 0
   private leading = false
   private term = 0
   private inFlight: Plan | undefined
@@ -308,7 +310,6 @@ export class LeaderScheduler {
     this.lanes.fill(asOfMs)
     if (machine.readyCount === 0) return
     this.routeWorkerTasks(asOfMs)
-    // Reserve no more than needed: a shortfall counts as backpressure and spaces out the steps.
     const slots = this.o.slots.reserve(Math.min(grantsPerEntryMax, machine.readyCount))
     if (slots === 0) return
     const granted: TaskRecord[] = []
@@ -328,6 +329,7 @@ export class LeaderScheduler {
     plan.commands.push(this.o.session.open())
     plan.grantAt = plan.commands.length
     plan.granted = granted
+    this.grantedAtMs = plan.startedMs
     plan.bytes += granted.length * 48
     const { sessionId } = this.o.session
     const keys = granted.map((task) => task.key)

@@ -61,7 +61,7 @@ export const nodeMutants: readonly Mutant[] = [
     id: 'scheduler-runs-alone',
     rule: 'cost',
     file: 'engine/node/wakeup-scheduler.ts',
-    find: 'this.nextMs - nowMs',
+    find: 'Math.max(this.nextMs, this.pausedUntilMs) - this.clock.monotonicMs()',
     replace: '0',
     harm: 'at a steady rate each task pays for log writes of its own',
     noticedBy: 'bench/counting/costs.test.ts',

@@ -1,0 +1,114 @@
+// If this breaks: a burst keeps clients waiting, drains in small batches, or stops for one shard;
+// or of many shards that have tasks waiting, the same ones always get the free slots.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { Clock } from '#base/clock'
+import { batchWaitMsMax, BurstPace, callersMs, lateAfterMs, restPerLateMs } from './burst-pace.ts'
+import { stepMs, WakeupScheduler } from './wakeup-scheduler.ts'
+
+const batchSize = 100
+
+interface Grant {
+  readonly shard: number
+  readonly count: number
+  readonly atMs: number
+}
+
+/** A node on virtual time. Each shard has `due` tasks at every step, and commits in `commitMs`. */
+function run(options: {
+  readonly shards: readonly { readonly commitMs: number; readonly due?: number }[]
+  readonly forMs: number
+  readonly callsUntilMs?: number
+}): Grant[] {
+  let nowMs = 1
+  const timers = new Set<{ readonly atMs: number; readonly act: () => void }>()
+  const after: Clock['after'] = (delayMs, act) => {
+    const timer = { atMs: nowMs + delayMs, act }
+    timers.add(timer)
+    return { cancel: () => void timers.delete(timer) }
+  }
+  const time = (): number => nowMs
+  const clock: Clock = { monotonicMs: time, wallMs: time, after, soon: (act) => void after(0, act) }
+  const wakeups = new WakeupScheduler(clock, (error) => assert.fail(String(error)))
+  const pace = new BurstPace({
+    ...{ clock, batchSize, slots: { reserve: (wanted) => wanted, release: () => {} } },
+    callCount: () => Math.min(nowMs, options.callsUntilMs ?? Infinity),
+    resumeAt: (atMs) => wakeups.resumeAt(atMs),
+  })
+  wakeups.paceBy(pace)
+  const grants: Grant[] = []
+  for (const [shard, { commitMs, due = 256 }] of options.shards.entries()) {
+    let isInFlight = false
+    const pump = (): void => {
+      wakeups.soon(scheduler)
+      const count = isInFlight ? 0 : pace.reserve(due)
+      if (count === 0) return
+      isInFlight = true
+      scheduler.grantedAtMs = nowMs
+      grants.push({ shard, count, atMs: nowMs })
+      after(commitMs, () => {
+        isInFlight = false
+        pace.release(count)
+      })
+    }
+    const scheduler = { grantedAtMs: 0, pump }
+    wakeups.soon(scheduler)
+  }
+  for (; nowMs <= options.forMs; nowMs += 1) {
+    for (const timer of timers) if (timer.atMs <= nowMs && timers.delete(timer)) timer.act()
+  }
+  return grants
+}
+
+const alike = (count: number, commitMs: number) =>
+  Array.from({ length: count }, () => ({ commitMs }))
+const gapsOf = (grants: readonly Grant[]): number[] => [
+  ...new Set(grants.slice(1).map(({ atMs }, i) => atMs - (grants[i]?.atMs ?? 0))),
+]
+
+test('NODE-7: while clients call, each whole batch follows the commit of the one before', () => {
+  for (const commitMs of [8, 40]) {
+    const grants = run({ shards: alike(4, commitMs), forMs: 500 })
+    assert.deepEqual([...new Set(grants.map(({ count }) => count))], [batchSize])
+    assert.deepEqual(gapsOf(grants), [commitMs])
+  }
+})
+
+test('a late batch is followed by a rest that grows with the delay, within a bound', () => {
+  const gapAfter = (commitMs: number): number | undefined =>
+    gapsOf(run({ shards: [{ commitMs: 10 }, { commitMs }], forMs: 500 }).slice(1, 3))[0]
+  const onTimeMs = 10 + lateAfterMs
+  assert.equal(gapAfter(onTimeMs), onTimeMs)
+  assert.equal(gapAfter(onTimeMs + 10), onTimeMs + 10 + 10 * restPerLateMs)
+  assert.equal(gapAfter(batchWaitMsMax - 1), batchWaitMsMax)
+})
+
+test('shards take turns, however many they are', () => {
+  for (const count of [2, 3, 6, 16]) {
+    const order = run({ shards: alike(count, 12), forMs: 600 }).map(({ shard }) => shard)
+    assert.ok(order.length > 2 * count)
+    const inTurns = order.map((_, i) => i % count)
+    assert.deepEqual(order, inTurns)
+  }
+})
+
+test('a shard that does not commit holds up the others once', () => {
+  const grants = run({ shards: [{ commitMs: Infinity }, ...alike(2, 10)], forMs: 500 })
+  assert.deepEqual(gapsOf(grants.slice(0, 2)), [batchWaitMsMax])
+  assert.deepEqual(gapsOf(grants.slice(1)), [10])
+})
+
+test('fewer tasks than a batch wait for no other shard', () => {
+  const shards = [50, 1].map((commitMs) => ({ commitMs, due: 30 }))
+  const grants = run({ shards, forMs: 500 })
+  assert.deepEqual(gapsOf(grants.filter(({ shard }) => shard === 1)), [stepMs])
+})
+
+test('once the calls have ended, all shards grant as much as they can', () => {
+  const grants = run({ shards: alike(3, 10), forMs: 2 * callersMs, callsUntilMs: 200 })
+  const first = grants.findIndex(({ count }) => count > batchSize)
+  const atMs = grants[first]?.atMs ?? 0
+  assert.ok(atMs > 200 + callersMs, `from ${atMs} ms`)
+  assert.equal(grants.filter((grant) => grant.atMs === atMs && grant.count === 256).length, 3)
+})

@@ -1,0 +1,91 @@
+// Keeps a burst of due tasks from delaying clients: while they call, a node grants one batch at a
+// time. A batch is committed by the same event loops and disks as a client's write, so a late batch
+// means late calls, and the node rests before the next one. Batches stay large at any pace.
+// Measurements: docs/internals/decisions/0055-one-batch-at-a-time.md.
+//   NODE-7. While clients call, a scheduler step grants at most one batch. After a full batch the
+//       next step waits until it is applied, and never for more than `batchWaitMsMax`.
+
+import type { Clock } from '#base/clock'
+import type { Slots } from '#engine/scheduler/leader-options'
+
+/** Large enough to share an entry's fixed costs, and a few milliseconds of an event loop. */
+export const grantsPerBatch = 128
+/** A call within this time counts as a waiting client. */
+export const callersMs = 1_000
+/** Neither clients nor a shard that has lost its quorum can stop due tasks for longer. */
+export const batchWaitMsMax = 250
+/** A batch is late when it takes this much longer than the fastest one. */
+export const lateAfterMs = 5
+/** The rest after a late batch, for each millisecond that it was late. */
+export const restPerLateMs = 4
+
+interface BurstPaceOptions {
+  readonly clock: Clock
+  readonly slots: Slots
+  /** Grants in one step. */
+  readonly batchSize: number
+  /** Calls of clients since the start. */
+  readonly callCount: () => number
+  /** The batch has been applied: the next step may follow at this monotonic time. */
+  readonly resumeAt: (atMs: number) => void
+}
+
+/** The executor's slots, as the node's leader schedulers get them. */
+export class BurstPace implements Slots {
+  private readonly o: BurstPaceOptions
+  /** Slots of grants that are not applied yet, and those among them that earlier steps took. */
+  private reserved = 0
+  private reservedBefore = 0
+  private callCount = 0
+  private calledMs = Number.NEGATIVE_INFINITY
+  /** Grants that this step may make. */
+  private grantsMax = Number.POSITIVE_INFINITY
+  private isWaiting = false
+  private steppedMs = 0
+  /** What the network and the disks need, when nothing else keeps them busy. */
+  private fastestMs = Number.POSITIVE_INFINITY
+
+  constructor(options: BurstPaceOptions) {
+    this.o = options
+  }
+
+  beginStep(): void {
+    const nowMs = this.o.clock.monotonicMs()
+    const callCount = this.o.callCount()
+    if (callCount > this.callCount) this.calledMs = nowMs
+    this.callCount = callCount
+    const hasCallers = nowMs - this.calledMs <= callersMs
+    this.grantsMax = hasCallers ? this.o.batchSize : Number.POSITIVE_INFINITY
+    this.reservedBefore = this.reserved
+    this.steppedMs = nowMs
+    this.isWaiting = false
+  }
+
+  /** The longest wait for the next step; 0: this one has not filled its batch. */
+  endStep(): number {
+    this.isWaiting = this.room <= 0
+    return this.isWaiting ? batchWaitMsMax : 0
+  }
+
+  reserve(wanted: number): number {
+    const taken = this.o.slots.reserve(Math.min(wanted, this.room))
+    this.reserved += taken
+    return taken
+  }
+
+  release(count: number): void {
+    this.o.slots.release(count)
+    this.reserved -= count
+    if (!this.isWaiting || this.reserved > this.reservedBefore) return
+    this.isWaiting = false
+    const nowMs = this.o.clock.monotonicMs()
+    const tookMs = nowMs - this.steppedMs
+    this.fastestMs = Math.min(this.fastestMs, tookMs)
+    const lateMs = Math.max(0, tookMs - this.fastestMs - lateAfterMs)
+    this.o.resumeAt(nowMs + lateMs * restPerLateMs)
+  }
+
+  private get room(): number {
+    return this.grantsMax - (this.reserved - this.reservedBefore)
+  }
+}
