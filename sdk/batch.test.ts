@@ -4,7 +4,12 @@
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, describe, test } from 'node:test'
 import { status } from '@grpc/grpc-js'
-import { SchedulerClient, type SchedulerClientOptions, SchedulerError } from './index.ts'
+import {
+  type BatchResult,
+  SchedulerClient,
+  type SchedulerClientOptions,
+  SchedulerError,
+} from './index.ts'
 import {
   itemRefused,
   outcomeUnknown,
@@ -195,7 +200,11 @@ describe('batchCreateTasks', () => {
       await opened
       return cluster.batchCreate(request)
     })
-    const calls = ids.map((taskId) => client.batchCreateTasks([{ taskId, webhook: hook }]))
+    const calls: Promise<BatchResult[]>[] = []
+    for (const taskId of ids) {
+      calls.push(client.batchCreateTasks([{ taskId, webhook: hook }]))
+      await new Promise((resolve) => setImmediate(resolve))
+    }
     await cluster.arrived('BatchCreateTasks', ids.length)
     open()
     for (const [result] of await Promise.all(calls)) assert.equal(result?.error, undefined)
@@ -243,6 +252,56 @@ describe('batchCreateTasks', () => {
     )
     assert.equal(new Set(asked).size, 3)
     assert.ok(asked.length > 3 || batches().length > 1)
+  })
+})
+
+describe('concurrent calls of batchCreateTasks', () => {
+  const codesOf = (results: readonly BatchResult[]): string[] =>
+    results.map(({ error }) => error?.code ?? 'ok')
+  const tasksOf = (ids: readonly string[], more: object = {}) =>
+    ids.map((taskId) => ({ taskId, webhook: hook, ...more }))
+
+  test('they share requests within the limit, and each gets its own results', async () => {
+    await restart({ batch: { tasksMax: 4 } })
+    const ids = sameLeader(6)
+    cluster.tasks.set(ids[3] as string, 'somebody else')
+    const calls = [0, 2, 4].map((at) => client.batchCreateTasks(tasksOf(ids.slice(at, at + 2))))
+    const codes = (await Promise.all(calls)).map(codesOf)
+    assert.deepEqual(codes.flat(), ['ok', 'ok', 'ok', 'TASK_EXISTS', 'ok', 'ok'])
+    assert.deepEqual(batches().map(idsOf), [ids.slice(0, 4), ids.slice(4)])
+  })
+
+  test('CLIENT-18: one that is refused as a whole does not take the others with it', async () => {
+    cluster.on('BatchCreateTasks', (request) => {
+      if (!request.tasks?.some(({ queue }) => queue === 'old')) return cluster.batchCreate(request)
+      throw new Refusal(status.FAILED_PRECONDITION, 'QUEUE_DRAINING', { tryAgain: 'no' })
+    })
+    const ids = sameLeader(4)
+    const results = await Promise.all([
+      client.batchCreateTasks(tasksOf(ids.slice(0, 2), { queue: 'old' })),
+      client.batchCreateTasks(tasksOf(ids.slice(2))),
+    ])
+    assert.deepEqual(results.flatMap(codesOf), ['QUEUE_DRAINING', 'QUEUE_DRAINING', 'ok', 'ok'])
+  })
+
+  test('each of them learns that a shared request may have been applied', async () => {
+    await restart({ retry: { attemptsMax: 1 } })
+    cluster.script('BatchCreateTasks', () => {
+      throw outcomeUnknown()
+    })
+    const calls = sameLeader(2).map((taskId) => client.batchCreateTasks(tasksOf([taskId])))
+    const codes = (await Promise.all(calls)).flatMap(codesOf)
+    assert.deepEqual(codes, ['OUTCOME_UNKNOWN', 'OUTCOME_UNKNOWN'])
+    assert.equal(batches().length, 1)
+  })
+
+  test('one that may end early, or wants another answer, is sent alone', async () => {
+    await restart({ deadlineMs: 120_000, attemptTimeoutMs: 60_000 })
+    const { signal } = new AbortController()
+    const options = [{}, { signal }, { deadlineMs: 50_000 }, { returnTasks: true }]
+    const ids = sameLeader(options.length)
+    await Promise.all(ids.map((id, at) => client.batchCreateTasks(tasksOf([id]), options[at])))
+    assert.equal(batches().length, options.length)
   })
 })
 

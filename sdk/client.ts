@@ -194,7 +194,8 @@ export class SchedulerClient {
         results[position] = failedResult(input.taskId ?? '', error)
       }
     }
-    await this.batches.write(entries, { budget, returnTasks })
+    const mayShare = this.autoBatch && options.requestId === undefined
+    await this.batches.write(entries, { budget, returnTasks, mayShare })
     return results
   }
 

@@ -14,7 +14,7 @@ export interface SchedulerClientOptions extends SecurityOptions {
   readonly deadlineMs?: number
   /** After this long without a response, retries elsewhere with twice the time. Default 4,000. */
   readonly attemptTimeoutMs?: number
-  /** Batches the `createTask` calls of one event-loop turn. Default true. */
+  /** Sends the tasks that are created in one event-loop turn together. Default true. */
   readonly autoBatch?: boolean
   readonly batch?: Partial<BatchLimits>
   readonly retry?: Partial<RetryPolicy>

@@ -13,6 +13,7 @@ import type { Connection } from './connection.ts'
 import { errorOfItem, finalError, isTimeout, SchedulerError, withRequestId } from './errors.ts'
 import { methodOf } from './methods.ts'
 import type { ClientSettings } from './options.ts'
+import { type Batch, type Failure, RequestMerger, type Sent } from './request-merger.ts'
 import { type Budget, leftMs, pause } from './retries.ts'
 import { attemptTimeoutMs, decide } from './retry.ts'
 import { partsPerSlot } from './slots.ts'
@@ -42,11 +43,8 @@ export interface Entry {
   fail(error: SchedulerError): void
 }
 
-interface Group {
-  readonly connection: Connection
-  readonly entries: Entry[]
-  bytes: number
-}
+type Group = Batch<Entry>
+type Failed = Failure<Entry>
 
 interface Tries {
   /** Attempts that have failed so far. */
@@ -56,14 +54,11 @@ interface Tries {
   readonly onTried?: () => void
 }
 
-interface Failed {
-  readonly entry: Entry
-  readonly error: SchedulerError
-}
-
 export interface BatchOptions {
   readonly budget: Budget
   readonly returnTasks: boolean
+  /** First attempts may share their requests with other calls of this event-loop turn. */
+  readonly mayShare?: boolean
   /** Called once, when all first attempts have ended; retries may still be running. */
   readonly onFirstTried?: () => void
 }
@@ -71,10 +66,12 @@ export interface BatchOptions {
 export class TaskBatches {
   private readonly cluster: Cluster
   private readonly settings: ClientSettings
+  private readonly merger: RequestMerger<Entry>
 
   constructor(cluster: Cluster, settings: ClientSettings) {
     this.cluster = cluster
     this.settings = settings
+    this.merger = new RequestMerger(settings.limits)
   }
 
   /** Resolves when every entry is settled. Never rejects. */
@@ -104,11 +101,21 @@ export class TaskBatches {
         return
       }
     }
-    const failures = await this.send(group, options, tries.timedOut)
+    const send = (batch: Group): Promise<Sent<Entry>> => this.send(batch, options, tries.timedOut)
+    const isShared = tries.failed === 0 && this.mayShare(options)
+    const { returnTasks } = options
+    const sent = await (isShared ? this.merger.send(group, { returnTasks, send }) : send(group))
+    const failures = Array.isArray(sent) ? sent : group.entries.map((entry) => ({ entry, ...sent }))
     connection.batchSlots.release(parts)
     tries.onTried?.()
     if (failures.length === 0) return
     await this.again(failures, connection, { options, tries })
+  }
+
+  /** A caller that may give up before the usual timeout would end the request for all. */
+  private mayShare({ mayShare, budget }: BatchOptions): boolean {
+    if (mayShare !== true || budget.signal !== undefined) return false
+    return leftMs(budget) > this.settings.attemptTimeoutMs
   }
 
   private async again(
@@ -179,13 +186,17 @@ export class TaskBatches {
     return connection.isAvoided && !this.cluster.anyNode().isAvoided
   }
 
-  private async send(group: Group, options: BatchOptions, timeoutCount: number): Promise<Failed[]> {
+  private async send(
+    group: Group,
+    options: BatchOptions,
+    timeoutCount: number,
+  ): Promise<Sent<Entry>> {
     const { budget, returnTasks } = options
     const { namespace } = this.settings
     const { requestId, signal } = budget
     const { connection, entries } = group
     const left = leftMs(budget)
-    if (left <= 0) return entries.map((entry) => ({ entry, error: notSent() }))
+    if (left <= 0) return { error: notSent() }
     const timeoutMs = Math.min(left, attemptTimeoutMs(this.settings.attemptTimeoutMs, timeoutCount))
     const tasks = entries.map((entry) => entry.wire)
     const requestIds = entries.map((entry) => entry.requestId)
@@ -196,8 +207,7 @@ export class TaskBatches {
       connection.trust()
       return settleResults(group, answer as BatchCreateTasksResponse__Output, requestId)
     } catch (error) {
-      const known = ownError(error)
-      return entries.map((entry) => ({ entry, error: known }))
+      return { error: ownError(error) }
     }
   }
 
@@ -226,14 +236,14 @@ export class TaskBatches {
       const leader = this.cluster.leaderFor(entry.namespace, taskId)
       const connection = leader ?? (fallback ??= this.cluster.anyNode())
       const key = byShard ? this.cluster.shardOf(entry.namespace, taskId) : connection
-      const open = openIn.get(entry.namespace) ?? new Map<Connection | number, Group>()
-      openIn.set(entry.namespace, open)
+      let open = openIn.get(entry.namespace)
+      if (open === undefined) openIn.set(entry.namespace, (open = new Map()))
       let group = open.get(key)
       const isFull =
         group !== undefined &&
         (group.entries.length >= tasksMax || group.bytes + entry.bytes > bytesMax)
       if (group === undefined || isFull) {
-        group = { connection, entries: [], bytes: 0 }
+        group = { connection, namespace: entry.namespace, entries: [], bytes: 0 }
         open.set(key, group)
         groups.push(group)
       }

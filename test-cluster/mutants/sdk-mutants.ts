@@ -21,4 +21,13 @@ export const sdkMutants: readonly Mutant[] = [
     harm: 'a handler is told to stop when another worker may have begun',
     noticedBy: 'sdk/worker.test.ts',
   },
+  {
+    id: 'refusal-is-shared',
+    rule: 'CLIENT-18',
+    file: 'sdk/request-merger.ts',
+    find: 'isRefusal(sent.error) ? sender.send(batch) : sent',
+    replace: 'sent',
+    harm: "a call fails because another call's queue is draining or full",
+    noticedBy: 'sdk/batch.test.ts',
+  },
 ]
