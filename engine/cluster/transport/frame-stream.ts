@@ -14,6 +14,8 @@ const welcome = 1
 const headBytes = 8
 /** A longer piece is invalid: frames are cut at 8 MiB, or hold a single entry. */
 export const pieceBytesMax: number = 64 << 20
+/** Up to here a copy costs less than gathering two writes into one. */
+const copiedBytesMax = 16 << 10
 /** Time to establish a connection. */
 const connectTimeoutMs = 2_000
 
@@ -58,11 +60,17 @@ export function openFrames(
 }
 
 function writePiece(socket: Socket, bytes: Buffer, taken?: () => void): void {
-  const head = Buffer.allocUnsafe(headBytes)
-  head.writeUInt32BE(bytes.length, 0)
-  head.writeUInt32BE(crc32(bytes), 4)
+  const isCopied = bytes.length <= copiedBytesMax
+  const first = Buffer.allocUnsafe(headBytes + (isCopied ? bytes.length : 0))
+  first.writeUInt32BE(bytes.length, 0)
+  first.writeUInt32BE(crc32(bytes), 4)
+  if (isCopied) {
+    first.set(bytes, headBytes)
+    socket.write(first, taken)
+    return
+  }
   socket.cork()
-  socket.write(head)
+  socket.write(first)
   socket.write(bytes, taken)
   socket.uncork()
 }

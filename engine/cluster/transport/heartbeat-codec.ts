@@ -88,18 +88,26 @@ export function beatFromWire(wire: WireBeat, from: NodeId, to: NodeId): NodeBeat
   if (count > beatMessagesMax) {
     throw new RangeError(`a beat has ${count} messages; at most ${beatMessagesMax} are taken`)
   }
-  const envelope = (row: Row) => ({
-    from: memberId(from, row.fromNumber),
-    to: memberId(to, row.toNumber),
-    term: row.term as Term,
-    readContext: row.context,
-  })
   read(heartbeats, (group, row) => {
-    const commit = row.commit as LogIndex
-    messages.push({ group, message: { type: 'Heartbeat', ...envelope(row), commit } })
+    const message = {
+      type: 'Heartbeat',
+      from: memberId(from, row.fromNumber),
+      to: memberId(to, row.toNumber),
+      term: row.term as Term,
+      commit: row.commit as LogIndex,
+      readContext: row.context,
+    } as const
+    messages.push({ group, message })
   })
   read(replies, (group, row) => {
-    messages.push({ group, message: { type: 'HeartbeatReply', ...envelope(row) } })
+    const message = {
+      type: 'HeartbeatReply',
+      from: memberId(from, row.fromNumber),
+      to: memberId(to, row.toNumber),
+      term: row.term as Term,
+      readContext: row.context,
+    } as const
+    messages.push({ group, message })
   })
   return { messages, sleeps: notesFromWire(sleeps), asleep: notesFromWire(asleep) }
 }
@@ -117,12 +125,12 @@ function read(
   take: (group: GroupId, row: Row) => void,
 ): void {
   if (columns === null || columns === undefined) return
-  const { groups, ...others } = columns
-  const terms = fitting('terms', others.terms, groups.length)
-  const commits = fitting('commits', others.commits, groups.length)
-  const contexts = fitting('contexts', others.contexts, groups.length)
-  const fromNumbers = fitting('from_numbers', others.fromNumbers, groups.length)
-  const toNumbers = fitting('to_numbers', others.toNumbers, groups.length)
+  const { groups } = columns
+  const terms = fitting('terms', columns.terms, groups.length)
+  const commits = fitting('commits', columns.commits, groups.length)
+  const contexts = fitting('contexts', columns.contexts, groups.length)
+  const fromNumbers = fitting('from_numbers', columns.fromNumbers, groups.length)
+  const toNumbers = fitting('to_numbers', columns.toNumbers, groups.length)
   for (const [i, group] of groups.entries()) {
     take(group as GroupId, {
       term: terms[i] ?? 0,

@@ -55,59 +55,73 @@ export interface WireMessage {
   toNumber?: number
 }
 
+/** Every field is there, so that the encoder meets one shape. Zeros are not sent. */
 export function messageToWire(group: GroupId, message: PeerMessage): WireMessage {
-  const base = {
+  const wire: Required<WireMessage> = {
     group,
     type: types[message.type],
     term: message.term,
+    index: 0,
+    logTerm: 0,
+    entries: [],
+    commit: 0,
+    context: 0,
+    hintIndex: 0,
+    accepted: false,
+    preVote: false,
+    transfer: false,
+    snapshot: null,
     fromNumber: numberOf(message.from),
     toNumber: numberOf(message.to),
   }
+  fillIn(wire, message)
+  return wire
+}
+
+function fillIn(wire: WireMessage, message: PeerMessage): void {
   switch (message.type) {
     case 'RequestVote':
-      return {
-        ...base,
-        index: message.lastIndex,
-        logTerm: message.lastTerm,
-        preVote: message.preVote,
-        transfer: message.transfer,
-      }
+      wire.index = message.lastIndex
+      wire.logTerm = message.lastTerm
+      wire.preVote = message.preVote
+      wire.transfer = message.transfer
+      return
     case 'RequestVoteReply':
-      return {
-        ...base,
-        preVote: message.preVote,
-        accepted: message.granted,
-        index: message.commitIndex,
-        logTerm: message.commitTerm,
-      }
+      wire.index = message.commitIndex
+      wire.logTerm = message.commitTerm
+      wire.preVote = message.preVote
+      wire.accepted = message.granted
+      return
     case 'AppendEntries':
-      return {
-        ...base,
-        index: message.prevIndex,
-        logTerm: message.prevTerm,
-        entries: message.entries.map(entryToWire),
-        commit: message.commit,
-      }
+      wire.index = message.prevIndex
+      wire.logTerm = message.prevTerm
+      wire.entries = message.entries.map(entryToWire)
+      wire.commit = message.commit
+      return
     case 'AppendEntriesReply':
-      return {
-        ...base,
-        accepted: message.accepted,
-        index: message.index,
-        hintIndex: message.hintIndex,
-        logTerm: message.hintTerm,
-      }
+      wire.index = message.index
+      wire.logTerm = message.hintTerm
+      wire.hintIndex = message.hintIndex
+      wire.accepted = message.accepted
+      return
     case 'Heartbeat':
-      return { ...base, commit: message.commit, context: message.readContext }
+      wire.commit = message.commit
+      wire.context = message.readContext
+      return
     case 'HeartbeatReply':
-      return { ...base, context: message.readContext }
+      wire.context = message.readContext
+      return
     case 'InstallSnapshot':
-      return { ...base, snapshot: message.snapshot }
-    case 'TimeoutNow':
-      return base
+      wire.snapshot = message.snapshot
+      return
     case 'ReadIndex':
-      return { ...base, context: message.requestId }
+      wire.context = message.requestId
+      return
     case 'ReadIndexReply':
-      return { ...base, context: message.requestId, index: message.index }
+      wire.context = message.requestId
+      wire.index = message.index
+      return
+    case 'TimeoutNow':
   }
 }
 
@@ -136,19 +150,14 @@ function entryFromWire(wire: WireEntry): Entry {
 
 /** `from` and `to` are the frame's nodes. Throws RangeError for an unknown type. */
 export function messageFromWire(wire: WireMessage, from: NodeId, to: NodeId): GroupMessage {
-  const group = wire.group as GroupId
-  const base = {
-    from: memberId(from, wire.fromNumber ?? 0),
-    to: memberId(to, wire.toNumber ?? 0),
-    term: wire.term as Term,
-  }
-  return { group, message: peerMessage(wire, base) }
+  const sender = memberId(from, wire.fromNumber ?? 0)
+  const message = peerMessage(wire, sender, memberId(to, wire.toNumber ?? 0))
+  return { group: wire.group as GroupId, message }
 }
 
-function peerMessage(
-  wire: WireMessage,
-  base: { readonly from: NodeId; readonly to: NodeId; readonly term: Term },
-): PeerMessage {
+/** The fields are written out: spreading objects into these would cost more than decoding. */
+function peerMessage(wire: WireMessage, from: NodeId, to: NodeId): PeerMessage {
+  const term = wire.term as Term
   const index = (wire.index ?? 0) as LogIndex
   const logTerm = (wire.logTerm ?? 0) as Term
   const commit = (wire.commit ?? 0) as LogIndex
@@ -159,12 +168,14 @@ function peerMessage(
     case types.RequestVote: {
       const transfer = wire.transfer ?? false
       const last = { lastIndex: index, lastTerm: logTerm }
-      return { type: 'RequestVote', ...base, preVote, transfer, ...last }
+      return { type: 'RequestVote', from, to, term, preVote, transfer, ...last }
     }
     case types.RequestVoteReply:
       return {
         type: 'RequestVoteReply',
-        ...base,
+        from,
+        to,
+        term,
         preVote,
         granted: accepted,
         commitIndex: index,
@@ -172,23 +183,40 @@ function peerMessage(
       }
     case types.AppendEntries: {
       const entries = (wire.entries ?? []).map(entryFromWire)
-      const previous = { prevIndex: index, prevTerm: logTerm }
-      return { type: 'AppendEntries', ...base, ...previous, entries, commit }
+      return {
+        type: 'AppendEntries',
+        from,
+        to,
+        term,
+        prevIndex: index,
+        prevTerm: logTerm,
+        entries,
+        commit,
+      }
     }
     case types.AppendEntriesReply: {
-      const hint = { hintIndex: (wire.hintIndex ?? 0) as LogIndex, hintTerm: logTerm }
-      return { type: 'AppendEntriesReply', ...base, accepted, index, ...hint }
+      const hintIndex = (wire.hintIndex ?? 0) as LogIndex
+      return {
+        type: 'AppendEntriesReply',
+        from,
+        to,
+        term,
+        accepted,
+        index,
+        hintIndex,
+        hintTerm: logTerm,
+      }
     }
     case types.Heartbeat:
-      return { type: 'Heartbeat', ...base, commit, readContext: context }
+      return { type: 'Heartbeat', from, to, term, commit, readContext: context }
     case types.HeartbeatReply:
-      return { type: 'HeartbeatReply', ...base, readContext: context }
+      return { type: 'HeartbeatReply', from, to, term, readContext: context }
     case types.TimeoutNow:
-      return { type: 'TimeoutNow', ...base }
+      return { type: 'TimeoutNow', from, to, term }
     case types.ReadIndex:
-      return { type: 'ReadIndex', ...base, requestId: context }
+      return { type: 'ReadIndex', from, to, term, requestId: context }
     case types.ReadIndexReply:
-      return { type: 'ReadIndexReply', ...base, requestId: context, index }
+      return { type: 'ReadIndexReply', from, to, term, requestId: context, index }
     default:
       // InstallSnapshot never travels in a frame: the stream carries it.
       throw new RangeError(`Raft message type ${wire.type} is unknown to this build`)
