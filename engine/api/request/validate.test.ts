@@ -11,6 +11,7 @@ test('the same content has the same bits in every version', () => {
   const payload = new Uint8Array(100).fill(7)
   assert.equal(contentBits(payload, { webhook }, '', 0, {}, {}, time, null), 1_149_910)
   assert.equal(contentBits('a', 1, null), 541_879)
+  assert.equal(contentBits({ on: true, list: ['é', 2.5], '': undefined }, [], 7n), 1_901_563)
 })
 
 test('the order of keys does not count, and times by name are left out', () => {
