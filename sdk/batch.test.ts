@@ -319,6 +319,26 @@ describe('createTask', () => {
     }
   })
 
+  test('many calls to a single node travel as two halves, both at once', async () => {
+    // The node works on one half while the client works on the other.
+    stop()
+    cluster = await ScriptedCluster.start(1)
+    client = new SchedulerClient({ endpoints: cluster.endpoints, batch: { growMsMax: 60_000 } })
+    await client.connect()
+    await Promise.all(inputs(31, 'few').map((input) => client.submitTask(input)))
+    const { open, opened } = gate()
+    cluster.on('BatchCreateTasks', async (request) => {
+      await opened
+      return cluster.batchCreate(request)
+    })
+    const calls = Promise.all(inputs(65).map((input) => client.submitTask(input)))
+    await Promise.race([cluster.arrived('BatchCreateTasks', 3), calls])
+    const sizes = batches().map((call) => idsOf(call).length)
+    open()
+    await calls
+    assert.deepEqual(sizes, [31, 33, 32])
+  })
+
   test('each call gets its own result', async () => {
     // One task that exists must not fail its neighbours, nor hide among them.
     cluster.tasks.set('t4', 'somebody else')

@@ -12,6 +12,9 @@ import { type CallOptions, checkedDeadlineMs, type ClientSettings } from './opti
 import { type Created, type Entry, notSent, settleWith, type TaskBatches } from './task-batch.ts'
 import { roughBytesOf } from './task-codec.ts'
 
+/** Fewer open calls are not worth a second request. */
+const halvedCountMin = 32
+
 interface Waiting extends Entry {
   readonly endsMs: number
   readonly returnTask: boolean
@@ -133,11 +136,22 @@ export class Batcher {
 
   /** On an idle lane a batch leaves at once; otherwise it grows until it is full or old enough. */
   private isTime(lane: Lane): boolean {
-    const { tasksMax, bytesMax, inFlightMax, growMsMax } = this.options.limits
+    const { bytesMax, inFlightMax, growMsMax } = this.options.limits
     if (lane.inFlight === 0) return true
     if (lane.inFlight >= inFlightMax) return false
-    if (lane.waiting.length >= tasksMax || lane.bytes >= bytesMax) return true
+    if (lane.waiting.length >= Math.floor(this.fullCount()) || lane.bytes >= bytesMax) return true
     return monotonicMs() - lane.sinceMs >= growMsMax
+  }
+
+  /**
+   * The tasks of a full batch; an odd half is a fraction. With all open calls in one batch, the
+   * client and a single node would take turns being idle, so each works on one half. Replicated
+   * shards gain less than they pay: every request costs frames and a write on each replica.
+   */
+  private fullCount(): number {
+    const { tasksMax, inFlightMax } = this.options.limits
+    const isHalved = this.openCount >= halvedCountMin && inFlightMax > 1 && this.cluster.hasOneNode
+    return isHalved ? Math.min(tasksMax, this.openCount / 2) : tasksMax
   }
 
   private launch(lane: Lane): void {
@@ -163,11 +177,12 @@ export class Batcher {
 
   /** Takes the oldest entries that fit one batch, dropping those that were settled meanwhile. */
   private take(lane: Lane): Waiting[] {
-    const { tasksMax, bytesMax } = this.options.limits
+    const { bytesMax } = this.options.limits
+    const fullCount = this.fullCount()
     const taken: Waiting[] = []
     let bytes = 0
     let at = 0
-    for (; at < lane.waiting.length && taken.length < tasksMax; at += 1) {
+    for (; at < lane.waiting.length && taken.length < fullCount; at += 1) {
       const entry = lane.waiting[at] as Waiting
       if (taken.length > 0 && bytes + entry.bytes > bytesMax) break
       lane.bytes -= entry.bytes

@@ -70,6 +70,11 @@ export class Cluster {
     return this.map?.shardCount ?? 0
   }
 
+  /** False while the map is not known. */
+  get hasOneNode(): boolean {
+    return this.map?.addresses.size === 1
+  }
+
   /** 0 while the map is not known. */
   shardOf(namespace: string, id: string): number {
     return this.map === undefined ? 0 : shardOf(namespace, id, this.map.shardCount)

@@ -37,7 +37,7 @@ export function taskOf(wire: Task__Output): Task {
     webhook: webhookOf(wire.target),
     message: messageOf(wire.target),
     worker: wire.target?.worker ? { handler: wire.target.worker.handler } : undefined,
-    payload: Uint8Array.from(wire.payload),
+    payload: new Uint8Array(wire.payload),
     contentType: wire.contentType,
     scheduleTime: dateOf(wire.scheduleTime),
     priority: wire.priority,
@@ -120,7 +120,7 @@ function attemptErrorOf(wire: Task__Output['lastError']): AttemptError | undefin
 
 export function resultOf(wire: NonNullable<Task__Output['result']>): TaskResult {
   return {
-    data: Uint8Array.from(wire.data),
+    data: new Uint8Array(wire.data),
     contentType: wire.contentType,
     httpStatus: wire.httpStatus,
     truncated: wire.truncated,
