@@ -39,6 +39,7 @@ const promises = [
   ['dashboard/five-questions', 'and by hand, in a browser, while nodes die'],
   ['dashboard/every-page', 'each page is accessible and fits each screen'],
   ['dashboard/frame', 'the keyboard, the search, forms and long tables work'],
+  ['dashboard/keyboard', 'all works without a mouse, and so do saved views'],
   ['dashboard/failures', 'failed tasks are found, mended and retried'],
   ['dashboard/many-tasks', 'long lists add up, and bulk actions outlive a node'],
   ['dashboard/task-roles', 'task pages offer what the role allows'],

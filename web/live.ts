@@ -1,7 +1,8 @@
 // Polls the API while the page is visible, and caches the last responses, so that a revisited page
 // renders at once.
 
-import { useCallback, useEffect, useRef, useState } from 'preact/hooks'
+import { createContext } from 'preact'
+import { useCallback, useContext, useEffect, useRef, useState } from 'preact/hooks'
 import { ApiError } from './api.ts'
 
 export interface Live<T> {
@@ -27,6 +28,9 @@ function remember(key: string, value: unknown): void {
 export function clearCache(): void {
   cache.clear()
 }
+
+/** True within a page that the user has frozen. */
+export const Frozen = createContext(false)
 
 /** `key` must be unique across all pages. When it changes, the old value is no longer shown. */
 export function useLive<T>(
@@ -84,7 +88,14 @@ export function useLive<T>(
   const reload = useCallback(() => poll.current(), [])
   const isOld = state.of !== key
   const value = isOld || state.value === undefined ? (cache.get(key) as T) : state.value
-  return { value, error: isOld ? undefined : state.error, reload }
+  return { value: useUnlessFrozen(key, value), error: isOld ? undefined : state.error, reload }
+}
+
+/** Polling goes on, so that a page is current as it thaws. What was not yet shown stays live. */
+function useUnlessFrozen<T>(key: string, value: T): T {
+  const shown = useRef<{ readonly key: string; readonly value: T }>(undefined)
+  if (!useContext(Frozen)) shown.current = { key, value }
+  return (shown.current?.key === key ? shown.current.value : undefined) ?? value
 }
 
 export function useEvent(target: EventTarget, type: string, listener: () => unknown): void {

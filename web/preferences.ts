@@ -1,9 +1,11 @@
-// How this browser shows the dashboard: the theme, and local time or UTC. All tabs share them.
+// How this browser shows the dashboard: the theme, local time or UTC, saved views, and whether
+// single keys are shortcuts. All tabs share them.
 
 import { useEffect, useState } from 'preact/hooks'
 import { showUtc } from './zone.ts'
 
-type Name = 'theme' | 'zone'
+const names = ['theme', 'zone', 'views', 'shortcuts'] as const
+type Name = (typeof names)[number]
 
 const changes = new EventTarget()
 
@@ -23,7 +25,7 @@ function apply(): void {
 
 /** Renders again when a preference changes; returns a text that differs with them. */
 export function useAppearance(): string {
-  const current = (): string => `${preference('theme')} ${preference('zone')}`
+  const current = (): string => names.map(preference).join(' ')
   const [appearance, setAppearance] = useState(current)
   useEffect(() => {
     const follow = (): void => setAppearance(current())

@@ -3,15 +3,39 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { seed } from './sample-data.ts'
-import { assertAccessible, assertFits, screenshots, settled, startDashboard } from './support.ts'
+import {
+  assertAccessible,
+  assertFits,
+  screenshots,
+  settled,
+  type Shown,
+  startDashboard,
+} from './support.ts'
 
 /** Those that no navigation lists. */
 const detailPages = ['tasks/invoice-1001', 'schedules/nightly-backup', 'queues/mail', 'nothing']
 
-test('every page is accessible in both themes, and fits every screen', async (t) => {
+/** Users choose the names, and a layout has to bear long ones. */
+async function addLongNames({ client }: Shown, url: string): Promise<void> {
+  const queue = 'quarterly_revenue_recognition_exports_for_the_auditors'
+  const task = {
+    queue,
+    webhook: `${url}/${'8f14e45fceea467f'.repeat(8)}`,
+    retry: { maxAttempts: 1 },
+  }
+  const taskId = `renewal_${'a0e6d2b1c5f3a9b7'.repeat(4)}`
+  await client.call('CreateQueue', { queue: { queueId: queue } })
+  await client.createSchedule({ scheduleId: `${queue}_hourly`, cron: ['0 * * * *'], task })
+  await client.createTask({ ...task, taskId, delayMs: 0 })
+  await client.waitTask(taskId)
+}
+
+test('every page is accessible in both themes, and fits every screen', {
+  timeout: 280_000,
+}, async (t) => {
   const shown = await startDashboard(t)
   if (shown === undefined) return
-  await seed(shown)
+  await addLongNames(shown, (await seed(shown)).billingUrl)
   const { page } = shown
   await page.goto('/')
   await settled(page)

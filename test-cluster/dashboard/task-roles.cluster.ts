@@ -59,7 +59,7 @@ test('each role gets its own controls, and an admin repairs a group', async (t) 
       assert.equal((await client.waitTask('lost')).state, 'COMPLETED')
       assert.equal((await client.waitTask('later')).state, 'FAILED')
       await client.deleteTask('later')
-      await page.getByText('No failures.').waitFor()
+      await page.getByText('No failures').waitFor()
     })
   }
   await t.test('a tenant sees its own activity, and no other', (one) => activity(one, guarded))

@@ -33,9 +33,13 @@ export function health({ value, error }: Live<Status>, route: Route): ComponentC
 }
 
 /** Always there, so that a screen reader announces what appears in it. */
-export function banners({ value = {}, error }: Live<Status>, props: PageProps): ComponentChildren {
+export function banners(
+  { value = {}, error }: Live<Status>,
+  props: PageProps,
+  more: ComponentChildren,
+): ComponentChildren {
   const content = isOffline(error) ? offline(value) : ofCluster(value, props)
-  return h('div', { class: 'banners', 'aria-live': 'polite' }, content)
+  return h('div', { class: 'banners', 'aria-live': 'polite' }, content, more)
 }
 
 function offline({ nodes = [], answeringNodeId, answerTime }: Status): ComponentChildren {

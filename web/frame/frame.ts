@@ -4,21 +4,24 @@ import { type ComponentChildren, h } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { useStatus } from '../cluster/status.ts'
 import { icon, page } from '../controls.ts'
-import { isOffline } from '../live.ts'
+import { Frozen, isOffline } from '../live.ts'
 import { Notices } from '../notices.ts'
 import { prefer, preference, useAppearance } from '../preferences.ts'
 import { linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
 import { displayZone, localZoneName } from '../zone.ts'
 import { banners, health, InNamespace } from './banner.ts'
+import { useFreeze } from './freeze.ts'
 import { Navigation, type NavigationProps } from './navigation.ts'
 import { pageNamed } from './pages.ts'
 import { Search } from './search.ts'
+import { Shortcuts } from './shortcuts.ts'
 
 export function Frame(props: NavigationProps): ComponentChildren {
   const { route, session } = props
   const status = useStatus(session)
   useAppearance()
+  const freeze = useFreeze(route)
   // On a phone, the navigation is behind a button.
   const [menuOpenAt, setMenuOpenAt] = useState<Route>()
   const isMenuOpen = menuOpenAt === route
@@ -51,10 +54,16 @@ export function Frame(props: NavigationProps): ComponentChildren {
       h(Search, { route, session }),
       h('span', { class: 'spacer' }),
       health(status, route),
-      appearance(),
+      h(Shortcuts, { route, session }),
+      appearance(freeze.button),
     ),
     h(Navigation, props),
-    h('main', { id: 'content', ref: main, tabIndex: -1 }, banners(status, props), contentOf(props)),
+    h(
+      'main',
+      { id: 'content', ref: main, tabIndex: -1 },
+      banners(status, props, freeze.banner),
+      h(Frozen.Provider, { value: freeze.isFrozen }, contentOf(props)),
+    ),
     h(Notices, {}),
   )
 }
@@ -80,7 +89,7 @@ function useAnnouncedPage(main: { readonly current: HTMLElement | null }, title:
   }, [title])
 }
 
-function appearance(): ComponentChildren {
+function appearance(freezeButton: ComponentChildren): ComponentChildren {
   const choice = (
     name: 'zone' | 'theme',
     label: string,
@@ -100,6 +109,7 @@ function appearance(): ComponentChildren {
   return h(
     'div',
     { class: 'appearance' },
+    freezeButton,
     choice('zone', 'Show times in', { '': local === 'UTC' ? 'Local time' : local, utc: 'UTC' }),
     choice('theme', 'Theme', { '': 'System theme', light: 'Light', dark: 'Dark' }),
   )

@@ -11,6 +11,7 @@ import type { PageEntry } from '../page-entry.ts'
 import { go, linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
 import { listedPages, pageNamed } from './pages.ts'
+import { SavedViews } from './saved-views.ts'
 
 const groups = { work: '', monitor: 'Monitor', manage: 'Manage' } as const
 
@@ -35,6 +36,7 @@ export function Navigation(props: NavigationProps): ComponentChildren {
     { id: 'navigation', class: 'side', 'aria-label': 'Main' },
     h(NamespaceChoice, { route, session }),
     lists,
+    h(SavedViews, { route }),
     h(
       'div',
       { class: 'who' },

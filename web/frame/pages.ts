@@ -7,9 +7,11 @@ import { pages as settingsPages } from '../routes/settings.ts'
 import { pages as taskPages } from '../routes/tasks.ts'
 import type { PageProps } from '../session.ts'
 
+const rankOf = ({ group }: PageEntry): number => ['work', 'monitor', 'manage'].indexOf(group)
+
 const pages: readonly PageEntry[] = [clusterPages, taskPages, schedulePages, settingsPages]
   .flat()
-  .sort((a, b) => a.order - b.order)
+  .sort((a, b) => rankOf(a) - rankOf(b) || a.order - b.order)
 
 export const pageNamed = (name: string): PageEntry | undefined =>
   pages.find(({ page }) => page === name)

@@ -1,4 +1,4 @@
-// The search (Ctrl-K): pages and namespaces by name, and whatever search-results.ts finds by id.
+// The search (Ctrl-K): views, pages and namespaces by name, and what search-results.ts finds by id.
 
 import { type ComponentChildren, h } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
@@ -9,6 +9,7 @@ import { go } from '../route.ts'
 import type { PageProps } from '../session.ts'
 import { plural } from '../wording.ts'
 import { listedPages } from './pages.ts'
+import { savedViews } from './saved-views.ts'
 import { findIn, namespacesMax, type Result } from './search-results.ts'
 
 export function Search(props: PageProps): ComponentChildren {
@@ -122,6 +123,9 @@ function useResults(props: PageProps, text: string): { results: Result[]; status
   const has = (name: string): boolean => name.toLowerCase().includes(text.toLowerCase())
   const answers = text === '' ? [] : searched.map((namespace) => found[`${namespace} ${text}`])
   const results = [
+    ...savedViews(route.namespace)
+      .filter(({ name }) => has(name))
+      .map((view) => ({ ...view, kind: 'saved view' })),
     ...listedPages(props)
       .filter(({ title }) => has(title))
       .map(({ title, page }) => ({ name: title, kind: 'page', to: { page } })),

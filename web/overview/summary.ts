@@ -9,7 +9,7 @@ import { RetryGroup } from '../failures/group.ts'
 import { linkTo } from '../route.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
-import { capitalized } from '../wording.ts'
+import { capitalized, plural } from '../wording.ts'
 import { type Fix, type Problem, problemsOf, sentenceOf } from './problems.ts'
 import type { Reading } from './signals.ts'
 
@@ -44,6 +44,8 @@ export function Summary(props: PageProps & { readonly reading: Reading }): Compo
       h('h2', null, sentence),
       tone === 'good' && h('p', null, 'Nothing is failing or late, and there are no dead letters.'),
     ),
+    // Without the sentence's numbers, which would be read out at every poll.
+    h('p', { class: 'unseen', role: 'status' }, `${plural(problems.length, 'problem')} to look at`),
     shown.length > 0 &&
       h(
         'ul',

@@ -117,7 +117,7 @@ function Groups(props: ViewProps): ComponentChildren {
       `${plural(deadCount - shownCount, 'other dead letter')} outside this time range or filter. `,
       h('a', { href: linkTo(route, { query: { range: 'all' } }) }, 'Show all'),
     ]
-  const none = h('div', { class: 'card' }, empty('No failures.', others))
+  const none = h('div', { class: 'card' }, empty('No failures', others))
   return frame(
     props,
     { hasDead: shownCount > 0, reload },
@@ -154,7 +154,7 @@ function DeadLetters(props: ViewProps): ComponentChildren {
   const mayChange = session.mayCall(retry.each.method, route.namespace)
   const options = {
     keyOf: idOf,
-    none: empty('No dead letters.'),
+    none: empty('No dead letters'),
     selection: mayChange ? selection : undefined,
   }
   const columns = [...columnsOf(route), ...(mayChange ? [retryColumn(route, reload)] : [])]

@@ -36,8 +36,8 @@ export function Operations({ route, session }: PageProps): ComponentChildren {
     return { label, href, count: ofView(isDry)?.length, isCurrent: isDry === showsDryRuns }
   }
   const none = showsDryRuns
-    ? empty('No dry runs.', 'A dry run counts what an operation would change, and changes nothing.')
-    : empty('No operations.', 'Changes to many tasks or schedules appear here for seven days.')
+    ? empty('No dry runs', 'A dry run counts what an operation would change, and changes nothing.')
+    : empty('No operations', 'Changes to many tasks or schedules appear here for seven days.')
   const list = table(ofView(showsDryRuns) ?? [], { keyOf: (row) => row.operationId, none }, [
     { title: 'Operation', isLong: true, cell: titleOf },
     { title: 'State', cell: operationPill },

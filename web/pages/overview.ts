@@ -13,6 +13,7 @@ import { Summary } from '../overview/summary.ts'
 import { linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
 import { clockTime, dayOf } from '../zone.ts'
+import { FirstSteps } from './first-steps.ts'
 import { Tonight } from './tonight.ts'
 
 export function Overview({ route, session }: PageProps): ComponentChildren {
@@ -22,6 +23,7 @@ export function Overview({ route, session }: PageProps): ComponentChildren {
     'Overview',
     null,
     h(Summary, { route, session, reading }),
+    h(FirstSteps, { route, session }),
     h(OperationProgress, { route, session, onProgress: () => {} }),
     h(Figures, { route, queues: reading.signals.queues }),
     mainAndAside(

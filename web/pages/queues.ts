@@ -2,7 +2,7 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { apiEvents } from '../api.ts'
-import { page, resourceLink, table, when } from '../controls.ts'
+import { page, resourceLink, table, toolbar, when } from '../controls.ts'
 import { count } from '../format.ts'
 import { useEvent } from '../live.ts'
 import type { Message } from '../messages.ts'
@@ -22,7 +22,8 @@ export function Queues(props: PageProps): ComponentChildren {
   useEvent(apiEvents, 'changed', paged.reload)
   return page(
     'Queues',
-    [searchField(route, 'id', 'name begins with'), newButton(queueKind, props, { isMain: true })],
+    newButton(queueKind, props, { isMain: true }),
+    toolbar(searchField(route, 'id', 'name begins with')),
     pagedCard(paged, (rows) => h('div', { class: 'queue-list' }, queueTable(rows, props))),
   )
 }

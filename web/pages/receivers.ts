@@ -68,7 +68,7 @@ export function Receivers({ route, session }: PageProps): ComponentChildren {
   const mayChange = session.mayCall('TargetService/SetHostLimit', namespace)
   const context = { route, mayChange, after: live.reload }
   const none = empty(
-    'No attempts in the last 15 minutes.',
+    'No attempts in the last 15 minutes',
     'A host appears here once a task calls it.',
   )
   return page(

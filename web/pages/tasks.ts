@@ -48,8 +48,8 @@ export function Tasks(props: PageProps): ComponentChildren {
   const kinds = [run, retry, label, cancel, purge]
   const isFiltered = Object.keys(filter).length > 0
   const none = isFiltered
-    ? empty('No matching tasks.', null, h('a', { href: linkTo(route, {}) }, 'Clear the filters'))
-    : empty('No tasks yet.', 'A task calls a URL, a broker or a worker at a given time.')
+    ? empty('No matching tasks', null, h('a', { href: linkTo(route, {}) }, 'Clear the filters'))
+    : empty('No tasks yet', 'A task calls a URL, a broker or a worker at a given time.')
   return page(
     { title: 'Tasks', lead: orderNote(route, order) },
     mayChange && [

@@ -20,10 +20,10 @@ export function Workers({ route }: PageProps): ComponentChildren {
   const none =
     queues + labelSelector === ''
       ? empty(
-          'No worker is connected.',
+          'No worker is connected',
           'A worker is your own process that pulls tasks from a queue. Webhooks need none.',
         )
-      : empty('No matching workers.')
+      : empty('No matching workers')
   const queueLinks = (worker: Worker): ComponentChildren =>
     worker.queues?.map((id, i) => [i > 0 && ', ', resourceLink(route, 'queues', id)])
   return page(

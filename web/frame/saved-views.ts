@@ -1,0 +1,96 @@
+// Saved views: addresses that the user has given a name, kept in this browser. An address holds a
+// page's filters, so any page can be saved.
+
+import { type ComponentChildren, h } from 'preact'
+import { icon } from '../controls.ts'
+import { FieldError, FormButton, type Values } from '../form.ts'
+import { firstPage } from '../paged.ts'
+import { prefer, preference } from '../preferences.ts'
+import { linkTo, parseRoute, type Route } from '../route.ts'
+import { pageNamed } from './pages.ts'
+
+const viewsMax = 20
+const nameCharsMax = 60
+
+/** Names by address. Unlike JSON, any stored text can be read this way. */
+const stored = (): URLSearchParams => new URLSearchParams(preference('views'))
+
+export function savedViews(namespace: string): { readonly name: string; readonly to: Route }[] {
+  return [...stored()]
+    .map(([address, name]) => ({ name, to: parseRoute(address) }))
+    .filter(({ to }) => to.namespace === namespace)
+}
+
+/** A view begins on its first page, and is the same in whatever order its filters were set. */
+function addressOf(route: Route): string {
+  const fields = Object.entries({ ...route.query, ...firstPage })
+  const query = Object.fromEntries(fields.sort(([a], [b]) => a.localeCompare(b)))
+  return linkTo(route, { id: route.id, query })
+}
+
+export function SavedViews({ route }: { readonly route: Route }): ComponentChildren {
+  const here = addressOf(route)
+  const items = savedViews(route.namespace).map(({ name, to }) => {
+    const href = addressOf(to)
+    const removal = `Remove the view ${name}`
+    return h(
+      'li',
+      { key: href },
+      h(
+        'a',
+        { href, title: name, 'aria-current': href === here || undefined },
+        icon('star'),
+        h('span', null, name),
+      ),
+      h(
+        'button',
+        { class: 'symbol', 'aria-label': removal, title: removal, onClick: () => forget(href) },
+        icon('close'),
+      ),
+    )
+  })
+  const form = {
+    title: 'Save this view',
+    subject: here,
+    button: 'Save',
+    intro: 'The page and its filters get a link in the navigation of this browser.',
+    fields: [{ name: 'name', label: 'Name', isRequired: true }],
+    initial: { name: stored().get(here) ?? suggestedName(route) },
+    send: async (values: Values) => save(route, values['name']?.trim() ?? ''),
+  }
+  return h(
+    'div',
+    { class: 'views' },
+    items.length > 0 && [h('p', { class: 'group' }, 'Saved views'), h('ul', null, items)],
+    h(FormButton, { label: 'Save this view', isQuiet: true, form }),
+  )
+}
+
+function suggestedName({ page, id, query }: Route): string {
+  const filters = Object.entries(query).filter(
+    ([name, value]) => !/^(page|rows?|view)$/.test(name) && value !== 'all',
+  )
+  const words = [id || pageNamed(page)?.title, ...filters.map(([, value]) => value)].filter(Boolean)
+  return words.join(', ').slice(0, nameCharsMax)
+}
+
+function save(route: Route, name: string): string {
+  const views = stored()
+  const address = addressOf(route)
+  if (name.length > nameCharsMax)
+    throw new FieldError('name', `Use at most ${nameCharsMax} characters.`)
+  if (!views.has(address) && savedViews(route.namespace).length >= viewsMax) {
+    throw new Error(`A namespace can have ${viewsMax} saved views. Remove one first.`)
+  }
+  views.set(address, name)
+  prefer('views', String(views))
+  return 'View saved.'
+}
+
+function forget(address: string): void {
+  const views = stored()
+  views.delete(address)
+  prefer('views', String(views))
+  // The button that had the focus is about to go.
+  document.querySelector<HTMLElement>('.views > button')?.focus()
+}
