@@ -70,7 +70,7 @@ function complete(state: State, task: LeasedRecord, result: AttemptResult): void
     return
   }
   const details = detailsOf(lease, result)
-  const attempt: AttemptRecord = {
+  const attempt: { -readonly [K in keyof AttemptRecord]: AttemptRecord[K] } = {
     attempt: lease.attempt,
     token: lease.token,
     sessionId: lease.sessionId,
@@ -80,11 +80,10 @@ function complete(state: State, task: LeasedRecord, result: AttemptResult): void
     outcome,
     status: result.status,
     error: cutText(result.error, limits.errorCharsMax),
-    // A copy: the result's bytes may be part of a much larger entry.
-    response: result.response.slice(0, limits.responseBytesMax),
-    ...(details === undefined ? {} : { details }),
-    ...(lease.worker === undefined ? {} : { worker: lease.worker }),
+    response: cutBytes(result.response, limits.responseBytesMax),
   }
+  if (details !== undefined) attempt.details = details
+  if (lease.worker !== undefined) attempt.worker = lease.worker
   switch (outcome) {
     case 'SUCCEEDED':
       endAttempt(state, task, attempt, { to: 'COMPLETED', reason: 'SUCCEEDED' })
@@ -277,7 +276,8 @@ export function attemptEnded(state: State, lease: Lease, outcome: AttemptOutcome
 export function withAttempt(task: TaskRecord, attempt: AttemptRecord): void {
   const { attempts } = task
   const last = attempts.at(-1)
-  if (last !== undefined && last.response.length > limits.olderResponseBytesMax) {
+  if (last === undefined) task.attempts = [attempt]
+  else if (last.response.length > limits.olderResponseBytesMax) {
     const cut = { ...last, response: last.response.slice(0, limits.olderResponseBytesMax) }
     task.attempts = [...attempts.slice(0, -1), cut, attempt].slice(-limits.attemptsKeptMax)
   } else {
@@ -291,6 +291,10 @@ function leasedTask(state: State, key: string): LeasedRecord {
   const task = state.tasks.read(key)
   assert(task?.lease !== undefined, 'LEASE-5: an indexed lease is in its task', () => key)
   return task as LeasedRecord
+}
+
+function cutBytes(bytes: Uint8Array, max: number): Uint8Array {
+  return bytes.length <= max ? bytes : bytes.slice(0, max)
 }
 
 /** Cuts between characters: half a surrogate pair would not come back from disk as it was. */

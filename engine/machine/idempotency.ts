@@ -40,6 +40,7 @@ export function withRequest(
   request: IdempotencyRecord,
 ): readonly IdempotencyRecord[] {
   if (request.hash === 0) return requests
+  if (requests.length === 0) return [request]
   return [...requests, request].slice(-limits.idempotencyRecordsMax)
 }
 

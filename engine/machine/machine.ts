@@ -102,7 +102,7 @@ export interface EntryPosition {
 /** A consistent cut: everything up to `meta.appliedIndex`, nothing after it. */
 export interface ChangeSet {
   readonly meta: ShardMeta
-  /** Ascending by key. They stay as they are now until the set is written (OVERLAY-5). */
+  /** One for each record. They stay as they are now until the set is written (OVERLAY-5). */
   readonly changes: readonly RecordChange[]
 }
 

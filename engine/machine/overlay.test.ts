@@ -42,19 +42,37 @@ class Notes {
   }
 }
 
-test('what was written stays in memory up to so many bytes, the newest first', () => {
+test('what was written stays in memory while there is room; what is read displaces the oldest', () => {
   const notes = new Notes()
-  for (let i = 0; i < 30; i += 1) notes.add(`n${i}`, 100)
+  for (let i = 0; i < 30; i += 1) notes.add(`n${i}`, 300)
   notes.flush()
-  const kept = notes.kept()
-  assert.ok(kept.length >= 5 && kept.length <= 10, `${kept.length} of 100 bytes each`)
-  assert.ok(kept.includes('n29'))
+  assert.deepEqual(notes.kept(), ['n0', 'n1', 'n2'])
   notes.add('large', 5_000)
   notes.flush()
-  notes.add('small', 10)
-  notes.add('another', 10)
-  notes.flush()
-  assert.ok(!notes.kept().includes('n29'))
+  notes.overlay.read('n29')
+  assert.deepEqual(notes.kept(), ['n1', 'n2', 'n29'])
+  notes.overlay.read('large')
+  assert.deepEqual(notes.kept(), ['large'])
+  notes.overlay.read('n0')
+  assert.deepEqual(notes.kept(), ['n0'])
+})
+
+test('OVERLAY-4: a record that the cache forgot, or read again, can still be changed', () => {
+  for (const readsAgain of [false, true]) {
+    const notes = new Notes()
+    notes.add('a', 600)
+    notes.add('b', 600)
+    notes.flush()
+    const note = notes.overlay.read('a')
+    assert.ok(note !== undefined)
+    notes.overlay.read('b')
+    if (readsAgain) assert.notEqual(notes.overlay.read('a'), note)
+    notes.overlay.beforeChange(note)
+    note.bytes = 7
+    notes.overlay.afterChange(note)
+    notes.flush()
+    assert.equal(notes.overlay.read('a')?.bytes, 7)
+  }
 })
 
 test('what changes leaves its room to others', () => {

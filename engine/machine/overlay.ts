@@ -1,5 +1,6 @@
 // Write-back cache over the stored records of one kind: changes since the last flush (dirty),
-// changes being flushed (frozen), and a bounded cache of unchanged records (clean).
+// changes being flushed (frozen), and a bounded cache of unchanged records (clean). All three lie
+// in one table, so that a read is one lookup.
 //   OVERLAY-1. A read sees dirty, then frozen, then clean, then stored records; the newest wins.
 //   OVERLAY-2. A record that was created and removed between two flushes is never written.
 //   OVERLAY-3. A dirty change's `removeDue` is the row that the due index holds once the current
@@ -9,7 +10,7 @@
 //       record that changes meanwhile leaves a copy behind.
 
 import { assert } from '#base/assert'
-import { SlotMap } from '#base/slot-map'
+import { type Linked, LinkedList } from '#base/linked-list'
 import type { Change, DueRow } from './machine.ts'
 import { isSameRow } from './tasks.ts'
 
@@ -39,6 +40,17 @@ interface Unwritten<R, P, T extends string> extends Change<R, P, T> {
   bytes: number
 }
 
+/** What memory holds of one key. Without a change it is clean, and linked into the cache. */
+interface Slot<R, P, T extends string> extends Linked<Slot<R, P, T>> {
+  readonly key: string
+  /** The live record; undefined: it was removed. */
+  record: R | undefined
+  dirty: Unwritten<R, P, T> | undefined
+  frozen: Unwritten<R, P, T> | undefined
+  /** What it counts for in the cache. */
+  cleanBytes: number
+}
+
 /** `R`: the record; `P`: its indexed part; `D`: its timer; `T`: the tag of its changes. */
 export class Overlay<
   R extends { readonly key: string },
@@ -46,15 +58,15 @@ export class Overlay<
   D extends DueRow | undefined,
   T extends string,
 > {
-  #dirty = new SlotMap<string, Unwritten<R, P, T>>()
+  readonly #slots = new Map<string, Slot<R, P, T>>()
+  /** In the order of their first change. */
+  #dirty: Slot<R, P, T>[] = []
   #dirtyBytes = 0
-  /** Empty while no flush is under way. */
-  #frozen = new SlotMap<string, Unwritten<R, P, T>>()
-  #isFlushing = false
-  /** Two generations: when the young one is full the old one is forgotten. */
-  #cleanYoung = new SlotMap<string, R>()
-  #cleanOld = new SlotMap<string, R>()
-  #youngBytes = 0
+  /** Undefined while no flush is under way. */
+  #frozen: Slot<R, P, T>[] | undefined
+  /** Oldest first. */
+  readonly #clean = new LinkedList<Slot<R, P, T>>()
+  #cleanBytes = 0
   readonly #bounds: CleanBounds
   readonly #kind: RecordKind<R, P, D, T>
 
@@ -64,7 +76,7 @@ export class Overlay<
   }
 
   get dirtyCount(): number {
-    return this.#dirty.size
+    return this.#dirty.length
   }
 
   get dirtyBytes(): number {
@@ -72,62 +84,56 @@ export class Overlay<
   }
 
   read(key: string): R | undefined {
-    const change = this.#changeOf(key)
-    if (change !== undefined) return change.record
-    const clean = this.#readClean(key)
-    if (clean !== undefined) return clean
+    const slot = this.#slots.get(key)
+    if (slot !== undefined) return slot.record
     const stored = this.#kind.readStored(key)
-    if (stored !== undefined) this.#keepClean(stored)
+    if (stored !== undefined) this.#keepClean(this.#newSlot(stored), stored)
     return stored
   }
 
   /** Reads memory only. After `undefined` the store may still hold the record. */
   readMemory(key: string): R | undefined {
-    const change = this.#changeOf(key)
-    return change === undefined ? this.#readClean(key) : change.record
+    return this.#slots.get(key)?.record
   }
 
   /** Whether the record, or its removal, is newer than the store. */
   isChanged(key: string): boolean {
-    return this.#dirty.has(key) || this.#frozen.has(key)
+    const slot = this.#slots.get(key)
+    return slot !== undefined && !this.#clean.has(slot)
   }
 
   /** A new record under a key that `read` does not find. Returns its timer. */
   insert(record: R): D {
     const { key } = record
-    const removed = this.#dirty.get(key)
-    assert(removed?.record === undefined, 'an inserted key is absent', () => key)
-    const due = this.#kind.timerOf(record)
-    if (removed === undefined) this.#mark(record, { due, isStored: false })
-    else {
-      removed.record = record
-      removed.putDue = due
-      removed.bytes = this.#kind.bytesOf(record)
-      this.#dirtyBytes += removed.bytes
-    }
-    return due
+    const found = this.#slots.get(key)
+    assert(found?.record === undefined, 'an inserted key is absent', () => key)
+    const slot = found ?? this.#newSlot(record)
+    slot.record = record
+    if (slot.dirty === undefined) return this.#mark(slot, record, false)
+    slot.dirty.record = record
+    return this.afterChange(record)
   }
 
   /** To be called before each change. Returns the timer that the record has. */
   beforeChange(record: R): D {
-    const { key } = record
-    const change = this.#dirty.get(key)
-    if (change !== undefined) {
-      assert(change.record === record, 'there is one live object per record', () => key)
-      return change.putDue as D
+    // The cache may have forgotten the record since the caller read it, or have read it again.
+    const slot = this.#slots.get(record.key) ?? this.#newSlot(record)
+    const { dirty, frozen } = slot
+    if (dirty !== undefined) {
+      assert(dirty.record === record, 'there is one live object per record', () => record.key)
+      return dirty.putDue as D
     }
-    const frozen = this.#frozen.get(key)
     if (frozen?.record === record) frozen.record = { ...record }
-    const due = this.#kind.timerOf(record)
-    this.#mark(record, { due, isStored: true })
-    this.#forgetClean(key)
-    return due
+    if (this.#clean.has(slot)) this.#leaveClean(slot)
+    slot.record = record
+    return this.#mark(slot, record, true)
   }
 
   /** `isStored`: the record is on disk as it is now, or is being flushed so (OVERLAY-3). */
-  #mark(record: R, { due, isStored }: { readonly due: D; readonly isStored: boolean }): void {
+  #mark(slot: Slot<R, P, T>, record: R, isStored: boolean): D {
+    const due = this.#kind.timerOf(record)
     const bytes = this.#kind.bytesOf(record)
-    this.#dirty.set(record.key, {
+    slot.dirty = {
       type: this.#kind.type,
       key: record.key,
       record,
@@ -136,13 +142,15 @@ export class Overlay<
       putDue: due,
       isStored,
       bytes,
-    })
+    }
+    this.#dirty.push(slot)
     this.#dirtyBytes += bytes
+    return due
   }
 
   /** After a change. Returns the timer: the same object as before if nothing of it has changed. */
   afterChange(record: R): D {
-    const change = this.#dirty.get(record.key)
+    const change = this.#slots.get(record.key)?.dirty
     assert(change !== undefined, 'a changed record is dirty', () => record.key)
     const bytes = this.#kind.bytesOf(record)
     this.#dirtyBytes += bytes - change.bytes
@@ -154,113 +162,128 @@ export class Overlay<
 
   remove(record: R): void {
     this.beforeChange(record)
-    const change = this.#dirty.get(record.key)
-    assert(change !== undefined, 'beforeChange marked it')
+    const slot = this.#slots.get(record.key)
+    const change = slot?.dirty
+    assert(slot !== undefined && change !== undefined, 'beforeChange marked it')
     this.#dirtyBytes -= change.bytes
     change.bytes = 0
     change.record = undefined
     change.putDue = undefined
-    if (!change.isStored) this.#dirty.delete(record.key)
+    slot.record = undefined
   }
 
-  /** Freezes the dirty changes and returns them for a flush, in no particular order. */
+  /** Freezes the dirty changes and returns them for a flush, in the order in which they began. */
   freeze(): Change<R, P, T>[] {
-    assert(!this.#isFlushing, 'flushes do not overlap')
-    this.#isFlushing = true
-    const changes = [...this.#dirty.values()]
-    for (const change of changes) {
+    assert(this.#frozen === undefined, 'flushes do not overlap')
+    const changes: Change<R, P, T>[] = []
+    for (const slot of this.#dirty) {
+      const change = slot.dirty as Unwritten<R, P, T>
+      slot.frozen = change
+      slot.dirty = undefined
+      if (change.record !== undefined || change.isStored) changes.push(change) // OVERLAY-2
       if (!isSameRow(change.removeDue, change.putDue)) continue
       change.removeDue = undefined
       change.putDue = undefined
     }
-    const empty = this.#frozen
     this.#frozen = this.#dirty
-    this.#dirty = empty
+    this.#dirty = []
     this.#dirtyBytes = 0
     return changes
   }
 
   /** The frozen changes are durable: records that have not changed again are now clean. */
   written(): void {
-    assert(this.#isFlushing, 'a flush is under way')
-    this.#isFlushing = false
-    for (const { key, record } of this.#frozen.values()) {
-      if (record === undefined || this.#dirty.has(key)) continue
-      if (this.#kind.keep(record)) this.#keepClean(record)
+    assert(this.#frozen !== undefined, 'a flush is under way')
+    for (const slot of this.#frozen) {
+      const { record, dirty } = slot
+      slot.frozen = undefined
+      if (dirty !== undefined) continue
+      const isKept = record !== undefined && this.#hasRoomFor(record) && this.#kind.keep(record)
+      if (isKept) this.#keepClean(slot, record)
+      else this.#drop(slot)
     }
-    this.#frozen.clear()
+    this.#frozen = undefined
   }
 
   /** Every record that is newer than the store. */
   *changedRecords(): Generator<R> {
-    for (const { record } of this.#dirty.values()) if (record !== undefined) yield record
-    for (const [key, { record }] of this.#frozen) {
-      if (record !== undefined && !this.#dirty.has(key)) yield record
-    }
+    for (const { record } of this.#changedSlots()) if (record !== undefined) yield record
   }
 
   /** All keys whose record, or removal, is newer than the store. */
   changed(): Map<string, R | undefined> {
-    const merged = new Map<string, R | undefined>()
-    for (const [key, { record }] of this.#frozen) merged.set(key, record)
-    for (const [key, { record }] of this.#dirty) merged.set(key, record)
-    return merged
+    return new Map(this.#changedSlots().map(({ key, record }) => [key, record]))
   }
 
   /** Every record in memory: for checks. */
   inMemory(): R[] {
-    return [...this.changedRecords(), ...this.#cleanYoung.values(), ...this.#cleanOld.values()]
+    return [...this.#slots.values()].flatMap(({ record }) => record ?? [])
   }
 
   checkInvariants(): void {
-    let bytes = 0
-    for (const [key, change] of this.#dirty) {
-      const { record, isStored, putDue } = change
-      bytes += change.bytes
-      const expected = record === undefined ? 0 : this.#kind.bytesOf(record)
-      assert(change.bytes === expected, 'a change knows its bytes', () => key)
-      assert(record !== undefined || isStored, 'OVERLAY-2: only stored records are removed')
+    let [dirtyBytes, cleanBytes] = [0, 0]
+    for (const slot of this.#slots.values()) {
+      const { key, record, dirty, frozen } = slot
+      const isClean = (dirty ?? frozen) === undefined
+      assert(isClean === this.#clean.has(slot), 'a record is changed or clean', () => key)
+      const bytes = record === undefined ? 0 : this.#kind.bytesOf(record)
+      if (isClean) cleanBytes += bytes
+      if (dirty === undefined) continue
+      dirtyBytes += bytes
+      assert(dirty.record === record, 'OVERLAY-1: the newest wins', () => key)
       const due = record === undefined ? undefined : this.#kind.timerOf(record)
-      assert(isSameRow(putDue, due), 'a change knows the timer of its record', () => key)
-      assert(this.#readClean(key) === undefined, 'a dirty record is not clean', () => key)
+      assert(isSameRow(dirty.putDue, due), 'a change knows the timer of its record', () => key)
     }
-    assert(bytes === this.#dirtyBytes, 'dirtyBytes is the sum of its entries')
-    const cleanCount = this.#cleanYoung.size + this.#cleanOld.size
-    assert(cleanCount <= this.#bounds.recordsMax, 'the cache is bounded')
-    let youngBytes = 0
-    for (const record of this.#cleanYoung.values()) youngBytes += this.#kind.bytesOf(record)
-    assert(youngBytes === this.#youngBytes, 'the cache knows its bytes')
+    assert(dirtyBytes === this.#dirtyBytes, 'dirtyBytes is the sum of its entries')
+    assert(cleanBytes === this.#cleanBytes, 'the cache knows its bytes')
+    assert(this.#clean.size <= this.#bounds.recordsMax, 'the cache is bounded')
   }
 
-  #changeOf(key: string): Unwritten<R, P, T> | undefined {
-    return this.#dirty.get(key) ?? this.#frozen.get(key)
+  #changedSlots(): Slot<R, P, T>[] {
+    return this.#dirty.concat(this.#frozen?.filter(({ dirty }) => dirty === undefined) ?? [])
   }
 
-  #readClean(key: string): R | undefined {
-    return this.#cleanYoung.get(key) ?? this.#cleanOld.get(key)
+  #newSlot(record: R): Slot<R, P, T> {
+    const { key } = record
+    const slot = {
+      key,
+      record,
+      dirty: undefined,
+      frozen: undefined,
+      cleanBytes: 0,
+      previous: undefined,
+      next: undefined,
+    }
+    this.#slots.set(key, slot)
+    return slot
   }
 
-  #keepClean(record: R): void {
+  /** V8 promotes what an abandoned table of the Map points to, so the slot lets go of its record. */
+  #drop(slot: Slot<R, P, T>): void {
+    this.#slots.delete(slot.key)
+    slot.record = undefined
+  }
+
+  /** A written record displaces none: in a burst larger than the cache, each would in turn. */
+  #hasRoomFor(record: R): boolean {
     const { recordsMax, bytesMax } = this.#bounds
-    const bytes = this.#kind.bytesOf(record)
-    const isFull = this.#youngBytes + bytes > bytesMax / 2
-    if (isFull || this.#cleanYoung.size >= recordsMax >> 1) {
-      const forgotten = this.#cleanOld
-      forgotten.clear()
-      this.#cleanOld = this.#cleanYoung
-      this.#cleanYoung = forgotten
-      this.#youngBytes = 0
-    }
-    this.#cleanYoung.set(record.key, record)
-    this.#youngBytes += bytes
+    const bytes = this.#cleanBytes + this.#kind.bytesOf(record)
+    return this.#clean.size < recordsMax && bytes <= bytesMax
   }
 
-  #forgetClean(key: string): void {
-    const young = this.#cleanYoung.get(key)
-    if (young !== undefined) {
-      this.#youngBytes -= this.#kind.bytesOf(young)
-      this.#cleanYoung.delete(key)
+  #keepClean(slot: Slot<R, P, T>, record: R): void {
+    while (this.#clean.first !== undefined && !this.#hasRoomFor(record)) {
+      const oldest = this.#clean.first
+      this.#leaveClean(oldest)
+      this.#drop(oldest)
     }
-    this.#cleanOld.delete(key)
+    slot.cleanBytes = this.#kind.bytesOf(record)
+    this.#cleanBytes += slot.cleanBytes
+    this.#clean.push(slot)
+  }
+
+  #leaveClean(slot: Slot<R, P, T>): void {
+    this.#clean.remove(slot)
+    this.#cleanBytes -= slot.cleanBytes
   }
 }

@@ -146,7 +146,7 @@ test('what waits to be written is counted (OVERLAY-2)', () => {
   const { changes } = machine.takeChanges()
   assert.deepEqual(
     changes.map((change) => change.key),
-    ['n/a', 'n/b'],
+    ['n/b', 'n/a'],
   )
   assert.throws(() => machine.takeChanges(), AssertionFailure)
   assert.equal(machine.dirtyCount, 0)

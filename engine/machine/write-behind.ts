@@ -1,7 +1,6 @@
 // Write-behind: change sets for the shell to flush, and loading the due index into the wheels.
 //   WHEEL-7. A row of the index that a newer record contradicts is not loaded: the overlay wins.
 
-import { compareText } from '#base/order'
 import { differsFromRecord } from './clock.ts'
 import type { ChangeSet, DueRow, RecordChange } from './machine.ts'
 import { registerOrder } from './order-view.ts'
@@ -31,8 +30,6 @@ export function takeChanges(state: State): ChangeSet {
     ...state.schedules.freeze(),
     ...state.reservations.freeze(),
   ]
-  // A stable sort: where records of several kinds share a key, the task comes first.
-  changes.sort((a, b) => compareText(a.key, b.key))
   return { meta: metaOf(state), changes }
 }
 

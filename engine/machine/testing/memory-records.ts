@@ -65,10 +65,9 @@ export class MemoryRecords implements RecordReader {
 
   /** One atomic flush. A change that does not fit what is stored is the machine's mistake. */
   write(set: ChangeSet): void {
-    let last = ''
+    const changed = new Set(set.changes.map(({ type, key }) => `${type} ${key}`))
+    assert(changed.size === set.changes.length, 'a record has one change')
     for (const change of set.changes) {
-      assert(change.key >= last, 'changes come in ascending order')
-      last = change.key
       this.#writeRow(change)
       if (change.type === 'task') this.#writeDead(change)
       this.#writeRecord(change)
