@@ -6,9 +6,10 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { GroupId, LogIndex, Term } from '#base/brand'
 import { systemClock } from '#base/clock'
-import { commandToFields, encodeBatch } from '#engine/shard/codec/command-codec'
+import { commandToFields } from '#engine/shard/codec/command-codec'
 import { latestStateFormat } from '#engine/shard/codec/record-codec'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
+import { EntryCoder } from '#engine/shard/entry-coder'
 import { ShardReplica } from '#engine/shard/replica'
 import type { Command } from '#machine'
 import type { Entry, Membership, SnapshotMeta } from '#raft/core'
@@ -69,8 +70,12 @@ class Fed {
   private index = 0
   private resume: () => void = () => {}
 
-  constructor(replica: ShardReplica) {
+  /** A follower's entries are made elsewhere, and are counted all the same. */
+  private readonly proposer: EntryCoder
+
+  constructor(replica: ShardReplica, leads: boolean) {
     this.replica = replica
+    this.proposer = leads ? replica.entries : new EntryCoder(() => true)
     this.applied = { index: 0 as LogIndex, term, membership: alone }
     const handle = {
       appliedMeta: () => this.applied,
@@ -84,7 +89,7 @@ class Fed {
   async entry(commands: readonly Command[], atMs: number): Promise<number> {
     this.index += 1
     const index = this.index as LogIndex
-    const payload = encodeBatch(atMs, commands.map(commandToFields))
+    const payload = this.proposer.encode(atMs, commands.map(commandToFields))
     const results: unknown[] = []
     const entry: Entry = { index, term, kind: 'command', payload }
     while (this.replica.apply([entry], results) === 0) {
@@ -106,12 +111,15 @@ const alone: Membership = {
   autoLeave: false,
 } as unknown as Membership
 
-async function open(store: StateStore): Promise<Fed> {
+async function open(store: StateStore, leads: boolean): Promise<Fed> {
   const onFatal = (error: unknown): never => {
     throw error
   }
   const options = { group, store, clock: systemClock, bootstrap: alone, onFatal }
-  return new Fed(await ShardReplica.open({ ...options, stateFormat: () => latestStateFormat }))
+  return new Fed(
+    await ShardReplica.open({ ...options, stateFormat: () => latestStateFormat }),
+    leads,
+  )
 }
 
 async function run(parent: string): Promise<Figure[]> {
@@ -135,7 +143,7 @@ async function live(parent: string, cycle: Cycle): Promise<Figure[]> {
   const spent = new Spent()
   const dueMs = Date.now() + 30_000
   try {
-    const fed = await open(store)
+    const fed = await open(store, cycle.leads)
     const nowMs = Date.now()
     await fed.entry([advance(nowMs)], nowMs)
     await fed.entry([{ type: 'OpenSession', sessionId, nodeId: 1, ttlMs: 600_000 }], nowMs)

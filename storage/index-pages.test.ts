@@ -10,7 +10,7 @@ import fc from 'fast-check'
 import { groupId } from '#base/brand'
 import { compareBytes } from '#base/order'
 import { createPrng, type Prng } from '#base/prng'
-import { decodePage, editPage, emptyPage, noPage, pageKeyOf } from './index-pages.ts'
+import { decodePage, editPage, noPage, pageKeyOf } from './index-pages.ts'
 import { scanIndex } from './index-scan.ts'
 import { IndexWriter } from './index-writer.ts'
 import * as keys from './keys.ts'
@@ -18,7 +18,8 @@ import { openStateStore, type Row, type ScanRange, type StateStore } from './sta
 
 const group = groupId(1)
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
-const text = ({ key, value }: Row): string => `${hex(key)} ${hex(value).slice(0, 12)}`
+const text = ({ key, value }: Row): string =>
+  `${hex(key)} ${hex(value).slice(0, 12)} ${hex(value).slice(-24)}`
 const half = { numerator: 1, denominator: 2 }
 
 async function temporaryStore(t: TestContext): Promise<StateStore> {
@@ -61,8 +62,9 @@ class Modelled {
       changed.add(hex(key))
       const existed = this.entries.delete(hex(key))
       if (value !== undefined) {
-        writer.add(prefix, number, value)
-        this.entries.set(hex(key), { key, value })
+        const name = number % 3 === 0 ? 'shop/größe' : 'shop/a'
+        writer.add(prefix, number, name, value)
+        this.entries.set(hex(key), { key, value: Buffer.concat([value, Buffer.from(name)]) })
       }
       if (existed) writer.remove(prefix, number)
     }
@@ -164,9 +166,10 @@ test('neighbours share a row; scattered entries, and all before the upgrade, do 
 })
 
 test('the bytes of a page are those of the storage layout', () => {
-  const page = emptyPage()
-  page[1] = Buffer.from('a/b')
-  page[31] = Buffer.from('a/cd')
+  const page = [
+    { place: 31, head: Buffer.from('a/'), key: 'cd' },
+    { place: 1, head: Buffer.of(), key: 'a/b' },
+  ]
   assert.equal(hex(editPage(noPage, 0, page) ?? Buffer.of()), '800000020003612f620004612f6364')
   const key = pageKeyOf(keys.indexEntryKey(group, 7, 33))
   assert.equal(hex(key), '0001780000000000000007000000000000003f00')
@@ -187,7 +190,8 @@ test('any bytes are refused as a page, or are the one that they are read as', ()
         return
       }
       accepted += 1
-      assert.deepEqual(editPage(noPage, 0, page), bytes)
+      const entries = page.flatMap((head, place) => (head ? [{ place, head, key: '' }] : []))
+      assert.deepEqual(editPage(noPage, 0, entries), bytes)
     }),
     { numRuns: 3_000, seed: 1 },
   )

@@ -10,6 +10,7 @@
 //   page = places u32, then for each set bit, lowest first: length u16, value
 
 import { assert } from '#base/assert'
+import { bytesPerCharMax, Scratch, writeText } from '#base/scratch'
 import { asBuffer } from './key-bytes.ts'
 
 /** Small, because removing one entry rewrites its page. */
@@ -22,11 +23,7 @@ const valueBytesMax = 0xffff
 /** The values of a block by their place in it. */
 export type Page = (Uint8Array | undefined)[]
 
-export function emptyPage(): Page {
-  return noEntries.slice()
-}
-
-const noEntries: Page = Array.from({ length: blockSize }, () => undefined)
+const noEntries = Array.from({ length: blockSize }, () => undefined)
 
 /** The key of the page that can hold this entry. */
 export function pageKeyOf(entryKey: Uint8Array): Uint8Array {
@@ -57,39 +54,71 @@ export function placesOf(stored: Uint8Array): number {
   return asBuffer(stored).readInt32BE(0)
 }
 
+/** The value of a new entry: some bytes, then the task's key. It is written where it is needed. */
+export interface NewEntry {
+  readonly place: number
+  readonly head: Uint8Array
+  readonly key: string
+}
+
+const scratch = new Scratch()
+
+/** The value as a row of its own, until the next call of this function or of `editPage`. */
+export function rowValueOf(entry: NewEntry): Uint8Array {
+  scratch.reserve(bytesMaxOf(entry))
+  return scratch.lend(writeValue(scratch.bytes, entry, 0))
+}
+
 /**
- * The page without the places in the mask `removed`, and with the values of `added`. Undefined: no
- * entry is left. Entries that stay are copied in runs, which keeps the removal of one cheap.
+ * The page without the places in the mask `removed`, and with the entries of `added`, until the
+ * next call. Undefined: no entry is left. Entries that stay are copied in runs, which keeps the
+ * removal of one cheap.
  */
-export function editPage(page: Uint8Array, removed: number, added: Page): Uint8Array | undefined {
+export function editPage(
+  page: Uint8Array,
+  removed: number,
+  added: readonly NewEntry[],
+): Uint8Array | undefined {
   const stored = asBuffer(page)
   const had = placesOf(stored)
-  const addedBytes = added.reduce((sum, value) => sum + (value ? lengthBytes + value.length : 0), 0)
-  const bytes = Buffer.allocUnsafe(stored.length + addedBytes) // cut to what is written
   let places = had & ~removed
+  if (places === 0 && added.length === 0) return undefined
+  const byPlace: (NewEntry | undefined)[] = noEntries.slice()
+  for (const entry of added) byPlace[entry.place] = entry
+  scratch.reserve(added.reduce((sum, one) => sum + lengthBytes + bytesMaxOf(one), stored.length))
+  const { bytes } = scratch
   // `[runFrom, readAt)` of the stored page stays, and is not copied yet.
   let [runFrom, readAt, writeAt] = [placesBytes, placesBytes, placesBytes]
   for (let place = 0; place < blockSize; place += 1) {
-    const [bit, value] = [1 << place, added[place]]
-    const stays = (places & bit) !== 0 && value === undefined
+    const bit = 1 << place
+    const entry = byPlace[place]
+    const stays = (places & bit) !== 0 && entry === undefined
     const endAt = (had & bit) === 0 ? readAt : readAt + lengthBytes + stored.readUInt16BE(readAt)
-    if (!stays && (endAt > readAt || value !== undefined)) {
+    if (!stays && (endAt > readAt || entry !== undefined)) {
       if (readAt > runFrom) writeAt += stored.copy(bytes, writeAt, runFrom, readAt)
       runFrom = endAt
     }
     readAt = endAt
-    if (value === undefined) continue
-    assert(value.length <= valueBytesMax, 'the length of an index value fits 16 bits')
+    if (entry === undefined) continue
+    const length = writeValue(bytes, entry, writeAt + lengthBytes)
+    assert(length <= valueBytesMax, 'the length of an index value fits 16 bits')
     places |= bit
-    writeAt = bytes.writeUInt16BE(value.length, writeAt)
-    bytes.set(value, writeAt)
-    writeAt += value.length
+    writeAt = bytes.writeUInt16BE(length, writeAt) + length
   }
   assert(readAt === stored.length, 'a page ends with its last entry')
-  if (places === 0) return undefined
   writeAt += stored.copy(bytes, writeAt, runFrom, readAt)
   bytes.writeInt32BE(places)
-  return bytes.subarray(0, writeAt)
+  return scratch.lend(writeAt)
+}
+
+function bytesMaxOf({ head, key }: NewEntry): number {
+  return head.length + key.length * bytesPerCharMax
+}
+
+/** Returns its length. */
+function writeValue(bytes: Buffer, { head, key }: NewEntry, from: number): number {
+  for (let at = 0; at < head.length; at += 1) bytes[from + at] = head[at] as number
+  return head.length + writeText(bytes, key, from + head.length)
 }
 
 /** The values are views of `stored`. */
@@ -97,7 +126,7 @@ export function decodePage(stored: Uint8Array): Page {
   const bytes = asBuffer(stored)
   const places = placesOf(bytes)
   assert(places !== 0, 'PAGE-2: a stored page holds an entry')
-  const page = emptyPage()
+  const page: Page = noEntries.slice()
   let at = placesBytes
   for (let place = 0; place < blockSize; place += 1) {
     if ((places & (1 << place)) === 0) continue

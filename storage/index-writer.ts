@@ -1,14 +1,16 @@
 // Collects the changes of one flush to an index, and writes them block by block (index-pages.ts).
 // Owns: the choice between a row and a page.  Does not: write the batch.
 
+import { compareNumbers } from '#base/order'
 import {
   blockSize,
   decodePage,
   editPage,
-  emptyPage,
+  type NewEntry,
   noPage,
   pageKeyOf,
   placesOf,
+  rowValueOf,
 } from './index-pages.ts'
 import type { StateBatch, StateStore } from './state-store.ts'
 
@@ -29,16 +31,23 @@ export interface IndexWriterOptions {
   readonly makesPages: boolean
 }
 
-interface Change {
+/** The changes to the entries that could share one page. */
+interface Block {
   readonly prefix: number
-  readonly number: number
-  /** Undefined: the entry is removed. */
-  readonly value: Uint8Array | undefined
+  readonly firstNumber: number
+  /** A bit for each place. */
+  removed: number
+  readonly added: NewEntry[]
 }
+
+const noHead = new Uint8Array(0)
 
 export class IndexWriter {
   private readonly o: IndexWriterOptions
-  private readonly changes: Change[] = []
+  private readonly blocks: Block[] = []
+  /** By first number, then by prefix. */
+  private readonly blocksAt = new Map<number, Map<number, Block>>()
+  private last: Block | undefined
   private writtenCount = 0
   private pageBytes = 0
 
@@ -48,15 +57,19 @@ export class IndexWriter {
 
   /** Removals take effect before additions. An entry that exists is replaced by calling both. */
   remove(prefix: number, number: number): void {
-    this.changes.push({ prefix, number, value: undefined })
+    const block = this.blockOf(prefix, number)
+    block.removed |= 1 << (number - block.firstNumber)
   }
 
-  add(prefix: number, number: number, value: Uint8Array): void {
-    this.changes.push({ prefix, number, value })
+  /** The entry's value is `head`, followed by the task's key. */
+  add(prefix: number, number: number, key: string, head: Uint8Array = noHead): void {
+    const block = this.blockOf(prefix, number)
+    block.added.push({ place: (number - block.firstNumber) | 0, head, key })
   }
 
+  /** Blocks that are not written yet. */
   get changesLeft(): number {
-    return this.changes.length - this.writtenCount
+    return this.blocks.length - this.writtenCount
   }
 
   /** The batch takes no more pages: the blocks that are left are for `writeAsRows`. */
@@ -84,81 +97,78 @@ export class IndexWriter {
     }
   }
 
-  private takeBlock(): readonly Change[] {
-    const { changes, writtenCount: from } = this
-    if (from === 0) changes.sort(inIndexOrder)
-    const first = changes[from] as Change
-    let until = from + 1
-    while (isSameBlock(first, changes[until])) until += 1
-    this.writtenCount = until
-    return changes.slice(from, until)
+  private blockOf(prefix: number, number: number): Block {
+    const firstNumber = Math.floor(number / blockSize) * blockSize
+    if (this.last?.prefix === prefix && this.last.firstNumber === firstNumber) return this.last
+    let byPrefix = this.blocksAt.get(firstNumber)
+    if (byPrefix === undefined) this.blocksAt.set(firstNumber, (byPrefix = new Map()))
+    this.last = byPrefix.get(prefix)
+    if (this.last === undefined) {
+      this.last = { prefix, firstNumber, removed: 0, added: [] }
+      byPrefix.set(prefix, this.last)
+      this.blocks.push(this.last)
+    }
+    return this.last
   }
 
-  private writeBlock(batch: StateBatch, block: readonly Change[]): void {
-    const { store, keyOf, makesPages } = this.o
-    const addedCount = block.reduce((sum, { value }) => sum + (value === undefined ? 0 : 1), 0)
-    const isDense = makesPages && addedCount >= pageEntriesMin
-    if (!isDense && addedCount === block.length) return this.writeRows(batch, block)
-    const first = block[0] as Change
-    const pageKey = pageKeyOf(keyOf(first.prefix, first.number))
-    const stored = store.get(pageKey) ?? noPage
+  private takeBlock(): Block {
+    // LevelDB finds and inserts a key faster next to the one before.
+    if (this.writtenCount === 0) this.blocks.sort(inIndexOrder)
+    this.writtenCount += 1
+    return this.blocks[this.writtenCount - 1] as Block
+  }
+
+  private writeBlock(batch: StateBatch, block: Block): void {
+    const { removed, added } = block
+    const isDense = this.o.makesPages && added.length >= pageEntriesMin
+    if (!isDense && removed === 0) return this.writeRows(batch, block)
+    const pageKey = pageKeyOf(this.keyOf(block, 0))
+    const stored = this.o.store.get(pageKey) ?? noPage
     if (stored === noPage && !isDense) return this.writeRows(batch, block)
-    const places = placesOf(stored)
-    const values = emptyPage()
-    let gone = 0
-    for (const { prefix, number, value } of block) {
-      const bit = 1 << (number % blockSize)
-      if (value !== undefined) values[number % blockSize] = value
-      // PAGE-1: what is not in the page is a row.
-      else if ((places & bit) === 0) batch.del(keyOf(prefix, number))
-      else gone |= bit
-    }
-    if (gone === 0 && addedCount === 0) return
-    const bytes = editPage(stored, gone, values)
+    const gone = removed & placesOf(stored)
+    // PAGE-1: what is not in the page is a row.
+    this.deleteRows(batch, block, removed & ~gone)
+    if (gone === 0 && added.length === 0) return
+    const bytes = editPage(stored, gone, added)
     this.pageBytes += bytes?.length ?? 0
     writePage(batch, pageKey, bytes)
   }
 
-  private moveRemovedToRows(batch: StateBatch, block: readonly Change[]): void {
-    const { store, keyOf } = this.o
-    const removed = block.filter(({ value }) => value === undefined)
-    const [first] = removed
-    if (first === undefined) return
-    const pageKey = pageKeyOf(keyOf(first.prefix, first.number))
-    const stored = store.get(pageKey)
-    if (stored === undefined) return
-    const values = decodePage(stored)
-    let moved = 0
-    for (const { prefix, number } of removed) {
-      const value = values[number % blockSize]
-      if (value === undefined) continue
-      batch.put(keyOf(prefix, number), value)
-      moved |= 1 << (number % blockSize)
+  private moveRemovedToRows(batch: StateBatch, block: Block): void {
+    if (block.removed === 0) return
+    const pageKey = pageKeyOf(this.keyOf(block, 0))
+    const stored = this.o.store.get(pageKey) ?? noPage
+    const moved = block.removed & placesOf(stored)
+    if (moved === 0) return
+    for (const [place, value] of decodePage(stored).entries()) {
+      const isMoved = value !== undefined && (moved & (1 << place)) !== 0
+      if (isMoved) batch.put(this.keyOf(block, place), value)
     }
-    if (moved !== 0) writePage(batch, pageKey, editPage(stored, moved, emptyPage()))
+    writePage(batch, pageKey, editPage(stored, moved, []))
   }
 
-  private writeRows(batch: StateBatch, block: readonly Change[]): void {
-    for (const { prefix, number, value } of block) {
-      if (value === undefined) batch.del(this.o.keyOf(prefix, number))
-      else batch.put(this.o.keyOf(prefix, number), value)
+  private writeRows(batch: StateBatch, block: Block): void {
+    this.deleteRows(batch, block, block.removed)
+    for (const entry of block.added) batch.put(this.keyOf(block, entry.place), rowValueOf(entry))
+  }
+
+  private deleteRows(batch: StateBatch, block: Block, places: number): void {
+    // Each round takes the lowest bit that is left.
+    for (let left = places; left !== 0; left &= left - 1) {
+      batch.del(this.keyOf(block, 31 - Math.clz32(left & -left)))
     }
   }
+
+  private keyOf({ prefix, firstNumber }: Block, place: number): Uint8Array {
+    return this.o.keyOf(prefix, firstNumber + place)
+  }
+}
+
+function inIndexOrder(a: Block, b: Block): number {
+  return compareNumbers(a.prefix, b.prefix) || compareNumbers(a.firstNumber, b.firstNumber)
 }
 
 function writePage(batch: StateBatch, key: Uint8Array, page: Uint8Array | undefined): void {
   if (page === undefined) batch.del(key)
   else batch.put(key, page)
-}
-
-/** The removal of an entry comes before its replacement. */
-function inIndexOrder(a: Change, b: Change): number {
-  if (a.prefix !== b.prefix) return a.prefix < b.prefix ? -1 : 1
-  if (a.number !== b.number) return a.number < b.number ? -1 : 1
-  return Number(a.value !== undefined) - Number(b.value !== undefined)
-}
-
-function isSameBlock(a: Change, b: Change | undefined): boolean {
-  if (b?.prefix !== a.prefix) return false
-  return Math.floor(a.number / blockSize) === Math.floor(b.number / blockSize)
 }

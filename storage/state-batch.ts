@@ -7,6 +7,7 @@
 import { crc32 } from 'node:zlib'
 import type { Level } from 'level'
 import { assert } from '#base/assert'
+import type { Scratch } from '#base/scratch'
 import { asBuffer } from './key-bytes.ts'
 import { countsKey, keyBytesMax, nodePrefix, ownerOf, parseKey, prefixOf } from './keys.ts'
 import { StateDamageError } from './state-errors.ts'
@@ -32,6 +33,7 @@ export const stateLimits = {
 } as const
 
 export interface StateBatch {
+  /** Both are copied at once, so the caller may reuse their bytes. */
   put(key: Uint8Array, value: Uint8Array): void
   del(key: Uint8Array): void
   /** Operations so far. */
@@ -95,7 +97,7 @@ export class LevelBatch implements StateBatch {
   put(key: Uint8Array, value: Uint8Array): void {
     assert(value.length <= stateLimits.valueBytesMax, 'a value stays within valueBytesMax')
     this.grow(key.length, key.length + value.length)
-    const stored = this.scratch.take(valueHeadBytes + value.length)
+    const stored = this.scratch.lend(valueHeadBytes + value.length)
     this.chained.put(key, frameInto(stored, key, value))
     this.note(key, value)
   }
@@ -118,7 +120,7 @@ export class LevelBatch implements StateBatch {
     this.lastPrefix = prefix
     this.touched.add(ownerOf(key) ?? nodePrefix)
     const parsed = prefix === nodePrefix ? parseKey(key) : undefined
-    if (parsed?.type === 'node') this.metadata.set(parsed.name, value?.slice())
+    if (parsed?.type === 'node') this.metadata.set(parsed.name, value && new Uint8Array(value))
   }
 
   private grow(keyBytes: number, bytes: number): void {
@@ -127,15 +129,5 @@ export class LevelBatch implements StateBatch {
     this.size += 1
     this.bytes += bytes
     assert(this.bytes <= stateLimits.batchBytesMax, 'a batch stays within batchBytesMax')
-  }
-}
-
-/** One growing buffer in which values are framed; LevelDB copies out of it at once. */
-export class Scratch {
-  private buffer: Buffer = Buffer.alloc(4096)
-
-  take(bytes: number): Buffer {
-    if (bytes > this.buffer.length) this.buffer = Buffer.alloc(2 ** Math.ceil(Math.log2(bytes)))
-    return this.buffer.subarray(0, bytes)
   }
 }

@@ -10,6 +10,7 @@ import type { Iterator, IteratorOptions } from 'level'
 import { assert } from '#base/assert'
 import type { GroupId } from '#base/brand'
 import { pause, systemClock } from '#base/clock'
+import { Scratch } from '#base/scratch'
 import type { DamagedGroup } from '#raft/host/ports'
 import {
   countsKey,
@@ -26,7 +27,6 @@ import {
   type Database,
   LevelBatch,
   openValue,
-  Scratch,
   type StateBatch,
   stateLimits,
 } from './state-batch.ts'

@@ -258,7 +258,7 @@ export class Overlay<
     return slot
   }
 
-  /** V8 promotes what an abandoned table of the Map points to, so the slot lets go of its record. */
+  /** V8 promotes what an abandoned table of the Map points to, so the slot gives up its record. */
   #drop(slot: Slot<R, P, T>): void {
     this.#slots.delete(slot.key)
     slot.record = undefined

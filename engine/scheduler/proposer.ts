@@ -43,6 +43,7 @@ export class Proposer {
   private readonly handle: GroupHandle
   private readonly clock: Clock
   private readonly allowsNewFields: () => boolean
+  private readonly encode: typeof encodeBatch
   private queue: Waiting[] = []
   private queuedCommands = 0
   private queuedBytes = 0
@@ -54,7 +55,13 @@ export class Proposer {
   private scheduled = false
 
   /** `allowsNewFields`: every node supports this build's new command fields (TOPOLOGY-17). */
-  constructor(handle: GroupHandle, clock: Clock, allowsNewFields: () => boolean = () => true) {
+  constructor(
+    handle: GroupHandle,
+    clock: Clock,
+    allowsNewFields: () => boolean = () => true,
+    encode: typeof encodeBatch = encodeBatch,
+  ) {
+    this.encode = encode
     this.handle = handle
     this.clock = clock
     this.allowsNewFields = allowsNewFields
@@ -140,7 +147,7 @@ export class Proposer {
       deadlineMs = Math.max(deadlineMs, waiting.deadlineMs)
     }
     const known = this.allowsNewFields() ? commands : commands.map(downgrade)
-    const payload = encodeBatch(this.clock.wallMs(), known)
+    const payload = this.encode(this.clock.wallMs(), known)
     const clients = batch.some(({ isLeaderCommand }) => !isLeaderCommand) ? 1 : 0
     this.inFlight += 1
     this.clientsInFlight += clients

@@ -83,7 +83,7 @@ export async function backfillInto(
       readBytes += value.length
       // A younger task got its entry from the flush that stored it.
       if (number >= backfill.belowNumber) continue
-      index.add(indexTermOf.created(namespaceOf(key)), number, keys.encodeLeaseValue(key))
+      index.add(indexTermOf.created(namespaceOf(key)), number, key)
     }
     if (readBytes >= bytesMax) break
   }

@@ -4,10 +4,25 @@
 //       snapshots. A reader that resumes from a position gets every later event, or learns that
 //       some are no longer retained.
 
-import { Packr } from 'msgpackr'
 import type { GroupId } from '#base/brand'
-import { type MachineEvent, namesByCode, taskStates } from '#machine'
+import type { MachineEvent } from '#machine'
 import { keys, type StateBatch, type StateStore } from '#storage'
+import {
+  decodeEvents,
+  encodeEvents,
+  type EntryEvents,
+  type EventPosition,
+  type LoggedEvent,
+  type ShardEvent,
+} from './codec/event-codec.ts'
+import type { StateFormat } from './codec/record-codec.ts'
+
+export {
+  type EventPosition,
+  eventTypes,
+  type LoggedEvent,
+  type ShardEvent,
+} from './codec/event-codec.ts'
 
 /** Events that a shard retains at most; the next flush removes older ones. */
 export const eventsRetainedMax = 100_000
@@ -17,24 +32,8 @@ export const eventsRetainedMs = 3_600_000
 /** Events that one search decodes before it gives the event loop back: about 10 ms. */
 const searchedMax = 20_000
 
-export interface EventPosition {
-  readonly index: number
-  /** The offset within the entry, from 0. This name is sent between nodes. */
-  readonly place: number
-}
-
 /** Events about the cluster and its queues, which the metadata group logs. */
 export type ClusterEventType = Exclude<LoggedEvent['type'], MachineEvent['type']>
-
-export interface LoggedEvent extends Omit<MachineEvent, 'type'> {
-  readonly type: (typeof eventTypes)[number]
-  /** A description for people, if the type is not enough. */
-  readonly message?: string
-  /** The shard that the event is about, if another group logs it. */
-  readonly shard?: number
-}
-
-export interface ShardEvent extends LoggedEvent, EventPosition {}
 
 interface Row {
   readonly index: number
@@ -59,54 +58,6 @@ export interface SievedEvents {
   /** The last event that was looked at; undefined if there is no more to look at. */
   readonly last: ShardEvent | undefined
 }
-
-/** The events of one entry; never empty. */
-interface EntryEvents {
-  readonly index: number
-  readonly events: readonly LoggedEvent[]
-}
-
-const packr = new Packr({ useRecords: false })
-
-/** A type's position is its stored code: append only. */
-export const eventTypes = [
-  'TASK_CREATED',
-  'TASK_UPDATED',
-  'TASK_CLAIMED',
-  'TASK_STARTED',
-  'TASK_RETRYING',
-  'TASK_COMPLETED',
-  'TASK_FAILED',
-  'TASK_CANCELLED',
-  'TASK_EXPIRED',
-  'TASK_SKIPPED',
-  'TASK_REDRIVEN',
-  'LEASE_LOST',
-  'SCHEDULE_CREATED',
-  'SCHEDULE_UPDATED',
-  'SCHEDULE_DELETED',
-  'SCHEDULE_PAUSED',
-  'SCHEDULE_RESUMED',
-  'TARGET_DISABLED',
-  'QUEUE_PAUSED',
-  'QUEUE_RESUMED',
-  'DEAD_LETTERS_FULL',
-  'LEADER_CHANGED',
-  'NODE_UP',
-  'NODE_DOWN',
-  'CLOCK_SKEW',
-  'SCHEDULE_COMPLETED',
-  'TASK_OVERDUE',
-  'CLUSTER_PAUSED',
-  'CLUSTER_RESUMED',
-  'FORECAST_LATE',
-] as const
-const states = namesByCode(taskStates, 'event')
-
-type EventFields = [
-  ...[number, number, number, number, string, string, number, number],
-  ...([] | [message: string, shard: number]),
-]
 
 export class EventLog {
   private readonly store: StateStore
@@ -155,15 +106,13 @@ export class EventLog {
   }
 
   /** EVENT-2. Must be called in the same event-loop turn in which the flush takes its changes. */
-  flushInto(batch: StateBatch, appliedIndex: number): void {
+  flushInto(batch: StateBatch, appliedIndex: number, format: StateFormat = 1): void {
     const { recent, group } = this
     if (recent.length === 0) return
     const newest = recent.at(-1)?.events.at(-1) as LoggedEvent
-    const fields = recent.flatMap(({ index, events }) =>
-      events.map((event, place) => fieldsOf(event, index, place)),
-    )
-    const row = { index: appliedIndex, atMs: newest.atMs, count: fields.length }
-    batch.put(keys.eventsKey(group, row), packr.pack(fields))
+    const count = recent.reduce((sum, { events }) => sum + events.length, 0)
+    const row = { index: appliedIndex, atMs: newest.atMs, count }
+    batch.put(keys.eventsKey(group, row), encodeEvents(recent, format))
     this.flushing = recent
     this.recent = []
     this.rows.push(row)
@@ -276,7 +225,7 @@ export class EventLog {
     const bytes = this.store.get(keys.eventsKey(this.group, row))
     if (bytes === undefined) return []
     if (!Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes(text)) return []
-    return (packr.unpack(bytes) as EventFields[]).map(eventOf)
+    return decodeEvents(bytes)
   }
 }
 
@@ -291,31 +240,4 @@ function firstMatches<T>(items: Iterable<T>, limit: number, matches: (item: T) =
 
 function compare(a: EventPosition, b: EventPosition): number {
   return a.index - b.index || a.place - b.place
-}
-
-function fieldsOf(event: LoggedEvent, index: number, place: number): EventFields {
-  const { type, atMs, key, queue, state, attempt, message, shard } = event
-  const typeCode = eventTypes.indexOf(type)
-  const stateCode = state === undefined ? 0 : taskStates[state].event
-  if (message === undefined && shard === undefined) {
-    return [index, place, typeCode, atMs, key, queue, stateCode, attempt]
-  }
-  const more = [message ?? '', shard ?? 0] as const
-  return [index, place, typeCode, atMs, key, queue, stateCode, attempt, ...more]
-}
-
-function eventOf(fields: EventFields): ShardEvent {
-  const [index, place, type, atMs, key, queue, state, attempt, message = '', shard = 0] = fields
-  return {
-    index,
-    place,
-    type: eventTypes[type] as LoggedEvent['type'],
-    atMs,
-    key,
-    queue,
-    state: states[state],
-    attempt,
-    ...(message === '' ? {} : { message }),
-    ...(shard === 0 ? {} : { shard }),
-  }
 }

@@ -4,7 +4,6 @@
 import { hash53 } from '#engine/kernel/hash'
 import {
   hasEnded,
-  namespaceOf,
   type TaskDefinition,
   type TaskRecord,
   type TaskState,
@@ -48,37 +47,37 @@ export function isStateIndexed(state: string): boolean {
   return indexedStates.has(state)
 }
 
-export function termsOf(key: string, part: IndexedPart): Set<number> {
-  const terms = stateTermsOf(key, part)
+/** A term may occur twice, which indexes it once. */
+export function termsOf(namespace: string, part: IndexedPart): number[] {
+  const terms = stateTermsOf(namespace, part)
   const { definition } = part
-  const namespace = namespaceOf(key)
-  if (isQueueIndexed(definition.queue)) terms.add(indexTermOf.queue(namespace, definition.queue))
+  if (isQueueIndexed(definition.queue)) terms.push(indexTermOf.queue(namespace, definition.queue))
   const concurrencyKey = definition.extra?.concurrencyKey
-  if (concurrencyKey !== undefined) terms.add(indexTermOf.concurrencyKey(namespace, concurrencyKey))
+  if (concurrencyKey !== undefined)
+    terms.push(indexTermOf.concurrencyKey(namespace, concurrencyKey))
   const { target, labels } = searchedPart(definition.spec)
-  if (target !== '') terms.add(indexTermOf.target(namespace, target))
-  for (const [name, value] of labels) terms.add(indexTermOf.label(namespace, name, value))
+  if (target !== '') terms.push(indexTermOf.target(namespace, target))
+  for (const [name, value] of labels) terms.push(indexTermOf.label(namespace, name, value))
   return terms
 }
 
 /** The terms that a task gains and loses without a change of its definition. */
-export function stateTermsOf(key: string, { state, definition }: IndexedPart): Set<number> {
-  const namespace = namespaceOf(key)
+export function stateTermsOf(namespace: string, { state, definition }: IndexedPart): number[] {
   const { queue, extra } = definition
-  const terms = new Set<number>()
-  if (indexedStates.has(state)) terms.add(indexTermOf.state(namespace, state))
-  if (state === 'FAILED') terms.add(indexTermOf.dead(namespace, queue))
+  const terms: number[] = []
+  if (indexedStates.has(state)) terms.push(indexTermOf.state(namespace, state))
+  if (state === 'FAILED') terms.push(indexTermOf.dead(namespace, queue))
   if (hasEnded({ state })) return terms
-  if (extra?.concurrencyKey !== undefined) terms.add(indexTermOf.keyed(namespace, queue))
+  if (extra?.concurrencyKey !== undefined) terms.push(indexTermOf.keyed(namespace, queue))
   addConnection(terms, namespace, definition)
   for (const callback of extra?.callbacks ?? [])
     addConnection(terms, namespace, callback.definition)
   return terms
 }
 
-function addConnection(terms: Set<number>, namespace: string, { spec }: TaskDefinition): void {
+function addConnection(terms: number[], namespace: string, { spec }: TaskDefinition): void {
   const id = connectionOf(spec)
-  if (id !== '') terms.add(indexTermOf.connection(namespace, id))
+  if (id !== '') terms.push(indexTermOf.connection(namespace, id))
 }
 
 /** The term of a name that neighbouring tasks mostly share. */

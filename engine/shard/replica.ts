@@ -10,7 +10,6 @@ import { assert } from '#base/assert'
 import type { GroupId, LogIndex, Term } from '#base/brand'
 import type { Clock } from '#base/clock'
 import {
-  type CommandBatch,
   createMachine,
   emptyShardMeta,
   type Machine,
@@ -24,7 +23,6 @@ import type { Entry, Membership, SnapshotMeta } from '#raft/core'
 import type { GroupHandle } from '#raft/host'
 import type { SnapshotAnswer, SnapshotCut, SnapshotStream, StateMachine } from '#raft/host/ports'
 import { keys, stagedChunks, type StateBatch, type StateStore } from '#storage'
-import { decodeBatch } from './codec/command-codec.ts'
 import {
   decodeMeta,
   decodeTask,
@@ -36,6 +34,7 @@ import { backfillInto, formatAfter } from './creation-index.ts'
 import { DigestRing } from './digest-ring.ts'
 import { DueIndexLoader } from './due-index-loader.ts'
 import { EndedRuns } from './ended-runs.ts'
+import { EntryCoder } from './entry-coder.ts'
 import { EventLog } from './event-log.ts'
 import { FlushScheduler } from './flush-scheduler.ts'
 import { type NamespaceBytes, payloadBytesAfter } from './payload-bytes.ts'
@@ -109,7 +108,6 @@ export class ShardReplica implements StateMachine {
   private listener: Partial<ApplyListener> = {}
   private flushing: Promise<void> | undefined
   private dirtySinceMs = 0
-  private decoded: { entry: Entry; batch: CommandBatch } | undefined
   private stopped = false
   private term = 0 as Term
   flushCount = 0
@@ -118,6 +116,8 @@ export class ShardReplica implements StateMachine {
   /** How fast attempts of each queue start and fail; outlives a snapshot. */
   readonly rates: QueueRateTracker
   readonly endedRuns: EndedRuns = new EndedRuns()
+  /** Packed entries came with state format 3. */
+  readonly entries: EntryCoder = new EntryCoder(() => this.stateFormat() >= 3)
 
   private constructor(options: ReplicaOptions) {
     this.group = options.group
@@ -217,13 +217,13 @@ export class ShardReplica implements StateMachine {
     const wasClean = this.current.dirtyCount === 0
     let taken = 0
     for (const entry of entries) {
-      const batch = this.decode(entry)
+      const batch = this.entries.decode(entry)
       const needed = this.current.loadNeeded(batch)
       if (needed !== undefined) {
+        this.entries.putBack(entry, batch)
         this.watch(this.window.ensure(needed).then(() => this.resume()))
         break
       }
-      this.decoded = undefined
       const { index, term } = entry
       const transitions: TaskTransition[] | undefined =
         this.tracer && term === this.ledTerm ? [] : undefined
@@ -251,13 +251,6 @@ export class ShardReplica implements StateMachine {
       this.clock.soon(() => this.flushSoon())
     }
     return taken
-  }
-
-  private decode(entry: Entry): CommandBatch {
-    if (this.decoded?.entry === entry) return this.decoded.batch
-    const batch = entry.kind === 'command' ? decodeBatch(entry.payload) : { atMs: 0, commands: [] }
-    this.decoded = { entry, batch }
-    return batch
   }
 
   /**
@@ -365,7 +358,7 @@ export class ShardReplica implements StateMachine {
       ...formatAfter(this.stored, this.stateFormat()),
     }
     const batch = this.store.batch()
-    this.eventLog.flushInto(batch, set.meta.appliedIndex)
+    this.eventLog.flushInto(batch, set.meta.appliedIndex, stored.format)
     this.dirtySinceMs = this.clock.monotonicMs()
     const { group, store, clock } = this
     await encodeChanges(batch, set, { group, store, stored, clock })

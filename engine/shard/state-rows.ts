@@ -13,7 +13,8 @@ import {
   type RecordReader,
 } from '#machine'
 import { IndexWriter, keys, type StateBatch, type StateStore } from '#storage'
-import { encodeDueValue } from './codec/due-codec.ts'
+import { dueHeadOf } from './codec/due-codec.ts'
+import { packTask } from './codec/packed-task.ts'
 import {
   decodeReservation,
   decodeSchedule,
@@ -38,7 +39,7 @@ export function recordReader(store: StateStore, group: GroupId): RecordReader {
   return {
     readTask(key) {
       const bytes = store.get(keys.taskKey(group, key))
-      return bytes === undefined ? undefined : decodeTask(bytes)
+      return bytes === undefined ? undefined : decodeTask(bytes, key)
     },
     readSchedule(key) {
       const bytes = store.get(keys.scheduleKey(group, key))
@@ -115,7 +116,7 @@ function encodeTimer({ batch, group, due }: Flush, { removeDue, putDue }: Record
     if (isHolder(removeDue)) batch.del(keys.leaseKey(group, removeDue.number))
   }
   if (putDue !== undefined) {
-    due.add(putDue.dueMs, putDue.number, encodeDueValue(putDue))
+    due.add(putDue.dueMs, putDue.number, putDue.key, dueHeadOf(putDue))
     if (isHolder(putDue)) {
       batch.put(keys.leaseKey(group, putDue.number), keys.encodeLeaseValue(putDue.key))
     }
@@ -131,7 +132,8 @@ function encodeRecord({ batch, group, format, terms }: Flush, change: RecordChan
     for (const row of deadKeys(group, deadRowOf(key, record))) {
       batch.put(row, keys.encodeLeaseValue(key))
     }
-    writeRow(batch, keys.taskKey(group, key), record && encodeTask(record, format))
+    const value = record && (format === 1 ? encodeTask(record) : packTask(record))
+    writeRow(batch, keys.taskKey(group, key), value)
   } else if (change.type === 'schedule') {
     writeRow(batch, keys.scheduleKey(group, key), change.record && encodeSchedule(change.record))
   } else {

@@ -3,7 +3,7 @@
 //   INDEX-2. Entries and record are written in one batch: a crash leaves both or neither.
 
 import { namespaceOf, type RecordChange } from '#machine'
-import { type IndexWriter, keys } from '#storage'
+import type { IndexWriter } from '#storage'
 import type { StateFormat } from './codec/record-codec.ts'
 import { creationIndexFormat } from './creation-index.ts'
 import { indexTermOf, stateTermsOf, termsOf } from './index-terms.ts'
@@ -17,22 +17,21 @@ export function indexChange(index: IndexWriter, change: TaskChange, format: Stat
   if (isSame && stored.state === record.state && stored.definition === record.definition) return
   const isSameDefinition = isSame && stored.definition === record.definition
   const termsNow = isSameDefinition ? stateTermsOf : termsOf
-  const had = stored === undefined ? undefined : termsNow(key, stored)
-  const has = record === undefined ? undefined : termsNow(key, record)
+  const namespace = namespaceOf(key)
+  const had = stored === undefined ? [] : termsNow(namespace, stored)
+  const has = record === undefined ? [] : termsNow(namespace, record)
   if (!isSame && format >= creationIndexFormat) {
-    const created = indexTermOf.created(namespaceOf(key))
+    const created = indexTermOf.created(namespace)
     // The backfill may not have reached the stored task; removing a missing entry does no harm.
-    had?.add(created)
-    has?.add(created)
+    if (stored !== undefined) had.push(created)
+    if (record !== undefined) has.push(created)
   }
-  for (const term of had ?? []) {
-    const stays = isSame && has?.has(term) === true
+  for (const term of had) {
+    const stays = isSame && has.includes(term)
     if (!stays) index.remove(term, stored?.number ?? 0)
   }
-  if (has === undefined || record === undefined) return
-  const value = keys.encodeLeaseValue(key)
   for (const term of has) {
-    const existed = isSame && had?.has(term) === true
-    if (!existed) index.add(term, record.number, value)
+    const existed = isSame && had.includes(term)
+    if (!existed) index.add(term, record?.number ?? 0, key)
   }
 }

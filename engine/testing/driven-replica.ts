@@ -6,7 +6,7 @@ import { defined } from '#base/assert'
 import type { LogIndex, Term } from '#base/brand'
 import type { Prng } from '#base/prng'
 import { createPlainSchedule, fireOccurrence } from '#engine/machine/testing/plain-schedule'
-import { commandToFields, encodeBatch } from '#engine/shard/codec/command-codec'
+import { commandToFields } from '#engine/shard/codec/command-codec'
 import {
   decodeMeta,
   decodeTask,
@@ -16,6 +16,7 @@ import {
   type StateFormat,
 } from '#engine/shard/codec/record-codec'
 import { indexTermOf } from '#engine/shard/index-terms'
+import { EntryCoder } from '#engine/shard/entry-coder'
 import { asMembership, ShardReplica } from '#engine/shard/replica'
 import { type AttemptResult, type Command, namespaceOf, type TaskDefinition } from '#machine'
 import type { Entry } from '#raft/core'
@@ -173,11 +174,13 @@ function inFirstFormat({ key, value }: Row): Row {
 
 /** An entry with these commands, at the end of the log. */
 export function append(log: Entry[], commands: readonly Command[]): Entry {
+  // Both formats of an entry, in turns.
+  const coder = new EntryCoder(() => log.length % 2 === 0)
   const entry: Entry = {
     index: (log.length + 1) as LogIndex,
     term,
     kind: 'command',
-    payload: encodeBatch(1_700_000_000_000, commands.map(commandToFields)),
+    payload: coder.encode(1_700_000_000_000, commands.map(commandToFields)),
   }
   log.push(entry)
   return entry

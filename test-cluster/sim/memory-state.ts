@@ -33,11 +33,11 @@ class MemoryBatch implements StateBatch {
 
   put(key: Uint8Array, value: Uint8Array): void {
     assert(value.length <= stateLimits.valueBytesMax, 'a value stays within valueBytesMax')
-    this.add({ key: key.slice(), value: value.slice() })
+    this.add({ key: Buffer.from(key), value: Buffer.from(value) })
   }
 
   del(key: Uint8Array): void {
-    this.add({ key: key.slice(), value: undefined })
+    this.add({ key: Buffer.from(key), value: undefined })
   }
 
   private add(change: Change): void {

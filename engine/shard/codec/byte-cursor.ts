@@ -2,20 +2,26 @@
 // doubles, which hold every number of the machine exactly; texts and bytes follow their length u32.
 
 import { assert } from '#base/assert'
+import { bytesPerCharMax, Scratch, writeText } from '#base/scratch'
 
-/** Records are cut from blocks of this size, since a buffer for each would cost more. */
-const blockBytes = 64 << 10
 const lengthBytes = 4
 const numberBytes = 8
-/** UTF-8 needs at most this many bytes for one UTF-16 unit. */
-const bytesPerCharMax = 3
+/** A compact number is one byte, or one of these followed by the number in that form. */
+const follows = { u16: 0xfd, u32: 0xfe, double: 0xff } as const
 
 export class ByteWriter {
-  #block: Buffer = Buffer.alloc(0)
-  #view = viewOf(this.#block)
-  /** The record being written is `[#from, #at)`. */
-  #from = 0
+  readonly #scratch = new Scratch()
+  #bytes: Buffer = this.#scratch.bytes
+  #view = viewOf(this.#bytes)
   #at = 0
+
+  /** Begins a record. The caller fills the first `headBytes` at once, through the view. */
+  begin(headBytes = 0): DataView {
+    this.#at = 0
+    this.#reserve(headBytes)
+    this.#at = headBytes
+    return this.#view
+  }
 
   byte(value: number): void {
     this.#reserve(1)
@@ -29,22 +35,38 @@ export class ByteWriter {
     this.#at += numberBytes
   }
 
+  /** Any number, in fewer bytes if it is small and whole. */
+  compact(value: number): void {
+    this.#reserve(1 + numberBytes)
+    const at = this.#at
+    if (value >>> 0 !== value) {
+      this.#view.setUint8(at, follows.double)
+      this.#view.setFloat64(at + 1, value, true)
+      this.#at += 1 + numberBytes
+    } else if (value < follows.u16) {
+      this.#view.setUint8(at, value)
+      this.#at += 1
+    } else {
+      this.#view.setUint8(at, value > 0xffff ? follows.u32 : follows.u16)
+      this.#view.setUint32(at + 1, value, true)
+      this.#at += value > 0xffff ? 5 : 3
+    }
+  }
+
   text(value: string): void {
     this.#reserve(lengthBytes + value.length * bytesPerCharMax)
-    this.#passOver(value === '' ? 0 : this.#block.write(value, this.#at + lengthBytes))
+    this.#passOver(writeText(this.#bytes, value, this.#at + lengthBytes))
   }
 
   bytes(value: Uint8Array): void {
     this.#reserve(lengthBytes + value.length)
-    if (value.length > 0) this.#block.set(value, this.#at + lengthBytes)
+    if (value.length > 0) this.#bytes.set(value, this.#at + lengthBytes)
     this.#passOver(value.length)
   }
 
-  /** Ends the record. Its bytes are never written again. */
-  take(): Uint8Array {
-    const record = this.#block.subarray(this.#from, this.#at)
-    this.#from = this.#at
-    return record
+  /** The record, until the next one is begun. */
+  lend(): Uint8Array {
+    return this.#scratch.lend(this.#at)
   }
 
   #passOver(length: number): void {
@@ -53,31 +75,28 @@ export class ByteWriter {
   }
 
   #reserve(bytes: number): void {
-    if (this.#at + bytes <= this.#block.length) return
-    const begun = this.#block.subarray(this.#from, this.#at)
-    // Only bytes that were written are ever handed out.
-    this.#block = Buffer.allocUnsafeSlow(begun.length + bytes + blockBytes)
-    this.#block.set(begun)
-    this.#view = viewOf(this.#block)
-    this.#from = 0
-    this.#at = begun.length
+    if (this.#at + bytes > this.#bytes.length) this.#grow(bytes)
+  }
+
+  #grow(bytes: number): void {
+    this.#scratch.reserve(this.#at + bytes)
+    this.#bytes = this.#scratch.bytes
+    this.#view = viewOf(this.#bytes)
   }
 }
 
 export class ByteReader {
+  /** The whole record, for the fields at fixed places. */
+  readonly view: DataView
   readonly #bytes: Buffer
-  readonly #view: DataView
-  #at = 0
+  #at: number
 
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, headBytes = 0) {
     this.#bytes = Buffer.isBuffer(bytes)
       ? bytes
       : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-    this.#view = viewOf(bytes)
-  }
-
-  get position(): number {
-    return this.#at
+    this.view = viewOf(bytes)
+    this.#at = headBytes
   }
 
   get isAtEnd(): boolean {
@@ -86,17 +105,28 @@ export class ByteReader {
 
   byte(): number {
     this.#at += 1
-    return this.#view.getUint8(this.#at - 1)
+    return this.view.getUint8(this.#at - 1)
   }
 
   number(): number {
     this.#at += numberBytes
-    return this.#view.getFloat64(this.#at - numberBytes, true)
+    return this.view.getFloat64(this.#at - numberBytes, true)
   }
 
-  text(): string {
+  compact(): number {
+    const first = this.byte()
+    if (first < follows.u16) return first
+    if (first === follows.double) return this.number()
+    const at = this.#at
+    this.#at += first === follows.u16 ? 2 : 4
+    return first === follows.u16 ? this.view.getUint16(at, true) : this.view.getUint32(at, true)
+  }
+
+  /** If the text is `expected`, it is returned as that very string, which costs no new one. */
+  text(expected = ''): string {
     const from = this.#passOver()
-    return from === this.#at ? '' : this.#bytes.toString('utf8', from, this.#at)
+    if (from === this.#at) return ''
+    return this.#isAscii(expected, from) ? expected : this.#bytes.toString('utf8', from, this.#at)
   }
 
   /** A view, not a copy. */
@@ -105,9 +135,27 @@ export class ByteReader {
     return this.#bytes.subarray(from, this.#at)
   }
 
+  list<T>(count: number, read: (from: ByteReader) => T): T[] {
+    // An array that grows by `push` takes room for sixteen.
+    if (count === 1) return [read(this)]
+    const list: T[] = []
+    while (list.length < count) list.push(read(this))
+    return list
+  }
+
+  #isAscii(text: string, from: number): boolean {
+    if (text.length !== this.#at - from) return false
+    const bytes = this.#bytes
+    for (let at = 0; at < text.length; at += 1) {
+      const code = text.charCodeAt(at)
+      if (code > 0x7f || code !== bytes[from + at]) return false
+    }
+    return true
+  }
+
   #passOver(): number {
     const from = this.#at + lengthBytes
-    this.#at = from + this.#view.getUint32(this.#at, true)
+    this.#at = from + this.view.getUint32(this.#at, true)
     assert(this.#at <= this.#bytes.length, 'a field ends within its record')
     return from
   }

@@ -69,16 +69,16 @@ const retryFields = recordLayout<RetryPolicy>(6, {
 })
 
 const retry: Codec<RetryPolicy> = {
-  encode: (policy) => (isSame(policy, firstRetryPolicy) ? 0 : retryFields.encode(policy)),
+  encode: (policy) => (isSamePolicy(policy, firstRetryPolicy) ? 0 : retryFields.encode(policy)),
   decode: (stored) => (stored === 0 ? firstRetryPolicy : sharedPolicy(retryFields.decode(stored))),
 }
 
 /** Most tasks have the default: a million of them should share one object. */
 export function sharedPolicy(policy: RetryPolicy): RetryPolicy {
-  return isSame(policy, defaultRetryPolicy) ? defaultRetryPolicy : policy
+  return isSamePolicy(policy, defaultRetryPolicy) ? defaultRetryPolicy : policy
 }
 
-function isSame(one: RetryPolicy, other: RetryPolicy): boolean {
+export function isSamePolicy(one: RetryPolicy, other: RetryPolicy): boolean {
   if (one === other) return true
   return (
     one.maxAttempts === other.maxAttempts &&

@@ -20,6 +20,16 @@ export function encodeDueValue({ kind, priority, key, extra }: DueRow): Uint8Arr
   return keys.encodeDueValue({ ...value, extra: packr.pack(dueExtra.encode(extra)) })
 }
 
+/** By kind, then by priority: all but a few rows have one of these. */
+const plainHeads: Uint8Array[][] = timerKinds.map(() => [])
+
+/** What a row's value holds in front of the key. */
+export function dueHeadOf(row: DueRow): Uint8Array {
+  if (row.extra !== undefined) return encodeDueValue({ ...row, key: '' })
+  const heads = plainHeads[timerKind.encode(row.kind)] as Uint8Array[]
+  return (heads[row.priority] ??= new Uint8Array(encodeDueValue({ ...row, key: '' })))
+}
+
 export function decodeDueRow(row: Row): DueRow {
   const at = keys.parseKey(row.key)
   assert(at?.type === 'due', 'a row of the due index has a due key')

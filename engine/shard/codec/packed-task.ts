@@ -1,9 +1,9 @@
 // A task's record in state format 2: what every task has lies at fixed places, and is written and
 // read without an array or a lookup in between (docs/internals/storage-layout.md, "Task records").
 //
-//   head | key, queue, spec | requests | attempts | rare parts, as in format 1
+//   head | queue, spec, key | requests | attempts | rare parts, as in format 1
 //
-// The order of the calls below is the stored format.
+// Behind the head, the order of the calls below is the stored format.
 
 import { assert } from '#base/assert'
 import {
@@ -27,6 +27,37 @@ import { type RareParts, rareParts } from './task-layout.ts'
 /** The first byte. A record of format 1 is a msgpack array, which begins with 0x90 or more. */
 export const packedFormat = 2
 
+/** Where each field of the head lies: a code or count takes one byte, a number eight. */
+const at = {
+  format: 0,
+  state: 1,
+  endReason: 2,
+  requestCount: 3,
+  attemptsKept: 4,
+  number: 5,
+  version: 13,
+  attemptCount: 21,
+  createdAtMs: 29,
+  updatedAtMs: 37,
+  nextAttemptAtMs: 45,
+  endedAtMs: 53,
+  fireAtMs: 61,
+  attemptTimeoutMs: 69,
+  startDeadlineMs: 77,
+  retentionMs: 85,
+  maxAttempts: 93,
+  minBackoffMs: 101,
+  maxBackoffMs: 109,
+  multiplierPercent: 117,
+  jitterPercent: 125,
+  maxAgeMs: 133,
+  priority: 141,
+  guarantee: 142,
+} as const
+export { at as headPlaces }
+export const headBytes = 143
+assert(at.guarantee + 1 === headBytes, 'the head of a packed task is a stored format')
+
 const endReason = oneOf(endReasons, 'end reason')
 const guarantee = oneOf(deliveryGuarantees, 'delivery guarantee')
 const outcome = oneOf(namesByCode(attemptOutcomes, 'record'), 'outcome')
@@ -45,21 +76,23 @@ const noRareParts: RareParts = {
   definitionExtra: undefined,
 }
 
+/** The bytes are valid until the next call. */
 export function packTask(task: TaskRecord): Uint8Array {
   const { definition, requests, attempts } = task
-  out.byte(packedFormat)
-  out.byte(taskState.encode(task.state))
-  out.byte(endReason.encode(task.endReason))
-  out.byte(requests.length)
-  out.byte(attempts.length)
-  out.number(task.number)
-  out.number(task.version)
-  out.number(task.attemptCount)
-  out.number(task.createdAtMs)
-  out.number(task.updatedAtMs)
-  out.number(task.nextAttemptAtMs)
-  out.number(task.endedAtMs)
-  writeDefinition(definition)
+  const head = out.begin(headBytes)
+  head.setUint8(at.format, packedFormat)
+  head.setUint8(at.state, taskState.encode(task.state))
+  head.setUint8(at.endReason, endReason.encode(task.endReason))
+  head.setUint8(at.requestCount, requests.length)
+  head.setUint8(at.attemptsKept, attempts.length)
+  head.setFloat64(at.number, task.number, true)
+  head.setFloat64(at.version, task.version, true)
+  head.setFloat64(at.attemptCount, task.attemptCount, true)
+  head.setFloat64(at.createdAtMs, task.createdAtMs, true)
+  head.setFloat64(at.updatedAtMs, task.updatedAtMs, true)
+  head.setFloat64(at.nextAttemptAtMs, task.nextAttemptAtMs, true)
+  head.setFloat64(at.endedAtMs, task.endedAtMs, true)
+  writeDefinition(head, definition)
   out.text(task.key)
   for (const request of requests) writeRequest(request)
   for (const attempt of attempts) writeAttempt(attempt)
@@ -68,45 +101,36 @@ export function packTask(task: TaskRecord): Uint8Array {
     const rare = { lease, origin, extra, definitionExtra: definition.extra }
     out.bytes(packr.pack(rareParts.encode(rare)))
   }
-  return out.take()
+  return out.lend()
 }
 
-export function unpackTask(stored: Uint8Array): TaskRecord {
-  const from = new ByteReader(stored)
-  assert(from.byte() === packedFormat, 'a packed record begins with its format')
-  const state = taskState.decode(from.byte())
-  const reason = endReason.decode(from.byte())
-  const requestCount = from.byte()
-  const keptCount = from.byte()
-  const number = from.number()
-  const version = from.number()
-  const attemptCount = from.number()
-  const createdAtMs = from.number()
-  const updatedAtMs = from.number()
-  const nextAttemptAtMs = from.number()
-  const endedAtMs = from.number()
+/** A caller that knows the key saves a string, and a Map's hashing of it. */
+export function unpackTask(stored: Uint8Array, expectedKey?: string): TaskRecord {
+  const from = new ByteReader(stored, headBytes)
+  const head = from.view
+  assert(head.getUint8(at.format) === packedFormat, 'a packed record begins with its format')
   const plain = readDefinition(from)
-  const key = from.text()
-  const requests = readList(from, requestCount, readRequest)
-  const attempts = readList(from, keptCount, readAttempt)
+  const key = from.text(expectedKey)
+  const requests = from.list(head.getUint8(at.requestCount), readRequest)
+  const attempts = from.list(head.getUint8(at.attemptsKept), readAttempt)
   const rare = from.isAtEnd ? noRareParts : rareParts.decode(packr.unpack(from.bytes()))
   assert(from.isAtEnd, 'a packed record ends with its rare parts')
   const { lease, origin, extra, definitionExtra } = rare
   // In the order of `initialTask`, so that V8 gives all records one shape.
   const task: TaskRecord = {
     key,
-    number,
-    state,
-    version,
+    number: head.getFloat64(at.number, true),
+    state: taskState.decode(head.getUint8(at.state)),
+    version: head.getFloat64(at.version, true),
     definition: definitionExtra === undefined ? plain : { ...plain, extra: definitionExtra },
-    createdAtMs,
-    updatedAtMs,
-    nextAttemptAtMs,
-    attemptCount,
+    createdAtMs: head.getFloat64(at.createdAtMs, true),
+    updatedAtMs: head.getFloat64(at.updatedAtMs, true),
+    nextAttemptAtMs: head.getFloat64(at.nextAttemptAtMs, true),
+    attemptCount: head.getFloat64(at.attemptCount, true),
     lease,
     attempts,
-    endedAtMs,
-    endReason: reason,
+    endedAtMs: head.getFloat64(at.endedAtMs, true),
+    endReason: endReason.decode(head.getUint8(at.endReason)),
     requests,
     origin,
   }
@@ -114,53 +138,51 @@ export function unpackTask(stored: Uint8Array): TaskRecord {
   return task
 }
 
-function writeDefinition(definition: TaskDefinition): void {
+function writeDefinition(head: DataView, definition: TaskDefinition): void {
   const { retry } = definition
-  out.number(definition.fireAtMs)
-  out.number(definition.attemptTimeoutMs)
-  out.number(definition.startDeadlineMs)
-  out.number(definition.retentionMs)
-  out.number(retry.maxAttempts)
-  out.number(retry.minBackoffMs)
-  out.number(retry.maxBackoffMs)
-  out.number(retry.multiplierPercent)
-  out.number(retry.jitterPercent)
-  out.number(retry.maxAgeMs)
-  out.byte(definition.priority)
-  out.byte(guarantee.encode(definition.guarantee))
+  head.setFloat64(at.fireAtMs, definition.fireAtMs, true)
+  head.setFloat64(at.attemptTimeoutMs, definition.attemptTimeoutMs, true)
+  head.setFloat64(at.startDeadlineMs, definition.startDeadlineMs, true)
+  head.setFloat64(at.retentionMs, definition.retentionMs, true)
+  head.setFloat64(at.maxAttempts, retry.maxAttempts, true)
+  head.setFloat64(at.minBackoffMs, retry.minBackoffMs, true)
+  head.setFloat64(at.maxBackoffMs, retry.maxBackoffMs, true)
+  head.setFloat64(at.multiplierPercent, retry.multiplierPercent, true)
+  head.setFloat64(at.jitterPercent, retry.jitterPercent, true)
+  head.setFloat64(at.maxAgeMs, retry.maxAgeMs, true)
+  head.setUint8(at.priority, definition.priority)
+  head.setUint8(at.guarantee, guarantee.encode(definition.guarantee))
   out.text(definition.queue)
   out.bytes(definition.spec)
 }
 
+/** Tasks that are read one after the other mostly share their queue. */
+let lastQueue = ''
+
 function readDefinition(from: ByteReader): TaskDefinition {
-  const fireAtMs = from.number()
-  const attemptTimeoutMs = from.number()
-  const startDeadlineMs = from.number()
-  const retentionMs = from.number()
-  const retry = sharedPolicy(readRetry(from))
-  const priority = from.byte()
-  const promised = guarantee.decode(from.byte())
+  const head = from.view
+  lastQueue = from.text(lastQueue)
   return {
-    fireAtMs,
-    queue: from.text(),
-    priority,
-    retry,
-    attemptTimeoutMs,
-    startDeadlineMs,
-    guarantee: promised,
-    retentionMs,
+    fireAtMs: head.getFloat64(at.fireAtMs, true),
+    queue: lastQueue,
+    priority: head.getUint8(at.priority),
+    retry: sharedPolicy(readRetry(head)),
+    attemptTimeoutMs: head.getFloat64(at.attemptTimeoutMs, true),
+    startDeadlineMs: head.getFloat64(at.startDeadlineMs, true),
+    guarantee: guarantee.decode(head.getUint8(at.guarantee)),
+    retentionMs: head.getFloat64(at.retentionMs, true),
     spec: from.bytes(),
   }
 }
 
-function readRetry(from: ByteReader): RetryPolicy {
+function readRetry(head: DataView): RetryPolicy {
   return {
-    maxAttempts: from.number(),
-    minBackoffMs: from.number(),
-    maxBackoffMs: from.number(),
-    multiplierPercent: from.number(),
-    jitterPercent: from.number(),
-    maxAgeMs: from.number(),
+    maxAttempts: head.getFloat64(at.maxAttempts, true),
+    minBackoffMs: head.getFloat64(at.minBackoffMs, true),
+    maxBackoffMs: head.getFloat64(at.maxBackoffMs, true),
+    multiplierPercent: head.getFloat64(at.multiplierPercent, true),
+    jitterPercent: head.getFloat64(at.jitterPercent, true),
+    maxAgeMs: head.getFloat64(at.maxAgeMs, true),
   }
 }
 
@@ -230,10 +252,4 @@ function readDetails(from: ByteReader, truncated: boolean): AttemptDetails {
     retryAfterMs: from.number(),
     nextAttemptAtMs: from.number(),
   }
-}
-
-function readList<T>(from: ByteReader, count: number, read: (from: ByteReader) => T): T[] {
-  const list: T[] = []
-  while (list.length < count) list.push(read(from))
-  return list
 }

@@ -55,6 +55,16 @@ test('a packed task is read as it was written, also after many others were packe
   for (const [at, bytes] of packed.entries()) assert.deepEqual(decodeTask(bytes), drawn[at])
 })
 
+test('a packed task has the key of its bytes, whichever key the reader expects', () => {
+  const [drawn] = fc.sample(task, { numRuns: 1, seed: 1 })
+  for (const key of ['a/b', 'a/é']) {
+    const bytes = encodeTask({ ...(drawn as TaskRecord), key }, 2)
+    for (const expected of [key, 'a/c', 'a/\u00c3\u00a9']) {
+      assert.equal(decodeTask(bytes, expected).key, key)
+    }
+  }
+})
+
 test('a packed task that is cut short or goes on is refused, unless only rare parts are gone', () => {
   for (const drawn of fc.sample(task, { numRuns: 30, seed: 2 })) {
     const bytes = encodeTask(drawn, 2)

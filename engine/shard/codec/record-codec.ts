@@ -30,11 +30,12 @@ export const latestStateFormat = 3
 const firstArrayByte = 0x90
 
 export function encodeTask(record: TaskRecord, format: StateFormat = 1): Uint8Array {
-  return format === 1 ? packr.pack(task.encode(record)) : packTask(record)
+  return format === 1 ? packr.pack(task.encode(record)) : Buffer.from(packTask(record))
 }
 
-export function decodeTask(stored: Uint8Array): TaskRecord {
-  return stored[0] === packedFormat ? unpackTask(stored) : task.decode(packr.unpack(stored))
+export function decodeTask(stored: Uint8Array, expectedKey?: string): TaskRecord {
+  if (stored[0] === packedFormat) return unpackTask(stored, expectedKey)
+  return task.decode(packr.unpack(stored))
 }
 
 const reservationRecord = recordLayout<ReservationRecord>(6, {

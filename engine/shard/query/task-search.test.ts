@@ -254,7 +254,10 @@ async function play(t: TestContext, seed: number): Promise<void> {
   for await (const page of shard.store.scan(keys.taskRange(soloGroup))) {
     for (const { value } of page) {
       const task = decodeTask(value)
-      const terms = [...termsOf(task.key, task), indexTermOf.created(namespaceOf(task.key))]
+      const terms = [
+        ...termsOf(namespaceOf(task.key), task),
+        indexTermOf.created(namespaceOf(task.key)),
+      ]
       expected.push(...terms.map((term) => `${term} ${task.number} ${task.key}`))
     }
   }

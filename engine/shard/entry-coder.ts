@@ -1,0 +1,38 @@
+// Makes and reads the payloads of one shard's log entries, in the format that the cluster allows.
+//   FORMAT-2. The leader applies the commands that it proposed without reading them back. They
+//       equal what every other replica reads from the entry.
+
+import type { CommandBatch } from '#machine'
+import type { Entry } from '#raft/core'
+import { type CommandFields, decodeBatch, encodeBatch } from './codec/command-codec.ts'
+import { packedEntryFormat, packEntry, unpackEntry } from './codec/packed-entry.ts'
+
+export class EntryCoder {
+  readonly #allowsPacked: () => boolean
+  /** By payload, until it is applied. Weak, because a proposal may be dropped or overwritten. */
+  readonly #known = new WeakMap<Uint8Array, CommandBatch>()
+
+  /** `allowsPacked`: no node can roll back to a build that does not read packed entries. */
+  constructor(allowsPacked: () => boolean) {
+    this.#allowsPacked = allowsPacked
+  }
+
+  readonly encode = (atMs: number, commands: readonly CommandFields[]): Uint8Array => {
+    if (!this.#allowsPacked()) return encodeBatch(atMs, commands)
+    const { payload, batch } = packEntry(atMs, commands)
+    this.#known.set(payload, batch)
+    return payload
+  }
+
+  decode({ kind, payload }: Entry): CommandBatch {
+    if (kind !== 'command') return { atMs: 0, commands: [] }
+    const known = this.#known.get(payload)
+    this.#known.delete(payload)
+    return known ?? (payload[0] === packedEntryFormat ? unpackEntry(payload) : decodeBatch(payload))
+  }
+
+  /** Keeps the batch of an entry that has to wait before it is applied. */
+  putBack({ payload }: Entry, batch: CommandBatch): void {
+    this.#known.set(payload, batch)
+  }
+}
