@@ -134,6 +134,12 @@ const webhook = z.strictObject({
     .max(1_000)
     .default(64)
     .describe('Connections from this node to one scheme, host and port.'),
+  batchSize: z
+    .int()
+    .min(1)
+    .max(10_000)
+    .default(128)
+    .describe('Attempts that this node starts per commit while clients are writing.'),
   allowNetworks: z
     .array(network)
     .max(256)

@@ -74,6 +74,7 @@ const bounds: readonly (readonly [string, readonly unknown[], readonly unknown[]
   ['timing.sessionTtlMs', [3_000, 600_000], [2_999, 600_001], /at (least 3000|most 600000)/],
   ['webhook.concurrency', [1, 10_000], [0, 10_001], /at (least 1|most 10000)/],
   ['webhook.connectionsPerOrigin', [1, 1_000], [0, 1_001], /at (least 1|most 1000)/],
+  ['webhook.batchSize', [1, 10_000], [0, 10_001], /at (least 1|most 10000)/],
   ['webhook.allowNetworks', [[], ['10.0.0.0/8', 'fd00::/8']], ['10.0.0.0/8'], /list/],
   ['tasks.payloadBytesMax', [1, 1_048_576], [0, 1_048_577], /at (least 1|most 1048576)/],
   ['log.level', ['debug', 'error'], ['loud'], /one of debug, info, warn, error/],

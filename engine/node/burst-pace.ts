@@ -8,8 +8,6 @@
 import type { Clock } from '#base/clock'
 import type { Slots } from '#engine/scheduler/leader-options'
 
-/** Large enough to share an entry's fixed costs, and a few milliseconds of an event loop. */
-export const grantsPerBatch = 128
 /** A call within this time counts as a waiting client. */
 export const callersMs = 1_000
 /** Neither clients nor a shard that has lost its quorum can stop due tasks for longer. */

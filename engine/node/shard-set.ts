@@ -33,7 +33,7 @@ import type { RevokedLease, TaskRecord } from '#machine'
 import { apiLimits, shardOf } from '#proto'
 import { createRaftNode, type Membership, type RestoredState } from '#raft/core'
 import type { GroupHandle } from '#raft/host'
-import { BurstPace, grantsPerBatch } from './burst-pace.ts'
+import { BurstPace } from './burst-pace.ts'
 import { IndexBackfill } from './index-backfill.ts'
 import { TaskCounters } from './metrics-counters.ts'
 import type { NodeContext } from './node-context.ts'
@@ -139,7 +139,7 @@ export class ShardSet {
     const pace = new BurstPace({
       clock,
       slots: this.executing.slots,
-      batchSize: grantsPerBatch,
+      batchSize: this.o.config.webhook.batchSize,
       callCount: () => [...this.locals.values()].reduce((sum, one) => sum + one.callCount, 0),
       resumeAt: (atMs) => wakeups.resumeAt(atMs),
     })
