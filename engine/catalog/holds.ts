@@ -68,8 +68,10 @@ export class Holds {
 
   private current(): ReadonlySet<PausedScope> {
     const table = this.table()
+    // This runs for every due task, and the time is costly: it takes a quorum of clocks.
+    const hasEnded = this.endsMs !== Number.POSITIVE_INFINITY && this.clock.wallMs() >= this.endsMs
+    if (table.generation === this.generation && !hasEnded) return this.scopes
     const nowMs = this.clock.wallMs()
-    if (table.generation === this.generation && nowMs < this.endsMs) return this.scopes
     this.generation = table.generation
     this.endsMs = Number.POSITIVE_INFINITY
     const scopes = new Set<PausedScope>()

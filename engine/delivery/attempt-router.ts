@@ -6,15 +6,15 @@ import type {
   Executor,
   MessageAttempt,
   RunningAttempt,
-  WebhookAttempt,
+  StoredWebhookAttempt,
 } from './attempt.ts'
 
 export class AttemptRouter implements Executor {
-  private readonly webhooks: Executor<WebhookAttempt>
+  private readonly webhooks: Executor<StoredWebhookAttempt>
   private readonly messages: Executor<MessageAttempt>
 
   constructor(to: {
-    readonly webhooks: Executor<WebhookAttempt>
+    readonly webhooks: Executor<StoredWebhookAttempt>
     readonly messages: Executor<MessageAttempt>
   }) {
     this.webhooks = to.webhooks

@@ -19,7 +19,7 @@ export interface AttemptBase {
   readonly scheduleId: string
   readonly timeoutMs: number
   /** The deadline that `mayBeSent` checks (LEADER-3); absent: none. */
-  readonly trust?: LeaseDeadline
+  readonly trust?: LeaseDeadline | undefined
 }
 
 export interface WebhookAttempt extends AttemptBase {
@@ -27,12 +27,17 @@ export interface WebhookAttempt extends AttemptBase {
   readonly message?: undefined
 }
 
+/** The attempt of a task, whose target is at hand as bytes too. */
+export interface StoredWebhookAttempt extends WebhookAttempt {
+  readonly webhook: StoredWebhookRequest
+}
+
 export interface MessageAttempt extends AttemptBase {
   readonly webhook?: undefined
   readonly message: BrokerMessage
 }
 
-export type Attempt = WebhookAttempt | MessageAttempt
+export type Attempt = StoredWebhookAttempt | MessageAttempt
 
 /** The payload of a webhook or a broker message. */
 export interface Content {
@@ -40,7 +45,7 @@ export interface Content {
   readonly body: Uint8Array
   readonly contentType: string
   /** W3C trace context. */
-  readonly trace?: { readonly traceparent: string; readonly tracestate: string }
+  readonly trace?: { readonly traceparent: string; readonly tracestate: string } | undefined
 }
 
 export interface WebhookRequest extends Content {
@@ -54,6 +59,11 @@ export interface WebhookRequest extends Content {
   readonly unsigned?: boolean
   /** Name of the credential that authenticates the request; '' or absent: none. */
   readonly credential?: string
+}
+
+export interface StoredWebhookRequest extends WebhookRequest {
+  /** The sched.v1.WebhookTarget that the URL, the headers and the options were read from. */
+  readonly encodedTarget: Uint8Array
 }
 
 export interface BrokerMessage extends Content {

@@ -20,8 +20,15 @@ export interface Addressed {
 export function hostOfTask({ key, definition }: Addressed): string {
   const { connection, url } = addressOf(definition.spec)
   const host = connection === '' ? originOf(url) : `connection ${connection}`
-  return host === '' ? '' : `${namespaceOf(key)}/${host}`
+  const namespace = namespaceOf(key)
+  if (host !== last.host || namespace !== last.namespace) {
+    last = { host, namespace, name: host === '' ? '' : `${namespace}/${host}` }
+  }
+  return last.name
 }
+
+/** The name is the key of several maps, and a new string would be joined and hashed again. */
+let last = { host: '', namespace: '', name: '' }
 
 /** The cache key omits the path, so that there are few distinct keys. */
 const beforePath = /^[a-z][a-z0-9+.-]*:\/\/[^/?#]*/i

@@ -47,7 +47,7 @@ export interface LeaseDeadline {
 
 /** Check just before the first byte is sent: connecting or a stall may have taken long. */
 export function mayBeSent(
-  { trust }: { readonly trust?: LeaseDeadline },
+  { trust }: { readonly trust?: LeaseDeadline | undefined },
   monotonicMs: number,
 ): boolean {
   return trust === undefined || trust.session.holds(trust.run, monotonicMs)

@@ -31,15 +31,15 @@ const throttling: readonly number[] = [429, 502, 503, 504]
 const gone = 410
 
 /** The report as it is recorded. */
-export function judge({ rules, ...waits }: AttemptRules, report: AttemptReport): AttemptReport {
+export function judge(policy: AttemptRules, report: AttemptReport): AttemptReport {
   // The attempt never started, or is still running.
   if (report.outcome === 'NOT_SENT' || report.outcome === 'ACCEPTED') return report
-  const rule = rules.find((each) => matches(each, report))
-  const requested = requestedMs(report, waits)
+  const rule = policy.rules.find((each) => matches(each, report))
+  const requested = requestedMs(report, policy)
   const capped = requested === report.retryAfterMs ? report : { ...report, retryAfterMs: requested }
   if (rule === undefined) {
-    const { snoozeMs = 0 } = waits.honoursRetryAfter ? report : {}
-    if (snoozeMs > 0) return snoozed(report, Math.min(snoozeMs, waits.snoozeMaxMs))
+    const { snoozeMs = 0 } = policy.honoursRetryAfter ? report : {}
+    if (snoozeMs > 0) return snoozed(report, Math.min(snoozeMs, policy.snoozeMaxMs))
     return byDefault(capped)
   }
   const judged = withAction(capped, rule.action)
@@ -49,7 +49,7 @@ export function judge({ rules, ...waits }: AttemptRules, report: AttemptReport):
 /** A worker belongs to the task's owner, so the cap on receivers' delays does not apply. */
 function requestedMs(
   { retryAfterMs, details }: AttemptReport,
-  { honoursRetryAfter, retryAfterMaxMs }: Omit<AttemptRules, 'rules'>,
+  { honoursRetryAfter, retryAfterMaxMs }: AttemptRules,
 ): number {
   if (details?.kind === 'WORKER') return retryAfterMs
   return honoursRetryAfter ? Math.min(retryAfterMs, retryAfterMaxMs) : 0

@@ -4,7 +4,8 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
-import { decodeSpec, encodeSpec, type SpecMessage } from '#engine/shard/codec/task-spec'
+import { encodeSpec, type SpecMessage } from '#engine/shard/codec/task-spec'
+import { splitSpec } from '#engine/shard/codec/webhook-spec'
 import { plainDefinition, type TaskRecord } from '#machine'
 import { attemptOf } from './attempt-of.ts'
 
@@ -52,7 +53,7 @@ function taskWith(message: Omit<SpecMessage, 'connection' | 'headers'>, ordering
     requests: [],
     origin: undefined,
   }
-  const attempt = attemptOf(task, decodeSpec(spec), 1)
+  const attempt = attemptOf(task, splitSpec(spec), { shard: 1 })
   assert.ok(typeof attempt === 'object')
   return attempt.message
 }

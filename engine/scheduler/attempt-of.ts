@@ -1,71 +1,68 @@
 // Builds the attempt that an executor runs from a leased task.
 
 import { isUtf8 } from 'node:buffer'
-import type { Attempt, Content, MessageDestination, WebhookRequest } from '#engine/delivery/attempt'
-import {
-  httpMethods,
-  type Spec,
-  type SpecMessage,
-  type SpecWebhook,
-} from '#engine/shard/codec/task-spec'
+import type { Attempt, MessageDestination } from '#engine/delivery/attempt'
+import type { LeaseDeadline } from '#engine/delivery/lease-deadline'
+import { storedRequest } from '#engine/delivery/webhook/stored-request'
+import { decodeSpec, type SpecMessage } from '#engine/shard/codec/task-spec'
+import { readWebhookTarget, type SpecParts } from '#engine/shard/codec/webhook-spec'
 import { payloadOf } from '#engine/shard/task-output'
 import type { TraceHeaders } from '#engine/shard/task-tracer'
 import { idOf, namespaceOf, type TaskRecord } from '#machine'
-import { apiLimits } from '#proto'
+
+interface AttemptContext {
+  readonly shard: number
+  readonly trust?: LeaseDeadline
+  /** Replaces the task's own trace context. */
+  readonly trace?: TraceHeaders | undefined
+}
 
 /** The attempt that the task's lease allows, or why it can never be made. */
 export function attemptOf(
   task: TaskRecord,
-  spec: Spec,
-  shard: number,
-  trace: TraceHeaders | undefined = spec.traceContext ?? undefined,
+  spec: SpecParts,
+  context: AttemptContext,
 ): Attempt | string {
   const { lease, definition, origin } = task
   if (lease === undefined) return 'the task has no lease'
-  const { webhook, queue } = spec.target ?? {}
-  const values = {
+  const base = {
+    namespace: namespaceOf(task.key),
     taskId: idOf(task.key),
     attempt: lease.attempt,
-    scheduledMs: origin?.nominalMs ?? definition.fireAtMs,
-    scheduleId: origin === undefined ? '' : idOf(origin.scheduleKey),
-  }
-  const payload = payloadOf(task, spec.payload, shard)
-  const body = webhook?.templatePayload === true ? filledIn(payload, values) : payload
-  if (body === undefined) return 'the payload is not UTF-8, so that nothing can be filled in'
-  const common = {
-    ...values,
-    namespace: namespaceOf(task.key),
     maxAttempts: definition.retry.maxAttempts,
     token: lease.token,
+    scheduledMs: origin?.nominalMs ?? definition.fireAtMs,
+    scheduleId: origin === undefined ? '' : idOf(origin.scheduleKey),
     timeoutMs: definition.attemptTimeoutMs,
+    trust: context.trust,
   }
-  const content: Omit<Content, 'headers'> = {
-    body,
-    contentType: spec.contentType,
-    ...(trace === undefined || namesTrace((webhook ?? queue)?.headers) ? {} : { trace }),
+  const { contentType } = spec
+  const payload = payloadOf(task, spec.payload, context.shard)
+  const ownTrace = context.trace ?? spec.traceContext
+  if (spec.webhook !== undefined) {
+    const target = readWebhookTarget(spec.webhook)
+    const body = target.templatePayload ? filledIn(payload, base) : payload
+    if (body === undefined) return 'the payload is not UTF-8, so that nothing can be filled in'
+    const trace = traceBeside(target.headers, ownTrace)
+    return Object.assign(base, { webhook: storedRequest(target, { body, contentType, trace }) })
   }
-  if (webhook) return { ...common, webhook: { ...content, ...requestOf(webhook) } }
-  const orderingKey = definition.extra?.orderingKey ?? ''
-  const destination = queue ? destinationOf(queue, orderingKey) : undefined
-  if (!queue || destination === undefined) return 'the task has no target that a node delivers to'
+  const { queue } = decodeSpec(definition.spec).target ?? {}
+  const destination = queue && destinationOf(queue, definition.extra?.orderingKey ?? '')
+  if (!queue || !destination) return 'the task has no target that a node delivers to'
   const { connection, headers } = queue
-  return { ...common, message: { ...content, connection, headers, destination } }
+  const content = { body: payload, contentType, headers, trace: traceBeside(headers, ownTrace) }
+  return { ...base, message: { ...content, connection, destination } }
 }
 
 /** The target's own `traceparent` wins: receivers discard both if a request has two. */
-function namesTrace(headers: Readonly<Record<string, string>> = {}): boolean {
+function traceBeside(
+  headers: Readonly<Record<string, string>>,
+  trace: TraceHeaders | undefined,
+): TraceHeaders | undefined {
+  if (trace === undefined) return undefined
   return Object.keys(headers).some((name) => name.toLowerCase() === 'traceparent')
-}
-
-function requestOf(webhook: SpecWebhook): Omit<WebhookRequest, keyof Omit<Content, 'headers'>> {
-  const { url, headers, signingSecret = '', credential = '', unsigned = false } = webhook
-  return {
-    url,
-    method: httpMethods[webhook.method] || 'POST',
-    headers,
-    responseBytesMax: responseBytesOf(webhook.responseBytesMax ?? 0),
-    ...{ signingSecret, credential, unsigned },
-  }
+    ? undefined
+    : trace
 }
 
 /** The ordering key is the default partition or message group, so the broker keeps the order. */
@@ -78,11 +75,6 @@ function destinationOf(message: SpecMessage, orderingKey: string): MessageDestin
   if (!sqs) return undefined
   const { queueUrl, messageGroupId } = sqs
   return { type: 'SQS', queueUrl, messageGroupId: messageGroupId || orderingKey }
-}
-
-function responseBytesOf(requested: number): number {
-  if (requested === 0) return apiLimits.responseBytesDefault
-  return Math.max(0, Math.min(requested, apiLimits.responseBytesMax))
 }
 
 export interface TemplateValues {

@@ -12,10 +12,11 @@ import { SessionDeadline } from '#engine/delivery/lease-deadline'
 import { type AttemptRules, judge } from '#engine/delivery/retry-rules'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
+import { splitSpec } from '#engine/shard/codec/webhook-spec'
 import type { TaskTracer } from '#engine/shard/task-tracer'
 import type { AttemptResult, FailureKind, Machine, Outcome, TaskRecord } from '#machine'
 import { attemptOf } from './attempt-of.ts'
-import { rulesOf, snoozeIfUnsent } from './retry-policy.ts'
+import { defaultRules, rulesOf, snoozeIfUnsent } from './retry-policy.ts'
 
 /** While leases are held, the shard clock lags by this much at most (LEADER-4). */
 export const clockLagMaxMs = 1_000
@@ -68,8 +69,8 @@ export class ExecutorSession {
   /** By task number. */
   private readonly running = new SlotMap<number, Running>()
   private results: AttemptResult[] = []
-  /** Results in a report that is in flight. */
-  private readonly reporting = new Set<AttemptResult>()
+  /** The results of each report that is in flight. */
+  private readonly reporting = new Set<readonly AttemptResult[]>()
   private readonly trust = new SessionDeadline()
   private renewedAtMs = Number.NEGATIVE_INFINITY
   /**
@@ -100,7 +101,7 @@ export class ExecutorSession {
   isRunning(task: number, token: number): boolean {
     if (this.running.get(task)?.token === token) return true
     const isIt = (result: AttemptResult): boolean => result.task === task && result.token === token
-    return this.results.some(isIt) || [...this.reporting].some(isIt)
+    return this.results.some(isIt) || [...this.reporting].some((results) => results.some(isIt))
   }
 
   /** Whether a lease has no attempt, because the answer to its grant was lost. */
@@ -138,27 +139,42 @@ export class ExecutorSession {
 
   /** The attempt that is to be made, or why there is none. */
   private prepare(task: TaskRecord, clockMs: number): PreparedAttempt | AttemptReport {
-    const nowMs = this.o.clock.wallMs()
+    const { clock } = this.o
     // This node stalled after the grant, and another leader accepted an update meanwhile.
     const isLater = task.definition.fireAtMs > clockMs
-    if (isLater) return notStarted(nowMs, 'it was moved to a later time')
+    if (isLater) return notStarted(clock, 'it was moved to a later time')
     if (!this.trust.isHeld(this.o.clock.monotonicMs())) {
-      return notStarted(nowMs, 'its session was not renewed in time')
+      return notStarted(clock, 'its session was not renewed in time')
     }
-    const prepared = tryAttemptOf(task, this.group, this.o.tracer)
+    const prepared = this.tryAttemptOf(task)
     if (typeof prepared === 'string') {
-      return { ...notStarted(nowMs, prepared), ...failedAs('FAILED_PERMANENT', 'CONFIGURATION') }
+      return { ...notStarted(clock, prepared), ...failedAs('FAILED_PERMANENT', 'CONFIGURATION') }
     }
     const target = targetOf(prepared.attempt)
     const disabled = target === undefined ? undefined : this.o.targets?.refusalOf(target)
     if (disabled === undefined) return prepared
-    return { ...notStarted(nowMs, disabled), ...failedAs('TARGET_DISABLED', 'TARGET_DISABLED') }
+    return { ...notStarted(clock, disabled), ...failedAs('TARGET_DISABLED', 'TARGET_DISABLED') }
+  }
+
+  /** An unreadable definition must fail only its own task, not the node. */
+  private tryAttemptOf(task: TaskRecord): PreparedAttempt | string {
+    try {
+      const { spec } = task.definition
+      const parts = splitSpec(spec)
+      const trace = this.o.tracer?.headersOf(task)
+      const trust = this.trust.lease()
+      const attempt = attemptOf(task, parts, { shard: this.group, trust, trace })
+      if (typeof attempt === 'string') return attempt
+      return { attempt, rules: parts.hasRetryPolicy ? rulesOf(decodeSpec(spec)) : defaultRules }
+    } catch (error) {
+      return `its definition can not be read: ${String(error)}`
+    }
   }
 
   private run(task: TaskRecord, token: number, { attempt, rules }: PreparedAttempt): void {
     const { number } = task
     this.running.get(number)?.run.cut('it was granted again')
-    const run = this.o.executor.start({ ...attempt, trust: this.trust.lease() }, (report) => {
+    const run = this.o.executor.start(attempt, (report) => {
       // The lease may have been lost meanwhile, and the task granted again: that is another run.
       if (this.running.get(number) === running) this.running.delete(number)
       if (running.isRevoked) {
@@ -196,7 +212,7 @@ export class ExecutorSession {
   /** Releases a lease that has no attempt, because the answer to its grant was lost. */
   releaseLease(task: number, token: number): void {
     this.settledCount += 1
-    this.finish(task, token, notStarted(this.o.clock.wallMs(), 'the grant was confirmed too late'))
+    this.finish(task, token, notStarted(this.o.clock, 'the grant was confirmed too late'))
   }
 
   private finish(task: number, token: number, report: AttemptReport): void {
@@ -219,7 +235,7 @@ export class ExecutorSession {
     const renews = mayRenew && this.hasWork && nowMs - this.renewedAtMs >= this.ttlMs / 3
     if (renews) commands.push(commandToFields({ type: 'RenewSession', sessionId }))
     if (commands.length === 0) return undefined
-    for (const result of results) this.reporting.add(result)
+    if (results.length > 0) this.reporting.add(results)
     return { commands, bytes: bytes + 32, results, renews, atMonotonicMs: nowMs }
   }
 
@@ -236,28 +252,13 @@ export class ExecutorSession {
 
   /** `outcomes` undefined: the report may not have been applied. Resending it is harmless. */
   reported(report: SessionReport, outcomes: readonly Outcome[] | undefined): void {
-    for (const result of report.results) this.reporting.delete(result)
+    this.reporting.delete(report.results)
     if (outcomes !== undefined) {
       // A session that was found expired is not renewed: trust must not outlive it.
       if (report.renews && outcomes.at(-1)?.ok === true) this.renewed(report.atMonotonicMs)
       return
     }
     this.results = [...report.results, ...this.results]
-  }
-}
-
-/** An unreadable definition must fail only its own task, not the node. */
-function tryAttemptOf(
-  task: TaskRecord,
-  shard: number,
-  tracer?: TaskTracer,
-): PreparedAttempt | string {
-  try {
-    const spec = decodeSpec(task.definition.spec)
-    const attempt = attemptOf(task, spec, shard, tracer?.headersOf(task))
-    return typeof attempt === 'string' ? attempt : { attempt, rules: rulesOf(spec) }
-  } catch (error) {
-    return `its definition can not be read: ${String(error)}`
   }
 }
 
@@ -281,7 +282,8 @@ function targetOf({ namespace, webhook }: Attempt): TargetName | undefined {
 
 const nothing = new Uint8Array(0)
 
-function notStarted(nowMs: number, why: string): AttemptReport {
+function notStarted(clock: Clock, why: string): AttemptReport {
+  const nowMs = clock.wallMs()
   return {
     outcome: 'NOT_SENT',
     status: 0,

@@ -59,7 +59,7 @@ export const catalogMutants: readonly Mutant[] = [
     id: 'pause-never-ends',
     rule: 'S-10',
     file: 'engine/catalog/holds.ts',
-    find: 'if (table.generation === this.generation && nowMs < this.endsMs) return this.scopes',
+    find: 'if (table.generation === this.generation && !hasEnded) return this.scopes',
     replace: 'if (table.generation === this.generation) return this.scopes',
     harm: 'a pause with an end does not end',
   },

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemClock } from '#base/clock'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
-import type { AttemptReport, Executor, WebhookAttempt } from '#engine/delivery/attempt'
+import type { AttemptReport, Executor, StoredWebhookAttempt } from '#engine/delivery/attempt'
 import { apiCodec } from '#proto'
 import { withinAllowedHosts } from './allowed-hosts.ts'
 
@@ -18,9 +18,9 @@ const attemptFields = {
 }
 const content = { headers: {}, body: new Uint8Array(0), contentType: '' }
 
-const attemptTo = (url: string, namespace: string): WebhookAttempt => ({
+const attemptTo = (url: string, namespace: string): StoredWebhookAttempt => ({
   ...{ ...attemptFields, namespace, timeoutMs: 1_000 },
-  webhook: { ...content, url, method: 'POST', responseBytesMax: 0 },
+  webhook: { ...content, url, method: 'POST', responseBytesMax: 0, encodedTarget: content.body },
 })
 
 test('ACCESS-5: a webhook goes to hosts that its namespace allows, and to no other', async () => {

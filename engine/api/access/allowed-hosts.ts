@@ -41,6 +41,8 @@ export function withinAllowedHosts(
 
 function refusalOf({ namespace, webhook }: Attempt, view: ResourceView): string | undefined {
   if (webhook === undefined) return undefined
+  // Most namespaces allow every host, and parsing the URL is the cost of this check.
+  if (view.namespace(namespace)?.message.allowedHosts.length === 0) return undefined
   const refusal = disallowedHost(view, namespace, URL.parse(webhook.url)?.hostname ?? '')
   return refusal && `never sent: ${refusal}`
 }

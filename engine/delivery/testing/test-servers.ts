@@ -136,9 +136,9 @@ export function attemptOn(
   }
 }
 
-export function report(
-  executor: Executor<WebhookAttempt>,
-  attempt: WebhookAttempt,
+export function report<Sent extends WebhookAttempt>(
+  executor: Executor<Sent>,
+  attempt: Sent,
 ): Promise<AttemptReport> {
   return new Promise((resolve) => executor.start(attempt, resolve))
 }

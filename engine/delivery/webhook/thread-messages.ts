@@ -1,9 +1,14 @@
 // Messages between the main thread and the webhook thread, in msgpack: a structured clone of
 // objects costs several times as much. Both ends are one build, so the layouts are not formats.
+// A batch is one transferred buffer, into which targets and payloads are copied as they are stored.
 
 import { Packr } from 'msgpackr'
 import type { OpenCredential } from '#engine/catalog/secrets/secret-source'
-import type { AttemptReport, WebhookAttempt } from '../attempt.ts'
+import { readWebhookTarget } from '#engine/shard/codec/webhook-spec'
+import type { FailureKind } from '#machine'
+import type { AttemptReport, StoredWebhookAttempt, WebhookAttempt } from '../attempt.ts'
+import type { LeaseDeadline } from '../lease-deadline.ts'
+import { storedRequest } from './stored-request.ts'
 
 export interface WebhookLimits {
   readonly concurrency: number
@@ -62,18 +67,10 @@ export type StartFields = [
   scheduledMs: number,
   scheduleId: string,
   timeoutMs: number,
-  url: string,
-  method: string,
-  /** Name, value, name, value … */
-  headers: string[],
+  encodedTarget: Uint8Array,
   body: Uint8Array,
   contentType: string,
-  responseBytesMax: number,
-  signingSecret: string,
-  unsigned: boolean,
-  credential: string,
-  /** Empty: there is no trace. */
-  trace: [string, string] | [],
+  trace: [traceparent: string, tracestate: string] | null,
 ]
 
 export type Order = CutFields | StartFields
@@ -84,8 +81,12 @@ export type ReportFields = [
   status: number,
   startedAtMs: number,
   endedAtMs: number,
-  /** Absent for a success with an empty response. */
-  more?: Omit<AttemptReport, 'outcome' | 'status' | 'startedAtMs' | 'endedAtMs'>,
+  error: string,
+  response: Uint8Array,
+  details: [kind: FailureKind, contentType: string, truncated: boolean] | null,
+  retryAfterMs: number,
+  backoffMs: number | null,
+  snoozeMs: number | null,
 ]
 
 const packr = new Packr({ useRecords: false, encodeUndefinedAsNil: true })
@@ -101,7 +102,7 @@ export function unpack<Item extends Order | ReportFields>(bytes: Uint8Array): It
 }
 
 export function startFieldsOf(
-  attempt: WebhookAttempt,
+  attempt: StoredWebhookAttempt,
   { run, trust }: { readonly run: number; readonly trust: number },
 ): StartFields {
   const { webhook } = attempt
@@ -118,24 +119,15 @@ export function startFieldsOf(
     attempt.scheduledMs,
     attempt.scheduleId,
     attempt.timeoutMs,
-    webhook.url,
-    webhook.method,
-    Object.entries(webhook.headers).flat(),
+    webhook.encodedTarget,
     webhook.body,
     webhook.contentType,
-    webhook.responseBytesMax,
-    webhook.signingSecret ?? '',
-    webhook.unsigned === true,
-    webhook.credential ?? '',
-    trace === undefined ? [] : [trace.traceparent, trace.tracestate],
+    trace === undefined ? null : [trace.traceparent, trace.tracestate],
   ]
 }
 
-/** The caller adds the lease deadline. */
-export function attemptOfFields(f: StartFields): WebhookAttempt {
-  const [traceparent, tracestate = ''] = f[20]
-  const headers: Record<string, string> = Object.create(null)
-  for (let i = 0; i < f[13].length; i += 2) headers[f[13][i] as string] = f[13][i + 1] as string
+export function attemptOfFields(f: StartFields, trust: LeaseDeadline | undefined): WebhookAttempt {
+  const trace = f[14] === null ? undefined : { traceparent: f[14][0], tracestate: f[14][1] }
   return {
     namespace: f[3],
     taskId: f[4],
@@ -145,32 +137,48 @@ export function attemptOfFields(f: StartFields): WebhookAttempt {
     scheduledMs: f[8],
     scheduleId: f[9],
     timeoutMs: f[10],
-    webhook: {
-      url: f[11],
-      method: f[12],
-      headers,
-      body: f[14],
-      contentType: f[15],
-      responseBytesMax: f[16],
-      signingSecret: f[17],
-      unsigned: f[18],
-      credential: f[19],
-      ...(traceparent === undefined ? {} : { trace: { traceparent, tracestate } }),
-    },
+    trust,
+    webhook: storedRequest(readWebhookTarget(f[11]), { body: f[12], contentType: f[13], trace }),
   }
 }
 
 export function reportFieldsOf(run: number, report: AttemptReport): ReportFields {
-  const { outcome, status, startedAtMs, endedAtMs, ...more } = report
-  const fields: ReportFields = [run, outcome, status, startedAtMs, endedAtMs]
-  if (outcome !== 'SUCCEEDED' || more.details !== undefined) fields.push(more)
-  return fields
+  const { details } = report
+  return [
+    run,
+    report.outcome,
+    report.status,
+    report.startedAtMs,
+    report.endedAtMs,
+    report.error,
+    report.response,
+    details === undefined ? null : [details.kind, details.contentType, details.truncated],
+    report.retryAfterMs,
+    report.backoffMs ?? null,
+    report.snoozeMs ?? null,
+  ]
 }
 
 export function reportOfFields(f: ReportFields): AttemptReport {
-  const [, outcome, status, startedAtMs, endedAtMs, more] = f
-  const head = { outcome, status, startedAtMs, endedAtMs }
-  if (more === undefined) return { ...head, error: '', response: nothing, retryAfterMs: 0 }
+  const [, outcome, status, startedAtMs, endedAtMs, error, bytes, details, retryAfterMs] = f
   // Copied, because the response outlives the rest of the message buffer.
-  return { ...head, ...more, response: new Uint8Array(more.response) }
+  const response = bytes.length === 0 ? nothing : new Uint8Array(bytes)
+  const report: Writable<AttemptReport> = {
+    outcome,
+    status,
+    error,
+    response,
+    startedAtMs,
+    endedAtMs,
+    retryAfterMs,
+  }
+  if (details !== null) {
+    const [kind, contentType, truncated] = details
+    report.details = { kind, errorType: '', contentType, truncated }
+  }
+  if (f[9] !== null) report.backoffMs = f[9]
+  if (f[10] !== null) report.snoozeMs = f[10]
+  return report
 }
+
+type Writable<Of> = { -readonly [Key in keyof Of]: Of[Key] }

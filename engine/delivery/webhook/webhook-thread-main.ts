@@ -5,8 +5,8 @@ import { assert, defined } from '#base/assert'
 import { clockSince } from '#base/clock'
 import { SlotMap } from '#base/slot-map'
 import { ReportTokens } from '#engine/catalog/secrets/report-tokens'
-import type { RunningAttempt, WebhookAttempt } from '../attempt.ts'
-import { SessionDeadline } from '../lease-deadline.ts'
+import type { RunningAttempt } from '../attempt.ts'
+import { type LeaseDeadline, SessionDeadline } from '../lease-deadline.ts'
 import {
   attemptOfFields,
   type FromThread,
@@ -52,6 +52,9 @@ const executor = createWebhookExecutor({
   }),
 })
 let reports: ReportFields[] = []
+/** Reports wait this long for those of running attempts: each message wakes the main thread. */
+const gatherMs = 2
+let gathering: NodeJS.Timeout | undefined
 
 port.on('message', (message: ToThread) => {
   const { orders, deadlines: newDeadlines, secrets: updates, stopWithinMs } = message
@@ -69,26 +72,25 @@ function start(fields: StartFields): void {
   const [run] = fields
   running.set(
     run,
-    executor.start(withDeadline(attemptOfFields(fields), fields), (report) => {
+    executor.start(attemptOfFields(fields, deadlineOf(fields)), (report) => {
       running.delete(run)
-      // Reports of one event-loop turn share a message.
-      if (reports.push(reportFieldsOf(run, report)) === 1) setImmediate(flush)
+      reports.push(reportFieldsOf(run, report))
+      if (running.size === 0) tell(false)
+      else gathering ??= setTimeout(tell, gatherMs, false)
     }),
   )
 }
 
-function withDeadline(attempt: WebhookAttempt, [, number, run]: StartFields): WebhookAttempt {
-  if (number === 0) return attempt
+function deadlineOf([, number, run]: StartFields): LeaseDeadline | undefined {
+  if (number === 0) return undefined
   const session = deadlines.get(number)
   assert(session !== undefined, 'a session deadline is sent before its first use')
-  return { ...attempt, trust: { session, run } }
-}
-
-function flush(): void {
-  if (reports.length > 0) tell(false)
+  return { session, run }
 }
 
 function tell(isStopped: boolean): void {
+  clearTimeout(gathering)
+  gathering = undefined
   const packed = pack(reports)
   reports = []
   const message: FromThread = { reports: packed, isStopped }

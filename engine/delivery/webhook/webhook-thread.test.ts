@@ -4,15 +4,35 @@
 import assert from 'node:assert/strict'
 import type { IncomingMessage } from 'node:http'
 import test, { type TestContext } from 'node:test'
+import { defined } from '#base/assert'
 import { type Clock, systemClock } from '#base/clock'
 import type { OpenCredential, SecretSource } from '#engine/catalog/secrets/secret-source'
 import { parseSigningKey, type SigningKey } from '#engine/catalog/secrets/signing-key'
-import type { AttemptReport, WebhookAttempt } from '../attempt.ts'
+import { encodeSpec } from '#engine/shard/codec/task-spec'
+import { splitSpec } from '#engine/shard/codec/webhook-spec'
+import type { AttemptReport, StoredWebhookAttempt, WebhookAttempt } from '../attempt.ts'
 import { SessionDeadline } from '../lease-deadline.ts'
-import { attemptOn, httpServer, report, type TestServer, until } from '../testing/test-servers.ts'
+import {
+  attemptOn as plainAttemptOn,
+  httpServer,
+  report,
+  type TestServer,
+  until,
+} from '../testing/test-servers.ts'
 import { WebhookThread } from './webhook-thread.ts'
 
 const noSecrets: SecretSource = { signingKeys: () => undefined, credential: () => undefined }
+
+function attemptOn(...given: Parameters<typeof plainAttemptOn>): StoredWebhookAttempt {
+  const attempt = plainAttemptOn(...given)
+  const { webhook } = attempt
+  const spec = encodeSpec({
+    target: { webhook: { ...webhook, method: 1 } },
+    ...{ payload: webhook.body, contentType: '', labels: {}, metadata: {} },
+  })
+  const encodedTarget = defined(splitSpec(spec).webhook, 'it is a webhook')
+  return { ...attempt, webhook: { ...webhook, encodedTarget } }
+}
 
 function startThread(
   t: TestContext,
@@ -175,6 +195,27 @@ test('secrets are those of now: changed, removed, not to be opened', async (t) =
   const sealed = await send({ credential: 'sealed' })
   assert.deepEqual([sealed.outcome, sealed.details?.kind], ['FAILED_RETRYABLE', 'CONFIGURATION'])
   assert.match(sealed.error, /sealed under a key of before$/)
+})
+
+test('attempts of one batch each get the secret of their own namespace', async (t) => {
+  const server = await receiver(t)
+  const credential: SecretSource['credential'] = (namespace, id) => {
+    return { allowedHosts: [], material: { type: 'bearer', token: `${namespace}.${id}` } }
+  }
+  const thread = startThread(t, { secrets: { ...noSecrets, credential } })
+  const one = attemptOn(server.url, { webhook: { credential: 'c' } })
+  const other = attemptOn(server.url, { namespace: 'b', webhook: { credential: 'd' } })
+  await Promise.all([one, { ...one, namespace: 'b' }, other].map((each) => report(thread, each)))
+  const tokens = server.seen.map(({ headers }) => headers.authorization ?? '').toSorted()
+  assert.deepEqual(tokens, ['Bearer b.c', 'Bearer b.d', 'Bearer default.c'])
+})
+
+test('a report does not wait for an attempt that hangs', async (t) => {
+  const [server, silent] = [await receiver(t), await httpServer(t, () => {})]
+  const thread = startThread(t)
+  thread.start(attemptOn(silent.url), () => {})
+  assert.equal((await report(thread, attemptOn(server.url))).outcome, 'SUCCEEDED')
+  assert.equal(thread.inFlight, 1)
 })
 
 test('a thread that stops reports everything, and takes nothing more', async (t) => {

@@ -8,7 +8,7 @@ import { type Clock, kernelMs } from '#base/clock'
 import { SlotMap } from '#base/slot-map'
 import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { SecretSource } from '#engine/catalog/secrets/secret-source'
-import type { AttemptReport, Executor, RunningAttempt, WebhookAttempt } from '../attempt.ts'
+import type { AttemptReport, Executor, RunningAttempt, StoredWebhookAttempt } from '../attempt.ts'
 import type { SessionDeadline } from '../lease-deadline.ts'
 import {
   type FromThread,
@@ -33,7 +33,7 @@ export interface WebhookThreadOptions extends WebhookLimits {
 
 type Done = (report: AttemptReport) => void
 
-export class WebhookThread implements Executor<WebhookAttempt> {
+export class WebhookThread implements Executor<StoredWebhookAttempt> {
   private readonly concurrency: number
   private readonly clock: Clock
   private readonly updates: SecretSender
@@ -41,6 +41,8 @@ export class WebhookThread implements Executor<WebhookAttempt> {
   private readonly running = new SlotMap<number, Done>()
   private lastRun = 0
   private orders: Order[] = []
+  /** The last attempt among the orders. */
+  private previous: StoredWebhookAttempt | undefined
   private secrets: SecretUpdate[] = []
   private deadlines: [number, SharedArrayBuffer][] = []
   /** The thread's number for each session deadline; a node has one per shard. */
@@ -82,14 +84,15 @@ export class WebhookThread implements Executor<WebhookAttempt> {
     return this.state === 'RUNS' ? this.concurrency - this.running.size : 0
   }
 
-  start(attempt: WebhookAttempt, done: Done): RunningAttempt {
+  start(attempt: StoredWebhookAttempt, done: Done): RunningAttempt {
     const run = ++this.lastRun
     if (this.state !== 'RUNS') {
       queueMicrotask(() => done(this.notSent()))
       return { cut: () => {} }
     }
     this.running.set(run, done)
-    for (const update of this.updates.of(attempt)) this.secrets.push(update)
+    if (!isAlike(attempt, this.previous)) this.secrets.push(...this.updates.of(attempt))
+    this.previous = attempt
     this.order(startFieldsOf(attempt, { run, trust: this.numberOf(attempt.trust?.session) }))
     return {
       cut: (why) => {
@@ -120,6 +123,7 @@ export class WebhookThread implements Executor<WebhookAttempt> {
     const orders = pack(this.orders)
     const { deadlines, secrets } = this
     this.orders = []
+    this.previous = undefined
     this.deadlines = []
     this.secrets = []
     const wallZeroMs = this.clock.wallMs() - this.clock.monotonicMs()
@@ -158,6 +162,12 @@ export class WebhookThread implements Executor<WebhookAttempt> {
     }
     await this.ended.promise
   }
+}
+
+/** Such attempts name the same secrets. */
+function isAlike(one: StoredWebhookAttempt, other: StoredWebhookAttempt | undefined): boolean {
+  const isSameTarget = one.webhook.encodedTarget === other?.webhook.encodedTarget
+  return isSameTarget && one.namespace === other.namespace
 }
 
 /** A crash of the thread stops the node, which must not run on without webhooks. */

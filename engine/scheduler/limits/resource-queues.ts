@@ -87,6 +87,7 @@ export class ResourceQueues {
   private metQuick = false
   /** Caches the last task's host between the check and the acquisition. */
   private lastHost: { readonly task: TaskRecord; readonly host: string } | undefined
+  private lastList: { name: string; queue: string; waitList: string } | undefined
 
   constructor(options: {
     readonly breakers: CircuitBreakers
@@ -108,12 +109,13 @@ export class ResourceQueues {
     this.moved = 0
     this.metQuick = false
     const before = this.leased.size
+    const nowMs = this.monotonicMs()
     for (const [key, { pass, task, token }] of this.leased) {
       if (machine.leaseTokenOf(task) === token) {
         if (!machine.isTakenOver(task)) continue
         // The receiver has responded and continues asynchronously (LIMIT-12).
         this.leased.delete(key)
-        this.breakers.leave(pass, 'ANSWERED', this.monotonicMs())
+        this.breakers.leave(pass, 'ANSWERED', nowMs)
         continue
       }
       this.leased.delete(key)
@@ -124,7 +126,7 @@ export class ResourceQueues {
       // A snoozed attempt leaves no record, but the host did respond.
       const hasAnswered = attempt === undefined && record !== undefined && isSnoozed(record)
       const sign = hasAnswered ? 'ANSWERED' : this.of.signalOf(attempt)
-      this.breakers.leave(pass, sign, this.monotonicMs(), retryAfterMs)
+      this.breakers.leave(pass, sign, nowMs, retryAfterMs)
     }
     if (this.leased.size < before) this.onRoom()
   }
@@ -289,7 +291,12 @@ export class ResourceQueues {
 
   /** `kind|namespace/queue/name`; neither of the first two holds a slash. */
   private waitListOf({ key, definition }: TaskRecord, name: string): string {
-    return `${this.prefix}${siblingKey(key, definition.queue)}/${name}`
+    const { queue } = definition
+    // The name begins with the namespace. One string for many tasks is hashed only once.
+    if (this.lastList?.name !== name || this.lastList.queue !== queue) {
+      this.lastList = { name, queue, waitList: `${this.prefix}${siblingKey(key, queue)}/${name}` }
+    }
+    return this.lastList.waitList
   }
 }
 

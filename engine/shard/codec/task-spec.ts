@@ -5,7 +5,7 @@ import type { WireTask } from '#engine/kernel/wire-types'
 import type { TaskDefinition } from '#machine'
 import { apiCodec, type Codec, internalCodec, type MessageOutputs } from '#proto'
 
-export const httpMethods = ['', 'POST', 'PUT', 'PATCH', 'GET', 'DELETE', 'HEAD'] as const
+export { httpMethods } from './webhook-spec.ts'
 
 /** Exactly one is set. */
 export interface SpecTarget {

@@ -1,0 +1,65 @@
+// If this breaks, a webhook is sent with another URL, header or secret than its task names.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import fc from 'fast-check'
+import { decodeSpec, encodeSpec } from './task-spec.ts'
+import { readWebhookTarget, splitSpec } from './webhook-spec.ts'
+
+const seed = 55
+const text = fc.string({ unit: 'grapheme', maxLength: 150 })
+const texts = fc.dictionary(fc.stringMatching(/^[a-z-]{1,9}$/), text, { maxKeys: 3 })
+const webhook = fc.record({
+  ...{ url: text, method: fc.nat(6), headers: texts, signingSecret: text, credential: text },
+  ...{ templatePayload: fc.boolean(), responseBytesMax: fc.integer(), unsigned: fc.boolean() },
+})
+const spec = fc.record({
+  target: fc.oneof(fc.record({ webhook }), fc.record({ worker: fc.record({ handler: text }) })),
+  ...{ payload: fc.uint8Array({ maxLength: 200 }), contentType: text },
+  ...{ labels: texts, metadata: texts },
+  traceContext: fc.option(fc.record({ traceparent: text, tracestate: text })),
+  retryPolicy: fc.option(fc.constant({ ignoreRetryAfter: true, maxRetryAfter: null, rules: [] })),
+})
+
+test('the parts are those that the whole decoder reads', () => {
+  const property = fc.property(spec, (drawn) => {
+    const bytes = encodeSpec(drawn)
+    const [whole, parts] = [decodeSpec(bytes), splitSpec(bytes)]
+    assert.deepEqual([...parts.payload], [...whole.payload])
+    assert.equal(parts.contentType, whole.contentType)
+    assert.deepEqual(parts.traceContext ?? null, whole.traceContext)
+    assert.equal(parts.hasRetryPolicy, whole.retryPolicy !== null)
+    assert.equal(parts.webhook !== undefined, Boolean(whole.target.webhook))
+    if (parts.webhook === undefined) return
+    const { encoded, headers, ...fields } = readWebhookTarget(parts.webhook)
+    assert.deepEqual([...encoded], [...parts.webhook])
+    // This also fails if the message gets a field that the reader does not know.
+    assert.deepEqual({ ...fields, headers: { ...headers } }, whole.target.webhook)
+  })
+  fc.assert(property, { seed, numRuns: 200 })
+})
+
+test('damaged bytes throw, or give parts that lie within them', () => {
+  const property = fc.property(spec, fc.nat(), fc.nat(255), (drawn, at, byte) => {
+    const bytes = Buffer.from(encodeSpec(drawn))
+    bytes[at % bytes.length] = byte
+    const cut = bytes.subarray(0, bytes.length - (byte % 3))
+    let views: Uint8Array[]
+    try {
+      const { webhook: target, payload } = splitSpec(cut)
+      views = target === undefined ? [payload] : [payload, readWebhookTarget(target).encoded]
+    } catch (error) {
+      assert.ok(error instanceof Error)
+      return
+    }
+    for (const view of views) assert.ok(cut.includes(Buffer.from(view)))
+  })
+  fc.assert(property, { seed, numRuns: 200 })
+})
+
+test('a target is read anew when its bytes were changed in place', () => {
+  const bytes = Buffer.from([0x0a, 1, 0x61])
+  assert.equal(readWebhookTarget(bytes).url, 'a')
+  bytes[2] = 0x62
+  assert.equal(readWebhookTarget(bytes).url, 'b')
+})
