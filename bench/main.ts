@@ -27,6 +27,7 @@ import { burst } from './scenarios/burst.ts'
 import { changes } from './scenarios/changes.ts'
 import { cron } from './scenarios/cron.ts'
 import { failover } from './scenarios/failover.ts'
+import { forecast } from './scenarios/forecast.ts'
 import { idle } from './scenarios/idle.ts'
 import { ingest } from './scenarios/ingest.ts'
 import { precision } from './scenarios/precision.ts'
@@ -54,6 +55,7 @@ const scenarios: readonly Scenario[] = [
   soak,
   reads,
   queries,
+  forecast,
   idle,
 ]
 const compared: readonly ComparedScenario[] = [ingest, single, burst, precision, steady]

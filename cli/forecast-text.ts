@@ -70,13 +70,16 @@ function verdictLines(forecast: Forecast, screen: Screen): string[] {
   const due = `${counted(sum(taskCounts), 'task')} and ${counted(sum(runCounts), 'schedule run')}`
   const already = overdueCount === '0' ? '' : `; ${number(Number(overdueCount))} are due already`
   const least = forecast.lowerBound ? 'At least ' : ''
+  const fits = forecast.lowerBound
+    ? 'Nothing that is counted so far is late.'
+    : screen.colour('green', 'No known limit makes them late.')
   const late = latePeriods.map(
     (period) => `${screen.colour('red', 'Late:')} ${lateText(period, screen)}`,
   )
   const more = late.length > rowsMax ? [`and ${late.length - rowsMax} more; -o json has them`] : []
   return [
     `${least}${due} until ${until} (${screen.timeZone})${already}.`,
-    ...(late.length === 0 ? [screen.colour('green', 'No known limit makes them late.')] : []),
+    ...(late.length === 0 ? [fits] : []),
     ...late.slice(0, rowsMax),
     ...more,
   ]
@@ -140,8 +143,10 @@ function chartLines(forecast: Forecast, screen: Screen): string[] {
 
 function isLateIn({ latePeriods }: Forecast, fromMs: number, lengthMs: number): boolean {
   return latePeriods.some(
-    ({ startTime, endTime }) =>
-      msOf(startTime) < fromMs + lengthMs && (endTime === null || msOf(endTime) > fromMs),
+    ({ startTime, endTime, cause }) =>
+      cause !== 'FORECAST_BASIS_PAUSED' &&
+      msOf(startTime) < fromMs + lengthMs &&
+      msOf(endTime) > fromMs,
   )
 }
 

@@ -95,6 +95,7 @@ function timesDetails(schedule: Json): Pairs {
   const excluded = [...texts(spec['excludeCron']), ...texts(spec['excludeTimes'])]
   return [
     ['when', whenOf(schedule).join('; ')],
+    ['in words', text(schedule['specSummary'])],
     ['excluded', excluded.join('; ')],
     ['calendars', calendars.join(', ')],
     ['time zone', zoneOf(schedule)],

@@ -121,6 +121,8 @@ export interface ForecastSource {
   readonly queue: string
   /** Such as `0 3 * * *` or `every 900s`; empty for stored tasks. */
   readonly times: string
+  /** The same for people, such as `every day at 03:00`. */
+  readonly timesSummary: string
   readonly timeZone: string
   readonly jitterMs: number
   readonly count: number
@@ -198,7 +200,7 @@ function peakOf(wire: NonNullable<WireForecast['peak']>): ForecastPeak {
 
 function sourceOf(wire: WireForecast['sources'][number]): ForecastSource {
   return {
-    ...pick(wire, 'namespace', 'queue', 'times', 'timeZone', 'scheduleIds'),
+    ...pick(wire, 'namespace', 'queue', 'times', 'timesSummary', 'timeZone', 'scheduleIds'),
     ...counts(wire, 'count', 'scheduleCount'),
     jitterMs: msOf(wire.jitter) ?? 0,
     firstTime: timeOf(wire.firstTime),

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
+import { capacityLimits } from '#engine/api/forecast/capacity'
 import type { Forecast, ForecastOptions } from '#sdk'
 import { eventually, startFixture } from './cluster-fixture.ts'
 
@@ -66,4 +67,63 @@ test('queues are about as late as forecast, and measurements outlive a node', {
   const after = await forecast({})
   assertAbout('narrow', after)
   assert.equal(after.peak?.count, 2 * taskCount)
+})
+
+test('a burst in a queue without limits is about as late as the measured capacity says', {
+  timeout: 600_000,
+}, async (t) => {
+  // The node's slots bound it to 800 attempts a second, so that the bursts can be small.
+  const { cluster, client, receiver } = await startFixture(t, {
+    cluster: { nodes: 1, shards: 4, webhook: { concurrency: 200 } },
+    client: { deadlineMs: 120_000 },
+    receiver: { respond: () => ({ status: 200, delayMs: 250 }) },
+  })
+  const forecast = (): Promise<Forecast> =>
+    eventually('a whole forecast', async () => {
+      const found = await client.schedules.forecast()
+      return found.lowerBound ? 'still counting' : found
+    })
+  const fill = async (name: string, count: number, task: { queue: string; at: number }) => {
+    const ids = Array.from({ length: count }, (_, n) => `${name}-${n}`)
+    for (let from = 0; from < count; from += 1_000) {
+      const some = ids.slice(from, from + 1_000)
+      await client.batchCreateTasks(
+        some.map((id) => ({ ...task, taskId: id, webhook: receiver.url })),
+      )
+    }
+    return ids
+  }
+  let sentCount = 0
+  /** Returns the time from the first start to the last. */
+  const burst = async (queue: string, count: number): Promise<number> => {
+    const ids = await fill(`now-${sentCount}`, count, { queue, at: Date.now() })
+    sentCount += count
+    await receiver.waitForCount(sentCount)
+    const starts = ids.flatMap((id) => receiver.of(id)[0]?.wallMs ?? [])
+    return Math.max(...starts) - Math.min(...starts)
+  }
+  await client.call('CreateQueue', { queue: { queueId: 'other' } })
+  assert.equal((await forecast()).limits[0]?.basis, 'NOT_MEASURED')
+
+  const firstRate = (8_000 * 1_000) / (await burst('default', 8_000))
+  // A machine that is too busy for that rate has measured only the queue, not the cluster.
+  const queue = firstRate > 1.3 * capacityLimits.clusterRateMin ? 'other' : 'default'
+  await fill('tonight', 5_000, { queue, at: Date.now() + 3_600_000 })
+  const { steps, limits } = await forecast()
+  if (queue === 'other') assert.equal(limits[0]?.basis, 'MEASURED')
+  const forecastMs = Math.max(...steps.slice(30).map(({ delayMs }) => delayMs))
+  const realMs = await burst(queue, 5_000)
+  t.diagnostic(`${queue}: forecast ${forecastMs} ms, real ${realMs} ms`)
+  // Other work on the machine changes its capacity by that much between two bursts.
+  const factor = queue === 'other' ? 2 : 4
+  assert.ok(
+    realMs > forecastMs / factor && realMs < forecastMs * factor,
+    `${realMs}, ${forecastMs}`,
+  )
+
+  await cluster.process(1).stop()
+  await cluster.restart(1)
+  const restarted = await forecast()
+  assert.equal(restarted.limits[0]?.basis, 'NOT_MEASURED')
+  assert.match(restarted.notes.join(), /not measured yet/)
 })

@@ -9,6 +9,8 @@ import { durationOf, type Span, spanOf, timestampOf } from '../times.ts'
 
 /** Of a chart that does not go to a terminal. */
 const columnsDefault = 100
+/** While it is still counting, the cluster answers each call after two seconds. */
+const asksMax = 15
 
 const forecastOptions = {
   '--horizon <duration>': 'how far ahead, at most 7d (default: 24h)',
@@ -51,10 +53,17 @@ async function forecast({ call, out, namespace }: Session, options: ForecastOpti
     lateAfter: optionalSpan(options.lateAfter, '--late-after'),
     peakTime: timestampOf(options.at, '--at'),
   }
-  const { forecast: shown } = await call('GetForecast', { ...request, whatIf })
+  const ask = async (tried: typeof whatIf) => {
+    for (let count = 1; ; count += 1) {
+      const { forecast: found } = await call('GetForecast', { ...request, whatIf: tried })
+      if (found?.lowerBound !== true || count === asksMax) return found
+      if (count === 1) out.note('the cluster is still counting; waiting for it')
+    }
+  }
+  const shown = await ask(whatIf)
   if (shown === null || (await out.document(await jsonOf('Forecast', shown)))) return
   if (whatIf !== null) {
-    const { forecast: unchanged } = await call('GetForecast', request)
+    const unchanged = await ask(null)
     for (const line of [...comparisonLines(unchanged ?? shown, shown), '']) out.line(line)
     if (shown.changedScheduleCount === '0') out.note('no schedule matches the what-if')
   }

@@ -42,12 +42,9 @@ function whatOf(source: Source, route: Route): ComponentChildren {
   )
 }
 
-export function timesText({ times = '', timeZone = 'UTC', jitter }: Source): string {
-  const plain = times.replace(
-    /every ([\d.]+s)/g,
-    (_, every: string) => `every ${span(durationMs(every))}`,
-  )
+export function timesText({ times = '', timesSummary, timeZone = 'UTC', jitter }: Source): string {
   const isZoned = timeZone !== displayZone() && !/^every [^;]+$/.test(times)
   const zone = isZoned ? ` (${zoneName(timeZone)})` : ''
-  return `${plain}${zone}${jitter === undefined ? '' : `, jitter ${span(durationMs(jitter))}`}`
+  const spread = jitter === undefined ? '' : `, jitter ${span(durationMs(jitter))}`
+  return `${timesSummary ?? times}${zone}${spread}`
 }

@@ -155,8 +155,10 @@ function drawing(columns: readonly Column[], top: number): ComponentChildren {
   )
 }
 
+/** A pause is somebody's decision, and would colour the whole chart. Its tasks show as waiting. */
 function lateBands({ latePeriods = [] }: Forecast, { xOf }: Scale): ComponentChildren {
-  return latePeriods.map(({ startTime = '', endTime }) => {
+  const late = latePeriods.filter(({ cause }) => cause !== 'FORECAST_BASIS_PAUSED')
+  return late.map(({ startTime = '', endTime }) => {
     const left = xOf(Date.parse(startTime))
     const right = xOf(endTime === undefined ? Infinity : Date.parse(endTime))
     return h('span', { class: 'late', style: { left: `${left}%`, width: `${right - left}%` } })

@@ -35,7 +35,7 @@ import type { Message } from '../messages.ts'
 import { go, linkTo, type Route } from '../route.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
-import { capitalized } from '../wording.ts'
+import { capitalized, plural } from '../wording.ts'
 
 const horizons = { '6h': '6 hours', '24h': '24 hours', '3d': '3 days', '7d': '7 days' } as const
 const everyMs = 10_000
@@ -163,7 +163,7 @@ function verdict(forecast: Forecast, route: Route): ComponentChildren {
     latePeriods
       .slice(0, latePeriodsShownMax)
       .map((one) => callout('warn', lateText(one), toQueue(one))),
-    rest > 0 && h('p', { class: 'note' }, `The chart marks ${count(rest)} more late periods.`),
+    rest > 0 && h('p', { class: 'note' }, `And ${plural(rest, 'more late period')}.`),
   ]
 }
 

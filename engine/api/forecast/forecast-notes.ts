@@ -36,7 +36,7 @@ export function notesOf(
   if (!isMeasured) {
     notes.push(
       'The capacity of the cluster is not measured yet, and is taken as unlimited. It is ' +
-        'measured while a large backlog drains.',
+        'measured while a large backlog drains, and forgotten when all nodes have restarted.',
     )
   } else if (request.namespace !== '' || request.queue !== '') {
     notes.push('Other namespaces and queues share the cluster; their load is not included.')

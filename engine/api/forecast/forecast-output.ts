@@ -4,6 +4,7 @@ import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import type { RunSource } from '#engine/scheduler/forecast/run-plan'
 import { slotMs } from '#engine/scheduler/forecast/slot-counts'
 import { splitKey } from '#machine'
+import { spanWords, tryCronWords } from '../service/time-words.ts'
 import type { Capacity } from './capacity.ts'
 import { forecastLimits } from './forecast-input.ts'
 import type { LatePeriod, Prediction } from './prediction.ts'
@@ -71,13 +72,23 @@ export function sourcesToWire(sources: readonly RunSource[]): object[] {
     .toSorted((a, b) => b.count - a.count || a.firstMs - b.firstMs)
     .slice(0, forecastLimits.listedMax)
     .map(({ queue, times, timeZone, jitterMs, count, scheduleCount, scheduleIds, firstMs }) => ({
-      ...{ ...namesOf(queue), times, timeZone },
+      ...{ ...namesOf(queue), times, timesSummary: timesWords(times), timeZone },
       jitter: jitterMs === 0 ? null : toDuration(jitterMs),
       count: String(count),
       scheduleCount: String(scheduleCount),
       scheduleIds: scheduleIds.toSorted(),
       firstTime: toTimestamp(firstMs),
     }))
+}
+
+/** What is no cron expression stays as it is, and so does `H`, which differs for each schedule. */
+function timesWords(times: string): string {
+  const wordsOf = (part: string): string => {
+    const seconds = /^every ([\d.]+)s$/.exec(part)?.[1]
+    if (seconds !== undefined) return `every ${spanWords(Math.round(Number(seconds) * 1_000))}`
+    return tryCronWords(part, '') ?? part
+  }
+  return times.split('; ').map(wordsOf).join('; ')
 }
 
 function namesOf(scope: string): { namespace: string; queue: string } {

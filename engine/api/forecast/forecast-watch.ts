@@ -5,6 +5,7 @@ import { metadataEvent } from '#engine/cluster/metadata/journal'
 import { SchedulerError } from '#engine/kernel/errors'
 import { LimitView } from '#engine/scheduler/limits/limit-view'
 import type { LoggedEvent } from '#engine/shard/event-log'
+import { namespaceOf } from '#machine'
 import type { ShardContext } from '../request/context.ts'
 import { LeaderJob, type LeaderJobContext } from '../service/leader-job.ts'
 import type { CapacityContext } from './capacity.ts'
@@ -94,6 +95,12 @@ function messageOf({ capacity, fromMs, taskCount, delayMs }: LatePeriod): string
   return (
     `from ${new Date(fromMs).toISOString()}, ${Math.round(taskCount)} tasks of ` +
     `${scope === '' ? 'the cluster' : ofTenant} will start up to ${Math.round(delayMs / 1_000)} ` +
-    `s late, at ${rateToWire(capacity)} per second; see "schedctl forecast"`
+    `s late, at ${rateToWire(capacity)} per second; see "${commandFor(scope)}"`
   )
+}
+
+function commandFor(scope: string): string {
+  const namespace = namespaceOf(scope)
+  if (scope === '') return 'schedctl forecast --all-namespaces'
+  return `schedctl forecast${namespace === 'default' ? '' : ` --namespace ${namespace}`}`
 }

@@ -71,6 +71,10 @@ test('it says where it will be late, by how much, and which schedules make the p
       ['*/30 * * * *', '2', '2'],
     ],
   )
+  assert.deepEqual(
+    found.peak?.sources.map(({ timesSummary }) => timesSummary),
+    ['every day at 03:00', '', 'every 30 minutes'],
+  )
   assert.equal((await forecast({ peakTime: at(9 * hourMs) })).peak?.count, '502')
   assert.equal(found.limits[0]?.basis, 'FORECAST_BASIS_NOT_MEASURED')
   assert.match(found.notes.join(), /not measured yet/)

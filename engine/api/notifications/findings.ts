@@ -6,7 +6,7 @@ import { oneLine } from '#engine/delivery/notifications/notification'
 import { durationMs } from '#engine/kernel/wire-time'
 import type { PausedGroup, ShardConditions } from '#engine/scheduler/stats/shard-conditions'
 import { idOf, namespaceOf } from '#machine'
-import { spanWords } from '../schedules/schedule-summary.ts'
+import { spanWords } from '../service/time-words.ts'
 import { ruleLimits } from './rule-input.ts'
 
 /** Queues or schedules that one message names; the others are counted. */

@@ -20,6 +20,7 @@ import { apiLimits } from '#proto'
 import type { CallContext } from '../request/context.ts'
 import { readShard } from '../request/shard-calls.ts'
 import { checkNamespace, required } from '../request/validate.ts'
+import { spanWords } from '../service/time-words.ts'
 import { type Explanation, finding, iso } from '../tasks/task-explain.ts'
 import { matchingTimes } from './matching-times.ts'
 import { occurrenceAt } from './occurrences.ts'
@@ -32,7 +33,7 @@ import {
 } from './schedule-calls.ts'
 import { missingCalendars, timesOfSpec } from './schedule-input.ts'
 import { awaitedMs } from './schedule-output.ts'
-import { spanWords, summaryOf } from './schedule-summary.ts'
+import { summaryOf } from './schedule-summary.ts'
 
 const horizonMs = 366 * 86_400_000
 const horizonMaxMs = 10 * horizonMs
@@ -292,25 +293,25 @@ function standing(schedule: ScheduleRecord, times: ScheduleTimes, nowMs: number)
 function policies({ policy }: ScheduleLife): Explanation[] {
   const { overlap, concurrentRunsMax, catchup, catchupRunsMax, catchupWindowMs } = policy
   const overlaps = {
-    SKIP: 'an occurrence is skipped',
-    BUFFER_ONE: 'the newest occurrence waits',
-    BUFFER_ALL: `up to ${policy.bufferMax} occurrences wait`,
-    CANCEL_OTHER: 'the oldest run is asked to end, and the occurrence follows it',
+    SKIP: 'the next is skipped',
+    BUFFER_ONE: 'the newest one that falls due waits',
+    BUFFER_ALL: `up to ${policy.bufferMax} more wait`,
+    CANCEL_OTHER: 'the oldest run is asked to end, and the next follows it',
     TERMINATE_OTHER: 'the oldest run is ended at once',
-    ALLOW_ALL: 'an occurrence starts beside the others',
+    ALLOW_ALL: 'the next starts beside the others',
   }
   const catchups = {
-    SKIP: 'none runs',
-    ONCE: 'the newest stands for all',
-    ALL: `the newest ${catchupRunsMax} run`,
+    SKIP: 'none is made up',
+    ONCE: 'only the newest is made up',
+    ALL: `the newest ${catchupRunsMax} are made up`,
   }
   const runs = concurrentRunsMax === 1 ? 'a run is' : `${concurrentRunsMax} runs are`
-  const findings = [finding('OVERLAP_POLICY', `while ${runs} not over, ${overlaps[overlap]}`, 0)]
+  const findings = [finding('OVERLAP_POLICY', `while ${runs} still going, ${overlaps[overlap]}`, 0)]
   if (catchupWindowMs < Number.MAX_SAFE_INTEGER) {
     const isDefault = catchupWindowMs === apiLimits.catchupWindowMsDefault
     const longer = isDefault ? ' (or until the next is due, if that is longer)' : ''
     const window = `${spanWords(catchupWindowMs)}${longer}`
-    const message = `of occurrences missed within ${window}, ${catchups[catchup]}`
+    const message = `if runs were missed in the last ${window}, ${catchups[catchup]}`
     findings.push(finding('CATCHUP_POLICY', message, 0))
   }
   return findings

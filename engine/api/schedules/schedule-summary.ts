@@ -1,9 +1,8 @@
 // Describes a schedule's times in one English sentence.
 
-import { setBounded } from '#engine/kernel/caches'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
-import { CronError, cronWords } from '#engine/schedule/index'
 import type { MessageOutputs } from '#proto'
+import { hasHash, spanWords, tryCronWords } from '../service/time-words.ts'
 import { iso } from '../tasks/task-explain.ts'
 
 type Spec = NonNullable<MessageOutputs['Schedule']['spec']>
@@ -82,40 +81,7 @@ function intervalWords({ every, anchor, phase }: Interval, days: keyof typeof da
   return `${isAfter ? '' : 'every '}${spanWords(everyMs)}${dayWord[days]}${counted}${shift}`
 }
 
-export function spanWords(ms: number): string {
-  const units = [
-    ['day', 86_400_000],
-    ['hour', 3_600_000],
-    ['minute', 60_000],
-    ['second', 1_000],
-    ['millisecond', 1],
-  ] as const
-  const parts: string[] = []
-  let left = ms
-  for (const [name, size] of units) {
-    const count = Math.floor(left / size)
-    left -= count * size
-    if (count > 0) parts.push(`${count} ${name}${count === 1 ? '' : 's'}`)
-  }
-  return parts.length === 0 ? '0 seconds' : parts.join(' ')
-}
-
-/** A page of schedules mostly has few expressions, and parsing one is slow. */
-const said = new Map<string, string>()
-const saidMax = 1_000
-
-/** An expression that this build refuses is shown as it is. */
 function wordsOf(text: string, key: string): string {
-  const isHashed = /(?:^|\s)H/i.test(text)
-  const known = said.get(text)
-  if (known !== undefined) return known
-  try {
-    const words = cronWords(text, key)
-    if (isHashed) return `${words} (H, chosen by the id)`
-    setBounded(said, text, words, saidMax)
-    return words
-  } catch (error) {
-    if (!(error instanceof CronError)) throw error
-    return `cron "${text.trim()}"`
-  }
+  const words = tryCronWords(text, key) ?? `cron "${text.trim()}"`
+  return hasHash(text) ? `${words} (H, chosen by the id)` : words
 }
