@@ -108,6 +108,13 @@ test('the leader reads no bytes, also when the entry has to wait', () => {
   assert.equal(leader.decode(entry), batch)
 })
 
+test('FORMAT-2: what the proposer does to its list afterwards changes no entry', () => {
+  const keys = ['shop/a']
+  const { payload, onLeader } = propose([{ type: 'GrantLeases', sessionId: 1, start: true, keys }])
+  keys.pop()
+  assert.deepEqual(onLeader, read(payload))
+})
+
 test('until the upgrade is finalized, entries have the format of the release before', () => {
   const payload = new EntryCoder(() => false).encode(1, everyForm.map(commandToFields))
   assert.deepEqual(decodeBatch(payload).commands, everyForm)

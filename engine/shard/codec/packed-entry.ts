@@ -62,7 +62,7 @@ export function packEntry(atMs: number, proposed: readonly CommandFields[]): Pac
       continue
     }
     if (command.type === 'CreateTask') settings = writeCreation(command, settings)
-    else if (command.type === 'GrantLeases') writeGrant(command)
+    else if (command.type === 'GrantLeases') commands[at] = writeGrant(command)
     else writeResults(command)
     at += 1
   }
@@ -195,12 +195,14 @@ function readRetry(from: ByteReader): RetryPolicy {
 
 // ---- grants and results
 
-function writeGrant({ sessionId, start, keys }: GrantLeases): void {
+/** Returns a copy: the list of keys is still the proposer's, who may change it. */
+function writeGrant({ type, sessionId, start, keys }: GrantLeases): GrantLeases {
   out.byte(forms.grant)
   out.compact(sessionId)
   out.byte(start ? 1 : 0)
   out.compact(keys.length)
   for (const key of keys) out.text(key)
+  return { type, sessionId, start, keys: [...keys] }
 }
 
 function readGrant(from: ByteReader): GrantLeases {
