@@ -2,6 +2,7 @@
 
 import { assert } from '#base/assert'
 import type { GroupId } from '#base/brand'
+import { Scratch } from '#base/scratch'
 
 /** Set in the group field of staged rows. */
 export const stagingBit = 0x8000
@@ -46,6 +47,18 @@ export function rawKey(prefix: number, kind: number, fieldBytes: number): Buffer
 
 export function textKey(prefix: number, kind: number, text: string): Buffer {
   const key = textAfter(headBytes, text)
+  key.writeUInt16BE(prefix, 0)
+  key[2] = kind
+  return key
+}
+
+const scratch = new Scratch()
+
+/** As `textKey`, but valid only until the next call. */
+export function lendTextKey(prefix: number, kind: number, text: string): Buffer {
+  if (text.length > keyBytesMax - headBytes) return textKey(prefix, kind, text)
+  const key = scratch.lend(headBytes + text.length)
+  if (!tryWriteAscii(key, text, headBytes)) return textKey(prefix, kind, text)
   key.writeUInt16BE(prefix, 0)
   key[2] = kind
   return key

@@ -136,6 +136,15 @@ function compareTuples(a: readonly Field[], b: readonly Field[]): number {
   return 0
 }
 
+test('a lent task key has the bytes of any other', () => {
+  const seventh = 7 as GroupId
+  for (const key of ['shop/a', 'shop/größe', 'shop/b', '', 'x'.repeat(2_045)]) {
+    assert.deepEqual(keys.lendTaskKey(seventh, key), keys.taskKey(seventh, key))
+  }
+  assert.throws(() => keys.lendTaskKey(seventh, 'x'.repeat(2_046)), /keyBytesMax/)
+  assert.throws(() => keys.lendTaskKey(seventh, 'shop/\ud83d'), /well-formed/)
+})
+
 test('keys sort as their tuples (STORAGE-2)', () => {
   // If this breaks, a scan returns timers in the wrong order or misses some of a range.
   fc.assert(

@@ -35,6 +35,7 @@ import {
   isByte,
   type KeyRange,
   nodeLevel,
+  lendTextKey,
   rangeOfKind,
   rangeOfPrefix,
   rawKey,
@@ -106,6 +107,11 @@ export function metaKey(group: GroupId): Uint8Array {
 
 export function taskKey(group: GroupId, key: string): Uint8Array {
   return textKey(checkedGroup(group), kinds.task, key)
+}
+
+/** Valid until the next call: for a read or a batch, which keep no key. */
+export function lendTaskKey(group: GroupId, key: string): Uint8Array {
+  return lendTextKey(checkedGroup(group), kinds.task, key)
 }
 
 export function scheduleKey(group: GroupId, key: string): Uint8Array {

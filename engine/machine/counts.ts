@@ -2,7 +2,7 @@
 // READY is not counted: it changes with the clock alone and costs no write.
 //   COUNT-1. Every task is counted once, under its queue and state as they are now.
 
-import { assert } from '#base/assert'
+import { AssertionFailure } from '#base/assert'
 import { sortedTextKeys } from '#base/order'
 import { namespaceOf } from './qualified-name.ts'
 import type { QueueCounts, TaskRecord } from './records.ts'
@@ -87,6 +87,10 @@ export class TaskCounts {
 function adjust({ prefix, queue, counts }: Counter, state: TaskState, by: 1 | -1): void {
   const at = taskStates[state].record
   const count = (counts[at] as number) + by
-  assert(count >= 0, 'COUNT-1: only a counted task is removed', () => [prefix + queue, state])
+  if (count < 0) {
+    throw new AssertionFailure(
+      `COUNT-1: only a counted task is removed: ${prefix}${queue} ${state}`,
+    )
+  }
   counts[at] = count
 }

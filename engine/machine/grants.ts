@@ -16,10 +16,11 @@ import { isReady, isTooOld, missedStart } from './tasks.ts'
 export function grantLeases(state: State, command: GrantLeases): Outcome {
   const session = liveSession(state, command.sessionId)
   const granted: number[] = []
-  for (const [position, key] of command.keys.entries()) {
-    if (session !== undefined && tryGrant(state, key, { session, command })) granted.push(position)
-    settleTaken(state, key)
-  }
+  command.keys.forEach((key, position) => {
+    // A grant has settled its key: the task has left the lanes.
+    if (session !== undefined && tryGrant(state, key, session, command)) granted.push(position)
+    else settleTaken(state, key)
+  })
   if (session === undefined) return { ok: false, code: 'SESSION_NOT_FOUND', version: 0 }
   return { ...ok(0), granted }
 }
@@ -27,7 +28,8 @@ export function grantLeases(state: State, command: GrantLeases): Outcome {
 function tryGrant(
   state: State,
   key: string,
-  { session, command }: { readonly session: SessionRecord; readonly command: GrantLeases },
+  session: SessionRecord,
+  command: GrantLeases,
 ): boolean {
   const task = state.tasks.read(key)
   if (task === undefined || !isReady(task, state.clockMs)) return false

@@ -1,7 +1,7 @@
 // A shard's in-memory state, and the only functions that change its tasks, schedules and sessions.
 // Every change marks the record dirty, enters the digest, and updates the timer and the indexes.
 
-import { assert } from '#base/assert'
+import { assert, AssertionFailure } from '#base/assert'
 import { Slab } from '#base/slab'
 import type { Outcome } from './command.ts'
 import { TaskCounts } from './counts.ts'
@@ -212,11 +212,11 @@ export function changeTask(
   state.transitions?.push({ was: copy, task: { ...task } })
   if (tasks.hasEnded(task)) state.ended.push(task)
   if (timer.kind !== 'FIRE') state.ready.forget(task.key)
+  // The new timer will enqueue the task again, perhaps in a more urgent lane.
+  else if (timer !== was) state.ready.leave(task.key)
   // The reason to hold it back may be gone: requeue it, so that the leader decides again.
-  if (state.ready.unhold(task.key)) enqueueTask(state.ready, task)
+  else if (state.ready.unhold(task.key)) enqueueTask(state.ready, task)
   if (timer !== was) {
-    // The new timer will enqueue the task again, perhaps in a more urgent lane.
-    state.ready.leave(task.key)
     state.order.remove(was)
     setTimer(state, timer)
   }
@@ -315,8 +315,9 @@ export function assertDefinition(definition: TaskDefinition): void {
 }
 
 function assertCount(value: number): void {
-  assert(Number.isSafeInteger(value), 'a definition holds whole numbers', () => value)
-  assert(value >= 0, 'a definition holds no negative numbers', () => value)
+  // Not `assert` with a closure, which would be allocated eleven times for each task.
+  if (Number.isSafeInteger(value) && value >= 0) return
+  throw new AssertionFailure(`a definition holds whole numbers from 0 on: ${value}`)
 }
 
 // ---- schedules

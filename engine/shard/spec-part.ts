@@ -1,8 +1,6 @@
 // Reads single fields (target, labels, payload length) from an encoded task spec. A full decode
 // costs 1.4 µs for a small task and copies the payload. Malformed bytes yield empty values.
 
-import { compareBytes } from '#base/order'
-
 interface SearchedPart {
   /** As `target` of a filter names it. */
   readonly target: string
@@ -26,11 +24,14 @@ const fields = {
 
 export function searchedPart(spec: Uint8Array): SearchedPart {
   return unlessMalformed(nothing, () => {
-    const target = fieldOf(spec, fields.target)
+    let target: string | undefined
     const labels: (readonly [string, string])[] = []
     const at = beginning(spec)
-    while (nextField(spec, at)) if (at.field === fields.labels) labels.push(entryOf(cut(spec, at)))
-    return { target: targetNameOf(target), labels }
+    while (nextField(spec, at)) {
+      if (at.field === fields.target) target ??= targetNameOf(spec, at)
+      else if (at.field === fields.labels) labels.push(entryOf(cut(spec, at)))
+    }
+    return { target: target ?? '', labels }
   })
 }
 
@@ -64,9 +65,9 @@ let lastTarget: Uint8Array = new Uint8Array(0)
 let lastName = ''
 
 /** A connection or a host; '' : neither. */
-function targetNameOf(target: Uint8Array | undefined): string {
-  if (target === undefined) return ''
-  if (compareBytes(target, lastTarget) !== 0) {
+function targetNameOf(spec: Uint8Array, at: Cursor): string {
+  if (!holds(spec, at, lastTarget)) {
+    const target = cut(spec, at)
     lastName = connectionIn(target) || hostOf(urlIn(target))
     lastTarget = new Uint8Array(target) // a copy: `slice` of a Buffer is none
   }
@@ -166,6 +167,14 @@ function enter(bytes: Uint8Array, at: Cursor, wanted: number): boolean {
     return true
   }
   return false
+}
+
+/** Whether the field at the cursor has these bytes. */
+function holds(bytes: Uint8Array, { from, position }: Cursor, expected: Uint8Array): boolean {
+  if (position - from !== expected.length) return false
+  for (let at = 0; at < expected.length; at += 1)
+    if (bytes[from + at] !== expected[at]) return false
+  return true
 }
 
 function rest(bytes: Uint8Array, { position, end }: Cursor): Uint8Array {

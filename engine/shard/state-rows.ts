@@ -38,7 +38,7 @@ export interface TaskSource {
 export function recordReader(store: StateStore, group: GroupId): RecordReader {
   return {
     readTask(key) {
-      const bytes = store.get(keys.taskKey(group, key))
+      const bytes = store.get(keys.lendTaskKey(group, key))
       return bytes === undefined ? undefined : decodeTask(bytes, key)
     },
     readSchedule(key) {
@@ -90,10 +90,9 @@ export async function encodeChanges(
     new IndexWriter({ store, makesPages: format > 1, keyOf: (at, n) => keyOf(group, at, n) })
   const to = { batch, group, format, due: index(keys.dueKey), terms: index(keys.indexEntryKey) }
   const perTurn = Math.max(changesPerTurn, Math.ceil(changes.length / flushTurnsMax))
-  for (const [position, change] of changes.entries()) {
-    if (position > 0 && position % perTurn === 0) await nextTurn(clock)
-    encodeTimer(to, change)
-    encodeRecord(to, change)
+  for (let from = 0; from < changes.length; from += perTurn) {
+    if (from > 0) await nextTurn(clock)
+    encodeSlice(to, changes.slice(from, from + perTurn))
   }
   for (const writer of [to.due, to.terms]) {
     const blocksPerTurn = Math.max(blocksPerTurnMin, Math.ceil(writer.changesLeft / flushTurnsMax))
@@ -107,6 +106,13 @@ export async function encodeChanges(
       writer.writeAsRows(batch, earlier, blocksPerTurn)
       await store.write(earlier)
     }
+  }
+}
+
+function encodeSlice(to: Flush, changes: readonly RecordChange[]): void {
+  for (const change of changes) {
+    encodeTimer(to, change)
+    encodeRecord(to, change)
   }
 }
 
@@ -133,7 +139,7 @@ function encodeRecord({ batch, group, format, terms }: Flush, change: RecordChan
       batch.put(row, keys.encodeLeaseValue(key))
     }
     const value = record && (format === 1 ? encodeTask(record) : packTask(record))
-    writeRow(batch, keys.taskKey(group, key), value)
+    writeRow(batch, keys.lendTaskKey(group, key), value)
   } else if (change.type === 'schedule') {
     writeRow(batch, keys.scheduleKey(group, key), change.record && encodeSchedule(change.record))
   } else {
