@@ -18,6 +18,7 @@ import { schedules } from './fill/schedules.ts'
 import type { Step } from './fill/step.ts'
 import { lateTasks, tasks, workerTasks } from './fill/tasks.ts'
 import { assertReplicasAgree, startReleased, type Version } from './mixed-cluster.ts'
+import { askQueries, prepareQueries } from './newer-queries.ts'
 import { type Release, releases } from './released-program.ts'
 import { ask, Refused } from './rest.ts'
 import { work } from './work.ts'
@@ -38,7 +39,7 @@ for (const release of releases) {
 }
 
 async function goThereAndBack(t: TestContext, release: Release): Promise<void> {
-  const { cluster, client, install, ledBy } = await startReleased(t, release)
+  const { cluster, client, install, ledBy, versionOf } = await startReleased(t, release)
   await answeringFor(t)
   const receiver = await startReceiver()
   const { url } = receiver
@@ -51,6 +52,7 @@ async function goThereAndBack(t: TestContext, release: Release): Promise<void> {
     task: (taskId) => ({ webhook: url, payload: taskId, retry: { maxAttempts: 1 } }),
     dueInMs: (position) => 100 + ((position * 7_919) % 2_000),
   })
+  const queries = await prepareQueries(cluster.nodes[0]?.admin ?? '')
   const running = load.run()
   t.after(() => load.stop())
   for (const [id, version] of turns) {
@@ -59,6 +61,13 @@ async function goThereAndBack(t: TestContext, release: Release): Promise<void> {
     await fill(cluster, `${version}-${id}`)
     await passLeadersOn(client)
     await assertReplicasAgree(client)
+    for (const node of cluster.nodes.filter((each) => versionOf(each.id) === 'new')) {
+      for (const refusal of await askQueries(node.admin, queries)) {
+        t.diagnostic(refusal)
+        assert.ok(release.version < '0.3.0', `${release.version} can answer: ${refusal}`)
+        assert.match(refusal, /UNIMPLEMENTED/)
+      }
+    }
     t.diagnostic(`node ${id} is ${version}: ${load.acknowledged.size} tasks were taken`)
   }
   load.stop()

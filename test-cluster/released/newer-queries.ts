@@ -1,0 +1,106 @@
+// The queries that some release did not have, or answered in another way. While versions are
+// mixed, each has to give the right answer or say that it cannot.
+
+import assert from 'node:assert/strict'
+import { eventually } from '../cluster-fixture.ts'
+import { webhook } from './fill/step.ts'
+import { listOf } from './questions.ts'
+import { ask, askAll, type JsonObject, Refused, textOf } from './rest.ts'
+
+const home = '/v1/namespaces/queried'
+/** In order of creation; each is made when the one before has been answered. */
+const pending = Array.from({ length: 12 }, (_, at) => `pending-${(at * 5) % 12}`)
+const dead = ['dead-1', 'dead-2', 'dead-3']
+
+interface Query {
+  readonly path: string
+  readonly read: (answer: JsonObject) => unknown
+  readonly expected: unknown
+}
+
+const idsOf = (answer: JsonObject): string[] =>
+  listOf(answer, 'tasks').map(({ taskId }) => textOf(taskId))
+
+function queriesOf(middleTime: string): Query[] {
+  const newest = 'tasks?orderBy=create_time%20desc&pageSize=5'
+  const since = `filter.createTime.from=${middleTime}`
+  const all = [...dead, ...pending].toReversed()
+  const later = all.slice(0, pending.length / 2)
+  return [
+    { path: newest, read: idsOf, expected: all },
+    { path: `${newest}&${since}`, read: idsOf, expected: later },
+    { path: `tasks:count?${since}`, read: ({ count }) => Number(count), expected: later.length },
+    {
+      path: 'tasks:countFailures',
+      read: (answer) => listOf(answer, 'groups').map((group) => Number(group['deadLetterCount'])),
+      expected: [dead.length],
+    },
+    {
+      // Receivers are known in memory only, so a restart may have forgotten this one.
+      path: 'receivers',
+      read: (answer) => listOf(answer, 'receivers').every((one) => one['namespace'] === 'queried'),
+      expected: true,
+    },
+    { path: 'forecast', read: dueCountOf, expected: pending.length },
+    {
+      // An older node that ignored the namespace would add the tasks of all others.
+      path: 'activity',
+      read: (answer) => createdCountOf(answer) <= all.length,
+      expected: true,
+    },
+    {
+      path: 'events?taskId=dead-2&types=EVENT_TYPE_TASK_FAILED',
+      read: (answer) => listOf(answer, 'events').map(({ taskId }) => taskId),
+      expected: ['dead-2'],
+    },
+  ]
+}
+
+function dueCountOf({ forecast }: JsonObject): number {
+  const { taskCounts } = forecast as { readonly taskCounts: readonly number[] }
+  return taskCounts.reduce((sum, count) => sum + count, 0)
+}
+
+function createdCountOf(answer: JsonObject): number {
+  return listOf(answer, 'steps').reduce((sum, step) => sum + Number(step['createdCount'] ?? 0), 0)
+}
+
+/** Fills a namespace that does not change afterwards, and returns what can be asked of it. */
+export async function prepareQueries(address: string): Promise<readonly Query[]> {
+  await ask(address, 'POST /v1/namespaces', { namespace: { namespace: 'queried' } })
+  const create = async (task: object): Promise<string> => {
+    const answer = await ask(address, `POST ${home}/tasks`, { task })
+    const createTime = textOf((answer['task'] as JsonObject)['createTime'])
+    // Tasks of one millisecond on two shards have no order.
+    await eventually(
+      'a later time',
+      async () => Date.now() > Date.parse(createTime) + 1 || 'not yet',
+    )
+    return createTime
+  }
+  for (const taskId of dead) await create({ taskId, target: webhook('bad-request') })
+  const times: string[] = []
+  for (const taskId of pending)
+    times.push(await create({ taskId, target: webhook('ok'), delay: '2h' }))
+  await eventually('the dead letters', async () => {
+    const { count } = await ask(address, `GET ${home}/tasks:count?filter.states=TASK_STATE_FAILED`)
+    return Number(count) === dead.length || `there are ${textOf(count)}`
+  })
+  return queriesOf(times[pending.length / 2] ?? '')
+}
+
+/** Returns the refusals. A node that is busy or without a leader is asked again. */
+export async function askQueries(address: string, queries: readonly Query[]): Promise<string[]> {
+  const refusals: string[] = []
+  for (const { path, read, expected } of queries) {
+    const answer = await eventually(`an answer to ${path}`, () =>
+      askAll(address, `GET ${home}/${path}`).catch((error: unknown) => {
+        if (!(error instanceof Refused)) throw error
+        return [429, 503, 504].includes(error.status) ? error.message : error
+      }),
+    )
+    if (answer instanceof Refused) refusals.push(answer.message)
+    else assert.deepEqual(read(answer), expected, `${address}: ${path}`)
+  }
+  return refusals
+}
