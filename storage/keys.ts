@@ -15,7 +15,7 @@
 //   g         | 't'     | key utf-8             | task record; key = namespace "/" id
 //   g         | 'v'     | index u64, atMs u48, count u32 | events up to this index
 //   g         | 'x'     | term u64, number u64  | secondary index: task key
-//   g         | 'd' 'x' | as above, then 00     | a page of either index (index-pages.ts)
+//   g         | d, e, x | as above, then 00     | a page of that index (index-pages.ts)
 //   g|0x8000  | any     |                       | a staged snapshot of group g (range-install.ts)
 //   0xffff    | 'b'     |                       | batches of each group (state-counts.ts)
 //   0xffff    | 'i'     | group u16             | install marker of a group
@@ -70,6 +70,7 @@ const nodeKinds = { counts: 0x62, install: 0x69, metadata: 0x6e } as const
 /** The indexes whose entries may lie in pages, with the length of an entry's key. */
 const entryKeyBytes: ReadonlyMap<number, number> = new Map([
   [kinds.due, headBytes + 14],
+  [kinds.dead, headBytes + 22],
   [kinds.index, headBytes + 16],
 ])
 
@@ -310,6 +311,11 @@ export function indexEntriesRange(group: GroupId): KeyRange {
   return rangeOfKind(group, kinds.index)
 }
 
+/** Every row of the index of dead letters. */
+export function allDeadRange(group: GroupId): KeyRange {
+  return rangeOfKind(group, kinds.dead)
+}
+
 /** Dead letters of a queue, newest first, from a position on. */
 export function deadRange(
   group: GroupId,
@@ -482,6 +488,6 @@ export function indexEntryOf(bytes: Uint8Array): { term: number; number: number 
 /** The length of an entry's key in the index where this bound of a range lies. */
 export function entryKeyBytesOf(bound: Uint8Array): number {
   const bytes = entryKeyBytes.get(bound[headBytes - 1] ?? 0)
-  assert(bytes !== undefined, 'the range lies in the due index or among the index terms')
+  assert(bytes !== undefined, 'the range lies in an index that has pages')
   return bytes
 }

@@ -2,11 +2,8 @@
 
 import type { GroupId } from '#base/brand'
 import { type Clock, nextTurn } from '#base/clock'
-import { hash53 } from '#engine/kernel/hash'
 import {
   type ChangeSet,
-  type DeadRow,
-  deadRowOf,
   isHolder,
   type Machine,
   type RecordChange,
@@ -26,6 +23,7 @@ import {
   type StateFormat,
   type StoredMeta,
 } from './codec/record-codec.ts'
+import { DeadLetterWriter } from './dead-letter-index.ts'
 import { indexChange } from './task-index.ts'
 
 /** A shard's state: the store holds the flushed records, the machine the newer changes. */
@@ -75,6 +73,7 @@ interface Flush {
   readonly format: StateFormat
   readonly due: IndexWriter
   readonly terms: IndexWriter
+  readonly dead: DeadLetterWriter
 }
 
 /** Encodes a change set into one atomic batch, yielding between slices to keep latency low. */
@@ -88,13 +87,14 @@ export async function encodeChanges(
   const format: StateFormat = stored.format ?? 1
   const index = (keyOf: typeof keys.dueKey): IndexWriter =>
     new IndexWriter({ store, makesPages: format > 1, keyOf: (at, n) => keyOf(group, at, n) })
-  const to = { batch, group, format, due: index(keys.dueKey), terms: index(keys.indexEntryKey) }
+  const [due, terms] = [index(keys.dueKey), index(keys.indexEntryKey)]
+  const to = { batch, group, format, due, terms, dead: new DeadLetterWriter(store, group, format) }
   const perTurn = Math.max(changesPerTurn, Math.ceil(changes.length / flushTurnsMax))
   for (let from = 0; from < changes.length; from += perTurn) {
     if (from > 0) await nextTurn(clock)
     encodeSlice(to, changes.slice(from, from + perTurn))
   }
-  for (const writer of [to.due, to.terms]) {
+  for (const writer of [due, terms, to.dead.index]) {
     const blocksPerTurn = Math.max(blocksPerTurnMin, Math.ceil(writer.changesLeft / flushTurnsMax))
     writer.writeTo(batch, blocksPerTurn)
     while (writer.changesLeft > 0 && !writer.isFull) {
@@ -129,15 +129,12 @@ function encodeTimer({ batch, group, due }: Flush, { removeDue, putDue }: Record
   }
 }
 
-function encodeRecord({ batch, group, format, terms }: Flush, change: RecordChange): void {
+function encodeRecord({ batch, group, format, terms, dead }: Flush, change: RecordChange): void {
   const { key } = change
   if (change.type === 'task') {
-    const { stored, record } = change
+    const { record } = change
     indexChange(terms, change, format)
-    for (const row of deadKeys(group, deadRowOf(key, stored))) batch.del(row)
-    for (const row of deadKeys(group, deadRowOf(key, record))) {
-      batch.put(row, keys.encodeLeaseValue(key))
-    }
+    dead.change(change)
     const value = record && (format === 1 ? encodeTask(record) : packTask(record))
     writeRow(batch, keys.lendTaskKey(group, key), value)
   } else if (change.type === 'schedule') {
@@ -151,21 +148,4 @@ function encodeRecord({ batch, group, format, terms }: Flush, change: RecordChan
 function writeRow(batch: StateBatch, key: Uint8Array, value: Uint8Array | undefined): void {
   if (value === undefined) batch.del(key)
   else batch.put(key, value)
-}
-
-/** A dead letter is indexed twice: under its queue and under its namespace. */
-function deadKeys(group: GroupId, row: DeadRow | undefined): Uint8Array[] {
-  if (row === undefined) return []
-  const { namespace, queue, endedAtMs: endedMs, number } = row
-  return [queue, allQueues].map((of) =>
-    keys.deadKey(group, { queueHash: deadQueueHash(namespace, of), endedMs, number }),
-  )
-}
-
-/** Stands for every queue of a namespace in the index of dead letters; no queue has this name. */
-export const allQueues = ''
-
-/** Hashes may collide, so readers of the index also check the records. */
-export function deadQueueHash(namespace: string, queue: string): number {
-  return hash53(`${namespace}/${queue}`)
 }

@@ -143,14 +143,14 @@ export class DrivenReplica {
     const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
     const text = ({ key, value }: Row): string => `${hex(key)}=${hex(value)}`
     // Rows of events are cut where flushes were: what is in them is compared by itself.
-    const leftOut = ['events', 'page', 'due', 'index']
+    const leftOut = ['events', 'page', 'due', 'dead', 'index']
     for await (const page of this.store.scan(keys.groupRange(soloGroup))) {
       const own = page.filter(({ key }) => !leftOut.includes(keys.parseKey(key)?.type ?? ''))
       rows.push(...own.map(inFirstFormat).map(text))
     }
     const allTimes = { fromMs: 0, untilMs: Number.MAX_SAFE_INTEGER }
-    for await (const page of scanIndex(this.store, keys.dueRange(soloGroup, allTimes))) {
-      rows.push(...page.map(text))
+    for (const range of [keys.dueRange(soloGroup, allTimes), keys.allDeadRange(soloGroup)]) {
+      for await (const page of scanIndex(this.store, range)) rows.push(...page.map(text))
     }
     for await (const page of scanIndex(this.store, keys.indexEntriesRange(soloGroup))) {
       rows.push(...page.filter((entry) => !isOfCreationIndex(entry)).map(text))

@@ -1,4 +1,4 @@
-// Mutants of the creation index and its backfill.
+// Mutants of the indexes of state format 3: the creation index, and dead letters in pages.
 
 import type { Mutant } from './mutant.ts'
 
@@ -60,5 +60,32 @@ export const creationIndexMutants: readonly Mutant[] = [
     replace: 'payloadBytes: _, backfill: __, ...kept }',
     harm: 'a cluster restored from a backup takes its half-built index for complete',
     noticedBy: 'engine/node/backup.test.ts',
+  },
+  {
+    id: 'dead-letters-paged-early',
+    rule: 'FORMAT-1',
+    file: 'engine/shard/dead-letter-index.ts',
+    find: 'format >= pagedFormat',
+    replace: 'format > 1',
+    harm: 'after a rollback, the dead letters of a mass failure are in no list',
+    noticedBy: 'engine/shard/dead-letter-index.test.ts',
+  },
+  {
+    id: 'paged-dead-letters-never-trimmed',
+    rule: 'PAGE-3',
+    file: 'engine/scheduler/stats/retained-tasks.ts',
+    find: 'scanIndex(store, { ...range, reverse',
+    replace: 'store.scan({ ...range, reverse',
+    harm: 'the dead letters of a mass failure outgrow their limit',
+    noticedBy: 'engine/api/queues/trimmer.test.ts',
+  },
+  {
+    id: 'dead-letter-under-neighbours-queue',
+    rule: 'INDEX-1',
+    file: 'engine/shard/dead-letter-index.ts',
+    find: ' && a.queue === b.queue',
+    replace: '',
+    harm: "a dead letter is missing from its queue's list, and its entry is never removed",
+    noticedBy: 'engine/shard/dead-letter-index.test.ts',
   },
 ]

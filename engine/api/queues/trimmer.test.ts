@@ -104,7 +104,7 @@ test('TRIM-1: what waits in front of the finished ones does not hide them', asyn
   assert.deepEqual(left, ['c'])
 })
 
-async function startDeadLetters(t: TestContext, deadLetterPolicy: object) {
+async function startDeadLetters(t: TestContext, deadLetterPolicy: object, apartMs = 10) {
   const fixture = await ScheduleFixture.start(t)
   const queue = { queueId: 'mail', deadLetterPolicy }
   await fixture.ask('QueueService/CreateQueue', { queue })
@@ -112,7 +112,7 @@ async function startDeadLetters(t: TestContext, deadLetterPolicy: object) {
     const task = { taskId, queue: 'mail', target: { webhook } }
     await fixture.ask('TaskService/CreateTask', { task })
     await fixture.run(taskId, 'FAILED_PERMANENT')
-    fixture.shard.clock.pass(10)
+    fixture.shard.clock.pass(apartMs)
   }
   await fixture.pass(minuteMs)
   await fixture.shard.replica.flush()
@@ -131,6 +131,12 @@ test('dead letters that are too many go, the oldest first; what was redriven sta
   assert.deepEqual(await letters(), ['d', 'c'])
   assert.deepEqual(fixture.told, ['DEAD_LETTERS_FULL'])
   assert.notEqual(fixture.shard.replica.machine.readTask('default/a'), undefined)
+})
+
+test('so do dead letters that ended together, and share a page of their index', async (t) => {
+  const { fixture, letters } = await startDeadLetters(t, { maxCount: '1' }, 0)
+  await fixture.trim()
+  assert.equal((await letters()).length, 1)
 })
 
 test('full dead letters stop their queue, if it says so, and none goes', async (t) => {

@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import type { SoloShard } from '#engine/testing/solo-shard'
 import type { AttemptResult, Command, Outcome } from '#machine'
-import { keys } from '#storage'
+import { keys, scanIndex } from '#storage'
 import { startTaskFixture, type TaskFixture } from '../testing/task-fixture.ts'
 
 const url = 'https://example.com/hook'
@@ -109,9 +109,7 @@ test('run now, reschedule: the time is what was said last; what is refused says 
 
 async function deadRows({ store, local }: SoloShard): Promise<number> {
   let rows = 0
-  for await (const page of store.scan(keys.groupRange(local.group))) {
-    rows += page.filter(({ key }) => keys.parseKey(key)?.type === 'dead').length
-  }
+  for await (const page of scanIndex(store, keys.allDeadRange(local.group))) rows += page.length
   return rows
 }
 

@@ -4,10 +4,10 @@
 import type { RetentionCounts, RetentionScope } from '#engine/catalog/retention-counts'
 import { memoized } from '#engine/kernel/caches'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
+import { deadQueueHash } from '#engine/shard/dead-letter-index'
 import { type EndedRuns, scheduleKeyOf } from '#engine/shard/ended-runs'
 import { indexTermOf, isQueueIndexed } from '#engine/shard/index-terms'
 import type { TaskSource } from '#engine/shard/query/task-scan'
-import { deadQueueHash } from '#engine/shard/state-rows'
 import {
   hasEnded,
   type Machine,
@@ -174,7 +174,7 @@ async function oldestDead(
   const { store, group } = source
   const range = keys.deadRange(group, deadQueueHash(scope.namespace, scope.id))
   const found: RetainedTask[] = []
-  for await (const page of store.scan({ ...range, reverse: true, limitRows: limit })) {
+  for await (const page of scanIndex(store, { ...range, reverse: true, limitRows: limit })) {
     for (const row of page) {
       const task = finishedOf(source, row.value, scope)
       if (task?.state === 'FAILED' && isRemovable(source, task)) found.push(retainedTask(task))

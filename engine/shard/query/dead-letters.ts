@@ -1,8 +1,8 @@
 // Pages through a shard's dead letters, the newest first, using their own index.
 
 import type { TaskRecord } from '#machine'
-import { keys } from '#storage'
-import { deadQueueHash } from '../state-rows.ts'
+import { keys, scanIndex } from '#storage'
+import { deadQueueHash } from '../dead-letter-index.ts'
 import { TaskPage, type TaskQuery, type TaskSource } from './task-scan.ts'
 import type { Written } from './task-search.ts'
 
@@ -37,7 +37,7 @@ export async function findDeadLetters(
   await written(from === undefined)
   const page = new TaskPage(machine, query)
   const range = keys.deadRange(group, deadQueueHash(namespace, queue), from ?? startOf(untilMs))
-  for await (const rows of store.scan({ ...range, limitRows: scanMax + 1 })) {
+  for await (const rows of scanIndex(store, { ...range, limitRows: scanMax + 1 })) {
     for (const row of rows) {
       const key = keys.parseKey(row.key)
       if (key?.type !== 'dead') continue

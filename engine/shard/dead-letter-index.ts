@@ -1,0 +1,64 @@
+// The index of dead letters by the time of their end, once under their queue and once under their
+// namespace. Tasks that one log entry ends have the same time, so a mass failure fills pages.
+
+import { defined } from '#base/assert'
+import type { GroupId } from '#base/brand'
+import { hash53 } from '#engine/kernel/hash'
+import { type DeadRow, deadRowOf, type RecordChange } from '#machine'
+import { IndexWriter, keys, type StateStore } from '#storage'
+import type { StateFormat } from './codec/record-codec.ts'
+
+/** Stands for every queue of a namespace; no queue has this name. */
+const allQueues = ''
+
+/** Builds of older formats read this index as rows. */
+const pagedFormat = 3
+
+/** Hashes may collide, so readers of the index also check the records. */
+export function deadQueueHash(namespace: string, queue: string): number {
+  return hash53(`${namespace}/${queue}`)
+}
+
+/** Collects the changes of one flush. */
+export class DeadLetterWriter {
+  readonly index: IndexWriter
+  /** A key's prefix has two fields, and `index` takes one number: the position in this list. */
+  private readonly prefixes: Omit<keys.DeadLetterPosition, 'number'>[] = []
+  private readonly positions = new Map<string, number>()
+  private last: { readonly row: DeadRow; readonly positions: readonly number[] } | undefined
+
+  constructor(store: StateStore, group: GroupId, format: StateFormat) {
+    const keyOf = (position: number, number: number): Uint8Array => {
+      const { queueHash, endedMs } = defined(this.prefixes[position], 'a prefix was noted')
+      return keys.deadKey(group, { queueHash, endedMs, number })
+    }
+    this.index = new IndexWriter({ store, keyOf, makesPages: format >= pagedFormat })
+  }
+
+  change({ key, stored, record }: Extract<RecordChange, { type: 'task' }>): void {
+    const [was, is] = [deadRowOf(key, stored), deadRowOf(key, record)]
+    if (was !== undefined) for (const at of this.positionsOf(was)) this.index.remove(at, was.number)
+    if (is !== undefined) for (const at of this.positionsOf(is)) this.index.add(at, is.number, key)
+  }
+
+  /** Neighbours in a flush mostly have the same, and building a name costs as much as a row. */
+  private positionsOf(row: DeadRow): readonly number[] {
+    if (this.last === undefined || !hasSamePrefix(this.last.row, row)) {
+      const positions = [row.queue, allQueues].map((queue) => this.positionOf(row, queue))
+      this.last = { row, positions }
+    }
+    return this.last.positions
+  }
+
+  private positionOf({ namespace, endedAtMs: endedMs }: DeadRow, queue: string): number {
+    const name = `${endedMs}/${namespace}/${queue}`
+    const known = this.positions.get(name)
+    if (known !== undefined) return known
+    this.positions.set(name, this.prefixes.length)
+    return this.prefixes.push({ queueHash: deadQueueHash(namespace, queue), endedMs }) - 1
+  }
+}
+
+function hasSamePrefix(a: DeadRow, b: DeadRow): boolean {
+  return a.endedAtMs === b.endedAtMs && a.queue === b.queue && a.namespace === b.namespace
+}
