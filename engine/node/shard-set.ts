@@ -199,7 +199,7 @@ export class ShardSet {
         pump()
       },
     })
-    const proposer = new Proposer(handle, o.quorumBoundedClock, o.allowsNewFields)
+    const proposer = this.proposerOf(handle, replica)
     const session = this.executing.sessionWith(group)
     const grants = this.limitsOf(group, replica, pump)
     const hosts = this.queuesFor(this.hostBreakers)
@@ -233,6 +233,10 @@ export class ShardSet {
     this.shards.set(group, { local, scheduler, session, stealing: sources.stealing })
     const isFirst = restored.hardState.term === 0 && bootstrap.voters.length > 0
     if (isFirst && nodes[0] === o.self) handle.campaign()
+  }
+
+  private proposerOf(handle: GroupHandle, { entries }: ShardReplica): Proposer {
+    return new Proposer(handle, this.o.quorumBoundedClock, this.o.allowsNewFields, entries.encode)
   }
 
   /** Stops a replica that has left its group. False while it has unrecorded attempts. */
