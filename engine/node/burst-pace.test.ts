@@ -4,7 +4,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Clock } from '#base/clock'
-import { batchWaitMsMax, BurstPace, callersMs, lateAfterMs, restPerLateMs } from './burst-pace.ts'
+import {
+  batchWaitMsMax,
+  BurstPace,
+  callersMs,
+  fastestForMs,
+  lateAfterMs,
+  restPerLateMs,
+} from './burst-pace.ts'
 import { stepMs, WakeupScheduler } from './wakeup-scheduler.ts'
 
 const batchSize = 100
@@ -17,7 +24,7 @@ interface Grant {
 
 /** A node on virtual time. Each shard has `due` tasks at every step, and commits in `commitMs`. */
 function run(options: {
-  readonly shards: readonly { readonly commitMs: number; readonly due?: number }[]
+  readonly shards: readonly { commitMs: number; due?: number; firstCommitMs?: number }[]
   readonly forMs: number
   readonly callsUntilMs?: number
 }): Grant[] {
@@ -38,7 +45,10 @@ function run(options: {
   })
   wakeups.paceBy(pace)
   const grants: Grant[] = []
-  for (const [shard, { commitMs, due = 256 }] of options.shards.entries()) {
+  for (const [
+    shard,
+    { commitMs, due = 256, firstCommitMs = commitMs },
+  ] of options.shards.entries()) {
     let isInFlight = false
     const pump = (): void => {
       wakeups.soon(scheduler)
@@ -47,7 +57,7 @@ function run(options: {
       isInFlight = true
       scheduler.grantedAtMs = nowMs
       grants.push({ shard, count, atMs: nowMs })
-      after(commitMs, () => {
+      after(grants.length === 1 ? firstCommitMs : commitMs, () => {
         isInFlight = false
         pace.release(count)
       })
@@ -82,6 +92,12 @@ test('a late batch is followed by a rest that grows with the delay, within a bou
   assert.equal(gapAfter(onTimeMs), onTimeMs)
   assert.equal(gapAfter(onTimeMs + 10), onTimeMs + 10 + 10 * restPerLateMs)
   assert.equal(gapAfter(batchWaitMsMax - 1), batchWaitMsMax)
+})
+
+test('one quick refusal does not make every later commit of a slow network late', () => {
+  const grants = run({ shards: [{ commitMs: 30, firstCommitMs: 1 }], forMs: fastestForMs + 1_000 })
+  assert.ok((gapsOf(grants.slice(1, 3))[0] ?? 0) > 30)
+  assert.deepEqual(gapsOf(grants.slice(-10)), [30])
 })
 
 test('shards take turns, however many they are', () => {

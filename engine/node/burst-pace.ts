@@ -16,6 +16,8 @@ export const batchWaitMsMax = 250
 export const lateAfterMs = 5
 /** The rest after a late batch, for each millisecond that it was late. */
 export const restPerLateMs = 4
+/** The fastest batch is forgotten after this time: it may have been refused, not committed. */
+export const fastestForMs = 10_000
 
 interface BurstPaceOptions {
   readonly clock: Clock
@@ -41,7 +43,7 @@ export class BurstPace implements Slots {
   private isWaiting = false
   private steppedMs = 0
   /** What the network and the disks need, when nothing else keeps them busy. */
-  private fastestMs = Number.POSITIVE_INFINITY
+  private fastest = { tookMs: Number.POSITIVE_INFINITY, atMs: 0 }
 
   constructor(options: BurstPaceOptions) {
     this.o = options
@@ -78,8 +80,10 @@ export class BurstPace implements Slots {
     this.isWaiting = false
     const nowMs = this.o.clock.monotonicMs()
     const tookMs = nowMs - this.steppedMs
-    this.fastestMs = Math.min(this.fastestMs, tookMs)
-    const lateMs = Math.max(0, tookMs - this.fastestMs - lateAfterMs)
+    if (tookMs <= this.fastest.tookMs || nowMs - this.fastest.atMs > fastestForMs) {
+      this.fastest = { tookMs, atMs: nowMs }
+    }
+    const lateMs = Math.max(0, tookMs - this.fastest.tookMs - lateAfterMs)
     this.o.resumeAt(nowMs + lateMs * restPerLateMs)
   }
 

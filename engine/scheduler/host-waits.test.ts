@@ -159,6 +159,17 @@ function end(fixture: Fixture, host: string, outcome: AttemptReport['outcome']):
 const underWay = ({ running }: Fixture, host: string): string[] =>
   running.filter((one) => one.host === host).map(({ taskId }) => taskId)
 
+test('a shard loses its place in the round robin by a grant, not by waiting', async (t) => {
+  const fixture = await startHosts(t)
+  await create(fixture, ids('hangs', 2 * perHostMax))
+  const createdMs = fixture.clock.monotonicMs()
+  await settle(fixture)
+  const { grantedAtMs } = fixture.scheduler
+  assert.ok(grantedAtMs > createdMs)
+  await settle(fixture)
+  assert.equal(fixture.scheduler.grantedAtMs, grantedAtMs)
+})
+
 test('behind a thousand tasks for a host that hangs others start at once (LIMIT-10)', async (t) => {
   const fixture = await startHosts(t)
   await create(fixture, ids('hangs', 1_000))
