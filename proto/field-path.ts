@@ -36,6 +36,28 @@ export function meantAt(name: MessageName, names: readonly string[]): 'text' | '
   return field?.type === 'string' && !(field instanceof protobuf.MapField) ? 'text' : 'value'
 }
 
+/**
+ * The same as a table, for a reader without the schema. Paths are in camel case, `*` stands for
+ * any key of a map, and a path that is not listed is a `value`.
+ */
+export function meantByPath(name: MessageName): Record<string, 'text' | 'json'> {
+  return Object.fromEntries(meaningsIn(messageType(name), ''))
+}
+
+function meaningsIn(type: protobuf.Type, prefix: string): [string, 'text' | 'json'][] {
+  return type.fieldsArray.flatMap((field): [string, 'text' | 'json'][] => {
+    const path = prefix + field.name + (field.map ? '.*' : '')
+    if (field.resolvedType instanceof protobuf.Type)
+      return meaningsIn(field.resolvedType, `${path}.`)
+    if (field.type === 'string') return [[path, 'text']]
+    if (field.type !== 'bytes') return []
+    return [
+      [`${path}Text`, 'text'],
+      [`${path}Json`, 'json'],
+    ]
+  })
+}
+
 function changed(
   type: protobuf.Type,
   steps: readonly string[],

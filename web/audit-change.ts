@@ -1,10 +1,29 @@
-// Reads the request of an audit entry as a list of fields and their new values. Pure.
+// Reads an audit entry as a list of fields and their values. Pure.
 
-export type Change = readonly [field: string, value: string]
+import type { Message } from './messages.ts'
+import { durationText } from './resources/setting.ts'
+
+/** Only the entries of updates know the value before. */
+export type Change = readonly [field: string, value: string, before?: string]
 
 /** They say how the call was made or what it was about, not what it changed. */
-const bookkeeping = /^(requestId|etag|namespace|updateMask|(queue|schedule|rule|channel)Id)$/
+const bookkeeping =
+  /^(requestId|etag|namespace|updateMask|(queue|schedule|rule|channel|calendar|connection|credential|secret|apiKey)Id)$/
 
+export function changesIn({ fields = [], change }: Message<'AuditEvent'>): Change[] {
+  if (fields.length === 0) return changesOf(change)
+  const shown = (json?: string): string => (json === undefined ? 'unset' : textOf(parse(json)))
+  return fields.map(({ path = '', oldValue, newValue }) => {
+    const field = wordsOf(path.split('.'))
+    // A resource that an apply created or deleted.
+    if (oldValue === undefined && /^\w+\/[^.]*$/.test(path)) return [field, shown(newValue)]
+    return oldValue === newValue
+      ? [field, 'changed; not recorded']
+      : [field, shown(newValue), shown(oldValue)]
+  })
+}
+
+/** What a request set. */
 export function changesOf(request: string | undefined): Change[] {
   const parsed = parse(request ?? '{}')
   if (!isRecord(parsed)) return [['request', request ?? '']]
@@ -47,13 +66,31 @@ function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
 function flatten(path: readonly string[], value: unknown): Change[] {
   if (isRecord(value))
     return Object.entries(value).flatMap(([name, one]) => flatten([...path, name], one))
-  const text = (one: unknown): string => (typeof one === 'string' ? one : JSON.stringify(one))
-  return [[wordsOf(path), [value].flat().map(text).join(', ')]]
+  return [[wordsOf(path), textOf(value)]]
 }
 
-/** Names of labels are the user's, and stay as they are. */
+function textOf(value: unknown): string {
+  if (Array.isArray(value)) return value.map(textOf).join(value.some(isRecord) ? '; ' : ', ')
+  if (isRecord(value)) {
+    const parts = Object.entries(value).map(([name, one]) => `${spaced(name)} ${textOf(one)}`)
+    return parts.join(', ') || 'on'
+  }
+  if (typeof value !== 'string') return String(JSON.stringify(value))
+  if (/^\d+(?:\.\d{1,3})?s$/.test(value)) return durationText(value)
+  const [, name] = enumValue.exec(value) ?? []
+  return name?.toLowerCase().replaceAll('_', ' ') ?? value
+}
+
+const enumValue =
+  /^(?:ROLE|HTTP_METHOD|[A-Z_]+?_(?:KIND|POLICY|MODE|SEVERITY|EVENT|GUARANTEE|ALGORITHM))_([A-Z\d_]+)$/
+
+/** Names of labels and resources are the user's, and stay as they are. */
 function wordsOf(path: readonly string[]): string {
-  return path.map((name, i) => (path[i - 1] === 'labels' ? name : spaced(name))).join(' › ')
+  const isOwn = (name: string, at: number): boolean =>
+    name.includes('/') || /^(?:labels|metadata|headers|options)$/.test(path[at - 1] ?? '')
+  return path
+    .map((name, at) => (isOwn(name, at) ? name : spaced(name).replaceAll('_', ' ')))
+    .join(' › ')
 }
 
 /** `PauseQueue` is "pause queue". */

@@ -12,6 +12,7 @@ import { HealthImplementation } from 'grpc-health-check'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { AuditRecord } from '#engine/cluster/metadata/audit-log'
+import { isKnown } from '#engine/cluster/metadata/feature-levels'
 import { MetadataReader } from '#engine/cluster/metadata/metadata-reader'
 import {
   clientCertificateName,
@@ -168,9 +169,11 @@ export function handlersOf(node: ApiNode): Api {
       new PollStream(gateway, call as unknown as PollCall, demand).run(),
   }
   const write = (record: AuditRecord): void => node.metadata.journal.audit(record)
+  const table = () => store.table
+  const keepsFields = (): boolean => isKnown(node.metadata.levels, 'auditedFields')
   const checked = withKnownNamespaces(withCallerTrace(methods, tracer), context)
   const authorized = guard?.withRoles(checked) ?? checked
-  const audited = withAudit(authorized, { clock, random, write, warn, table: () => store.table })
+  const audited = withAudit(authorized, { clock, random, write, warn, table, keepsFields })
   return { unary: guard?.withCallers(audited) ?? audited, streams, gateway, maps, guard }
 }
 
@@ -259,8 +262,9 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
   health.addToServer(server)
   const byGrpc = server.createConnectionInjector(ServerCredentials.createInsecure())
   const port = createPort(security, (socket) => {
-    const isKnown = guard === undefined || certificates.note(socket, clientCertificateName(socket))
-    if (isKnown) byGrpc.injectConnection(socket)
+    const isTrusted =
+      guard === undefined || certificates.note(socket, clientCertificateName(socket))
+    if (isTrusted) byGrpc.injectConnection(socket)
     else socket.destroy()
   })
   await new Promise<void>((resolve, reject) => {

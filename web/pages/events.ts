@@ -2,7 +2,7 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { path } from '../api.ts'
-import { changesOf, spaced } from '../audit-change.ts'
+import { changesIn, spaced } from '../audit-change.ts'
 import {
   chips,
   empty,
@@ -34,7 +34,7 @@ export function Events({ route, session }: PageProps): ComponentChildren {
   ])
   return page(
     { title: 'Events', lead: 'What happened lately, and who changed what.' },
-    h(RangePicker, { route }),
+    null,
     session.mayCall('EventService/ListAuditEvents', route.namespace) && views,
     h(isAudit ? AuditLog : RecentEvents, { route, session }),
   )
@@ -83,6 +83,7 @@ function RecentEvents({ route }: PageProps): ComponentChildren {
       chips('Kinds of events', choices, chosen, choose),
       searchField(route, 'task', 'Task id'),
       searchField(route, 'schedule', 'Schedule id'),
+      h(RangePicker, { route }),
     ),
     pagedCard(paged, (rows) =>
       table(rows, { keyOf: (row) => row.eventId, none }, [
@@ -145,9 +146,10 @@ function AuditLog({ route, session }: PageProps): ComponentChildren {
   const none = empty('No matching entries', 'Changes to single tasks are not audited.')
   return [
     toolbar(
-      searchField(route, 'resource', 'Resource, such as queues/'),
-      searchField(route, 'actor', 'Actor, such as key/deploy'),
+      searchField(route, 'resource', 'Resource: queues/'),
+      searchField(route, 'actor', 'Actor: key/deploy'),
       session.mayCall('EventService/ListAuditEvents') && scope,
+      h(RangePicker, { route }),
     ),
     pagedCard(paged, (rows) =>
       table(rows, { keyOf: (row) => row.auditEventId, none }, [
@@ -178,9 +180,15 @@ function actionOf(entry: AuditEvent, showsNamespace: boolean): ComponentChildren
 /** More changed fields than these are folded. */
 const changesShownMax = 4
 
-function changeOf({ change }: AuditEvent): ComponentChildren {
-  const lines = changesOf(change).map(([field, value]) =>
-    h('li', null, h('span', null, `${field}: `), h('code', null, value)),
+function changeOf(entry: AuditEvent): ComponentChildren {
+  const lines = changesIn(entry).map(([field, value, before]) =>
+    h(
+      'li',
+      null,
+      h('span', null, `${field}: `),
+      h('code', null, value),
+      before !== undefined && h('span', null, ' (was ', h('code', null, before), ')'),
+    ),
   )
   if (lines.length === 0) return null
   const rest = lines.slice(changesShownMax)

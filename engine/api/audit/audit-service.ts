@@ -74,5 +74,10 @@ function toWire(record: AuditRecord): WireAudit {
     statusCode: record.status,
     requestId: shortened(record.requestId),
     change: record.change,
+    fields: (record.fields ?? []).map(([path, oldValue, newValue]) => ({
+      path,
+      oldValue,
+      newValue,
+    })),
   }
 }

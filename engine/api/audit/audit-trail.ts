@@ -7,12 +7,13 @@ import type { RandomInt } from '#base/prng'
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import { withoutChannelSecrets } from '#engine/catalog/secrets/channel-record'
 import { withoutMaterial } from '#engine/catalog/secrets/secret-records'
-import type { AuditRecord } from '#engine/cluster/metadata/audit-log'
-import { type JsonValue, type MessageName, type MessageOutputs, toJson } from '#proto'
+import type { AuditedField, AuditRecord } from '#engine/cluster/metadata/audit-log'
+import { camelCase, type JsonValue, type MessageName, type MessageOutputs, toJson } from '#proto'
 import { wrapEach } from '../access/guard.ts'
 import type { Handler, Handlers } from '../request/methods.ts'
 import { richStatusOf } from '../request/status.ts'
 import type { Warn } from '../service/leader-job.ts'
+import { type Difference, differOf, pathText } from './audit-diff.ts'
 import { scopeOf } from './audit-scope.ts'
 
 /** Characters of a request's JSON in an audit record. */
@@ -27,6 +28,11 @@ const hidden: ReadonlySet<string> = new Set([
   ...['payload', 'metadata', 'headers', 'requestId', 'description'],
   ...['secret', 'token', 'password', 'clientSecret', 'privateKeyPem', 'secretAccessKey', 'key'],
 ])
+
+/** Stands for a value of a hidden field that has changed. */
+const hiddenValue = JSON.stringify('(not recorded)')
+/** Characters of one value, and of all changed fields, in an audit record. */
+const fieldChars = { eachMax: 1_024, allMax: 8_192 } as const
 
 /** The first of these fields that a request sets identifies its resource. */
 const resourceFields: readonly (readonly [field: string, collection: string])[] = [
@@ -52,6 +58,8 @@ export interface AuditContext {
   readonly random: RandomInt
   /** Resolves the ids of operations, API keys and subjects to their namespaces. */
   readonly table?: () => ResourceReader
+  /** Whether records may hold previous values (TOPOLOGY-18). */
+  readonly keepsFields?: () => boolean
   readonly write: (record: AuditRecord) => void
   readonly warn: Warn
 }
@@ -60,7 +68,7 @@ export function withAudit(handlers: Handlers, context: AuditContext): Handlers {
   return wrapEach(handlers, (path, handler) => {
     const [service = '', method = ''] = path.split('/')
     const isAudited = !unaudited.has(service) && !readOnlyMethods.test(method)
-    return isAudited ? audited({ service, method, handler }, context) : handler
+    return isAudited ? audited({ service, method, handler, handlers }, context) : handler
   })
 }
 
@@ -68,6 +76,7 @@ interface AuditedMethod {
   readonly service: string
   readonly method: string
   readonly handler: Handler
+  readonly handlers: Handlers
 }
 type CommonFields = Partial<{ validateOnly: boolean; dryRun: boolean; requestId: string }>
 
@@ -79,20 +88,29 @@ function audited(of: AuditedMethod, context: AuditContext): Handler {
     const scopeNow = () => scopeOf(`${service}/${method}`, request, context.table?.())
     // Resolved before the call: a deleted resource has no namespace any more.
     const scope = ifKnown(scopeNow)
+    const path = `${service}/${method}`
+    const differ =
+      ifKnown(() => context.keepsFields?.()) === true
+        ? await differOf({ handlers: of.handlers, path, request, context: call })
+        : undefined
     const note = (answer: object, error?: unknown): void => {
       try {
         const atMs = context.clock.wallMs()
+        const namespace = scope ?? scopeNow() ?? ''
+        const differences = error === undefined ? ifKnown(() => differ?.(answer, namespace)) : []
+        const fields = fieldsOf(differences ?? [])
         context.write({
           id: `${atMs.toString(36)}-${context.random(1, 2 ** 48).toString(36)}`,
           atMs,
           actor: call.actor ?? 'anonymous',
           source: call.peer ?? '',
           method: `sched.v1.${service}/${method}`,
-          namespace: scope ?? scopeNow() ?? '',
+          namespace,
           resource: resourceOf(service, request) || resourceOf(service, answer),
           status: error === undefined ? 0 : richStatusOf(error).code,
           requestId,
           change: changeOf(`${method}Request` as MessageName, withoutSecrets(request)),
+          ...(fields.length > 0 && { fields }),
         })
       } catch (mistake) {
         // The change is made, so a failure to record it must not fail the call.
@@ -110,10 +128,10 @@ function audited(of: AuditedMethod, context: AuditContext): Handler {
   }
 }
 
-/** An error here recurs after the call, and is logged then. */
-function ifKnown(scopeNow: () => string | undefined): string | undefined {
+/** A call is made and recorded even if such a detail cannot be found out. */
+function ifKnown<Detail>(find: () => Detail): Detail | undefined {
   try {
-    return scopeNow()
+    return find()
   } catch {
     return undefined
   }
@@ -161,6 +179,27 @@ function changeOf(name: MessageName, request: object): string {
   // Stays valid JSON: the field names without their values.
   const fields = typeof json === 'object' && json !== null ? Object.keys(json) : []
   return JSON.stringify({ truncated: true, fields })
+}
+
+function fieldsOf(differences: readonly Difference[]): AuditedField[] {
+  const fields: AuditedField[] = []
+  let charCount = 0
+  for (const [at, { path, before, after }] of differences.entries()) {
+    // The options of a connection are free text, and may hold a password.
+    const isHidden = path.some((step) => hidden.has(camelCase(step)) || step === 'options')
+    const textOf = (value: JsonValue | undefined): string => {
+      if (value === undefined) return ''
+      const text = isHidden ? hiddenValue : JSON.stringify(shown(value))
+      return text.length <= fieldChars.eachMax ? text : hiddenValue
+    }
+    const field = [pathText(path), textOf(before), textOf(after)] as const
+    charCount += field.join('').length
+    if (charCount > fieldChars.allMax) {
+      return [...fields, [`${differences.length - at} more fields`, '', hiddenValue]]
+    }
+    fields.push(field)
+  }
+  return fields
 }
 
 /**

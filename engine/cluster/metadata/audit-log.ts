@@ -32,7 +32,12 @@ export interface AuditRecord {
   readonly status: number
   readonly requestId: string
   readonly change: string
+  /** What an update changed. Absent before feature level 9. */
+  readonly fields?: readonly AuditedField[]
 }
+
+/** The values are JSON, or empty for an unset field. */
+export type AuditedField = readonly [path: string, before: string, after: string]
 
 export interface AuditPosition {
   readonly index: number

@@ -29,7 +29,12 @@ const shardsSince = {
 export type ShardFeatures = Readonly<Record<keyof typeof shardsSince, boolean>>
 
 /** A command, a resource kind, or a field or event that older nodes would drop. */
-export type Known = MetadataCommand['type'] | ResourceKind | ResourceField | 'FORECAST_LATE'
+export type Known =
+  | MetadataCommand['type']
+  | ResourceKind
+  | ResourceField
+  | 'FORECAST_LATE'
+  | 'auditedFields'
 
 /** Features newer than level 6, the oldest supported. */
 const knownSince: Readonly<Partial<Record<Known, number>>> = {
@@ -40,6 +45,7 @@ const knownSince: Readonly<Partial<Record<Known, number>>> = {
   rule: 7,
   ruleState: 7,
   FORECAST_LATE: 8,
+  auditedFields: 9,
 }
 
 export interface KnownLevels {

@@ -1,0 +1,174 @@
+// What an update changed: reads the resource before the call, and compares it with the response.
+// Does not: hide secrets (audit-trail.ts does, before anything is stored).
+// The read and the update are two steps, so without an etag another update can come between them.
+
+import { apiCodec, apiLimits, type JsonValue, type MessageName, snakeCase, toJson } from '#proto'
+import type { MessageOutputs } from '#proto'
+import { isMessage } from '../access/request-scope.ts'
+import type { CallContext } from '../request/context.ts'
+import type { Handlers } from '../request/methods.ts'
+
+type Message = Readonly<Record<string, unknown>>
+
+/** Undefined: the field was, or is now, unset. */
+export interface Difference {
+  readonly path: readonly string[]
+  readonly before: JsonValue | undefined
+  readonly after: JsonValue | undefined
+}
+
+/** Given the response of a call that has succeeded, and the namespace of its audit record. */
+export type Differ = (answer: object, scope: string) => Difference[]
+
+interface Call {
+  readonly handlers: Handlers
+  readonly path: string
+  readonly request: Message
+  readonly context: CallContext
+}
+
+/** An update must not wait long for its audit record. */
+const readTimeoutMs = 1_000
+
+const updated = [
+  'Queue',
+  'Schedule',
+  'Calendar',
+  'Connection',
+  'Credential',
+  'Namespace',
+  'ApiKey',
+  'Node',
+  'NotificationChannel',
+  'NotificationRule',
+] as const satisfies readonly MessageName[]
+
+/** They change with every update, and are not what the caller changed. */
+const bookkeeping = /^(?:etag|version|createTime|updateTime|stats|status)$/
+/** Their keys are the user's, and keep their spelling. */
+const maps = /^(?:labels|metadata|headers|options)$/
+
+/** Undefined: the call updates nothing, or the resource cannot be read. */
+export async function differOf(call: Call): Promise<Differ | undefined> {
+  const method = call.path.slice(call.path.indexOf('/') + 1)
+  const name = updated.find((one) => method === `Update${one}`)
+  try {
+    return await (name === undefined ? setters[method]?.(call) : ofUpdate(name, call))
+  } catch {
+    // The update meets the same fault, and reports it.
+    return undefined
+  }
+}
+
+async function read<Method extends string>(call: Call, method: Method, fields: object) {
+  const codec = apiCodec(`${method}Request` as MessageName)
+  const handler = call.handlers[call.path.replace(/\w+$/, method)]
+  const timeoutMs = Math.min(call.context.timeoutMs, readTimeoutMs)
+  const request = codec.decode(codec.encode(fields))
+  const answer = await handler?.(request as never, { ...call.context, timeoutMs })
+  return answer as MessageOutputs[`${Method}Response` & MessageName]
+}
+
+async function ofUpdate(name: (typeof updated)[number], call: Call): Promise<Differ> {
+  const { updateMask, ...parts } = call.request as { updateMask?: { paths: string[] } | null }
+  const [field = '', sent] = Object.entries(parts).find(([, part]) => isMessage(part)) ?? []
+  const jsonOf = (holder: unknown): Message =>
+    toJson(name, (holder as Message)[field] as never) as Message
+  // The request to get a resource names it by the fields that the resource has.
+  const before = jsonOf(await read(call, `Get${name}`, sent as object))
+  const masked = (updateMask?.paths ?? []).map((path) => path.split('.')[0])
+  const given = masked.length > 0 ? masked : Object.keys(jsonOf(parts)).map(snakeCase)
+  // An imported file is not stored; its days are.
+  const named = given.includes('ics') ? [...given, 'days', 'annual_days', 'weekdays'] : given
+  const isMeant = ({ path: [root = ''] }: Difference): boolean =>
+    !bookkeeping.test(root) && (named.includes('*') || named.includes(snakeCase(root)))
+  return (answer) => compare([], before, jsonOf(answer)).filter(isMeant)
+}
+
+const pageSize = apiLimits.pageSizeMax
+
+/** The calls that replace something which has no method to get it. */
+const setters: Readonly<Record<string, (call: Call) => Promise<Differ | undefined>>> = {
+  async SetKeyLimit(call) {
+    const { namespace, queueId, key } = call.request
+    const { keys } = await read(call, 'ListKeys', {
+      namespace,
+      queueId,
+      keyPrefix: key,
+      pageSize: 1,
+    })
+    const limitsOf = (one: MessageOutputs['Key'] | null | undefined): JsonValue =>
+      toJson('Key', { limit: one?.limit ?? null, weight: one?.weight ?? 0 })
+    const before = limitsOf(keys.find((one) => one.key === key))
+    return (answer) =>
+      compare([], before, limitsOf((answer as MessageOutputs['SetKeyLimitResponse']).key))
+  },
+  async SetHostLimit(call) {
+    const { namespace } = call.request
+    const all = await read(call, 'ListHostLimits', { namespace, pageSize })
+    if (all.nextPageToken !== '') return undefined
+    return (answer) => {
+      const { hostLimit } = answer as MessageOutputs['SetHostLimitResponse']
+      const host = hostLimit?.host ?? call.request['host']
+      const [before, after] = [all.hostLimits.find((one) => one.host === host), hostLimit].map(
+        (one) => toJson('HostLimit', { limit: one?.limit ?? null }),
+      )
+      return compare([], before, after)
+    }
+  },
+  async SetSubjectGrants(call) {
+    const all = await read(call, 'ListSubjectGrants', { pageSize })
+    if (all.nextPageToken !== '') return undefined
+    const before = all.subjects.find(({ subject }) => subject === call.request['subject'])
+    return (answer, scope) => {
+      // The admins of one namespace read its records, and must not learn of roles elsewhere.
+      const jsonOf = (grants: readonly MessageOutputs['Grant'][] = []): JsonValue =>
+        toJson('SubjectGrants', {
+          grants: grants.filter((one) => scope === '' || one.namespace === scope),
+        })
+      const after = (answer as MessageOutputs['SetSubjectGrantsResponse']).grants
+      return compare([], jsonOf(before?.grants), jsonOf(after))
+    }
+  },
+  async ApplyResources() {
+    return (answer) => (answer as MessageOutputs['ApplyResourcesResponse']).changes.flatMap(applied)
+  },
+}
+
+/** Each path begins with its resource, such as `queues/mail`. */
+function applied(change: MessageOutputs['ResourceChange']): Difference[] {
+  const { kind, resourceId, action, fields, error } = change
+  if (error !== null || action === 'CHANGE_ACTION_NONE') return []
+  const name = `${kind.replace('RESOURCE_KIND_', '').toLowerCase()}s/${resourceId}`
+  if (action === 'CHANGE_ACTION_CREATE')
+    return [{ path: [name], before: undefined, after: 'created' }]
+  if (action === 'CHANGE_ACTION_DELETE')
+    return [{ path: [name], before: undefined, after: 'deleted' }]
+  const parsed = (text: string): unknown => (text === '' ? undefined : JSON.parse(text))
+  return fields.flatMap(({ path, oldValue, newValue }) =>
+    compare([name, ...path.split('.')], parsed(oldValue), parsed(newValue)),
+  )
+}
+
+/** Down to single values and lists. */
+function compare(path: readonly string[], before: unknown, after: unknown): Difference[] {
+  if (JSON.stringify(before) === JSON.stringify(after)) return []
+  const whole = [{ path, before, after } as Difference]
+  const isObject = (one: unknown): boolean =>
+    one === undefined || (isMessage(one) && !Array.isArray(one))
+  if (!isObject(before) || !isObject(after)) return whole
+  const [old, fresh] = [before ?? {}, after ?? {}] as [Message, Message]
+  const names = [...new Set([...Object.keys(old), ...Object.keys(fresh)])]
+  const member = (of: Message, name: string): unknown =>
+    Object.hasOwn(of, name) ? of[name] : undefined
+  // An empty message can be a setting too, such as a condition of a rule.
+  if (names.length === 0) return whole
+  return names.flatMap((name) => compare([...path, name], member(old, name), member(fresh, name)))
+}
+
+/** As in an update mask. */
+export function pathText(path: readonly string[]): string {
+  const isData = (at: number): boolean =>
+    maps.test(path[at - 1] ?? '') || path[at]?.includes('/') === true
+  return path.map((step, at) => (isData(at) ? step : snakeCase(step))).join('.')
+}
