@@ -1,14 +1,15 @@
-// The four files that a browser loads, made from web/. The build writes them to dist/web/; a node
+// The files that a browser loads, made from web/. The build writes them to dist/web/; a node
 // that runs from the sources makes them when they are first asked for.
 // Owns: the bundler's options.  Does not: serve (dashboard.ts).
 
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
+import { meantByPath } from '#proto'
 
 const folder = join(import.meta.dirname, '..', '..', 'web')
 const copied = ['index.html', 'icon.svg']
-const bundled = ['main.js', 'style.css']
+const bundled = ['main.js', 'style.css', 'resource-file.js']
 const isBuilt = existsSync(join(folder, 'main.js'))
 
 /** By file name. */
@@ -34,13 +35,15 @@ async function compile(): Promise<(readonly [string, Buffer])[]> {
   try {
     const { outputFiles } = await esbuild.build({
       absWorkingDir: folder,
-      entryPoints: ['./main', './style.css'],
+      entryPoints: ['./main', './style.css', './settings/resource-file'],
+      define: { meantInResources: JSON.stringify(meantByPath('Resource')) },
+      external: ['/ui/*'],
       outdir: '.',
       bundle: true,
       minify: true,
       format: 'esm',
       charset: 'utf8',
-      banner: { js: '// Includes Preact and uPlot, each under the MIT License in its package.' },
+      banner: { js: '// Includes Preact, uPlot or yaml, each under the license in its package.' },
       write: false,
       logLevel: 'silent',
     })

@@ -19,10 +19,13 @@ const named = [...html.matchAll(/(?:src|href)="([^"]+)"/g)].map(([, path]) => pa
 /** All that a first visit transfers. */
 const budgetBytes = 140 * 1_024
 
-test('the page names one script, one style sheet and an icon, and they load nothing more', async () => {
+test('the page names one script, one style sheet and an icon, which load only the YAML reader', async () => {
   assert.deepEqual(named.toSorted(), ['/ui/icon.svg', '/ui/main.js', '/ui/style.css'])
   assert.doesNotMatch((await read('/ui/style.css')).body.toString(), /@import|url\(/)
-  assert.doesNotMatch((await read('/ui/main.js')).body.toString(), /\bimport ?[({*]/)
+  // It is loaded on demand, by the page that applies files.
+  const imports = (await read('/ui/main.js')).body.toString().match(/\bimport ?[({*][^)]*/g)
+  assert.deepEqual(imports, ['import("/ui/resource-file.js"'])
+  assert.doesNotMatch((await read('/ui/resource-file.js')).body.toString(), /\bimport ?[({*]/)
 })
 
 test('a first visit stays within its budget', async (t) => {

@@ -16,6 +16,7 @@ export interface DashboardFile {
 const names: ReadonlyMap<string, string> = new Map([
   ['/', 'index.html'],
   ['/ui/main.js', 'main.js'],
+  ['/ui/resource-file.js', 'resource-file.js'],
   ['/ui/style.css', 'style.css'],
   ['/ui/icon.svg', 'icon.svg'],
 ])

@@ -92,7 +92,7 @@ export const importTable: Readonly<Record<string, FolderRule>> = {
   },
   'examples/': { mayImport: ['sdk/index.ts', 'sdk/receiver/index.ts'], outside: true },
   'web/': {
-    mayImport: ['proto/gen/types.ts'],
+    mayImport: ['proto/gen/types.ts', 'cli/resource-documents.ts'],
     typesOnly: ['proto/gen/types.ts'],
     outside: true,
   },

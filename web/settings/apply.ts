@@ -2,17 +2,24 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
-import { failureText, newRequestId, path, post } from '../api.ts'
+import { ApiError, failureText, newRequestId, path, post } from '../api.ts'
 import { callout, card, commandLine, pill, sideBySide } from '../controls.ts'
-import { word } from '../format.ts'
+import { count, word } from '../format.ts'
 import type { Message } from '../messages.ts'
 import { listAll } from '../resources/resource-list.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
 import { plural } from '../wording.ts'
-import { fileOf, resourcesIn } from './resource-file.ts'
+import type * as ResourceFile from './resource-file.ts'
 
 type Change = Message<'ResourceChange'>
+type Format = 'yaml' | 'json'
+
+interface Input {
+  readonly text: string
+  /** A label selector; empty: nothing is deleted. */
+  readonly prune: string
+}
 
 interface Outcome {
   readonly tone: string
@@ -22,78 +29,110 @@ interface Outcome {
   readonly requestId?: string
 }
 
+type Editor = ReturnType<typeof useEditor>
+
+/** A script of its own: the YAML library would add a quarter to every first visit. */
+const files = (): Promise<typeof ResourceFile> =>
+  (import('/ui/resource-file.js' as string) as Promise<typeof ResourceFile>).catch(() => {
+    throw new Error('The part of the page that reads files did not load. Reload the page.')
+  })
+
 export function ExportAndApply({ route: { namespace }, session }: PageProps): ComponentChildren {
   const at = path`/v1/namespaces/${namespace}/resources`
-  const { text, write, outcome, isBusy, run } = useEditor()
-  const button = (label: string, act: () => Promise<Outcome | undefined>, look = '') =>
-    h(
-      'button',
-      { type: 'button', class: look, 'aria-disabled': isBusy, onClick: () => run(act) },
-      label,
+  const editor = useEditor()
+  const { button, write } = editor
+  const exported = async (format: Format): Promise<string> =>
+    (await files()).fileOf(await listAll(at, 'resources'), format)
+  const save = (format: Format): ComponentChildren =>
+    button(`Download ${format.toUpperCase()}`, async () =>
+      download(`${namespace}.${format}`, await exported(format)),
     )
-  const exported = async (): Promise<string> => fileOf(await listAll(at, 'resources'))
-  const save = async (): Promise<undefined> => download(`${namespace}.json`, await exported())
   const exporting = card(
-    { title: 'Export', actions: button('Download', save) },
+    { title: 'Export', actions: [save('yaml'), save('json')] },
     h(
       'p',
       null,
       'Queues, schedules, calendars, connections and rules, ' +
         'for version control or another cluster. Secrets stay behind.',
     ),
-    commandLine(`${schedctl('export', [], { output: 'json', namespace })} > resources.json`),
+    commandLine(`${schedctl('export', [], { namespace })} > resources.yaml`),
   )
   if (!session.mayCall('ConfigService/ApplyResources', namespace)) return exporting
+  const load = button('Load the current state', async () => write({ text: await exported('yaml') }))
+  const editing = card({ title: 'Apply', actions: load }, inputsOf(editor, at))
+  return [exporting, sideBySide(editing, card('Changes', changesOf(editor, at, namespace)))]
+}
+
+function inputsOf({ input, write, run, button }: Editor, at: string): ComponentChildren {
   const open = ({ currentTarget }: Event): void => {
-    const [file] = (currentTarget as HTMLInputElement).files ?? []
-    if (file !== undefined) run(async () => write(await file.text()))
+    const chosen = [...((currentTarget as HTMLInputElement).files ?? [])]
+    if (chosen.length > 0) run(async () => write({ text: await (await files()).textOf(chosen) }))
   }
-  const editor = card(
-    {
-      title: 'Apply',
-      actions: button('Load the current state', async () => write(await exported())),
-    },
+  const bound = (name: keyof Input) => ({
+    ...{ value: input[name], spellcheck: false },
+    onInput: ({ currentTarget }: Event) =>
+      write({ [name]: (currentTarget as HTMLInputElement).value }),
+  })
+  const picker = { type: 'file', accept: '.yaml,.yml,.json', multiple: true } as const
+  const help =
+    'Only kinds that the file has, and only with these labels. Empty: nothing is deleted.'
+  return h(
+    'div',
+    { class: 'stack' },
+    h('input', { ...picker, 'aria-label': 'Open files', onChange: open }),
+    h('textarea', {
+      ...{ class: 'resource-file', 'aria-label': 'Resources as YAML or JSON', ...bound('text') },
+      placeholder: 'resources:\n  - queue:\n      queueId: mail',
+    }),
     h(
       'div',
-      { class: 'stack' },
-      h('input', { type: 'file', accept: '.json', 'aria-label': 'Open a file', onChange: open }),
-      h('textarea', {
-        ...{ class: 'resource-file', 'aria-label': 'Resources as JSON', spellcheck: false },
-        ...{ value: text, placeholder: '{ "resources": [{ "queue": { "queueId": "mail" } }] }' },
-        onInput: ({ currentTarget }: Event) => write((currentTarget as HTMLTextAreaElement).value),
+      { class: 'field' },
+      h('label', { for: 'prune' }, 'Delete what the file leaves out'),
+      h('input', {
+        id: 'prune',
+        type: 'text',
+        placeholder: 'from=git',
+        'aria-describedby': 'prune-help',
+        ...bound('prune'),
       }),
-      h(
-        'div',
-        { class: 'actions' },
-        button('Show changes', () => plan(at, text)),
-      ),
+      h('p', { id: 'prune-help', class: 'note' }, help),
     ),
-  )
-  const accept = outcome?.requestId && button('Apply', () => apply(at, text, outcome), 'main')
-  const changes = card(
-    'Changes',
     h(
       'div',
-      { class: 'stack' },
-      h(
-        'div',
-        { role: 'status' },
-        outcome
-          ? callout(outcome.tone, outcome.text, accept)
-          : 'Nothing changes before you have seen it here. Nothing is deleted.',
-      ),
-      outcome?.changes?.map(changeOf),
-      commandLine(schedctl('apply', [], { file: 'resources.json', namespace })),
+      { class: 'actions' },
+      button('Show changes', () => plan(at, input)),
     ),
   )
-  return [exporting, sideBySide(editor, changes)]
+}
+
+function changesOf({ input, outcome, button }: Editor, at: string, namespace: string) {
+  const deletedCount = countOf(outcome?.changes ?? [], 'DELETE')
+  const [label, look] =
+    deletedCount === 0
+      ? ['Apply', 'main']
+      : [`Apply, and delete ${count(deletedCount)}`, 'main dangerous']
+  const accept = outcome?.requestId && button(label, () => apply(at, input, outcome), look)
+  const pruning = { prune: input.prune.trim(), maxDeletions: deletedCount || undefined }
+  return h(
+    'div',
+    { class: 'stack' },
+    h(
+      'div',
+      { role: 'status', style: { whiteSpace: 'pre-line' } },
+      outcome
+        ? callout(outcome.tone, outcome.text, accept)
+        : 'Nothing changes before you have seen it here.',
+    ),
+    outcome?.changes?.map(changeOf),
+    commandLine(schedctl('apply', [], { file: 'resources.yaml', ...pruning, namespace })),
+  )
 }
 
 function useEditor() {
-  const [text, setText] = useState('')
-  // A diff belongs to the text that it was made from.
+  const [input, setInput] = useState<Input>({ text: '', prune: '' })
+  // A diff belongs to the input that it was made from.
   const [shown, setShown] = useState<{
-    readonly of: string
+    readonly of: Input
     readonly outcome: Outcome | undefined
   }>()
   const [isBusy, setBusy] = useState(false)
@@ -102,40 +141,68 @@ function useEditor() {
     setBusy(true)
     void act()
       .catch((error: unknown) => ({ tone: 'bad', text: failureText(error) }))
-      .then((outcome) => setShown({ of: text, outcome }))
+      .then((outcome) => setShown({ of: input, outcome }))
       .finally(() => setBusy(false))
   }
-  const write = (next: string): undefined => {
-    setText(next)
+  const write = (change: Partial<Input>): undefined => {
+    setInput((before) => ({ ...before, ...change }))
   }
-  return { text, write, outcome: shown?.of === text ? shown.outcome : undefined, isBusy, run }
+  const button = (label: string, act: () => Promise<Outcome | undefined>, look = '') =>
+    h(
+      'button',
+      { type: 'button', class: look, 'aria-disabled': isBusy, onClick: () => run(act) },
+      label,
+    )
+  return { input, write, run, button, outcome: shown?.of === input ? shown.outcome : undefined }
 }
 
-async function send(at: string, text: string, fields: object): Promise<readonly Change[]> {
-  const request = { resources: resourcesIn(text), ...fields }
-  const { changes = [] } = await post<'ApplyResourcesResponse'>(`${at}:apply`, request)
-  return changes.filter(({ action }) => action !== 'CHANGE_ACTION_NONE')
+async function send(at: string, { text, prune }: Input, fields: object): Promise<Change[]> {
+  const { resourcesIn, placeOf } = await files()
+  const written = resourcesIn(text)
+  const resources = written.map(({ value }) => value)
+  try {
+    const request = { resources, pruneLabelSelector: prune.trim(), ...fields }
+    const { changes = [] } = await post<'ApplyResourcesResponse'>(`${at}:apply`, request)
+    // Deletions are what needs a look most.
+    return changes
+      .filter(({ action }) => action !== 'CHANGE_ACTION_NONE')
+      .toSorted((a, b) => countOf([b], 'DELETE') - countOf([a], 'DELETE'))
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.violations.length === 0) throw error
+    const lines = error.violations.map(
+      (one) => `${placeOf(one.field, written)}: ${one.description}`,
+    )
+    throw new Error(lines.join('\n'), { cause: error })
+  }
 }
 
-const resources = (count: number): string => plural(count, 'resource')
+const resources = (amount: number): string => plural(amount, 'resource')
+const countOf = (changes: readonly Change[], action: 'CREATE' | 'UPDATE' | 'DELETE'): number =>
+  changes.filter((change) => change.action === `CHANGE_ACTION_${action}`).length
 
-async function plan(at: string, text: string): Promise<Outcome> {
-  const changes = await send(at, text, { dryRun: true })
+async function plan(at: string, input: Input): Promise<Outcome> {
+  const changes = await send(at, input, { dryRun: true })
   if (changes.length === 0) return { tone: 'good', text: 'The cluster matches the file.' }
-  const summary = `${resources(changes.length)} would change.`
-  return { tone: 'busy', text: summary, changes, requestId: newRequestId() }
+  const parts = (['CREATE', 'UPDATE', 'DELETE'] as const)
+    .filter((action) => countOf(changes, action) > 0)
+    .map((action) => `${count(countOf(changes, action))} ${action.toLowerCase()}d`)
+  const text = `${resources(changes.length)} would change: ${parts.join(', ')}.`
+  const tone = countOf(changes, 'DELETE') > 0 ? 'warn' : 'busy'
+  return { tone, text, changes, requestId: newRequestId() }
 }
 
 /** A file has no etags, so the diff stands in for them. */
-async function apply(at: string, text: string, agreed: Outcome): Promise<Outcome> {
-  const now = await plan(at, text)
+async function apply(at: string, input: Input, agreed: Outcome): Promise<Outcome> {
+  const now = await plan(at, input)
   if (now.changes === undefined) return now
   if (JSON.stringify(now.changes) !== JSON.stringify(agreed.changes)) {
-    const news =
-      'Somebody changed these resources meanwhile. Nothing was applied; this is the new diff.'
-    return { ...now, tone: 'warn', text: news }
+    const news = 'Somebody changed these resources meanwhile. Nothing was applied.'
+    return { ...now, tone: 'warn', text: `${news} Now ${now.text}` }
   }
-  const changes = await send(at, text, { requestId: agreed.requestId })
+  // No more is deleted than was shown. The cluster would take a bound of 0 for its default.
+  const maxDeletions = countOf(now.changes, 'DELETE')
+  const bounded = maxDeletions === 0 ? { ...input, prune: '' } : input
+  const changes = await send(at, bounded, { maxDeletions, requestId: agreed.requestId })
   const failedCount = changes.filter(({ error }) => error !== undefined).length
   if (failedCount === 0)
     return { tone: 'good', text: `Changed ${resources(changes.length)}.`, changes }
@@ -155,7 +222,7 @@ function changeOf(change: Change): ComponentChildren {
   return h(
     'div',
     { class: 'resource-change' },
-    h('h3', null, pill(action, action === 'create' ? 'good' : 'busy'), title),
+    h('h3', null, pill(action, { create: 'good', delete: 'bad' }[action] ?? 'busy'), title),
     lines.length > 0 && h('ul', null, lines),
     warnings.map((warning) => h('p', { class: 'warning' }, warning)),
     error && h('p', { class: 'trouble' }, error.message),
@@ -163,7 +230,7 @@ function changeOf(change: Change): ComponentChildren {
 }
 
 function download(name: string, text: string): undefined {
-  const href = URL.createObjectURL(new Blob([text], { type: 'application/json' }))
+  const href = URL.createObjectURL(new Blob([text], { type: 'text/plain' }))
   Object.assign(document.createElement('a'), { href, download: name }).click()
   URL.revokeObjectURL(href)
 }

@@ -3,29 +3,43 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { fileOf, resourcesIn } from './resource-file.ts'
+import { fileOf, placeOf, resourcesIn } from './resource-file.ts'
+
+const meant = { 'queue.labels.*': 'text', payloadJson: 'json' } as const
+const valuesIn = (text: string): unknown[] => resourcesIn(text, meant).map(({ value }) => value)
 
 test('the slices of a queue become one entry', () => {
   const slice = (queueId: string, key: string) => ({ queue: { queueId }, keys: [{ key }] })
-  const file = fileOf([slice('a', '1'), slice('a', '2'), { queue: { queueId: 'b' }, keys: [] }])
-  assert.deepEqual(resourcesIn(file), [
+  const file = fileOf(
+    [slice('a', '1'), slice('a', '2'), { queue: { queueId: 'b' }, keys: [] }],
+    'yaml',
+  )
+  assert.deepEqual(valuesIn(file), [
     { queue: { queueId: 'a' }, keys: [{ key: '1' }, { key: '2' }] },
     { queue: { queueId: 'b' } },
   ])
 })
 
+test('text stays as it was typed, and a field is found by its line', () => {
+  const text = '- queue:\n    queueId: mail\n    max_tasks: 5\n    labels: { version: 1.10 }'
+  const queue = { queueId: 'mail', max_tasks: 5, labels: { version: '1.10' } }
+  assert.deepEqual(valuesIn(text), [{ queue }])
+  const place = placeOf('resources[0].queue.maxTasks', resourcesIn(text, meant))
+  assert.equal(place, 'Line 3, queue mail: max_tasks')
+})
+
 test('a long number keeps its digits', () => {
   const text = '[{"payloadJson":{"order":12345678901234567891}}]'
-  assert.equal(JSON.stringify(resourcesIn(text)), text)
+  assert.equal(JSON.stringify(valuesIn(text)), text)
 })
 
 test('any text is a list of resources, or is refused in our own words', () => {
   const any = fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
     let resources: unknown
     try {
-      resources = resourcesIn(text)
+      resources = valuesIn(text)
     } catch (error) {
-      assert.match((error as Error).message, /^This is not|"resources"/)
+      assert.match((error as Error).message, /^Line \d+: |^There is no resource/)
       return
     }
     assert.ok(Array.isArray(resources))

@@ -1,0 +1,167 @@
+// The text of a resource file, as `export` writes it and `apply` reads it.
+// The dashboard runs this in the browser, so it needs neither Node nor the API's schema.
+
+import { isMap, isSeq, type Node, stringify } from 'yaml'
+import { type MeantAt, Source, SourceError, type Value } from './yaml-source.ts'
+
+export { type MeantAt, SourceError }
+
+type Json = Readonly<Record<string, unknown>>
+
+export interface Written {
+  /** A resource in the API's JSON. */
+  readonly value: Value
+  /** `a.yaml:12 schedule nightly: taskTemplate.payload`, for a path in either spelling. */
+  readonly locationOf: (path: string) => string
+}
+
+interface Item {
+  readonly file: string
+  readonly source: Source
+  readonly node: Node
+}
+
+const kinds = ['queue', 'calendar', 'connection', 'schedule', 'namespace', 'rule'] as const
+
+/** In the order of the text. Throws a SourceError. */
+export function resourcesWritten(
+  { file, text }: { readonly file: string; readonly text: string },
+  meantAt: MeantAt,
+): Written[] {
+  return Source.allOf(text).flatMap((source) =>
+    nodesOf(source).map((node) => ({
+      value: source.valueOf(node, [], meantAt),
+      locationOf: (path: string) => locationIn({ file, source, node }, path),
+    })),
+  )
+}
+
+/** `resources:` with all of them, which are given in the API's JSON. */
+export function documentOf(
+  resources: readonly unknown[],
+  format: 'yaml' | 'json' | 'jsonl',
+): string {
+  const all = { resources: resources.map(readable) }
+  if (format !== 'yaml') return JSON.stringify(all, null, format === 'json' ? 2 : 0)
+  // Equal objects do not become aliases, so each can be edited alone.
+  return stringify(all, { lineWidth: 0, aliasDuplicateObjects: false }).trimEnd()
+}
+
+/** A document is a list, has a `resources` key, or is a single resource. */
+function nodesOf(source: Source): readonly Node[] {
+  const { root } = source
+  if (isSeq(root)) return root.items as Node[]
+  const refuse = (why: string, at: Node = root): never => {
+    throw new SourceError(source.lineOf(at), why)
+  }
+  if (!isMap(root)) return refuse('a document must be a list or have "resources"')
+  const members = source.membersOf(root)
+  const isOne = [...members.keys()].some((name) => (kinds as readonly string[]).includes(name))
+  const resources = members.get('resources')
+  if (isOne && resources === undefined) return [root]
+  if (resources === undefined) return refuse('a document must be a list or have "resources"')
+  // `x-…` keys hold the user's YAML anchors.
+  const other = [...members].find(([name]) => name !== 'resources' && !name.startsWith('x-'))
+  if (other !== undefined) refuse(`"${other[0]}" is next to "resources", not in it`, other[1].key)
+  const list = source.resolved(resources.value)
+  if (isSeq(list)) return list.items as Node[]
+  return list === null
+    ? []
+    : refuse('"resources" is not a list: start each item with "-"', resources.key)
+}
+
+/** The line of the deepest existing part of the path, with names spelled as in the file. */
+function locationIn({ file, source, node }: Item, path: string): string {
+  const steps = stepsOf(path)
+  const names: string[] = []
+  let at: Node | null = node
+  let within: Node | null = source.resolved(node)
+  for (const step of steps) {
+    const member = isMap(within)
+      ? [...source.membersOf(within)].find(([name]) => plain(name) === plain(step))
+      : undefined
+    const item = isSeq(within) ? (within.items[Number(step)] as Node | undefined) : undefined
+    names.push(member?.[0] ?? camelCase(step))
+    at = member?.[1].key ?? item ?? at
+    const next = member === undefined ? item : member[1].value
+    within = next === undefined ? null : source.resolved(next)
+  }
+  const kind = kindOf({ source, node })
+  const what = kind === undefined ? '' : ` ${kind} ${idIn({ source, node }, kind)}`.trimEnd()
+  const rest = (names[0] === kind ? names.slice(1) : names).reduce(joined, '')
+  return `${file}:${source.lineOf(at)}${what}${rest === '' ? '' : `: ${rest}`}`
+}
+
+function kindOf({ source, node }: Pick<Item, 'source' | 'node'>): string | undefined {
+  const found = source.resolved(node)
+  return isMap(found) ? kinds.find((kind) => source.membersOf(found).has(kind)) : undefined
+}
+
+/** `a.b[0]["c.d"]` → a, b, 0, c.d */
+function stepsOf(path: string): string[] {
+  return [...path.matchAll(/\["((?:[^"\\]|\\.)*)"\]|([^.[\]]+)/g)].map(
+    ([, key, name]) => key ?? name ?? '',
+  )
+}
+
+const plain = (name: string): string => name.replaceAll('_', '').toLowerCase()
+
+function joined(path: string, name: string): string {
+  if (/^\d+$/.test(name)) return `${path}[${name}]`
+  return path === '' ? name : `${path}.${name}`
+}
+
+function idIn({ source, node }: Pick<Item, 'source' | 'node'>, kind: string): string {
+  const value = source.valueOf(node, [], () => 'text') as Readonly<Record<string, unknown>>
+  const of = value[kind] as Readonly<Record<string, unknown>> | null
+  const names = kind === 'namespace' ? ['namespace'] : [`${kind}Id`, `${kind}_id`]
+  const id = names.map((name) => of?.[name]).find((each) => each !== undefined)
+  return typeof id === 'string' ? id : ''
+}
+
+export const camelCase = (name: string): string =>
+  name.replaceAll(/_([a-z0-9])/g, (_, letter: string) => letter.toUpperCase())
+
+function readable(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(readable)
+  if (typeof value !== 'object' || value === null) return value
+  const json = value as Json
+  const { payload } = json
+  const members = Object.entries(json).map(([name, part]) =>
+    name === 'payload' && typeof payload === 'string'
+      ? readablePayload(payload, json)
+      : [name, readable(part)],
+  )
+  return Object.fromEntries(members) as unknown
+}
+
+/** Uses text or JSON only if it reads back as exactly these bytes and this content type. */
+function readablePayload(payload: string, { contentType }: Json): [string, unknown] {
+  // Without a type, `apply` would mistake base64 that consists of letters for plain text.
+  if (contentType === undefined) return ['payload', payload.replace(/^[A-Za-z]+$/, '$& ')]
+  const text = textIn(payload)
+  if (text === undefined) return ['payload', payload]
+  const json = jsonOf(text)
+  return json === undefined ? ['payloadText', text] : ['payloadJson', json]
+}
+
+/** Undefined if the bytes are not UTF-8. */
+function textIn(base64: string): string | undefined {
+  const bytes = Uint8Array.from(atob(base64), (char) => char.charCodeAt(0))
+  try {
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
+  } catch {
+    return undefined
+  }
+}
+
+/** Undefined if parsing would lose whitespace or digits. */
+function jsonOf(text: string): object | undefined {
+  try {
+    const value: unknown = JSON.parse(text)
+    const isSame = typeof value === 'object' && value !== null && JSON.stringify(value) === text
+    return isSame ? value : undefined
+  } catch {
+    return undefined
+  }
+}
