@@ -2,6 +2,7 @@
 // mask.
 
 import { Option } from 'commander'
+import type { OptionPaths } from './clear-option.ts'
 import { clearable, mayBeEmpty, type OptionSpec, repeatable } from './command.ts'
 import { mapOf, namesIn, setOf } from './pairs.ts'
 import { parseDuration, spanOf } from './times.ts'
@@ -67,6 +68,17 @@ export function fieldsOf(
     put(message, path.split('.').map(camelCase), read(given as never, name))
   }
   return { message, paths: named }
+}
+
+/** For `--clear`. */
+export function optionPathsOf(fields: Readonly<Record<string, FieldOption>>): OptionPaths {
+  const options = Object.entries(fields).map(([flags, { path }]) => ({
+    option: new Option(flags),
+    path,
+  }))
+  return Object.fromEntries(
+    options.filter(({ option }) => !option.negate).map(({ option, path }) => [option.name(), path]),
+  )
 }
 
 function put(into: Record<string, unknown>, keys: readonly string[], value: unknown): void {

@@ -1,5 +1,5 @@
-// The options that define a schedule, their conversion to SDK fields, and `--clear`. The options of
-// its task template are in task-options.ts.
+// The options that define a schedule, and their conversion to SDK fields. The options of its task
+// template are in task-options.ts.
 
 import type { SchedulerError, ScheduleSettings, ScheduleTimes, TaskChanges } from '#sdk'
 import { type Options, repeatable } from './command.ts'
@@ -219,24 +219,15 @@ export const pathsOfOptions: Readonly<Record<string, string>> = {
   'backoff-multiplier': 'task_template.retry_policy.backoff_multiplier',
   'start-deadline': 'task_template.start_deadline',
   'attempt-timeout': 'task_template.attempt_timeout',
+  'retry-jitter': 'task_template.retry_policy.jitter',
+  'max-retry-after': 'task_template.retry_policy.max_retry_after',
+  'ignore-retry-after': 'task_template.retry_policy.ignore_retry_after',
+  unsigned: 'task_template.target.webhook.unsigned',
+  'template-payload': 'task_template.target.webhook.template_payload',
+  'response-bytes': 'task_template.target.webhook.response_bytes_max',
+  'fairness-key': 'task_template.fairness',
+  'fairness-weight': 'task_template.fairness.weight',
   'at-most-once': 'task_template.delivery_guarantee',
-}
-
-/** The paths that `--clear cron,end` unsets. */
-export function clearedPaths(text: string | undefined): string[] {
-  const names = (text ?? '')
-    .split(',')
-    .map((name) => name.trim().replace(/^--/, ''))
-    .filter(Boolean)
-  return names.map((name) => {
-    const path = pathsOfOptions[name]
-    if (path !== undefined) return path
-    throw new UsageError(
-      `--clear: there is no option --${name} of a schedule`,
-      `there are ${Object.keys(pathsOfOptions).join(', ')}`,
-      'name some of them, separated by commas',
-    )
-  })
 }
 
 /** Rethrows a validation error in terms of options instead of request fields. */

@@ -18,9 +18,12 @@ export const taskOptions = {
   '--method <method>': `HTTP method: ${methodNames.join(', ')}`,
   '--header <name=value>': repeatable('request header, also as "Name: value"'),
   '--sign-with <secret>': clearable('secret that signs the request (see "schedctl secret")'),
+  '--unsigned': 'send the request unsigned, even if the namespace has a secret',
   '--credential <name>': clearable('credential for the request (see "schedctl credential")'),
   '--data <text>': mayBeEmpty('payload: text, @file, or - for stdin'),
   '--content-type <type>': clearable('content type of the payload'),
+  '--template-payload': 'replace {{task_id}}, {{attempt}}, {{schedule_id}} and {{scheduled_time}}',
+  '--response-bytes <count>': 'how much of a response to keep (default: 4096); -1: nothing',
   '--queue <queue>': 'queue of the task',
   '--concurrency-key <key>': clearable('tasks with one key share limits and pauses ("queue key")'),
   '--fairness-key <key>': "keys share the queue's capacity, regardless of their backlog",
@@ -33,6 +36,9 @@ export const taskOptions = {
   '--min-backoff <duration>': 'delay after the first failed attempt',
   '--max-backoff <duration>': 'longest delay between attempts',
   '--backoff-multiplier <factor>': 'growth factor of the delay between attempts',
+  '--retry-jitter <0-1>': 'random part of the delay between attempts (default: 0.2)',
+  '--max-retry-after <duration>': 'longest delay that a response may ask for (default: 1h)',
+  '--ignore-retry-after': 'ignore the delay that a response asks for',
   '--attempt-timeout <duration>': 'fail an attempt that takes longer than this',
   '--start-deadline <duration>': 'expire the task if it has not started this long after it is due',
   '--at-most-once': 'never retry an attempt that may have been delivered',
@@ -106,11 +112,20 @@ export function assertNew(what: string, options: PairOptions): void {
 /** An update may omit the URL, which then stays unchanged. */
 function webhookOf(options: TaskOptions): Webhook | undefined {
   const { url, method, header, signWith: signingSecret, credential, message, worker } = options
+  const { unsigned, templatePayload, responseBytes } = options
   const named = message === undefined ? worker && '--worker' : '--message'
   if (named !== undefined) {
     // Broker messages have headers too.
     const headers = message === undefined ? header : undefined
-    const parts = { method, header: headers, 'sign-with': signingSecret, credential }
+    const parts = {
+      method,
+      header: headers,
+      'sign-with': signingSecret,
+      credential,
+      unsigned,
+      'template-payload': templatePayload,
+      'response-bytes': responseBytes,
+    }
     const given = Object.entries(parts).find(([, value]) => value !== undefined)
     if (given === undefined) return undefined
     const what = `--${given[0]} applies only to webhooks`
@@ -118,7 +133,17 @@ function webhookOf(options: TaskOptions): Webhook | undefined {
   }
   const upper = method?.toUpperCase() as Webhook['method']
   const headers = setOf(header, '--header')
-  const webhook = withoutUndefined({ url, method: upper, headers, signingSecret, credential })
+  const responseBytesMax = countOf(responseBytes, '--response-bytes', { min: -1 })
+  const webhook = withoutUndefined({
+    url,
+    method: upper,
+    headers,
+    signingSecret,
+    credential,
+    unsigned,
+    templatePayload,
+    responseBytesMax,
+  })
   return Object.keys(webhook).length === 0 ? undefined : (webhook as Webhook)
 }
 
@@ -136,6 +161,9 @@ function retryOf(options: TaskOptions): TaskChanges['retry'] {
     minBackoffMs: durationOf(options.minBackoff, '--min-backoff'),
     maxBackoffMs: durationOf(options.maxBackoff, '--max-backoff'),
     backoffMultiplier: numberOf(options.backoffMultiplier, '--backoff-multiplier'),
+    jitter: numberOf(options.retryJitter, '--retry-jitter'),
+    maxRetryAfterMs: durationOf(options.maxRetryAfter, '--max-retry-after'),
+    ignoreRetryAfter: options.ignoreRetryAfter,
   })
   return Object.keys(retry).length === 0 ? undefined : retry
 }

@@ -34,7 +34,7 @@ export interface ActionProps extends ButtonLook {
   /** The confirmation prompt, possibly computed. Without one, the action runs at once. */
   readonly question?: string | (() => Promise<string>)
   /** The same for a terminal; shown with the question, or else with the notice. */
-  readonly command?: string
+  readonly command: string
 }
 
 /** A button that prevents double clicks, asks for confirmation, and reports the outcome. */

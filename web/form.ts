@@ -28,7 +28,7 @@ export interface FormProps {
   /** Rendered beside the fields. */
   readonly preview?: (values: Values) => ComponentChildren
   /** The same for a terminal. It may throw while the values make no sense. */
-  readonly command?: (values: Values) => string
+  readonly command: (values: Values) => string
 }
 
 /** What was typed into forms that were closed with Escape, restored when they reopen. */
@@ -149,7 +149,7 @@ function showFirstError(form: HTMLFormElement | null): void {
 
 function commandOf({ command }: FormProps, values: Values): string | undefined {
   try {
-    return command?.(values)
+    return command(values)
   } catch {
     // Submitting reports the same fault at its field.
     return undefined

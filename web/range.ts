@@ -93,6 +93,8 @@ function customForm(range: Range, show: (name: string) => void, close: () => voi
     ],
     initial: { since: since && editableTime(since), until: until && editableTime(until) },
     close,
+    // It changes only what the page shows.
+    command: () => '',
     send: async (values) => {
       const [from, to] = [read(values, 'since'), read(values, 'until')]
       if (to !== '' && to <= from) throw new FieldError('until', 'The end must be after the start.')

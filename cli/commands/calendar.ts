@@ -1,6 +1,7 @@
 // `schedctl calendar …`: create, get, list, update, refresh, delete.
 
 import type { MessageOutputs } from '#proto'
+import { clearOption, withCleared } from '../clear-option.ts'
 import { clearable, command, type Options, repeatable } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { UsageError } from '../failure.ts'
@@ -22,6 +23,11 @@ const definitionOptions = {
   ...flags.requestId,
 }
 
+export const clearedOfCalendar = {
+  of: 'a calendar',
+  paths: { day: 'days', 'every-year': 'annual_days', weekday: 'weekdays' },
+}
+
 export const calendarCommands = [
   command({
     usage: 'create <id>',
@@ -41,10 +47,10 @@ export const calendarCommands = [
   command({
     usage: 'update <id>',
     summary: 'change the given fields of a calendar',
-    options: { ...definitionOptions, ...flags.etag },
+    options: { ...definitionOptions, ...clearOption('day,weekday'), ...flags.etag },
     async run(session, { etag = '', ...options }, calendarId) {
       const changes = await definitionOf(options)
-      const paths = pathsOf(changes)
+      const paths = withCleared(pathsOf(changes), options.clear, clearedOfCalendar)
       assertChanges(paths, '--day')
       const calendar = { ...changes, namespace: session.namespace, calendarId, etag }
       const response = await session.write('UpdateCalendar', { calendar, updateMask: { paths } })

@@ -1,5 +1,6 @@
 // `schedctl connection …`: create, update, get, list, delete, test.
 
+import { clearOption, withCleared } from '../clear-option.ts'
 import { clearable, command, type Options, repeatable, required } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { assertChanges, flags, pathsOf } from '../flags.ts'
@@ -20,6 +21,8 @@ const definitionOptions = {
   ...flags.requestId,
 }
 
+export const clearedOfConnection = { of: 'a connection', paths: { option: 'options' } }
+
 export const connectionCommands = [
   command({
     usage: 'create <id>',
@@ -39,10 +42,10 @@ export const connectionCommands = [
   command({
     usage: 'update <id>',
     summary: 'change the given fields of a connection',
-    options: { ...definitionOptions, ...flags.etag },
+    options: { ...definitionOptions, ...clearOption('option'), ...flags.etag },
     async run({ write, done, namespace }, options, connectionId) {
       const changes = definitionOf(options)
-      const paths = pathsOf(changes)
+      const paths = withCleared(pathsOf(changes), options.clear, clearedOfConnection)
       assertChanges(paths, '--address')
       const connection = { ...changes, namespace, connectionId, etag: options.etag ?? '' }
       const response = await write('UpdateConnection', { connection, updateMask: { paths } })

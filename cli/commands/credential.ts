@@ -1,6 +1,7 @@
 // `schedctl credential …`: the credentials that webhooks and broker connections authenticate with.
 
 import type { Credential } from '#proto'
+import { clearOption, withCleared } from '../clear-option.ts'
 import { command, type Options, repeatable } from '../command.ts'
 import { UsageError } from '../failure.ts'
 import { assertChanges, flags, pathsOf } from '../flags.ts'
@@ -27,6 +28,8 @@ const definitionOptions = {
 
 type DefinitionOptions = Options<typeof definitionOptions>
 
+export const clearedOfCredential = { of: 'a credential', paths: { 'allow-host': 'allowed_hosts' } }
+
 export const credentialCommands = [
   command({
     usage: 'create <id>',
@@ -52,10 +55,10 @@ export const credentialCommands = [
   command({
     usage: 'update <id>',
     summary: 'change the given fields of a credential',
-    options: { ...definitionOptions, ...flags.etag },
+    options: { ...definitionOptions, ...clearOption('allow-host'), ...flags.etag },
     async run({ write, done, namespace }, options, credentialId) {
       const changes = await definitionOf(options)
-      const paths = pathsOf(changes)
+      const paths = withCleared(pathsOf(changes), options.clear, clearedOfCredential)
       assertChanges(paths, '--basic')
       const credential = { ...changes, namespace, credentialId, etag: options.etag ?? '' }
       const response = await write('UpdateCredential', { credential, updateMask: { paths } })

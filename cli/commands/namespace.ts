@@ -1,7 +1,8 @@
 // `schedctl ns …`: create, get, list, usage, update, delete.
 
+import { clearOption, withCleared } from '../clear-option.ts'
 import { command } from '../command.ts'
-import { field, fieldsOf } from '../field-options.ts'
+import { field, fieldsOf, optionPathsOf } from '../field-options.ts'
 import { assertChanges, flags } from '../flags.ts'
 import { jsonOf } from '../output.ts'
 import { namespaceKind, usageKind } from '../resource-kinds.ts'
@@ -27,6 +28,8 @@ const fields = {
   '--allow-host <host>': field.texts('allowed_hosts', 'restrict webhooks to hosts: *.example.com'),
 }
 
+export const clearedOfNamespace = { of: 'a namespace', paths: optionPathsOf(fields) }
+
 export const namespaceCommands = [
   command({
     usage: 'create <id>',
@@ -42,9 +45,10 @@ export const namespaceCommands = [
   command({
     usage: 'update <id>',
     summary: 'change the given fields of a namespace',
-    options: { ...fields, ...flags.requestId, ...flags.etag },
+    options: { ...fields, ...clearOption('allow-host'), ...flags.requestId, ...flags.etag },
     async run({ write, done }, options, id) {
-      const { message, paths } = fieldsOf(fields, options)
+      const { message, paths: set } = fieldsOf(fields, options)
+      const paths = withCleared(set, options.clear, clearedOfNamespace)
       assertChanges(paths, '--paused')
       const namespace = { ...message, namespace: id, etag: options.etag ?? '' }
       const response = await write('UpdateNamespace', { namespace, updateMask: { paths } })

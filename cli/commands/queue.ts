@@ -1,9 +1,10 @@
 // `schedctl queue …`: create, update, get, list, stats, pause, resume, purge, drain, delete.
 
 import { announceTasks, bulkLimitOptions, bulkOf, countTasks } from '../bulk.ts'
+import { clearOption, withCleared } from '../clear-option.ts'
 import { command } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
-import { field, fieldsOf } from '../field-options.ts'
+import { field, fieldsOf, optionPathsOf } from '../field-options.ts'
 import { assertChanges, flags, pauseEndOf } from '../flags.ts'
 import { followOperation } from '../operation-wait.ts'
 import { jsonOf } from '../output.ts'
@@ -55,6 +56,8 @@ const fields = {
 
 const definitionOptions = { ...fields, ...flags.requestId, ...flags.validate }
 
+export const clearedOfQueue = { of: 'a queue', paths: optionPathsOf(fields) }
+
 export const queueCommands = [
   command({
     usage: 'create <id>',
@@ -71,10 +74,11 @@ export const queueCommands = [
   command({
     usage: 'update <id>',
     summary: 'change the given fields of a queue',
-    options: { ...definitionOptions, ...flags.etag },
+    options: { ...definitionOptions, ...clearOption('max-age,retention'), ...flags.etag },
     async run({ write, done, out, namespace }, options, queueId) {
       const { dryRun: validateOnly = false, etag = '' } = options
-      const { message, paths } = fieldsOf(fields, options)
+      const { message, paths: set } = fieldsOf(fields, options)
+      const paths = withCleared(set, options.clear, clearedOfQueue)
       assertChanges(paths, '--rate 10')
       const queue = { ...message, namespace, queueId, etag }
       const response = await write('UpdateQueue', { queue, updateMask: { paths }, validateOnly })

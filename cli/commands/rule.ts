@@ -1,9 +1,10 @@
 // `schedctl rule …`: what the cluster sends notifications about.
 
 import type { MessageInputs } from '#proto'
+import { clearOption, withCleared } from '../clear-option.ts'
 import { command, type Options } from '../command.ts'
 import { UsageError } from '../failure.ts'
-import { field, fieldsOf } from '../field-options.ts'
+import { field, fieldsOf, optionPathsOf } from '../field-options.ts'
 import { assertChanges, flags } from '../flags.ts'
 import { ruleKind } from '../notification-kinds.ts'
 import { camelCase, kebabCase, nameOf, namesOf } from '../values.ts'
@@ -66,6 +67,8 @@ const definitionOptions = {
 
 type Rule = MessageInputs['NotificationRule']
 
+export const clearedOfRule = { of: 'a rule', paths: optionPathsOf(fields) }
+
 export const ruleCommands = [
   command({
     usage: 'create <id>',
@@ -84,11 +87,12 @@ export const ruleCommands = [
   command({
     usage: 'update <id>',
     summary: 'change the given fields of a rule',
-    options: { ...definitionOptions, ...flags.etag },
+    options: { ...definitionOptions, ...clearOption('late-after'), ...flags.etag },
     examples: ['rule update billing --late-after 15m'],
     async run({ call, write, done, namespace }, options, ruleId) {
       const current = await call('GetNotificationRule', { namespace, ruleId })
-      const { rule: changes, paths } = definitionOf(options, current.rule ?? {})
+      const { rule: changes, paths: set } = definitionOf(options, current.rule ?? {})
+      const paths = withCleared(set, options.clear, clearedOfRule)
       assertChanges(paths, '--late-after')
       const rule = { ...changes, namespace, ruleId, etag: options.etag ?? '' }
       const response = await write('UpdateNotificationRule', { rule, updateMask: { paths } })

@@ -1,6 +1,7 @@
 // `schedctl schedule create|update|get|list|count`.
 
 import type { MessageOutputs } from '#proto'
+import { clearOption, withCleared } from '../clear-option.ts'
 import { command, type Options } from '../command.ts'
 import { UsageError } from '../failure.ts'
 import { assertChanges, flags } from '../flags.ts'
@@ -10,7 +11,7 @@ import { filterHelp, scheduleFilterOf, scheduleFilterOptions } from '../schedule
 import { scheduleCountKind, scheduleKind } from '../schedule-kinds.ts'
 import {
   blameOptions,
-  clearedPaths,
+  pathsOfOptions,
   hasTimes,
   scheduleOf,
   scheduleOptions,
@@ -36,7 +37,7 @@ const createOptions = {
 
 const updateOptions = {
   ...scheduleOptions,
-  '--clear <options>': 'options to unset, for example end,jitter,exclude-cron',
+  ...clearOption('end,jitter,exclude-cron'),
   '--pending-tasks': 'apply the new template to its waiting tasks too',
   '--allow-missing': 'create the schedule if it does not exist',
   ...flags.etag,
@@ -143,24 +144,15 @@ async function update(
 ): Promise<void> {
   const { write, show, done, out, namespace } = session
   const { settings, task } = await scheduleOf(options)
-  const cleared = clearedPaths(options.clear)
   const hasTask = Object.keys(task).length > 0
   const { wireScheduleChangesOf } = await import('#sdk')
   // A template without a target changes only its other fields.
   const changes = { ...settings, ...(hasTask ? { task: task as never } : {}) }
   const given = Object.keys(changes)
-  assertChanges([...given, ...cleared], '--every 10m or --clear end')
   const named = given.length > 0 ? wireScheduleChangesOf(changes) : { schedule: {}, paths: [] }
   const set = onlyNamed(named.paths, options)
-  const twice = cleared.find((path) => set.includes(path))
-  if (twice !== undefined) {
-    throw new UsageError(
-      `--clear: ${twice} is given a value, too`,
-      'an option either sets or clears',
-      'drop one of the two',
-    )
-  }
-  const paths = [...set, ...cleared]
+  const paths = withCleared(set, options.clear, { of: 'a schedule', paths: pathsOfOptions })
+  assertChanges([...given, ...paths], '--every 10m or --clear end')
   const request = {
     schedule: { ...named.schedule, namespace, scheduleId, etag: options.etag ?? '' },
     updateMask: { paths },

@@ -1,12 +1,15 @@
 // Option values that can be completed without a cluster. The lists are the ones that the commands
 // validate against.
 
-import { weekdayNames } from '../commands/calendar.ts'
+import { clearedOfCalendar, weekdayNames } from '../commands/calendar.ts'
 import { smtpSecurities } from '../commands/channel.ts'
 import { resourceKinds } from '../commands/config-resources.ts'
-import { brokerKinds } from '../commands/connection.ts'
+import { brokerKinds, clearedOfConnection } from '../commands/connection.ts'
+import { clearedOfCredential } from '../commands/credential.ts'
 import { eventTypes } from '../commands/events.ts'
-import { conditionNames, severities } from '../commands/rule.ts'
+import { clearedOfNamespace } from '../commands/namespace.ts'
+import { clearedOfQueue } from '../commands/queue.ts'
+import { clearedOfRule, conditionNames, severities } from '../commands/rule.ts'
 import { algorithms } from '../commands/secret.ts'
 import { channelKinds } from '../notification-kinds.ts'
 import { scheduleStates } from '../schedule-filter.ts'
@@ -43,7 +46,13 @@ export const knownWords: Readonly<Record<string, readonly string[]>> = {
   '--catchup <mode>': written(catchupNames),
   '--dst-gap <policy>': written(dstGapNames),
   '--dst-overlap <policy>': written(dstOverlapNames),
-  '--clear <options>': Object.keys(pathsOfOptions),
+  'schedule --clear <options>': Object.keys(pathsOfOptions),
+  'queue --clear <options>': Object.keys(clearedOfQueue.paths),
+  'ns --clear <options>': Object.keys(clearedOfNamespace.paths),
+  'rule --clear <options>': Object.keys(clearedOfRule.paths),
+  'calendar --clear <options>': Object.keys(clearedOfCalendar.paths),
+  'connection --clear <options>': Object.keys(clearedOfConnection.paths),
+  'credential --clear <options>': Object.keys(clearedOfCredential.paths),
   '--type <types>': eventTypes,
   '--weekday <name>': weekdayNames,
   '--algorithm <name>': algorithms,

@@ -231,11 +231,18 @@ async function newTask(scene: Scene): Promise<void> {
     'Attempts at most': '3',
     'First backoff': 'soon',
     Priority: '7',
+    'Fairness key': 'shop',
+    'Fairness weight': '5',
+    'Bytes kept of a response': '99',
+    'Random part of a backoff': '0',
+    'Longest Retry-After': '5m',
     'On failure, call': `${receiver.url}failed`,
   }
   for (const [label, text] of Object.entries(typed)) {
     await dialog.getByLabel(label, { exact: true }).fill(text)
   }
+  for (const label of ['Send unsigned', 'Fill in', 'Ignore Retry-After'])
+    await dialog.getByLabel(label).check()
   await press(dialog, 'Create')
   await dialog.getByRole('alert').getByText('First backoff:').waitFor()
   await dialog.getByLabel('First backoff').fill('1m30s')
@@ -243,6 +250,8 @@ async function newTask(scene: Scene): Promise<void> {
   await runShownCommand(scene, (await commandIn(dialog)).replace('report-1', 'report-2'))
   await press(dialog, 'Create')
   await page.getByText('it is not due yet').waitFor()
+  const { task: fair } = await client.call('GetTask', { taskId: 'report-1' })
+  assert.deepEqual(fair?.fairness, { key: 'shop', weight: 5 })
   await press(page, 'Duplicate')
   await dialog.getByLabel('Id', { exact: true }).fill('report-3')
   await dialog.getByLabel('When').fill('2h')

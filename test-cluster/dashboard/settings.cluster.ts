@@ -11,6 +11,12 @@ import { clientFor } from '../cluster-fixture.ts'
 import { startRedis } from '../servers/redis.ts'
 import { serverFor } from '../servers/server-for.ts'
 import {
+  assertCallersHaveCommands,
+  assertParsed,
+  clearFields,
+  commandsByField,
+} from './commands.ts'
+import {
   alertIn,
   button,
   commandIn,
@@ -19,10 +25,13 @@ import {
   openForm,
   submit,
 } from './forms.ts'
+import { fullResources } from './full-resources.ts'
 import { type Guarded, rootKey, signIn, startGuarded } from './guarded.ts'
 import { assertAccessible, assertFits, runShownCommand, screenshots } from './support.ts'
 
 type Setting = Guarded & { readonly page: Page }
+
+test('whatever changes something names a command of schedctl', assertCallersHaveCommands)
 
 test('settings, by hand', { timeout: 280_000 }, async (t) => {
   const guarded = await startGuarded(t, { nodes: 1 })
@@ -30,7 +39,19 @@ test('settings, by hand', { timeout: 280_000 }, async (t) => {
   const page = await guarded.newBrowser(t)
   await signIn(page, rootKey, '/#/default/settings')
   const all = { ...guarded, page }
-  const steps = { namespaces, secrets, connections, calendars, notifications, keys, backups, apply }
+  const steps = {
+    namespaces,
+    secrets,
+    connections,
+    calendars,
+    notifications,
+    keys,
+    backups,
+    apply,
+    edits,
+    prune,
+    audit,
+  }
   for (const [name, step] of Object.entries(steps)) {
     await t.test(name, async (one) => {
       await step(all, one)
@@ -63,7 +84,7 @@ interface Twins {
 
 /** Creates one by the form and a twin by the form's command. The cluster must hold the same. */
 async function createTwins(all: Setting, { noun, collection, entries, files = {} }: Twins) {
-  const { page, cluster, url } = all
+  const { page, cluster } = all
   const form = await openForm(page, `New ${noun}`, { ...entries, Name: `${entries.Name}-2` })
   const command = await commandIn(form)
   for (const [name, text] of Object.entries(files)) {
@@ -73,16 +94,25 @@ async function createTwins(all: Setting, { noun, collection, entries, files = {}
   await screenshots(page, `new-${noun}`)
   await form.getByLabel('Name', { exact: true }).fill(entries.Name)
   await Promise.all([run(all, command), submit(page, `Created ${noun} ${entries.Name}.`)])
+  await assertSame(all, collection, [entries.Name, `${entries.Name}-2`])
+}
+
+async function assertSame(
+  { url }: Setting,
+  collection: string,
+  ids: readonly [string, string],
+): Promise<void> {
   const read = async (id: string): Promise<unknown> => {
     const headers = { authorization: `Bearer ${rootKey}` }
     const response = await fetch(`${url}v1/${collection}/${id}`, { headers })
     assert.equal(response.status, 200)
-    const isOwn = (name: string, value: unknown) => /^etag$|Time$/.test(name) || value === id
+    const isOwn = (name: string, value: unknown) =>
+      /^(?:etag|version|shard)$|Times?$/.test(name) || value === id
     return JSON.parse(await response.text(), (name, value: unknown) =>
       isOwn(name, value) ? undefined : value,
     )
   }
-  assert.deepEqual(await read(entries.Name), await read(`${entries.Name}-2`))
+  assert.deepEqual(await read(ids[0]), await read(ids[1]))
 }
 
 async function namespaces(all: Setting): Promise<void> {
@@ -269,26 +299,29 @@ async function backups({ page }: Setting, t: TestContext): Promise<void> {
   await row(page, /complete .* by hand, not encrypted (now|.* ago)/)
 }
 
-async function apply({ page, client }: Setting): Promise<void> {
+async function showChanges(page: Page, text: string, outcome: string | RegExp): Promise<void> {
+  await page.getByLabel('Resources as YAML or JSON').fill(text)
+  await button(page, 'Show changes').click()
+  await page.getByRole('main').getByRole('status').getByText(outcome).waitFor()
+}
+
+async function apply(all: Setting): Promise<void> {
+  const { page, client, receiver } = all
   const rateLimit = { maxDispatchesPerSecond: 50 }
   await client.call('CreateQueue', { queue: { queueId: 'mail', rateLimit } })
   await openTab(page, 'Export and apply')
   const [download] = await Promise.all([
     page.waitForEvent('download'),
-    button(page, 'Download').click(),
+    button(page, 'Download JSON').click(),
   ])
   const exported = readFileSync(await download.path(), 'utf8')
-  const editor = page.getByLabel('Resources as JSON')
-  const showChanges = async (text: string, outcome: string | RegExp): Promise<void> => {
-    await editor.fill(text)
-    await button(page, 'Show changes').click()
-    await page.getByRole('main').getByRole('status').getByText(outcome).waitFor()
-  }
-  await showChanges('resources:\n  - queue: {}', /not JSON/)
-  await showChanges(exported, 'The cluster matches the file.')
+  await showChanges(page, 'resources:\n  - queue: [', /^Line 2: /)
+  await showChanges(page, '- queue:\n    queueId: a\n    maxTasks: x', /^Line 3, queue a: maxTasks/)
+  await showChanges(page, exported, 'The cluster matches the file.')
   await showChanges(
+    page,
     exported.replace('PerSecond": 50', 'PerSecond": 80'),
-    '1 resource would change.',
+    '1 resource would change: 1 updated.',
   )
   await client.call('UpdateQueue', { queue: { queueId: 'mail', description: 'theirs' } })
   await button(page, 'Apply').click()
@@ -301,6 +334,123 @@ async function apply({ page, client }: Setting): Promise<void> {
   await button(page, 'Apply').click()
   await page.getByText('Changed 1 resource.').waitFor()
   assert.equal(await rateNow(), 80)
+
+  const file = fullResources(receiver.url)
+  await showChanges(page, file, '12 resources would change: 12 created.')
+  await button(page, 'Apply').click()
+  await page.getByText('Changed 12 resources.').waitFor()
+  // schedctl reads the same file as the same resources, and exports what the page does.
+  writeFileSync(join(all.cluster.directory, 'full.yaml'), file)
+  const [yaml] = await Promise.all([
+    page.waitForEvent('download'),
+    button(page, 'Download YAML').click(),
+  ])
+  const byCommand = await run(all, 'schedctl diff -f full.yaml && schedctl export')
+  assert.equal(readFileSync(await yaml.path(), 'utf8'), byCommand)
+}
+
+const namespaced = (collection: string): string => `namespaces/default/${collection}`
+
+/** Each field of each form has a command, and emptying all does the same by form and by command. */
+async function edits(all: Setting): Promise<void> {
+  const { page } = all
+  const forms = [
+    ['queues/full-a', 'Edit queue full-a', namespaced('queues')],
+    ['settings/calendars', 'Edit calendar full-a', namespaced('calendars')],
+    ['settings/connections', 'Edit connection full-a', namespaced('connections')],
+    ['settings/notifications', 'Edit rule full-a', namespaced('notificationRules')],
+    ['settings/namespaces', 'Edit namespace full-a', 'namespaces'],
+    ['schedules/full-a', 'Edit', namespaced('schedules')],
+  ] as const
+  const saveTwins = async (collection: string): Promise<void> => {
+    const command = (await commandIn(page.getByRole('dialog'))).replace('full-a', 'full-b')
+    await Promise.all([run(all, command), submit(page, /Saved .* full-a|full-a saved/)])
+    await assertSame(all, collection, ['full-a', 'full-b'])
+  }
+  for (const [place, name, collection] of forms) {
+    await page.goto(`/#/default/${place}`)
+    const form = await openForm(page, name)
+    const commands = await commandsByField(page)
+    assert.deepEqual(
+      Object.keys(commands).filter((label) => commands[label] === ''),
+      [],
+      name,
+    )
+    await assertParsed(Object.values(commands))
+    await button(form, 'Cancel').click()
+    if (name === 'Edit') {
+      // Its callback has a header, for which `schedule update` has no option.
+      await openForm(page, name, { 'After how many': '4', 'Fairness weight': '9', Jitter: '' })
+      await saveTwins(collection)
+    }
+    const unticked = { 'Send unsigned': false, 'Ignore Retry-After': false }
+    await openForm(page, name, name === 'Edit' ? unticked : {})
+    await clearFields(page, ['When', 'Call after failures in a row', 'After how many'])
+    await saveTwins(collection)
+  }
+}
+
+async function prune({ page, client }: Setting): Promise<void> {
+  const create = (queueId: string) =>
+    client.call('CreateQueue', { queue: { queueId, labels: { from: 'git' } } })
+  const namespace = { namespace: 'default', quotas: { maxQueues: 20 } }
+  await client.call('UpdateNamespace', { namespace })
+  await page.goto('/#/default/settings')
+  await openTab(page, 'Export and apply')
+  await page.getByLabel('Delete what the file leaves out').fill('from=git')
+  await showChanges(
+    page,
+    'queue: { queueId: kept }',
+    '3 resources would change: 1 created, 2 deleted.',
+  )
+  assert.match(
+    await commandIn(page.locator('.card', { hasText: 'would change' })),
+    /--prune from=git --max-deletions 2/,
+  )
+  // More than were shown, and more than the default bound.
+  for (let i = 0; i < 9; i += 1) await create(`late-${i}`)
+  await button(page, 'Apply, and delete 2').click()
+  await page.getByText(/Nothing was applied.*11 deleted/).waitFor()
+  await screenshots(page, 'prune')
+  await button(page, 'Apply, and delete 11').click()
+  await page.getByText('Changed 12 resources.').waitFor()
+  const { queues } = await client.call('ListQueues', {})
+  assert.deepEqual(
+    queues.map(({ queueId }) => queueId),
+    ['default', 'kept', 'mail'],
+  )
+}
+
+async function audit({ page, client }: Setting): Promise<void> {
+  const webhook = (value: string) => ({ url: 'https://example.com/', headers: { 'x-key': value } })
+  for (const secret of ['hush-1', 'hush-2']) {
+    const taskTemplate = { target: { webhook: webhook(secret) }, payload: Buffer.from(secret) }
+    const updateMask = { paths: ['task_template.target', 'task_template.payload'] }
+    await client.call('UpdateSchedule', {
+      schedule: { scheduleId: 'full-a', taskTemplate },
+      updateMask,
+    })
+  }
+  for (const maxConcurrentDispatches of [3, 4]) {
+    const limit = { maxConcurrentDispatches }
+    await client.call('SetKeyLimit', { queueId: 'mail', key: 'vip', limit })
+    await client.call('SetHostLimit', { host: 'https://example.com', limit })
+  }
+  await page.goto('/#/default/events?view=audit&scope=all')
+  const expected = [
+    /^Set host limit.*max concurrent dispatches: 4 \(was 3\)/,
+    /^Set key limit.*max concurrent dispatches: 4 \(was 3\)/,
+    /^Update schedule.*x-key: changed; not recorded/,
+    /^Update notification rule.*fire after: (unset|1m) \(was 3m\)/,
+    /^Update credential.*username: scheduler \(was schedd\)/,
+    /^Update api key.*role editor.*\(was .*role admin\)/,
+    /^Set subject grants.*grants: .*shop.* \(was unset\)/,
+    /^Apply resources.*queues\/mail › rate limit › max dispatches per second: 80 \(was 50\)/,
+  ]
+  for (const text of expected)
+    await page.getByRole('row').filter({ hasText: text }).first().waitFor()
+  const { auditEvents } = await client.call('ListAuditEvents', { pageSize: 1_000 })
+  assert.doesNotMatch(JSON.stringify(auditEvents), /hush|aHVzaC|whsec_|\/alerts/)
 }
 
 async function roles(all: Setting, t: TestContext): Promise<void> {

@@ -18,6 +18,12 @@ import { displayZone } from '../zone.ts'
 const fields: readonly Field[] = [
   { name: 'id', label: 'Id', hint: 'generated if empty', api: 'scheduleId' },
   ...scheduleFields,
+  {
+    name: 'paused',
+    label: 'Create it paused, with this reason',
+    api: 'initialPauseReason',
+    section: 'Description, labels and end',
+  },
 ]
 
 export function NewSchedule(props: {
@@ -32,7 +38,11 @@ export function NewSchedule(props: {
     if (`${values['times']}${values['rrule']}${values['time']}`.trim() === '') {
       throw new FieldError('times', 'When is required.')
     }
-    const schedule = { scheduleId: values['id']?.trim(), ...changeOf({}, values).schedule }
+    const schedule = {
+      scheduleId: values['id']?.trim(),
+      initialPauseReason: values['paused']?.trim(),
+      ...changeOf({}, values).schedule,
+    }
     const at = path`/v1/namespaces/${namespace}/schedules`
     const made = await post<'CreateScheduleResponse'>(at, { schedule, requestId })
     const id = made.schedule?.scheduleId ?? ''

@@ -195,7 +195,11 @@ function limitForm(
       burst: String(limit.maxBurstSize ?? ''),
     },
     command: ({ host: name = '', ...values }) =>
-      schedctl('target limit', [name], { namespace, ...values, clear: isCleared(values) }),
+      schedctl('target limit', [name || 'HOST'], {
+        namespace,
+        ...values,
+        clear: isCleared(values),
+      }),
     async send(values, requestId) {
       const next = {
         maxDispatchesPerSecond: numberIn('rate', values['rate']),
@@ -227,7 +231,7 @@ function disableForm({ route, after }: Context): Omit<FormProps, 'close'> {
       { name: 'reason', label: 'Reason' },
     ],
     command: ({ url = '', ...values }) =>
-      schedctl('target disable', [url], { namespace, ...values }),
+      schedctl('target disable', [url || 'URL'], { namespace, ...values }),
     async send(values, requestId) {
       await post(path`/v1/namespaces/${namespace}/disabledTargets`, { ...values, requestId })
       await after()

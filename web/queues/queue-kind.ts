@@ -53,11 +53,20 @@ export const queueKind: Kind<Queue> = {
   settings: [
     { name: 'description', label: 'Description', option: 'description' },
     ...Object.values(limits),
+    {
+      name: 'rateLimit.maxBurstSize',
+      label: 'Largest burst',
+      option: 'burst',
+      hint: 'one second of starts',
+      ...number,
+    },
     ...section('Retries, for tasks that set none', [
       ['retryPolicy.maxAttempts', 'Most attempts', 'max-attempts', 'no limit', number],
       ['retryPolicy.maxAge', 'Give up after', 'max-age', '3d', duration],
       ['retryPolicy.minBackoff', 'First wait', 'min-backoff', '1s', duration],
       ['retryPolicy.maxBackoff', 'Longest wait', 'max-backoff', '10m', duration],
+      ['retryPolicy.backoffMultiplier', 'Wait grows by', 'backoff-multiplier', '2', number],
+      ['jitter.max', 'Jitter', 'jitter', 'none', duration],
       ['attemptTimeout', 'Timeout of an attempt', 'attempt-timeout', '', duration],
       ['startDeadline', 'Expire if not started in', 'start-deadline', 'never', duration],
     ]),

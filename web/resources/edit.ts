@@ -148,10 +148,5 @@ function InPlaceForm<R>(props: InPlaceProps<R> & { readonly close: () => void })
 }
 
 function commandOrNone<R>(of: Editable<R>, change: Change<R>): string | undefined {
-  try {
-    return change.changed.length === 0 ? undefined : of.command(change)
-  } catch {
-    // See `optionsOf`.
-    return undefined
-  }
+  return change.changed.length === 0 ? undefined : of.command(change)
 }

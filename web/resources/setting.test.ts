@@ -25,11 +25,11 @@ test('a secret keeps its spaces, and stays out of the command', () => {
   assert.deepEqual(optionsOf(changed, after), { 'secret-file': 'password.txt' })
 })
 
-test('an emptied field is unset by the command, or there is no command', () => {
+test('an emptied field is unset by the command', () => {
   const optionsFor = (more: Readonly<Record<string, string>>) =>
     optionsOf(changedOf(settings, before, { ...before, ...more }), { ...before, ...more })
   assert.deepEqual(optionsFor({ 'limit.rate': '', tls: '' }), { rate: 0, 'no-tls': true })
-  assert.throws(() => optionsFor({ 'limit.age': '' }), /cannot unset "Age"/)
+  assert.deepEqual(optionsFor({ 'limit.age': '' }), { clear: 'age' })
 })
 
 test('durations are shown exactly', () => {

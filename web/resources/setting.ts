@@ -23,7 +23,7 @@ export interface Codec {
   readonly read: (text: string) => unknown
   /** The value of the option. Default: the text. */
   readonly words?: (text: string) => CommandOptions[string]
-  /** How schedctl unsets the option; absent if it cannot. */
+  /** How schedctl unsets the option; default: `--clear`. */
   readonly unset?: (option: string) => CommandOptions
   /** Spaces at its ends belong to the value. */
   readonly isExact?: boolean
@@ -125,15 +125,19 @@ export function messageOf(settings: readonly Setting[], values: Values): Tree {
   return message
 }
 
-/** Throws if schedctl cannot do the same: no command is better than one that does less. */
 export function optionsOf(settings: readonly Setting[], values: Values): CommandOptions {
+  const cleared: string[] = []
   const options = settings.map((setting): CommandOptions => {
-    const { option, codec = text, label } = setting
+    const { option, codec = text } = setting
     if (option === undefined) return {}
     const written = textOf(setting, values)
     if (written !== '') return { [option]: codec.words?.(written) ?? written }
-    if (codec.unset === undefined) throw new Error(`schedctl cannot unset "${label}"`)
-    return codec.unset(option)
+    if (codec.unset === undefined) cleared.push(option)
+    return codec.unset?.(option) ?? {}
   })
-  return Object.assign({}, ...options) as CommandOptions
+  return Object.assign(
+    {},
+    ...options,
+    cleared.length > 0 && { clear: cleared.join() },
+  ) as CommandOptions
 }

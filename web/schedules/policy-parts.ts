@@ -1,6 +1,7 @@
 // The parts of the schedule form that most people leave alone: policies, retries and labels.
 
-import type { Field } from '../form-fields.ts'
+import { FieldError } from '../field-error.ts'
+import type { Field, Values } from '../form-fields.ts'
 import {
   choice,
   type Codec,
@@ -139,6 +140,53 @@ const atMostOnce: Codec = {
   option: () => true,
 }
 
+/** One part, because schedctl replaces the key and the weight together. */
+const fairnessPart: Part = {
+  fields: [
+    {
+      name: 'fairness-key',
+      label: 'Fairness key',
+      api: 'fairness.key',
+      section: 'Request',
+      isHalf: true,
+    },
+    {
+      ...{ name: 'fairness-weight', label: 'Fairness weight', api: 'fairness.weight' },
+      ...{ hint: '1 to 100', section: 'Request', isHalf: true },
+    },
+  ],
+  read: ({ taskTemplate }) => ({
+    'fairness-key': taskTemplate?.fairness?.key ?? '',
+    'fairness-weight': taskTemplate?.fairness?.key
+      ? String(taskTemplate.fairness.weight ?? '')
+      : '',
+  }),
+  write: (values, before) => ({ 'taskTemplate.fairness': fairnessIn(values, before) }),
+  options: ({ 'fairness-key': key = '', 'fairness-weight': weight = '' }) => ({
+    'fairness-key': key.trim(),
+    'fairness-weight': (key.trim() && weight.trim()) || undefined,
+  }),
+}
+
+function fairnessIn(values: Values, { taskTemplate }: Schedule): object | undefined {
+  const [key = '', weight = ''] = [
+    values['fairness-key']?.trim(),
+    values['fairness-weight']?.trim(),
+  ]
+  if (key !== '') return { key, weight: weight || undefined }
+  // Removing the key removes its weight.
+  if (weight === '' || taskTemplate?.fairness?.key) return undefined
+  throw new FieldError('fairness-weight', 'Fairness weight: it needs a fairness key.')
+}
+
+const flag: Codec = {
+  read: (isOn: boolean) => (isOn ? 'true' : ''),
+  write: () => true,
+  option: () => true,
+}
+/** Unlike most numbers, it is set when it is 0. */
+const share: Codec = { read: String, write: (text) => text }
+
 const task = 'taskTemplate'
 const retry = 'taskTemplate.retryPolicy'
 const ofQueue = { hint: "the queue's" }
@@ -149,8 +197,8 @@ export const policyParts: readonly Part[] = [
     [`${task}.contentType`, plain, 'content-type', 'Content type', { hint: 'detected' }],
     [`${task}.priority`, plain, 'priority', 'Priority', { hint: '0 to 9' }],
     [`${task}.concurrencyKey`, plain, 'concurrency-key', 'Concurrency key'],
-    [`${task}.fairness.key`, plain, 'fairness-key', 'Fairness key'],
   ]),
+  fairnessPart,
   ...within(timing, [
     [
       'overlapPolicy',
@@ -179,6 +227,15 @@ export const policyParts: readonly Part[] = [
     [`${retry}.minBackoff`, duration, 'min-backoff', 'First backoff', ofQueue],
     [`${retry}.maxBackoff`, duration, 'max-backoff', 'Longest backoff', ofQueue],
     [`${retry}.backoffMultiplier`, plain, 'backoff-multiplier', 'Backoff grows by', ofQueue],
+    [`${retry}.jitter`, share, 'retry-jitter', 'Random part of a backoff', { hint: '0 to 1' }],
+    [`${retry}.maxRetryAfter`, duration, 'max-retry-after', 'Longest Retry-After', ofQueue],
+    [
+      `${retry}.ignoreRetryAfter`,
+      flag,
+      'ignore-retry-after',
+      'Ignore Retry-After',
+      { type: 'checkbox' },
+    ],
     [`${task}.attemptTimeout`, duration, 'attempt-timeout', 'Attempt timeout', ofQueue],
     [`${task}.startDeadline`, duration, 'start-deadline', 'Expire if not started within', ofQueue],
     [

@@ -35,7 +35,7 @@ test('only what was changed is sent, and what has no field is kept', () => {
   assert.equal(
     updateCommand(stored, changed),
     'schedctl schedule update report --namespace shop --url https://example.com/b ' +
-      '--method POST --clear jitter',
+      '--method POST --template-payload --clear jitter',
   )
 })
 
@@ -52,13 +52,13 @@ test('editing one callback keeps the others, and its own count', () => {
     worker,
     pager,
   ])
-  assert.equal(updateCommand(before, changed), '')
+  assert.match(updateCommand(before, changed), /room.*pager.* \| schedctl apply --file - /)
   assert.match(updateCommand({ ...stored, callbacks: [chat] }, changed), /--on-failures /)
 })
 
 test('a copy names what it leaves out, and never has a garbled payload', () => {
   const binary = { ...stored, taskTemplate: { ...stored.taskTemplate, payload: btoa('\x08\xff') } }
-  assert.deepEqual(uncopiedOf(binary), ['its binary payload', 'its payload template'])
+  assert.deepEqual(uncopiedOf(binary), ['its binary payload'])
   assert.equal(changeOf({}, valuesOf(binary)).schedule.taskTemplate?.payload, undefined)
   assert.deepEqual(uncopiedOf({ spec: { cron: ['@daily'] } }), [])
 })

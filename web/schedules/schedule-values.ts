@@ -1,8 +1,8 @@
 // Converts between a schedule, the values of its form, a request, and a schedctl command.
 
 import type { Field, Values } from '../form-fields.ts'
-import { type CommandOptions, schedctl } from '../schedctl.ts'
-import { payloadText } from '../tasks/input.ts'
+import { type CommandOptions, quoted, schedctl } from '../schedctl.ts'
+import { payloadText, withPayload } from '../tasks/input.ts'
 import { hasRichCallbacks, policyParts } from './policy-parts.ts'
 import { linesOf, type Part, plain, type Schedule, setting } from './setting-parts.ts'
 import { timeParts } from './time-parts.ts'
@@ -32,23 +32,17 @@ export const hasBinaryPayload = ({ taskTemplate }: Schedule): boolean =>
 
 /** The parts of a schedule that the form has no field for. */
 export function uncopiedOf(schedule: Schedule): string[] {
-  const { target, retryPolicy: retry, callbacks, fairness } = schedule.taskTemplate ?? {}
-  const { webhook, queue: broker } = target ?? {}
+  const { target, retryPolicy: retry, callbacks } = schedule.taskTemplate ?? {}
+  const broker = target?.queue
   const { maxCount, byState } = schedule.retention ?? {}
   const parts = {
     'its binary payload': hasBinaryPayload(schedule),
-    'its payload template': webhook?.templatePayload,
-    'that it is unsigned': webhook?.unsigned,
-    'how much of a response is kept': webhook?.responseBytesMax,
     'the options of its destination':
       broker?.kafka?.key ??
       broker?.sqs?.messageGroupId ??
       broker?.redisStream?.maxLength ??
       broker?.rabbitmq?.transient,
     'its retry rules': retry?.rules?.length,
-    'the jitter of its retries': retry?.jitter !== undefined,
-    'how it treats Retry-After': retry?.ignoreRetryAfter ?? retry?.maxRetryAfter,
-    'its fairness weight': (fairness?.weight ?? 1) > 1,
     'the callbacks of its tasks': callbacks?.length,
     'its other callbacks and their options': hasRichCallbacks(schedule),
     'its retention by count or state': maxCount ?? byState?.length,
@@ -108,11 +102,9 @@ function optionsOf(before: Schedule, values: Values): CommandOptions {
 }
 
 export function createCommand(namespace: string, values: Values): string {
-  return schedctl('schedule create', [], {
-    namespace,
-    id: values['id']?.trim(),
-    ...optionsOf({}, values),
-  })
+  const [id, paused] = [values['id']?.trim(), values['paused']?.trim()]
+  const options = { namespace, id, ...optionsOf({}, values), paused }
+  return withPayload(values['data'] || undefined, 'schedule create', [], options)
 }
 
 /** In an update these are cleared by an empty value, and most others by `--clear`. */
@@ -129,19 +121,39 @@ export function updateCommand(before: Schedule, values: Values): string {
     const removed = namesIn(old[name]).filter((one) => !kept.includes(one))
     options[name] = [options[name] || [], removed.map((one) => one + ending)].flat().map(String)
   }
+  // An empty payload removes its content type by itself.
+  if (options['data'] === '' && options['content-type'] === '') delete options['content-type']
   const cleared = Object.keys(options).filter((name) => options[name] === '')
-  // schedctl cannot remove a fairness key.
-  if (Object.keys(options).length === 0 || cleared.includes('fairness-key')) return ''
-  // It would replace all callbacks by the two that it knows.
-  if (hasRichCallbacks(before) && ('on-failures' in options || 'on-recovery' in options)) return ''
+  if (Object.keys(options).length === 0) return ''
+  // `schedule update` would replace all callbacks by the two that it knows.
+  const isOfCallbacks = 'on-failures' in options || 'on-recovery' in options
+  if (isOfCallbacks && hasRichCallbacks(before)) return applyCommand(before, values)
   const clear = cleared.filter((name) => !emptiable.includes(name)).join()
   const emptied = cleared.filter((name) => emptiable.includes(name)).map((name) => ` --${name} ''`)
   const { namespace, scheduleId = '' } = before
-  return schedctl(`schedule update${emptied.join('')}`, [scheduleId], {
-    namespace,
-    ...options,
-    clear,
-  })
+  const payload = options['data'] ? values['data'] : undefined
+  const command = `schedule update${emptied.join('')}`
+  return withPayload(payload, command, [scheduleId], { namespace, ...options, clear })
+}
+
+/** The fields of a schedule that users set. */
+const definition = [
+  ...['scheduleId', 'description', 'labels', 'metadata', 'spec', 'taskTemplate', 'overlapPolicy'],
+  ...['maxConcurrentRuns', 'bufferLimit', 'catchup', 'jitter', 'maxRuns', 'pausePolicy'],
+  ...['completion', 'retention', 'callbacks'],
+]
+
+/** Gives schedctl the whole schedule, with the changes. */
+function applyCommand(before: Schedule, values: Values): string {
+  const kept = Object.entries(structuredClone(before)).filter(([name]) => definition.includes(name))
+  const written = changedParts(before, values).map((part) => part.write(values, before))
+  // In a file, null unsets a field.
+  const changes = written
+    .flatMap(Object.entries)
+    .map(([path, value]) => [path, value ?? null] as const)
+  const file = JSON.stringify({ schedule: nested([...kept, ...changes]) })
+  const apply = schedctl('apply --file -', [], { namespace: before.namespace })
+  return `printf %s ${quoted(file)} | ${apply}`
 }
 
 const namesIn = (pairs: string | undefined): string[] =>

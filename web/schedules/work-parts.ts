@@ -48,6 +48,27 @@ const targetFields: readonly Field[] = [
   },
   { name: 'sign-with', label: 'Signing secret', api: 'webhook.signingSecret', ...ofWebhook },
   { name: 'credential', label: 'Credential', api: 'webhook.credential', ...ofWebhook },
+  {
+    name: 'response-bytes',
+    label: 'Bytes kept of a response',
+    api: 'webhook.responseBytesMax',
+    hint: '4096',
+    ...ofWebhook,
+  },
+  {
+    name: 'unsigned',
+    label: 'Send unsigned',
+    api: 'webhook.unsigned',
+    type: 'checkbox',
+    ...ofWebhook,
+  },
+  {
+    name: 'template-payload',
+    label: 'Fill in {{task_id}} and the like',
+    api: 'webhook.templatePayload',
+    type: 'checkbox',
+    ...ofWebhook,
+  },
   headersField,
 ]
 
@@ -63,6 +84,9 @@ export const targetPart: Part = {
       method: methods.read(webhook?.method) || 'post',
       'sign-with': webhook?.signingSecret ?? '',
       credential: webhook?.credential ?? '',
+      'response-bytes': String(webhook?.responseBytesMax ?? ''),
+      unsigned: webhook?.unsigned ? 'true' : '',
+      'template-payload': webhook?.templatePayload ? 'true' : '',
       header: pairLines((webhook ?? queue)?.headers).join('\n'),
     }
   },
@@ -83,6 +107,10 @@ export const targetPart: Part = {
       header,
       credential,
       'sign-with': values['sign-with'],
+      'response-bytes': values['response-bytes'],
+      // Naming a secret turns signing on by itself.
+      unsigned: Boolean(values['unsigned']) || (values['sign-with'] ? undefined : ''),
+      'template-payload': Boolean(values['template-payload']) || '',
     }
   },
 }
@@ -97,7 +125,12 @@ function targetOf(values: Values, before: Message<'Target'>): object {
     return { queue: { ...(isSame ? before.queue : destinationOf(message.trim())), headers } }
   }
   const own = { url: url.trim(), method: methods.write(method), signingSecret: values['sign-with'] }
-  return { webhook: { ...before.webhook, ...own, credential, headers } }
+  const more = {
+    responseBytesMax: values['response-bytes']?.trim() || undefined,
+    unsigned: Boolean(values['unsigned']),
+    templatePayload: Boolean(values['template-payload']),
+  }
+  return { webhook: { ...before.webhook, ...own, ...more, credential, headers } }
 }
 
 function destinationText({ connection, rabbitmq, nats, redisStream, kafka, sqs }: Broker): string {
@@ -138,10 +171,10 @@ export const payloadPart: Part = {
     ),
     'taskTemplate.contentType': given.trim() || contentTypeOf(data),
   }),
-  options: ({ data = '', 'content-type': given = '' }) => {
-    if (/^(?:@|-$)/.test(data)) throw new Error('schedctl would read this payload from a file')
-    return { data, 'content-type': given.trim() || contentTypeOf(data) }
-  },
+  options: ({ data = '', 'content-type': given = '' }) => ({
+    data,
+    'content-type': given.trim() || contentTypeOf(data),
+  }),
 }
 
 function contentTypeOf(text: string): string {

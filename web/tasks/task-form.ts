@@ -8,95 +8,21 @@ import {
   dueHint,
   dueOf,
   dueOptions,
-  numberIn,
   pairLines,
   pairsIn,
   payloadText,
   withPayload,
 } from './input.ts'
-
-/** A field that is one value of the request and one option of `task create`, under its name. */
-interface Setting extends Field {
-  readonly api: string
-  readonly isNumber?: boolean
-}
-
-const isKind = (kind: string) => (values: Values) => values['kind'] === kind
-const ofWebhook = { isFor: isKind('webhook'), isHalf: true }
-const request = { section: 'Request', ...ofWebhook }
-const inherited = { hint: 'as in the queue', isHalf: true }
-const retries = { section: 'Retries and time limits', ...inherited }
-const keys = { section: 'Labels, priority and keys', isHalf: true }
-const afterwards = { section: 'Afterwards', isHalf: true }
-
-const settings: readonly Setting[] = [
-  {
-    name: 'signWith',
-    label: 'Signing secret',
-    api: 'target.webhook.signingSecret',
-    hint: 'default',
-    ...request,
-  },
-  {
-    name: 'credential',
-    label: 'Credential',
-    api: 'target.webhook.credential',
-    hint: 'none',
-    ...request,
-  },
-  {
-    name: 'maxAttempts',
-    label: 'Attempts at most',
-    api: 'retryPolicy.maxAttempts',
-    isNumber: true,
-    ...retries,
-  },
-  { name: 'maxAge', label: 'Give up after', api: 'retryPolicy.maxAge', ...retries },
-  {
-    name: 'minBackoff',
-    label: 'First backoff',
-    api: 'retryPolicy.minBackoff',
-    ...retries,
-  },
-  {
-    name: 'maxBackoff',
-    label: 'Longest backoff',
-    api: 'retryPolicy.maxBackoff',
-    ...retries,
-  },
-  {
-    name: 'backoffMultiplier',
-    label: 'Backoff factor',
-    api: 'retryPolicy.backoffMultiplier',
-    isNumber: true,
-    ...retries,
-  },
-  {
-    name: 'attemptTimeout',
-    label: 'Timeout of an attempt',
-    api: 'attemptTimeout',
-    ...retries,
-  },
-  {
-    name: 'startDeadline',
-    label: 'Expire if later than',
-    api: 'startDeadline',
-    ...retries,
-  },
-  { name: 'jitter', label: 'Jitter', api: 'jitter.max', ...retries },
-  {
-    name: 'priority',
-    label: 'Priority',
-    api: 'priority',
-    hint: '0 to 9; 9 is first',
-    isNumber: true,
-    ...keys,
-  },
-  { name: 'concurrencyKey', label: 'Concurrency key', api: 'concurrencyKey', ...keys },
-  { name: 'orderingKey', label: 'Ordering key', api: 'orderingKey', ...keys },
-  { name: 'dedupeKey', label: 'Dedupe key', api: 'dedupe.key', ...keys },
-  { name: 'retention', label: 'Deleted after', api: 'retention', ...afterwards, ...inherited },
-]
+import {
+  afterwards,
+  givenSettings,
+  isKind,
+  keys,
+  ofWebhook,
+  request,
+  retries,
+  settings,
+} from './task-settings.ts'
 
 const methods = ['POST', 'PUT', 'PATCH', 'GET', 'DELETE', 'HEAD']
 const kinds = [
@@ -189,13 +115,6 @@ export function taskFields(queues: readonly string[]): Field[] {
   ]
 }
 
-/** The settings that apply to the target and have a value. */
-function givenSettings(values: Values): (readonly [Setting, string])[] {
-  return settings
-    .filter(({ name, isFor }) => isFor?.(values) !== false && values[name]?.trim())
-    .map((setting) => [setting, values[setting.name]?.trim() ?? ''])
-}
-
 export function taskOf(values: Values): object {
   const { id = '', queue = '', payload = '', contentType = '' } = values
   const task: Record<string, unknown> = {
@@ -210,11 +129,11 @@ export function taskOf(values: Values): object {
     callbacks: callbacksOf(values),
     ...(values['atMostOnce'] && { deliveryGuarantee: 'DELIVERY_GUARANTEE_AT_MOST_ONCE' }),
   }
-  for (const [{ name, api, isNumber }, text] of givenSettings(values)) {
+  for (const [{ api, read }, text] of givenSettings(values)) {
     const parents = api.split('.')
     const last = parents.pop() ?? ''
     const holder = parents.reduce((part, key) => (part[key] ??= {}) as typeof task, task)
-    holder[last] = isNumber === true ? numberIn(name, text) : text
+    holder[last] = read(text)
   }
   return task
 }
@@ -301,7 +220,9 @@ export function createCommand(namespace: string, values: Values): string {
     contentType,
     label: pairLines(pairsIn('labels', values['labels'])),
     metadata: pairLines(pairsIn('metadata', values['metadata'])),
-    ...Object.fromEntries(givenSettings(values).map(([{ name }, text]) => [name, text])),
+    ...Object.fromEntries(
+      givenSettings(values).map(([{ name, type }, text]) => [name, type === 'checkbox' || text]),
+    ),
     atMostOnce: Boolean(values['atMostOnce']),
     onSuccess: values['onSuccess'],
     onFailure: values['onFailure'],
@@ -311,11 +232,9 @@ export function createCommand(namespace: string, values: Values): string {
 /** The id, the time and the dedupe key stay empty: with them the copy would be the same task. */
 export function valuesOf(task: Task): Values {
   const { webhook, worker, queue: broker } = task.target ?? {}
-  const own = settings.map(({ name, api }) => {
+  const own = settings.map(({ name, api, show }) => {
     const value = api.split('.').reduce<unknown>((part, key) => Object(part)[key], task)
-    // The API writes a limit that is not set as 0.
-    const isSet = typeof value === 'number' || (typeof value === 'string' && value !== '0s')
-    return [name, isSet ? String(value) : '']
+    return [name, value === undefined ? '' : show(value as never)]
   })
   const callbacks = Object.entries(callbackEvents).map(([name, events]) => {
     const found = task.callbacks?.find((callback) => callback.events?.join() === events.join())
@@ -341,14 +260,13 @@ export function valuesOf(task: Task): Values {
 
 /** The parts of a task that the form has no field for. */
 export function uncopiedOf(task: Task): string[] {
-  const { webhook } = task.target ?? {}
+  const { kafka, sqs, redisStream, rabbitmq } = task.target?.queue ?? {}
   const { onSuccess, onFailure } = valuesOf(task)
   const parts = {
     'its binary payload': payloadText(task.payload) === undefined,
     'its retry rules': task.retryPolicy?.rules?.length,
-    'its fairness key': task.fairness?.key,
-    'its payload template': webhook?.templatePayload,
-    'that it is unsigned': webhook?.unsigned,
+    'the options of its destination':
+      kafka?.key ?? sqs?.messageGroupId ?? redisStream?.maxLength ?? rabbitmq?.transient,
     'its other callbacks':
       (task.callbacks?.length ?? 0) > [onSuccess, onFailure].filter(Boolean).length,
   }
