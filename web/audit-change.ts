@@ -13,7 +13,9 @@ const bookkeeping =
 export function changesIn({ fields = [], change }: Message<'AuditEvent'>): Change[] {
   if (fields.length === 0) return changesOf(change)
   const shown = (json?: string): string => (json === undefined ? 'unset' : textOf(parse(json)))
-  return fields.map(({ path = '', oldValue, newValue }) => {
+  // A host is no resource, so only the request names it.
+  const subject = changesOf(change).filter(([field]) => field === 'host')
+  const changed = fields.map(({ path = '', oldValue, newValue }): Change => {
     const field = wordsOf(path.split('.'))
     // A resource that an apply created or deleted.
     if (oldValue === undefined && /^\w+\/[^.]*$/.test(path)) return [field, shown(newValue)]
@@ -21,6 +23,7 @@ export function changesIn({ fields = [], change }: Message<'AuditEvent'>): Chang
       ? [field, 'changed; not recorded']
       : [field, shown(newValue), shown(oldValue)]
   })
+  return [...subject, ...changed]
 }
 
 /** What a request set. */
@@ -32,9 +35,10 @@ export function changesOf(request: string | undefined): Change[] {
   const objects = Object.values(parsed).filter(isRecord)
   const [resource] = objects
   if (typeof updateMask !== 'string' || updateMask === '' || resource === undefined) {
-    const isCreation = objects.length === 1 && resource !== undefined && 'namespace' in resource
+    const names = objects.length === 1 ? Object.keys(resource ?? {}) : []
+    const isCreation = names.some((name) => bookkeeping.test(name))
     const rest = Object.entries(parsed).filter(([, value]) => !isCreation || value !== resource)
-    return [...Object.entries(isCreation ? resource : {}), ...rest]
+    return [...Object.entries(isCreation ? (resource ?? {}) : {}), ...rest]
       .filter(([name]) => !bookkeeping.test(name))
       .flatMap(([name, value]) => flatten([name], value))
   }

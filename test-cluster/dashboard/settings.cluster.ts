@@ -438,7 +438,7 @@ async function audit({ page, client }: Setting): Promise<void> {
   }
   await page.goto('/#/default/events?view=audit&scope=all')
   const expected = [
-    /^Set host limit.*max concurrent dispatches: 4 \(was 3\)/,
+    /^Set host limit.*example.com.*max concurrent dispatches: 4 \(was 3\)/,
     /^Set key limit.*max concurrent dispatches: 4 \(was 3\)/,
     /^Update schedule.*x-key: changed; not recorded/,
     /^Update notification rule.*fire after: (unset|1m) \(was 3m\)/,

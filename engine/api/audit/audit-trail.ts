@@ -30,7 +30,7 @@ const hidden: ReadonlySet<string> = new Set([
 ])
 
 /** Stands for a value of a hidden field that has changed. */
-const hiddenValue = JSON.stringify('(not recorded)')
+const hiddenValue = JSON.stringify('not recorded')
 /** Characters of one value, and of all changed fields, in an audit record. */
 const fieldChars = { eachMax: 1_024, allMax: 8_192 } as const
 
