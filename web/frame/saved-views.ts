@@ -56,6 +56,8 @@ export function SavedViews({ route }: { readonly route: Route }): ComponentChild
     intro: 'The page and its filters get a link in the navigation of this browser.',
     fields: [{ name: 'name', label: 'Name', isRequired: true }],
     initial: { name: stored().get(here) ?? suggestedName(route) },
+    // A view is kept in the browser, not in the cluster.
+    command: () => '',
     send: async (values: Values) => save(route, values['name']?.trim() ?? ''),
   }
   return h(
