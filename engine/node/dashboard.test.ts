@@ -19,7 +19,7 @@ const named = [...html.matchAll(/(?:src|href)="([^"]+)"/g)].map(([, path]) => pa
 /** All that a first visit transfers. */
 const budgetBytes = 140 * 1_024
 
-test('the page names one script, one style sheet and an icon, which load only the YAML reader', async () => {
+test('one script, one style sheet and an icon load nothing but the YAML reader', async () => {
   assert.deepEqual(named.toSorted(), ['/ui/icon.svg', '/ui/main.js', '/ui/style.css'])
   assert.doesNotMatch((await read('/ui/style.css')).body.toString(), /@import|url\(/)
   // It is loaded on demand, by the page that applies files.

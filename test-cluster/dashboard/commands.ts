@@ -87,7 +87,8 @@ export function commandsByField(page: Page): Promise<Record<string, string>> {
 export function clearFields(page: Page, kept: readonly string[]): Promise<void> {
   return page.evaluate(`(async () => { ${fieldTools}
     for (const field of fields.filter(({ type }) => type === 'text' || type === 'textarea')) {
-      const isKept = isRequired(field) || ${JSON.stringify(kept)}.includes(field.labels[0].textContent)
+      const label = field.labels[0].textContent
+      const isKept = isRequired(field) || ${JSON.stringify(kept)}.includes(label)
       if (!isKept && field.value !== '') await set(field, '')
     }
   })()`)

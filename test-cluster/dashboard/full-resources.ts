@@ -20,7 +20,8 @@ const resourcesOf = (id: string, url: string): string => `
 - connection:
     { connectionId: ${id}, kind: redis, addresses: ["127.0.0.1:1"], options: { db: 3 } }
 - rule:
-    { ruleId: ${id}, channels: [ops], lateTasks: { lateAfter: 9m }, fireAfter: 3m, repeatInterval: 4h }
+    { ruleId: ${id}, channels: [ops], lateTasks: { lateAfter: 9m },
+      fireAfter: 3m, repeatInterval: 4h }
 - namespace: { namespace: ${id}, allowedHosts: [example.com], retention: { maxAge: 2d } }
 - schedule:
     scheduleId: ${id}
@@ -33,7 +34,8 @@ const resourcesOf = (id: string, url: string): string => `
         consecutiveFailures: 3
         target: { webhook: { url: "${url}alarm", headers: { x-team: ops } } }
     taskTemplate:
-      target: { webhook: { url: "${url}", responseBytesMax: 99, unsigned: true, templatePayload: true } }
+      target:
+        webhook: { url: "${url}", responseBytesMax: 99, unsigned: true, templatePayload: true }
       payloadJson: { version: 1.5 }
       fairness: { key: shop, weight: 7 }
       retryPolicy: { <<: *retries, jitter: 0, maxRetryAfter: 5m, ignoreRetryAfter: true }

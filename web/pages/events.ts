@@ -2,7 +2,7 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { path } from '../api.ts'
-import { changesIn, spaced } from '../audit-change.ts'
+import { changesIn, spaced } from '../events/audit-change.ts'
 import {
   chips,
   empty,

@@ -79,7 +79,7 @@ function meantBy(table: typeof meantInResources): MeantAt {
 
 /** Where in the text the field of a violation is, such as `resources[2].queue.max_tasks`. */
 export function placeOf(field: string, written: readonly Written[]): string {
-  if (/^prune/.test(field)) return 'Delete what the file leaves out'
+  if (field.startsWith('prune')) return 'Delete what the file leaves out'
   const [, at, path = ''] = /^resources\[(\d+)\]\.?(.*)$/s.exec(field) ?? []
   return written[Number(at)]?.locationOf(path).replace(/^Line:(\d+) ?/, 'Line $1, ') ?? field
 }

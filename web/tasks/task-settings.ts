@@ -1,7 +1,7 @@
 // The fields of the task form that are one value of the request and one option of `task create`.
 
 import { type Field, FieldError, type Values } from '../form.ts'
-import { choice } from '../schedules/setting-parts.ts'
+import { word } from '../format.ts'
 import { numberIn } from './input.ts'
 
 /** Its name is that of its option, in camel case. */
@@ -40,7 +40,8 @@ function number([name, label, api, more]: Row): Row {
 
 /** The first of the choices is the cluster's default. */
 function oneOf(prefix: string, choices: readonly (readonly [string, string])[]): Partial<Setting> {
-  const { read, write } = choice(prefix)
+  const read = (value: string): string => word(value, prefix).replaceAll(' ', '-')
+  const write = (name: string): string => `${prefix}_${name.toUpperCase().replaceAll('-', '_')}`
   const show = (value: string): string =>
     choices.some(([one]) => one === read(value)) ? read(value) : ''
   return { choices, read: write, show }

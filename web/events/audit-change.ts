@@ -1,14 +1,14 @@
 // Reads an audit entry as a list of fields and their values. Pure.
 
-import type { Message } from './messages.ts'
-import { durationText } from './resources/setting.ts'
+import type { Message } from '../messages.ts'
+import { durationText } from '../resources/setting.ts'
 
 /** Only the entries of updates know the value before. */
 export type Change = readonly [field: string, value: string, before?: string]
 
+const ids = 'request|queue|schedule|rule|channel|calendar|connection|credential|secret|apiKey'
 /** They say how the call was made or what it was about, not what it changed. */
-const bookkeeping =
-  /^(requestId|etag|namespace|updateMask|(queue|schedule|rule|channel|calendar|connection|credential|secret|apiKey)Id)$/
+const bookkeeping = new RegExp(`^(?:etag|namespace|updateMask|(?:${ids})Id)$`)
 
 export function changesIn({ fields = [], change }: Message<'AuditEvent'>): Change[] {
   if (fields.length === 0) return changesOf(change)
@@ -85,8 +85,8 @@ function textOf(value: unknown): string {
   return name?.toLowerCase().replaceAll('_', ' ') ?? value
 }
 
-const enumValue =
-  /^(?:ROLE|HTTP_METHOD|[A-Z_]+?_(?:KIND|POLICY|MODE|SEVERITY|EVENT|GUARANTEE|ALGORITHM))_([A-Z\d_]+)$/
+const enums = 'KIND|POLICY|MODE|SEVERITY|EVENT|GUARANTEE|ALGORITHM|METHOD'
+const enumValue = new RegExp(`^(?:ROLE|[A-Z_]+?_(?:${enums}))_([A-Z0-9_]+)$`)
 
 /** Names of labels and resources are the user's, and stay as they are. */
 function wordsOf(path: readonly string[]): string {
