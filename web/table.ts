@@ -63,8 +63,9 @@ function openRow(event: MouseEvent, keys: () => readonly string[]): void {
   const link = event.target.closest('tr')?.querySelector<HTMLAnchorElement>(rowLink)
   if (!link) return
   const control = event.target.closest('a, button, td details, td form, dialog, .tick, .buttons')
+  const isPlain = !event.ctrlKey && !event.metaKey && getSelection()?.isCollapsed !== false
   if (control === link) leaveTrail(link.hash, keys())
-  else if (control === null && getSelection()?.isCollapsed !== false) link.click()
+  else if (control === null && isPlain) link.click()
 }
 
 /** Users choose names, so a column that is usually short may have to wrap. */

@@ -148,7 +148,7 @@ function ClusterEvents(): ComponentChildren {
     return (await get<'ListEventsResponse'>('/v1/namespaces/-/events', query, signal)).events ?? []
   })
   const list = (events: readonly Message<'Event'>[]): ComponentChildren =>
-    table(events, { keyOf: (row) => row.eventId, none: 'No node has come or gone lately.' }, [
+    table(events, { keyOf: (row) => row.eventId, none: 'None so far.' }, [
       {
         title: 'Event',
         isLong: true,
