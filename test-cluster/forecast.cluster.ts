@@ -74,7 +74,7 @@ test('a burst in a queue without limits is about as late as the measured capacit
 }, async (t) => {
   // The node's slots bound it to 800 attempts a second, so that the bursts can be small.
   const { cluster, client, receiver } = await startFixture(t, {
-    cluster: { nodes: 1, shards: 4, webhook: { concurrency: 200 } },
+    cluster: { nodes: 1, shards: 4, webhook: { concurrency: 200, connectionsPerOrigin: 200 } },
     client: { deadlineMs: 120_000 },
     receiver: { respond: () => ({ status: 200, delayMs: 250 }) },
   })
@@ -91,15 +91,17 @@ test('a burst in a queue without limits is about as late as the measured capacit
         some.map((id) => ({ ...task, taskId: id, webhook: receiver.url })),
       )
     }
-    return ids
   }
   let sentCount = 0
   /** Returns the time from the first start to the last. */
   const burst = async (queue: string, count: number): Promise<number> => {
-    const ids = await fill(`now-${sentCount}`, count, { queue, at: Date.now() })
+    const name = `now${sentCount}`
+    await fill(name, count, { queue, at: Date.now() })
     sentCount += count
     await receiver.waitForCount(sentCount)
-    const starts = ids.flatMap((id) => receiver.of(id)[0]?.wallMs ?? [])
+    const starts = [...receiver.arrivals]
+      .filter(({ taskId }) => taskId.startsWith(`${name}-`))
+      .map(({ wallMs }) => wallMs)
     return Math.max(...starts) - Math.min(...starts)
   }
   await client.call('CreateQueue', { queue: { queueId: 'other' } })
