@@ -105,7 +105,10 @@ async function entriesOf(
 }
 
 /** The filter names a range of ids or of due times, which may hold few of many tasks. */
-function hasOtherOrder({ clockMs }: Machine, { namespace, filter }: NewestQuery): boolean {
+export function hasOtherOrder(
+  { clockMs }: Machine,
+  { namespace, filter }: Pick<TaskQuery, 'namespace' | 'filter'>,
+): boolean {
   if (filter.idPrefix !== undefined || filter.scheduleId !== undefined) return true
   return planOf(namespace, filter, clockMs).some(({ type }) => type === 'due')
 }

@@ -2,7 +2,7 @@
 // suffice, otherwise by a bounded search.
 
 import { countedStates, type TaskRecord, type VisibleTaskState } from '#machine'
-import { countOf, findNewest } from './newest-tasks.ts'
+import { countOf, findNewest, hasOtherOrder } from './newest-tasks.ts'
 import type { TaskFilter } from './task-filter.ts'
 import { waitingStates } from './task-plan.ts'
 import type { TaskSource } from './task-scan.ts'
@@ -36,8 +36,13 @@ export async function countTasks(
   // A search begins at the oldest task, and would stop long before it reaches a recent range.
   const seeksRange =
     others.createTime !== undefined && countOf(source.machine, query.namespace) > countScanMax
-  const inRange = seeksRange ? await byCreation(source, query, written) : undefined
-  return inRange ?? (await bySearch(source, query, written))
+  if (!seeksRange) return await bySearch(source, query, written)
+  // Unless it reads a range of ids or due times, which may be far shorter than that of creation.
+  const isNarrow = hasOtherOrder(source.machine, query)
+  const searched = isNarrow ? await bySearch(source, query, written) : undefined
+  if (searched?.lowerBound === false) return searched
+  const inRange = await byCreation(source, query, written)
+  return inRange ?? searched ?? (await bySearch(source, query, written))
 }
 
 function fromCounters({ machine }: TaskSource, query: TaskCountQuery): CountedTasks {

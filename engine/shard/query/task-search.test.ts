@@ -368,6 +368,12 @@ test('few tasks among many are counted by creation time, and sorted by it', asyn
   const filter = { createTime: { fromMs: shard.clock.wallMs() } }
   const counted = await countTasks(sourceOf(shard), { namespace: 'shop', filter }, written)
   assert.deepEqual(counted, { byState: { PENDING: 1 }, lowerBound: false })
+  const prefixed = { idPrefix: 't1', createTime: { fromMs: startMs } }
+  assert.deepEqual(
+    await countTasks(sourceOf(shard), { namespace: 'shop', filter: prefixed }, written),
+    { byState: { PENDING: 11_111 }, lowerBound: false },
+    'a range of ids is counted whole, however many other tasks were created since',
+  )
   const dueSoon = { nextAttemptTime: { untilMs: laterMs } }
   const query = { namespace: 'shop', filter: dueSoon, before: 0, limit: 10, scanMax: 100 }
   const { tasks, next } = await findNewest(sourceOf(shard), query, written)
