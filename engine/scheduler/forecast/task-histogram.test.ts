@@ -11,7 +11,7 @@ import { keys, type ReadView } from '#storage'
 import { paceLimits, Pacer, pacerOf } from './pacer.ts'
 import { type CountLimits, countLimits } from './queue-plan.ts'
 import { pageMs, pagesMax, type QueueSlots, SlotCounts, slotMs } from './slot-counts.ts'
-import { TaskHistogram } from './task-histogram.ts'
+import { sampledSpansMax, TaskHistogram } from './task-histogram.ts'
 
 const dayMs = 24 * pageMs
 const guards = { expectedVersion: 0, requestHash: 0 }
@@ -205,6 +205,25 @@ test('FORECAST-4: large queues are sampled, a small one is exact, and next week 
   const after = (await forecast()).taskSlots
   assert.equal(sumOf(of('/mail', after), isBurst), burst + 1)
   assert.equal(sumOf(of('/rare', after)), spread / 200 - 1)
+})
+
+test('FORECAST-1: a scan that ends early, to begin anew, does not claim its span', async (t) => {
+  const taskCount = 2_000
+  const place: Placed = (at) => ({ queue: at % 2 ? 'mail' : 'default', afterMs: at * 600_000 })
+  const { shard } = await filledShard(t, taskCount, place)
+  const { replica, store, clock } = shard
+  const fromMs = clock.wallMs()
+  const limits = { recordsMax: 0, listedMax: 0, sampleEvery: 1 }
+  const histogram = new TaskHistogram({ replica, store, pacer: new Pacer(clock), limits })
+  for (let hour = 0; hour < sampledSpansMax; hour += 1) {
+    await histogram.extend({ fromMs, untilMs: fromMs + hour * pageMs + 1 })
+  }
+  assert.ok(histogram.isValid)
+  const span = { fromMs, untilMs: fromMs + 31 * dayMs }
+  await histogram.extend(span)
+  assert.ok(!histogram.isValid)
+  const isWhole = sumOf(histogram.sampled.read('default/', span)) === taskCount
+  assert.equal(histogram.countedUntilMs >= span.untilMs, isWhole)
 })
 
 test('a histogram that runs out of pages gives up its last hours, and says so', () => {

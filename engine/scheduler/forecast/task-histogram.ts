@@ -30,7 +30,7 @@ import { SampledCounts } from './sampled-counts.ts'
 import { pageMs, SlotCounts, type Span } from './slot-counts.ts'
 
 /** With a scan every hour, the count starts anew after two days. */
-const sampledSpansMax = 48
+export const sampledSpansMax = 48
 
 interface Sources {
   readonly replica: ShardReplica
@@ -150,7 +150,8 @@ export class TaskHistogram {
     const { view, plan } = cut
     try {
       if (plan.others.size > 0) await this.#scan({ view, group, pacer }, span, plan)
-      this.#scannedUntilMs = span.untilMs
+      // A histogram that is no longer valid ends its scan early.
+      if (this.isValid) this.#scannedUntilMs = span.untilMs
     } finally {
       await view.close()
     }
