@@ -41,6 +41,11 @@ const mayDiffer: readonly MayDiffer[] = [
     reason: 'a full list of queues had left out their numbers',
   },
   {
+    place: /\.specSummary$/,
+    was: /cron \\"|every hour at minute 0/,
+    reason: 'summaries had quoted some cron expressions, and say all in plain words now',
+  },
+  {
     place: /\.error\.stack$/,
     was: /^null$/,
     reason: 'full answers had left out the stack that a worker reported',
