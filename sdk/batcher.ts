@@ -38,6 +38,8 @@ export class Batcher {
   private readonly options: ClientSettings
   private readonly lanes = new Map<Connection, Lane>()
   private openCount = 0
+  /** Those of the open calls that have an ordering key. */
+  private orderedCount = 0
   private isPlanned = false
 
   constructor(cluster: Cluster, batches: TaskBatches, options: ClientSettings) {
@@ -64,6 +66,7 @@ export class Batcher {
         clearTimeout(timer)
         signal?.removeEventListener('abort', abort)
         this.openCount -= 1
+        if (wire.orderingKey) this.orderedCount -= 1
       }
       const entry: Waiting = {
         wire,
@@ -90,6 +93,7 @@ export class Batcher {
         settleWith(entry, cancelled(signal as AbortSignal, entry.wasSent ? { requestId } : {}))
       signal?.addEventListener('abort', abort, { once: true })
       this.openCount += 1
+      if (wire.orderingKey) this.orderedCount += 1
       if (lane.waiting.length === 0) lane.sinceMs = monotonicMs()
       lane.waiting.push(entry)
       lane.bytes += entry.bytes
@@ -150,6 +154,8 @@ export class Batcher {
    */
   private fullCount(): number {
     const { tasksMax, inFlightMax } = this.options.limits
+    // If the first half had to be retried, ordered tasks of the second would be created before it.
+    if (this.orderedCount > 0) return tasksMax
     const isHalved = this.openCount >= halvedCountMin && inFlightMax > 1 && this.cluster.hasOneNode
     return isHalved ? Math.min(tasksMax, this.openCount / 2) : tasksMax
   }

@@ -3,7 +3,7 @@
 
 import { type ChannelOptions, Client, type ClientDuplexStream, type Metadata } from '@grpc/grpc-js'
 import { monotonicMs, wallMs } from './base/clock.ts'
-import { type CallInfo, cancelled, errorOfCall } from './errors.ts'
+import { type CallInfo, cancelled, errorOfCall, SchedulerError } from './errors.ts'
 import type { Method } from './methods.ts'
 import type { ClientSecurity } from './security.ts'
 import { Slots } from './slots.ts'
@@ -42,6 +42,7 @@ export class Connection {
   private readonly client: Client
   private readonly metadata: () => Metadata
   private avoidUntilMs = -Infinity
+  private isClosed = false
   readonly batchSlots: Slots
 
   constructor(address: string, options: ConnectionOptions) {
@@ -58,6 +59,10 @@ export class Connection {
     const callInfo: CallInfo = { requestId: options.requestId, endpoint: this.address }
     return new Promise((resolve, reject) => {
       if (signal?.aborted === true) throw cancelled(signal, { endpoint: this.address })
+      // A batch chooses its node before it leaves; the client may be closed, or the node gone.
+      if (this.isClosed) {
+        throw new SchedulerError('CLOSED', 'the connection is closed', { tryAgain: 'yes' })
+      }
       const call = this.client.makeUnaryRequest(
         method.path,
         method.serialize,
@@ -142,6 +147,7 @@ export class Connection {
   }
 
   close(): void {
+    this.isClosed = true
     this.client.close()
   }
 }
