@@ -177,3 +177,19 @@ test('a new shard has the index from its first flush', async (t) => {
   await driven.follow(tasks.log)
   assert.deepEqual(await newestOf(driven, 'shop'), tasks.newest('shop'))
 })
+
+test('without the index, few tasks are sorted although other namespaces have many timers', async (t) => {
+  const [tasks, driven] = [new Tasks(), await open(t)]
+  const others = Array.from({ length: 50 }, (_, at) => tasks.create(`shop-1/t${at}`))
+  append(tasks.log, [...others, tasks.create('shop/a'), tasks.create('shop/b')])
+  await driven.follow(tasks.log)
+  const { store, replica } = driven
+  const source = { group: soloGroup, store, machine: replica.machine }
+  const filter = { nextAttemptTime: { fromMs: 0 } }
+  const query = { namespace: 'shop', filter, before: 0, limit: 10, scanMax: 10 }
+  const page = await findNewest(source, query, () => replica.written())
+  assert.deepEqual(
+    page.tasks.map(({ key }) => key),
+    tasks.newest('shop'),
+  )
+})

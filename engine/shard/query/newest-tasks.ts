@@ -7,7 +7,13 @@ import { hasCreationIndex } from '../creation-index.ts'
 import { indexTermOf } from '../index-terms.ts'
 import type { TaskFilter } from './task-filter.ts'
 import { type AccessPath, planOf } from './task-plan.ts'
-import { TaskPage, type TaskQuery, type TaskSource } from './task-scan.ts'
+import {
+  type FoundTasks,
+  scanTasks,
+  TaskPage,
+  type TaskQuery,
+  type TaskSource,
+} from './task-scan.ts'
 import { searchTasks, type Written } from './task-search.ts'
 import { entriesBefore, type IndexEntry, numberCeiling } from './term-entries.ts'
 
@@ -93,7 +99,10 @@ async function entriesOf(
   const plan = planByNumber(source, query.namespace, query.filter)
   const isFew = plan === undefined && countOf(machine, query.namespace) <= query.scanMax
   if (isFew || hasOtherOrder(machine, query)) {
-    const sorted = await sortedEntries(source, query, written)
+    // The due index holds the timers of all namespaces, so few tasks are read from their records.
+    const sorted = await sortedEntries(query, (part) =>
+      isFew ? scanTasks(source, part) : searchTasks(source, part, written),
+    )
     if (sorted !== undefined) return merged(source, [], sorted)
   }
   if (plan === undefined) return undefined
@@ -157,20 +166,15 @@ function leasedEntries(machine: Machine): IndexEntry[] {
 
 /** All matching tasks, newest first; undefined: more than `scanMax` records would be read. */
 async function sortedEntries(
-  source: TaskSource,
   { namespace, filter, scanMax }: NewestQuery,
-  written: Written,
+  find: (part: TaskQuery) => Promise<FoundTasks>,
 ): Promise<IndexEntry[] | undefined> {
   const entries: IndexEntry[] = []
   const size = Math.min(scanMax + 1, readSizeMax)
   const bounds = { scanMax: size, limit: size, bytesMax: Infinity }
   let after = ''
   for (let scanned = 0; scanned <= scanMax; scanned += size) {
-    const { tasks, next } = await searchTasks(
-      source,
-      { namespace, filter, after, ...bounds },
-      written,
-    )
+    const { tasks, next } = await find({ namespace, filter, after, ...bounds })
     entries.push(...tasks.map(({ key, number }) => ({ key, number })))
     if (next === undefined) return entries.sort(newestFirst)
     after = next
