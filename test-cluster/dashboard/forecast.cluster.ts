@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import type { Page } from 'playwright-core'
 import { eventually } from '../cluster-fixture.ts'
-import { open } from '../dashboard-tab.ts'
+import { expectOutage, open } from '../dashboard-tab.ts'
 import {
   assertAccessible,
   assertFits,
@@ -270,6 +270,7 @@ async function edit(shown: Shown): Promise<void> {
   // A leader dies, unless the page's own node leads everything.
   const { shards } = await client.shardMap()
   const leader = shards.find(({ leaderNodeId }) => leaderNodeId > 1)?.leaderNodeId
+  expectOutage(page)
   await cluster.process(leader ?? 3).kill()
   await press(page, 'Save')
   await page.getByText('Schedule export saved.').waitFor()
