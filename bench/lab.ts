@@ -75,6 +75,7 @@ export class Lab implements Subject {
       nodes: options.nodes,
       directory,
       name: 'bench',
+      webhook: { allowNetworks: ['127.0.0.1/32'] },
       execArguments: [...nodeArguments, ...profiling],
     })
     const { batch: autoBatch = true } = options

@@ -18,8 +18,8 @@ const hourMs = 3_600_000
 const spreadMs = 30 * 24 * hourMs
 /** Of tasks that are never due here. */
 const closedUrl = 'http://127.0.0.1:9/hook'
-/** Nothing is sent to a private network: an attempt fails at once, and no host is spared for it. */
-const refusedUrl = 'http://10.0.0.1/hook'
+/** The lab does not allow this address: an attempt fails at once, and no host is spared for it. */
+const refusedUrl = 'http://127.0.0.2/hook'
 const restMs = 600_000
 
 export const queries: Scenario = {
