@@ -1,4 +1,5 @@
-// If this breaks: the earlier values in the audit log show a secret, or roles in another namespace.
+// If this breaks: the earlier values in the audit log show a secret or roles in another namespace,
+// or are stored while a node may still roll back.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -18,10 +19,15 @@ const clock = new StandingClock()
 const { range: random } = createPrng(1)
 
 /** Makes a call, and returns its record. */
-async function recordOf(handlers: Handlers, path: string, request: object): Promise<AuditRecord> {
+async function recordOf(
+  handlers: Handlers,
+  path: string,
+  request: object,
+  keepsFields = true,
+): Promise<AuditRecord> {
   const records: AuditRecord[] = []
   const audited = withAudit(handlers, {
-    ...{ clock, random, keepsFields: () => true },
+    ...{ clock, random, keepsFields: () => keepsFields },
     write: (record) => void records.push(record),
     warn: (message) => assert.fail(message),
   })
@@ -29,6 +35,13 @@ async function recordOf(handlers: Handlers, path: string, request: object): Prom
   const caller = { actor: 'root', grants: [{ namespace: '', role: 'ROLE_OPERATOR' }] } as const
   await audited[path]?.(codec.decode(codec.encode(request)) as never, { timeoutMs: 5_000, caller })
   return records[0] as AuditRecord
+}
+
+const [update, apply] = ['ScheduleService/UpdateSchedule', 'ConfigService/ApplyResources']
+
+function handlersOf(fixture: ScheduleFixture): Handlers {
+  const paths = ['ScheduleService/GetSchedule', update, apply]
+  return Object.fromEntries(paths.map((path) => [path, (sent: object) => fixture.ask(path, sent)]))
 }
 
 function scheduleOf(version: string): object {
@@ -41,13 +54,7 @@ function scheduleOf(version: string): object {
 
 test('of headers, payloads and metadata only the paths are recorded', async (t) => {
   const fixture = await ScheduleFixture.start(t)
-  const [update, apply] = ['ScheduleService/UpdateSchedule', 'ConfigService/ApplyResources']
-  const handlers = Object.fromEntries(
-    ['ScheduleService/GetSchedule', update, apply].map((path) => [
-      path,
-      (request: object) => fixture.ask(path, request),
-    ]),
-  )
+  const handlers = handlersOf(fixture)
   await fixture.schedules('CreateSchedule', { schedule: scheduleOf('1') })
   const records = [
     await recordOf(handlers, update, { schedule: scheduleOf('2') }),
@@ -64,6 +71,14 @@ test('of headers, payloads and metadata only the paths are recorded', async (t) 
   }
   // The second is the same word in base64.
   assert.doesNotMatch(JSON.stringify(records), /hush|aHVzaC/)
+})
+
+test('TOPOLOGY-18: until the upgrade is finalized, a record has no earlier values', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  await fixture.schedules('CreateSchedule', { schedule: scheduleOf('1') })
+  const record = await recordOf(handlersOf(fixture), update, { schedule: scheduleOf('2') }, false)
+  assert.equal(record.status, 0)
+  assert.equal('fields' in record, false)
 })
 
 test('a record of one namespace tells nothing of roles in another', async () => {

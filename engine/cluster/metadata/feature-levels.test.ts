@@ -7,6 +7,7 @@ import {
   shardFeaturesOf,
   assertKnown,
   commandLevel,
+  isKnown,
   type KnownLevels,
   nodesWithout,
 } from './feature-levels.ts'
@@ -72,6 +73,13 @@ test('FORMAT-1: the packed state waits for the finalization, and for every node'
     (one) => shardFeaturesOf(known(one)).stateFormat3,
   )
   assert.deepEqual(thirds, [false, false, true])
+})
+
+test('TOPOLOGY-18: earlier values in audit records wait for level 9, and for every node', () => {
+  const older = { levels: { 1: commandLevel, 2: commandLevel, 3: 8 } }
+  const cases = [{ finalized: 8 }, older, { finalized: 9 }]
+  const keeps = cases.map((one) => isKnown(known(one), 'auditedFields'))
+  assert.deepEqual(keeps, [false, false, true])
 })
 
 test('an entry of a newer version ends the node by name, and is not skipped', () => {
