@@ -1,6 +1,7 @@
 // Sends tasks in batches: splits them by leader and size, and retries the transient failures.
 //   CLIENT-6. Every entry is settled exactly once, by its own result.
 //   CLIENT-7. An entry keeps its request id and its task id over all its tries.
+//   CLIENT-19. A queue that is draining or full fails no task of another queue.
 
 import type {
   BatchCreateTasksResponse__Output,
@@ -105,11 +106,14 @@ export class TaskBatches {
     const isShared = tries.failed === 0 && this.mayShare(options)
     const { returnTasks } = options
     const sent = await (isShared ? this.merger.send(group, { returnTasks, send }) : send(group))
-    const failures = Array.isArray(sent) ? sent : group.entries.map((entry) => ({ entry, ...sent }))
+    const { failures, spared } = outcomeOf(group, sent)
     connection.batchSlots.release(parts)
     tries.onTried?.()
     if (failures.length === 0) return
-    await this.again(failures, connection, { options, tries })
+    await Promise.all([
+      this.again(failures, connection, { options, tries }),
+      this.writeAgain(spared, options, tries),
+    ])
   }
 
   /** A caller that may give up before the usual timeout would end the request for all. */
@@ -252,6 +256,17 @@ export class TaskBatches {
     }
     return groups
   }
+}
+
+/** A node refuses a whole request for one queue, and names it. Tasks of others are `spared`. */
+function outcomeOf({ entries }: Group, sent: Sent<Entry>): { failures: Failed[]; spared: Entry[] } {
+  if (Array.isArray(sent)) return { failures: sent, spared: [] }
+  const { error } = sent
+  const isNamed = ({ wire }: Entry): boolean =>
+    (wire.queue || 'default') === error.metadata['queue']
+  const spared = entries.some(isNamed) ? entries.filter((entry) => !isNamed(entry)) : []
+  const failed = spared.length === 0 ? entries : entries.filter(isNamed)
+  return { failures: failed.map((entry) => ({ entry, error })), spared }
 }
 
 /** Settles the entries that succeeded, and returns the failures. */
