@@ -334,7 +334,7 @@ async function typed({ page, receiver, dialog }: Scene): Promise<void> {
   for (const [id, payload, type, shownAs] of types) {
     await navigate(page, 'Tasks')
     await press(page, 'New task')
-    await dialog.getByLabel('Id').fill(id)
+    await dialog.getByLabel('Id', { exact: true }).fill(id)
     await dialog.getByLabel('URL').fill(receiver.url)
     await dialog.getByLabel('Payload').fill(payload)
     await dialog.getByLabel('When').fill('some day')

@@ -444,7 +444,7 @@ async function audit({ page, client }: Setting): Promise<void> {
     /^Update notification rule.*fire after: (unset|1m) \(was 3m\)/,
     /^Update credential.*username: scheduler \(was schedd\)/,
     /^Update api key.*role editor.*\(was .*role admin\)/,
-    /^Set subject grants.*grants: .*shop.* \(was unset\)/,
+    /^Set subject grants.*grants: .*default.*shop.* \(was namespace default, role viewer\)/,
     /^Apply resources.*queues\/mail › rate limit › max dispatches per second: 80 \(was 50\)/,
   ]
   for (const text of expected)
