@@ -89,8 +89,18 @@ export function remoteShards(transport: PeerNetwork, from: NodeId): RemoteCall {
   return async (to, shard, { name, request }, timeoutMs) => {
     const kind = wireNames[name]
     const body = pack({ type: kind, [kind]: request })
-    return decodeAnswer(await callPeer(transport, { kind, from, to, shard, body, timeoutMs }))
+    try {
+      return decodeAnswer(await callPeer(transport, { kind, from, to, shard, body, timeoutMs }))
+    } catch (error) {
+      throw isUnknownToFirstRelease(error) ? unknownCall() : error
+    }
   }
+}
+
+/** 0.1.0 has no answer to a call that it does not know, and fails when it encodes that. */
+function isUnknownToFirstRelease(error: unknown): boolean {
+  if (!(error instanceof SchedulerError) || error.code !== 'INTERNAL') return false
+  return error.message.startsWith("Cannot destructure property 'tasks' of 'answer'")
 }
 
 function decodeRequest(body: Uint8Array): ShardRequest {

@@ -81,7 +81,7 @@ export async function prepareQueries(address: string): Promise<readonly Query[]>
   for (const taskId of dead) await create({ taskId, target: webhook('bad-request') })
   const times: string[] = []
   for (const taskId of pending)
-    times.push(await create({ taskId, target: webhook('ok'), delay: '2h' }))
+    times.push(await create({ taskId, target: webhook('ok'), delay: '7200s' }))
   await eventually('the dead letters', async () => {
     const { count } = await ask(address, `GET ${home}/tasks:count?filter.states=TASK_STATE_FAILED`)
     return Number(count) === dead.length || `there are ${textOf(count)}`
