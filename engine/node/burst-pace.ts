@@ -1,7 +1,7 @@
 // Keeps a burst of due tasks from delaying clients: while they call, a node grants one batch at a
 // time. A batch is committed by the same event loops and disks as a client's write, so a late batch
 // means late calls, and the node rests before the next one. Batches stay large at any pace.
-// Measurements: docs/internals/decisions/0055-one-batch-at-a-time.md.
+// Reasons: docs/internals/decisions/0055-one-batch-at-a-time.md.
 //   NODE-7. While clients call, a scheduler step grants at most one batch. After a full batch the
 //       next step waits until it is applied, and never for more than `batchWaitMsMax`.
 
