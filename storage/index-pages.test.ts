@@ -69,11 +69,11 @@ class Modelled {
       if (existed) writer.remove(prefix, number)
     }
     const batch = store.batch()
-    while (writer.changesLeft > 0 && !this.writesRows) writer.writeTo(batch, 3)
+    while (writer.blocksLeft > 0 && !this.writesRows) writer.writeTo(batch, 3)
     const entries = async (): Promise<string[]> =>
       (await all(scanIndex(store, this.whole))).map(text)
     const before = this.writesRows ? await entries() : undefined
-    while (writer.changesLeft > 0) {
+    while (writer.blocksLeft > 0) {
       const earlier = store.batch()
       writer.writeAsRows(batch, earlier, 3)
       await store.write(earlier)

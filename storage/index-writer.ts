@@ -67,8 +67,7 @@ export class IndexWriter {
     block.added.push({ place: (number - block.firstNumber) | 0, head, key })
   }
 
-  /** Blocks that are not written yet. */
-  get changesLeft(): number {
+  get blocksLeft(): number {
     return this.blocks.length - this.writtenCount
   }
 
@@ -79,7 +78,7 @@ export class IndexWriter {
 
   /** Writes up to `blocksMax` more blocks, until `isFull`. Call it after the last change. */
   writeTo(batch: StateBatch, blocksMax: number): void {
-    for (let left = blocksMax; left > 0 && this.changesLeft > 0 && !this.isFull; left -= 1) {
+    for (let left = blocksMax; left > 0 && this.blocksLeft > 0 && !this.isFull; left -= 1) {
       this.writeBlock(batch, this.takeBlock())
     }
   }
@@ -89,7 +88,7 @@ export class IndexWriter {
    * only moves entries from pages to rows, so a crash between the two changes no scan (PAGE-3).
    */
   writeAsRows(batch: StateBatch, earlier: StateBatch, blocksMax: number): void {
-    for (let left = blocksMax; left > 0 && this.changesLeft > 0; left -= 1) {
+    for (let left = blocksMax; left > 0 && this.blocksLeft > 0; left -= 1) {
       const block = this.takeBlock()
       this.moveRemovedToRows(earlier, block)
       this.writeRows(batch, block)

@@ -88,6 +88,6 @@ export async function backfillInto(
     if (readBytes >= bytesMax) break
   }
   index.writeTo(batch, limitRows)
-  assert(index.changesLeft === 0, 'the pages of one step fit a batch')
+  assert(index.blocksLeft === 0, 'the pages of one step fit a batch')
   return readBytes === 0 ? stored : { ...stored, backfill: { ...backfill, afterKey } }
 }

@@ -95,13 +95,13 @@ export async function encodeChanges(
     encodeSlice(to, changes.slice(from, from + perTurn))
   }
   for (const writer of [due, terms, to.dead.index]) {
-    const blocksPerTurn = Math.max(blocksPerTurnMin, Math.ceil(writer.changesLeft / flushTurnsMax))
+    const blocksPerTurn = Math.max(blocksPerTurnMin, Math.ceil(writer.blocksLeft / flushTurnsMax))
     writer.writeTo(batch, blocksPerTurn)
-    while (writer.changesLeft > 0 && !writer.isFull) {
+    while (writer.blocksLeft > 0 && !writer.isFull) {
       await nextTurn(clock)
       writer.writeTo(batch, blocksPerTurn)
     }
-    while (writer.changesLeft > 0) {
+    while (writer.blocksLeft > 0) {
       const earlier = store.batch()
       writer.writeAsRows(batch, earlier, blocksPerTurn)
       await store.write(earlier)
