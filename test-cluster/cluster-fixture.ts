@@ -44,8 +44,8 @@ export async function clusterFor(
     const keeps = keepFiles && !hasPassed(t)
     if (!hasPassed(t)) {
       for (const process of cluster.processes) {
-        t.diagnostic(`last lines of node ${process.id} (${process.logPath}):`)
-        t.diagnostic(process.lastLines())
+        // The runner prints only diagnostics that are notes.
+        t.diagnostic(`note: last lines of node ${process.id}:\n${process.lastLines()}`)
       }
     }
     for (const process of cluster.processes) process.signal('SIGCONT')
