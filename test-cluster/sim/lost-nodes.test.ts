@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { NodeId } from '#base/brand'
+import { admissionOf } from '#engine/cluster/metadata/topology'
 import { drawPlan, type SimulationPlan } from './plan.ts'
 import { live } from './run.ts'
 import { onTheWire, Simulation } from './simulation.ts'
@@ -11,10 +12,15 @@ import type { VirtualMachine } from './virtual-machine.ts'
 
 const waitMsMax = 60_000
 
-async function startSimulation(seed: number, more: Partial<SimulationPlan>): Promise<Simulation> {
+function launch(seed: number, more: Partial<SimulationPlan>): Simulation {
   const calm = { faults: [], misledClocks: [], clients: 0, clockOffsetMsMax: 0, shards: 3 }
   const sim = new Simulation({ ...drawPlan(seed), ...calm, replicationFactor: 3, ...more })
   for (const machine of sim.machines) sim.queue.after(0, () => machine.start())
+  return sim
+}
+
+async function startSimulation(seed: number, more: Partial<SimulationPlan>): Promise<Simulation> {
+  const sim = launch(seed, more)
   await until(sim, 'all are ready', () => sim.machines.every(isReady))
   return sim
 }
@@ -118,6 +124,44 @@ test('a minority goes on alone, and the old majority is refused', async () => {
   const read = ['TaskService/GetTask', { taskId: 'kept' }] as const
   await until(sim, 'the others lead', () => isWhole(sim, 0))
   await ask(sim, first, read)
+})
+
+/** Nodes 1 and 2 die before the topology has their incarnations. Not every seed gets there. */
+async function loseBeforeCheckIn(): Promise<Simulation> {
+  for (let seed = 1; seed <= 50; seed += 1) {
+    const sim = launch(seed, { nodes: 3, replaceAfterMs: 0 })
+    const nodes = () => sim.machines.map(({ process }) => process?.node)
+    await until(sim, 'the shards exist', () => nodes().every((n) => n?.shards.shards.size === 3))
+    const third = nodes()[2]
+    assert.ok(third)
+    for (const machine of sim.machines.slice(0, 2)) machine.end('killed')
+    const isHeard = (id: number): boolean => third.isAlive(id as NodeId)
+    await until(sim, 'nobody hears them', () => !isHeard(1) && !isHeard(2))
+    if (!admissionOf(third.topology, 1) && !admissionOf(third.topology, 2)) return sim
+  }
+  assert.fail('in every seed a node had checked in')
+}
+
+test('a majority that was lost before its first check-in is refused too', async () => {
+  const sim = await loseBeforeCheckIn()
+  const [first, second, third] = sim.machines
+  assert.ok(first && second && third)
+  const before = third.process
+  const request = { lostNodeIds: [1, 2], acceptLoss: true }
+  await ask(sim, third, ['ClusterService/RecoverCluster', request])
+  await until(sim, 'it leads all', () => third.process !== before && isReady(third))
+
+  // Together they are a majority of the old cluster, which would welcome them.
+  first.start()
+  second.start()
+  const untilMs = sim.queue.nowMs + waitMsMax
+  const refusals: string[] = []
+  while (refusals.length < 2 && sim.queue.nowMs <= untilMs) {
+    await live(sim, () => sim.queue.nowMs > untilMs)
+    refusals.push(...sim.violations.splice(0))
+  }
+  assert.equal(refusals.length, 2)
+  for (const refusal of refusals) assert.match(refusal, /never takes this one back/)
 })
 
 test('two are left of five: each shard goes on from whoever knows the most of it', async () => {

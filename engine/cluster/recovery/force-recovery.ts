@@ -15,8 +15,10 @@ import type { GroupHandle } from '#raft/host'
 import type { LogStore, RecoveredGroup, StateMachine } from '#raft/host/ports'
 import { keys, type StateStore } from '#storage'
 import { MemberRecords, membershipOf } from '../membership/member-record.ts'
+import { readNumber } from '../membership/node-identity.ts'
 import { beginGroup, DataLossError } from '../membership/restore-group.ts'
 import { MetadataMachine, movedMetadata } from '../metadata/metadata-machine.ts'
+import type { GivenUp } from '../metadata/recovery.ts'
 import { metadataGroupId } from '../metadata/topology.ts'
 import { type RecoveryOrder, storeReports } from './recovery-order.ts'
 
@@ -48,11 +50,19 @@ export async function forceRecovery(files: RecoveryFiles, order: RecoveryOrder):
     return { group, number: records.find(group)?.number ?? 0, reason }
   })
   await records.lose(left)
-  const { lost } = order
+  const lost = order.lost.map((given) => withIncarnation(store, given))
   const reports = order.keep.map(({ group, number }) => {
     return { type: 'RecoverGroup', group, node: self, number, lost } as const
   })
   await storeReports(store, reports)
+}
+
+/**
+ * The topology lacks the incarnation of a node that was lost before its first check-in. Without one
+ * there would be no tombstone, and the old majority could return as a second cluster (NODE-5).
+ */
+function withIncarnation(store: StateStore, { node, incarnation }: GivenUp): GivenUp {
+  return { node, incarnation: incarnation || (readNumber(store, `peer/${node}`) ?? 0) }
 }
 
 interface NewGroup {
