@@ -33,9 +33,13 @@ export const burst: ComparedScenario = {
 async function run(subject: Subject, options: ScenarioOptions): Promise<ScenarioResult> {
   const count = options.tasks ?? tasksDefault
   let perMs = 0
+  // Single calls take other code than batches, in the client too.
+  const warmProbe = new Probe(subject, `warm-probe-${options.run}-`)
+  const warming = warmProbe.run()
   await warmUp(async (turn) => {
     perMs = await smallBurst(subject, `warm-${options.run}-${turn}-`)
-  })
+  }).finally(() => warmProbe.stop())
+  await warming
   const { prefix, dueMs, errors } = await registerAhead(subject, { run: options.run, count, perMs })
   const probe = new Probe(subject, `probe-${options.run}-`)
   await pause(dueMs - Date.now() - 1_000)
@@ -75,7 +79,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
     costs,
     costsAtRest,
     exactness,
-    faults: [...faults, ...errors, ...probe.errors],
+    faults: [...faults, ...errors, ...warmProbe.errors, ...probe.errors],
   }
 }
 
