@@ -2,15 +2,35 @@
 
 import { applyEntry, loadNeeded } from './apply.ts'
 import { checkInvariants } from './check.ts'
+import type { CommandBatch, Outcome } from './command.ts'
 import type { MachineEvent } from './events.ts'
 import * as leader from './leader-view.ts'
 import { noSession } from './leases.ts'
 import { limits } from './limits.ts'
-import type { Machine, RecordReader } from './machine.ts'
+import type {
+  ChangeSet,
+  DueRow,
+  EntryPosition,
+  LeasedTask,
+  Machine,
+  RecordReader,
+  RevokedLease,
+} from './machine.ts'
+import type { Measurement } from './measurements.ts'
 import { restoreHolder, taskAhead } from './order-view.ts'
-import type { ShardMeta } from './records.ts'
+import type { DueSample, LongestWaiting } from './ready.ts'
+import type {
+  QueueCounts,
+  ReservationRecord,
+  SessionRecord,
+  ShardMeta,
+  TaskRecord,
+} from './records.ts'
+import type { ScheduleRecord } from './schedule-records.ts'
 import { type Bounds, createState, type State } from './state.ts'
+import type { VisibleTaskState } from './states.ts'
 import { stateAt } from './tasks.ts'
+import type { TaskTransition } from './transitions.ts'
 import * as behind from './write-behind.ts'
 
 export interface MachineOptions {
@@ -20,117 +40,263 @@ export interface MachineOptions {
   readonly bounds?: Partial<Bounds>
 }
 
-export function createMachine(options: MachineOptions): Machine {
-  const state = createState(options.records, options.meta, { ...limits, ...options.bounds })
-  return {
-    get appliedIndex() {
-      return state.appliedIndex
-    },
-    get clockMs() {
-      return state.clockMs
-    },
-    get taskCount() {
-      return state.taskCount
-    },
-    get sessions() {
-      return state.sessions.byId
-    },
-    get leaseCount() {
-      return state.leases.size
-    },
-    get sessionLeaseCount() {
-      return state.leases.size - state.leases.countOf(noSession)
-    },
-    get dirtyCount() {
-      return state.tasks.dirtyCount + state.schedules.dirtyCount + state.reservations.dirtyCount
-    },
-    get dirtyBytes() {
-      return state.tasks.dirtyBytes + state.schedules.dirtyBytes + state.reservations.dirtyBytes
-    },
-    loadNeeded: (batch) => loadNeeded(state, batch),
-    ...entryEffectMembers(state),
-    readTask: (key) => state.tasks.read(key),
-    readSchedule: (key) => state.schedules.read(key),
-    readReservation: (key) => state.reservations.read(key),
-    stateOf: (task) => stateAt(task, state.clockMs),
-    leasesOf: (sessionId) => state.leases.of(sessionId),
-    leasesAt: (scope) => state.leases.countAt(scope),
-    counts: () => state.counts.snapshot(),
-    countsOf: (namespace, queue) => state.counts.of(namespace, queue),
-    dueSample: (limit) => leader.dueSample(state, limit),
-    longestWaiting: (isWanted, limit) => leader.longestWaiting(state, isWanted, limit),
-    digest: state.digest,
-    watch: (key) => void state.watched.add(key),
-    unwatch: (key) => void state.watched.delete(key),
-    nextDueMs: () => leader.nextDueMs(state),
-    collectDue: (limit, asOfMs) => leader.collectDue(state, limit, asOfMs),
-    get readyCount() {
-      return state.ready.size
-    },
-    uncollectedCount: () => state.timers.fire.dueCount,
-    takeReady: (limit, asOfMs, agingMsOf) => leader.takeReady(state, limit, asOfMs, agingMsOf),
-    takeWork: (limit, asOfMs) => leader.takeWork(state, limit, asOfMs),
-    putBackReady: (key) => leader.putBackReady(state, key),
-    ...leaseAndWaitListMembers(state),
-    takeDueSchedules: (limit, asOfMs) => leader.takeDueSchedules(state, limit, asOfMs),
-    putBackSchedule: (key) => leader.putBackSchedule(state, key),
-    takeChanges: () => behind.takeChanges(state),
-    changesWritten: () => behind.changesWritten(state),
-    dirtyTasks: () => state.tasks.changed(),
-    get loadedUntilMs() {
-      return state.timers.loadedUntilMs
-    },
-    beginLoad: (untilMs) => behind.beginLoad(state, untilMs),
-    addLoaded: (rows) => behind.addLoaded(state, rows),
-    endLoad: () => state.timers.endLoad(),
-    restoreHolder: (task) => restoreHolder(state, task),
-    meta: () => behind.metaOf(state),
-    checkInvariants: () => checkInvariants(state),
+export function createMachine({ records, meta, bounds }: MachineOptions): Machine {
+  return new ShardMachine(createState(records, meta, { ...limits, ...bounds }))
+}
+
+/** A class, so that all shards share one shape: V8 keeps literals with getters as hash tables. */
+class ShardMachine implements Machine {
+  readonly #state: State
+
+  constructor(state: State) {
+    this.#state = state
   }
-}
 
-function entryEffectMembers(state: State) {
-  return {
-    apply: (entry, batch, transitions) => {
-      state.transitions = transitions
-      return applyEntry(state, entry, batch)
-    },
-    takeEvents: () => takeEvents(state),
-    measurements: () => state.measurements,
-    revoked: () => state.revoked,
-    takeTouched: () => takeTouched(state),
-  } satisfies Partial<Machine>
-}
+  get appliedIndex(): number {
+    return this.#state.appliedIndex
+  }
 
-function leaseAndWaitListMembers(state: State) {
-  return {
-    leaseTokenOf: (task) => state.leases.get(task)?.token,
-    setLeaseScope: (scopeOf) => state.leases.setExtraScope(scopeOf, (key) => state.tasks.read(key)),
-    isTakenOver: (task) => state.leases.get(task)?.sessionId === noSession,
-    holdReady: (key, waitList) => leader.holdReady(state, key, waitList),
-    heldAt: (key) => state.ready.waitListOf(key),
-    waitLists: () => state.ready.waitLists(),
-    aheadOf: (task) => taskAhead(state, task),
-    heldCount: (waitList, queue) => state.ready.heldCount(waitList, queue),
-    releasedCount: (waitList) => state.ready.releasedCount(waitList),
-    wasReleased: (key) => state.ready.wasReleased(key),
-    weighBy: (weightOf) => {
-      state.ready.weightOf = weightOf
-    },
-    takeHeld: (waitList, limit, asOfMs) => leader.takeHeld(state, waitList, limit, asOfMs),
-    releaseHeld: (waitList, limit, agingMsOf) =>
-      leader.releaseHeld(state, waitList, limit, agingMsOf),
-  } satisfies Partial<Machine>
-}
+  get clockMs(): number {
+    return this.#state.clockMs
+  }
 
-function takeEvents(state: State): readonly MachineEvent[] {
-  const { events } = state
-  if (events.length > 0) state.events = []
-  return events
-}
+  get taskCount(): number {
+    return this.#state.taskCount
+  }
 
-function takeTouched(state: State): readonly string[] {
-  const { touched } = state
-  if (touched.length > 0) state.touched = []
-  return touched
+  get digest(): { readonly high: number; readonly low: number } {
+    return this.#state.digest
+  }
+
+  get sessions(): ReadonlyMap<number, SessionRecord> {
+    return this.#state.sessions.byId
+  }
+
+  get leaseCount(): number {
+    return this.#state.leases.size
+  }
+
+  get sessionLeaseCount(): number {
+    return this.#state.leases.size - this.#state.leases.countOf(noSession)
+  }
+
+  get dirtyCount(): number {
+    const { tasks, schedules, reservations } = this.#state
+    return tasks.dirtyCount + schedules.dirtyCount + reservations.dirtyCount
+  }
+
+  get dirtyBytes(): number {
+    const { tasks, schedules, reservations } = this.#state
+    return tasks.dirtyBytes + schedules.dirtyBytes + reservations.dirtyBytes
+  }
+
+  loadNeeded(batch: CommandBatch): number | undefined {
+    return loadNeeded(this.#state, batch)
+  }
+
+  apply(entry: EntryPosition, batch: CommandBatch, transitions?: TaskTransition[]): Outcome[] {
+    this.#state.transitions = transitions
+    return applyEntry(this.#state, entry, batch)
+  }
+
+  takeEvents(): readonly MachineEvent[] {
+    const { events } = this.#state
+    if (events.length > 0) this.#state.events = []
+    return events
+  }
+
+  measurements(): readonly Measurement[] {
+    return this.#state.measurements
+  }
+
+  readTask(key: string): TaskRecord | undefined {
+    return this.#state.tasks.read(key)
+  }
+
+  readSchedule(key: string): ScheduleRecord | undefined {
+    return this.#state.schedules.read(key)
+  }
+
+  readReservation(key: string): ReservationRecord | undefined {
+    return this.#state.reservations.read(key)
+  }
+
+  stateOf(task: TaskRecord): VisibleTaskState {
+    return stateAt(task, this.#state.clockMs)
+  }
+
+  leasesOf(sessionId: number): LeasedTask[] {
+    return this.#state.leases.of(sessionId)
+  }
+
+  leaseTokenOf(task: number): number | undefined {
+    return this.#state.leases.get(task)?.token
+  }
+
+  isTakenOver(task: number): boolean {
+    return this.#state.leases.get(task)?.sessionId === noSession
+  }
+
+  leasesAt(scope: string): number {
+    return this.#state.leases.countAt(scope)
+  }
+
+  setLeaseScope(scopeOf: (task: TaskRecord) => string | undefined): void {
+    const { leases, tasks } = this.#state
+    leases.setExtraScope(scopeOf, (key) => tasks.read(key))
+  }
+
+  revoked(): readonly RevokedLease[] {
+    return this.#state.revoked
+  }
+
+  counts(): readonly QueueCounts[] {
+    return this.#state.counts.snapshot()
+  }
+
+  countsOf(namespace: string, queue: string): readonly number[] | undefined {
+    return this.#state.counts.of(namespace, queue)
+  }
+
+  dueSample(limit: number): DueSample {
+    return leader.dueSample(this.#state, limit)
+  }
+
+  longestWaiting(isWanted: (queue: string) => boolean, limit: number): LongestWaiting {
+    return leader.longestWaiting(this.#state, isWanted, limit)
+  }
+
+  watch(key: string): void {
+    this.#state.watched.add(key)
+  }
+
+  unwatch(key: string): void {
+    this.#state.watched.delete(key)
+  }
+
+  takeTouched(): readonly string[] {
+    const { touched } = this.#state
+    if (touched.length > 0) this.#state.touched = []
+    return touched
+  }
+
+  nextDueMs(): number | undefined {
+    return leader.nextDueMs(this.#state)
+  }
+
+  collectDue(limit: number, asOfMs?: number): number {
+    return leader.collectDue(this.#state, limit, asOfMs)
+  }
+
+  get readyCount(): number {
+    return this.#state.ready.size
+  }
+
+  uncollectedCount(): number {
+    return this.#state.timers.fire.dueCount
+  }
+
+  takeReady(
+    limit: number,
+    asOfMs?: number,
+    agingMsOf?: (task: TaskRecord) => number,
+  ): TaskRecord[] {
+    return leader.takeReady(this.#state, limit, asOfMs, agingMsOf)
+  }
+
+  takeWork(limit: number, asOfMs?: number): TaskRecord[] {
+    return leader.takeWork(this.#state, limit, asOfMs)
+  }
+
+  putBackReady(key: string): void {
+    leader.putBackReady(this.#state, key)
+  }
+
+  holdReady(key: string, waitList: string): void {
+    leader.holdReady(this.#state, key, waitList)
+  }
+
+  heldAt(key: string): string | undefined {
+    return this.#state.ready.waitListOf(key)
+  }
+
+  aheadOf(task: TaskRecord): string | undefined {
+    return taskAhead(this.#state, task)
+  }
+
+  waitLists(): string[] {
+    return this.#state.ready.waitLists()
+  }
+
+  heldCount(waitList: string, queue?: string): number {
+    return this.#state.ready.heldCount(waitList, queue)
+  }
+
+  releasedCount(waitList: string): number {
+    return this.#state.ready.releasedCount(waitList)
+  }
+
+  wasReleased(key: string): boolean {
+    return this.#state.ready.wasReleased(key)
+  }
+
+  weighBy(weightOf: (queue: string, key: string) => number): void {
+    this.#state.ready.weightOf = weightOf
+  }
+
+  takeHeld(waitList: string, limit: number, asOfMs?: number): TaskRecord[] {
+    return leader.takeHeld(this.#state, waitList, limit, asOfMs)
+  }
+
+  releaseHeld(waitList: string, limit: number, agingMsOf?: (task: TaskRecord) => number): number {
+    return leader.releaseHeld(this.#state, waitList, limit, agingMsOf)
+  }
+
+  takeDueSchedules(limit: number, asOfMs?: number): ScheduleRecord[] {
+    return leader.takeDueSchedules(this.#state, limit, asOfMs)
+  }
+
+  putBackSchedule(key: string): void {
+    leader.putBackSchedule(this.#state, key)
+  }
+
+  takeChanges(): ChangeSet {
+    return behind.takeChanges(this.#state)
+  }
+
+  changesWritten(): void {
+    behind.changesWritten(this.#state)
+  }
+
+  dirtyTasks(): ReadonlyMap<string, TaskRecord | undefined> {
+    return this.#state.tasks.changed()
+  }
+
+  get loadedUntilMs(): number {
+    return this.#state.timers.loadedUntilMs
+  }
+
+  beginLoad(untilMs: number): void {
+    behind.beginLoad(this.#state, untilMs)
+  }
+
+  addLoaded(rows: readonly DueRow[]): void {
+    behind.addLoaded(this.#state, rows)
+  }
+
+  endLoad(): void {
+    this.#state.timers.endLoad()
+  }
+
+  restoreHolder(task: TaskRecord): void {
+    restoreHolder(this.#state, task)
+  }
+
+  meta(): ShardMeta {
+    return behind.metaOf(this.#state)
+  }
+
+  checkInvariants(): void {
+    checkInvariants(this.#state)
+  }
 }

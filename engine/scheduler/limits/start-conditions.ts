@@ -84,8 +84,9 @@ export function limitCondition(
   }
   /** A new task queues behind waiting ones, so that the fair queue decides the order. */
   const isBehind = ({ key }: TaskRecord, waiting: string): boolean => {
-    const { heldCount, releasedCount, wasReleased } = machine()
-    return !wasReleased(key) && (heldCount(waiting) > 0 || releasedCount(waiting) > 0)
+    const shard = machine()
+    if (shard.wasReleased(key)) return false
+    return shard.heldCount(waiting) > 0 || shard.releasedCount(waiting) > 0
   }
   return {
     kinds: [limitKind],
