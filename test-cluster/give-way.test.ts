@@ -164,17 +164,19 @@ async function startSending(t: TestContext) {
   const clock = new StandingClock()
   const { handle } = leader
   // What a leader's status says while one of them is sent the state.
-  const sending = Object.create(handle, {
-    status: {
-      value: () => {
-        const status = handle.status()
-        const peers = status.peers.map((peer) =>
-          peer.node === others[1] ? { ...peer, state: 'snapshot' } : peer,
-        )
-        return { ...status, peers }
-      },
+  const status = () => {
+    const real = handle.status()
+    const peers = real.peers.map((peer) =>
+      peer.node === others[1] ? { ...peer, state: 'snapshot' } : peer,
+    )
+    return { ...real, peers }
+  }
+  const sending = new Proxy(handle, {
+    get: (_, name: keyof typeof handle) => {
+      const member = name === 'status' ? status : handle[name]
+      return typeof member === 'function' ? member.bind(handle) : member
     },
-  }) as typeof handle
+  })
   const sender = { isSending: true }
   const leaderships = new Leaderships({
     ...{ self: leader.id, clock, slowWriteMs: 100 },

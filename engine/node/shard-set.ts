@@ -187,6 +187,7 @@ export class ShardSet {
       id: group,
       core: createRaftNode(config, restored),
       machine: replica,
+      followsLazily: true,
       onLeadership: ({ role, term }) => {
         const leading = role === 'leader'
         this.locals.get(group)?.leadershipChanged()
@@ -219,7 +220,7 @@ export class ShardSet {
       wakeAt: (wallMs) => o.wakeups.wakeAt(wallMs),
     })
     parts.scheduler = scheduler
-    replica.bind(handle, () => o.wakeups.soon(scheduler))
+    replica.bind(handle, () => scheduler.active && pump())
     replica.listen({ revoked: (leases) => this.onRevoked(handle, sources.work, leases) })
     o.wakeups.add(scheduler)
     const local = new LocalShard({

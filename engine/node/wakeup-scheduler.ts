@@ -20,6 +20,8 @@ export const stepMsMax = 50
 export interface Pumped {
   /** When it last took slots of the executor, by the monotonic clock. */
   readonly grantedAtMs: number
+  /** False: it does not lead, and has nothing to do. */
+  readonly active?: boolean
   pump(): void
 }
 
@@ -103,7 +105,7 @@ export class WakeupScheduler {
 
   private readonly wake = (): void => {
     this.timerAtMs = Number.POSITIVE_INFINITY
-    for (const pumped of this.all) this.soon(pumped)
+    for (const pumped of this.all) if (pumped.active !== false) this.soon(pumped)
   }
 
   private readonly run = (): void => {

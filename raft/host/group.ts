@@ -45,6 +45,8 @@ export interface GroupOptions {
   readonly core: RaftNode
   readonly machine: StateMachine
   readonly onLeadership: (change: LeadershipChange) => void
+  /** Nobody waits for this group's followers: they may apply a tick late (HOST-11). */
+  readonly followsLazily?: boolean
 }
 
 export class Group {
@@ -62,7 +64,7 @@ export class Group {
   readonly pendingProposals: PendingProposals = new PendingProposals()
   readonly pendingReads: PendingReads = new PendingReads()
 
-  /** Committed entries that wait for the state machine to load records. */
+  /** Committed entries that wait for their turn, or for the state machine to load records. */
   applyQueue: Entry[] = []
   /** Outputs of this group that are not on disk yet. */
   writesInFlight = 0
@@ -95,6 +97,7 @@ export class Group {
   private sizes: { index: LogIndex; bytes: number }[] = []
   private retainedBytes = 0
   private readonly retainedBytesMin: number
+  private readonly followsLazily: boolean
 
   constructor(options: GroupOptions & { retainedBytes: number; nowMs: () => number }) {
     this.id = options.id
@@ -104,6 +107,7 @@ export class Group {
     this.retainedBytesMin = options.retainedBytes
     this.onLeadership = options.onLeadership
     this.nowMs = options.nowMs
+    this.followsLazily = options.followsLazily === true
   }
 
   get isClosed(): boolean {
@@ -184,17 +188,15 @@ export class Group {
     }
   }
 
-  /** Applies committed entries until the state machine has to load records. */
-  apply(committed: readonly Entry[]): void {
-    if (this.applyQueue.length > 0) {
-      this.applyQueue.push(...committed)
-      this.resumeApply()
-      return
-    }
-    const taken = this.applyNow(committed)
-    if (taken < committed.length) this.applyQueue = committed.slice(taken)
+  /** Whether somebody may wait for the queued entries. */
+  get isAwaited(): boolean {
+    if (!this.followsLazily || this.core.role !== 'follower') return true
+    if (this.pendingProposals.size > 0 || !this.pendingReads.isEmpty) return true
+    // A replica does not campaign until it has applied every committed membership.
+    return this.applyQueue.some(({ kind }) => kind === 'membership')
   }
 
+  /** Applies the queued entries until the state machine has to load records. */
   resumeApply(): void {
     if (this.applyQueue.length === 0) return
     const taken = this.applyNow(this.applyQueue)

@@ -4,17 +4,11 @@
 import { assert } from '#base/assert'
 import { type GroupId, type NodeId, nodeOf } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
-import type {
-  MembershipChange,
-  PeerMessage,
-  ProposeResult,
-  RaftStatus,
-  SnapshotMeta,
-} from '#raft/core'
+import type { PeerMessage } from '#raft/core'
 import { FastFailover } from './fast-failover.ts'
 import { Group, type GroupOptions, retainedBytesMin } from './group.ts'
+import { type GroupHandle, HostedGroup } from './handle.ts'
 import { Outgoing } from './outgoing.ts'
-import type { ProposalOutcome, ReadOutcome } from './pending.ts'
 import type {
   GroupMessage,
   GroupWrite,
@@ -46,29 +40,6 @@ export interface HostOptions {
   readonly retainedBytes?: number
   /** Disk or assertion failure: the process has to end. Called once. */
   readonly onFatal: (error: unknown) => void
-}
-
-export interface GroupHandle {
-  readonly id: GroupId
-  readonly isLeader: boolean
-  readonly leader: NodeId | 0
-  readonly voters: readonly NodeId[]
-  /** No other replica can lead, so there is no reason to wait for an election timeout. */
-  readonly isOnlyVoter: boolean
-  /** `deadlineMs` is on the monotonic clock; afterwards the outcome is `unknown`. */
-  propose(payload: Uint8Array, deadlineMs: number, settle: (outcome: ProposalOutcome) => void): void
-  /** Calls `act` just before the next round, which then includes its proposals. */
-  beforeRound(act: () => void): void
-  /** Linearizable: `ready` once the local state has all writes acknowledged before the call. */
-  read(deadlineMs: number, settle: (outcome: ReadOutcome) => void): void
-  campaign(): void
-  transferLeadership(target: NodeId): void
-  proposeMembership(change: MembershipChange): ProposeResult
-  status(): RaftStatus
-  /** The applied position for a flush to record. Undefined during a snapshot install: skip it. */
-  appliedMeta(): SnapshotMeta | undefined
-  /** The state is durable up to `meta.index`: the log before it may go. */
-  flushed(meta: SnapshotMeta): void
 }
 
 export interface HostStats {
@@ -144,7 +115,7 @@ export class Host {
       this.runner.wake(group)
     })
     this.runner.wake(group)
-    return this.handleOf(group)
+    return new HostedGroup(group, { runner: this.runner, log: this.log, sleep: this.sleep })
   }
 
   /** Once this resolves the replica sends, writes and applies nothing; its data may be erased. */
@@ -204,7 +175,7 @@ export class Host {
 
   private tick(): void {
     this.sleep.tick([...this.groups.values()], this.clock.monotonicMs())
-    this.runner.flushSoon()
+    this.runner.tick()
   }
 
   private receive(messages: readonly GroupMessage[]): void {
@@ -241,69 +212,6 @@ export class Host {
   ): Promise<SnapshotAnswer | undefined> {
     if (nodeOf(route.to) !== this.self) return { staged: false, chunks: 0 }
     return await this.snapshots.receive(this.groups.get(route.group), route, stream)
-  }
-
-  private handleOf(group: Group): GroupHandle {
-    const { runner, log, sleep } = this
-    const { core } = group
-    return {
-      id: group.id,
-      get isLeader(): boolean {
-        return core.role === 'leader'
-      },
-      get leader(): NodeId | 0 {
-        return core.leader
-      },
-      get voters(): readonly NodeId[] {
-        return core.membership.voters
-      },
-      get isOnlyVoter(): boolean {
-        const { voters, votersOutgoing } = core.membership
-        return votersOutgoing.length === 0 && voters.length === 1 && voters[0] === group.self
-      },
-      propose(payload, deadlineMs, settle): void {
-        sleep.rouse(group)
-        group.queueProposal(payload, { deadlineMs, settle })
-        runner.wake(group)
-      },
-      beforeRound: (act) => runner.beforeRound(act),
-      read(deadlineMs, settle): void {
-        sleep.rouse(group)
-        group.queueRead({ deadlineMs, settle })
-        runner.wake(group)
-      },
-      campaign(): void {
-        sleep.rouse(group)
-        core.step({ type: 'Campaign' })
-        runner.wake(group)
-      },
-      transferLeadership(target): void {
-        sleep.rouse(group)
-        core.step({ type: 'TransferLeadership', target })
-        runner.wake(group)
-      },
-      proposeMembership(change): ProposeResult {
-        sleep.rouse(group)
-        const result = core.proposeMembership(change)
-        runner.wake(group)
-        return result
-      },
-      status: () => core.status(),
-      appliedMeta(): SnapshotMeta | undefined {
-        if (group.installing) return undefined
-        const index = core.applied
-        const term = core.termAt(index)
-        const membership = core.membershipAt(index)
-        assert(term !== undefined, 'the term of the applied index is known')
-        assert(membership !== undefined, 'the membership at the applied index is known')
-        return { index, term, membership }
-      },
-      flushed(meta): void {
-        const index = group.compactable(meta.index)
-        group.compact(index)
-        log.release(group.id, meta)
-      },
-    }
   }
 }
 

@@ -1,11 +1,13 @@
-// The host's round, with group commit: step → send appends → apply → persist (one fsync for all
-// groups) → send votes and acknowledgements. Inputs wait in mailboxes until the next round.
+// The host's round, with group commit: step → send appends → persist (one fsync for all groups)
+// and meanwhile apply → send votes and acknowledgements. Inputs wait in mailboxes until the next
+// round.
 //   HOST-1. No message that promises durability is sent before its write has returned.
 //   HOST-2. One write is in flight; the rounds that run meanwhile share the next one.
 
 import { assert } from '#base/assert'
 import { type Clock, nextTurn } from '#base/clock'
 import type { EntryId, PeerMessage, RaftOutput } from '#raft/core'
+import { Applier } from './applier.ts'
 import type { Group } from './group.ts'
 import type { Outgoing } from './outgoing.ts'
 import type { GroupWrite, LogStore } from './ports.ts'
@@ -43,6 +45,7 @@ export class RoundRunner {
   private readonly snapshots: SnapshotMover
   private readonly onFatal: (error: unknown) => void
 
+  private readonly applier: Applier
   private readonly dirty = new Set<Group>()
   private before: (() => void)[] = []
   private scheduled = false
@@ -60,6 +63,15 @@ export class RoundRunner {
     this.outgoing = options.outgoing
     this.snapshots = options.snapshots
     this.onFatal = options.onFatal
+    this.applier = new Applier(options.clock, (group) => {
+      if (group.core.hasOutput()) this.dirty.add(group)
+    })
+  }
+
+  /** The groups have been ticked. */
+  tick(): void {
+    this.applier.tick()
+    this.flushSoon()
   }
 
   /** The group has something to do: it takes part in the next round. */
@@ -94,19 +106,27 @@ export class RoundRunner {
     for (const act of before) act()
     this.scheduled = false
     this.guard(() => {
-      if (this.dirty.size === 0) this.outgoing.flush()
       const untilMs = this.clock.monotonicMs() + turnMsMax
+      if (this.dirty.size === 0) {
+        this.outgoing.flush()
+        this.applier.applyAwaited(untilMs)
+      }
       for (let i = 0; i < roundsPerTurnMax && this.dirty.size > 0; i += 1) {
         this.round(untilMs)
         if (this.clock.monotonicMs() >= untilMs) break
       }
+      this.applier.applyDue()
     })
     // A callback may have queued another one, which runs even if the host has stopped.
-    const hasMore = this.before.length > 0 || (this.dirty.size > 0 && !this.stopped)
+    const hasMore = this.before.length > 0 || (this.hasWork && !this.stopped)
     if (hasMore && !this.scheduled) {
       this.scheduled = true
       this.clock.soon(this.turn)
     }
+  }
+
+  private get hasWork(): boolean {
+    return this.dirty.size > 0 || this.applier.hasWork
   }
 
   /** A failed assertion or disk ends the node: nothing may act on a state that is in doubt. */
@@ -144,9 +164,11 @@ export class RoundRunner {
         this.handleOutput(group, group.core.takeOutput())
       }
       group.announced = false
+      if (group.applyQueue.length > 0) this.applier.add(group)
     }
     this.outgoing.flush()
     this.startWrite()
+    this.applier.applyAwaited(untilMs)
   }
 
   private handleOutput(group: Group, output: RaftOutput): void {
@@ -156,7 +178,7 @@ export class RoundRunner {
       return
     }
     this.queueWrite(group, output)
-    if (output.committed.length > 0) group.apply(output.committed)
+    for (const entry of output.committed) group.applyQueue.push(entry)
     group.noteReads(output)
     for (const peer of output.snapshotsNeeded) this.snapshots.send(group, peer)
     if (output.leadership !== undefined) group.onLeadership(output.leadership)
@@ -223,7 +245,7 @@ export class RoundRunner {
     }
     // At once, not in a later turn: a commit waits for this.
     this.round(this.clock.monotonicMs() + turnMsMax)
-    if (this.dirty.size > 0 && !this.scheduled) {
+    if (this.hasWork && !this.scheduled) {
       this.scheduled = true
       this.clock.soon(this.turn)
     }

@@ -13,6 +13,24 @@ export const raftHostMutants: readonly Mutant[] = [
     noticedBy: 'raft/host/fast-failover.test.ts',
   },
   {
+    id: 'lazy-follower-never-due',
+    rule: 'HOST-11',
+    file: 'raft/host/round.ts',
+    find: '    this.applier.tick()\n',
+    replace: '',
+    harm: "a follower's state stands still, and its log grows until it is full",
+    noticedBy: 'raft/host/applier.test.ts',
+  },
+  {
+    id: 'leader-applies-lazily',
+    rule: 'HOST-11',
+    file: 'raft/host/group.ts',
+    find: "!this.followsLazily || this.core.role !== 'follower'",
+    replace: '!this.followsLazily',
+    harm: 'a new leader grants nothing until its next tick',
+    noticedBy: 'raft/host/applier.test.ts',
+  },
+  {
     id: 'promise-leaves-early',
     rule: 'PITFALL-3',
     file: 'raft/host/round.ts',
@@ -123,8 +141,8 @@ export const raftHostMutants: readonly Mutant[] = [
     id: 'stalled-entries-dropped',
     rule: 'PITFALL-33',
     file: 'raft/host/group.ts',
-    find: 'if (taken < committed.length) this.applyQueue = committed.slice(taken)',
-    replace: '',
+    find: 'this.applyQueue = this.applyQueue.slice(taken)',
+    replace: 'this.applyQueue = []',
     harm: 'a shard that has to load facts first loses the entries that waited for them',
   },
   {
@@ -157,8 +175,8 @@ export const raftHostMutants: readonly Mutant[] = [
     // the flush that is under way, and no other one begins before it is done.
     id: 'install-over-flush',
     rule: 'PITFALL-16',
-    file: 'raft/host/host.ts',
-    find: 'if (group.installing) return undefined',
+    file: 'raft/host/handle.ts',
+    find: 'if (installing) return undefined',
     replace: '',
     harm: 'a flush of the state of before overwrites a snapshot',
   },
@@ -197,10 +215,9 @@ export const raftHostMutants: readonly Mutant[] = [
   {
     id: 'proposal-does-not-wake',
     rule: 'HOST-8',
-    file: 'raft/host/host.ts',
-    find: `        sleep.rouse(group)
-        group.queueProposal`,
-    replace: '        group.queueProposal',
+    file: 'raft/host/handle.ts',
+    find: '    this.#host.sleep.rouse(this.#group)\n',
+    replace: '',
     harm: 'a proposal is stepped into a group whose clock stands',
   },
   {

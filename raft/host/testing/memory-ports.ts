@@ -7,7 +7,7 @@ import { assert } from '#base/assert'
 import type { GroupId, LogIndex, NodeId, Term } from '#base/brand'
 import { systemClock } from '#base/clock'
 import type { Entry, HardState, Membership, PeerMessage, SnapshotMeta } from '#raft/core'
-import type { GroupHandle } from '../host.ts'
+import type { GroupHandle } from '../handle.ts'
 import type {
   GroupMessage,
   GroupWrite,

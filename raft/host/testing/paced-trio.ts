@@ -49,7 +49,7 @@ export class PacedTrio {
   readonly stalled: Set<number> = new Set()
   private readonly clocks: readonly PacedClock[]
 
-  constructor(seed: number, lease: TrioOptions['lease'] = {}) {
+  constructor(seed: number, lease: TrioOptions['lease'] = {}, followsLazily = false) {
     this.clocks = nodeIds.map(() => new PacedClock())
     this.nodes = nodeIds.map((id, i) =>
       startNode(id, this.network, {
@@ -57,6 +57,7 @@ export class PacedTrio {
         seed,
         electionTicks: pacedElectionTicks,
         lease,
+        followsLazily,
       }),
     )
   }

@@ -5,7 +5,8 @@ import { assert } from '#base/assert'
 import type { LogIndex, NodeId } from '#base/brand'
 import { type Clock, systemClock } from '#base/clock'
 import { createRaftNode, defaultRaftConfig, type RaftConfig, type RaftNode } from '#raft/core'
-import { createHost, type GroupHandle, type Host } from '../host.ts'
+import type { GroupHandle } from '../handle.ts'
+import { createHost, type Host } from '../host.ts'
 import type { ProposalOutcome, ReadOutcome } from '../pending.ts'
 import {
   group1,
@@ -35,6 +36,7 @@ export interface TrioOptions {
   readonly electionTicks?: number
   /** Reads under a lease, by the same clock. */
   readonly lease?: Partial<Pick<RaftConfig, 'leaseMs' | 'leaseDriftMs'>>
+  readonly followsLazily?: boolean
 }
 
 export function startNode(
@@ -43,7 +45,7 @@ export function startNode(
   options: TrioOptions & { readonly disk?: HeldLog },
 ): TrioNode {
   const disk = options.disk ?? new HeldLog()
-  const { electionTicks = 100, clock = systemClock, lease = {} } = options
+  const { electionTicks = 100, clock = systemClock, lease = {}, followsLazily = false } = options
   const machine = new ListMachine()
   const fatal: unknown[] = []
   const core = createRaftNode(
@@ -66,7 +68,7 @@ export function startNode(
     heartbeatTicks: defaultRaftConfig.heartbeatTicks,
     onFatal: (error) => fatal.push(error),
   })
-  const handle = host.addGroup({ id: group1, core, machine, onLeadership: () => {} })
+  const handle = host.addGroup({ id: group1, core, machine, followsLazily, onLeadership: () => {} })
   machine.bind(handle)
   host.start()
   return { id, disk, core, machine, host, handle, fatal }

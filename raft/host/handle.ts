@@ -1,0 +1,124 @@
+// What the owner of a group may ask of its replica.
+
+import { assert } from '#base/assert'
+import type { GroupId, NodeId } from '#base/brand'
+import type { MembershipChange, ProposeResult, RaftStatus, SnapshotMeta } from '#raft/core'
+import type { Group } from './group.ts'
+import type { ProposalOutcome, ReadOutcome } from './pending.ts'
+import type { LogStore } from './ports.ts'
+import type { Quiescence } from './quiescence.ts'
+import type { RoundRunner } from './round.ts'
+
+export interface GroupHandle {
+  readonly id: GroupId
+  readonly isLeader: boolean
+  readonly leader: NodeId | 0
+  readonly voters: readonly NodeId[]
+  /** No other replica can lead, so there is no reason to wait for an election timeout. */
+  readonly isOnlyVoter: boolean
+  /** `deadlineMs` is on the monotonic clock; afterwards the outcome is `unknown`. */
+  propose(payload: Uint8Array, deadlineMs: number, settle: (outcome: ProposalOutcome) => void): void
+  /** Calls `act` just before the next round, which then includes its proposals. */
+  beforeRound(act: () => void): void
+  /** Linearizable: `ready` once the local state has all writes acknowledged before the call. */
+  read(deadlineMs: number, settle: (outcome: ReadOutcome) => void): void
+  campaign(): void
+  transferLeadership(target: NodeId): void
+  proposeMembership(change: MembershipChange): ProposeResult
+  status(): RaftStatus
+  /** The applied position for a flush to record. Undefined during a snapshot install: skip it. */
+  appliedMeta(): SnapshotMeta | undefined
+  /** The state is durable up to `meta.index`: the log before it may go. */
+  flushed(meta: SnapshotMeta): void
+}
+
+interface HostParts {
+  readonly runner: RoundRunner
+  readonly log: LogStore
+  readonly sleep: Quiescence
+}
+
+export class HostedGroup implements GroupHandle {
+  readonly id: GroupId
+  readonly #group: Group
+  readonly #host: HostParts
+
+  constructor(group: Group, host: HostParts) {
+    this.id = group.id
+    this.#group = group
+    this.#host = host
+  }
+
+  get isLeader(): boolean {
+    return this.#group.core.role === 'leader'
+  }
+
+  get leader(): NodeId | 0 {
+    return this.#group.core.leader
+  }
+
+  get voters(): readonly NodeId[] {
+    return this.#group.core.membership.voters
+  }
+
+  get isOnlyVoter(): boolean {
+    const { voters, votersOutgoing } = this.#group.core.membership
+    return votersOutgoing.length === 0 && voters.length === 1 && voters[0] === this.#group.self
+  }
+
+  propose(
+    payload: Uint8Array,
+    deadlineMs: number,
+    settle: (outcome: ProposalOutcome) => void,
+  ): void {
+    this.#rouse().queueProposal(payload, { deadlineMs, settle })
+  }
+
+  beforeRound(act: () => void): void {
+    this.#host.runner.beforeRound(act)
+  }
+
+  read(deadlineMs: number, settle: (outcome: ReadOutcome) => void): void {
+    this.#rouse().queueRead({ deadlineMs, settle })
+  }
+
+  campaign(): void {
+    this.#rouse().core.step({ type: 'Campaign' })
+  }
+
+  transferLeadership(target: NodeId): void {
+    this.#rouse().core.step({ type: 'TransferLeadership', target })
+  }
+
+  proposeMembership(change: MembershipChange): ProposeResult {
+    return this.#rouse().core.proposeMembership(change)
+  }
+
+  status(): RaftStatus {
+    return this.#group.core.status()
+  }
+
+  appliedMeta(): SnapshotMeta | undefined {
+    const { installing, core } = this.#group
+    if (installing) return undefined
+    const index = core.applied
+    const term = core.termAt(index)
+    const membership = core.membershipAt(index)
+    assert(term !== undefined, 'the term of the applied index is known')
+    assert(membership !== undefined, 'the membership at the applied index is known')
+    return { index, term, membership }
+  }
+
+  flushed(meta: SnapshotMeta): void {
+    const group = this.#group
+    group.compact(group.compactable(meta.index))
+    this.#host.log.release(group.id, meta)
+  }
+
+  /** Ends the group's sleep and enters it for the next round, which finds the caller's input. */
+  #rouse(): Group {
+    this.#host.sleep.rouse(this.#group)
+    this.#host.runner.wake(this.#group)
+    return this.#group
+  }
+}
