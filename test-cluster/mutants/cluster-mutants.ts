@@ -177,6 +177,15 @@ export const clusterMutants: readonly Mutant[] = [
     harm: 'a recovery forgets what only the log of the replica that is left holds',
   },
   {
+    id: 'unrecorded-disk-not-retired',
+    rule: 'NODE-5',
+    file: 'engine/cluster/recovery/force-recovery.ts',
+    find: 'order.lost.map((given) => withIncarnation(store, given))',
+    replace: 'order.lost',
+    harm: 'a majority that was lost early returns as a second cluster',
+    noticedBy: 'test-cluster/sim/lost-nodes.test.ts',
+  },
+  {
     id: 'given-up-disk-welcome',
     rule: 'TOPOLOGY-16',
     file: 'engine/cluster/metadata/recovery.ts',
