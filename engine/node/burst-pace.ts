@@ -1,6 +1,6 @@
 // Keeps a burst of due tasks from delaying clients: while they call, a node grants one batch at a
 // time. A batch is committed by the same event loops and disks as a client's write, so a late batch
-// means late calls, and the node rests before the next one. Batches stay large at any pace.
+// means late calls: the node rests before the next one, and shrinks it if the time went into work.
 // Reasons: docs/internals/decisions/0055-one-batch-at-a-time.md.
 //   NODE-7. While clients call, a scheduler step grants at most one batch. After a full batch the
 //       next step waits until it is applied, and never for more than `batchWaitMsMax`.
@@ -16,16 +16,24 @@ export const batchWaitMsMax = 250
 export const lateAfterMs = 5
 /** The rest after a late batch, for each millisecond that it was late. */
 export const restPerLateMs = 4
+/** Smaller batches help only if the event loop worked for this share of a late batch's time. */
+export const busyShareMin = 0.3
+/** The factor by which a batch shrinks or grows. */
+export const batchGrowth = 1.25
+/** The smallest batch, as a share of the largest. Below it an entry's fixed costs dominate. */
+export const batchShareMin = 0.25
 /** The fastest batch is forgotten after this time: it may have been refused, not committed. */
 export const fastestForMs = 10_000
 
 interface BurstPaceOptions {
   readonly clock: Clock
   readonly slots: Slots
-  /** Grants in one step. */
+  /** Grants in one step, at most. */
   readonly batchSize: number
   /** Calls of clients since the start. */
   readonly callCount: () => number
+  /** Time that the event loop has worked since the start. */
+  readonly busyMs: () => number
   /** The batch has been applied: the next step may follow at this monotonic time. */
   readonly resumeAt: (atMs: number) => void
 }
@@ -40,8 +48,11 @@ export class BurstPace implements Slots {
   private calledMs = Number.NEGATIVE_INFINITY
   /** Grants that this step may make. */
   private grantsMax = Number.POSITIVE_INFINITY
+  /** The next batch, as a share of `batchSize`. */
+  private share = 1
   private isWaiting = false
   private steppedMs = 0
+  private busyMsAtStep = 0
   /** What the network and the disks need, when nothing else keeps them busy. */
   private fastest = { tookMs: Number.POSITIVE_INFINITY, atMs: 0 }
 
@@ -51,20 +62,26 @@ export class BurstPace implements Slots {
 
   beginStep(): void {
     const nowMs = this.o.clock.monotonicMs()
+    // The wait has run out, and the batch is still not applied.
+    if (this.isWaiting) this.resize(true, nowMs)
     const callCount = this.o.callCount()
     if (callCount > this.callCount) this.calledMs = nowMs
     this.callCount = callCount
     const hasCallers = nowMs - this.calledMs <= callersMs
-    this.grantsMax = hasCallers ? this.o.batchSize : Number.POSITIVE_INFINITY
+    this.grantsMax = hasCallers
+      ? Math.ceil(this.o.batchSize * this.share)
+      : Number.POSITIVE_INFINITY
     this.reservedBefore = this.reserved
     this.steppedMs = nowMs
+    if (hasCallers) this.busyMsAtStep = this.o.busyMs()
     this.isWaiting = false
   }
 
   /** The longest wait for the next step; 0: this one has not filled its batch. */
   endStep(): number {
     this.isWaiting = this.room <= 0
-    return this.isWaiting ? batchWaitMsMax : 0
+    // Smaller batches wait less, so the lowest rate is the same for all.
+    return this.isWaiting ? batchWaitMsMax * this.share : 0
   }
 
   reserve(wanted: number): number {
@@ -84,7 +101,14 @@ export class BurstPace implements Slots {
       this.fastest = { tookMs, atMs: nowMs }
     }
     const lateMs = Math.max(0, tookMs - this.fastest.tookMs - lateAfterMs)
+    this.resize(lateMs > 0, nowMs)
     this.o.resumeAt(nowMs + lateMs * restPerLateMs)
+  }
+
+  private resize(isLate: boolean, nowMs: number): void {
+    const wasBusy = this.o.busyMs() - this.busyMsAtStep >= (nowMs - this.steppedMs) * busyShareMin
+    const share = isLate && wasBusy ? this.share / batchGrowth : this.share * batchGrowth
+    this.share = Math.min(Math.max(share, batchShareMin), 1)
   }
 
   private get room(): number {

@@ -141,6 +141,7 @@ export class ShardSet {
       slots: this.executing.slots,
       batchSize: this.o.config.webhook.batchSize,
       callCount: () => [...this.locals.values()].reduce((sum, one) => sum + one.callCount, 0),
+      busyMs: this.o.environment.busyMs ?? (() => 0),
       resumeAt: (atMs) => wakeups.resumeAt(atMs),
     })
     wakeups.paceBy({

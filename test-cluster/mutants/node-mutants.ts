@@ -85,6 +85,15 @@ export const nodeMutants: readonly Mutant[] = [
     noticedBy: 'engine/node/burst-pace.test.ts',
   },
   {
+    id: 'slow-disk-shrinks-batches',
+    rule: 'NODE-7',
+    file: 'engine/node/burst-pace.ts',
+    find: 'isLate && wasBusy',
+    replace: 'isLate',
+    harm: 'with a jittery disk a burst drains at a quarter of its rate, and calls are no faster',
+    noticedBy: 'engine/node/burst-pace.test.ts',
+  },
+  {
     id: 'same-shard-first',
     rule: 'NODE-7',
     file: 'engine/node/wakeup-scheduler.ts',
