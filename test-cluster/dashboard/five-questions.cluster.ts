@@ -116,6 +116,8 @@ async function servingNodeDies({ page, cluster }: Scene): Promise<void> {
   await cluster.restart(3)
   await page.getByRole('link', { name: 'Cluster ok' }).waitFor()
   await link(page, 'Schedules').click()
+  // The overview links to the same schedule.
+  await page.getByRole('heading', { name: 'Schedules', level: 1 }).waitFor()
   await page.getByRole('link', { name: 'nightly-backup' }).waitFor()
   await cluster.processes[0]?.kill()
   await page.getByText('This node does not answer.').waitFor()
