@@ -13,7 +13,7 @@ export class Applier {
   readonly #clock: Clock
   readonly #onApplied: (group: Group) => void
   readonly #awaited = new Set<Group>()
-  /** Lazy followers before and after their tick. Applied together, entries find the code cached. */
+  /** Lazy followers before and after their tick. */
   readonly #lazy = new Set<Group>()
   readonly #due = new Set<Group>()
 
