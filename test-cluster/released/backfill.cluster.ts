@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import test from 'node:test'
 import type { Page } from 'playwright-core'
 import type { SchedulerClient } from '#sdk'
-import { clientFor, clusterFor, eventually } from '../cluster-fixture.ts'
+import { clientFor, clusterFor, eventually, within } from '../cluster-fixture.ts'
 import { browserFor, open } from '../dashboard-tab.ts'
 import { lastWithoutCreationIndex, unpackReleased } from './released-program.ts'
 
@@ -60,6 +60,17 @@ test('tasks of 0.3.0 are listed newest first after the finalization and a kill -
     .first()
     .getByRole('link', { name: ids[0] ?? '' })
     .waitFor()
+  await page?.goto('about:blank')
+
+  // 0.3.0 would not maintain the index. It must stop rather than serve a part of it.
+  program = released.folder
+  await cluster.killAll()
+  cluster.process(1).start()
+  assert.notEqual(await within(40_000, 'the end of 0.3.0', cluster.process(1).ended()), 0)
+  assert.match(cluster.process(1).lastLines(), /the state has format 3/)
+  program = join(import.meta.dirname, '../..')
+  await restart()
+  assert.deepEqual(await newestIds(client), ids)
 })
 
 async function createBatch(client: SchedulerClient, batch: number): Promise<void> {

@@ -82,17 +82,7 @@ test('up, back, up again and finalized under load, as the page says', {
   const report = checkDeliveries(load.acknowledged, receiver.arrivals)
   assert.deepEqual([...report.missing, ...report.faults, ...report.repeated.keys()], [])
   t.diagnostic(`${load.acknowledged.size} tasks, each delivered once`)
-  await assertNoWayBack(mixed)
 })
-
-/** The release would not maintain state format 3. It must stop rather than serve a part of it. */
-async function assertNoWayBack({ cluster, client, install }: MixedCluster): Promise<void> {
-  await install(1, 'released')
-  assert.notEqual(await within(40_000, 'the end of node 1', cluster.process(1).ended()), 0)
-  assert.match(cluster.process(1).lastLines(), /the state has format 3/)
-  await install(1, 'new')
-  await assertReplicasAgree(client)
-}
 
 /** Runs commands of the page on a machine, and returns what the last schedctl printed. */
 async function follow(mixed: MixedCluster, id: number, lines: readonly string[]): Promise<string> {

@@ -18,10 +18,11 @@ export interface Release {
 
 export const firstRelease: Release = { version: '0.1.0', commit: 'c888b94' }
 export const lastWithoutCreationIndex: Release = { version: '0.3.0', commit: '8f05284e' }
-export const lastRelease: Release = lastWithoutCreationIndex
+export const lastRelease: Release = { version: '0.4.0', commit: '25fb9698' }
 export const releases: readonly Release[] = [
   firstRelease,
   { version: '0.2.0', commit: 'e481b7ab' },
+  lastWithoutCreationIndex,
   lastRelease,
 ]
 
