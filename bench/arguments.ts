@@ -2,6 +2,7 @@
 
 import { tmpdir } from 'node:os'
 import { parseArgs } from 'node:util'
+import { type Release, releases } from '../test-cluster/released/released-program.ts'
 
 export interface BenchArguments {
   readonly names: readonly string[]
@@ -15,6 +16,8 @@ export interface BenchArguments {
   readonly directory: string
   /** Ids of who takes part in a comparison; empty: there is none. */
   readonly peers: readonly string[]
+  /** The release that is asked the same queries. */
+  readonly against: Release | undefined
   /** For the JavaScript engine of the nodes. */
   readonly nodeArguments: readonly string[]
 }
@@ -36,6 +39,7 @@ export const usage = `npm run bench -- [name…] [options]
   --repeat N         repetitions, each on a fresh cluster (default 1; with peers 2: forth and back)
   --peers            burst, ingest, single, precision: beside BullMQ, Graphile Worker, pg-boss, etcd
   --peer ID          only beside this one, repeatable: ${peerIds.join(', ')}
+  --against VERSION  queries: fills a cluster of this release too, and asks both in turn
   --no-batch         single: every createTask travels alone
   --json FILE        writes everything that was measured
   --profile DIR      nodes write CPU profiles into DIR; a summary is printed
@@ -60,6 +64,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   const peers = values.peers ? peerIds : values.peer
   return {
     peers,
+    against: values.against === undefined ? undefined : releaseOf(values.against, positionals),
     names: positionals.map((name) => (name === 'herd' ? 'burst' : name)), // released name
     nodes,
     tasks: values.tasks === undefined ? undefined : positive('--tasks', values.tasks),
@@ -86,6 +91,7 @@ function parsed(args: readonly string[]) {
         repeat: { type: 'string' },
         peers: { type: 'boolean', default: false },
         peer: { type: 'string', multiple: true, default: [] },
+        against: { type: 'string' },
         batch: { type: 'boolean', default: true },
         json: { type: 'string' },
         profile: { type: 'string' },
@@ -96,6 +102,14 @@ function parsed(args: readonly string[]) {
   } catch (error) {
     throw new UsageError(error instanceof Error ? error.message : String(error))
   }
+}
+
+function releaseOf(version: string, names: readonly string[]): Release {
+  if (names.join() !== 'queries') throw new UsageError('--against: is for "queries" alone')
+  const release = releases.find((each) => each.version === version)
+  if (release !== undefined) return release
+  const known = releases.map((each) => each.version).join(', ')
+  throw new UsageError(`--against: there is no release ${version}; there are ${known}`)
 }
 
 function positive(name: string, text: string): number {

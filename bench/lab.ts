@@ -24,6 +24,8 @@ export interface LabOptions {
   readonly nodeArguments?: readonly string[]
   /** `add` calls that happen together travel together (default: yes). */
   readonly batch?: boolean
+  /** The folder of the schedd that the nodes run (default: this one). */
+  readonly program?: string
 }
 
 /** Long enough that an overloaded moment is measured and not cut off. */
@@ -68,7 +70,7 @@ export class Lab implements Subject {
 
   private static async openOnce(options: LabOptions): Promise<Lab> {
     const directory = mkdtempSync(join(options.directory, 'schedd-bench-'))
-    const { profileDirectory, nodeArguments = [] } = options
+    const { profileDirectory, nodeArguments = [], program } = options
     const profiling =
       profileDirectory === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profileDirectory}`]
     const cluster = await ProcessCluster.create({
@@ -77,6 +79,7 @@ export class Lab implements Subject {
       name: 'bench',
       webhook: { allowNetworks: ['127.0.0.1/32'] },
       execArguments: [...nodeArguments, ...profiling],
+      of: () => (program === undefined ? {} : { program: () => program }),
     })
     const { batch: autoBatch = true } = options
     const lab = new Lab(cluster, await Sink.start(), { directory, autoBatch })

@@ -15,6 +15,8 @@ export interface ScenarioOptions {
   readonly batch: boolean
   /** Different in each repetition: part of all ids. */
   readonly run: string
+  /** A second cluster, of an earlier release (`--against`). */
+  readonly earlier?: Lab | undefined
 }
 
 export interface ScenarioResult {

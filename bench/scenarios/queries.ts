@@ -13,7 +13,7 @@ const perCustomer = 100
 /** One in so many is in the rare queue, and one in so many goes to another host. */
 const rareEvery = 1_000
 const endedTasks = 2_000
-const asks = 30
+const asks = 60
 const hourMs = 3_600_000
 const spreadMs = 30 * 24 * hourMs
 /** Of tasks that are never due here. */
@@ -45,10 +45,10 @@ class MemoryWatch {
     }, memoryEveryMs)
   }
 
-  stop(): Figure[] {
+  stop(suffix: string): Figure[] {
     clearInterval(this.timer)
     return [...this.mostBytes].map(([part, bytes]) => {
-      return { name: `memory ${part}`, value: bytes / 2 ** 20, unit: 'MiB' }
+      return { name: `memory ${part}${suffix}`, value: bytes / 2 ** 20, unit: 'MiB' }
     })
   }
 }
@@ -78,27 +78,20 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
     prefix: `query-${options.run}-`,
     fromMs: Date.now() + hourMs,
   }
-  const memory = new MemoryWatch(lab)
-  const faults = await fill(sim, memory)
-  await lab.quiet(restMs)
-  memory.part = 'while asking'
+  const { earlier } = options
+  const sides = [sim, ...(earlier === undefined ? [] : [{ ...sim, lab: earlier }])]
+  const memories = sides.map((side) => new MemoryWatch(side.lab))
+  const filled = sides.map((side, at) => fill(side, memories[at] as MemoryWatch))
+  const faults = (await Promise.all(filled)).flat()
+  await Promise.all(sides.map((side) => side.lab.quiet(restMs)))
+  for (const memory of memories) memory.part = 'while asking'
   const meter = await lab.startMeter()
   const figures: Figure[] = []
-  for (const question of questionsOf(sim)) {
-    const tookMs: number[] = []
-    for (let turn = 0; turn < asks; turn += 1) {
-      const sentMs = performance.now()
-      const { found, expected } = await question.ask(turn)
-      tookMs.push(performance.now() - sentMs)
-      if (expected !== undefined && found !== expected) {
-        faults.push(`${question.name}: ${found} instead of ${expected}`)
-      }
-    }
-    const { p50, max } = percentilesOf(tookMs)
-    figures.push({ name: `${question.name}, p50`, value: p50, unit: 'ms' })
-    figures.push({ name: `${question.name}, max`, value: max, unit: 'ms' })
+  const [own = [], others] = sides.map(questionsOf)
+  for (const [at, question] of own.entries()) {
+    figures.push(...(await measure(question, others?.[at], faults)))
   }
-  figures.push(...memory.stop())
+  figures.push(...memories.flatMap((memory, at) => memory.stop(at === 0 ? '' : ', earlier')))
   const costs = await meter.lap()
   meter.stop()
   const { count: stored } = await lab.client.countTasks({ states: ['PENDING'] })
@@ -112,6 +105,35 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
     exactness,
     faults: [...faultsOf(exactness), ...faults.slice(0, 10)],
   }
+}
+
+/** The two take turns, and turns at going first, so a slow moment of the machine hits both. */
+async function measure(
+  own: Question,
+  earlier: Question | undefined,
+  faults: string[],
+): Promise<Figure[]> {
+  const [ownMs, earlierMs] = [[], []] as [number[], number[]]
+  for (let turn = 0; turn < asks; turn += 1) {
+    if (earlier !== undefined && turn % 2 === 1) earlierMs.push(await timeOf(earlier, turn, faults))
+    ownMs.push(await timeOf(own, turn, faults))
+    if (earlier !== undefined && turn % 2 === 0) earlierMs.push(await timeOf(earlier, turn, faults))
+  }
+  const { p50, max } = percentilesOf(ownMs)
+  const figures = [
+    { name: `${own.name}, p50`, value: p50, unit: 'ms' },
+    { name: `${own.name}, max`, value: max, unit: 'ms' },
+  ]
+  if (earlier === undefined) return figures
+  const value = p50 / percentilesOf(earlierMs).p50
+  return [...figures, { name: `${own.name}, p50 / earlier`, value, unit: '×' }]
+}
+
+async function timeOf({ name, ask }: Question, turn: number, faults: string[]): Promise<number> {
+  const sentMs = performance.now()
+  const { found, expected = found } = await ask(turn)
+  if (found !== expected) faults.push(`${name}: ${found} instead of ${expected}`)
+  return performance.now() - sentMs
 }
 
 async function fill(sim: Simulation, memory: MemoryWatch): Promise<string[]> {
@@ -183,6 +205,7 @@ function questionsOf(sim: Simulation): Question[] {
       name: 'list by due time',
       ask: (turn) => list({ states: ['PENDING'], scheduleTime: due(turn) }),
     },
+    { name: 'list due next', ask: () => list({ nextAttemptTime: { from: fromMs } }, 100) },
     { name: 'list FAILED', ask: () => list({ states: ['FAILED'] }, 100) },
     { name: 'list by error kind', ask: () => list({ failureKinds: ['BLOCKED'] }, 100) },
     { name: 'list COMPLETED', ask: () => list({ states: ['COMPLETED'] }, 100) },
