@@ -150,6 +150,12 @@ export function laneOf({ priority, extra }: TaskDefinition): number {
   return extra?.handler === undefined ? priority : workLane
 }
 
+/**
+ * Gives timers their shape in V8 before the first is made. Otherwise `number` turns from a small
+ * integer into a double later, and compiled code goes on making timers that must each be migrated.
+ */
+export const timerShape: DueRow = { dueMs: 0.5, number: 0.5, kind: 'FIRE', priority: 0, key: '' }
+
 export function timerOfTask(task: TaskRecord): DueRow {
   const kind = timerKind(task)
   const isFire = kind === 'FIRE'

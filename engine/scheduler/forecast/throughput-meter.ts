@@ -3,7 +3,7 @@
 // memory, so the numbers outlive a failover but not a restart of all nodes.
 
 import { setBounded } from '#engine/kernel/caches'
-import { type Measurement, siblingKey } from '#machine'
+import { type Measurement, QueueNamer } from '#machine'
 
 export const meterLimits = {
   /** A start that is this late shows a backlog. */
@@ -72,6 +72,7 @@ interface MeasuredQueue {
 export class ThroughputMeter {
   readonly #queues = new Map<string, MeasuredQueue>()
   readonly #shard = new DrainMeter()
+  readonly #names = new QueueNamer()
   readonly #isLimited: (queue: string) => boolean
 
   constructor(isLimited: (queue: string) => boolean) {
@@ -82,7 +83,7 @@ export class ThroughputMeter {
   note(atMs: number, measurements: readonly Measurement[]): void {
     for (const one of measurements) {
       if (one.type !== 'started' && one.type !== 'attempted') continue
-      const name = siblingKey(one.key, one.queue)
+      const [, name] = this.#names.of(one.key, one.queue)
       const queue = this.#queues.get(name) ?? this.#track(name)
       if (one.type === 'attempted') {
         queue.attemptCount = Math.min(queue.attemptCount + 1, meterLimits.attemptsAveraged)
