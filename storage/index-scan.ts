@@ -8,6 +8,7 @@ import type { ReadView, Row, ScanRange } from './state-store.ts'
 
 /** Bytes read at a time: about a thousand entries, whether they are rows or lie in pages. */
 const bytesPerRead = 40 << 10
+const bytesPerEntry = 64
 
 /** `source` is a store or a view of it. `range.limitRows` counts entries. */
 export async function* scanIndex(
@@ -22,19 +23,22 @@ export async function* scanIndex(
     from,
     until: pastBlock(range.until, keyBytes),
     reverse,
-    bytesPerRead,
+    bytesPerRead: Math.min(bytesPerRead, (limitRows + 2 * blockSize) * bytesPerEntry),
     // At either end the rows of one block may be read in vain.
     ...(range.limitRows === undefined ? {} : { limitRows: limitRows + 2 * blockSize }),
   }
+  const isExact = stored.until === range.until
   let left = limitRows
   let entries: Row[] = []
   for await (const rows of source.scan(stored)) {
     let hasPages = entries.length > 0
     for (const row of rows) {
+      // Enough even without the last block, which may be incomplete.
+      if (entries.length >= left + blockSize) break
       if (isPageKey(row.key, keyBytes)) {
         addEntries(entries, row, range)
         hasPages = true
-      } else if (compareBytes(row.key, range.until) < 0) entries.push(row)
+      } else if (isExact || compareBytes(row.key, range.until) < 0) entries.push(row)
     }
     if (hasPages) entries.sort((a, b) => direction * compareBytes(a.key, b.key))
     // The next read may bring entries that lie between those of the last block.

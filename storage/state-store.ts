@@ -62,6 +62,8 @@ export interface ScanRange extends KeyRange {
   readonly isWhole?: boolean
   /** A page ends with the row that exceeds this. Absent: `pageBytesMax`. */
   readonly bytesPerRead?: number
+  /** The caller may stop after this many rows: pages begin at this size, and double. */
+  readonly firstPageRows?: number
 }
 
 export interface ReadView {
@@ -358,10 +360,10 @@ class LevelStateStore implements StateStore {
     if (snapshot !== undefined) options.snapshot = snapshot
     const iterator = this.db.iterator<Uint8Array, Uint8Array>(options)
     const { pageRowsMax, wholePageRowsMax } = stateLimits
-    const rows = range.isWhole === true ? wholePageRowsMax : pageRowsMax
+    const rowsMax = range.isWhole === true ? wholePageRowsMax : pageRowsMax
     try {
-      for (;;) {
-        const page = await this.nextPage(iterator, rows)
+      for (let rows = Math.max(1, range.firstPageRows ?? rowsMax); ; rows *= 2) {
+        const page = await this.nextPage(iterator, Math.min(rows, rowsMax))
         if (page.length === 0) return
         yield page
       }

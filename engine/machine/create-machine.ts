@@ -113,6 +113,10 @@ class ShardMachine implements Machine {
     return this.#state.tasks.read(key)
   }
 
+  peekTask(key: string): TaskRecord | undefined {
+    return this.#state.tasks.peek(key)
+  }
+
   readSchedule(key: string): ScheduleRecord | undefined {
     return this.#state.schedules.read(key)
   }

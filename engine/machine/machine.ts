@@ -152,6 +152,8 @@ export interface Machine {
   measurements(): readonly Measurement[]
 
   readTask(key: string): TaskRecord | undefined
+  /** The same without caching, for a scan that rejects most of what it reads. */
+  peekTask(key: string): TaskRecord | undefined
   readSchedule(key: string): ScheduleRecord | undefined
   readReservation(key: string): ReservationRecord | undefined
   stateOf(task: TaskRecord): VisibleTaskState

@@ -65,7 +65,8 @@ export async function scanTasks(source: TaskSource, query: TaskQuery): Promise<F
     }
   }
   const range = keys.taskRange(group, query.after === '' ? { prefix } : { prefix, after: from })
-  for await (const rows of store.scan({ ...range, limitRows: query.scanMax })) {
+  const bounds = { limitRows: query.scanMax, firstPageRows: query.limit }
+  for await (const rows of store.scan({ ...range, ...bounds })) {
     for (const row of rows) {
       const key = taskKeyOf(row.key)
       takeDirty(key)

@@ -379,3 +379,49 @@ test('few tasks among many are counted by creation time, and sorted by it', asyn
   const { tasks, next } = await findNewest(sourceOf(shard), query, written)
   assert.deepEqual([...tasks.map(({ key }) => key), next], ['shop/second', 'shop/first', null])
 })
+
+async function shardWithMany(t: TestContext, count: number): Promise<SoloShard> {
+  const shard = await startSoloShard(t)
+  for (let from = 0; from < count; from += 400) {
+    const some = Array.from({ length: 400 }, (_, i): Command => {
+      const fireAtMs = startMs + 3_600_000 + from + i
+      const definition = { ...anyDefinition, queue: 'mail', fireAtMs }
+      return { type: 'CreateTask', key: `shop/t${from + i}`, definition, requestHash: 0 }
+    })
+    await write(shard, some)
+  }
+  await shard.replica.written()
+  return shard
+}
+
+test('a short page reads few rows, on every path', async (t) => {
+  const shard = await shardWithMany(t, 4_000)
+  const { store } = shard
+  let bytes = 0
+  const scan = store.scan.bind(store)
+  store.scan = async function* (range) {
+    for await (const rows of scan(range)) {
+      for (const { value } of rows) bytes += value.length
+      yield rows
+    }
+  }
+  for (const filter of [{}, { queues: ['mail'] }, { nextAttemptTime: { fromMs: startMs } }]) {
+    bytes = 0
+    const query = { namespace: 'shop', filter, after: '', scanMax: 5_000, limit: 10 }
+    const { tasks } = await searchTasks(sourceOf(shard), query, async () => {})
+    assert.equal(tasks.length, 10)
+    assert.ok(bytes > 0 && bytes < 6_000, `${JSON.stringify(filter)}: ${bytes} bytes`)
+  }
+})
+
+test('a search by due time leaves the cache to the tasks that are due soon', async (t) => {
+  const shard = await shardWithMany(t, 400)
+  const { machine } = shard.replica
+  const fromMs = startMs + 3_600_000
+  const filter: TaskFilter = { states: ['PENDING'], scheduleTime: { fromMs, untilMs: fromMs + 2 } }
+  const found = await pagesOf(shard, { namespace: 'shop', filter, limit: 10 })
+  assert.deepEqual(found, ['shop/t0', 'shop/t1'])
+  // A cached record is the same object each time.
+  assert.notEqual(machine.peekTask('shop/t300'), machine.peekTask('shop/t300'))
+  assert.equal(machine.readTask('shop/t300'), machine.peekTask('shop/t300'))
+})

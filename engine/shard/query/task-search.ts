@@ -1,7 +1,7 @@
 // Task search: executes a query plan (task-plan.ts) page by page, with bounded work per page.
 // A task that changes state between two pages may be missed or repeated; any other appears once.
 
-import { noSession, type TaskState } from '#machine'
+import { noSession } from '#machine'
 import { keys, scanIndex } from '#storage'
 import { decodeDueRow } from '../codec/due-codec.ts'
 import { type AccessPath, planOf } from './task-plan.ts'
@@ -19,8 +19,8 @@ import {
  */
 export type Written = (isFirst: boolean) => Promise<void>
 
-/** Rows of an index that are read at a time. */
-const rowsPerRead = 500
+/** Entries of an index that are read at a time. */
+const readSizeMax = 500
 
 /** A cursor is `path~row`: the position in the plan, and the last row read on that path. */
 export async function searchTasks(
@@ -41,6 +41,8 @@ export async function searchTasks(
   return { tasks, next: undefined }
 }
 
+type DuePath = Extract<AccessPath, { type: 'due' }>
+
 class IndexSearch {
   readonly page: TaskPage
   private readonly seen = new Set<string>()
@@ -53,6 +55,11 @@ class IndexSearch {
     this.source = source
     this.query = query
     this.prefix = `${query.namespace}/`
+  }
+
+  /** What would fill the page, and more the more entries were read in vain. */
+  private get readSize(): number {
+    return Math.min(this.query.limit + 2 * this.page.scanned, readSizeMax)
   }
 
   /** The row at which the page became full; undefined: the path was read to its end. */
@@ -76,8 +83,9 @@ class IndexSearch {
     let from = after === '' ? 0 : Number(after) + 1
     for (;;) {
       const range = keys.indexTermRange(group, term, from)
+      const limitRows = this.readSize
       let rows = 0
-      for await (const page of scanIndex(store, { ...range, limitRows: rowsPerRead })) {
+      for await (const page of scanIndex(store, { ...range, limitRows })) {
         for (const row of page) {
           const key = keys.indexEntryOf(row.key)
           if (key === undefined) continue
@@ -87,7 +95,7 @@ class IndexSearch {
           if (this.page.isFull) return String(key.number)
         }
       }
-      if (rows < rowsPerRead) return undefined
+      if (rows < limitRows) return undefined
     }
   }
 
@@ -103,10 +111,7 @@ class IndexSearch {
     return undefined
   }
 
-  private async walkDue(
-    path: Extract<AccessPath, { type: 'due' }>,
-    after: string,
-  ): Promise<string | undefined> {
+  private async walkDue(path: DuePath, after: string): Promise<string | undefined> {
     const { store, group } = this.source
     let row = after === '' ? undefined : rowOf(after)
     for (;;) {
@@ -115,18 +120,19 @@ class IndexSearch {
         row === undefined
           ? keys.dueRange(group, { fromMs, untilMs })
           : keys.dueRangeAfter(group, row, untilMs)
+      const limitRows = this.readSize
       let rows = 0
-      for await (const page of scanIndex(store, { ...range, limitRows: rowsPerRead })) {
+      for await (const page of scanIndex(store, { ...range, limitRows })) {
         for (const stored of page) {
           rows += 1
           const { dueMs, number, kind, key } = decodeDueRow(stored)
           row = { dueMs, number }
-          if (kind === 'FIRE') this.take(key, number, path.leavesOut)
+          if (kind === 'FIRE') this.take(key, number, path)
           else this.page.scanned += 1
           if (this.page.isFull) return `${dueMs}.${number}`
         }
       }
-      if (rows < rowsPerRead) return undefined
+      if (rows < limitRows) return undefined
     }
   }
 
@@ -139,11 +145,13 @@ class IndexSearch {
   }
 
   /** The row's `number` must match: a key that was deleted and reused is another task. */
-  private take(key: string, number: number, leavesOut?: TaskState): void {
+  private take(key: string, number: number, due?: DuePath): void {
     this.page.scanned += 1
     if (!key.startsWith(this.prefix) || this.seen.has(key)) return
-    const task = this.source.machine.readTask(key)
-    if (task === undefined || task.number !== number || task.state === leavesOut) return
+    const { machine } = this.source
+    // A range of due times may hold thousands of other tasks, a term mostly those that are meant.
+    const task = due === undefined ? machine.readTask(key) : machine.peekTask(key)
+    if (task === undefined || task.number !== number || task.state === due?.leavesOut) return
     if (this.page.addIfMatches(task)) this.seen.add(key)
   }
 }
