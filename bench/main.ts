@@ -6,7 +6,7 @@
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { unpackReleased } from '../test-cluster/released/released-program.ts'
+import { type ReleasedProgram, unpackReleased } from '../test-cluster/released/released-program.ts'
 import { applyBench } from './apply.ts'
 import { type BenchArguments, parseArguments, usage, UsageError } from './arguments.ts'
 import { printBudgets, type ProfiledRun } from './budgets.ts'
@@ -161,19 +161,18 @@ async function repeat(
   const profileDirectory =
     options.profile && join(options.profile, `${scenario.name}-${process.pid}-${position}`)
   if (profileDirectory !== undefined) mkdirSync(profileDirectory, { recursive: true })
-  const released = options.against && (await unpackReleased(options.against))
   const lab = await Lab.open({ nodes, directory, profileDirectory, nodeArguments, batch })
+  let released: ReleasedProgram | undefined
   let earlier: Lab | undefined
   let result: ScenarioResult
   let pss: readonly number[]
   try {
+    released = options.against && (await unpackReleased(options.against))
     earlier = released && (await Lab.open({ nodes, directory, program: released.folder }))
     result = await scenario.run(lab, { tasks, rate, batch, run: String(position), earlier })
     pss = lab.pss()
   } finally {
-    await lab.close()
-    await earlier?.close()
-    await released?.remove()
+    await Promise.all([lab.close(), earlier?.close()]).finally(() => released?.remove())
   }
   const { costs, costsAtRest, exactness } = result
   const largest: Figure = {

@@ -59,7 +59,7 @@ class IndexSearch {
 
   /** What would fill the page, and more the more entries were read in vain. */
   private get readSize(): number {
-    return Math.min(this.query.limit + 2 * this.page.scanned, readSizeMax)
+    return Math.min(Math.max(1, this.query.limit) + 2 * this.page.scanned, readSizeMax)
   }
 
   /** The row at which the page became full; undefined: the path was read to its end. */
