@@ -59,8 +59,6 @@ export class Overlay<
   T extends string,
 > {
   readonly #slots = new Map<string, Slot<R, P, T>>()
-  /** A change asks for its slot three times in a row. A dropped slot has no record. */
-  #last: Slot<R, P, T> | undefined
   /** In the order of their first change. */
   #dirty: Slot<R, P, T>[] = []
   #dirtyBytes = 0
@@ -87,7 +85,6 @@ export class Overlay<
 
   read(key: string): R | undefined {
     const slot = this.#slots.get(key)
-    this.#last = slot
     if (slot !== undefined) return slot.record
     const stored = this.#kind.readStored(key)
     if (stored !== undefined) this.#keepClean(this.#newSlot(stored), stored)
@@ -126,7 +123,7 @@ export class Overlay<
   /** To be called before each change. Returns the timer that the record has. */
   beforeChange(record: R): D {
     // The cache may have forgotten the record since the caller read it, or have read it again.
-    const slot = this.#slotOf(record) ?? this.#newSlot(record)
+    const slot = this.#slots.get(record.key) ?? this.#newSlot(record)
     const { dirty, frozen } = slot
     if (dirty !== undefined) {
       assert(dirty.record === record, 'there is one live object per record', () => record.key)
@@ -159,7 +156,7 @@ export class Overlay<
 
   /** After a change. Returns the timer: the same object as before if nothing of it has changed. */
   afterChange(record: R): D {
-    const change = this.#slotOf(record)?.dirty
+    const change = this.#slots.get(record.key)?.dirty
     assert(change !== undefined, 'a changed record is dirty', () => record.key)
     const bytes = this.#kind.bytesOf(record)
     this.#dirtyBytes += bytes - change.bytes
@@ -252,10 +249,6 @@ export class Overlay<
     return this.#dirty.concat(this.#frozen?.filter(({ dirty }) => dirty === undefined) ?? [])
   }
 
-  #slotOf(record: R): Slot<R, P, T> | undefined {
-    return this.#last?.record === record ? this.#last : this.#slots.get(record.key)
-  }
-
   #newSlot(record: R): Slot<R, P, T> {
     const { key } = record
     const slot = {
@@ -268,7 +261,6 @@ export class Overlay<
       next: undefined,
     }
     this.#slots.set(key, slot)
-    this.#last = slot
     return slot
   }
 
