@@ -172,7 +172,8 @@ async function repeat(
     result = await scenario.run(lab, { tasks, rate, batch, run: String(position), earlier })
     pss = lab.pss()
   } finally {
-    await Promise.all([lab.close(), earlier?.close()]).finally(() => released?.remove())
+    await Promise.all([lab.close(), earlier?.close()])
+    await released?.remove()
   }
   const { costs, costsAtRest, exactness } = result
   const largest: Figure = {
