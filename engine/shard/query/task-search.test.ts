@@ -394,7 +394,16 @@ async function shardWithMany(t: TestContext, count: number): Promise<SoloShard> 
   return shard
 }
 
-test('a short page reads few rows, on every path', async (t) => {
+test('a search for no tasks ends', { timeout: 10_000 }, async (t) => {
+  const shard = await shardWithMany(t, 400)
+  for (const filter of [{ queues: ['mail'] }, { nextAttemptTime: { fromMs: startMs } }]) {
+    const query = { namespace: 'shop', filter, after: '', scanMax: 5_000, limit: 0 }
+    const { next } = await searchTasks(sourceOf(shard), query, async () => {})
+    assert.notEqual(next, undefined, 'the tasks are left for another page')
+  }
+})
+
+test('a short page reads few rows: by key, by term and by due time', async (t) => {
   const shard = await shardWithMany(t, 4_000)
   const { store } = shard
   let bytes = 0
