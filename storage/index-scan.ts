@@ -6,8 +6,9 @@ import { blockSize, decodePage, entryKeyOf, isPageKey, pageKeyOf } from './index
 import { entryKeyBytesOf } from './keys.ts'
 import type { ReadView, Row, ScanRange } from './state-store.ts'
 
-/** Bytes read at a time: about a thousand entries, whether they are rows or lie in pages. */
+/** The most read at a time: about a thousand entries, whether they are rows or lie in pages. */
 const bytesPerRead = 40 << 10
+/** A generous guess that sizes a short scan's reads. If it is too low, the scan reads again. */
 const bytesPerEntry = 64
 
 /** `source` is a store or a view of it. `range.limitRows` counts entries. */
@@ -27,6 +28,7 @@ export async function* scanIndex(
     // At either end the rows of one block may be read in vain.
     ...(range.limitRows === undefined ? {} : { limitRows: limitRows + 2 * blockSize }),
   }
+  // Unless the end was moved past a block, the store returns no row beyond the range.
   const isExact = stored.until === range.until
   let left = limitRows
   let entries: Row[] = []

@@ -151,8 +151,8 @@ export function laneOf({ priority, extra }: TaskDefinition): number {
 }
 
 /**
- * Gives timers their shape in V8 before the first is made. Otherwise `number` turns from a small
- * integer into a double later, and compiled code goes on making timers that must each be migrated.
+ * Gives timers their shape in V8, with doubles, before the first is made. Without it, the profile
+ * of `bench burst` shows `TryMigrateInstance` under each grant. Only the export keeps it alive.
  */
 export const timerShape: DueRow = { dueMs: 0.5, number: 0.5, kind: 'FIRE', priority: 0, key: '' }
 

@@ -57,7 +57,7 @@ class IndexSearch {
     this.prefix = `${query.namespace}/`
   }
 
-  /** What would fill the page, and more the more entries were read in vain. */
+  /** Starts at a page's worth and grows with each read. A size of 0 would never advance. */
   private get readSize(): number {
     return Math.min(Math.max(1, this.query.limit) + 2 * this.page.scanned, readSizeMax)
   }
