@@ -42,7 +42,7 @@ const notLeader = (leader: number): SchedulerError =>
 function routerTo(
   answers: (asked: Asked, count: number) => WriteAnswer | SchedulerError,
   locals: ReadonlyMap<GroupId, LocalShard> = new Map(),
-  more: Pick<RouterOptions, 'allowsNewFields'> = {},
+  more: Pick<RouterOptions, 'allows'> = {},
 ): { router: Router; asked: Asked[]; clock: StandingClock } {
   const clock = new StandingClock()
   const asked: Asked[] = []
@@ -204,7 +204,7 @@ test('TOPOLOGY-17: a leader of an older build is not sent what it does not know'
   const newer = commandToFields({ ...create, claim: { ...claim, maxWaitMs: 3 } })
   for (const allowsNewFields of [false, true]) {
     const { asked, clock, router } = routerTo(() => answer, new Map(), {
-      allowsNewFields: () => allowsNewFields,
+      allows: () => allowsNewFields,
     })
     await router.call(shard, 'write', { ...write, commands: [newer] }, clock.monotonicMs() + 1_000)
     assert.deepEqual(asked[0]?.request.request, {

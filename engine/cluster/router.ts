@@ -14,6 +14,7 @@ import type {
 } from '#engine/scheduler/local-shard'
 import { downgrade } from '#engine/shard/codec/downgrade'
 import { DiskFailure, StateDamageError } from '#storage'
+import type { ShardFeature } from './metadata/feature-levels.ts'
 
 /** Wait between two tries while a shard has no leader; grows to the second value. */
 const retryDelayMinMs = 10
@@ -43,8 +44,8 @@ export interface RouterOptions {
   /** Nodes that hold a replica of the shard. */
   readonly replicasOf: (group: GroupId) => readonly NodeId[]
   readonly remote: RemoteCall
-  /** Default: true. */
-  readonly allowsNewFields?: () => boolean
+  /** Default: all. */
+  readonly allows?: (feature: ShardFeature) => boolean
 }
 
 export class Router {
@@ -58,9 +59,9 @@ export class Router {
     this.o = options
   }
 
-  /** Every node understands the new fields of this build's commands (TOPOLOGY-17). */
-  get allowsNewFields(): boolean {
-    return this.o.allowsNewFields?.() ?? true
+  /** Whether commands may use the feature: every node understands it (TOPOLOGY-17). */
+  allows(feature: ShardFeature): boolean {
+    return this.o.allows?.(feature) ?? true
   }
 
   stop(): void {
@@ -74,8 +75,8 @@ export class Router {
     deadlineMs: number,
   ): Promise<AnswerOf<N>> {
     // A leader of an older build would log fields that it does not understand.
-    const sent =
-      name === 'write' && !this.allowsNewFields ? downgraded(request as WriteRequest) : request
+    const isDowngraded = name === 'write' && !this.allows('newFields')
+    const sent = isDowngraded ? downgraded(request as WriteRequest) : request
     return this.callWithRetries(group, { name, request: sent }, deadlineMs)
   }
 

@@ -4,6 +4,7 @@
 import type { GroupId, NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { Keyring } from '#engine/catalog/secrets/keyring'
+import type { ShardFeature } from '#engine/cluster/metadata/feature-levels'
 import type { MetadataClient } from '#engine/cluster/metadata/metadata-client'
 import type { MetadataGroup } from '#engine/cluster/metadata/metadata-group'
 import type { Topology } from '#engine/cluster/metadata/topology'
@@ -53,8 +54,8 @@ export interface NodeContext {
   readonly topology: Topology
   readonly resources: MetadataClient
   readonly stopping: boolean
-  /** Every node understands the new fields of shard commands (TOPOLOGY-17). */
-  readonly allowsNewFields: () => boolean
+  /** Whether shards may use the feature: every node understands it (TOPOLOGY-17). */
+  readonly allows: (feature: ShardFeature) => boolean
   /** The newest format that no rollback would have to read (FORMAT-1). */
   readonly stateFormat: () => StateFormat
   readonly tell: (event: NodeEvent) => void

@@ -11,6 +11,7 @@ import { checkInSender, type SendCheckIn } from '#engine/cluster/membership/admi
 import { MemberRecords, membershipOf } from '#engine/cluster/membership/member-record'
 import { MembershipDriver } from '#engine/cluster/membership/membership-driver'
 import { restoreGroup } from '#engine/cluster/membership/restore-group'
+import type { ShardFeature } from '#engine/cluster/metadata/feature-levels'
 import type { MetadataClient } from '#engine/cluster/metadata/metadata-client'
 import { MetadataGroup } from '#engine/cluster/metadata/metadata-group'
 import { type Propose, storedTopology } from '#engine/cluster/metadata/metadata-machine'
@@ -239,7 +240,8 @@ export class SchedNode implements NodeParts {
     })
   }
 
-  readonly allowsNewFields = (): boolean => this.startedMetadata?.allowsNewFields === true
+  readonly allows = (feature: ShardFeature): boolean =>
+    this.startedMetadata?.shardFeatures[feature] === true
   readonly stateFormat = (): StateFormat => {
     const features = this.startedMetadata?.shardFeatures
     if (features?.stateFormat3 === true) return 3
@@ -256,7 +258,9 @@ export class SchedNode implements NodeParts {
   private createRouter(): Router {
     const { clock } = this
     return new Router({
-      ...{ self: this.self, clock, allowsNewFields: this.allowsNewFields },
+      self: this.self,
+      clock,
+      allows: this.allows,
       shards: this.shards.locals,
       replicasOf: (group) => this.replicasOf(group),
       remote: remoteShards(this.transport, this.self),

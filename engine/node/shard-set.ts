@@ -238,7 +238,8 @@ export class ShardSet {
   }
 
   private proposerOf(handle: GroupHandle, { entries }: ShardReplica): Proposer {
-    return new Proposer(handle, this.o.quorumBoundedClock, this.o.allowsNewFields, entries.encode)
+    const { quorumBoundedClock, allows } = this.o
+    return new Proposer(handle, quorumBoundedClock, () => allows('newFields'), entries.encode)
   }
 
   /** Stops a replica that has left its group. False while it has unrecorded attempts. */

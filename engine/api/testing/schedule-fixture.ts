@@ -80,7 +80,7 @@ export class ScheduleFixture {
       shards: new Map([[local.group, local]]),
       replicasOf: () => [],
       remote: () => Promise.reject(new Error('there is no other node')),
-      allowsNewFields: () => this.allowsNewFields,
+      allows: () => this.allowsNewFields,
     })
     const view = new ResourceView(store)
     const shardCount = (): number => 1

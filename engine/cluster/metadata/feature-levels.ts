@@ -13,8 +13,8 @@ import type { NodeHealth } from './journal.ts'
 import type { MetadataCommand } from './metadata-machine.ts'
 import { drainOf, invitationOf, type Topology } from './topology.ts'
 
-/** This build's level. Raise it for every new command or field. */
-export const commandLevel = 9
+/** This build's level. The first new command or field after a release raises it. */
+export const commandLevel = 10
 
 /** What shards may do from which level on. */
 const shardsSince = {
@@ -24,9 +24,14 @@ const shardsSince = {
   packedState: 8,
   /** The same for state format 3. */
   stateFormat3: 9,
+  /** Workers' leases outlast a cancel and back off when lost; a stop costs no attempt. */
+  attemptRules: 10,
+  /** Cancel and delete free the dedupe key of a task that never ran. */
+  freedKeys: 10,
 } as const
 
-export type ShardFeatures = Readonly<Record<keyof typeof shardsSince, boolean>>
+export type ShardFeature = keyof typeof shardsSince
+export type ShardFeatures = Readonly<Record<ShardFeature, boolean>>
 
 /** A command, a resource kind, or a field or event that older nodes would drop. */
 export type Known =
@@ -64,11 +69,8 @@ export function nodesWithout(known: KnownLevels, type: Known): number[] {
 }
 
 export function shardFeaturesOf(known: KnownLevels): ShardFeatures {
-  return {
-    newFields: isInForce(known, shardsSince.newFields),
-    packedState: isInForce(known, shardsSince.packedState),
-    stateFormat3: isInForce(known, shardsSince.stateFormat3),
-  }
+  const all = Object.entries(shardsSince).map(([name, level]) => [name, isInForce(known, level)])
+  return Object.fromEntries(all) as ShardFeatures
 }
 
 /** Whether the feature may be used (TOPOLOGY-13, TOPOLOGY-18). */
