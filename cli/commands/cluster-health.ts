@@ -109,6 +109,10 @@ function checksOf(status: Status): readonly Check[] {
     ...(status.accessWarnings.length > 0
       ? [{ about: 'access', summary: '', problems: [], warnings: status.accessWarnings }]
       : []),
+    // Only warnings: a cluster on too few machines can still be upgraded node by node.
+    ...(status.placementWarnings.length > 0
+      ? [{ about: 'machines', summary: '', problems: [], warnings: status.placementWarnings }]
+      : []),
     // Not a problem: --wait has to pass between the restarts of a paused cluster.
     ...(status.paused ? [{ about: 'dispatch', summary: pauseText(status), problems: [] }] : []),
     {

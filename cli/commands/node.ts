@@ -6,6 +6,7 @@ import { UsageError } from '../failure.ts'
 import { assertChanges, flags, pathsOf } from '../flags.ts'
 import { followOperation } from '../operation-wait.ts'
 import { jsonListOf, jsonOf } from '../output.ts'
+import type { Session } from '../session.ts'
 import { withoutUndefined } from '../values.ts'
 
 const nodeOptions = {
@@ -16,6 +17,8 @@ const nodeOptions = {
   '--peer <host:port>': 'address for other nodes',
   '--admin <host:port>': 'address for operators',
 }
+
+const ofMachine = { '--host <host>': 'all nodes of this machine, in place of an id' }
 
 export const nodeCommands = [
   command({
@@ -82,24 +85,58 @@ export const nodeCommands = [
     },
   }),
   command({
-    usage: 'drain <id>',
+    usage: 'drain [id]',
     summary: 'move all leadership off a node before maintenance; its replicas stay',
-    options: { ...flags.reason, ...flags.wait, ...flags.requestId },
-    examples: ['node drain 2 --reason "new disk" --wait && ssh node2 reboot'],
+    options: { ...ofMachine, ...flags.reason, ...flags.wait, ...flags.requestId },
+    examples: [
+      'node drain 2 --reason "new disk" --wait && ssh node2 reboot',
+      'node drain --host db-2 --wait',
+    ],
     async run(session, options, id) {
-      const request = { nodeId: nodeIdOf(id), reason: options.reason ?? '' }
-      await followOperation(session, await session.write('DrainNode', request), options)
+      const { host, reason = '', requestId: given } = options
+      const started = []
+      for (const nodeId of await nodesMeant(session, { id, host })) {
+        const requestId = given === undefined || host === undefined ? given : `${given}-${nodeId}`
+        started.push(await session.call('DrainNode', { nodeId, reason }, { requestId }))
+      }
+      for (const response of started) await followOperation(session, response, options)
     },
   }),
   command({
-    usage: 'undrain <id>',
+    usage: 'undrain [id]',
     summary: 'let a drained node lead again',
-    async run({ call, done }, _, id) {
-      const { node } = await call('UndrainNode', { nodeId: nodeIdOf(id) })
-      await done(nodeKind, node, `node/${id} may lead again`)
+    options: ofMachine,
+    examples: ['node undrain 2', 'node undrain --host db-2'],
+    async run(session, { host }, id) {
+      for (const nodeId of await nodesMeant(session, { id, host })) {
+        const { node } = await session.call('UndrainNode', { nodeId })
+        await session.done(nodeKind, node, `node/${nodeId} may lead again`)
+      }
     },
   }),
 ]
+
+/** The node with this id, or those of a machine but for any that is being removed. */
+async function nodesMeant(
+  { call }: Session,
+  { id, host }: Readonly<Record<'id' | 'host', string | undefined>>,
+): Promise<number[]> {
+  if ((id === undefined) === (host === undefined)) {
+    const why = id === undefined ? 'neither is given' : 'both are given'
+    throw new UsageError('this needs the id of a node or --host', why, 'give one of them')
+  }
+  if (host === undefined) return [nodeIdOf(id)]
+  const { nodes } = await call('GetClusterStatus', { omitShards: true })
+  const staying = nodes.filter(({ state }) => state !== 'NODE_STATE_LEAVING')
+  const ids = staying.filter((node) => node.host === host).map(({ nodeId }) => nodeId)
+  if (ids.length > 0) return ids
+  const hosts = [...new Set(staying.map((node) => node.host))].filter((name) => name !== '')
+  throw new UsageError(
+    `no node is on the machine "${host}"`,
+    hosts.length === 0 ? 'no node names its machine' : `the machines are ${hosts.join(', ')}`,
+    'correct the name, or set it with "schedctl node update <id> --host <host>"',
+  )
+}
 
 function nodeFieldsOf({ name, zone, host, client, peer, admin }: Options<typeof nodeOptions>) {
   const addresses = { clientAddress: client, peerAddress: peer, adminAddress: admin }

@@ -24,6 +24,8 @@ export interface ClusterOptions {
   readonly hosts?: readonly string[]
   /** One for each node; a zone of its own for each when not given. */
   readonly zones?: readonly string[]
+  /** The `host` of each node, where several are to count as one machine. */
+  readonly machines?: readonly string[] | undefined
   readonly name?: string
   readonly timing?: object
   readonly webhook?: object
@@ -44,6 +46,7 @@ export interface ClusterOptions {
 export interface ClusterNode {
   readonly id: number
   readonly zone: string
+  readonly host?: string
   readonly client: string
   readonly peer: string
   readonly admin: string
@@ -81,7 +84,8 @@ export class ProcessCluster {
       const at = (place: number): string =>
         hosts === undefined ? `127.0.0.1:${ports[i * 3 + place]}` : `${hosts[i]}:${7_400 + place}`
       const zone = options.zones?.[i] ?? `zone-${String.fromCharCode(97 + (i % 26))}`
-      return { id: i + 1, zone, client: at(0), peer: at(1), admin: at(2) }
+      const host = options.machines?.[i]
+      return { id: i + 1, zone, ...(host && { host }), client: at(0), peer: at(1), admin: at(2) }
     })
     const processes = nodes.map((node) => processOf(options, { directory, nodes, node }))
     return new ProcessCluster({ nodes, processes, directory, temporary, options })

@@ -47,7 +47,7 @@ const member = z.strictObject({
   host: text
     .max(253)
     .optional()
-    .describe('The machine, if several nodes share one. Replicas are spread over machines too.'),
+    .describe('The machine, if several nodes share one. It gets at most one replica of a shard.'),
   client: address.describe('`host:port` of the gRPC API for applications.'),
   peer: address.describe('`host:port` for traffic between nodes.'),
   admin: address.describe('`host:port` of REST, the dashboard, health checks and metrics.'),

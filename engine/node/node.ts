@@ -19,6 +19,7 @@ import {
   drainOf,
   metadataGroupId,
   metadataMembers,
+  shareMachine,
   type Topology,
   wantedIn,
 } from '#engine/cluster/metadata/topology'
@@ -216,6 +217,7 @@ export class SchedNode implements NodeParts {
       self: this.self,
       clock: this.clock,
       wanted: (group) => wantedIn(this.topology, group),
+      shareMachine: (one, other) => shareMachine(this.topology, one, other),
       onStep: (group, step) => this.tell({ type: 'members', group, step }),
       leaving: () => this.topology.leaving ?? [],
       propose: this.propose,

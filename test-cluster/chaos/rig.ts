@@ -97,6 +97,7 @@ export class Rig {
     const cluster = await ProcessCluster.create({
       nodes: zones.length,
       zones,
+      machines: scenario.machines,
       shards: shardCount,
       directory: options.directory,
       name: 'chaos',
@@ -152,6 +153,9 @@ export class Rig {
     if (who === 'all') return free
     if (typeof who === 'number') return free.filter((id) => id === who)
     if (who.startsWith('zone ')) return free.filter((id) => who === `zone ${this.zoneOf(id)}`)
+    if (who.startsWith('host ')) {
+      return free.filter((id) => who === `host ${this.cluster.nodes[id - 1]?.host}`)
+    }
     const byShards = free.sort((a, b) => this.shardsLedBy(b).length - this.shardsLedBy(a).length)
     const [first, ...rest] = byShards
     if (who === 'leader' || rest.length === 0) return first === undefined ? [] : [first]

@@ -8,9 +8,9 @@ import type { Direction, Way } from './network.ts'
 
 /**
  * A node; or who it is when its time comes: the one that leads most, one that leads less, all, or
- * all of a zone.
+ * all of a zone or of a machine.
  */
-export type Who = number | 'leader' | 'other' | 'all' | `zone ${string}`
+export type Who = number | 'leader' | 'other' | 'all' | `zone ${string}` | `host ${string}`
 
 export type Fault =
   /** kill -9; it starts again when the fault is over. */
@@ -79,6 +79,8 @@ export interface Scenario {
   readonly about: string
   /** One for each node. */
   readonly zones: readonly string[]
+  /** One for each node, where several share a machine. */
+  readonly machines?: readonly string[]
   readonly seconds: number
   readonly steps: (prng: Prng) => readonly Step[]
   /** Each step waits until the one before is over, and the pause between them. */

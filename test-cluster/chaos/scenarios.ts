@@ -157,6 +157,13 @@ const links: readonly Scenario[] = [
 ]
 
 const placements: readonly Scenario[] = [
+  turns('host', 'a machine with three of five nodes loses power, and the others carry on', {
+    faults: [{ type: 'power', who: 'host one' }],
+    lastsMs: 12_000,
+    pauseMs: 6_000,
+    zones: ['a', 'a', 'a', 'a', 'a'],
+    machines: ['one', 'one', 'one', 'two', 'three'],
+  }),
   {
     name: 'moves',
     about: 'replicas move between five nodes while leaders die',

@@ -3,8 +3,9 @@
 
 import type { NodeId } from '#base/brand'
 import type { Prng } from '#base/prng'
+import { mayHold } from '#engine/cluster/metadata/placement'
 import type { EventQueue } from './event-queue.ts'
-import { type FaultKind, maskCount, type SimulationPlan } from './plan.ts'
+import { type FaultKind, maskCount, placeOf, type SimulationPlan } from './plan.ts'
 import type { Trace } from './trace.ts'
 import { lies, logRots } from './virtual-disk.ts'
 import type { VirtualMachine } from './virtual-machine.ts'
@@ -81,6 +82,7 @@ export class FaultInjector {
         const { machines } = this.sim
         return machines.filter((each) => this.crash(each, 'lost power')).length > 0
       },
+      hostLoss: () => this.loseHost(machine),
       restart: () => this.restart(machine),
       pause: () => this.pause(machine),
       starve: () => this.starve(machine),
@@ -126,6 +128,20 @@ export class FaultInjector {
     const wasUp = machine.process !== undefined
     machine.end(how)
     machine.startLater(this.spellMs)
+    return wasUp
+  }
+
+  /** All nodes that share the host lose power at once, and get it back at once. */
+  private loseHost({ id }: VirtualMachine): boolean {
+    const { plan, machines } = this.sim
+    const { host } = placeOf(plan, id)
+    const lost = machines.filter((each) => placeOf(plan, each.id).host === host)
+    const wasUp = lost.some(({ process }) => process !== undefined)
+    const { spellMs } = this
+    for (const machine of lost) {
+      machine.end('lost power')
+      machine.startLater(spellMs)
+    }
     return wasUp
   }
 
@@ -288,14 +304,15 @@ export class FaultInjector {
     const position = this.prng.range(0, placement.length)
     const before = placement[position] ?? []
     const from = this.prng.pick(before)
-    const others = nodes.filter(({ id }) => !before.includes(id))
+    const placed = nodes.filter(({ id }) => before.includes(id))
+    const others = nodes.filter((each) => !placed.includes(each) && mayHold(each, placed, from))
     if (others.length === 0) return false
-    const to = this.prng.pick(others).id
+    const to = this.prng.pick(others)
     const group = position + 1
     const hasMore = before.length > this.sim.plan.replicationFactor
-    const moves = this.prng.range(0, 3) > 0
+    const moves = this.prng.range(0, 3) > 0 || !mayHold(to, placed)
     const kept = moves || hasMore ? before.filter((id) => id !== from) : before
-    const after = moves || !hasMore ? [...kept, to] : kept
+    const after = moves || !hasMore ? [...kept, to.id] : kept
     this.say(`shard ${group} is to move from nodes ${before.join()} to ${after.join()}`)
     process.enter(() => {
       const command = { type: 'PlaceShard', group, before, nodes: after } as const

@@ -8,6 +8,7 @@
 // never bad luck.
 
 import { createPrng, type Prng } from '#base/prng'
+import type { PlacedNode } from '#engine/cluster/metadata/topology'
 import { describeWork, drawWork, type WorkPlan } from './plan-work.ts'
 import type { Manner } from './receivers.ts'
 import type { NetworkFaults } from './virtual-network.ts'
@@ -39,11 +40,14 @@ export const faultKinds = [
   'moveReplica',
 ] as const
 
-export type FaultKind = (typeof faultKinds)[number]
+/** `hostLoss` is not drawn: it is for plans with `nodesPerHost`. */
+export type FaultKind = (typeof faultKinds)[number] | 'hostLoss'
 
 export interface SimulationPlan {
   readonly seed: number
   readonly nodes: number
+  /** Neighbouring ids share a host, and all are in one zone. Absent: each node has its own zone. */
+  readonly nodesPerHost?: number
   readonly shards: number
   readonly replicationFactor: 1 | 3 | 5
   /** Nodes that are away for so long are replaced; 0: never. */
@@ -111,6 +115,11 @@ function extraOf(seed: number): ExtraKind | '' {
   if (seed % limitRuns === 2) return 'limits'
   if (seed % workerRuns !== 4) return ''
   return extraKinds[Math.floor(seed / workerRuns) % extraKinds.length] ?? ''
+}
+
+export function placeOf({ nodesPerHost }: SimulationPlan, id: number): Omit<PlacedNode, 'id'> {
+  if (nodesPerHost === undefined) return { zone: `zone-${id}` }
+  return { zone: 'zone', host: `host-${Math.ceil(id / nodesPerHost)}` }
 }
 
 export function drawPlan(seed: number): SimulationPlan {

@@ -37,6 +37,10 @@ export interface RunResult {
 export interface RunOptions {
   readonly onLine?: (line: string) => void
   readonly tailLines?: number
+  /** Replaces parts of the seed's plan. */
+  readonly plan?: Partial<SimulationPlan>
+  /** Gets the simulation before anything has started. */
+  readonly onBegin?: (sim: Simulation) => void
   /** Gets the simulation as it is in the end. */
   readonly onEnd?: (sim: Simulation) => void
 }
@@ -45,7 +49,8 @@ const realSoon = setImmediate
 const realNow = performance.now.bind(performance)
 
 export async function runSeed(seed: number, options: RunOptions = {}): Promise<RunResult> {
-  const sim = new Simulation(drawPlan(seed))
+  const sim = new Simulation({ ...drawPlan(seed), ...options.plan })
+  options.onBegin?.(sim)
   sim.trace.onLine = options.onLine
   const beganMs = realNow()
   const takeAway = setTrap((what) => sim.violated(what))

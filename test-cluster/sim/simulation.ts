@@ -27,7 +27,7 @@ import { EventQueue } from './event-queue.ts'
 import { FaultInjector, jumpMsMax } from './fault-injector.ts'
 import { History } from './history.ts'
 import { MachineClock } from './machine-clock.ts'
-import type { FaultKind, SimulationPlan } from './plan.ts'
+import { type FaultKind, placeOf, type SimulationPlan } from './plan.ts'
 import { canElect, leaderWaitMsMax, lookAtGroup } from './quorums.ts'
 import { handlesOf, isRebuilt } from './rebuilt.ts'
 import { keyOf, Receivers } from './receivers.ts'
@@ -235,7 +235,7 @@ export class Simulation {
           name: 'sim',
           nodes: this.machines.map(({ id }) => ({
             id,
-            zone: `zone-${id}`,
+            ...placeOf(plan, id),
             client: `node-${id}:7400`,
             peer: `node-${id}:7401`,
             admin: `node-${id}:7402`,

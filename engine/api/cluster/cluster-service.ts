@@ -21,6 +21,7 @@ import { activityOf, namespaceActivityOf } from './activity-view.ts'
 import { type ApiNode, changeTopology, type ClusterContext, findNode, unfit } from './api-node.ts'
 import { groupName, type ShardView, viewCluster, viewNode, viewShard } from './cluster-view.ts'
 import { compareDigests } from './compare-digests.ts'
+import { placementWarnings } from './machine-rule.ts'
 
 /** Ids are padded to this length, so that page tokens sort numerically. */
 const idDigits = 10
@@ -38,6 +39,7 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
       health: node.isReady ? health : 'CLUSTER_HEALTH_UNAVAILABLE',
       warnings: pause === null ? warnings : [pauseWarning(pause), ...warnings],
       accessWarnings,
+      placementWarnings: placementWarnings(state),
       paused: pause !== null,
       pause,
       shardCount: state.shards,

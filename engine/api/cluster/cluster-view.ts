@@ -13,7 +13,9 @@ import {
   type ClusterNode,
   drainOf,
   invitationOf,
+  machineCount,
   metadataGroupId,
+  nodesOfShard,
   numberIn,
   type Topology,
   wantedIn,
@@ -23,6 +25,7 @@ import { invalid } from '#engine/kernel/violations'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import { accessWarnings } from './access-warnings.ts'
 import type { ApiNode } from './api-node.ts'
+import { placementWarnings } from './machine-rule.ts'
 
 /** A clock that is off by more than this is worth a warning: leases and due times still hold. */
 const clockWarningMs = 200
@@ -66,7 +69,7 @@ export async function viewCluster(node: ApiNode): Promise<ClusterView> {
       return { id, addresses: [client, admin], rootKeyId: reports.get(id)?.rootKeyId }
     }),
   )
-  const warnings = [...warningsOf(node, reports, groups), ...ofAccess]
+  const warnings = [...warningsOf(node, reports, groups), ...placementWarnings(state), ...ofAccess]
   return { nodes, groups, health: healthOf(node, groups), warnings, accessWarnings: ofAccess }
 }
 
@@ -240,8 +243,10 @@ export function digestText({ high, low }: { readonly high: number; readonly low:
   return [high, low].map((half) => half.toString(16).padStart(8, '0')).join('')
 }
 
-/** Whether the replicas are spread over as many zones as possible. */
+/** Whether the replicas are on different machines, and in as many zones as possible. */
 function isWellPlaced(state: Topology, group: GroupId): boolean {
+  const nodes = nodesOfShard(state, group)
+  if (machineCount(nodes) < nodes.length) return false
   const zoneOf = new Map(state.nodes.map(({ id, zone }) => [id, zone]))
   const placed = state.placement[group - 1] ?? state.nodes.map(({ id }) => id)
   const zones = new Set(placed.map((id) => zoneOf.get(id)))
@@ -295,7 +300,7 @@ function warningsOf(node: ApiNode, reports: NodeReports, shards: readonly ShardV
       if (missing > 0) warnings.push(`${name} lacks ${missing} of its voting replicas`)
       const unplaced = unplacedCount(node, shard)
       if (unplaced > 0) {
-        const remedy = 'with enough nodes "schedctl cluster rebalance" adds them'
+        const remedy = 'with enough machines "schedctl cluster rebalance" adds them'
         warnings.push(`${name} has ${unplaced} replica(s) less than it should: ${remedy}`)
       }
     }

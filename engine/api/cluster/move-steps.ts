@@ -24,6 +24,7 @@ import { SchedulerError } from '#engine/kernel/errors'
 import type { OperationStep, PageResult } from '../operations/operation-runner.ts'
 import { type ClusterStepContext, pollAgain, progress } from '../service/admin-operation.ts'
 import { unfit } from './api-node.ts'
+import { assertMayHold } from './machine-rule.ts'
 
 const proposeTimeoutMs = 5_000
 /** Rebalancing ends after this many consecutive polls with nothing to do. */
@@ -53,6 +54,8 @@ async function moveOne(
   const { group, from, to } = move
   const before = state.placement[group - 1] ?? []
   if ((from === 0 || before.includes(from)) && !before.includes(to)) {
+    // Another move may have come between the request and this step.
+    assertMayHold(state, move)
     const nodes = moved(state, { ...move, reason: '' })
     await context.propose({ type: 'PlaceShard', group, before, nodes }, proposeTimeoutMs)
     return await proceed(context)

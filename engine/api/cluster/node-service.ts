@@ -3,6 +3,7 @@
 import { drawHex } from '#base/prng'
 import { hashOfToken } from '#engine/cluster/membership/admission-handler'
 import { sharesAddress } from '#engine/cluster/metadata/moves'
+import { replacementFor } from '#engine/cluster/metadata/rebalance'
 import { type ClusterNode, invitationOf, type Topology } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
@@ -90,6 +91,7 @@ async function assertRemovable(node: ApiNode, id: number, force: boolean): Promi
         `shard needs ${state.replicationFactor}: add a node first, or undrain one`,
     )
   }
+  if (!force) assertHasSuccessors(node, id)
   for (const { shardId, replicas } of (await viewCluster(node)).groups) {
     const voting = replicas.filter(isVoter)
     const living = voting.filter(({ nodeId, alive }) => alive && nodeId !== id)
@@ -98,6 +100,21 @@ async function assertRemovable(node: ApiNode, id: number, force: boolean): Promi
     if (!force && voting.some(({ nodeId, alive }) => nodeId === id && alive)) continue
     const remedy = 'bring others of its nodes back first'
     throw unfit(`${groupName(shardId)} has no majority without node ${id}: ${remedy}`)
+  }
+}
+
+/** Enough nodes may still be too few machines (TOPOLOGY-19). */
+function assertHasSuccessors(node: ApiNode, from: number): void {
+  // Replicas that are leaving will be gone in time.
+  const state = { ...node.topology, leaving: [] }
+  for (const [position, nodes] of state.placement.entries()) {
+    const group = position + 1
+    if (!nodes.includes(from) || nodes.length > state.replicationFactor) continue
+    if (replacementFor(state, { group, from }, fitnessOf(node)) !== undefined) continue
+    throw unfit(
+      `every other machine has a replica of shard ${group} already: add a node on a new machine ` +
+        `or on that of node ${from} first`,
+    )
   }
 }
 

@@ -3,7 +3,7 @@
 
 import { pause } from '#base/clock'
 import { moved } from '#engine/cluster/metadata/rebalance'
-import { isLeaving } from '#engine/cluster/metadata/topology'
+import { isLeaving, machineCount } from '#engine/cluster/metadata/topology'
 import { SchedulerError } from '#engine/kernel/errors'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { operationOfRequest } from '../operations/operation-service.ts'
@@ -21,6 +21,7 @@ import {
   unfit,
 } from './api-node.ts'
 import { isVoter, viewCluster, viewShard } from './cluster-view.ts'
+import { assertMayHold } from './machine-rule.ts'
 import { plannedMoves } from './planned-moves.ts'
 
 /** Shards whose replicas change at the same time, at most. */
@@ -121,6 +122,7 @@ async function placeReplica(
   if (from !== undefined && !placed.includes(from)) throw unfit(`node ${from} has no ${replica}`)
   if (placed.includes(to)) throw unfit(`node ${to} has a ${replica} already`)
   const details = { group, from: from ?? 0, to }
+  assertMayHold(node.topology, details)
   const what = from
     ? `moves the ${replica} from node ${from} to node ${to}`
     : `adds a ${replica} on node ${to}`
@@ -142,12 +144,16 @@ async function assertCanLose(node: ApiNode, group: number, from: number): Promis
 }
 
 async function assertCanHave(node: ApiNode, factor: number): Promise<void> {
-  const fit = node.topology.nodes.filter(({ id }) => fitnessOf(node)(id)).length
-  if (fit < factor) {
+  const fit = node.topology.nodes.filter(({ id }) => fitnessOf(node)(id))
+  if (fit.length < factor) {
     throw unfit(
-      `${factor} replicas need as many nodes, and ${fit} can take some: add nodes with ` +
+      `${factor} replicas need as many nodes, and ${fit.length} can take some: add nodes with ` +
         '"schedctl node add", or bring back or undrain those that are there',
     )
+  }
+  const machines = machineCount(fit)
+  if (machines < factor) {
+    throw unfit(`${factor} replicas need as many machines, and the nodes are on ${machines}`)
   }
   const [, ...shards] = (await viewCluster(node)).groups
   const lost = shards.filter(({ available }) => !available).map(({ shardId }) => shardId)

@@ -7,7 +7,12 @@ import type { Clock } from '#base/clock'
 import type { GroupHandle } from '#raft/host'
 import type { Propose } from '../metadata/metadata-machine.ts'
 import type { LeavingReplica, WantedMembers } from '../metadata/topology.ts'
-import { type GroupView, type MembershipStep, nextStep } from './membership-step.ts'
+import {
+  type GroupView,
+  type MembershipStep,
+  nextStep,
+  type ShareMachine,
+} from './membership-step.ts'
 
 /** Each group is checked this often. */
 const checkEveryMs = 500
@@ -23,6 +28,8 @@ export interface MembershipDriverOptions {
   readonly self: NodeId
   readonly clock: Clock
   readonly wanted: (group: GroupId) => WantedMembers
+  /** Absent: each node has a machine of its own. */
+  readonly shareMachine?: ShareMachine
   /** Receives a description of each step, for the log. */
   readonly onStep: (group: GroupId, step: string) => void
   readonly leaving: () => readonly LeavingReplica[]
@@ -75,7 +82,7 @@ export class MembershipDriver {
   private look(handle: DrivenGroup, nowMs: number): void {
     const wanted = this.o.wanted(handle.id)
     if (wanted.voters.length === 0) return
-    const step = nextStep(handle.status(), wanted)
+    const step = nextStep(handle.status(), wanted, this.o.shareMachine)
     if (step.type === 'wait') {
       // A replica has left only once the wanted membership is committed.
       if (step.reason !== 'settled') return

@@ -11,6 +11,7 @@ import {
   type MembershipStep,
   nextStep,
   promotionLagMax,
+  type ShareMachine,
 } from './membership-step.ts'
 
 const node = (id: number, number = 0): NodeId => memberId(id as NodeId, number)
@@ -29,6 +30,7 @@ interface Given {
   readonly wanted?: Partial<WantedMembers>
   /** Members that do not answer. */
   readonly silent?: readonly NodeId[]
+  readonly shareMachine?: ShareMachine
   readonly match?: Readonly<Record<number, number>>
 }
 
@@ -44,7 +46,11 @@ function step(given: Given): MembershipStep {
     recentActive: given.silent?.includes(each) !== true,
   }))
   const view: GroupView = { self, membership, lastIndex, peers }
-  return nextStep(view, { voters: nodes(1, 2, 3), learners: [], ...given.wanted })
+  return nextStep(
+    view,
+    { voters: nodes(1, 2, 3), learners: [], ...given.wanted },
+    given.shareMachine,
+  )
 }
 
 /** In words: what a human would ask for. */
@@ -196,4 +202,11 @@ test('from wherever earlier wishes ended, the last wish comes true (TOPOLOGY-5, 
     }),
     { numRuns: 2_000 },
   )
+})
+
+test('a new voter replaces the one on its own machine first (TOPOLOGY-21)', () => {
+  const twoMoves = { membership: { learners: nodes(4, 5) }, wanted: { voters: nodes(1, 4, 5) } }
+  assert.equal(say(twoMoves), 'addVoter 4, remove 2')
+  const shareMachine: ShareMachine = (one, other) => one === 3 && other === 4
+  assert.equal(say({ ...twoMoves, shareMachine }), 'addVoter 4, remove 3')
 })

@@ -3,6 +3,8 @@
 //   TOPOLOGY-6. A new member starts as a learner and votes only after it has caught up.
 //   TOPOLOGY-7. At most one member per node votes: one joint change swaps the old for the new. A
 //       member is never swapped for a lower number, which would mean that the topology is stale.
+//   TOPOLOGY-21. A new voter replaces the unwanted one on its own machine first, so no step between
+//       two placements gives a machine a second vote.
 
 import { type NodeId, nodeOf } from '#base/brand'
 import type { Membership, MembershipChange } from '#raft/core'
@@ -35,14 +37,20 @@ export type MembershipStep =
 
 export type WaitReason = 'settled' | 'joint' | 'staleTopology' | 'catchingUp' | 'quorum'
 
-export function nextStep(view: GroupView, wanted: WantedMembers): MembershipStep {
+export type ShareMachine = (one: NodeId, other: NodeId) => boolean
+
+export function nextStep(
+  view: GroupView,
+  wanted: WantedMembers,
+  shareMachine: ShareMachine = () => false,
+): MembershipStep {
   const { membership } = view
   if (membership.votersOutgoing.length > 0) return wait('joint')
   if (isNewerThan(membership, wanted)) return wait('staleTopology')
   const all = [...wanted.voters, ...wanted.learners]
   const stranger = membership.learners.find((node) => !all.includes(node))
   if (stranger !== undefined) return change([{ node: stranger, action: 'remove' }])
-  const promotion = promote(view, wanted)
+  const promotion = promote(view, wanted, shareMachine)
   if (promotion?.type === 'change') return promotion
   const present = [...membership.voters, ...membership.learners]
   const missing = all.find((node) => !present.includes(node))
@@ -52,7 +60,11 @@ export function nextStep(view: GroupView, wanted: WantedMembers): MembershipStep
 }
 
 /** A learner that has caught up takes the place of a voter that is not wanted any more. */
-function promote(view: GroupView, wanted: WantedMembers): MembershipStep | undefined {
+function promote(
+  view: GroupView,
+  wanted: WantedMembers,
+  shareMachine: ShareMachine,
+): MembershipStep | undefined {
   const { membership, lastIndex, peers } = view
   const learners = membership.learners.filter((node) => wanted.voters.includes(node))
   if (learners.length === 0) return undefined
@@ -61,23 +73,30 @@ function promote(view: GroupView, wanted: WantedMembers): MembershipStep | undef
     return peer?.recentActive === true && peer.match + promotionLagMax >= lastIndex
   })
   if (ready === undefined) return wait('catchingUp')
-  const former = formerOf(ready, membership, wanted)
+  const former = formerOf(ready, extraVoters(view, wanted), shareMachine)
   const left = former === undefined ? [] : [leaving(former, wanted)]
   return guarded(view, [{ node: ready, action: 'addVoter' }, ...left])
 }
 
-/** The member of the same node first: two of one node must not vote (TOPOLOGY-7). */
+/** The member of the same node first (TOPOLOGY-7), then of the same machine (TOPOLOGY-21). */
 function formerOf(
   member: NodeId,
-  membership: Membership,
-  wanted: WantedMembers,
+  extra: readonly NodeId[],
+  shareMachine: ShareMachine,
 ): NodeId | undefined {
-  const extra = membership.voters.filter((node) => !wanted.voters.includes(node))
-  return extra.find((node) => nodeOf(node) === nodeOf(member)) ?? extra[0]
+  return (
+    extra.find((node) => nodeOf(node) === nodeOf(member)) ??
+    extra.find((node) => shareMachine(nodeOf(node), nodeOf(member))) ??
+    extra[0]
+  )
+}
+
+function extraVoters({ membership }: GroupView, wanted: WantedMembers): readonly NodeId[] {
+  return membership.voters.filter((node) => !wanted.voters.includes(node))
 }
 
 function dismiss(view: GroupView, wanted: WantedMembers): MembershipStep {
-  const extra = view.membership.voters.find((node) => !wanted.voters.includes(node))
+  const [extra] = extraVoters(view, wanted)
   return extra === undefined ? wait('settled') : guarded(view, [leaving(extra, wanted)])
 }
 

@@ -1,19 +1,14 @@
 // The initial placement of replicas, and the ranking of candidate nodes. Deterministic.
 //   TOPOLOGY-1. A shard's replicas are on different nodes, and in different zones if possible.
 //   TOPOLOGY-2. Replicas and preferred leaders are spread evenly.
+//   TOPOLOGY-19. No placement gives a machine a second replica of a shard: the shard rather has
+//       fewer replicas, or waits for a machine that is down.
 
 import { assert } from '#base/assert'
 import { compareText } from '#base/order'
 import type { NodeConfig } from '#engine/kernel/config'
-import type { Topology } from './topology.ts'
+import { hostOf, machineCount, type PlacedNode, type Topology } from './topology.ts'
 import { ownVersion } from './version-in-force.ts'
-
-export interface PlacedNode {
-  readonly id: number
-  readonly zone: string
-  /** Absent: a machine of its own. */
-  readonly host?: string | undefined
-}
 
 export function initialTopology(cluster: NodeConfig['cluster'], createdMs: number): Topology {
   const { name: clusterName, shards, replicationFactor, nodes } = cluster
@@ -28,7 +23,7 @@ export function placeShards(
   shards: number,
   replicationFactor: number,
 ): number[][] {
-  const replicas = Math.min(replicationFactor, nodes.length)
+  const replicas = Math.min(replicationFactor, machineCount(nodes))
   assert(replicas >= 1, 'a cluster has nodes')
   const held = new Map<number, number>(nodes.map((node) => [node.id, 0]))
   const led = new Map<number, number>(nodes.map((node) => [node.id, 0]))
@@ -36,7 +31,7 @@ export function placeShards(
   for (let shard = 0; shard < shards; shard += 1) {
     const chosen: PlacedNode[] = []
     while (chosen.length < replicas) {
-      const candidates = nodes.filter((node) => !chosen.includes(node))
+      const candidates = nodes.filter((node) => mayHold(node, chosen))
       chosen.push(bestNode(candidates, chosen, held) as PlacedNode)
     }
     chosen.sort((a, b) => (led.get(a.id) ?? 0) - (led.get(b.id) ?? 0) || a.id - b.id)
@@ -49,7 +44,17 @@ export function placeShards(
 }
 
 /**
- * The best node for a replica besides those on `taken`: the zone, then the machine, with the fewest
+ * Whether a node may get a replica of the shard that `placed` hold, in place of that of node `from`
+ * (TOPOLOGY-19). A move within a machine is always allowed, so that a cluster whose machines hold
+ * several replicas can still replace its nodes.
+ */
+export function mayHold(node: PlacedNode, placed: readonly PlacedNode[], from = 0): boolean {
+  const neighbours = placed.filter((other) => hostOf(other) === hostOf(node))
+  return neighbours.length === 0 || neighbours.some(({ id }) => id === from)
+}
+
+/**
+ * The best node for a replica besides those on `taken`: the machine, then the zone, with the fewest
  * of them, then the least loaded node.
  */
 export function bestNode<Node extends PlacedNode>(
@@ -64,13 +69,11 @@ export function bestNode<Node extends PlacedNode>(
   const ranked = candidates.map((node) => ({ node, ...beside(node), held: held.get(node.id) ?? 0 }))
   ranked.sort(
     (a, b) =>
-      a.zone - b.zone ||
       a.host - b.host ||
+      a.zone - b.zone ||
       a.held - b.held ||
       compareText(a.node.zone, b.node.zone) ||
       a.node.id - b.node.id,
   )
   return ranked[0]?.node
 }
-
-export const hostOf = ({ id, host }: PlacedNode): string => host ?? `#${id}`

@@ -1,10 +1,16 @@
 // Rebalancing: chooses the next replica move (api/cluster/move-steps.ts makes it). Deterministic.
 //   TOPOLOGY-12. Rebalancing terminates: each move corrects a shard's replica count, spreads it
-//       over more zones or machines, or, without reducing its spread, goes to a node that holds at
-//       least two replicas fewer.
+//       over more machines, or as many and more zones, or, without reducing its spread, goes to a
+//       node that holds at least two replicas fewer.
 
-import { bestNode, hostOf, type PlacedNode } from './placement.ts'
-import { hasTraceOf, type Topology } from './topology.ts'
+import { bestNode, mayHold } from './placement.ts'
+import {
+  hasTraceOf,
+  machineCount,
+  nodesOfShard,
+  type PlacedNode,
+  type Topology,
+} from './topology.ts'
 
 export interface ReplicaMove {
   readonly group: number
@@ -29,8 +35,7 @@ export function replacementFor(
   { group, from }: { readonly group: number; readonly from: number },
   isFit: IsFit,
 ): number | undefined {
-  const { placed, others } = placeOf(state, group, isFit)
-  const staying = placed.filter(({ id }) => id !== from)
+  const { staying, others } = choiceFor(state, { group, from }, isFit)
   return bestNode(others, staying, heldCounts(state))?.id
 }
 
@@ -74,12 +79,12 @@ export function nextCorrection(
 
 /** Prefers an unfit node, then the best remaining spread, a non-leader, the fullest node. */
 function leastNeeded(state: Topology, group: number, isFit: IsFit): number {
-  const { placed } = placeOf(state, group, isFit)
+  const placed = nodesOfShard(state, group)
   const held = heldCounts(state)
   const [leader] = state.placement[group - 1] ?? []
   const ranked = placed.map(({ id }) => {
     const { zones, hosts } = spreadOf(placed.filter((other) => other.id !== id))
-    const ranks = [isFit(id) ? 1 : 0, -zones, -hosts, id === leader ? 1 : 0, -(held.get(id) ?? 0)]
+    const ranks = [isFit(id) ? 1 : 0, -hosts, -zones, id === leader ? 1 : 0, -(held.get(id) ?? 0)]
     return { id, ranks: [...ranks, id] }
   })
   ranked.sort((a, b) => {
@@ -118,18 +123,18 @@ export function nextPreference(
 }
 
 function spreading(state: Topology, group: number, isFit: IsFit): ReplicaMove | undefined {
-  const { placed, others } = placeOf(state, group, isFit)
+  const placed = nodesOfShard(state, group)
   const now = spreadOf(placed)
   for (const { id: from } of placed) {
-    const staying = placed.filter(({ id }) => id !== from)
+    const { staying, others } = choiceFor(state, { group, from }, isFit)
     const best = bestNode(others, staying, heldCounts(state))
-    if (best === undefined) return undefined
+    if (best === undefined) continue
     const then = spreadOf([...staying, best])
     const move = (where: string): ReplicaMove => {
       return { group, from, to: best.id, reason: `shard ${group} is then ${where}` }
     }
     if (then.zones > now.zones) return move(`in ${then.zones} zones`)
-    if (then.zones === now.zones && then.hosts > now.hosts) return move(`on ${then.hosts} machines`)
+    if (then.hosts > now.hosts) return move(`on ${then.hosts} machines`)
   }
   return undefined
 }
@@ -143,10 +148,10 @@ function levelling(
   const fullest = [...held].sort((a, b) => b[1] - a[1] || a[0] - b[0])
   for (const [from, count] of fullest) {
     for (const group of groups) {
-      const { placed, others } = placeOf(state, group, isFit)
+      const placed = nodesOfShard(state, group)
       if (!placed.some(({ id }) => id === from)) continue
       const now = spreadOf(placed)
-      const staying = placed.filter(({ id }) => id !== from)
+      const { staying, others } = choiceFor(state, { group, from }, isFit)
       const emptier = others.filter(({ id }) => count - (held.get(id) ?? 0) >= 2)
       const asWell = emptier.filter((node) => {
         const then = spreadOf([...staying, node])
@@ -162,17 +167,18 @@ function levelling(
   return undefined
 }
 
-function placeOf(
+/** The shard's nodes without `from`, and those that could take its place. */
+function choiceFor(
   state: Topology,
-  group: number,
+  { group, from }: { readonly group: number; readonly from: number },
   isFit: IsFit,
-): { readonly placed: readonly PlacedNode[]; readonly others: readonly PlacedNode[] } {
-  const ids = state.placement[group - 1] ?? []
+): { readonly staying: readonly PlacedNode[]; readonly others: readonly PlacedNode[] } {
+  const placed = nodesOfShard(state, group)
   return {
-    placed: state.nodes.filter(({ id }) => ids.includes(id)),
-    others: state.nodes.filter(
-      ({ id }) => !ids.includes(id) && isFit(id) && !hasTraceOf(state, { group, node: id }),
-    ),
+    staying: placed.filter(({ id }) => id !== from),
+    others: state.nodes
+      .filter((node) => !placed.includes(node) && mayHold(node, placed, from))
+      .filter(({ id }) => isFit(id) && !hasTraceOf(state, { group, node: id })),
   }
 }
 
@@ -188,6 +194,6 @@ function spreadOf(nodes: readonly PlacedNode[]): {
 } {
   return {
     zones: new Set(nodes.map(({ zone }) => zone)).size,
-    hosts: new Set(nodes.map(hostOf)).size,
+    hosts: machineCount(nodes),
   }
 }

@@ -1,5 +1,6 @@
 // The cluster topology as a value: nodes, incarnations, replica placement and member numbers.
 // The property names are a stored format. topology-commands.ts changes it.
+//   TOPOLOGY-20. With three machines or more, each has at most one voter of the metadata group.
 
 import { type GroupId, memberId, type NodeId } from '#base/brand'
 import type { ClusterVersion } from '#engine/catalog/cluster-version'
@@ -8,13 +9,19 @@ export const metadataGroupId = 0 as GroupId
 
 /** Voters of the metadata group; further nodes are learners. */
 const metadataVotersMax = 5
-export interface ClusterNode {
+/** With fewer machines, no choice of voters outlives the loss of each. */
+export const safeMachinesMin = 3
+
+export interface PlacedNode {
   readonly id: number
-  readonly name?: string | undefined
-  readonly labels?: Readonly<Record<string, string>> | undefined
   readonly zone: string
   /** The machine it is on; absent: one of its own. */
   readonly host?: string | undefined
+}
+
+export interface ClusterNode extends PlacedNode {
+  readonly name?: string | undefined
+  readonly labels?: Readonly<Record<string, string>> | undefined
   readonly client: string
   readonly peer: string
   readonly admin: string
@@ -147,6 +154,19 @@ export function withNumber(list: Topology['members'], ...set: MemberNumber[]): M
 
 // --------------------------------------------------------------------------------------- queries
 
+export const hostOf = ({ id, host }: PlacedNode): string => host ?? `#${id}`
+
+export const machineCount = (nodes: readonly PlacedNode[]): number =>
+  new Set(nodes.map(hostOf)).size
+
+export function shareMachine(state: Topology, one: number, other: number): boolean {
+  return machineCount(state.nodes.filter(({ id }) => id === one || id === other)) === 1
+}
+
+export function nodesOfShard(state: Topology, group: number): readonly ClusterNode[] {
+  return state.nodes.filter(({ id }) => state.placement[group - 1]?.includes(id))
+}
+
 export function admissionOf(state: Topology, node: number): NodeAdmission | undefined {
   return state.admissions?.find((admission) => admission.node === node)
 }
@@ -205,22 +225,24 @@ export function isInMetadataGroup(state: Topology, node: number): boolean {
 }
 
 /** Every node replicates the metadata; an odd number of them, spread over zones, vote. */
-export function metadataMembers(
-  nodes: readonly { readonly id: number; readonly zone: string }[],
-): WantedMembers {
+export function metadataMembers(nodes: readonly PlacedNode[]): WantedMembers {
+  const all = nodes.toSorted((a, b) => a.id - b.id)
+  const firsts = all.filter((node) => node === all.find((each) => hostOf(each) === hostOf(node)))
+  // TOPOLOGY-20. On fewer machines, several voters at least outlive the restart of a process.
+  const candidates = firsts.length >= safeMachinesMin ? firsts : all
   const inZone = new Map<string, number>()
-  const ranked = [...nodes]
-    .sort((a, b) => a.id - b.id)
-    .map(({ id, zone }) => {
-      const rank = inZone.get(zone) ?? 0
-      inZone.set(zone, rank + 1)
-      return { id: id as NodeId, rank }
-    })
+  const ranked = candidates.map(({ id, zone }) => {
+    const rank = inZone.get(zone) ?? 0
+    inZone.set(zone, rank + 1)
+    return { id: id as NodeId, rank }
+  })
   ranked.sort((a, b) => a.rank - b.rank || a.id - b.id)
   const ids = ranked.map(({ id }) => id)
   const most = Math.min(ids.length, metadataVotersMax)
   const count = most % 2 === 0 ? most - 1 : most
-  return { voters: ascending(ids.slice(0, count)), learners: ascending(ids.slice(count)) }
+  const voters = ascending(ids.slice(0, count))
+  const learners = all.map(({ id }) => id as NodeId).filter((id) => !voters.includes(id))
+  return { voters, learners }
 }
 
 function ascending(nodes: readonly NodeId[]): NodeId[] {

@@ -1,0 +1,50 @@
+// What the API says about machines: it refuses a move that gives one a second replica of a shard
+// (TOPOLOGY-19), and warns while the loss of one would stop the cluster or lose data.
+
+import { mayHold } from '#engine/cluster/metadata/placement'
+import {
+  hostOf,
+  isInMetadataGroup,
+  machineCount,
+  nodesOfShard,
+  safeMachinesMin,
+  type Topology,
+} from '#engine/cluster/metadata/topology'
+import { unfit } from './api-node.ts'
+
+/** `from` is 0 if the replica is only added. */
+export function assertMayHold(
+  state: Topology,
+  { group, from, to }: Readonly<Record<'group' | 'from' | 'to', number>>,
+): void {
+  const node = state.nodes.find(({ id }) => id === to)
+  if (node === undefined || mayHold(node, nodesOfShard(state, group), from)) return
+  throw unfit(
+    `node ${to} is on the machine ${hostOf(node)}, which has a replica of shard ${group} ` +
+      'already: choose a node of another machine',
+  )
+}
+
+export function placementWarnings(state: Topology): string[] {
+  const machines = machineCount(state.nodes.filter(({ id }) => isInMetadataGroup(state, id)))
+  const warnings: string[] = []
+  if (state.replicationFactor > 1 && machines < safeMachinesMin) {
+    warnings.push(
+      `the cluster is not safe yet: it has ${machines} of the ${safeMachinesMin} machines that ` +
+        'it needs to outlive the loss of one; add machines (docs/operate/scale.md)',
+    )
+  }
+  const shared = state.placement.flatMap((_, position) => {
+    const byHost = Map.groupBy(nodesOfShard(state, position + 1), hostOf)
+    return [...byHost].flatMap(([host, nodes]) => (nodes.length > 1 ? [host] : []))
+  })
+  for (const [host, { length }] of Map.groupBy(shared, (each) => each)) {
+    const shards = length === 1 ? 'one shard' : `${length} shards`
+    const remedy = machines < state.replicationFactor ? 'add machines, then run' : 'run'
+    warnings.push(
+      `the machine ${host} holds several replicas of ${shards}: ` +
+        `${remedy} "schedctl cluster rebalance"`,
+    )
+  }
+  return warnings
+}

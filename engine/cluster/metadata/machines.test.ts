@@ -1,0 +1,81 @@
+// If this broke, the loss of one machine with several nodes could take a majority with it.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import fc from 'fast-check'
+import { placeShards } from './placement.ts'
+import { moved, nextMove, replacementFor } from './rebalance.ts'
+import {
+  emptyTopology,
+  machineCount,
+  metadataMembers,
+  nodesOfShard,
+  type Topology,
+} from './topology.ts'
+
+/** Each letter is a node on the machine of that name. Machines a and b are in one zone. */
+function clusterOf(hosts: Iterable<string>, placement: Topology['placement'] = []): Topology {
+  const nodes = [...hosts].map((host, i) => {
+    return { id: i + 1, zone: host < 'c' ? 'x' : 'y', host, client: '', peer: '', admin: '' }
+  })
+  return { ...emptyTopology, nodes, placement, replicationFactor: 3 }
+}
+
+const anyHost = fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f')
+const hostLists = fc.array(anyHost, { minLength: 1, maxLength: 12 })
+const everybody = (): boolean => true
+
+function rebalanced(start: Topology, check: (state: Topology) => void = () => {}): Topology {
+  let state = start
+  for (let count = 0; ; count += 1) {
+    check(state)
+    const move = nextMove(state, everybody)
+    if (move === undefined) return state
+    assert.ok(count < 200, 'the moves end')
+    state = { ...state, placement: state.placement.with(move.group - 1, moved(state, move)) }
+  }
+}
+
+function assertApart(state: Topology): void {
+  for (const [position, { length }] of state.placement.entries()) {
+    assert.equal(machineCount(nodesOfShard(state, position + 1)), length)
+  }
+}
+
+test('a cluster is founded and grows without two replicas on a machine (TOPOLOGY-19)', () => {
+  fc.assert(
+    fc.property(hostLists, fc.integer({ min: 1, max: 12 }), (hosts, founders) => {
+      const first = placeShards(clusterOf(hosts.slice(0, founders)).nodes, 5, 3)
+      const { placement } = rebalanced(clusterOf(hosts, first), assertApart)
+      for (const { length } of placement) assert.equal(length, Math.min(3, new Set(hosts).size))
+    }),
+  )
+})
+
+test('a replica on a machine that is down waits for it, or for a new one (TOPOLOGY-19)', () => {
+  const lost = { group: 1, from: 5 }
+  const isUp = (node: number): boolean => node !== 5 && node !== 6
+  assert.equal(replacementFor(clusterOf('aabbcc', [[1, 3, 5]]), lost, isUp), undefined)
+  assert.equal(replacementFor(clusterOf('aabbccd', [[1, 3, 5]]), lost, isUp), 7)
+  assert.equal(replacementFor(clusterOf('aabbcc', [[1, 3, 5]]), lost, everybody), 6)
+})
+
+test('replicas that share a machine can be replaced there, and a rebalance parts them', () => {
+  const crowded = [[1, 2, 4]]
+  assert.equal(replacementFor(clusterOf('aaabb', crowded), { group: 1, from: 2 }, everybody), 3)
+  assertApart(rebalanced(clusterOf('aaabbc', crowded)))
+})
+
+test('from three machines on, each has at most one vote in the metadata (TOPOLOGY-20)', () => {
+  fc.assert(
+    fc.property(hostLists, (hosts) => {
+      const { voters, learners } = metadataMembers(clusterOf(hosts).nodes)
+      assert.equal(new Set([...voters, ...learners]).size, hosts.length)
+      const machines = new Set(hosts).size
+      if (machines < 3) return
+      assert.equal(voters.length, machines < 5 ? 3 : 5)
+      assert.equal(new Set(voters.map((id) => hosts[id - 1])).size, voters.length)
+    }),
+  )
+  assert.deepEqual(metadataMembers(clusterOf('aaa').nodes).voters, [1, 2, 3])
+})
