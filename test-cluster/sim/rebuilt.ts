@@ -3,7 +3,7 @@
 
 import type { GroupId } from '#base/brand'
 import { isLeaving } from '#engine/cluster/metadata/moves'
-import { metadataGroupId } from '#engine/cluster/metadata/topology'
+import { metadataGroupId, wantedIn } from '#engine/cluster/metadata/topology'
 import type { GroupHandle } from '#raft/host'
 import type { VirtualMachine } from './virtual-machine.ts'
 
@@ -16,7 +16,7 @@ export function handlesOf({ process }: VirtualMachine): Map<GroupId, GroupHandle
   return handles
 }
 
-/** Its log is sound; it votes in each of its groups, and has all that is committed there. */
+/** Its log is sound; it has its role in each of its groups, and has all that is committed there. */
 export function isRebuilt(machine: VirtualMachine, all: readonly VirtualMachine[]): boolean {
   const own = handlesOf(machine)
   const node = machine.process?.node
@@ -29,11 +29,17 @@ export function isRebuilt(machine: VirtualMachine, all: readonly VirtualMachine[
   })
   return [metadataGroupId, ...needed].every((group) => {
     const handle = own.get(group)
-    return handle !== undefined && isVoterIn(handle, all)
+    if (handle === undefined) return false
+    const isLearner = wantedIn(state, group).learners.includes(handle.status().self)
+    return hasRole(handle, isLearner ? 'learners' : 'voters', all)
   })
 }
 
-function isVoterIn(handle: GroupHandle, all: readonly VirtualMachine[]): boolean {
+function hasRole(
+  handle: GroupHandle,
+  role: 'voters' | 'learners',
+  all: readonly VirtualMachine[],
+): boolean {
   const { self } = handle.status()
   const leaders = all.flatMap((machine) => {
     const other = handlesOf(machine)?.get(handle.id)
@@ -42,7 +48,7 @@ function isVoterIn(handle: GroupHandle, all: readonly VirtualMachine[]): boolean
   const newest = leaders.sort((a, b) => b.term - a.term)[0]
   if (newest === undefined) return false
   const { membership, peers, commit } = newest
-  if (membership.votersOutgoing.length > 0 || !membership.voters.includes(self)) return false
+  if (membership.votersOutgoing.length > 0 || !membership[role].includes(self)) return false
   if (newest.self === self) return true
   const peer = peers.find(({ node }) => node === self)
   return peer !== undefined && peer.match >= commit
