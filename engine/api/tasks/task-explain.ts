@@ -266,7 +266,7 @@ function limits(task: TaskRecord): Explanation[] {
   }
   if (retry.maxAgeMs > 0) {
     const endMs = ageBeginsMs(task) + retry.maxAgeMs
-    findings.push(finding('MAX_AGE', 'no attempt starts after this', endMs))
+    findings.push(finding('MAX_AGE', 'a failed attempt is not retried after this', endMs))
   }
   return findings
 }
