@@ -23,9 +23,9 @@ export interface CalendarSettings {
   readonly weekdays?: readonly number[]
   /** The text of an iCalendar file: its all-day events are added; an update replaces all days. */
   readonly ics?: string
-  /** Takes only the events of `ics` with one of these texts in name, description or categories. */
+  /** Takes only the file's events with one of these texts in name, description or categories. */
   readonly icsOnly?: readonly string[]
-  /** Leaves out the events of `ics` with one of these texts. */
+  /** Leaves out the events of `ics` or `icsUrl` with one of these texts. */
   readonly icsExcept?: readonly string[]
   /** The URL of an iCalendar file. The cluster imports its all-day events daily. */
   readonly icsUrl?: string
@@ -43,6 +43,9 @@ export interface Calendar extends ResourceFields {
   readonly annualDays: readonly string[]
   readonly weekdays: readonly number[]
   readonly icsUrl: string
+  /** The texts that select the events of `icsUrl`. */
+  readonly icsOnly: readonly string[]
+  readonly icsExcept: readonly string[]
   /** When the file at `icsUrl` was read last. */
   readonly lastReadTime: Date | undefined
   /** Why the latest read failed; empty if it succeeded. The imported days stay meanwhile. */
@@ -143,6 +146,7 @@ function calendarOf(wire: MessageOutputs['Calendar']): Calendar {
   return {
     ...resourceOf(wire),
     ...pick(wire, 'calendarId', 'annualDays', 'weekdays', 'icsUrl', 'lastError', 'scheduleCount'),
+    ...pick(wire, 'icsOnly', 'icsExcept'),
     days: wire.days.map(({ date, name, fromIcsUrl }) => ({
       date,
       name,

@@ -20,16 +20,22 @@ const definitionOptions = {
   '--weekday <name>': repeatable('days of the week, for example sat,sun'),
   '--ics <file>': 'import the all-day events of an iCalendar file; - for stdin',
   '--ics-only <text>': repeatable(
-    'of --ics, only events with this in name, description or category',
+    'of the file, only events with this in name, description or category',
   ),
-  '--ics-except <text>': repeatable('of --ics, no events with this'),
+  '--ics-except <text>': repeatable('of the file, no events with this'),
   '--ics-url <url>': clearable('subscribe to an iCalendar file, read daily; update to "" to stop'),
   ...flags.requestId,
 }
 
 export const clearedOfCalendar = {
   of: 'a calendar',
-  paths: { day: 'days', 'every-year': 'annual_days', weekday: 'weekdays' },
+  paths: {
+    day: 'days',
+    'every-year': 'annual_days',
+    weekday: 'weekdays',
+    'ics-only': 'ics_only',
+    'ics-except': 'ics_except',
+  },
 }
 
 export const calendarCommands = [

@@ -9,8 +9,7 @@ export type CalendarDay = MessageOutputs['CalendarDay']
 
 const codec = apiCodec('Calendar')
 const unread = { lastReadTime: null, lastError: '', readPending: false, readWarnings: [] }
-/** An uploaded file is not stored; its days are. */
-export const noFile = { ics: '', icsOnly: [], icsExcept: [] }
+export const noFilter = { icsOnly: [], icsExcept: [] }
 
 export function calendarChange(
   name: { readonly namespace: string; readonly id: string },
@@ -19,7 +18,8 @@ export function calendarChange(
 ): ResourceChange {
   const { namespace, id: calendarId } = name
   const added = { etag: '', createTime: null, updateTime: null, scheduleCount: 0 }
-  const value = codec.encode({ ...calendar, ...added, ...noFile, namespace, calendarId })
+  // An uploaded file is not stored; its days are.
+  const value = codec.encode({ ...calendar, ...added, ics: '', namespace, calendarId })
   return { kind: 'calendar', key: `${namespace}/${calendarId}`, expected, value }
 }
 
@@ -35,7 +35,8 @@ export function asGiven(given: Calendar, before?: Calendar): Calendar {
     // A copy of a calendar that follows a file gets the imported days as its own.
     const days = before === undefined ? given.days : ownDays(given)
     const plain = days.map((day) => ({ ...day, fromIcsUrl: false }))
-    return { ...given, days: plain, ...unread }
+    // The selection of events ends with the subscription.
+    return { ...given, days: plain, ...unread, ...(before?.icsUrl ? noFilter : {}) }
   }
   const read = (before?.days ?? []).filter(({ fromIcsUrl }) => fromIcsUrl)
   const lastReadTime = before?.icsUrl === icsUrl ? before.lastReadTime : null

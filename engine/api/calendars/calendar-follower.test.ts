@@ -135,6 +135,22 @@ test('ICAL-4: what a download leaves out is named until a later one leaves out n
   assert.deepEqual(follower.calendar.readWarnings, [])
 })
 
+test('every read takes the selected events, until the selection or the URL goes', async (t) => {
+  const follower = await Fixture.start(t)
+  follower.serve = (_, response) => response.end(file('20330101', '20330102', '20340101'))
+  await follower.create({ icsOnly: ['2033'], icsExcept: ['0102'] })
+  assert.deepEqual(follower.dates, ['2033-01-01'])
+  follower.changeLeader()
+  follower.serve = (_, response) => response.end(file('20330102', '20330505', '20340101'))
+  await follower.pass(intervalMs)
+  assert.deepEqual(follower.dates, ['2033-05-05'])
+  await follower.update({ ics: file('20350101'), icsOnly: ['2035'] }, 'ics', 'ics_only')
+  assert.deepEqual(follower.dates, ['2035-01-01', '2033-05-05'], 'an upload has its own selection')
+  await follower.update({}, 'ics_only')
+  assert.deepEqual(follower.dates, ['2035-01-01', '2033-05-05', '2034-01-01'])
+  assert.deepEqual((await follower.update({}, 'ics_url')).icsExcept, [])
+})
+
 test('a file is read at once and every day; its days go with it, those by hand stay', async (t) => {
   const follower = await Fixture.start(t)
   const { days } = await follower.create({ days: [{ date: '2027-05-05' }] })

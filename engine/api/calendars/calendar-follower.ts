@@ -178,7 +178,8 @@ function daysAfter(calendar: Calendar, download: Download, nowMs: number): Calen
   try {
     const own = ownDays(calendar)
     const daysMax = apiLimits.calendarDayCountMax - own.length
-    const file = daysOfIcal(download.text, nowMs, { daysMax, isSubscribed: true })
+    const { icsOnly: only, icsExcept: except } = calendar
+    const file = daysOfIcal(download.text, nowMs, { only, except, daysMax, isSubscribed: true })
     const days = [...own, ...file.days.map((day) => ({ ...day, fromIcsUrl: true }))]
     return { ...calendar, days, readWarnings: [...file.warnings] }
   } catch (error) {

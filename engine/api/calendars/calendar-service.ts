@@ -1,7 +1,7 @@
 // CalendarService: named sets of days that schedules skip or keep to.
 
 import { type Clock, pause } from '#base/clock'
-import { asGiven, type Calendar, calendarChange, noFile } from '#engine/catalog/calendar-record'
+import { asGiven, type Calendar, calendarChange, noFilter } from '#engine/catalog/calendar-record'
 import { invalid, Violations } from '#engine/kernel/violations'
 import type { QualifiedName, ScheduleRecord } from '#machine'
 import { apiLimits } from '#proto'
@@ -27,18 +27,20 @@ import { calendarIdsOf } from './calendar-changes.ts'
 import { daysOfIcal, noFutureDays } from './ical-days.ts'
 import { IcalError, isDate } from './ical-events.ts'
 
-export const calendarFields = ['description', 'days', 'annual_days', 'weekdays', 'ics_url'] as const
+export const calendarFields = [
+  'description',
+  'days',
+  'annual_days',
+  'weekdays',
+  'ics_url',
+  'ics_only',
+  'ics_except',
+] as const
 const annualDaysMax = 366
 const dayNameCharsMax = 128
 /** A response waits this long for the download of `ics_url`, which continues afterwards. */
 const fileWaitMsMax = 5_000
 const filePollMs = 50
-/** What the fields of an uploaded file stand for in an update mask. */
-const filePaths = new Map([
-  ['ics', ['days', 'annual_days']],
-  ['ics_only', []],
-  ['ics_except', []],
-])
 
 export interface CalendarContext extends ResourceContext {
   /** The ids of the schedules that use a calendar: all of them, or just a few to name. */
@@ -62,9 +64,11 @@ const calendars: EditableType<Calendar, CalendarContext> = {
   check: checkCalendar,
   encode: (name, next) => calendarChange(name, 'any', next).value,
 
-  /** An older node would turn the downloaded days into the user's own. */
-  admit({ store }, _, { icsUrl }) {
+  /** An older node would turn the downloaded days into the user's own, or take all events. */
+  admit({ store }, _, { icsUrl, icsOnly, icsExcept }) {
     if (icsUrl !== '') store.assertKnown?.('ics_url')
+    if (icsOnly.length > 0) store.assertKnown?.('ics_only')
+    if (icsExcept.length > 0) store.assertKnown?.('ics_except')
   },
 
   /** Without their calendar, schedules would run on its days and could not be updated. */
@@ -98,7 +102,7 @@ export const calendarMethods: Methods<'CalendarService', CalendarContext> = {
   },
 
   async UpdateCalendar(context, request, call) {
-    const paths = (request.updateMask?.paths ?? []).flatMap((path) => filePaths.get(path) ?? [path])
+    const paths = storedPaths(request.updateMask?.paths ?? [], request.calendar)
     const file = withFile(request.calendar, context.clock)
     const update = { ...request, calendar: file.calendar, updateMask: { paths } }
     const written = await updateResource(calendars, context, update, call)
@@ -117,6 +121,17 @@ export function calendarUsers(context: ShardContext): CalendarContext['users'] {
 
 const nameOf = ({ namespace, calendarId }: Calendar) => resourceName(namespace, calendarId)
 
+/** The texts that select events belong to an upload, unless it comes with a subscription. */
+const selectsUpload = ({ ics, icsUrl }: Calendar): boolean => ics !== '' && icsUrl === ''
+
+/** What the paths of an update mask stand for in the stored calendar. */
+function storedPaths(paths: readonly string[], calendar: Calendar | null): string[] {
+  const unstored = calendar !== null && selectsUpload(calendar) ? ['ics_only', 'ics_except'] : []
+  return paths
+    .filter((path) => !unstored.includes(path))
+    .flatMap((path) => (path === 'ics' ? ['days', 'annual_days'] : path))
+}
+
 /** Adds the days of an uploaded iCalendar text to the calendar's own. Throws violations. */
 function withFile(calendar: Calendar | null, clock: Clock) {
   if (calendar !== null) checkFile(calendar)
@@ -128,7 +143,8 @@ function withFile(calendar: Calendar | null, clock: Clock) {
     const read = file.days.filter(({ date }) => !given.has(date))
     const added = read.map((day) => ({ ...day, fromIcsUrl: false }))
     const yearly = new Set([...annualDays, ...file.annualDays])
-    const joined = { ...calendar, ...noFile, days: [...days, ...added], annualDays: [...yearly] }
+    const stored = { ...calendar, ics: '', ...(selectsUpload(calendar) && noFilter) }
+    const joined = { ...stored, days: [...days, ...added], annualDays: [...yearly] }
     return { calendar: joined, warnings: file.warnings }
   } catch (error) {
     throw error instanceof IcalError ? invalid('calendar.ics', error.message) : error
@@ -147,9 +163,6 @@ function checkFile({ ics, icsOnly, icsExcept }: Calendar): void {
     if (texts.length > countMax) v.add(field, tooMany(texts, countMax))
     if (texts.some((text) => text.trim() === '' || text.length > dayNameCharsMax)) {
       v.add(field, `must have texts of 1 to ${dayNameCharsMax} characters`)
-    }
-    if (texts.length > 0 && ics === '') {
-      v.add(field, 'selects events of ics, not of ics_url: download the file, and give it as ics')
     }
   }
   v.check()
@@ -178,6 +191,11 @@ async function awaitFile(context: CalendarContext, written: Calendar, call: Call
 function checkCalendar(v: Violations, calendar: Calendar): void {
   const { description, days, annualDays, weekdays } = calendar
   checkText({ v, field: 'calendar.description' }, description, apiLimits.descriptionCharsMax)
+  const { icsUrl, icsOnly, icsExcept } = calendar
+  if (icsUrl === '' && icsOnly.length + icsExcept.length > 0) {
+    const field = icsOnly.length > 0 ? 'calendar.ics_only' : 'calendar.ics_except'
+    v.add(field, 'selects events of a file, and there is none: give ics or ics_url too')
+  }
   if (days.length > apiLimits.calendarDayCountMax) {
     v.add('calendar.days', `has more than ${apiLimits.calendarDayCountMax} days`)
   }

@@ -250,6 +250,6 @@ test('a calendar is made and replaced from a file', async () => {
   assert.partialDeepStrictEqual(past, warned('calendar.ics'))
   const read = await calendars.get({ namespace: '', calendarId: 'past' }, call)
   assert.partialDeepStrictEqual(read, warned('calendar.days'))
-  const subscribed = { calendarId: 'url', icsUrl: 'https://example.com/a.ics', icsOnly: ['legal'] }
-  await assert.rejects(calendars.create(wire({ calendar: subscribed }), call), /not of ics_url/)
+  const plain = { calendarId: 'plain', icsOnly: ['legal'] }
+  await assert.rejects(calendars.create(wire({ calendar: plain }), call), /ics_only.*there is none/)
 })
