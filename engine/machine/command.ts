@@ -201,6 +201,8 @@ export type StepItem =
       /** Nominal time plus jitter. */
       readonly fireAtMs: number
       readonly source: RunSource
+      /** It waits for its turn, whatever the overlap policy says (SCHEDULE-12). */
+      readonly isOwed?: boolean | undefined
     }
   | {
       readonly type: 'skip'

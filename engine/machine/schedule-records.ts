@@ -83,6 +83,8 @@ export interface BufferedRun {
   readonly firstMissedMs: number
   /** Absent: the template as of the start of the run. */
   readonly definition?: TaskDefinition | undefined
+  /** Catch-up ALL owes it a run, so no overlap policy drops or counts it (SCHEDULE-12). */
+  readonly isOwed?: boolean | undefined
 }
 
 export interface ScheduleCounts {

@@ -5,6 +5,8 @@
 //       range of one.
 //   SCHEDULE-3. Each run is counted once when it starts and once when it ends; a redriven task no
 //       longer counts for its schedule.
+//   SCHEDULE-12. With catch-up ALL, occurrences that pile up wait for each other and run in order.
+//       The overlap policy judges only those that are on time.
 
 import { insertCallback } from './callbacks.ts'
 import type { RunAnswer, StepItem } from './command.ts'
@@ -24,6 +26,7 @@ import {
   lifeOf,
   type OverlapPolicy,
   type ScheduleLife,
+  type SchedulePolicy,
   type ScheduleRecord,
 } from './schedule-records.ts'
 import {
@@ -84,21 +87,27 @@ export function offerRun(state: State, schedule: ScheduleRecord, offer: Offer): 
   const run = definition === undefined ? plain : { ...plain, definition }
   const isFree = life.runningCount < life.policy.concurrentRunsMax
   if (isFree || overlap === 'ALLOW_ALL') return startRun(state, schedule, run)
+  if (offer.isOwed === true) {
+    const max = owedMax(life.policy)
+    return buffer(state, schedule, { run: { ...run, isOwed: true }, max, reason: 'CATCHUP_LIMIT' })
+  }
   switch (overlap) {
     case 'SKIP':
       return skipOffer(state, schedule, offer, 'OVERLAP')
     case 'BUFFER_ONE':
       return buffer(state, schedule, { run, max: 1, reason: 'BUFFER_FULL' })
     case 'BUFFER_ALL': {
-      const { length } = life.buffer
+      const { length } = life.buffer.filter(({ isOwed }) => isOwed !== true)
       const bytes = bufferedBytes(life.buffer) + (definition?.spec.length ?? 0)
       const isFull = length >= life.policy.bufferMax || bytes > limits.bufferedBytesMax
       if (isFull) return skipOffer(state, schedule, offer, 'BUFFER_FULL')
       return buffer(state, schedule, { run, max: length + 1, reason: 'BUFFER_FULL' })
     }
-    case 'CANCEL_OTHER':
+    case 'CANCEL_OTHER': {
       replaceOldest(state, life, schedule)
-      return buffer(state, schedule, { run, max: life.policy.concurrentRunsMax, reason: 'OVERLAP' })
+      const max = life.policy.concurrentRunsMax
+      return buffer(state, schedule, { run, max, reason: 'OVERLAP', overtakesOwed: true })
+    }
     case 'TERMINATE_OTHER': {
       const oldest = oldestRun(state, life, schedule)
       if (oldest !== undefined) cancelNow(state, oldest, { hash: 0, reason: '', end: 'REPLACED' })
@@ -113,14 +122,27 @@ function isOpen(state: State, schedule: ScheduleRecord, run: Occurrence): boolea
   return existing === undefined || (run.source === 'BACKFILL' && existing.state === 'SKIPPED')
 }
 
-/** Buffers a run. Beyond `max`, the oldest buffered runs are skipped. */
-function buffer(
-  state: State,
-  schedule: ScheduleRecord,
-  of: { readonly run: BufferedRun; readonly max: number; readonly reason: SkipReason },
-): RunAnswer {
-  const waiting = [...lifeOf(schedule).buffer, of.run]
-  const dropped = waiting.splice(0, Math.max(0, waiting.length - of.max))
+/** The most that one outage leaves: the missed runs, and a late one for each second of grace. */
+function owedMax({ catchupRunsMax, graceMs }: SchedulePolicy): number {
+  return catchupRunsMax + Math.ceil(graceMs / 1_000) + 1
+}
+
+interface Buffering {
+  readonly run: BufferedRun
+  /** Of the runs of its kind, owed or not. Beyond it the oldest are skipped, for `reason`. */
+  readonly max: number
+  readonly reason: SkipReason
+  /** It has ended a run in order to take its place. */
+  readonly overtakesOwed?: boolean
+}
+
+function buffer(state: State, schedule: ScheduleRecord, of: Buffering): RunAnswer {
+  const before = lifeOf(schedule).buffer
+  const firstOwed = of.overtakesOwed === true ? before.findIndex((run) => run.isOwed === true) : -1
+  const all = before.toSpliced(firstOwed < 0 ? before.length : firstOwed, 0, of.run)
+  const alike = all.length > of.max ? all.filter((run) => run.isOwed === of.run.isOwed) : []
+  const dropped = new Set(alike.slice(0, Math.max(0, alike.length - of.max)))
+  const waiting = dropped.size === 0 ? all : all.filter((run) => !dropped.has(run))
   const noMissed = isOwn(of.run.source) ? { missedCount: 0, firstMissedMs: 0 } : {}
   changeLife(state, schedule, { buffer: waiting, ...noMissed })
   for (const run of dropped) skipOffer(state, schedule, run, of.reason)

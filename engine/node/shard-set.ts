@@ -217,6 +217,7 @@ export class ShardSet {
       ...{ limits: grants, hosts, keys },
       agingMsOf: (namespace, queue) => agingMs(this.queues.queue(namespace, queue)?.message),
       schedules: this.schedules,
+      allowsOwedRuns: () => o.allows('owedRuns'),
       warn: o.warn,
       wakeAt: (wallMs) => o.wakeups.wakeAt(wallMs),
     })

@@ -3,18 +3,14 @@
 import { parseCron } from './cron.ts'
 import { parseRrule } from './rrule-syntax.ts'
 import type { SpecViolation } from './spec.ts'
-import { zoneOf } from './zone.ts'
 
 interface SpecTexts {
   readonly cron: readonly string[]
   readonly rrules: readonly string[]
-  readonly timeZone: string
 }
 
-/** The spec must be valid. Rules count from `anchorMs`, and `seed` determines the values of `H`. */
-export function shortMonthGaps(spec: SpecTexts, anchorMs: number, seed: string): SpecViolation[] {
-  const { offset } = zoneOf(spec.timeZone || 'UTC').at(Math.floor(anchorMs / 1000))
-  const anchor = new Date(anchorMs + offset * 1000)
+/** The spec must be valid. `anchor` as for `unnamedTimes`; `seed` determines the values of `H`. */
+export function shortMonthGaps(spec: SpecTexts, anchor: Date, seed: string): SpecViolation[] {
   const gap = (field: string, description: string | undefined): SpecViolation[] =>
     description === undefined ? [] : [{ field, description }]
   return [

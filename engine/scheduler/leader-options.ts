@@ -32,6 +32,8 @@ export interface LeaderSchedulerOptions {
   /** The session that a node's process uses now; undefined: not known. */
   readonly currentSession: (node: NodeId) => number | undefined
   readonly schedules: ScheduleCache
+  /** Whether all nodes know SCHEDULE-12; absent: they do. */
+  readonly allowsOwedRuns?: () => boolean
   /** Absent: no workers are served. */
   readonly work?: WorkerMatcher
   /** Absent: other nodes cannot steal work. */

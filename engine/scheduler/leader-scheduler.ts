@@ -92,10 +92,10 @@ export class LeaderScheduler {
 
   constructor(options: LeaderSchedulerOptions) {
     this.o = options
-    const { clock, warn, schedules: cache, wakeAt } = options
+    const { clock, warn, schedules: cache, wakeAt, allowsOwedRuns = () => true } = options
     const machine = (): Machine => options.replica.machine
     this.lanes = new LaneFiller({ machine, clock, wakeAt, isActive: () => this.active })
-    this.schedules = new ScheduleDriver({ machine, clock, cache, warn })
+    this.schedules = new ScheduleDriver({ machine, clock, cache, warn, allowsOwedRuns })
     const { holds, limits, hosts, keys } = options
     this.resources = [hosts, keys].filter((queues) => queues !== undefined)
     this.waitTimeouts = hosts && new WaitTimeouts({ machine, clock, wakeAt }, hosts)

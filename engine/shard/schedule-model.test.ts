@@ -156,7 +156,8 @@ class World {
     looksMax: number,
   ): Extract<Command, { type: 'StepSchedule' }>['step'] {
     const runsMax = looksMax > 1_000 ? 1_000_000 : this.prng.pick([1, 2, 50])
-    return planStep(schedule, timesOf(schedule), { nowMs: this.nowMs, runsMax, looksMax }).step
+    const bounds = { nowMs: this.nowMs, runsMax, looksMax, allowsOwedRuns: true }
+    return planStep(schedule, timesOf(schedule), bounds).step
   }
 
   /** The leader does what is due, in steps of any length, and is replaced in between. */

@@ -3,7 +3,7 @@
 import { afterWrite, SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { timestampMs, type WireTimestamp } from '#engine/kernel/wire-time'
-import { planStep } from '#engine/scheduler/schedules/schedule-steps'
+import { planStep, type StepBounds } from '#engine/scheduler/schedules/schedule-steps'
 import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 import { taskToWire } from '#engine/shard/task-output'
 import {
@@ -13,6 +13,7 @@ import {
   occurrenceKey,
   type SchedulePolicy,
   type ScheduleRecord,
+  type StepItem,
 } from '#machine'
 import { apiLimits, type MessageOutputs } from '#proto'
 import type { ShardContext } from '../request/context.ts'
@@ -32,9 +33,12 @@ import {
   waitingTask,
   writeSchedule,
 } from './schedule-calls.ts'
+import { runsLeft } from './schedule-output.ts'
 
 type OverlapName = MessageOutputs['TriggerScheduleRequest']['overlapPolicy']
 export type Overlap = SchedulePolicy['overlap']
+type Moment = Pick<StepBounds, 'nowMs' | 'allowsOwedRuns'>
+type Run = Extract<StepItem, { type: 'run' }>
 
 /** Times that the preview of a resumption examines. */
 const previewLooksMax = 20_000
@@ -59,7 +63,8 @@ export const scheduleActionMethods: ScheduleMethods = {
     const read = await readSchedule(context, request, call)
     const resume = { atMs: context.clock.wallMs(), catchUp: request.catchUp, isManual: true }
     const times = request.catchUp ? tryTimesOf(context, read.schedule) : undefined
-    const releasedCount = released(read.schedule, times, resume.atMs)
+    const moment = { nowMs: resume.atMs, allowsOwedRuns: context.router.allows('owedRuns') }
+    const releasedCount = released(read.schedule, times, moment)
     if (request.validateOnly) {
       return { schedule: await scheduleReply(context, read, false, call), releasedCount }
     }
@@ -118,12 +123,14 @@ export function pauseEndOf(context: ShardContext, v: Violations, at: WireTimesta
 function released(
   schedule: ScheduleRecord,
   times: ScheduleTimes | undefined,
-  nowMs: number,
+  moment: Moment,
 ): number {
   if (!schedule.paused) return 0
   const life = lifeOf(schedule)
   const waiting = life.buffer.filter(({ source }) => source === 'SCHEDULE' || source === 'CATCHUP')
-  const runs = times === undefined ? 0 : runsOf(schedule, times, nowMs)
+  const runs = times === undefined ? [] : runsOf(schedule, times, moment)
+  const areOwed = [...waiting, ...runs].some(({ isOwed }) => isOwed === true)
+  if (areOwed) return Math.min(waiting.length + runs.length, runsLeft(life))
   const { concurrentRunsMax, overlap, bufferMax } = life.policy
   const room = Math.max(0, concurrentRunsMax - life.runningCount)
   const isBuffering = overlap === 'BUFFER_ALL' || overlap === 'BUFFER_ONE'
@@ -136,7 +143,7 @@ function released(
     TERMINATE_OTHER: Infinity,
     ALLOW_ALL: Infinity,
   }
-  return buffered + Math.min(runs, bounds[overlap])
+  return Math.min(buffered + Math.min(runs.length, bounds[overlap]), runsLeft(life))
 }
 
 function alreadyRan({ key }: ReadSchedule, nominalMs: number): SchedulerError {
@@ -155,17 +162,18 @@ export function overlapOf(name: OverlapName): Overlap | undefined {
 }
 
 /** Occurrences of the pause that the catch-up policy would run, if they were taken as missed. */
-function runsOf(schedule: ScheduleRecord, times: ScheduleTimes, nowMs: number): number {
+function runsOf(schedule: ScheduleRecord, times: ScheduleTimes, moment: Moment): Run[] {
+  const { nowMs } = moment
   let life = { ...lifeOf(schedule), pause: undefined }
   let nextNominalMs = schedule.nextNominalMs
-  let runs = 0
+  const runs: Run[] = []
   let looks = 0
   while (nextNominalMs !== 0 && nextNominalMs <= nowMs && looks < previewLooksMax) {
     const resumed = { ...schedule, paused: false, nextNominalMs, life }
-    const bounds = { nowMs, runsMax: 1_000, looksMax: previewLooksMax - looks }
+    const bounds = { ...moment, runsMax: 1_000, looksMax: previewLooksMax - looks }
     const planned = planStep(resumed, times, bounds)
     looks += planned.looks
-    runs += planned.step.items.filter(({ type }) => type === 'run').length
+    runs.push(...planned.step.items.filter((item) => item.type === 'run'))
     nextNominalMs = planned.step.nextNominalMs
     life = { ...life, settledMs: planned.step.settledMs, backlog: planned.step.backlog }
   }

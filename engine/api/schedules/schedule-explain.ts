@@ -128,7 +128,7 @@ async function saved(
     ...(await blockingRuns(context, read, call)),
     ...missing,
     ...doubts(schedule.key, times),
-    ...policies(life),
+    ...policies(life, context.router.allows('owedRuns')),
     ...special(times, nowMs, aheadMs),
   ]
   const isStopped = life.isExhausted || life.pause?.untilMs === 0
@@ -152,8 +152,10 @@ async function recordedAt(
 ): Promise<Explanation | undefined> {
   const task = await readRun(context, read, atMs, call)
   if (task !== undefined) return ranOrNot(task)
-  if (lifeOf(read.schedule).buffer.some(({ nominalMs }) => nominalMs === atMs)) {
-    return finding('WAITING', 'it waits for a run to end, by the overlap policy', atMs)
+  const waiting = lifeOf(read.schedule).buffer.find(({ nominalMs }) => nominalMs === atMs)
+  if (waiting !== undefined) {
+    const why = waiting.isOwed === true ? 'to be caught up with' : 'by the overlap policy'
+    return finding('WAITING', `it waits for a run to end, ${why}`, atMs)
   }
   const listed = await occurrenceAt(context, read, atMs, call)
   return listed && ranOrNot(listed)
@@ -308,7 +310,7 @@ function standing(schedule: ScheduleRecord, times: ScheduleTimes, nowMs: number)
   return findings
 }
 
-function policies({ policy }: ScheduleLife): Explanation[] {
+function policies({ policy }: ScheduleLife, allowsOwedRuns: boolean): Explanation[] {
   const { overlap, concurrentRunsMax, catchup, catchupRunsMax, catchupWindowMs } = policy
   const overlaps = {
     SKIP: 'the next is skipped',
@@ -318,10 +320,14 @@ function policies({ policy }: ScheduleLife): Explanation[] {
     TERMINATE_OTHER: 'the oldest run is ended at once',
     ALLOW_ALL: 'the next starts beside the others',
   }
+  const inTurn = allowsOwedRuns
+    ? 'in order, each waiting for its turn'
+    : 'as far as the overlap policy lets them, until the upgrade is finalized'
+  const how = overlap === 'ALLOW_ALL' ? 'at once' : inTurn
   const catchups = {
     SKIP: 'none is made up',
     ONCE: 'only the newest is made up',
-    ALL: `the newest ${catchupRunsMax} are made up`,
+    ALL: `the newest ${catchupRunsMax} are made up, ${how}`,
   }
   const runs = concurrentRunsMax === 1 ? 'a run is' : `${concurrentRunsMax} runs are`
   const findings = [finding('OVERLAP_POLICY', `while ${runs} still going, ${overlaps[overlap]}`, 0)]

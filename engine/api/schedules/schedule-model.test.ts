@@ -124,14 +124,14 @@ async function change({ prng, model, fixture }: World): Promise<void> {
   const updateMask = { paths: [...paths, 'max_runs', 'pause_policy'] }
   const schedule = definitionOf(policy, everyMs)
   await fixture.schedules('UpdateSchedule', { schedule, updateMask })
-  model.redefine(policy, everyMs, fixture.nowMs)
+  model.redefine(policy, everyMs, fixture.nowMs, everyMs === model.everyMs)
 }
 
 /** What is no matter of times changes none. */
 async function describeIt({ prng, model, fixture }: World): Promise<void> {
   const schedule = { scheduleId, description: `d${prng.range(0, 9)}` }
   await fixture.schedules('UpdateSchedule', { schedule })
-  model.redefine(model.policy, model.everyMs, fixture.nowMs)
+  model.redefine(model.policy, model.everyMs, fixture.nowMs, true)
 }
 
 async function backfill({ prng, model, fixture }: World): Promise<void> {

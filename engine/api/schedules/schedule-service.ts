@@ -50,7 +50,7 @@ import {
 } from './schedule-calls.ts'
 import { type CheckedSchedule, checkSchedule, scheduleFields } from './schedule-input.ts'
 import { currentOf, templateToWire } from './schedule-output.ts'
-import { scheduleWarnings } from './schedule-warnings.ts'
+import { scheduleWarnings, skippedInPause } from './schedule-warnings.ts'
 import { cancelUnlistedRuns } from './unlisted-runs.ts'
 
 /** Tries of an update that conflicts with occurrences or concurrent writes. */
@@ -237,25 +237,31 @@ async function tryUpdate(
     return { schedule: draft(context, read, checked), inFlightAttempt: null, warnings }
   }
   const nowMs = context.clock.wallMs()
-  const step = settlingStep(context, schedule, nowMs)
-  if (step !== undefined && isDue(step, nowMs)) {
+  const keepsTimes = hasSameTimes(schedule, checked) && !staysCompleted(context, changes)
+  // The occurrences of a pause stay undecided, since the resume may catch up with them.
+  const pausedAtMs = keepsTimes ? lifeOf(schedule).pause?.atMs : undefined
+  const untilMs = pausedAtMs === undefined ? nowMs : Math.min(nowMs, pausedAtMs - 1)
+  const step = settlingStep(context, schedule, untilMs)
+  if (step !== undefined && isDue(step, untilMs)) {
     // More is due than one update settles. The leader does the same; the first step wins.
     await writeSchedule(context, read, { type: 'StepSchedule', key, step }, call)
     return 'AGAIN'
   }
   const settledMs = Math.max(nowMs, step?.settledMs ?? 0)
+  const open = pausedAtMs === undefined ? undefined : undecided(schedule, step, nowMs)
   const { runningCount, buffer, lastEndMs } = lifeOf(schedule)
   const runs = {
     isRunning: runningCount + buffer.length + (step?.items.length ?? 0) > 0,
     lastEndMs,
   }
-  const first = staysCompleted(context, changes) ? never : firstTime(checked, settledMs, runs)
+  const first =
+    open ?? (staysCompleted(context, changes) ? never : firstTime(checked, settledMs, runs))
   // A schedule that has ended can be changed, but not to other times that have passed.
   if (first === undefined && !hasSameTimes(schedule, checked)) throw neverRuns()
   const command: Define = {
     ...definition(key, checked, first ?? never),
     expectedVersion: etag ?? schedule.version,
-    settledMs,
+    settledMs: open?.settledMs ?? settledMs,
     pause: undefined,
     step,
     updatesRuns: update.updatePendingTasks,
@@ -267,8 +273,15 @@ async function tryUpdate(
   return {
     schedule: await afterWrite(scheduleReply(context, changed(written), true, call)),
     inFlightAttempt: await runInFlight(context, written, call),
-    warnings,
+    warnings: [...warnings, ...skippedInPause(schedule, step)],
   }
+}
+
+/** Where a schedule stands after the step, if occurrences are still due then. */
+function undecided(schedule: ScheduleRecord, step: ScheduleStep | undefined, nowMs: number) {
+  if (!isDue(step ?? schedule, nowMs)) return undefined
+  const { settledMs, awaitsEnd } = step ?? lifeOf(schedule)
+  return { nextNominalMs: (step ?? schedule).nextNominalMs, awaitsEnd, settledMs }
 }
 
 function isDue({ nextNominalMs }: ScheduleRecord | ScheduleStep, nowMs: number): boolean {
@@ -286,7 +299,8 @@ function settlingStep(
   // Only a new definition can repair a schedule that can not be evaluated.
   if (times === undefined) return undefined
   const bounds = { nowMs, runsMax: settleRunsMax, looksMax: settleLooksMax }
-  const { step } = planStep(schedule, times, bounds)
+  const allowsOwedRuns = context.router.allows('owedRuns')
+  const { step } = planStep(schedule, times, { ...bounds, allowsOwedRuns })
   if (!isDue(step, nowMs) || !schedule.paused) return step
   throw new SchedulerError(
     'OVERLOADED',

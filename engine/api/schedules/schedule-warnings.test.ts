@@ -34,6 +34,17 @@ test('definitions that miss no month give no warning', () => {
   }
 })
 
+test('a rule that takes its minute or second from the creation says at which time it runs', () => {
+  const doubt = (parts: string, anchor = '2027-01-15T14:45:28Z', timeZone = ''): string =>
+    doubtOf({ rrules: [`FREQ=DAILY${parts}`], timeZone }, anchor)
+  assert.match(doubt(';BYHOUR=9'), /at 09:45:28.*add ;BYMINUTE=0;BYSECOND=0$/)
+  assert.match(doubt(';BYHOUR=9;BYMINUTE=30'), /at 09:30:28.*add ;BYSECOND=0$/)
+  assert.match(doubt(';BYHOUR=9', '2027-01-15T09:00Z', 'Asia/Kolkata'), /09:30:00.* ;BYMINUTE=0$/)
+  assert.equal(doubt(';BYHOUR=9;BYMINUTE=0;BYSECOND=0'), '')
+  assert.equal(doubt(';BYHOUR=9', '2027-01-15T00:00Z'), '')
+  assert.equal(doubt(''), '')
+})
+
 test('an abbreviation is said to stand for the zone that it is evaluated in', () => {
   for (const name of ['bst', 'AST', 'CST', 'IST', 'NST', 'SST']) {
     const meant = abbreviatedZone(name)?.wrong.split(' ').at(-1) ?? ''

@@ -1,7 +1,8 @@
 // The warnings about a schedule's definition, for its creation, its update and its explanation.
 
-import { shortMonthGaps } from '#engine/schedule/index'
+import { shortMonthGaps, type SpecViolation, unnamedTimes, zoneOf } from '#engine/schedule/index'
 import type { StoredSchedule } from '#engine/shard/codec/schedule-spec'
+import type { ScheduleRecord, ScheduleStep } from '#machine'
 import { abbreviatedZone } from '#proto'
 import type { Warning } from '../request/warnings.ts'
 
@@ -11,14 +12,42 @@ export function scheduleWarnings(
   { message: { spec }, anchorMs }: Pick<StoredSchedule, 'message' | 'anchorMs'>,
 ): Warning[] {
   if (spec === null) return []
-  const warnings = shortMonthGaps(spec, anchorMs, key).map(({ field, description }) => ({
-    code: 'SHORT_MONTHS',
-    field: `schedule.spec.${field}`,
-    message: description,
-  }))
+  const { offset } = zoneOf(spec.timeZone || 'UTC').at(Math.floor(anchorMs / 1000))
+  const anchor = new Date(anchorMs + offset * 1000)
+  const warnings = [
+    ...ofSpec('SHORT_MONTHS', shortMonthGaps(spec, anchor, key)),
+    ...ofSpec('TIME_FROM_START', unnamedTimes(spec.rrules, anchor)),
+  ]
   const message = zoneFault(spec.timeZone) ?? fixedOffset(spec.timeZone)
   if (message === undefined) return warnings
   return [...warnings, { code: 'AMBIGUOUS_ZONE', field: 'schedule.spec.time_zone', message }]
+}
+
+function ofSpec(code: string, doubts: readonly SpecViolation[]): Warning[] {
+  return doubts.map(({ field, description: message }) => ({
+    code,
+    field: `schedule.spec.${field}`,
+    message,
+  }))
+}
+
+/** `step`: what an update of `schedule` settles by the old definition. */
+export function skippedInPause(
+  schedule: ScheduleRecord,
+  step: ScheduleStep | undefined,
+): Warning[] {
+  const pausedAtMs = schedule.life?.pause?.atMs ?? Infinity
+  let count = 0
+  for (const item of step?.items ?? []) {
+    if (item.type === 'skip' && item.reason === 'PAUSED' && item.lastMs >= pausedAtMs) {
+      count += item.count
+    }
+  }
+  if (count === 0) return []
+  const message =
+    `has changed, so the occurrences of the pause so far (${count}) are skipped, also by a ` +
+    'resume with catch-up; a backfill runs that range by the new times'
+  return [{ code: 'PAUSE_SKIPPED', field: 'schedule.spec', message }]
 }
 
 /** Refuses a new definition, and warns of a stored one. */

@@ -96,6 +96,7 @@ export class ScheduleFixture {
       machine: () => shard.replica.machine,
       clock,
       cache: new ScheduleCache({ calendars, random }),
+      allowsOwedRuns: () => this.allowsNewFields,
       warn: (message) => this.warnings.push(message),
     })
     const warn = (message: string): void => {

@@ -28,6 +28,8 @@ const shardsSince = {
   attemptRules: 10,
   /** Cancel and delete free the dedupe key of a task that never ran. */
   freedKeys: 10,
+  /** With catch-up ALL, missed runs wait for each other (SCHEDULE-12). */
+  owedRuns: 10,
 } as const
 
 export type ShardFeature = keyof typeof shardsSince
@@ -51,6 +53,8 @@ const knownSince: Readonly<Partial<Record<Known, number>>> = {
   ruleState: 7,
   FORECAST_LATE: 8,
   auditedFields: 9,
+  ics_only: 10,
+  ics_except: 10,
 }
 
 export interface KnownLevels {

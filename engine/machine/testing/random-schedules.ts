@@ -121,7 +121,8 @@ export function randomStep(prng: Prng, leader: Machine, schedule: ScheduleRecord
   for (let left = timeMs === 0 ? 0 : prng.range(1, 5); left > 0; left -= 1) {
     if (prng.range(0, 3) > 0) {
       const source = prng.pick(['SCHEDULE', 'CATCHUP'] as const)
-      items.push({ type: 'run', nominalMs: timeMs, fireAtMs: timeMs + 3, source })
+      const owed = source === 'CATCHUP' && left % 2 === 0 ? { isOwed: true } : {}
+      items.push({ type: 'run', nominalMs: timeMs, fireAtMs: timeMs + 3, source, ...owed })
     } else {
       const count = prng.pick([1, 1, 20])
       const reason = prng.pick(['PAUSED', 'CATCHUP_POLICY', 'DST_GAP'] as const)

@@ -36,6 +36,7 @@ export interface ScheduleDriverOptions {
   readonly machine: () => Machine
   readonly clock: Clock
   readonly cache: ScheduleCache
+  readonly allowsOwedRuns: () => boolean
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
@@ -71,6 +72,7 @@ export class ScheduleDriver {
         nowMs: asOfMs,
         runsMax: runsMax - runs,
         looksMax: Math.min(looksMax - looks, stepLimits.looksMax),
+        allowsOwedRuns: this.o.allowsOwedRuns(),
       })
       if (planned === undefined) continue
       const { step } = planned

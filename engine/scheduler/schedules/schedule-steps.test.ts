@@ -94,7 +94,7 @@ function walk(
   for (; told.steps < 100_000; told.steps += 1) {
     const now = nowMs(told.steps)
     if (schedule.nextNominalMs === 0 || schedule.nextNominalMs > now) break
-    const bounds = { nowMs: now, runsMax: 256, looksMax }
+    const bounds = { nowMs: now, runsMax: 256, looksMax, allowsOwedRuns: true }
     const { step } = planStep(schedule, cache.timesOf(schedule), bounds)
     for (const item of step.items) {
       told.records += 1
@@ -179,7 +179,7 @@ test('what a clock change or a calendar leaves out has its record before the nex
   const life = { ...lifeOf(daily), settledMs: friday }
   const monday = Date.parse('2026-01-05T00:00:00Z')
   const due = { ...daily, nextNominalMs: monday, life }
-  const bounds = { nowMs: monday, runsMax: 5, looksMax: 10_000 }
+  const bounds = { nowMs: monday, runsMax: 5, looksMax: 10_000, allowsOwedRuns: true }
   const { step } = planStep(due, weekdays.timesOf(due), bounds)
   const [skip, run] = step.items
   assert.equal(skip?.type === 'skip' ? `${skip.reason} ${skip.count}` : '', 'CALENDAR 2880')
@@ -226,6 +226,7 @@ test('a schedule that can not be evaluated harms no other, and is logged (SCHEDU
   const warned: string[] = []
   const clock = new StandingClock()
   const driver = new ScheduleDriver({
+    allowsOwedRuns: () => true,
     machine: () => shell.machine,
     clock,
     cache,

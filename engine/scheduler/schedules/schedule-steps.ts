@@ -35,6 +35,8 @@ export interface StepBounds {
   readonly nowMs: number
   readonly runsMax: number
   readonly looksMax: number
+  /** Whether all nodes know `isOwed` (SCHEDULE-12). */
+  readonly allowsOwedRuns: boolean
 }
 
 export interface PlannedStep {
@@ -60,9 +62,10 @@ export function planStep(
 export function planAgain(
   schedule: ScheduleRecord,
   times: ScheduleTimes,
-  bounds: Omit<StepBounds, 'runsMax'>,
+  bounds: Pick<StepBounds, 'nowMs' | 'looksMax'>,
 ): PlannedStep | undefined {
-  return new StepPlanner(schedule, times, { ...bounds, runsMax: 0 }).planAgain()
+  const withoutRuns = { ...bounds, runsMax: 0, allowsOwedRuns: false }
+  return new StepPlanner(schedule, times, withoutRuns).planAgain()
 }
 
 /** Consecutive occurrences skipped for the same reason. */
@@ -198,7 +201,13 @@ class StepPlanner {
       nominalMs: timeMs,
       fireAtMs: timeMs + this.times.jitterMs(timeMs),
       source: isMissed ? 'CATCHUP' : 'SCHEDULE',
+      ...(backlog !== undefined && this.owesRuns ? { isOwed: true } : {}),
     })
+  }
+
+  private get owesRuns(): boolean {
+    const { catchup, overlap } = this.life.policy
+    return this.bounds.allowsOwedRuns && catchup === 'ALL' && overlap !== 'ALLOW_ALL'
   }
 
   /** Whether the time falls in a past pause, or in the current one (settled by an update). */
@@ -221,10 +230,11 @@ class StepPlanner {
     if (this.backlog !== undefined && timeMs <= this.backlog.untilMs) return this.backlog
     const { nowMs } = this.bounds
     const missedUntilMs = nowMs - this.life.policy.graceMs
-    this.backlog =
-      timeMs < missedUntilMs
-        ? { untilMs: nowMs, missedUntilMs, runFromMs: this.runFrom(timeMs, missedUntilMs) }
-        : undefined
+    const isMissed = timeMs < missedUntilMs
+    // An outage within the grace misses nothing, but its occurrences pile up all the same.
+    const pilesUp = this.owesRuns && (this.times.evaluator.next(timeMs) ?? Infinity) <= nowMs
+    const runFromMs = isMissed ? this.runFrom(timeMs, missedUntilMs) : timeMs
+    this.backlog = isMissed || pilesUp ? { untilMs: nowMs, missedUntilMs, runFromMs } : undefined
     return this.backlog
   }
 

@@ -13,6 +13,7 @@ export interface ModelRun {
 interface Waiting {
   readonly nominalMs: number
   readonly isOwn: boolean
+  readonly isOwed?: boolean
 }
 
 export class ScheduleModel {
@@ -48,15 +49,20 @@ export class ScheduleModel {
     const missedUntilMs = nowMs - this.policy.graceMs
     const catchUp = this.caughtUp(due, nowMs)
     const standInMs = this.standIn(due, missedUntilMs)
+    const firstMs = due.find((timeMs) => !this.isInPause(timeMs)) ?? nowMs
+    const havePiledUp = firstMs < missedUntilMs || firstMs !== due.at(-1)
+    const offer = (timeMs: number): void => {
+      if (havePiledUp && this.policy.catchup === 'ALL') this.owe(timeMs)
+      else this.offer(timeMs, this.policy.overlap, true)
+    }
     for (const timeMs of due) {
       if (this.isExhausted || this.pausedAtMs !== undefined) return
       this.settledMs = timeMs
       if (this.isInPause(timeMs)) this.skip(timeMs, 'PAUSED')
-      else if (timeMs >= Math.max(missedUntilMs, standInMs))
-        this.offer(timeMs, this.policy.overlap, true)
+      else if (timeMs >= Math.max(missedUntilMs, standInMs)) offer(timeMs)
       else {
         this.missed += 1
-        if (catchUp.has(timeMs)) this.offer(timeMs, this.policy.overlap, true)
+        if (catchUp.has(timeMs)) offer(timeMs)
         else this.skip(timeMs, this.missedReason(timeMs, nowMs))
       }
     }
@@ -111,9 +117,21 @@ export class ScheduleModel {
     return fate !== undefined && !fate.startsWith('SKIPPED')
   }
 
+  private isKnown(nominalMs: number): boolean {
+    return this.fates.has(nominalMs) || this.buffer.some((one) => one.nominalMs === nominalMs)
+  }
+
+  /** It runs when those before it have. */
+  private owe(nominalMs: number): void {
+    const { overlap, concurrentRunsMax, catchupRunsMax, graceMs } = this.policy
+    if (this.isKnown(nominalMs)) return
+    const max = catchupRunsMax + graceMs / 1_000 + 1
+    if (this.runs.length < concurrentRunsMax || overlap === 'ALLOW_ALL') this.start(nominalMs, true)
+    else this.wait({ nominalMs, isOwn: true, isOwed: true }, { max, reason: 'CATCHUP_LIMIT' })
+  }
+
   offer(nominalMs: number, overlap: OverlapPolicy, isOwn: boolean): void {
-    const isThere = this.fates.has(nominalMs)
-    if (isThere || this.buffer.some((waiting) => waiting.nominalMs === nominalMs)) return
+    if (this.isKnown(nominalMs)) return
     const max = this.policy.concurrentRunsMax
     if (this.runs.length < max || overlap === 'ALLOW_ALL') {
       this.start(nominalMs, isOwn)
@@ -128,7 +146,7 @@ export class ScheduleModel {
         this.wait({ nominalMs, isOwn }, { max: 1, reason: 'BUFFER_FULL' })
         return
       case 'BUFFER_ALL':
-        if (this.buffer.length >= this.policy.bufferMax) this.skip(nominalMs, 'BUFFER_FULL')
+        if (this.waiting().length >= this.policy.bufferMax) this.skip(nominalMs, 'BUFFER_FULL')
         else this.buffer.push({ nominalMs, isOwn })
         return
       case 'TERMINATE_OTHER':
@@ -137,6 +155,7 @@ export class ScheduleModel {
         return
       case 'CANCEL_OTHER':
         this.wait({ nominalMs, isOwn }, { max, reason: 'OVERLAP' })
+        this.overtakeOwed()
         if (oldest === undefined) return
         oldest.isReplaced = true
         if (!oldest.isLeased) this.end(oldest, 'CANCELLED')
@@ -166,10 +185,19 @@ export class ScheduleModel {
 
   private wait(waiting: Waiting, of: { readonly max: number; readonly reason: SkipReason }): void {
     this.buffer.push(waiting)
-    while (this.buffer.length > of.max) {
-      const dropped = this.buffer.shift()
-      if (dropped !== undefined) this.skip(dropped.nominalMs, of.reason)
+    for (const dropped of this.waiting(waiting.isOwed).slice(0, -of.max)) {
+      this.buffer.splice(this.buffer.indexOf(dropped), 1)
+      this.skip(dropped.nominalMs, of.reason)
     }
+  }
+
+  private waiting(isOwed?: boolean): Waiting[] {
+    return this.buffer.filter((one) => one.isOwed === isOwed)
+  }
+
+  private overtakeOwed(): void {
+    const at = this.buffer.findIndex(({ isOwed }) => isOwed === true)
+    if (at >= 0) this.buffer.splice(at, 0, ...this.buffer.splice(-1))
   }
 
   private start(nominalMs: number, isOwn: boolean): void {
@@ -228,18 +256,19 @@ export class ScheduleModel {
     this.drain()
   }
 
-  /** What was due is settled before, by the old definition. */
-  redefine(policy: SchedulePolicy, everyMs: number, nowMs: number): void {
-    if (this.pausedAtMs !== undefined && !this.isExhausted) {
+  /** What was due is settled before, by the old definition; of a pause, unless it `keepsPause`. */
+  redefine(policy: SchedulePolicy, everyMs: number, nowMs: number, keepsPause = false): void {
+    if (this.pausedAtMs !== undefined && !this.isExhausted && !keepsPause) {
       for (const timeMs of this.timesUntil(nowMs)) {
         const isPaused = timeMs >= this.pausedAtMs || this.isInPause(timeMs)
         if (isPaused) this.skip(timeMs, 'PAUSED')
         else throw new Error('the leader settles what is due before a pause')
       }
     }
+    const isOpen = keepsPause && this.pausedAtMs !== undefined && !this.isExhausted
     this.policy = policy
     this.everyMs = everyMs
-    this.settledMs = Math.max(this.settledMs, nowMs)
+    if (!isOpen) this.settledMs = Math.max(this.settledMs, nowMs)
     this.pauses = []
     this.isExhausted = policy.runsMax > 0 && this.ownRuns >= policy.runsMax
     this.drain()

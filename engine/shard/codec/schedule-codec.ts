@@ -78,13 +78,14 @@ const backlog = orNone(
   recordLayout<Backlog>(3, { runFromMs: number, untilMs: number, missedUntilMs: number }),
 )
 
-const bufferedRun = recordLayout<BufferedRun>(6, {
+const bufferedRun = recordLayout<BufferedRun>(7, {
   nominalMs: number,
   fireAtMs: number,
   source,
   missedCount: number,
   firstMissedMs: number,
-  definition: optional(definition),
+  definition: optional(definition, 0),
+  isOwed: optional(flag),
 })
 
 const counts = recordLayout<ScheduleCounts>(7, {
@@ -124,7 +125,12 @@ export const life = recordLayout<ScheduleLife>(22, {
 
 type Item<T extends StepItem['type']> = Omit<Extract<StepItem, { type: T }>, 'type'>
 
-const runItem = layout<Item<'run'>>({ nominalMs: number, fireAtMs: number, source })
+const runItem = layout<Item<'run'>>({
+  nominalMs: number,
+  fireAtMs: number,
+  source,
+  isOwed: optional(flag),
+})
 const skipItem = layout<Item<'skip'>>({
   firstMs: number,
   lastMs: number,
@@ -133,11 +139,11 @@ const skipItem = layout<Item<'skip'>>({
   isMissed: flag,
 })
 
-/** The type is not stored: only a run has three fields. */
+/** The type is not stored: only a skip has five fields. */
 const item: Codec<StepItem> = {
   encode: (value) => (value.type === 'run' ? runItem.encode(value) : skipItem.encode(value)),
   decode: (stored) =>
-    (stored as unknown[]).length === 3
+    (stored as unknown[]).length < 5
       ? { type: 'run', ...runItem.decode(stored) }
       : { type: 'skip', ...skipItem.decode(stored) },
 }

@@ -96,8 +96,13 @@ export function lifeOf(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary<S
         firstMissedMs: natural,
       }),
       optional(definition),
+      flag,
     )
-    .map(([plain, own]) => (own === undefined ? plain : { ...plain, definition: own }))
+    .map(([plain, own, isOwed]) => ({
+      ...plain,
+      ...(own && { definition: own }),
+      ...(isOwed && { isOwed }),
+    }))
   return record<ScheduleLife>({
     policy: policyOf(definition),
     skippedSpec: bytes,
@@ -132,13 +137,16 @@ export function lifeOf(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary<S
   })
 }
 
+const runItem = record<Omit<StepItem & { type: 'run' }, 'isOwed'>>({
+  type: typed('run'),
+  nominalMs: natural,
+  fireAtMs: natural,
+  source,
+})
+
 const item: fc.Arbitrary<StepItem> = fc.oneof(
-  record<StepItem & { type: 'run' }>({
-    type: typed('run'),
-    nominalMs: natural,
-    fireAtMs: natural,
-    source,
-  }),
+  runItem,
+  runItem.map((run) => ({ ...run, isOwed: true })),
   record<StepItem & { type: 'skip' }>({
     type: typed('skip'),
     firstMs: natural,

@@ -1,0 +1,73 @@
+// If this breaks: a schedule that is to make up all missed runs makes up one, or a program that
+// restarts during a pause loses the runs that the resume was to catch up with.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { Warning } from '../request/warnings.ts'
+import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
+import { get, make, minuteMs, occurrences, start } from '../testing/schedule-requests.ts'
+
+const catchup = { mode: 'CATCHUP_MODE_ALL' }
+const name = { scheduleId: 's' }
+
+/** Completes run after run, and gives their minutes. */
+async function runAll(fixture: ScheduleFixture, startMs: number): Promise<number[]> {
+  const minutes: number[] = []
+  for (;;) {
+    const [id, ...others] = (await get(fixture)).runningTaskIds
+    if (id === undefined) return minutes
+    assert.deepEqual(others, [], 'one at a time')
+    const task = fixture.shard.replica.machine.readTask(`default/${id}`)
+    minutes.push(((task?.origin?.nominalMs ?? 0) - startMs) / minuteMs)
+    await fixture.run(id, 'SUCCEEDED')
+  }
+}
+
+for (const [overlap, expected] of Object.entries({
+  SKIP: [1, 2, 3, 4],
+  BUFFER_ONE: [1, 2, 3, 4, 6],
+  BUFFER_ALL: [1, 2, 3, 4, 5],
+  CANCEL_OTHER: [6, 2, 3, 4],
+  TERMINATE_OTHER: [6, 2, 3, 4],
+})) {
+  test(`SCHEDULE-12: four missed runs wait; ${overlap} judges the next two`, async (t) => {
+    const { fixture, startMs } = await start(t)
+    await make(fixture, { catchup, overlapPolicy: `OVERLAP_POLICY_${overlap}`, bufferLimit: 1 })
+    for (const minutes of [4, 1, 1]) await fixture.pass(minutes * minuteMs)
+    assert.deepEqual(await runAll(fixture, startMs), expected)
+  })
+}
+
+test('TOPOLOGY-17: no run is owed while a node would skip it, and explain says so', async (t) => {
+  const { fixture, startMs } = await start(t)
+  fixture.allowsNewFields = false
+  await make(fixture, { catchup })
+  await fixture.pass(4 * minuteMs)
+  assert.deepEqual(await runAll(fixture, startMs), [1])
+  const explained = JSON.stringify(await fixture.schedules('ExplainSchedule', name))
+  assert.match(explained, /as far as the overlap policy lets them/)
+})
+
+test('an update keeps the occurrences of a pause, unless it changes the times', async (t) => {
+  const { fixture, startMs } = await start(t)
+  await make(fixture, { catchup })
+  const pauseAndUpdate = async (changes: object): Promise<string[]> => {
+    await fixture.schedules('PauseSchedule', name)
+    await fixture.pass(3 * minuteMs)
+    const request = { schedule: { ...name, ...changes } }
+    const { warnings } = await fixture.schedules<{ warnings: Warning[] }>('UpdateSchedule', request)
+    return warnings.map(({ code }) => code)
+  }
+  const resume = async (): Promise<number> => {
+    type Resumed = { readonly releasedCount: number }
+    const resumed = await fixture.schedules<Resumed>('ResumeSchedule', { ...name, catchUp: true })
+    await fixture.lead()
+    return resumed.releasedCount
+  }
+  assert.deepEqual(await pauseAndUpdate({ description: 'mended' }), [])
+  assert.equal(await resume(), 3)
+  assert.deepEqual(await runAll(fixture, startMs), [1, 2, 3])
+  assert.deepEqual(await pauseAndUpdate({ spec: { cron: ['* * * * *'] } }), ['PAUSE_SKIPPED'])
+  assert.equal(await resume(), 0)
+  assert.equal((await occurrences(fixture, startMs))[0], '6: SKIPPED PAUSED')
+})

@@ -1,0 +1,25 @@
+// Finds the recurrence rules that name an hour, and take its minute or second from their start.
+
+import { parseRrule } from './rrule-syntax.ts'
+import type { SpecViolation } from './spec.ts'
+
+/** The rules must be valid. `anchor`: the wall time that they count from, as if it were in UTC. */
+export function unnamedTimes(rrules: readonly string[], anchor: Date): SpecViolation[] {
+  const [minute, second] = [anchor.getUTCMinutes(), anchor.getUTCSeconds()]
+  return rrules.flatMap((text, at) => {
+    const { hours, minutes, seconds } = parseRrule(text)
+    if (hours.length + minutes.length === 0) return []
+    const unnamed = [
+      ...(minutes.length === 0 && minute !== 0 ? ['BYMINUTE'] : []),
+      ...(seconds.length === 0 && second !== 0 ? ['BYSECOND'] : []),
+    ]
+    if (unnamed.length === 0) return []
+    const time = [hours[0] ?? anchor.getUTCHours(), minutes[0] ?? minute, seconds[0] ?? second]
+      .map((part) => String(part).padStart(2, '0'))
+      .join(':')
+    const description =
+      `runs at ${time}, since it takes what it does not name from the schedule's start or ` +
+      `creation; add ${unnamed.map((part) => `;${part}=0`).join('')}`
+    return [{ field: `rrules[${at}]`, description }]
+  })
+}
