@@ -45,7 +45,7 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | what | limit | default |
 |---|---|---|
 | attempts | {attemptsMax}, or unlimited | until the maximum age |
-| maximum age | {retryAgeMsMin} to {retryAgeMsMax} | {retryAgeMsDefault} |
+| maximum age | {retryAgeMsMin} to {retryAgeMsMax} | {retryAgeMsDefault}, or max attempts |
 | first backoff | {minBackoffMsMin} to {minBackoffMsMax} | {minBackoffMsDefault} |
 | longest backoff | {maxBackoffMsMax} | {maxBackoffMsDefault} |
 | longest backoff, if attempts are counted | {maxBackoffMsMax} | {maxBackoffCountedMsDefault} |

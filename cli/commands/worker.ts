@@ -66,7 +66,11 @@ const workerKind: MessageKind = {
     { header: 'QUEUES', cell: (worker) => words(worker['queues']) },
     { header: 'HANDLERS', cell: (worker) => words(worker['handlers']) || 'all' },
     { header: 'IN FLIGHT', cell: (worker) => text(worker['inFlightCount'] ?? 0) },
-    { header: 'CAPACITY', cell: (worker) => text(worker['capacity'] ?? 0) },
+    {
+      header: 'CAPACITY',
+      cell: (worker) => (worker['polls'] === true ? 'polls' : text(worker['capacity'] ?? 0)),
+    },
+    { header: 'STUCK', cell: (worker) => text(worker['overdueCount'] ?? '') },
     { header: 'DRAINING', cell: (worker) => (worker['draining'] === true ? 'yes' : '') },
     { header: 'SEEN', cell: (worker, show) => show.time(worker['lastSeenTime']) },
     { header: 'NODE', wide: true, cell: (worker) => text(worker['nodeId']) },

@@ -205,7 +205,7 @@ export interface PublicServer {
   answer(
     path: string,
     request: object,
-    call: Pick<CallContext, 'peer' | 'proof' | 'trace'>,
+    call: Pick<CallContext, 'peer' | 'proof' | 'trace' | 'hasHungUp'>,
   ): Promise<object>
   /** Undefined if access control is off. */
   readonly refusals: Refusals | undefined

@@ -111,6 +111,8 @@ export interface AttemptReport {
   readonly resetsAttempts?: boolean
   /** SNOOZED: the retry policy measures the task's age from the end of the snooze. */
   readonly agesAnew?: boolean
+  /** Its node or worker stopped, and cut it short. */
+  readonly isInterrupted?: boolean
   /** The snooze that the receiver requested in a failure response. */
   readonly snoozeMs?: number
 }

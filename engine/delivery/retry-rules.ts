@@ -34,6 +34,8 @@ const gone = 410
 export function judge(policy: AttemptRules, report: AttemptReport): AttemptReport {
   // The attempt never started, or is still running.
   if (report.outcome === 'NOT_SENT' || report.outcome === 'ACCEPTED') return report
+  // The target has not failed, so no rule applies.
+  if (report.isInterrupted === true) return { ...report, backoffMs: report.retryAfterMs }
   const rule = policy.rules.find((each) => matches(each, report))
   const requested = requestedMs(report, policy)
   const capped = requested === report.retryAfterMs ? report : { ...report, retryAfterMs: requested }

@@ -9,6 +9,7 @@ import type { Command, CommandBatch, Outcome } from './command.ts'
 import { mix } from './digest.ts'
 import { settleEnded } from './ended.ts'
 import { endWaits, expireTasks, grantLeases } from './grants.ts'
+import { raiseLevel } from './level.ts'
 import type { EntryPosition } from './machine.ts'
 import {
   defineSchedule,
@@ -108,6 +109,8 @@ function applyCommand(state: State, command: Command): Outcome {
       return expireTasks(state, command)
     case 'EndWaits':
       return endWaits(state, command)
+    case 'RaiseLevel':
+      return raiseLevel(state, command)
     case 'CompleteAttempts':
       return completeAttempts(state, command)
     case 'StepSchedule':

@@ -13,12 +13,13 @@ import type {
   TouchLeases,
 } from './command.ts'
 import { noSession } from './leases.ts'
+import { follows } from './level.ts'
 import { limits } from './limits.ts'
 import type { AttemptRecord, EndReason, Lease, TaskRecord } from './records.ts'
 import { backoffMs, decideRetry, type RetryDecision } from './retry.ts'
-import { addExtra, changeTask, markEnded, ok, type State } from './state.ts'
+import { addExtra, changeTask, dropLease, markEnded, ok, type State } from './state.ts'
 import type { AttemptOutcome } from './states.ts'
-import { countedAttempts } from './tasks.ts'
+import { countedAttempts, hasEnded } from './tasks.ts'
 
 export function completeAttempts(state: State, command: CompleteAttempts): Outcome {
   return applyReports(state, command.sessionId, command.results, complete)
@@ -44,7 +45,14 @@ function applyReports<Report extends AttemptResult | TouchedLease>(
       stale.push(position)
       continue
     }
-    apply(state, leasedTask(state, held.key), report)
+    const task = leasedTask(state, held.key)
+    if (hasEnded(task)) {
+      // The result of a cancelled attempt says only that its handler has stopped (LEASE-7).
+      if ('outcome' in report) dropLease(state, task)
+      stale.push(position)
+      continue
+    }
+    apply(state, task, report)
     granted.push(position)
   }
   return { ...ok(0), granted, stale }
@@ -100,7 +108,9 @@ function complete(state: State, task: LeasedRecord, result: AttemptResult): void
       return
     case 'TIMED_OUT':
     case 'BROKEN_OFF':
-      retryOrFail(state, task, attempt, decide(state, task, result, 'OUTCOME_UNKNOWN'))
+      if (result.isInterrupted === true && follows(state, 'stopsAreFree')) {
+        resume(state, task, attempt, result.backoffMs)
+      } else retryOrFail(state, task, attempt, decide(state, task, result, 'OUTCOME_UNKNOWN'))
       return
     case 'NOT_SENT':
       release(state, task, attempt, { notBeforeMs: state.clockMs })
@@ -134,10 +144,14 @@ function notReported(state: State, task: TaskRecord, { token, startedAtMs }: Lea
     startedAtMs: startedAtMs ?? 0,
     endedAtMs: state.atMs,
     retryAfterMs: 0,
-    // `apply` has no randomness, so tasks that time out together are spread by their numbers.
-    jitter: ((task.number % 65_536) * 40_503) % 65_536,
+    jitter: jitterOf(task),
     details: { kind: 'TIMEOUT', errorType: '', contentType: '', truncated: false },
   }
+}
+
+/** `apply` has no randomness, so tasks that fail together are spread by their numbers. */
+function jitterOf({ number }: TaskRecord): number {
+  return ((number % 65_536) * 40_503) % 65_536
 }
 
 function detailsOf(lease: Lease, result: AttemptResult): AttemptRecord['details'] {
@@ -199,17 +213,41 @@ function decide(
 export function loseLease(state: State, key: string): void {
   const task = leasedTask(state, key)
   const { lease } = task
-  if (lease.sessionId === noSession) {
-    complete(state, task, notReported(state, task, lease))
+  if (hasEnded(task)) dropLease(state, task)
+  else if (lease.sessionId === noSession) complete(state, task, notReported(state, task, lease))
+  else {
+    const decision = afterUnknown(task, state.clockMs + waitAfterLossMs(state, task))
+    retryOrFail(state, task, attemptEnded(state, lease, 'LEASE_EXPIRED'), decision)
+  }
+}
+
+/** One lost lease is its executor's fault. After the second in a row the task may be the cause. */
+function waitAfterLossMs(state: State, task: LeasedRecord): number {
+  const attempt = countedAttempts(task)
+  const isAgain = attempt > 1 && task.attempts.at(-1)?.outcome === 'LEASE_EXPIRED'
+  if (!isAgain || task.lease.worker === undefined || !follows(state, 'lossesBackOff')) return 0
+  return backoffMs(task.definition.retry, { attempt, jitter: jitterOf(task), retryAfterMs: 0 })
+}
+
+function afterUnknown(task: TaskRecord, notBeforeMs: number): RetryDecision {
+  const isOnce = task.definition.guarantee === 'AT_MOST_ONCE'
+  return isOnce ? { again: false, reason: 'OUTCOME_UNKNOWN' } : decideRetry(task, notBeforeMs)
+}
+
+/** A stopping node or worker cut the attempt short. It stays on record, but is no failure. */
+function resume(state: State, task: TaskRecord, attempt: AttemptRecord, waitMs = 0): void {
+  const uncounted = { attemptsBefore: (task.extra?.attemptsBefore ?? 0) + 1 }
+  const excused = { ...task }
+  addExtra(excused, uncounted)
+  const decision = afterUnknown(excused, state.clockMs + waitMs)
+  if (!decision.again || task.extra?.isReplaced === true) {
+    retryOrFail(state, task, attempt, decision)
     return
   }
-  const attempt = attemptEnded(state, lease, 'LEASE_EXPIRED')
-  // No backoff: it was not the target that failed.
-  const decision: RetryDecision =
-    task.definition.guarantee === 'AT_MOST_ONCE'
-      ? { again: false, reason: 'OUTCOME_UNKNOWN' }
-      : decideRetry(task, state.clockMs)
-  retryOrFail(state, task, attempt, decision)
+  changeTask(state, task, 'RETRYING', (t) => {
+    awaitRetry(t, attempt, decision.atMs)
+    addExtra(t, uncounted)
+  })
 }
 
 function retryOrFail(
@@ -226,15 +264,17 @@ function retryOrFail(
     endAttempt(state, task, attempt, { to: 'FAILED', reason: decision.reason })
     return
   }
-  const { atMs } = decision
-  const { details } = attempt
-  changeTask(state, task, 'RETRYING', (t) => {
-    const timed = details === undefined ? undefined : { ...details, nextAttemptAtMs: atMs }
-    withAttempt(t, timed === undefined ? attempt : { ...attempt, details: timed })
-    t.lease = undefined
-    t.nextAttemptAtMs = atMs
-  })
+  changeTask(state, task, 'RETRYING', (t) => awaitRetry(t, attempt, decision.atMs))
   notifyFailure(state, task)
+}
+
+/** Called inside `changeTask`. */
+function awaitRetry(task: TaskRecord, attempt: AttemptRecord, atMs: number): void {
+  const { details } = attempt
+  const timed = details === undefined ? undefined : { ...details, nextAttemptAtMs: atMs }
+  withAttempt(task, timed === undefined ? attempt : { ...attempt, details: timed })
+  task.lease = undefined
+  task.nextAttemptAtMs = atMs
 }
 
 interface AttemptEnd {

@@ -27,7 +27,9 @@ export function checkInvariants(state: State): void {
 function checkTask(state: State, task: TaskRecord): void {
   const { key, lease } = task
   const { isLeased } = taskStates[task.state]
-  assert((lease !== undefined) === isLeased, 'a lease goes with an attempt under way', () => key)
+  const isStopping = task.state === 'CANCELLED' && lease?.worker !== undefined
+  const hasLease = lease !== undefined && !isStopping
+  assert(hasLease === isLeased, 'a lease goes with an attempt under way (LEASE-7)', () => key)
   assert(isWaiting(task) || task.nextAttemptAtMs === 0, 'only a waiting task is due', () => key)
   assert(hasEnded(task) === (task.endReason !== 'NONE'), 'TASK-1: an end has a reason', () => key)
   assert(task.number < state.nextNumber, 'numbers are given once', () => key)
@@ -41,7 +43,7 @@ function checkTask(state: State, task: TaskRecord): void {
     assert(token > last, 'LEASE-2: tokens grow', () => key)
     last = token
   }
-  assert(lease === undefined || lease.token > last, 'LEASE-2: tokens grow', () => key)
+  assert(!hasLease || lease.token > last, 'LEASE-2: tokens grow', () => key)
 }
 
 function checkLeases(state: State): void {

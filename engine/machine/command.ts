@@ -160,6 +160,12 @@ export interface EndWaits {
   readonly notes: readonly string[]
 }
 
+/** From the leader: the machine follows the rules of this feature level from here on. */
+export interface RaiseLevel {
+  readonly type: 'RaiseLevel'
+  readonly level: number
+}
+
 /** How an executor ends an attempt. */
 export type EndedOutcome = Exclude<OutcomeIn<'command'>, 'ACCEPTED'>
 
@@ -184,6 +190,8 @@ export interface AttemptResult {
   readonly resetsAttempts?: boolean | undefined
   /** SNOOZED: the maximum age counts from the end of the snooze instead of the due time. */
   readonly agesAnew?: boolean | undefined
+  /** TIMED_OUT, BROKEN_OFF, with `backoffMs`: its executor stopped. It does not count. */
+  readonly isInterrupted?: boolean | undefined
 }
 
 /** Results of attempts. Those under a stale lease are refused (LEASE-4). */
@@ -309,6 +317,7 @@ export type Command =
   | TouchLeases
   | ExpireTasks
   | EndWaits
+  | RaiseLevel
   | CompleteAttempts
   | StepSchedule
   | DefineSchedule

@@ -72,6 +72,10 @@ class ShardMachine implements Machine {
     return this.#state.sessions.byId
   }
 
+  get level(): number {
+    return this.#state.level
+  }
+
   get leaseCount(): number {
     return this.#state.leases.size
   }
@@ -131,6 +135,10 @@ class ShardMachine implements Machine {
 
   leasesOf(sessionId: number): LeasedTask[] {
     return this.#state.leases.of(sessionId)
+  }
+
+  leases(): Iterable<LeasedTask> {
+    return this.#state.leases.unordered()
   }
 
   leaseTokenOf(task: number): number | undefined {
@@ -246,6 +254,11 @@ class ShardMachine implements Machine {
 
   weighBy(weightOf: (queue: string, key: string) => number): void {
     this.#state.ready.weightOf = weightOf
+  }
+
+  firstHeld(waitList: string): TaskRecord | undefined {
+    const [lane] = this.#state.ready.lanes(waitList)
+    return lane === undefined ? undefined : leader.firstOf(this.#state, lane, waitList)
   }
 
   takeHeld(waitList: string, limit: number, asOfMs?: number): TaskRecord[] {

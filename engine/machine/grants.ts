@@ -5,13 +5,14 @@
 import { assert } from '#base/assert'
 import { cutText } from './attempts.ts'
 import type { EndWaits, ExpireTasks, GrantLeases, Outcome } from './command.ts'
+import { follows } from './level.ts'
 import { limits } from './limits.ts'
 import { isOutOfTurn } from './order-view.ts'
 import { requeue } from './queue-assignment.ts'
 import type { SessionRecord, TaskRecord } from './records.ts'
 import { liveSession } from './sessions.ts'
 import { addExtra, changeTask, markEnded, ok, type State } from './state.ts'
-import { isReady, isTooOld, missedStart } from './tasks.ts'
+import { ageBeginsMs, isReady, isTooOld, missedStart } from './tasks.ts'
 
 export function grantLeases(state: State, command: GrantLeases): Outcome {
   const session = liveSession(state, command.sessionId)
@@ -47,7 +48,9 @@ function tryGrant(
   const { id, nodeId } = session
   const { start, worker } = command
   const deadlineMs = state.clockMs + definition.attemptTimeoutMs + limits.leaseGraceMs
+  const agesAnew = startsLate(state, task)
   changeTask(state, task, start ? 'RUNNING' : 'CLAIMED', (t) => {
+    if (agesAnew) addExtra(t, { agesFromMs: state.clockMs })
     const attempt = t.attemptCount + 1
     t.attemptCount = attempt
     t.nextAttemptAtMs = 0
@@ -55,6 +58,16 @@ function tryGrant(
     t.lease = worker === undefined ? lease : { ...lease, worker }
   })
   return true
+}
+
+/**
+ * A pause, an outage or a backlog must not use up the time that was meant for retries. Below a
+ * tenth of it, the task is spared the field that records this.
+ */
+function startsLate(state: State, task: TaskRecord): boolean {
+  const { maxAgeMs } = task.definition.retry
+  if (task.state !== 'PENDING' || maxAgeMs === 0) return false
+  return (state.clockMs - ageBeginsMs(task)) * 10 > maxAgeMs && follows(state, 'ageBeginsAtStart')
 }
 
 export function expireTasks(state: State, command: ExpireTasks): Outcome {

@@ -2,7 +2,8 @@
 // A record carries the idempotency records of its own requests. A reservation holds a dedupe key,
 // or remembers a request beyond the removal of its record.
 //   DEDUPE-1. A reserved key has one holder at a time. It is free once its window has passed by the
-//       shard clock or, without a window, once its task has ended.
+//       shard clock or, without a window, once its task has ended. A task that is cancelled or
+//       deleted before any attempt frees it at once.
 //   TASK-4. A record that was created and removed is not created again by a late retry of the same
 //       request.
 // Expiry is checked on each lookup as well as by a timer, so the bound on maintenance per entry
@@ -10,6 +11,7 @@
 
 import type { Outcome } from './command.ts'
 import { mix } from './digest.ts'
+import { follows } from './level.ts'
 import { limits } from './limits.ts'
 import type { IdempotencyRecord, Reservation, ReservationRecord, TaskRecord } from './records.ts'
 import { nowMs, type State, takeNumber } from './state.ts'
@@ -107,6 +109,15 @@ export function releaseReservation(state: State, task: TaskRecord): void {
   if (reservation === undefined) return
   const held = state.reservations.read(reservation.key)
   if (held?.task === task.key && held.untilMs === 0) removeReservation(state, held)
+  else if (task.state === 'CANCELLED') releaseUnused(state, task)
+}
+
+/** Ends the window of a task that never reached its target: nothing could be a duplicate of it. */
+export function releaseUnused(state: State, { key, attempts, extra }: TaskRecord): void {
+  if (extra?.claim === undefined || attempts.length > 0 || extra.snoozeCount > 0) return
+  if (!follows(state, 'unusedKeysAreFreed')) return
+  const held = state.reservations.read(extra.claim.key)
+  if (held?.task === key) removeReservation(state, held)
 }
 
 export function removeReservation(state: State, reservation: ReservationRecord): void {

@@ -4,10 +4,12 @@ export type * from './command.ts'
 export { createMachine } from './create-machine.ts'
 export { TaskCounts } from './counts.ts'
 export { mix } from './digest.ts'
-export { noSession } from './leases.ts'
+export { noSession, timeoutAtMs } from './leases.ts'
+export { latestLevel } from './level.ts'
 export { limits } from './limits.ts'
 export { orderWaitList } from './order-view.ts'
 export { workerWaitList } from './ready.ts'
+export { backoffMs } from './retry.ts'
 export { requestSpan } from './idempotency.ts'
 export * from './machine.ts'
 export { TimingWheel } from './timing-wheel.ts'
@@ -27,6 +29,7 @@ export {
   hasEnded,
   isHolder,
   isTooOld,
+  levelsGained,
   missedStart,
   plainDefinition,
   plainTask,

@@ -15,6 +15,7 @@ import {
   isReady,
   isWaiting,
   laneOf,
+  levelsGained,
   scheduleDueMs,
   timerOfSchedule,
   timerOfTask,
@@ -96,14 +97,16 @@ function lanesInOrder(state: State, { asOfMs, agingMsOf, waitList }: Aging): num
   const lanes = state.ready.lanes(waitList).filter((lane) => lane !== workLane)
   if (agingMsOf === undefined || lanes.length < 2) return lanes
   const urgencies = lanes.map((lane) => {
-    const key = state.ready.peek(lane, waitList)
-    const task = key === undefined ? undefined : state.tasks.read(key)
-    if (task === undefined) return { lane, urgency: lane }
-    const waitedMs = Math.max(0, asOfMs - task.nextAttemptAtMs)
-    return { lane, urgency: lane + Math.floor(waitedMs / agingMsOf(task)) }
+    const task = firstOf(state, lane, waitList)
+    return { lane, urgency: lane + (task ? levelsGained(task, asOfMs, agingMsOf(task)) : 0) }
   })
   urgencies.sort((a, b) => b.urgency - a.urgency || a.lane - b.lane)
   return urgencies.map(({ lane }) => lane)
+}
+
+export function firstOf(state: State, lane: number, waitList?: string): TaskRecord | undefined {
+  const key = state.ready.peek(lane, waitList)
+  return key === undefined ? undefined : state.tasks.read(key)
 }
 
 function takeFromLane(

@@ -8,20 +8,27 @@
 //   LEASE-5. The index can be rebuilt from the records at any moment.
 //   LEASE-6. A lease that its receiver took over has no session: it outlives the executor that sent
 //       the attempt, and ends by a report under its token, or at its deadline.
+//   LEASE-7. A worker's lease outlasts the cancellation of its task, until the worker reports or
+//       the lease is lost: a handler that is still stopping counts for limits and ordering keys.
 
 import { assert } from '#base/assert'
 import { compareNumbers } from '#base/order'
 import { SlotMap } from '#base/slot-map'
+import { limits } from './limits.ts'
 import type { LeasedTask } from './machine.ts'
 import { QueueNamer, type QueueNames } from './qualified-name.ts'
-import type { TaskRecord } from './records.ts'
+import type { Lease, TaskRecord } from './records.ts'
 import { orderOf } from './tasks.ts'
 
 /** Stands for the session of a lease that its receiver took over (LEASE-6). */
 export const noSession = 0
 
+/** When the attempt times out. The lease lasts longer, so that a result can still be recorded. */
+export function timeoutAtMs(lease: Pick<Lease, 'sessionId' | 'deadlineMs'>): number {
+  return lease.deadlineMs - (lease.sessionId === noSession ? 0 : limits.leaseGraceMs)
+}
+
 interface Held extends LeasedTask {
-  readonly deadlineMs: number
   readonly scopes: readonly string[]
 }
 
@@ -120,8 +127,13 @@ export class LeaseIndex {
     return numbers.map((number) => {
       const held = this.#byTask.get(number)
       assert(held !== undefined, 'LEASE-5: both sides of the index agree')
-      return { key: held.key, number, sessionId, token: held.token, attempt: held.attempt }
+      return held
     })
+  }
+
+  /** In an order that differs between replicas. */
+  unordered(): Iterable<LeasedTask> {
+    return this.#byTask.values()
   }
 
   /** All leases, ascending by task number: for checks. */

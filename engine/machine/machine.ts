@@ -112,6 +112,7 @@ export interface LeasedTask {
   readonly sessionId: number
   readonly token: number
   readonly attempt: number
+  readonly deadlineMs: number
 }
 
 /** A lease that was taken from its executor because its task was cancelled. */
@@ -126,6 +127,8 @@ export interface RevokedLease {
 export interface Machine {
   readonly appliedIndex: number
   readonly clockMs: number
+  /** The feature level whose rules it follows (APPLY-2). */
+  readonly level: number
   readonly taskCount: number
   /** A live view of the rolling digest: equal on all replicas at equal `appliedIndex`. */
   readonly digest: { readonly high: number; readonly low: number }
@@ -158,6 +161,8 @@ export interface Machine {
   readReservation(key: string): ReservationRecord | undefined
   stateOf(task: TaskRecord): VisibleTaskState
   leasesOf(sessionId: number): LeasedTask[]
+  /** All leases in force, in no fixed order. */
+  leases(): Iterable<LeasedTask>
   /** The token of the lease that a task has, by its number; undefined: it has none. */
   leaseTokenOf(task: number): number | undefined
   /** Whether the receiver has taken over the task's lease (LEASE-6). */
@@ -218,6 +223,8 @@ export interface Machine {
   wasReleased(key: string): boolean
   /** Sets the operator's weight overrides for fairness keys in `namespace/queue`; 0: none. */
   weighBy(weightOf: (queue: string, key: string) => number): void
+  /** The task that `takeHeld` would look at first. */
+  firstHeld(waitList: string): TaskRecord | undefined
   /** Like `takeReady`, from a wait list. */
   takeHeld(waitList: string, limit: number, asOfMs?: number): TaskRecord[]
   /** Moves up to `limit` tasks from a wait list back to the ready lanes; returns how many. */

@@ -46,7 +46,7 @@ export function measureChanged({ measurements }: Sink, task: TaskRecord, was: Be
     const delayMs = lease.grantedAtMs - Math.max(was.nextAttemptAtMs, task.createdAtMs)
     measurements.push({ key, queue, type: 'started', delayMs: Math.max(0, delayMs) })
   }
-  if (was.lease !== undefined && lease === undefined) {
+  if (was.lease !== undefined && !taskStates[state].isLeased) {
     measurements.push(attemptEnd(task, was, was.lease))
   }
   if (taskStates[state].isTerminal) measurements.push({ key, queue, type: 'finished', state })

@@ -265,7 +265,7 @@ export interface TaskExtra {
   readonly endNote: string
   readonly snoozeCount: number
   readonly redriveCount: number
-  /** Attempts up to the last redrive: they do not count for the retry policy. */
+  /** Attempts that the retry policy does not count: interrupted, or before a redrive. */
   readonly attemptsBefore: number
   /** The dedupe key reservation that the task was created with. */
   readonly claim: Reservation | undefined
@@ -275,7 +275,7 @@ export interface TaskExtra {
   readonly isReplaced?: boolean | undefined
   /** The last attempt that a worker snoozed or released, to recognise a repeated report. */
   readonly undone?: ReleasedAttempt | undefined
-  /** Restarts the maximum age: set by a snooze that asks for it, and by a debounced edit. */
+  /** Restarts the maximum age: set by a snooze, a debounced edit and a late first attempt. */
   readonly agesFromMs?: number | undefined
 }
 
@@ -347,6 +347,8 @@ export interface ShardMeta {
   readonly counts?: readonly QueueCounts[] | undefined
   /** Shard time until which create requests of removed records may be remembered. Absent: 0. */
   readonly creationsUntilMs?: number | undefined
+  /** The feature level whose rules the machine follows (APPLY-2). Absent: 0. */
+  readonly level?: number | undefined
 }
 
 /** Tasks of one queue by stored state, in the order of `countedStates`. */

@@ -345,14 +345,17 @@ function checkFate(
     })
     assert.ok(asked, 'TASK-1: only a client starts a task anew')
   } else if (hasEnded(before)) {
-    assert.deepEqual(task, before, 'TASK-1: a terminal result is immutable')
+    // LEASE-7: nothing else changes when the lease of a cancelled task ends.
+    const isDropped = before.lease !== undefined && task.lease === undefined
+    const same = isDropped ? { ...before, lease: undefined, version: before.version + 1 } : before
+    assert.deepEqual(task, same, 'TASK-1: a terminal result is immutable')
   }
   assert.ok(task.version >= before.version)
   // An attempt counts from its grant, and no more when it turns out that nothing was sent.
   assert.ok(task.attemptCount >= before.attemptCount - (before.lease === undefined ? 0 : 1))
   assert.ok(task.attemptCount >= before.attempts.length)
   if (task.attempts.length === limits.attemptsKeptMax) return
-  const underWay = task.lease === undefined ? 0 : 1
+  const underWay = task.lease === undefined || hasEnded(task) ? 0 : 1
   assert.equal(task.attemptCount, task.attempts.length + underWay, 'what counts is on record')
 }
 

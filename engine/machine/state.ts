@@ -56,6 +56,7 @@ export interface State extends QueueState {
   taskCount: number
   /** Until then, create requests of removed records may be remembered; 0: none ever was. */
   creationsUntilMs: number
+  level: number
   readonly digest: Digest
   readonly tasks: Overlay<TaskRecord, StoredTaskPart, DueRow, 'task'>
   readonly schedules: Overlay<ScheduleRecord, undefined, DueRow | undefined, 'schedule'>
@@ -97,6 +98,7 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
     nextNumber: meta.nextNumber,
     taskCount: meta.taskCount,
     creationsUntilMs: meta.creationsUntilMs ?? 0,
+    level: meta.level ?? 0,
     digest: { high: meta.digestHigh, low: meta.digestLow },
     tasks: new Overlay<TaskRecord, StoredTaskPart, DueRow, 'task'>(
       {
@@ -224,6 +226,19 @@ export function changeTask(
   if (order !== wasOrder) wakeNext(state, order)
 }
 
+/** Ends the lease that outlasted a cancel (LEASE-7). The task has ended before: no event. */
+export function dropLease(state: State, task: TaskRecord): void {
+  assert(tasks.hasEnded(task), 'only an ended task gives up a lease in silence', () => task.key)
+  state.tasks.beforeChange(task)
+  state.leases.remove(task.number)
+  task.lease = undefined
+  task.version += 1
+  setTimer(state, state.tasks.afterChange(task))
+  digestTask(state, task)
+  touch(state, task.key)
+  wakeNext(state, tasks.orderOf(task))
+}
+
 function setTimer(state: State, timer: DueRow): void {
   state.timers.set(timer)
   registerOrder(state, timer)
@@ -269,6 +284,7 @@ function addTask(state: State, task: TaskRecord): void {
 
 export function removeTask(state: State, task: TaskRecord): void {
   assert(tasks.hasEnded(task), 'only an ended task is removed', () => task.key)
+  if (task.lease !== undefined) dropLease(state, task)
   // A stale timer may have enqueued the task on a follower after its end.
   state.ready.forget(task.key)
   state.tasks.remove(task)

@@ -17,6 +17,7 @@ import {
   findRequest,
   holderOf,
   rememberCreation,
+  releaseUnused,
   remembered,
   rememberRequest,
   reserve,
@@ -25,6 +26,7 @@ import {
   wasCreated,
   withRequest,
 } from './idempotency.ts'
+import { follows } from './level.ts'
 import type {
   EndReason,
   Reservation,
@@ -89,7 +91,7 @@ function resolveConflict(
   const version = task?.version ?? 0
   const refused: Outcome = { ok: false, code: 'DEDUPE_KEY_HELD', version, heldBy: holder.task }
   // The holder's record was removed within the window, so there is no task to return. A new task
-  // with the same id does not hold the key and must not be changed (found by seed 118).
+  // with the same id does not hold the key and must not be changed.
   const isLost = task?.extra?.claim?.key !== claim.key
   if (isLost && isFollowed(claim)) return insertNew(state, command)
   if (isLost) return refused
@@ -247,10 +249,11 @@ export function cancelNow(
 ): number {
   const { lease } = task
   const attempt = lease?.attempt ?? 0
+  const isKept = lease?.worker !== undefined && follows(state, 'leasesOutlastCancels')
   changeTask(state, task, 'CANCELLED', (t) => {
     if (lease !== undefined) {
       withAttempt(t, attemptEnded(state, lease, 'CANCELLED'))
-      t.lease = undefined
+      if (!isKept) t.lease = undefined
     }
     if (by.reason !== '') addExtra(t, { endNote: by.reason })
     t.requests = withRequest(t.requests, { hash: by.hash, version: t.version + 1, attempt })
@@ -320,6 +323,7 @@ export function deleteTask(state: State, command: DeleteTask): Outcome {
     attempt = cutAttempt(task)
   }
   const { version } = task
+  releaseUnused(state, task)
   removeTask(state, task)
   rememberRequest(state, { key, hash, memoryMs, attempt })
   // The create request is unknown once `idempotencyRecordsMax` later ones have displaced it.

@@ -88,7 +88,7 @@ export function dueAtMs(definition: TaskDefinition): number {
   return definition.fireAtMs + (definition.extra?.jitterMs ?? 0)
 }
 
-/** The time from which `maxAgeMs` counts: the due time, or the end of the last snooze. */
+/** The time from which `maxAgeMs` counts: the due time, a late start or a snooze's end. */
 export function ageBeginsMs({ definition, extra }: TaskRecord): number {
   return Math.max(dueAtMs(definition), extra?.agesFromMs ?? 0)
 }
@@ -98,7 +98,12 @@ export function isSnoozed({ state, nextAttemptAtMs, extra }: TaskRecord): boolea
   return state === 'RETRYING' && extra?.agesFromMs === nextAttemptAtMs
 }
 
-/** Attempts that count for the retry policy: those since the last redrive. */
+/** Priority aging: how many levels a due task has risen by waiting. */
+export function levelsGained(task: TaskRecord, clockMs: number, agingMs: number): number {
+  return Math.floor(Math.max(0, clockMs - task.nextAttemptAtMs) / agingMs)
+}
+
+/** Attempts that count for the retry policy. */
 export function countedAttempts(task: TaskRecord): number {
   return task.attemptCount - (task.extra?.attemptsBefore ?? 0)
 }

@@ -21,6 +21,7 @@ export function metaOf(state: State): ShardMeta {
     sessions: sessions.sort((a, b) => a.id - b.id),
     counts: state.counts.snapshot(),
     ...(state.creationsUntilMs === 0 ? {} : { creationsUntilMs: state.creationsUntilMs }),
+    ...(state.level === 0 ? {} : { level: state.level }),
   }
 }
 

@@ -215,7 +215,8 @@ export class ShardSet {
       currentSession: (node) => o.peers.sessionOf(node),
       holds: this.holds,
       ...{ limits: grants, hosts, keys },
-      agingMsOf: (namespace, queue) => agingMs(this.queues.queue(namespace, queue)?.message),
+      agingMsOf: this.agingMsOf,
+      allowsLatestLevel: () => o.allows('latestRules'),
       schedules: this.schedules,
       allowsOwedRuns: () => o.allows('owedRuns'),
       warn: o.warn,
@@ -237,6 +238,9 @@ export class ShardSet {
     const isFirst = restored.hardState.term === 0 && bootstrap.voters.length > 0
     if (isFirst && nodes[0] === o.self) handle.campaign()
   }
+
+  private readonly agingMsOf = (namespace: string, queue: string): number =>
+    agingMs(this.queues.queue(namespace, queue)?.message)
 
   private proposerOf(handle: GroupHandle, { entries }: ShardReplica): Proposer {
     const { quorumBoundedClock, allows } = this.o
@@ -290,6 +294,7 @@ export class ShardSet {
       clock,
       holds: this.holds,
       random: this.jitter,
+      agingMsOf: this.agingMsOf,
       ...of,
       wakeAt: (wallMs) => wakeups.wakeAt(wallMs),
     })

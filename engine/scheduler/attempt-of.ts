@@ -25,11 +25,13 @@ export function attemptOf(
 ): Attempt | string {
   const { lease, definition, origin } = task
   if (lease === undefined) return 'the task has no lease'
+  const { maxAttempts } = definition.retry
   const base = {
     namespace: namespaceOf(task.key),
     taskId: idOf(task.key),
     attempt: lease.attempt,
-    maxAttempts: definition.retry.maxAttempts,
+    // Receivers compare it with the attempt's number, which includes those that do not count.
+    maxAttempts: maxAttempts === 0 ? 0 : maxAttempts + (task.extra?.attemptsBefore ?? 0),
     token: lease.token,
     scheduledMs: origin?.nominalMs ?? definition.fireAtMs,
     scheduleId: origin === undefined ? '' : idOf(origin.scheduleKey),

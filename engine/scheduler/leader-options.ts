@@ -49,6 +49,8 @@ export interface LeaderSchedulerOptions {
   readonly keys?: ResourceQueues
   /** How long a task of a queue waits until its priority counts one higher. */
   readonly agingMsOf: (namespace: string, queue: string) => number
+  /** Whether every node knows the machine's newest rules. Absent: no. */
+  readonly allowsLatestLevel?: () => boolean
   /** Runs the scheduler again at this time. */
   readonly wakeAt: (wallMs: number) => void
 }

@@ -24,6 +24,7 @@ import { afterAdvance, type ClockJumpTracker, withReading } from './clock-jumps.
 import { clockLagMaxMs, type SessionReport } from './executor-session.ts'
 import { LaneFiller } from './lane-filler.ts'
 import type { LeaderSchedulerOptions } from './leader-options.ts'
+import { planLevel } from './level-plan.ts'
 import { isHostWaitList, type ResourceQueues } from './limits/resource-queues.ts'
 import {
   externalWaitLists,
@@ -422,7 +423,13 @@ export class LeaderScheduler {
       return taken
     }
     const elsewhere = this.o.stealing?.plan(asOfMs, take)
-    const work = joined([elsewhere, this.o.work?.plan(asOfMs), this.waitTimeouts?.plan(asOfMs)])
+    const level = planLevel(this.o.replica.machine, this.o.allowsLatestLevel)
+    const work = joined([
+      level,
+      elsewhere,
+      this.o.work?.plan(asOfMs),
+      this.waitTimeouts?.plan(asOfMs),
+    ])
     if (work === undefined) return
     plan.work = work
     plan.workAt = plan.commands.length

@@ -43,13 +43,20 @@ export interface AwaitWorkRequest {
   readonly waitMs: number
 }
 
-/** REPLACED: the lease is valid, but a later occurrence waits for its end. */
-export type GoneReason = 'CANCELLED' | 'TERMINATED' | 'LEASE_LOST' | 'REPLACED'
+/** REPLACED: a later occurrence waits for the attempt's end. */
+export type GoneReason = 'CANCELLED' | 'TERMINATED' | 'TIMED_OUT' | 'LEASE_LOST' | 'REPLACED'
+
+/** Why a worker has to stop a handler. */
+export interface Stop {
+  readonly reason: GoneReason
+  /** The lease lasts until the worker reports. A leader of 0.5.0 leaves it out for REPLACED. */
+  readonly isHeld?: boolean
+}
 
 export interface AwaitWorkAnswer {
   /** Indexes of the requested interests that have waiting work. */
   readonly waiting: readonly number[]
-  readonly gone: readonly (HeldTask & { readonly reason: GoneReason })[]
+  readonly gone: readonly (HeldTask & Stop)[]
   readonly mark: WorkMark
 }
 
@@ -99,7 +106,7 @@ export interface TouchWorkRequest {
 }
 
 export interface StandingLease extends HeldTask {
-  /** When the attempt times out (shard time). */
+  /** When the attempt times out (shard time). Only gateways of 0.5.0 read it. */
   readonly timeoutAtMs: number
 }
 

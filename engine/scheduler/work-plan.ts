@@ -59,6 +59,6 @@ export function settleGrant(
   return (outcome.granted ?? []).flatMap((position) => {
     const task = read(machine, tasks[position]?.key ?? '')
     // A cancellation may share the entry.
-    return task?.lease === undefined ? [] : [task]
+    return task?.lease === undefined || task.state === 'CANCELLED' ? [] : [task]
   })
 }

@@ -6,16 +6,24 @@ import type { Holds } from '#engine/catalog/holds'
 import { overloaded } from '#engine/kernel/errors'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { taskView } from '#engine/shard/task-view'
-import { type Command, missedStart, type TaskRecord } from '#machine'
+import {
+  type Command,
+  levelsGained,
+  missedStart,
+  namespaceOf,
+  type TaskRecord,
+  timeoutAtMs,
+} from '#machine'
+import { AttemptTimeouts, timedOut } from './attempt-timeouts.ts'
 import { CallQueue, notLeading, type PendingCall } from './call-queue.ts'
 import type { GrantLimits } from './limits/grant-limits.ts'
 import type { ResourceQueues } from './limits/resource-queues.ts'
 import { limitCondition, pauseCondition, StartConditions } from './limits/start-conditions.ts'
 import { MissedStarts } from './missed-starts.ts'
+import { stopOf } from './stop-reasons.ts'
 import {
   type AwaitWorkAnswer,
   type AwaitWorkRequest,
-  type GoneReason,
   isWorkerSession,
   type LeaseWorkAnswer,
   type LeaseWorkRequest,
@@ -50,6 +58,7 @@ export interface WorkerMatcherOptions extends LeaderContext {
   readonly keys?: ResourceQueues
   /** Uniform in [0, 65536): the jitter of retries. */
   readonly random: () => number
+  readonly agingMsOf: (namespace: string, queue: string) => number
 }
 
 type LeaseCall = PendingCall<LeaseWorkRequest, LeaseWorkAnswer>
@@ -80,6 +89,7 @@ export class WorkerMatcher {
   private term = 0
   private waking = false
   private readonly starts: MissedStarts
+  private readonly timeouts: AttemptTimeouts
   private readonly conditions: StartConditions
   private rotation = 0
   /** The longest TTL of a worker session opened here in this term (LEADER-5). */
@@ -90,6 +100,7 @@ export class WorkerMatcher {
     this.leases = new CallQueue(options)
     this.touches = new CallQueue(options)
     this.starts = new MissedStarts(options)
+    this.timeouts = new AttemptTimeouts(options)
     const { holds, limits, keys, machine } = options
     const ofKeys = keys === undefined ? [] : [keys.condition(machine)]
     this.conditions = new StartConditions([
@@ -106,6 +117,7 @@ export class WorkerMatcher {
     this.arrivals = 0
     this.arrivedAt.clear()
     this.longestTtlMs = 0
+    this.timeouts.lead()
   }
 
   follow(): void {
@@ -131,8 +143,11 @@ export class WorkerMatcher {
 
   plan(asOfMs: number): WorkPlan | undefined {
     const missed = this.starts.plan(asOfMs)
-    const touches = this.touches.plan(workLimits.reportBytesPerEntryMax, this.planTouch)
-    return joined([missed, ...touches, ...this.planLeases(asOfMs)])
+    const touches = this.touches.plan(workLimits.reportBytesPerEntryMax, (call) =>
+      this.planTouch(call, asOfMs),
+    )
+    // After the results: one that has arrived wins against its timeout.
+    return joined([missed, ...touches, this.planTimeouts(asOfMs), ...this.planLeases(asOfMs)])
   }
 
   // ---- called by gateways
@@ -210,12 +225,9 @@ export class WorkerMatcher {
     const machine = this.o.machine()
     const waitLists = new WorkerWaitLists(machine.waitLists())
     const gone = request.leases.flatMap(({ key, token, isAsked }) => {
-      const task = machine.readTask(key)
-      if (task?.lease?.token !== token) return [{ key, token, reason: goneReason(task) }]
-      // A schedule's run makes room for the next one. A debounced task runs to its end: otherwise
-      // edits that arrive faster than it runs would keep it from ever completing.
-      const makesRoom = task.extra?.isReplaced === true && task.origin !== undefined
-      return makesRoom && isAsked !== true ? [{ key, token, reason: 'REPLACED' as const }] : []
+      const stop = stopOf(machine.readTask(key), token)
+      const isKnown = stop?.isHeld === true && isAsked === true
+      return stop === undefined || isKnown ? [] : [{ key, token, ...stop }]
     })
     return { ...this.emptyAnswer(), gone, waiting: this.waitingFor(request, waitLists) }
   }
@@ -263,6 +275,9 @@ export class WorkerMatcher {
         const tasks = granted.flatMap((grant) =>
           settleGrant(this.o.machine(), grant.tasks, outcomes[grant.at], taskView),
         )
+        for (const { lease } of tasks) if (lease) this.timeouts.expect(timeoutAtMs(lease))
+        // The entry may have been applied all the same.
+        if (error !== undefined) this.timeouts.expect(0)
         if (error !== undefined) reject(error)
         else resolve({ tasks, isCut, clockMs: this.o.machine().clockMs })
       },
@@ -278,7 +293,8 @@ export class WorkerMatcher {
     let examined = 0
     let isCut = false
     this.rotation += 1
-    for (const waitList of waitLists.of(order.interests, this.rotation)) {
+    const gainedAt = (waitList: string): number => this.gainedAt(waitList, asOfMs)
+    for (const waitList of waitLists.inOrder(order.interests, this.rotation, gainedAt)) {
       while (tasks.length < order.count) {
         const { tasksLeft, bytesLeft } = matching
         isCut = tasksLeft <= 0 || bytesLeft <= 0 || examined === workLimits.looksPerOrderMax
@@ -307,9 +323,29 @@ export class WorkerMatcher {
     return { tasks, isCut }
   }
 
-  private readonly planTouch = ({ request, resolve, reject }: TouchCall): WorkPlan => {
+  private gainedAt(waitList: string, asOfMs: number): number {
+    const task = this.o.machine().firstHeld(waitList)
+    if (task === undefined) return 0
+    const agingMs = this.o.agingMsOf(namespaceOf(task.key), task.definition.queue)
+    return levelsGained(task, asOfMs, agingMs)
+  }
+
+  private planTimeouts(asOfMs: number): WorkPlan | undefined {
+    const over = this.timeouts.take(asOfMs)
+    if (over.length === 0) return undefined
+    const report = timedOut(this.o.clock.wallMs())
+    const request = {
+      sessions: [],
+      touches: [],
+      results: over.map((held) => ({ ...held, report })),
+    }
+    const call = { request, resolve: () => this.finishPolls(), reject: () => {} }
+    return this.planTouch(call, asOfMs)
+  }
+
+  private planTouch({ request, resolve, reject }: TouchCall, asOfMs: number): WorkPlan {
     for (const { id, ttlMs = 0 } of request.sessions) this.noteTtl(id, ttlMs)
-    const { commands, bytes, answer } = planTouch(request, this.o)
+    const { commands, bytes, answer } = planTouch(request, this.o, asOfMs)
     return {
       commands: commands.map(commandToFields),
       bytes,
@@ -319,9 +355,4 @@ export class WorkerMatcher {
       },
     }
   }
-}
-
-function goneReason(task: TaskRecord | undefined): GoneReason {
-  if (task?.state !== 'CANCELLED') return 'LEASE_LOST'
-  return task.endReason === 'CANCELLED_BY_CLIENT' ? 'CANCELLED' : 'TERMINATED'
 }

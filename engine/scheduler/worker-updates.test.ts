@@ -38,6 +38,7 @@ test('a report counts behind the answer that hands its attempt over (LEASE-6)', 
   const { commands, answer } = planTouch(
     { sessions: [], touches: [], results: [{ key, token, byReceiver: true, report }] },
     { machine: () => replica.machine, random: () => 0 },
+    nowMs,
   )
   // What its sender knows by now shares the entry, in front of it.
   const result = { ...report, task: number, token, jitter: 0, backoffMs: 60_000 }
@@ -70,6 +71,7 @@ test('each result of a batch counts, but none under an earlier token (LEADER-7)'
   const { commands, answer } = planTouch(
     { sessions: [], touches: [], results },
     { machine: () => replica.machine, random: () => 0 },
+    nowMs,
   )
   assert.deepEqual(answer(await propose(commands)).results, [true, true, false])
   const states = keys.map((key) => replica.machine.readTask(key)?.state)

@@ -7,13 +7,17 @@ import { judge } from '#engine/delivery/retry-rules'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import {
   type AttemptResult,
+  backoffMs,
   type Command,
+  countedAttempts,
   limits,
   type Machine,
   noSession,
   type Outcome,
   type TaskRecord,
+  timeoutAtMs,
 } from '#machine'
+import { timedOut } from './attempt-timeouts.ts'
 import { defaultRules, rulesOf } from './retry-policy.ts'
 import {
   type HeldTask,
@@ -34,6 +38,7 @@ interface PlannedTouch {
 export function planTouch(
   { sessions, touches, results }: TouchWorkRequest,
   of: { readonly machine: () => Machine; readonly random: () => number },
+  asOfMs: number,
 ): PlannedTouch {
   const machine = of.machine()
   const commands: Command[] = sessions.map(({ id: sessionId, ttlMs }) => {
@@ -54,7 +59,7 @@ export function planTouch(
     const { key, report } = reported
     const { sessionIds, task } = leaseOf(machine, reported)
     const record = task === 0 ? undefined : machine.readTask(key)
-    const sent = record === undefined ? [] : [workerResult(record, report, of.random())]
+    const sent = record === undefined ? [] : [workerResult(record, report, of.random(), asOfMs)]
     for (const { error, response } of sent) bytes += itemBytes + error.length + response.length
     return put(sessionIds, (sessionId) => ({ type: 'CompleteAttempts', sessionId, results: sent }))
   })
@@ -107,17 +112,33 @@ function leaseOf(
 }
 
 function standing(machine: Machine, sessionId: number): StandingLease[] {
-  return machine.leasesOf(sessionId).map(({ key, token }) => {
-    const deadlineMs = machine.readTask(key)?.lease?.deadlineMs ?? 0
-    return { key, token, timeoutAtMs: deadlineMs - limits.leaseGraceMs }
-  })
+  return machine
+    .leasesOf(sessionId)
+    .map((lease) => ({ key: lease.key, token: lease.token, timeoutAtMs: timeoutAtMs(lease) }))
 }
 
 /** `jitter`, in [0, 65536), spreads the backoff. */
-function workerResult(task: TaskRecord, report: AttemptReport, jitter: number): AttemptResult {
+function workerResult(
+  task: TaskRecord,
+  reported: AttemptReport,
+  jitter: number,
+  asOfMs: number,
+): AttemptResult {
   const { number, lease } = task
-  const startedAtMs = lease?.startedAtMs ?? lease?.grantedAtMs ?? report.startedAtMs
-  return { ...judged(task, report), task: number, token: lease?.token ?? 0, startedAtMs, jitter }
+  const isWorkers = lease?.worker !== undefined
+  // A handler that stops at its own timer must not get another outcome by being first to say so.
+  const isLate =
+    isWorkers && reported.outcome === 'FAILED_RETRYABLE' && asOfMs >= timeoutAtMs(lease)
+  const report = judged(task, isLate ? timedOut(reported.endedAtMs, reported) : reported)
+  // A worker begins when it gets the task, and says so only later, if at all.
+  const begunMs = isWorkers ? undefined : lease?.startedAtMs
+  const startedAtMs = begunMs ?? lease?.grantedAtMs ?? report.startedAtMs
+  const result = { ...report, task: number, token: lease?.token ?? 0, startedAtMs, jitter }
+  if (report.backoffMs !== undefined || report.retryAfterMs <= limits.retryAfterMaxMs) return result
+  // The machine would cut this wait to the longest that a receiver may ask for.
+  const after = { attempt: countedAttempts(task), jitter, retryAfterMs: 0 }
+  const policyMs = backoffMs(task.definition.retry, after)
+  return { ...result, backoffMs: Math.max(policyMs, report.retryAfterMs) }
 }
 
 function judged(task: TaskRecord, report: AttemptReport): AttemptReport {

@@ -31,18 +31,39 @@ export class WorkerWaitLists {
     }
   }
 
-  /** The highest priority first; `rotation` breaks ties round robin. */
-  of(interests: readonly Interest[], rotation = 0): string[] {
-    const found: WaitList[] = []
-    for (const { namespace, queue, handlers } of interests) {
-      for (const waitList of this.byQueue.get(`${namespace}/${queue}`) ?? []) {
-        const { handler } = waitList
-        if (handler === '' || handlers.length === 0 || handlers.includes(handler))
-          found.push(waitList)
-      }
-    }
-    const first = found.length === 0 ? 0 : rotation % found.length
-    const rotated = [...found.slice(first), ...found.slice(0, first)]
-    return rotated.sort((a, b) => b.priority - a.priority).map(({ name }) => name)
+  /** The wait lists that any of the interests covers. */
+  of(interests: readonly Interest[]): string[] {
+    return this.matching(interests).map(({ name }) => name)
+  }
+
+  /**
+   * The same, most urgent first. As in the ready lanes, a priority rises by the levels that its
+   * longest-waiting task has gained, and the lower one wins a tie. Wait lists of one priority take
+   * turns by `rotation`.
+   */
+  inOrder(
+    interests: readonly Interest[],
+    rotation: number,
+    gainedAt: (waitList: string) => number,
+  ): string[] {
+    const found = this.matching(interests)
+    const levels = [...Map.groupBy(found, ({ priority }) => priority)]
+    const ranked = levels.map(([priority, waitLists]) => {
+      const names = waitLists.map(({ name }) => name)
+      const gained = levels.length === 1 ? 0 : Math.max(...names.map(gainedAt))
+      const first = rotation % names.length
+      const rotated = [...names.slice(first), ...names.slice(0, first)]
+      return { priority, urgency: priority + gained, rotated }
+    })
+    ranked.sort((a, b) => b.urgency - a.urgency || a.priority - b.priority)
+    return ranked.flatMap(({ rotated }) => rotated)
+  }
+
+  private matching(interests: readonly Interest[]): WaitList[] {
+    return interests.flatMap(({ namespace, queue, handlers }) =>
+      (this.byQueue.get(`${namespace}/${queue}`) ?? []).filter(
+        ({ handler }) => handler === '' || handlers.length === 0 || handlers.includes(handler),
+      ),
+    )
   }
 }

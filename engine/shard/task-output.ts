@@ -14,6 +14,7 @@ import {
   retentionMsOf,
   splitKey,
   type TaskRecord,
+  timeoutAtMs,
   type VisibleTaskState,
 } from '#machine'
 import { type MessageOutputs, toJson } from '#proto'
@@ -88,7 +89,7 @@ export function taskToWire(task: TaskRecord, view: TaskView): object {
     updateTime: toTimestamp(task.updatedAtMs),
     nextAttemptTime: toTimestamp(task.nextAttemptAtMs),
     attemptCount: task.attemptCount,
-    inFlightAttempt: lease === undefined ? null : leaseToWire(lease),
+    inFlightAttempt: inFlightToWire(task),
     lastError: lastErrorOf(task),
     startTime: toTimestamp(first?.startedAtMs ?? lease?.grantedAtMs ?? 0),
     endTime: toTimestamp(task.endedAtMs),
@@ -161,34 +162,44 @@ function retryToWire(task: TaskRecord, policy: Task['retryPolicy']): object {
     maxBackoff: toDuration(retry.maxBackoffMs),
     backoffMultiplier: retry.multiplierPercent / 100,
     jitter: retry.jitterPercent / 100,
-    maxAge: toDuration(retry.maxAgeMs),
+    maxAge: retry.maxAgeMs === 0 ? null : toDuration(retry.maxAgeMs),
     ignoreRetryAfter: policy?.ignoreRetryAfter ?? false,
     maxRetryAfter: policy?.maxRetryAfter ?? null,
     rules: policy?.rules ?? [],
   }
 }
 
+/** Also that of a cancelled task, until its worker has stopped (LEASE-7). */
+export function inFlightToWire({ lease, state }: TaskRecord): InFlightAttempt | null {
+  return lease ? { ...leaseToWire(lease), cancelRequested: state === 'CANCELLED' } : null
+}
+
 export function leaseToWire(lease: Lease): Omit<InFlightAttempt, 'cancelRequested'> {
+  const isStarted = lease.worker === undefined || lease.startedAtMs !== undefined
   return {
     attemptNumber: lease.attempt,
     executor: executorName(lease.nodeId, lease.worker),
     sessionId: String(lease.sessionId),
     leaseToken: String(lease.token),
     grantTime: toTimestamp(lease.grantedAtMs),
-    startTime: toTimestamp(
-      lease.worker === undefined ? lease.grantedAtMs : (lease.startedAtMs ?? 0),
-    ),
+    startTime: toTimestamp(isStarted ? lease.grantedAtMs : 0),
     progress: lease.progress ?? '',
-    deadlineTime: toTimestamp(lease.deadlineMs),
+    deadlineTime: toTimestamp(timeoutAtMs(lease)),
     leaseExpireTime: toTimestamp(lease.expiresAtMs ?? 0),
   }
+}
+
+/** The machine records no text for it. */
+function leaseLostText({ nodeId, worker }: AttemptRecord): string {
+  const executor = executorName(nodeId, worker)
+  return `outcome unknown: ${executor} fell silent; it may have crashed, hung or been cut off`
 }
 
 function attemptError(attempt: AttemptRecord): object {
   const kind = lastFailureKind({ attempts: [attempt] })
   return {
     kind: `FAILURE_KIND_${kind ?? 'UNSPECIFIED'}`,
-    message: attempt.error,
+    message: attempt.outcome === 'LEASE_EXPIRED' ? leaseLostText(attempt) : attempt.error,
     httpStatus: attempt.status,
     errorType: attempt.details?.errorType ?? '',
     attemptNumber: attempt.attempt,

@@ -50,6 +50,7 @@ export async function startSoloMatcher(
     ...{ handle, machine, clock, holds: unheld, limits: unlimited, pump },
     random: () => 0,
     wakeAt: () => {},
+    agingMsOf: () => 60_000,
   })
   const session = new ExecutorSession({
     ...{ group: soloGroup, sessionId: 5, nodeId: soloNode, ttlMs: 3_000, clock },
@@ -84,6 +85,7 @@ export async function startSoloMatcher(
     currentSession: () => 5,
     schedules: new ScheduleCache(plainSources),
     warn: () => {},
+    allowsLatestLevel: () => true,
     agingMsOf: () => 60_000,
     // It is pumped when a test has something done.
     wakeAt: () => {},

@@ -188,4 +188,20 @@ export const machineCommandMutants: readonly Mutant[] = [
     // A retry keeps`,
     effect: 'a task that was tried before is sent with its old definition after an update',
   },
+  {
+    id: 'cancel-frees-place',
+    rule: 'LEASE-7',
+    file: 'engine/machine/task-commands.ts',
+    find: 'if (!isKept) t.lease = undefined',
+    replace: 't.lease = undefined',
+    effect: 'the next task of an ordering key runs beside the cancelled one',
+  },
+  {
+    id: 'used-key-freed',
+    rule: 'DEDUPE-1',
+    file: 'engine/machine/idempotency.ts',
+    find: '|| attempts.length > 0 ',
+    replace: '',
+    effect: 'a task that has reached its target is created again within its window',
+  },
 ]

@@ -74,10 +74,8 @@ export const machineMutants: readonly Mutant[] = [
     id: 'at-most-once-lost-repeated',
     rule: 'ATTEMPT-2',
     file: 'engine/machine/attempts.ts',
-    find: `task.definition.guarantee === 'AT_MOST_ONCE'
-      ?`,
-    replace: `task.key === ''
-      ?`,
+    find: "const isOnce = task.definition.guarantee === 'AT_MOST_ONCE'",
+    replace: 'const isOnce = false',
     effect: 'a payment whose executor died is repeated',
   },
   {

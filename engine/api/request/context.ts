@@ -37,6 +37,8 @@ export interface CallContext {
   readonly untilMs?: number
   /** The client's address. Absent: an internal call. */
   readonly peer?: string
+  /** Whether the client has closed or cancelled the call. Absent: it cannot. */
+  readonly hasHungUp?: () => boolean
   /** The request's trace headers, unchecked. */
   readonly trace?: TraceHeaders | undefined
   /** The caller's name in the audit log. Absent, like the next three, without access control. */

@@ -55,7 +55,7 @@ test('a run that holds up later ones is tried until the next one is due', async 
   assert.equal(told?.maxAgeMs, 2 * hourMs)
   const counted = { retryPolicy: { maxAttempts: 4 } }
   const four = await policyOf('counted', { taskTemplate: { ...template, ...counted } })
-  assert.deepEqual([four?.maxAttempts, four?.maxAgeMs], [4, defaultRetryPolicy.maxAgeMs])
+  assert.deepEqual([four?.maxAttempts, four?.maxAgeMs], [4, 0], 'no age cuts them off')
 })
 
 test('a queue is refused retry rules that would make every one of its tasks invalid', async (t) => {

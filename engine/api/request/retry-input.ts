@@ -28,7 +28,8 @@ export function retryPolicy(
     maxBackoffMs,
     multiplierPercent: Math.round(multiplier * 100),
     jitterPercent: Math.round((policy.jitter ?? apiLimits.retryJitterDefault) * 100),
-    maxAgeMs: durationMs(policy.maxAge) ?? apiLimits.retryAgeMsDefault,
+    // A default age would cut off attempts that were asked for.
+    maxAgeMs: durationMs(policy.maxAge) ?? (isCounted ? 0 : apiLimits.retryAgeMsDefault),
   }
 }
 

@@ -106,6 +106,7 @@ export function unary<Q, A>(
     const context = callWithin(limits.clock, timeLeftMs(call, limits), {
       ...from,
       peer: call.getPeer(),
+      hasHungUp: () => call.cancelled,
       ...(limits.readsTrace === true && { trace: traceOf((name) => call.metadata.get(name)) }),
     })
     handle(call.request, context).then(

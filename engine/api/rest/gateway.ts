@@ -34,7 +34,7 @@ export interface GatewayOptions {
   readonly answer: (
     method: string,
     request: object,
-    call: Pick<CallContext, 'peer' | 'proof' | 'trace'>,
+    call: Pick<CallContext, 'peer' | 'proof' | 'trace' | 'hasHungUp'>,
   ) => Promise<object>
   /** Called for unexpected errors, which have no error code. */
   readonly onError: (path: string, error: unknown) => void
@@ -71,6 +71,7 @@ export class RestGateway {
       const response = await answer(found.route.method, message, {
         peer,
         proof: session ?? proof,
+        hasHungUp: () => !request.socket.readable,
         ...(trace && { trace }),
       })
       const answerJson = toJson(found.route.response, response as never, { emptyLists: true })

@@ -59,7 +59,7 @@ test('a task for a handler that no worker has names it, and those that they have
   const elsewhere = { queues: ['q'], handlers: ['mail.send'] }
   assert.match(
     waitOf(other, elsewhere) ?? '',
-    /mail\.send .*no connected worker has it, they have: mail, sms /,
+    /mail\.send .*no connected worker has it, they have: mail, sms$/,
   )
   assert.equal(waitOf(), waits)
   assert.equal(waitOf(other, { queues: ['default'], handlers: [] }), waits)

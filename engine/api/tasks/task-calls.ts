@@ -6,7 +6,7 @@ import { Violations } from '#engine/kernel/violations'
 import type { WireTask } from '#engine/kernel/wire-types'
 import type { ReadRequest, WriteAnswer } from '#engine/scheduler/local-shard'
 import type { TaskHold } from '#engine/scheduler/stats/task-hold'
-import { etagOf, executorName, leaseToWire, taskToWire } from '#engine/shard/task-output'
+import { etagOf, executorName, inFlightToWire, taskToWire } from '#engine/shard/task-output'
 import { type Command, idOf, type Outcome, type TaskRecord } from '#machine'
 import { apiLimits, statusObject } from '#proto'
 import type { CallContext, ServiceContext, ShardContext } from '../request/context.ts'
@@ -141,7 +141,9 @@ function refused(refusal: Extract<Outcome, { ok: false }>, key: string): Schedul
   const { code, version, heldBy } = refusal
   if (code === 'TASK_NOT_FOUND') return notFound(key)
   if (heldBy !== undefined) {
-    const message = `another task holds the dedupe key: ${heldBy}`
+    const message =
+      `another task holds the dedupe key: ${heldBy}; the key is free when its window has ` +
+      'passed or, without a window, when that task has ended'
     return new SchedulerError(code, message, { metadata: { task: heldBy, task_id: idOf(heldBy) } })
   }
   const metadata = { task: key, ...(version === 0 ? {} : { etag: etagOf(version) }) }
@@ -161,7 +163,7 @@ export function notFound(key: string): SchedulerError {
 export function inFlight(record: TaskRecord | undefined, outcome: Accepted): object | null {
   const attempt = outcome.inFlightAttempt ?? 0
   if (attempt === 0) return null
-  if (record?.lease?.attempt === attempt) return leaseToWire(record.lease)
+  if (record?.lease?.attempt === attempt) return inFlightToWire(record)
   const ended = record?.attempts.find((a) => a.attempt === attempt)
   return {
     attemptNumber: attempt,

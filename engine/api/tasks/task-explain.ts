@@ -7,7 +7,7 @@ import { isPaused } from '#engine/catalog/queue-record'
 import { timestampMs, toTimestamp, type WireTimestamp } from '#engine/kernel/wire-time'
 import type { HostDelay } from '#engine/scheduler/limits/host-delays'
 import { hostReasons, type TaskAhead, type TaskHold } from '#engine/scheduler/stats/task-hold'
-import { visibleState } from '#engine/shard/task-output'
+import { executorName, visibleState } from '#engine/shard/task-output'
 import {
   ageBeginsMs,
   type AttemptRecord,
@@ -18,6 +18,7 @@ import {
   namespaceOf,
   noSession,
   type TaskRecord,
+  timeoutAtMs,
   type VisibleTaskState,
 } from '#machine'
 import type { MessageOutputs } from '#proto'
@@ -66,6 +67,7 @@ export interface WorkerInterests {
   readonly namespace: string
   readonly queues: readonly string[]
   readonly handlers: readonly string[]
+  readonly overdueCount?: number
 }
 
 /** The circumstances of a task that its record does not hold. */
@@ -232,11 +234,16 @@ function awaitedWorker({ key, definition }: TaskRecord, all: readonly WorkerInte
   const isKnown = workers.some(
     ({ handlers }) => handlers.length === 0 || handlers.includes(handler),
   )
+  const overdueCount = workers.reduce((sum, one) => sum + (one.overdueCount ?? 0), 0)
+  if (overdueCount > 0 && (handler === '' || isKnown)) {
+    const stuck = `${overdueCount} slots of its workers are taken by handlers that do not stop`
+    return `${waits}; ${stuck}, although they timed out or were cancelled: restart those workers`
+  }
   if (handler === '' || workers.length === 0 || isKnown) return waits
   const names = [...new Set(workers.flatMap(({ handlers }) => handlers))].sort()
   const more = names.length > handlersNamedMax ? ' and others' : ''
   const have = `${names.slice(0, handlersNamedMax).join(', ')}${more}`
-  return `${waits}; no connected worker has it, they have: ${have} (polling workers are not listed)`
+  return `${waits}; no connected worker has it, they have: ${have}`
 }
 
 function paused(pause: Paused | undefined): Explanation[] {
@@ -277,15 +284,17 @@ function running(task: TaskRecord, state: VisibleTaskState): Explanation {
     const message = `the receiver of attempt ${lease.attempt} works on it, and reports until then`
     return finding('IN_FLIGHT', message, lease.deadlineMs)
   }
-  const who = lease === undefined ? '' : ` on node/${lease.nodeId} under token ${lease.token}`
+  const executor = lease && executorName(lease.nodeId, lease.worker)
+  const who = lease === undefined ? '' : ` on ${executor} under token ${lease.token}`
   const verb = state === 'CLAIMED' ? 'is granted' : 'is under way'
   const message = `attempt ${lease?.attempt ?? 0} ${verb}${who}; it is given up at this time`
-  return finding('IN_FLIGHT', message, lease?.deadlineMs ?? 0)
+  return finding('IN_FLIGHT', message, lease === undefined ? 0 : timeoutAtMs(lease))
 }
 
 function ended(task: TaskRecord, state: VisibleTaskState): Explanation {
   const reason = task.extra?.endNote ?? ''
   const why = reason === '' ? '' : `: ${reason}`
   const kept = state === 'FAILED' ? '; it is a dead letter and can be redriven' : ''
-  return finding(state, `it ended ${state}, ${task.endReason}${why}${kept}`, task.endedAtMs)
+  const stops = task.lease ? '; its handler is still stopping, and keeps its place until then' : ''
+  return finding(state, `it ended ${state}, ${task.endReason}${why}${kept}${stops}`, task.endedAtMs)
 }

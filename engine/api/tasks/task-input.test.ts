@@ -98,6 +98,7 @@ test('what is said is kept, to the millisecond and the byte', () => {
         maxAttempts: 3,
         minBackoffMs: 200,
         maxBackoffMs: limits.maxBackoffCountedMsDefault,
+        maxAgeMs: 0,
         multiplierPercent: 150,
         jitterPercent: 0,
       },

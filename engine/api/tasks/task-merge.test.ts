@@ -99,7 +99,7 @@ const currentSpec = decodeSpec(current.spec)
 test('each field changes alone, by its name in the mask', () => {
   const url = 'https://b/'
   const waits = { minBackoffMs: 1_000, maxBackoffMs: 3_600_000, multiplierPercent: 200 }
-  const retry = { ...current.retry, ...waits, maxAttempts: 5 }
+  const retry = { ...current.retry, ...waits, maxAttempts: 5, maxAgeMs: 0 }
   const cases: readonly (readonly [string, object, Partial<TaskDefinition>, object])[] = [
     ['queue', { queue: 'other' }, { queue: 'other' }, {}],
     ['priority', { priority: 9 }, { priority: 9 }, {}],

@@ -115,7 +115,7 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
       const maxMs = Math.max(0, Math.min(waitLookMs, leftMs))
       const read = await readTask(context, request, call, { wait: { key, states, maxMs } })
       const timedOut = !states.includes(visibleState(read.task, read.clockMs))
-      if (timedOut && untilMs > clock.monotonicMs()) continue
+      if (timedOut && untilMs > clock.monotonicMs() && call.hasHungUp?.() !== true) continue
       return { task: withBlockReason(context, read, request.view !== 'VIEW_BASIC'), timedOut }
     }
   },

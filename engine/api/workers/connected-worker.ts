@@ -17,17 +17,17 @@ export interface WorkerInfo {
   readonly labels: Readonly<Record<string, string>>
   readonly address: string
   readonly connectedAtMs: number
+  /** It reports when a cancelled handler has ended. */
+  readonly reportsStops: boolean
 }
 
 export interface WorkerLease {
   readonly key: string
   readonly token: number
   readonly shard: GroupId
-  /** On the monotonic clock, so that a jump of the wall clock times nothing out. */
-  readonly timeoutAtMs: number
   /** The worker's result is in flight, so a report that the lease has ended is no revocation. */
   isReporting: boolean
-  /** The worker was asked to end the attempt because a later occurrence of its schedule waits. */
+  /** The worker was asked to end the attempt, and keeps the lease until it reports. */
   isAsked: boolean
 }
 
@@ -48,6 +48,8 @@ export class ConnectedWorker {
   readonly stream: WorkerStream
   credits = 0
   isDraining = false
+  /** Handlers that ignore the request to stop, by its last keepalive. */
+  overdueCount = 0
   /** Monotonic. */
   heardAtMs: number
   heardWallMs: number

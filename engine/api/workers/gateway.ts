@@ -7,14 +7,15 @@
 import type { GroupId } from '#base/brand'
 import type { Clock, Timer } from '#base/clock'
 import type { RandomInt } from '#base/prng'
+import type { ResourceView } from '#engine/catalog/resource-view'
 import type { Router } from '#engine/cluster/router'
 import type { AttemptReport } from '#engine/delivery/attempt'
 import { toDuration } from '#engine/kernel/wire-time'
 import type {
   AwaitWorkAnswer,
-  GoneReason,
   HeldTask,
   Interest,
+  Stop,
   WorkOrder,
 } from '#engine/scheduler/work-calls'
 import { leaseToWire, taskToWire } from '#engine/shard/task-output'
@@ -22,16 +23,17 @@ import type { TaskTracer } from '#engine/shard/task-tracer'
 import { countedAttempts, idOf, splitKey, type TaskRecord } from '#machine'
 import { shardOf } from '#proto'
 import { ConnectedWorker, type WorkerLease } from './connected-worker.ts'
+import { PollingWorkers } from './polling-workers.ts'
 import { sessionLifeMs } from './session-life.ts'
 import { linkLimits, ShardLink, type Touch, type Touched } from './shard-link.ts'
-import { notBegun, timedOut, vanished } from './worker-reports.ts'
+import { notBegun, vanished } from './worker-reports.ts'
 
 /**
  * A grant older than this share of the worker's TTL is released instead of assigned: counted from
  * the grant, a session outlives the worker's trust by only a quarter (WORKER-3).
  */
 const lateShare = 0.25
-/** Interval of the check for silent workers and timed-out attempts. */
+/** Interval of the check for silent workers. */
 const checkIntervalMs = 500
 
 export interface GatewayOptions {
@@ -41,6 +43,8 @@ export interface GatewayOptions {
   readonly random: RandomInt
   readonly shardCount: () => number
   readonly tracer?: TaskTracer | undefined
+  /** Absent: workers are not told of queues that do not exist. */
+  readonly view?: ResourceView
 }
 
 type Order = { worker: ConnectedWorker; order: WorkOrder; names: string[] }
@@ -48,6 +52,8 @@ type Order = { worker: ConnectedWorker; order: WorkOrder; names: string[] }
 export class WorkerGateway {
   readonly o: GatewayOptions
   readonly workers = new Map<string, ConnectedWorker>()
+  readonly pollers: PollingWorkers
+  /** The shard that gave work last comes last, so that a busy one starves no other. */
   private readonly links = new Map<GroupId, ShardLink>()
   private timer: Timer | undefined
   private turn = 0
@@ -55,6 +61,7 @@ export class WorkerGateway {
 
   constructor(options: GatewayOptions) {
     this.o = options
+    this.pollers = new PollingWorkers(options.clock)
   }
 
   shardOf(key: string): GroupId {
@@ -140,7 +147,7 @@ export class WorkerGateway {
 
   /** Called when a worker has gained credits: any shard may have tasks for it. */
   hasRoom(): void {
-    for (const link of this.links.values()) this.dispatch(link)
+    for (const link of [...this.links.values()]) this.dispatch(link)
   }
 
   private dispatch(link: ShardLink): void {
@@ -156,6 +163,8 @@ export class WorkerGateway {
     for (;;) {
       const orders = this.ordersFor(link)
       if (orders.length === 0) return
+      this.links.delete(link.group)
+      this.links.set(link.group, link)
       await this.lease(link, orders)
     }
   }
@@ -217,8 +226,7 @@ export class WorkerGateway {
       return
     }
     worker.credits -= 1
-    const timeoutAtMs = this.o.clock.monotonicMs() + task.definition.attemptTimeoutMs
-    worker.hold({ key, token, shard: link.group, timeoutAtMs })
+    worker.hold({ key, token, shard: link.group })
     worker.stream.send({ assignment: assignmentOf(task, link.group, clockMs, this.o.tracer) })
   }
 
@@ -238,6 +246,7 @@ export class WorkerGateway {
       const result = { key, token, report, ...(byReceiver === true ? { byReceiver } : {}) }
       const touched = await this.link(this.shardOf(key)).touch({ type: 'result', result })
       worker?.drop(key, token)
+      if (worker === undefined) this.pollers.ended(held)
       return touched
     } catch (error) {
       if (lease !== undefined) lease.isReporting = false
@@ -255,7 +264,7 @@ export class WorkerGateway {
     const before = [...worker.leases.values()].filter(({ shard }) => shard === link.group)
     const { isGood, leases } = await link.touch(this.renewal(worker))
     if (!isGood) {
-      for (const lease of before) this.revoke(worker, lease, 'LEASE_LOST')
+      for (const lease of before) this.revoke(worker, lease, { reason: 'LEASE_LOST' })
       worker.doubtful.delete(link.group)
       return
     }
@@ -306,10 +315,8 @@ export class WorkerGateway {
     }
     const standing = session.isGood ? session.leases : []
     const byKey = new Map(standing.map((lease) => [lease.key, lease]))
-    const nowMs = this.o.clock.monotonicMs()
-    for (const { key, token, timeoutAtMs: endsMs } of standing) {
-      const timeoutAtMs = nowMs + endsMs - session.clockMs
-      if (held.get(key) === token) worker.hold({ key, token, shard, timeoutAtMs })
+    for (const { key, token } of standing) {
+      if (held.get(key) === token) worker.hold({ key, token, shard })
       else {
         const report = vanished(this.o.clock.wallMs())
         link.touch({ type: 'result', result: { key, token, report } }).catch(() => {})
@@ -323,23 +330,25 @@ export class WorkerGateway {
   // ---- revocations
 
   private revokeGone(gone: AwaitWorkAnswer['gone']): void {
-    for (const { key, token, reason } of gone) {
+    for (const { key, token, ...stop } of gone) {
       for (const worker of this.workers.values()) {
         const lease = worker.leases.get(key)
-        if (lease?.token === token && !lease.isReporting) this.revoke(worker, lease, reason)
+        if (lease?.token === token && !lease.isReporting) this.revoke(worker, lease, stop)
       }
     }
   }
 
-  private revoke(
-    worker: ConnectedWorker,
-    lease: WorkerLease,
-    reason: GoneReason | 'TIMED_OUT',
-  ): void {
+  private revoke(worker: ConnectedWorker, lease: WorkerLease, { reason, isHeld }: Stop): void {
     const { key, token } = lease
-    // The worker still has to report the result of a replaced attempt.
-    if (reason === 'REPLACED') lease.isAsked = true
-    else worker.drop(key, token)
+    lease.isAsked = reason === 'REPLACED' || (isHeld === true && worker.info.reportsStops)
+    if (!lease.isAsked) worker.drop(key, token)
+    if (!lease.isAsked && isHeld === true) {
+      // No report will come, and the lease would last until the attempt timeout. If this one is
+      // lost, the next renewal finds the lease.
+      worker.doubtful.add(lease.shard)
+      const report = notBegun(this.o.clock.wallMs(), 'it was cancelled')
+      this.report(undefined, { key, token }, report).catch(() => {})
+    }
     const taskId = idOf(key)
     const leaseToken = String(token)
     worker.stream.send({
@@ -351,24 +360,17 @@ export class WorkerGateway {
     if (this.timer !== undefined) return
     this.timer = this.o.clock.after(checkIntervalMs, () => {
       this.timer = undefined
-      this.checkTimeouts()
+      this.dropSilent()
       if (this.workers.size > 0) this.scheduleCheck()
     })
   }
 
-  private checkTimeouts(): void {
+  private dropSilent(): void {
     const nowMs = this.o.clock.monotonicMs()
     for (const worker of [...this.workers.values()]) {
-      if (nowMs - worker.heardAtMs > worker.info.ttlMs) {
-        this.remove(worker)
-        worker.stream.end()
-        continue
-      }
-      for (const lease of [...worker.leases.values()]) {
-        if (lease.isReporting || nowMs < lease.timeoutAtMs) continue
-        this.revoke(worker, lease, 'TIMED_OUT')
-        this.report(undefined, lease, timedOut(this.o.clock.wallMs())).catch(() => {})
-      }
+      if (nowMs - worker.heardAtMs <= worker.info.ttlMs) continue
+      this.remove(worker)
+      worker.stream.end()
     }
     this.hasRoom()
   }
@@ -386,6 +388,7 @@ export function assignmentOf(
 ): object {
   const { lease, definition, key } = task
   const { maxAttempts } = definition.retry
+  const isOnce = definition.guarantee === 'AT_MOST_ONCE'
   const wire = taskToWire(task, { shard, clockMs, full: true, isForReceiver: true })
   const traceContext = tracer?.headersOf(task)
   return {
@@ -393,6 +396,6 @@ export function assignmentOf(
     attempt: lease === undefined ? null : leaseToWire(lease),
     // An occurrence's task id is the schedule's and its nominal time.
     idempotencyKey: idOf(key),
-    lastAttempt: maxAttempts > 0 && countedAttempts(task) >= maxAttempts,
+    lastAttempt: isOnce || (maxAttempts > 0 && countedAttempts(task) >= maxAttempts),
   }
 }

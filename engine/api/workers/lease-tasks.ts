@@ -2,12 +2,13 @@
 //   WORKER-6. Session ids derive from the request id, so a retry finds the tasks leased before.
 //   WORKER-7. The leased tasks fit into one message: a worker that cannot read the response would
 //       lose an attempt of each.
+//   WORKER-8. Nothing is leased once the caller has hung up.
 
 import type { GroupId } from '#base/brand'
 import { pause } from '#base/clock'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
-import type { Interest } from '#engine/scheduler/work-calls'
+import type { HeldTask, Interest } from '#engine/scheduler/work-calls'
 import { itemBytes } from '#engine/scheduler/work-plan'
 import { namespaceOf, type TaskRecord } from '#machine'
 import { apiLimits, type MessageOutputs } from '#proto'
@@ -15,9 +16,11 @@ import type { CallContext } from '../request/context.ts'
 import { answerMs } from '../request/status.ts'
 import { checkNamespace, checkRequestId, checkSpan } from '../request/validate.ts'
 import { assignmentOf, type WorkerGateway } from './gateway.ts'
+import type { PollingWorker } from './polling-workers.ts'
 import { sessionLifeMs } from './session-life.ts'
 import { linkLimits } from './shard-link.ts'
 import { checkInterests, checkWorkerId, sessionOf } from './worker-hello.ts'
+import { notBegun } from './worker-reports.ts'
 
 type LeaseRequest = Partial<MessageOutputs['LeaseTasksRequest']>
 
@@ -27,14 +30,22 @@ export const leaseTtlSpan = {
   max: apiLimits.leaseTasksTtlMsMax,
 }
 
+/** `max_tasks` of a worker that has no free slot. */
+const noTasks = -1
+
 interface Wanted {
-  readonly worker: string
+  readonly worker: PollingWorker
   readonly interests: readonly Interest[]
   readonly sessions: readonly number[]
-  readonly lifeMs: number
+  readonly ttlMs: number
   readonly isRepeatable: boolean
   readonly untilMs: number
   readonly deadlineMs: number
+  readonly hasHungUp: () => boolean
+}
+
+interface Leased extends HeldTask {
+  readonly assignment: object
 }
 
 export async function leaseTasks(
@@ -43,6 +54,17 @@ export async function leaseTasks(
   call: CallContext,
 ): Promise<object[]> {
   const wanted = wantedOf(gateway, request, call)
+  const { worker, ttlMs } = wanted
+  const leased = await gateway.pollers.during(worker, ttlMs, () => poll(gateway, wanted, call))
+  // A repetition of the call may have found these leases already, and then they must stay.
+  if (!wanted.hasHungUp() || wanted.isRepeatable) return leased.map(({ assignment }) => assignment)
+  const report = notBegun(gateway.o.clock.wallMs(), 'its worker had hung up')
+  await Promise.all(leased.map((held) => gateway.report(undefined, held, report)))
+  return []
+}
+
+async function poll(gateway: WorkerGateway, wanted: Wanted, call: CallContext): Promise<Leased[]> {
+  if (wanted.sessions.length === 0) return []
   const found = wanted.isRepeatable ? await leasedBefore(gateway, wanted) : []
   if (found.length > 0) return found
   const { clock } = gateway.o
@@ -52,7 +74,7 @@ export async function leaseTasks(
       return await leaseNow(gateway, wanted)
     })
     const leftMs = wanted.untilMs - clock.monotonicMs()
-    if (leased.length > 0 || leftMs <= 0 || gateway.isStopping) return leased
+    if (leased.length > 0 || leftMs <= 0 || gateway.isStopping || wanted.hasHungUp()) return leased
     await anyWork(gateway, wanted, leftMs)
   }
 }
@@ -60,13 +82,14 @@ export async function leaseTasks(
 function wantedOf(gateway: WorkerGateway, request: LeaseRequest, call: CallContext): Wanted {
   const v = new Violations()
   const namespace = checkNamespace(v, 'namespace', request.namespace)
-  const worker = checkWorkerId(v, 'worker_id', request.workerId)
+  const workerId = checkWorkerId(v, 'worker_id', request.workerId)
   const { queues, handlers } = checkInterests(v, request, '')
   const requestId = checkRequestId(v, request.requestId)
   const max = apiLimits.leaseTasksMax
-  const count = request.maxTasks || 1
-  if (!Number.isInteger(count) || count < 1 || count > max)
-    v.add('max_tasks', `must be 1 to ${max}`)
+  const count = request.maxTasks === noTasks ? 0 : request.maxTasks || 1
+  if (!Number.isInteger(count) || count < 0 || count > max) {
+    v.add('max_tasks', `must be 1 to ${max}, or ${noTasks} for none`)
+  }
   const waitSpan = { unset: 0, min: 0, max: apiLimits.leaseTasksWaitMsMax }
   const waitMs = checkSpan(v, { field: 'wait', value: request.wait }, waitSpan)
   const ttlMs = checkSpan(v, { field: 'lease_ttl', value: request.leaseTtl }, leaseTtlSpan)
@@ -75,17 +98,19 @@ function wantedOf(gateway: WorkerGateway, request: LeaseRequest, call: CallConte
   // Worker ids contain no newline, so this never names the session of a stream.
   const name =
     requestId === '' ? `${random(0, 2 ** 31)} ${random(0, 2 ** 31)}` : `request ${requestId}`
-  const base = `${namespace}/${worker}\n${name}`
+  const base = `${namespace}/${workerId}\n${name}`
   const nowMs = clock.monotonicMs()
   const deadlineMs = nowMs + call.timeoutMs
+  const overdueCount = Math.max(0, request.overdueCount ?? 0)
   return {
-    worker,
+    worker: { namespace, workerId, queues, handlers, address: call.peer ?? '', overdueCount },
     interests: queues.map((queue) => ({ namespace, queue, handlers })),
     sessions: Array.from({ length: count }, (_, at) => sessionOf(`${base}\n${at}`)),
-    lifeMs: sessionLifeMs(ttlMs),
+    ttlMs,
     isRepeatable: requestId !== '',
     untilMs: Math.min(nowMs + waitMs, deadlineMs - answerMs),
     deadlineMs,
+    hasHungUp: call.hasHungUp ?? (() => false),
   }
 }
 
@@ -93,20 +118,21 @@ function wantedOf(gateway: WorkerGateway, request: LeaseRequest, call: CallConte
 const answerBytesMax = apiLimits.pageBytesMax - apiLimits.payloadBytesMax
 
 /** Leases from one shard after another, starting at a random one, until it has enough. */
-async function leaseNow(gateway: WorkerGateway, wanted: Wanted): Promise<object[]> {
+async function leaseNow(gateway: WorkerGateway, wanted: Wanted): Promise<Leased[]> {
   const { router, random, nodeId } = gateway.o
   const shards = gateway.allShards()
   const first = random(0, shards.length)
   const left = [...wanted.sessions]
-  const assignments: object[] = []
+  const assignments: Leased[] = []
   let failure: unknown
   let bytesMax = answerBytesMax
   for (const group of [...shards.slice(first), ...shards.slice(0, first)]) {
-    const { interests, worker, lifeMs, deadlineMs } = wanted
+    const { interests, deadlineMs } = wanted
+    const [worker, lifeMs] = [wanted.worker.workerId, sessionLifeMs(wanted.ttlMs)]
     const orders = left
       .slice(0, linkLimits.orderMax)
       .map((sessionId) => ({ sessionId, nodeId, ttlMs: lifeMs, worker, interests, count: 1 }))
-    if (orders.length === 0 || bytesMax <= 0) break
+    if (orders.length === 0 || bytesMax <= 0 || wanted.hasHungUp()) break
     try {
       const { tasks, clockMs } = await router.call(
         group,
@@ -117,7 +143,7 @@ async function leaseNow(gateway: WorkerGateway, wanted: Wanted): Promise<object[
       for (const task of tasks) {
         const at = left.indexOf(task.lease?.sessionId ?? 0)
         if (at >= 0) left.splice(at, 1)
-        assignments.push(assignmentOf(task, group, clockMs, gateway.o.tracer))
+        assignments.push(leasedOf(gateway, task, group, clockMs))
         bytesMax -= task.definition.spec.length + itemBytes
       }
     } catch (error) {
@@ -132,7 +158,17 @@ async function leaseNow(gateway: WorkerGateway, wanted: Wanted): Promise<object[
   return assignments
 }
 
-async function leasedBefore(gateway: WorkerGateway, wanted: Wanted): Promise<object[]> {
+function leasedOf(
+  gateway: WorkerGateway,
+  task: TaskRecord,
+  shard: number,
+  clockMs: number,
+): Leased {
+  const assignment = assignmentOf(task, shard, clockMs, gateway.o.tracer)
+  return { key: task.key, token: task.lease?.token ?? 0, assignment }
+}
+
+async function leasedBefore(gateway: WorkerGateway, wanted: Wanted): Promise<Leased[]> {
   const { router } = gateway.o
   const sessions = wanted.sessions.map((id) => ({ id }))
   const found = await Promise.all(
@@ -148,11 +184,11 @@ async function leasedBefore(gateway: WorkerGateway, wanted: Wanted): Promise<obj
       const isOwn = ({ key }: TaskRecord): boolean =>
         wanted.interests.some(({ namespace }) => namespace === namespaceOf(key))
       // Between the two calls a lease may have ended, and another worker may have got the task.
-      const isStillHeld = ({ lease }: TaskRecord): boolean =>
-        lease !== undefined && wanted.sessions.includes(lease.sessionId)
+      const isStillHeld = ({ lease, state }: TaskRecord): boolean =>
+        lease !== undefined && state !== 'CANCELLED' && wanted.sessions.includes(lease.sessionId)
       return records.flatMap((task) =>
         task !== undefined && isStillHeld(task) && isOwn(task)
-          ? [assignmentOf(task, group, clockMs, gateway.o.tracer)]
+          ? [leasedOf(gateway, task, group, clockMs)]
           : [],
       )
     }),

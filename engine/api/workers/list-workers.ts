@@ -1,5 +1,5 @@
-// WorkerService.ListWorkers: the workers connected to any node. A node that does not answer is left
-// out.
+// WorkerService.ListWorkers: the workers that are connected to any node, or poll it. A node that
+// does not answer is left out.
 
 import { labelsMatch, parseSelector } from '#engine/kernel/label-selector'
 import { Violations } from '#engine/kernel/violations'
@@ -13,20 +13,27 @@ import type { WorkerInfo } from './connected-worker.ts'
 import type { WorkerGateway } from './gateway.ts'
 
 /** Travels between nodes, so its property names are a wire format. */
-export interface ListedWorker extends Omit<WorkerInfo, 'sessionId' | 'ttlMs'> {
+export interface ListedWorker extends Omit<WorkerInfo, 'sessionId' | 'ttlMs' | 'reportsStops'> {
   readonly credits: number
   readonly inFlightCount: number
   readonly seenAtMs: number
   readonly nodeId: number
   readonly draining: boolean
+  /** Nodes of 0.5.0 leave out these two. */
+  readonly overdueCount?: number
+  readonly polls?: boolean
 }
 
-export function workersHere({ workers, o: { nodeId } }: WorkerGateway): ListedWorker[] {
-  return [...workers.values()].map(({ info, credits, leases, heardWallMs, isDraining }) => {
-    const { sessionId: _1, ttlMs: _2, ...listed } = info
+export function workersHere({ workers, pollers, o: { nodeId } }: WorkerGateway): ListedWorker[] {
+  const connected = [...workers.values()].map((worker) => {
+    const { info, credits, leases, heardWallMs, isDraining, overdueCount } = worker
+    const { sessionId: _1, ttlMs: _2, reportsStops: _3, ...listed } = info
     const state = { inFlightCount: leases.size, seenAtMs: heardWallMs, draining: isDraining }
-    return { ...listed, ...state, credits, nodeId }
+    return { ...listed, ...state, credits, overdueCount, nodeId }
   })
+  const unknown = { capacity: 0, credits: 0, clientVersion: '', labels: {}, draining: false }
+  const polling = pollers.list().map((poller) => ({ ...poller, ...unknown, polls: true, nodeId }))
+  return [...connected, ...polling]
 }
 
 export async function allWorkers(node: ApiNode): Promise<ListedWorker[]> {

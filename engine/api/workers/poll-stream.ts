@@ -7,14 +7,16 @@ import type { AttemptReport } from '#engine/delivery/attempt'
 import { SchedulerError } from '#engine/kernel/errors'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { toDuration } from '#engine/kernel/wire-time'
-import { idOf } from '#machine'
+import { stopOf } from '#engine/scheduler/stop-reasons'
+import type { HeldTask } from '#engine/scheduler/work-calls'
+import { idOf, type TaskRecord } from '#machine'
 import { type MessageOutputs, statusObject } from '#proto'
 import { assertDecoded } from '../request/bounded-requests.ts'
 import type { Demand } from '../request/context.ts'
 import { richStatusOf } from '../request/status.ts'
 import { ConnectedWorker } from './connected-worker.ts'
 import type { WorkerGateway } from './gateway.ts'
-import { checkHello, type WireHello } from './worker-hello.ts'
+import { checkHello, missingQueues, type WireHello } from './worker-hello.ts'
 import { completed, failed, notBegun, snoozed, truncatedProgress } from './worker-reports.ts'
 
 export const streamLimits = {
@@ -90,8 +92,10 @@ export class PollStream {
     worker.heardWallMs = this.gateway.o.clock.wallMs()
     if (message.credit) this.credit(worker, message.credit.count ?? 0)
     else if (message.report) this.report(worker, message.report)
-    else if (message.keepalive) this.keepalive(worker, message.keepalive.sequence ?? '0')
-    else if (message.drain) worker.isDraining = true
+    else if (message.keepalive) {
+      worker.overdueCount = Math.max(0, message.keepalive.overdueCount ?? 0)
+      this.keepalive(worker, message.keepalive.sequence ?? '0')
+    } else if (message.drain) worker.isDraining = true
     else throw invalid('message', 'is not one that this version knows; hello comes only once')
   }
 
@@ -118,6 +122,7 @@ export class PollStream {
         leaseTtl: toDuration(ttlMs),
         keepaliveInterval: toDuration(Math.floor(ttlMs / 4)),
         lostLeases: lost.map(({ key, token }) => ({ taskId: idOf(key), leaseToken: `${token}` })),
+        warnings: missingQueues(this.gateway.o.view, info.namespace, info.queues),
       },
     })
     this.call.resume()
@@ -179,15 +184,16 @@ export class PollStream {
       const progress = truncatedProgress(message.progress?.progress)
       const touch = { ...held, started: true, progress }
       const link = gateway.link(gateway.shardOf(held.key))
-      const { isGood } = await link.touch({ type: 'touch', touch })
-      if (!isGood) throw staleLease(held)
+      const { isGood, task } = await link.touch({ type: 'touch', touch })
+      // A cancelled handler may still send progress while it stops (LEASE-7).
+      if (!isGood && task?.lease?.token !== held.token) throw staleLease(held, task)
       return
     }
     const v = new Violations()
     const report = outcomeOf(message, v, gateway.o.clock.wallMs())
     v.check()
-    const { isGood } = await gateway.report(worker, held, report)
-    if (!isGood) throw staleLease(held)
+    const { isGood, task } = await gateway.report(worker, held, report)
+    if (!isGood) throw staleLease(held, task)
   }
 }
 
@@ -199,10 +205,11 @@ function outcomeOf(message: WireReport, v: Violations, nowMs: number): AttemptRe
   throw invalid('report.outcome', 'is required: say what became of the attempt')
 }
 
-export function staleLease({ key, token }: { key: string; token: number }): SchedulerError {
-  const message =
-    `the lease ${token} of task ${key} is not in force: someone else has the task, or it ` +
-    'has ended; stop'
-  const metadata = { task: key, lease_token: String(token) }
+export function staleLease({ key, token }: HeldTask, task?: TaskRecord): SchedulerError {
+  const reason = stopOf(task, token)?.reason ?? 'LEASE_LOST'
+  const why =
+    reason === 'TIMED_OUT' ? 'its attempt timed out' : 'someone else has the task, or it has ended'
+  const message = `the lease ${token} of task ${key} is not in force: ${why}; stop`
+  const metadata = { task: key, lease_token: String(token), stop_reason: reason }
   return new SchedulerError('STALE_LEASE', message, { metadata })
 }

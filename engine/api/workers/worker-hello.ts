@@ -1,11 +1,13 @@
 // Validates a worker's hello message, and derives its session id from its name.
 
+import type { ResourceView } from '#engine/catalog/resource-view'
 import { hash53 } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import { type HeldTask, workerSessionsFrom } from '#engine/scheduler/work-calls'
 import { apiLimits, type MessageOutputs, namePatterns } from '#proto'
 import { checkLabels } from '../request/label-input.ts'
 import { checkNamespace, checkSpan } from '../request/validate.ts'
+import type { Warning } from '../request/warnings.ts'
 import { checkResourceId } from '../service/checks.ts'
 import type { WorkerInfo } from './connected-worker.ts'
 
@@ -51,6 +53,7 @@ export function checkHello(hello: Partial<WireHello>, address: string, nowMs: nu
     sessionId: sessionOf(`${namespace}/${workerId}`),
     address,
     connectedAtMs: nowMs,
+    reportsStops: hello.reportsStops === true,
   }
   return { info, held }
 }
@@ -81,6 +84,26 @@ export function checkInterests(
     }
   }
   return { queues: [...new Set(queues)], handlers: [...new Set(handlers)] }
+}
+
+/** A warning, not a refusal: the queue may be created later, also by its first task. */
+export function missingQueues(
+  view: ResourceView | undefined,
+  namespace: string,
+  queues: readonly string[],
+): Warning[] {
+  if (view === undefined) return []
+  const warning = (field: string, what: string): Warning => ({
+    code: 'QUEUE_NOT_FOUND',
+    field,
+    message: `there is no ${what}; the worker gets no task from it until there is`,
+  })
+  if (view.namespace(namespace) === undefined) {
+    return [warning('namespace', `namespace ${namespace}`)]
+  }
+  return queues
+    .filter((queue) => view.queue(namespace, queue) === undefined)
+    .map((queue) => warning('queues', `queue ${queue} in namespace ${namespace}`))
 }
 
 /** The same at every node, so that a worker that connects elsewhere keeps its leases. */

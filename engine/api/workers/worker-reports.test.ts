@@ -20,6 +20,11 @@ test('done is done: a long result is cut and marked, never refused', () => {
   assert.equal(completed({ data: Buffer.from('x'), truncated: true }, 0).details?.truncated, true)
 })
 
+test('a handler that returns nothing has no result that claims to be JSON', () => {
+  assert.equal(completed({}, 0).details?.contentType, '')
+  assert.equal(completed({ data: Buffer.from('1') }, 0).details?.contentType, 'application/json')
+})
+
 test('a long type of an error is cut: the failure counts, and its task goes on', () => {
   const violations = new Violations()
   const report = failed({ errorType: 'E'.repeat(200) }, violations, 0)

@@ -1,12 +1,11 @@
 // Turns a worker's results, and its silence, into the attempt reports that executors also make.
 
 import type { AttemptReport } from '#engine/delivery/attempt'
-import { retryAfterMsMax } from '#engine/delivery/webhook/response-rules'
 import type { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
+import { timedOut } from '#engine/scheduler/attempt-timeouts'
 import { apiLimits } from '#proto'
 import type { RequestOf } from '../request/methods.ts'
-import { checkSpan } from '../request/validate.ts'
 
 type WireCompleted = Partial<NonNullable<RequestOf<'CompleteTask'>['completed']>>
 type WireFailed = Partial<NonNullable<RequestOf<'FailTask'>['failed']>>
@@ -19,6 +18,7 @@ const stackBytesMax = 8 * 1024
 /** How long a worker may postpone a task. */
 const snoozeMsMin = 1_000
 const snoozeMsMax = 366 * 86_400_000
+const cutNote = 'retry_after was cut to 366 days'
 const progressBytesMax = 1_024
 
 const nothing = new Uint8Array(0)
@@ -32,11 +32,12 @@ function ended(nowMs: number): Omit<AttemptReport, 'outcome'> {
 export function completed(report: WireCompleted, nowMs: number): AttemptReport {
   const { data = nothing, contentType = '', truncated = false } = report
   const max = apiLimits.responseBytesMax
+  const unnamedType = data.length > 0 ? 'application/json' : ''
   const details = {
     kind: 'NONE',
     errorType: '',
     truncated: truncated || data.length > max,
-    contentType: contentType.slice(0, apiLimits.contentTypeCharsMax) || 'application/json',
+    contentType: contentType.slice(0, apiLimits.contentTypeCharsMax) || unnamedType,
   } as const
   return { ...ended(nowMs), outcome: 'SUCCEEDED', response: data.subarray(0, max), details }
 }
@@ -44,13 +45,17 @@ export function completed(report: WireCompleted, nowMs: number): AttemptReport {
 export function failed(report: WireFailed, v: Violations, nowMs: number): AttemptReport {
   const { message = '', stack = '', permanent = false, retryAfter } = report
   const errorType = (report.errorType ?? '').slice(0, errorTypeCharsMax)
-  const span = { unset: 0, min: 0, max: retryAfterMsMax }
-  const retryAfterMs = checkSpan(v, { field: 'failed.retry_after', value: retryAfter }, span)
+  const askedMs = durationMs(retryAfter) ?? 0
+  if (!(askedMs >= 0)) v.add('failed.retry_after', 'must not be negative')
+  const retryAfterMs = Math.min(askedMs, snoozeMsMax)
+  if (report.interrupted && !permanent) return { ...interrupted(message, nowMs), retryAfterMs }
+  const text = message === '' ? 'the worker reported a failure without a message' : message
   const bytes = Buffer.from(stack)
-  return {
+  const failure: AttemptReport = {
     ...ended(nowMs),
     outcome: permanent ? 'FAILED_PERMANENT' : 'FAILED_RETRYABLE',
-    error: message === '' ? 'the worker reported a failure without a message' : message,
+    // Refusing the report would retry the task at once.
+    error: askedMs > snoozeMsMax ? `(${cutNote}) ${text}` : text,
     response: bytes.subarray(0, stackBytesMax),
     retryAfterMs,
     details: {
@@ -60,6 +65,7 @@ export function failed(report: WireFailed, v: Violations, nowMs: number): Attemp
       contentType: stack === '' ? '' : 'text/plain',
     },
   }
+  return report.timedOut && !permanent ? timedOut(nowMs, failure) : failure
 }
 
 export function snoozed(report: WireSnoozed, v: Violations, nowMs: number): AttemptReport {
@@ -106,15 +112,21 @@ export function vanished(nowMs: number): AttemptReport {
   return { ...ended(nowMs), outcome: 'BROKEN_OFF', error, details: lostDetails }
 }
 
-export function timedOut(nowMs: number): AttemptReport {
-  const error = 'the worker did not end it within the attempt timeout'
-  return { ...ended(nowMs), outcome: 'TIMED_OUT', error, details: timeoutDetails }
+/** The worker is stopping. The handler may have done a part of its work. */
+function interrupted(message: string, nowMs: number): AttemptReport {
+  const error = `outcome unknown: cut off, since the worker stops${message && `: ${message}`}`
+  const report = {
+    outcome: 'BROKEN_OFF',
+    error,
+    details: lostDetails,
+    isInterrupted: true,
+  } as const
+  return { ...ended(nowMs), ...report }
 }
 
-const timeoutDetails = {
-  kind: 'TIMEOUT',
+const lostDetails = {
+  kind: 'LEASE_LOST',
   errorType: '',
   contentType: '',
   truncated: false,
 } as const
-const lostDetails = { ...timeoutDetails, kind: 'LEASE_LOST' } as const

@@ -5,11 +5,13 @@ import type { GroupId } from '#base/brand'
 import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { AttemptReport } from '#engine/delivery/attempt'
 import { reportMsMax } from '#engine/delivery/webhook/response-rules'
+import { defaultNamespace } from '#engine/kernel/default-names'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { toDuration } from '#engine/kernel/wire-time'
+import { stopOf } from '#engine/scheduler/stop-reasons'
 import type { HeldTask } from '#engine/scheduler/work-calls'
 import { taskToWire } from '#engine/shard/task-output'
-import { idOf, siblingKey } from '#machine'
+import { idOf, siblingKey, type TaskRecord, timeoutAtMs } from '#machine'
 import type { CallContext } from '../request/context.ts'
 import type { Methods, RequestOf } from '../request/methods.ts'
 import { checkNamespace, checkRequestId, checkSpan } from '../request/validate.ts'
@@ -20,7 +22,7 @@ import { leaseTasks, leaseTtlSpan } from './lease-tasks.ts'
 import { staleLease } from './poll-stream.ts'
 import { sessionLifeMs, silenceMs } from './session-life.ts'
 import type { Touched } from './shard-link.ts'
-import { sessionOf } from './worker-hello.ts'
+import { missingQueues, sessionOf } from './worker-hello.ts'
 import {
   accepted,
   completed,
@@ -47,6 +49,7 @@ export const workerMethods: Methods<'WorkerService', WorkerContext> = {
 
   LeaseTasks: async ({ gateway }, request, call) => ({
     assignments: await leaseTasks(gateway, request, call),
+    warnings: missingQueues(gateway.o.view, request.namespace || defaultNamespace, request.queues),
   }),
 
   CompleteTask: (context, request) =>
@@ -81,7 +84,7 @@ async function end(
   v.check()
   const touched = await context.gateway.report(undefined, held, report)
   if (touched.task === undefined) throw notFound(held.key)
-  if (!touched.isGood) throw staleLease(held)
+  if (!touched.isGood) throw staleLease(held, touched.task)
   const { task, clockMs } = touched
   return { task: taskToWire(task, { shard: held.shard, clockMs, full: false }) }
 }
@@ -134,11 +137,8 @@ async function heartbeat(
   const { tasks } = await router.call(shard, 'read', read, clock.monotonicMs() + call.timeoutMs)
   const [task] = tasks
   if (task === undefined) throw notFound(key)
-  const { lease, state } = task
-  if (lease?.token !== token) {
-    if (state === 'CANCELLED') return { cancelRequested: true, leaseTtl: null }
-    throw staleLease(held)
-  }
+  const { lease } = task
+  if (lease?.token !== token) return afterLease(context, held, task)
   const link = context.gateway.link(shard)
   const { sessionId: id } = lease
   const ofStream = id === sessionOf(siblingKey(key, lease.worker ?? ''))
@@ -151,13 +151,15 @@ async function heartbeat(
     link.touch({ type: 'session', session }),
     link.touch({ type: 'touch', touch }),
   ])
-  if (isCancelled(touched)) return { cancelRequested: true, leaseTtl: null }
-  if (!renewed.isGood || !touched.isGood) throw staleLease(held)
+  if (!renewed.isGood || touched.task?.lease?.token !== token) {
+    return afterLease(context, held, touched.task)
+  }
   // A heartbeat never extends the attempt timeout. The clock of an idle shard stands still.
   const nowMs = Math.max(touched.clockMs, clock.wallMs())
   const leftMs = Math.max(0, lease.deadlineMs - nowMs)
-  const lifeMs = Math.min(renewed.ttlMs, leftMs)
-  return { cancelRequested: false, leaseTtl: toDuration(silenceMs(lifeMs)) }
+  const trustMs = silenceMs(Math.min(renewed.ttlMs, leftMs))
+  context.gateway.pollers.renewed(held, Math.min(renewed.ttlMs, timeoutAtMs(lease) - nowMs))
+  return heartbeatAnswer(touched.task, token, trustMs)
 }
 
 /** The receiver of a webhook is still working, and may extend its deadline. */
@@ -176,15 +178,25 @@ async function receiverHeartbeat(
     const report = accepted(context.gateway.o.clock.wallMs(), ttlMs)
     touches.push(link.touch({ type: 'result', result: { ...attempt, report } }))
   }
-  const touched = (await Promise.all(touches)).at(-1) as Touched
-  if (isCancelled(touched)) return { cancelRequested: true, leaseTtl: null }
-  const { task, clockMs, isGood } = touched
-  if (!isGood || task?.lease === undefined) throw staleLease(held)
-  return { cancelRequested: false, leaseTtl: toDuration(task.lease.deadlineMs - clockMs) }
+  const { task, clockMs, isGood } = (await Promise.all(touches)).at(-1) as Touched
+  if (!isGood || task?.lease === undefined) return afterLease(context, held, task)
+  return heartbeatAnswer(task, token, task.lease.deadlineMs - clockMs)
 }
 
-function isCancelled({ isGood, task }: Touched): boolean {
-  return !isGood && task?.state === 'CANCELLED'
+/** The lease has ended: an answer if the task was cancelled, otherwise an error. */
+function afterLease(context: WorkerContext, held: Held, task: TaskRecord | undefined): object {
+  context.gateway.pollers.ended(held)
+  if (task?.state !== 'CANCELLED') throw staleLease(held, task)
+  return heartbeatAnswer(task, held.token, undefined)
+}
+
+function heartbeatAnswer(task: TaskRecord, token: number, ttlMs: number | undefined): object {
+  const reason = stopOf(task, token)?.reason
+  return {
+    cancelRequested: task.state === 'CANCELLED',
+    leaseTtl: ttlMs === undefined ? null : toDuration(ttlMs),
+    stopReason: `REVOCATION_REASON_${reason ?? 'UNSPECIFIED'}`,
+  }
 }
 
 const reportSpan = { unset: 0, min: 1_000, max: reportMsMax }

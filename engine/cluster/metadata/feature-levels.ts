@@ -24,12 +24,10 @@ const shardsSince = {
   packedState: 8,
   /** The same for state format 3. */
   stateFormat3: 9,
-  /** Workers' leases outlast a cancel and back off when lost; a stop costs no attempt. */
-  attemptRules: 10,
-  /** Cancel and delete free the dedupe key of a task that never ran. */
-  freedKeys: 10,
   /** With catch-up ALL, missed runs wait for each other (SCHEDULE-12). */
   owedRuns: 10,
+  /** The machine follows its newest rules (machine/level.ts). */
+  latestRules: 10,
 } as const
 
 export type ShardFeature = keyof typeof shardsSince

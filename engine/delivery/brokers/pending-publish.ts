@@ -167,7 +167,10 @@ export class PendingPublish implements RunningAttempt {
   /** The node stops, and waits no longer. */
   stop(): void {
     if (this.stage !== 'LEFT') this.release('the node stops')
-    else this.finish('TIMED_OUT', 'outcome unknown: cut off, since the node stops', 'TIMEOUT')
+    else {
+      this.finish('TIMED_OUT', 'outcome unknown: cut off, since the node stops', 'TIMEOUT')
+      if (this.report) this.report = { ...this.report, isInterrupted: true }
+    }
   }
 
   cut(why: string): void {

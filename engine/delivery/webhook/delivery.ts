@@ -163,6 +163,7 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
     const what = wasSent ? 'outcome unknown' : 'never sent'
     const outcome = wasSent ? 'TIMED_OUT' : 'NOT_SENT'
     this.fail(outcome, `${what}: cut off, since the node stops`, wasSent ? 'TIMEOUT' : 'NONE')
+    if (wasSent && this.report) this.report = { ...this.report, isInterrupted: true }
   }
 
   cut(why: string): void {

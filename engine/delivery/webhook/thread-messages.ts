@@ -87,6 +87,7 @@ export type ReportFields = [
   retryAfterMs: number,
   backoffMs: number | null,
   snoozeMs: number | null,
+  isInterrupted: boolean,
 ]
 
 const packr = new Packr({ useRecords: false, encodeUndefinedAsNil: true })
@@ -156,6 +157,7 @@ export function reportFieldsOf(run: number, report: AttemptReport): ReportFields
     report.retryAfterMs,
     report.backoffMs ?? null,
     report.snoozeMs ?? null,
+    report.isInterrupted === true,
   ]
 }
 
@@ -178,6 +180,7 @@ export function reportOfFields(f: ReportFields): AttemptReport {
   }
   if (f[9] !== null) report.backoffMs = f[9]
   if (f[10] !== null) report.snoozeMs = f[10]
+  if (f[11]) report.isInterrupted = true
   return report
 }
 

@@ -4,6 +4,7 @@
 import type { Prng } from '#base/prng'
 import type { AttemptResult, Command, CommandBatch } from '../command.ts'
 import { noSession } from '../leases.ts'
+import { latestLevel } from '../level.ts'
 import type { Machine } from '../machine.ts'
 import { occurrenceKey } from '../occurrence-name.ts'
 import type { Reservation, ResultDetails } from '../records.ts'
@@ -63,6 +64,7 @@ function randomCommand(prng: Prng, leader: Machine): Command {
 }
 
 function randomEnds(prng: Prng): Command {
+  if (prng.range(0, 8) === 0) return { type: 'RaiseLevel', level: latestLevel }
   const keys = [prng.pick(taskKeys), prng.pick(taskKeys)]
   if (prng.chance({ numerator: 1, denominator: 2 })) return { type: 'ExpireTasks', keys }
   return { type: 'EndWaits', keys, notes: ['a host', ''] }
@@ -224,6 +226,7 @@ function randomResult(prng: Prng, task: number, token: number): AttemptResult {
     ...prng.pick([
       ...[{}, {}, { backoffMs: 40 }, { details }, { details, backoffMs: 900 }],
       { backoffMs: 9_000, agesAnew: true },
+      { backoffMs: 0, isInterrupted: true },
     ]),
   }
 }

@@ -261,6 +261,7 @@ export class ScenarioPlayer {
       sessionId: sessionOf(line),
       start: false,
       keys: line.words.slice(1),
+      worker: line.options.get('worker'),
     }),
     start: (line) => ({
       type: 'GrantLeases',
@@ -277,6 +278,7 @@ export class ScenarioPlayer {
       const items = [progress === undefined ? item : { ...item, progress }]
       return { type: 'TouchLeases', sessionId: sessionOf(line), items }
     },
+    level: (line) => ({ type: 'RaiseLevel', level: Number(word(line, 0)) }),
     expire: (line) => ({ type: 'ExpireTasks', keys: line.words }),
     /** `end-wait t1 for=host`: it waited for that all the time. */
     'end-wait': (line) => {
@@ -336,6 +338,7 @@ export class ScenarioPlayer {
       jitter: numberOf(line.options, 'jitter', 0),
       ...(line.options.has('wait') ? { backoffMs: numberOf(line.options, 'wait', 0) } : {}),
       ...(line.options.get('ages') === 'anew' ? { agesAnew: true } : {}),
+      ...(line.options.get('by') === 'stop' ? { isInterrupted: true } : {}),
     }
     return { type: 'CompleteAttempts', sessionId: sessionOf(line), results: [result] }
   }
@@ -386,7 +389,8 @@ function extraOf(
   base?: TaskDefinition,
 ): Pick<TaskDefinition, 'extra'> {
   const tells = options.get('tells')
-  if (!options.has('jitter') && tells === undefined) {
+  const orderingKey = options.get('order')
+  if (!options.has('jitter') && (tells ?? orderingKey) === undefined) {
     return base?.extra === undefined ? {} : { extra: base.extra }
   }
   const plain = { verb: '', words: [], options: new Map() }
@@ -397,7 +401,7 @@ function extraOf(
   })
   const callbacks = tells === undefined ? [] : [callback(tells)]
   const jitterMs = numberOf(options, 'jitter', 0)
-  return { extra: { jitterMs, callbacks, basicSpec: new Uint8Array(0) } }
+  return { extra: { jitterMs, callbacks, basicSpec: new Uint8Array(0), orderingKey } }
 }
 
 /** `key=<dedupe key> window=<ms> conflict=REJECT max-wait=<ms>`. */
@@ -415,6 +419,7 @@ function describeExtra(extra: TaskExtra): string {
   const told: string[] = []
   if (endNote !== '') told.push(`because: ${endNote}`)
   if (redriveCount > 0) told.push(`redriven ${redriveCount}, after ${attemptsBefore} attempts`)
+  else if (attemptsBefore > 0) told.push(`${attemptsBefore} attempts not counted`)
   if (snoozeCount > 0) told.push(`snoozed ${snoozeCount}`)
   if (claim !== undefined) told.push(`holds ${claim.key}`)
   if (cause !== undefined) {

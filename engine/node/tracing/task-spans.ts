@@ -35,7 +35,7 @@ export function spanOf(
   rules: TraceRules,
   nowMs: number,
 ): EndedSpan | undefined {
-  const endedLease = task.lease === undefined ? was?.lease : undefined
+  const endedLease = task.lease === undefined || hasEnded(task) ? was?.lease : undefined
   const endsWait = was !== undefined && isWaiting(was) && !isWaiting(task)
   const isEdit = was !== undefined && was.definition.spec !== task.definition.spec
   if (was !== undefined && !endedLease && !endsWait && !isEdit) return undefined

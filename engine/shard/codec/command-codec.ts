@@ -30,7 +30,7 @@ import { overlap, policy, source, step } from './schedule-codec.ts'
 
 export type { CommandFields }
 
-const resultFields = layout<Omit<AttemptResult, 'resetsAttempts' | 'agesAnew'>>({
+const resultFields = layout<Omit<AttemptResult, 'resetsAttempts' | 'agesAnew' | 'isInterrupted'>>({
   task: number,
   token: number,
   outcome: oneOf(namesByCode(attemptOutcomes, 'command'), 'outcome'),
@@ -45,29 +45,33 @@ const resultFields = layout<Omit<AttemptResult, 'resetsAttempts' | 'agesAnew'>>(
   backoffMs: optional(number),
 })
 
-/** The two options of a snooze are bits of one field, which follows `backoffMs`. */
-const snoozeField = 12
+/** A result's options are bits of one field, which follows `backoffMs`. */
+const optionsField = 12
 const resetsAttemptsBit = 1
 const resetsAgeBit = 2
+const interruptedBit = 4
 
 const result: Codec<AttemptResult> = {
   encode: (value) => {
     const stored = resultFields.encode(value)
     const bits =
-      (value.resetsAttempts ? resetsAttemptsBit : 0) | (value.agesAnew ? resetsAgeBit : 0)
+      (value.resetsAttempts ? resetsAttemptsBit : 0) |
+      (value.agesAnew ? resetsAgeBit : 0) |
+      (value.isInterrupted ? interruptedBit : 0)
     if (value.backoffMs !== undefined && bits !== 0) stored.push(bits)
     return stored
   },
   decode: (stored) => {
     let value: AttemptResult = resultFields.decode(stored)
-    if (hasSnoozeBit(stored, resetsAttemptsBit)) value = { ...value, resetsAttempts: true }
-    if (hasSnoozeBit(stored, resetsAgeBit)) value = { ...value, agesAnew: true }
+    if (hasOption(stored, resetsAttemptsBit)) value = { ...value, resetsAttempts: true }
+    if (hasOption(stored, resetsAgeBit)) value = { ...value, agesAnew: true }
+    if (hasOption(stored, interruptedBit)) value = { ...value, isInterrupted: true }
     return value
   },
 }
 
-function hasSnoozeBit(stored: unknown, bit: number): boolean {
-  return (((stored as number[])[snoozeField] ?? 0) & bit) !== 0
+function hasOption(stored: unknown, bit: number): boolean {
+  return (((stored as number[])[optionsField] ?? 0) & bit) !== 0
 }
 
 type Declarations = {
@@ -118,6 +122,7 @@ const declared: Declarations = {
     items: listOf(layout({ task: number, token: number, started: flag, progress: optional(text) })),
   },
   EndWaits: { code: 25, keys: listOf(text), notes: listOf(text) },
+  RaiseLevel: { code: 26, level: number },
   StepSchedule: { code: 30, key: text, step },
   DefineSchedule: {
     code: 31,
@@ -229,7 +234,7 @@ function needsFormat2(command: CommandFields): boolean {
       if (command.length <= 5 || !Array.isArray(command[4])) return false
       return reservation.decode(command[4]).onConflict === 'RETURN_EXISTING'
     case CompleteAttempts.code:
-      return (command[2] as unknown[]).some((stored) => hasSnoozeBit(stored, resetsAgeBit))
+      return (command[2] as unknown[]).some((stored) => hasOption(stored, resetsAgeBit))
     case DeleteTask.code:
     case RemoveSchedule.code:
       return command.length > 6

@@ -212,6 +212,7 @@ const commands: { readonly [T in Command['type']]: readonly Extract<Command, { t
   ],
   TouchLeases: [workers.touched],
   ExpireTasks: [{ type: 'ExpireTasks', keys: ['default/a'] }],
+  RaiseLevel: [{ type: 'RaiseLevel', level: 10 }],
   EndWaits: [{ type: 'EndWaits', keys: ['default/a', 'default/b'], notes: ['x', ''] }],
   CompleteAttempts: [
     {

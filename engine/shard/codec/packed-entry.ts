@@ -31,7 +31,14 @@ export const packedEntryFormat = 4
 /** `settings` hold for all creations up to the next: the tasks of a batch mostly share them. */
 const forms = { others: 0, settings: 1, creation: 2, grant: 3, results: 4 } as const
 /** Bits of a result's byte of flags. */
-const has = { details: 1, truncated: 2, backoff: 4, resetsAttempts: 8, agesAnew: 16 } as const
+const has = {
+  details: 1,
+  truncated: 2,
+  backoff: 4,
+  resetsAttempts: 8,
+  agesAnew: 16,
+  isInterrupted: 32,
+} as const
 
 type Settings = Omit<TaskDefinition, 'fireAtMs' | 'spec' | 'extra'>
 
@@ -232,7 +239,8 @@ function writeResult(result: AttemptResult): void {
       (details?.truncated === true ? has.truncated : 0) |
       (backoffMs === undefined ? 0 : has.backoff) |
       (result.resetsAttempts === true ? has.resetsAttempts : 0) |
-      (result.agesAnew === true ? has.agesAnew : 0),
+      (result.agesAnew === true ? has.agesAnew : 0) |
+      (result.isInterrupted === true ? has.isInterrupted : 0),
   )
   out.compact(result.task)
   out.compact(result.token)
@@ -273,5 +281,6 @@ function readResult(from: ByteReader): AttemptResult {
   }
   if (flags & has.resetsAttempts) result.resetsAttempts = true
   if (flags & has.agesAnew) result.agesAnew = true
+  if (flags & has.isInterrupted) result.isInterrupted = true
   return result
 }

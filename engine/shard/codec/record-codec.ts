@@ -101,7 +101,7 @@ export interface StoredMembership {
 
 const numbers = listOf(number)
 
-const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'>>(13, {
+const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'>>(14, {
   appliedIndex: number,
   appliedTerm: number,
   clockMs: number,
@@ -122,7 +122,8 @@ const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'>>(13, 
   counts: optional(listOf(recordLayout(3, { namespace: text, queue: text, counts: numbers })), 0),
   payloadBytes: optional(verbatim(), 0),
   creationsUntilMs: optional(number, 0),
-  backfill: optional(recordLayout(2, { belowNumber: number, afterKey: text })),
+  backfill: optional(recordLayout(2, { belowNumber: number, afterKey: text }), 0),
+  level: optional(number, 0),
 })
 
 /** The format goes in front: there a build without formats fails rather than skip it. */

@@ -186,6 +186,7 @@ const result: fc.Arbitrary<AttemptResult> = fc.oneof(
   fc
     .tuple(plainResult, natural)
     .map(([drawn, backoffMs]): AttemptResult => ({ ...drawn, backoffMs, agesAnew: true })),
+  plainResult.map((drawn): AttemptResult => ({ ...drawn, backoffMs: 0, isInterrupted: true })),
 )
 
 const plainGrant = {
@@ -288,6 +289,7 @@ const commands: Commands = {
     items: list(touched),
   }),
   ExpireTasks: record({ type: typed('ExpireTasks'), keys: list(text) }),
+  RaiseLevel: record({ type: typed('RaiseLevel'), level: natural }),
   EndWaits: record({ type: typed('EndWaits'), keys: list(text), notes: list(text) }),
   CompleteAttempts: record({
     type: typed('CompleteAttempts'),

@@ -210,10 +210,11 @@ class RetryPolicy:
     """Total attempts, INCLUDING THE FIRST. 0: inherited, by default no limit but `max_age`. 1: no
     retry. At most 1000. -1: no limit; `max_age` then has to be set."""
     max_age: Optional[timedelta] = None
-    """No attempt starts later than this after the first one could have, or after the time that a
-    worker or a receiver postponed the task to. Unset: inherited, by default 3 days; for a run of a
-    schedule that holds up later ones, until the next one is due, but at least 10 minutes. At least
-    1 second, at most 366 days."""
+    """No retry is planned for later than this after the due time; or after the first attempt, if
+    that was held back for more than a tenth of it; or after the time that a worker or a receiver
+    postponed the task to. Unset: inherited; by default no limit where `max_attempts` is set,
+    otherwise 3 days, or for a run of a schedule that holds up later ones until the next one is due,
+    but at least 10 minutes. 1 second to 366 days."""
     min_backoff: Optional[timedelta] = None
     """Wait before the second attempt. Unset: inherited, by default 1 second. 100 ms to 24 hours."""
     max_backoff: Optional[timedelta] = None
@@ -230,7 +231,8 @@ class RetryPolicy:
     max_retry_after: Optional[timedelta] = None
     """Upper bound of a wait that the response asks for. Unset: inherited, by default 1 hour. At
     most 7 days. Where it is set it also bounds for how long a response may postpone the task
-    (`task-snooze-until`)."""
+    (`task-snooze-until`). Like the option before, it guards against receivers, which may be
+    somebody else's: a worker's own `retry_after` is always obeyed."""
     rules: Sequence[RetryRule] = field(default_factory=list)
     """Looked at in order, before the default rules; the first that matches decides. At most 32.
     Default rules: 2xx success; 410 DISABLE_TARGET; 400, 406, 411 to 417, 422, 426, 428, 431 and 451
@@ -368,13 +370,14 @@ class InFlightAttempt:
     grant_time: Optional[datetime] = None
     """When it was granted."""
     start_time: Optional[datetime] = None
-    """When the executor reported the start; unset while CLAIMED."""
+    """When it began; unset while CLAIMED."""
     deadline_time: Optional[datetime] = None
     """When the attempt times out."""
     lease_expire_time: Optional[datetime] = None
     """When the lease runs out, unless the executor's session renews it."""
     cancel_requested: bool = False
-    """The executor was notified that the task was cancelled or changed."""
+    """The task was cancelled or changed. A cancelled task shows its attempt until the worker has
+    stopped."""
     progress: str = ""
     """The worker's latest progress report. At most 1 KiB."""
 

@@ -1,0 +1,215 @@
+// If this breaks: how an attempt ends depends on how its worker is connected, or a worker's report
+// is taken for something else than it says.
+
+import assert from 'node:assert/strict'
+import { test, type TestContext } from 'node:test'
+import { ReportTokens } from '#engine/catalog/secrets/report-tokens'
+import { Router } from '#engine/cluster/router'
+import { Violations } from '#engine/kernel/violations'
+import { afterFailoverMs } from '#engine/scheduler/attempt-timeouts'
+import { soloGroup, soloNode, until } from '#engine/testing/solo-group'
+import { createWork, propose, startSoloMatcher } from '#engine/testing/solo-matcher'
+import { anyDefinition } from '#engine/testing/solo-shard'
+import type { TaskRecord } from '#machine'
+import { type Handler, serve } from '../request/methods.ts'
+import { ConnectedWorker } from './connected-worker.ts'
+import { WorkerGateway } from './gateway.ts'
+import { workersHere } from './list-workers.ts'
+import { checkHello } from './worker-hello.ts'
+import { completed, failed } from './worker-reports.ts'
+import { workerMethods } from './worker-service.ts'
+
+const dayMs = 86_400_000
+const seconds = (count: number) => ({ seconds: String(count), nanos: 0 })
+const wanted = { workerId: 'w', queues: ['default'], leaseTtl: seconds(600) }
+
+interface Answer {
+  readonly assignments: { task: { taskId: string }; attempt: { leaseToken: string } }[]
+  readonly stopReason: string
+  readonly leaseTtl: object | null
+}
+
+async function start(t: TestContext) {
+  const solo = await startSoloMatcher(t)
+  const { clock, local, replica, scheduler } = solo
+  const router = new Router({
+    self: soloNode,
+    clock,
+    shards: new Map([[soloGroup, local]]),
+    replicasOf: () => [soloNode],
+    remote: () => assert.fail('there is one shard, and it is here'),
+  })
+  const own = { nodeId: soloNode, router, clock }
+  const gateway = new WorkerGateway({
+    ...own,
+    random: (_, until) => serial++ % until,
+    shardCount: () => 1,
+  })
+  t.after(() => gateway.close())
+  const reportTokens = new ReportTokens({ derive: () => undefined, deriveAll: () => [] })
+  const handlers = serve('WorkerService', { gateway, reportTokens }, workerMethods)
+  const ask = async (method: string, request: object, call = {}): Promise<Answer> => {
+    const handler = handlers[`WorkerService/${method}`] as Handler
+    return (await handler(request as never, { timeoutMs: 30_000, ...call })) as Answer
+  }
+  const lease = async () => {
+    const [given] = (await ask('LeaseTasks', { ...wanted, wait: seconds(20) })).assignments
+    assert.ok(given !== undefined)
+    return { taskId: given.task.taskId, leaseToken: given.attempt.leaseToken }
+  }
+  const task = (id: string) => replica.machine.readTask(`default/${id}`) as TaskRecord
+  const pass = async (ms: number): Promise<void> => {
+    clock.pass(ms)
+    const nowMs = clock.wallMs()
+    await until(() => {
+      scheduler.pump()
+      return replica.machine.clockMs >= nowMs && scheduler.isSettled
+    })
+  }
+  const cancel = (id: string) =>
+    propose(solo, { type: 'CancelTask', key: `default/${id}`, expectedVersion: 0, requestHash: 0 })
+  return { ...solo, gateway, ask, lease, task, pass, cancel }
+}
+
+/** Gives each poll sessions of its own. */
+let serial = 0
+
+test('a polled attempt times out, with its backoff, whether its worker says so or not', async (t) => {
+  const shard = await start(t)
+  const { ask, lease, task, pass, clock } = shard
+  const retry = { ...anyDefinition.retry, minBackoffMs: 60_000, maxBackoffMs: 60_000 }
+  const settings = { attemptTimeoutMs: 5_000, retry: { ...retry, jitterPercent: 0 } }
+  for (const id of ['silent', 'fails', 'succeeds']) await createWork(shard, id, settings)
+  const [silent, fails, succeeds] = [await lease(), await lease(), await lease()]
+  await pass(2_000)
+  assert.equal(task('silent').state, 'CLAIMED')
+  // Both reports reach the leader before it has looked at the time.
+  clock.pass(3_001)
+  const held = ({ taskId, leaseToken }: typeof fails) => ({
+    key: `default/${taskId}`,
+    token: Number(leaseToken),
+  })
+  const results = [
+    { ...held(fails), report: failed({ message: 'aborted' }, new Violations(), 1) },
+    { ...held(succeeds), report: completed({}, 1) },
+  ]
+  await shard.matcher.touch({ sessions: [], touches: [], results }, 30_000)
+  assert.equal(task('succeeds').state, 'COMPLETED')
+  for (const { attempts, nextAttemptAtMs } of [task('silent'), task('fails')]) {
+    assert.equal(attempts[0]?.outcome, 'TIMED_OUT')
+    assert.ok(nextAttemptAtMs > clock.wallMs() + 50_000)
+  }
+  assert.match(task('fails').attempts[0]?.error ?? '', /attempt timeout: aborted$/)
+  await assert.rejects(ask('HeartbeatTask', { report: silent }), /its attempt timed out/)
+})
+
+test('a new leader waits for results before it times anything out', async (t) => {
+  const shard = await start(t)
+  const { lease, task, pass, clock, matcher } = shard
+  await createWork(shard, 'a', { attemptTimeoutMs: 1_000 })
+  await lease()
+  clock.pass(1_500)
+  matcher.lead(2)
+  await pass(600)
+  assert.equal(task('a').state, 'CLAIMED')
+  await pass(afterFailoverMs)
+  assert.equal(task('a').attempts[0]?.outcome, 'TIMED_OUT')
+})
+
+test('a wait of weeks is obeyed, and one beyond a year is cut and says so', async (t) => {
+  const shard = await start(t)
+  const { ask, lease, task, clock } = shard
+  const retry = { ...anyDefinition.retry, maxAgeMs: 0 }
+  for (const [id, days, expected] of [
+    ['weeks', 14, 14],
+    ['years', 900, 366],
+  ] as const) {
+    await createWork(shard, id, { retry })
+    const declined = { message: 'declined', retryAfter: seconds(days * 86_400) }
+    await ask('FailTask', { report: await lease(), failed: declined })
+    assert.equal(Math.round((task(id).nextAttemptAtMs - clock.wallMs()) / dayMs), expected)
+  }
+  assert.equal(task('weeks').attempts[0]?.error, 'declined')
+  assert.match(task('years').attempts[0]?.error ?? '', /cut to 366 days/)
+})
+
+test('a stopping worker uses up no attempt, and an attempt begins with its grant', async (t) => {
+  const shard = await start(t)
+  const { ask, lease, task, pass } = shard
+  await createWork(shard, 'a', { retry: { ...anyDefinition.retry, maxAttempts: 1 } })
+  const report = await lease()
+  const { grantedAtMs } = task('a').lease ?? {}
+  await pass(1_000)
+  await ask('HeartbeatTask', { report })
+  await ask('FailTask', { report, failed: { interrupted: true } })
+  assert.equal(task('a').attempts[0]?.startedAtMs, grantedAtMs)
+  await ask('FailTask', { report: await lease(), failed: {} })
+  assert.deepEqual([task('a').endReason, task('a').attemptCount], ['MAX_ATTEMPTS', 2])
+})
+
+test('LEASE-7: a cancelled handler keeps its place until it reports', async (t) => {
+  const shard = await start(t)
+  const { ask, lease, cancel, replica, gateway } = shard
+  await createWork(shard, 'a')
+  const report = await lease()
+  await cancel('a')
+  const beat = await ask('HeartbeatTask', { report })
+  assert.equal(beat.stopReason, 'REVOCATION_REASON_CANCELLED')
+  assert.notEqual(beat.leaseTtl, null)
+  assert.equal(replica.machine.leasesAt('default/default'), 1)
+  assert.equal(workersHere(gateway)[0]?.inFlightCount, 1, 'a worker that polls is listed')
+  await assert.rejects(ask('CompleteTask', { report }), { code: 'STALE_LEASE' })
+  assert.equal(replica.machine.leasesAt('default/default'), 0)
+  assert.equal(workersHere(gateway)[0]?.inFlightCount, 0)
+  assert.equal((await ask('HeartbeatTask', { report })).leaseTtl, null)
+})
+
+for (const reportsStops of [true, false]) {
+  const what = reportsStops
+    ? 'keeps the place if it will report'
+    : 'frees it if no report will come'
+  test(`LEASE-7: a cancel on a stream ${what}`, async (t) => {
+    const shard = await start(t)
+    const { gateway, clock, cancel, matcher, task } = shard
+    const sent: object[] = []
+    const { info } = checkHello({ ...wanted, capacity: 1, reportsStops }, '', clock.wallMs())
+    const stream = { send: (one: object) => sent.push(one), end() {}, isBacklogged: () => false }
+    const worker = new ConnectedWorker(info, { ...stream, nowMs: clock.monotonicMs() })
+    gateway.add(worker)
+    worker.addCredits(1)
+    await createWork(shard, 'a')
+    await until(() => sent.length === 1)
+    await cancel('a')
+    await until(() => {
+      matcher.revoked([info.sessionId])
+      return sent.length === 2
+    })
+    // It follows whatever the gateway has sent to the shard on its own.
+    await gateway.renew(worker)
+    assert.equal(task('a').lease !== undefined, reportsStops)
+    assert.equal(sent.length, 2, 'it is told once')
+  })
+}
+
+test('WORKER-8: a poll whose caller has hung up leases nothing', async (t) => {
+  const shard = await start(t)
+  let hasHungUp = false
+  const { promise: waits, resolve } = Promise.withResolvers<void>()
+  const call = { hasHungUp: () => hasHungUp, assertStillMay: resolve }
+  const poll = shard.ask('LeaseTasks', { ...wanted, wait: seconds(20), requestId: 'r' }, call)
+  await waits
+  hasHungUp = true
+  await createWork(shard, 'a')
+  assert.deepEqual((await poll).assignments, [])
+  assert.equal(shard.task('a').version, 1)
+})
+
+test('waiting raises the priority of a task for a worker', async (t) => {
+  const shard = await start(t)
+  const { lease, clock } = shard
+  await createWork(shard, 'old', { priority: 0, fireAtMs: clock.wallMs() - 150_000 })
+  await createWork(shard, 'urgent', { priority: 1 })
+  await createWork(shard, 'most-urgent', { priority: 3 })
+  const order = [await lease(), await lease(), await lease()].map(({ taskId }) => taskId)
+  assert.deepEqual(order, ['most-urgent', 'old', 'urgent'])
+})

@@ -1,0 +1,120 @@
+// The workers that poll this node, for lists and explanations. Nothing is decided by it: a poll
+// needs no state here, and a worker may send its reports to another node.
+
+import type { Clock } from '#base/clock'
+import type { HeldTask } from '#engine/scheduler/work-calls'
+
+/** A worker is listed this long after its last poll or lease has ended. */
+const lingerMs = 30_000
+/** Beyond these the oldest are forgotten. */
+const workersMax = 10_000
+const leasesMax = 100_000
+
+export interface PollingWorker {
+  readonly namespace: string
+  readonly workerId: string
+  readonly queues: readonly string[]
+  readonly handlers: readonly string[]
+  readonly address: string
+  readonly overdueCount: number
+}
+
+export interface SeenPoller extends PollingWorker {
+  readonly connectedAtMs: number
+  readonly seenAtMs: number
+  readonly inFlightCount: number
+}
+
+interface Poller {
+  worker: PollingWorker
+  readonly connectedAtMs: number
+  seenAtMs: number
+  openCount: number
+  /** Monotonic, like the next. */
+  heardAtMs: number
+}
+
+interface PolledLease {
+  readonly poller: Poller
+  readonly token: number
+  untilMs: number
+}
+
+export class PollingWorkers {
+  private readonly clock: Clock
+  private readonly pollers = new Map<string, Poller>()
+  /** By task key. */
+  private readonly leases = new Map<string, PolledLease>()
+
+  constructor(clock: Clock) {
+    this.clock = clock
+  }
+
+  /** Lists the worker while `poll` runs, and with the leases that it returns. */
+  async during<Leased extends HeldTask>(
+    worker: PollingWorker,
+    ttlMs: number,
+    poll: () => Promise<readonly Leased[]>,
+  ): Promise<readonly Leased[]> {
+    const name = `${worker.namespace}/${worker.workerId}`
+    const fresh = { connectedAtMs: this.clock.wallMs(), seenAtMs: 0, openCount: 0, heardAtMs: 0 }
+    const poller = this.pollers.get(name) ?? { worker, ...fresh }
+    putLast(this.pollers, name, poller, workersMax)
+    poller.worker = worker
+    poller.openCount += 1
+    this.heard(poller)
+    try {
+      const leased = await poll()
+      const untilMs = this.clock.monotonicMs() + ttlMs
+      for (const { key, token } of leased) {
+        putLast(this.leases, key, { poller, token, untilMs }, leasesMax)
+      }
+      return leased
+    } finally {
+      poller.openCount -= 1
+      this.heard(poller)
+    }
+  }
+
+  renewed({ key, token }: HeldTask, ttlMs: number): void {
+    const lease = this.leases.get(key)
+    if (lease?.token !== token) return
+    lease.untilMs = this.clock.monotonicMs() + ttlMs
+    this.heard(lease.poller)
+  }
+
+  ended({ key, token }: HeldTask): void {
+    const lease = this.leases.get(key)
+    if (lease?.token !== token) return
+    this.leases.delete(key)
+    this.heard(lease.poller)
+  }
+
+  list(): SeenPoller[] {
+    const nowMs = this.clock.monotonicMs()
+    const counts = new Map<Poller, number>()
+    for (const [key, { poller, untilMs }] of this.leases) {
+      if (untilMs <= nowMs) this.leases.delete(key)
+      else counts.set(poller, (counts.get(poller) ?? 0) + 1)
+    }
+    for (const [name, poller] of this.pollers) {
+      const isBusy = poller.openCount > 0 || counts.has(poller)
+      if (!isBusy && nowMs - poller.heardAtMs > lingerMs) this.pollers.delete(name)
+    }
+    return [...this.pollers.values()].map((poller) => {
+      const { worker, connectedAtMs, seenAtMs } = poller
+      return { ...worker, connectedAtMs, seenAtMs, inFlightCount: counts.get(poller) ?? 0 }
+    })
+  }
+
+  private heard(poller: Poller): void {
+    poller.heardAtMs = this.clock.monotonicMs()
+    poller.seenAtMs = this.clock.wallMs()
+  }
+}
+
+function putLast<Value>(map: Map<string, Value>, key: string, value: Value, max: number): void {
+  map.delete(key)
+  map.set(key, value)
+  if (map.size > max) map.delete(map.keys().next().value ?? '')
+}

@@ -1,0 +1,39 @@
+// The shard's feature level: which rules its machine follows where they differ between versions.
+//   APPLY-2. A rule changes at one index of the log, on all replicas: the leader raises the level
+//       by a command once every node knows it, and older entries replay as they were applied.
+
+import type { Outcome, RaiseLevel } from './command.ts'
+import { mix } from './digest.ts'
+import { ok, type State } from './state.ts'
+
+/** From which level on each rule holds. The levels are those of `feature-levels.ts`. */
+const rulesSince = {
+  /** LEASE-7. */
+  leasesOutlastCancels: 10,
+  /** The second lease in a row that a worker loses costs a backoff. */
+  lossesBackOff: 10,
+  /** An attempt that its executor's stop cuts short is not counted. */
+  stopsAreFree: 10,
+  /** A dedupe window ends if its task is cancelled or deleted before any attempt. */
+  unusedKeysAreFreed: 10,
+  /** The maximum age counts from the first attempt, if that was held back for long. */
+  ageBeginsAtStart: 10,
+} as const
+
+export const latestLevel: number = Math.max(...Object.values(rulesSince))
+
+export function follows(state: State, rule: keyof typeof rulesSince): boolean {
+  return state.level >= rulesSince[rule]
+}
+
+export function raiseLevel(state: State, { level }: RaiseLevel): Outcome {
+  if (level > latestLevel) {
+    throw new RangeError(
+      `the log goes on at feature level ${level}, this build knows up to ${latestLevel}: it was ` +
+        'written by a newer schedd; upgrade this node',
+    )
+  }
+  state.level = Math.max(state.level, level)
+  mix(state.digest, state.level)
+  return ok(0)
+}
