@@ -172,10 +172,9 @@ export class ShardSet {
     nodes: readonly NodeId[],
     { id, bootstrap }: RunningMember,
   ): Promise<void> {
-    const { o, flushScheduler } = this
-    const { clock, store, onFatal, stateFormat } = o
-    const options = { group, store, clock, bootstrap, onFatal, flushScheduler, stateFormat }
-    const replica = await ShardReplica.open({ ...options, tracer: o.environment.tracer })
+    const { o } = this
+    const { clock, store } = o
+    const replica = await this.openReplica(group, bootstrap)
     const restored = await this.restore(replica, bootstrap)
     // Followers may learn of commits a heartbeat late: leaders answer calls and send revocations.
     const seed = o.environment.random(0, 2 ** 31)
@@ -237,6 +236,13 @@ export class ShardSet {
     this.shards.set(group, { local, scheduler, session, stealing: sources.stealing })
     const isFirst = restored.hardState.term === 0 && bootstrap.voters.length > 0
     if (isFirst && nodes[0] === o.self) handle.campaign()
+  }
+
+  private openReplica(group: GroupId, bootstrap: Membership): Promise<ShardReplica> {
+    const { o, flushScheduler } = this
+    const { clock, store, onFatal, stateFormat } = o
+    const options = { group, store, clock, bootstrap, onFatal, flushScheduler, stateFormat }
+    return ShardReplica.open({ ...options, tracer: o.environment.tracer })
   }
 
   private readonly agingMsOf = (namespace: string, queue: string): number =>
