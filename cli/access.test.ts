@@ -13,7 +13,8 @@ const { home, node, run } = schedctlOfFile()
 test('a new key has the roles that were written, and is printed once', async () => {
   node.answers = { CreateApiKey: { apiKey: { apiKeyId: 'abc' }, key: 'schedd_abc_x' } }
   const made = await run(['key', 'create', '--grant', 'shop=editor', '--grant', 'viewer'])
-  assert.match(made.stdout, /^key\/abc created[^\n]*\nschedd_abc_x\n$/, made.stderr)
+  assert.equal(made.stdout, 'schedd_abc_x\n', made.stderr)
+  assert.match(made.stderr, /^key\/abc created[^\n]*\n$/)
   const sent = node.calls[0]?.request['apiKey'] as { readonly grants: readonly object[] }
   assert.deepEqual(sent.grants, [
     { namespace: 'shop', role: 'ROLE_EDITOR' },
@@ -39,4 +40,13 @@ test('the API key comes from a file or the environment, and is sent with every c
   const missing = await run(['whoami', '--api-key-file', '/none'])
   assert.equal(missing.code, exitCodes.usage)
   assert.match(missing.stderr, /\/none cannot be read/)
+})
+
+test('a file with more than the key is refused, and not printed', async () => {
+  const file = join(home, 'with-a-sentence')
+  writeFileSync(file, 'key/abc created; it is shown only now:\nschedd_abc_x\n')
+  const { code, stderr } = await run(['whoami', '--api-key-file', file, '-v'])
+  assert.equal(code, exitCodes.usage)
+  assert.match(stderr, /with-a-sentence/)
+  assert.doesNotMatch(stderr, /schedd_abc_x/)
 })

@@ -115,6 +115,12 @@ export class Output {
     else await this.plain(kind, item)
   }
 
+  /** As `done`, for a new secret: only it goes to stdout, so that `> file` makes a usable file. */
+  async reveal(kind: Kind, item: Json, summary: string, secret: string): Promise<void> {
+    if (this.isTable) this.note(summary)
+    await this.done(kind, item, secret)
+  }
+
   /** Prints JSON or YAML. Returns false in the other formats, which the caller prints itself. */
   async document(answer: Json): Promise<boolean> {
     if (this.format === 'json') this.line(JSON.stringify(answer, null, 2))

@@ -13,7 +13,8 @@ test('a new secret is printed once; a script gets it as a field', async () => {
   node.answers = { CreateWebhookSecret: { webhookSecret, secret: 'whsec_x' } }
   const made = await run(['secret', 'create', '--algorithm', 'ed25519'])
   assert.equal(made.code, exitCodes.ok)
-  assert.match(made.stdout, /^secret\/default created[^\n]*\nwhsec_x\n$/)
+  assert.equal(made.stdout, 'whsec_x\n')
+  assert.match(made.stderr, /^secret\/default created[^\n]*\n$/)
   assert.equal(node.calls[0]?.request['algorithm'], 'SIGNING_ALGORITHM_ED25519')
   const json = await run(['secret', 'create', '-o', 'json'])
   assert.equal(JSON.parse(json.stdout).secret, 'whsec_x')

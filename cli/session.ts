@@ -12,7 +12,7 @@ import type {
   Warning,
 } from '#sdk'
 import { exitCodes } from './exit-codes.ts'
-import { type Failure, failureOf } from './failure.ts'
+import { type Failure, failureOf, UsageError } from './failure.ts'
 import { type Json, jsonListOf, jsonOf, type MessageKind, Output } from './output.ts'
 import { type Settings, settingsOf, type Sourced } from './settings.ts'
 import { stopRequests } from './stop-requests.ts'
@@ -167,6 +167,15 @@ export function clientSecurity({ origins }: Settings): SecurityOptions {
   const read = ({ value, origin }: Sourced): string | undefined =>
     value === '' || value === 'system' ? undefined : fileBytes(value, origin).toString().trim()
   const apiKey = process.env['SCHEDCTL_API_KEY'] || read(origins.apiKeyFile)
+  // gRPC would refuse it too, but with the key in its message.
+  if (apiKey !== undefined && /[^ -~]/.test(apiKey)) {
+    const source = process.env['SCHEDCTL_API_KEY'] ? 'SCHEDCTL_API_KEY' : origins.apiKeyFile.value
+    throw new UsageError(
+      'the API key has a line break or another character that no key has',
+      `it comes from ${source}`,
+      'leave only the key there, on one line',
+    )
+  }
   const tls = {
     authority: read(origins.authority),
     certificate: read(origins.certificate),

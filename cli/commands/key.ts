@@ -27,8 +27,8 @@ export const keyCommands = [
         throw new UsageError('--grant is needed', 'a key without a role can do nothing', grantHelp)
       }
       const { apiKey, key } = await write('CreateApiKey', { apiKey: keyFieldsOf(options) })
-      const summary = `key/${apiKey?.apiKeyId} created; it is shown only now:\n${key}`
-      await out.done(apiKeyKind, { ...(await jsonOf('ApiKey', apiKey)), key }, summary)
+      const summary = `key/${apiKey?.apiKeyId} created; it is shown only now:`
+      await out.reveal(apiKeyKind, { ...(await jsonOf('ApiKey', apiKey)), key }, summary, key)
     },
   }),
   command({

@@ -80,8 +80,9 @@ async function reveal(
   { webhookSecret, secret }: MessageOutputs['CreateWebhookSecretResponse'],
   outcome: string,
 ): Promise<void> {
-  const summary = `${outcome}; the receiver verifies with this, which is shown only now:\n${secret}`
-  await out.done(secretKind, { ...(await jsonOf('WebhookSecret', webhookSecret)), secret }, summary)
+  const summary = `${outcome}; the receiver verifies with this, which is shown only now:`
+  const json = { ...(await jsonOf('WebhookSecret', webhookSecret)), secret }
+  await out.reveal(secretKind, json, summary, secret)
 }
 
 async function givenSecret({ secretFile }: Options<typeof secretOptions>): Promise<string> {
