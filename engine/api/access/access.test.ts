@@ -153,6 +153,9 @@ test('viewers do not see payloads and results', async () => {
   const { key } = await keyFor([{ namespace: 'default', role: viewer }])
   const seen = await ask<{ tasks: object[] }>('TaskService/ListTasks', {}, bearer(key))
   assert.deepEqual(seen.tasks, [{ taskId: 'a', payload: new Uint8Array(0), result: null }])
+  assert.deepEqual(withoutContents({ webhook: { url: 'https://a.test/b?token=t&u' } }).webhook, {
+    url: 'https://a.test/b?token=(hidden)&(hidden)',
+  })
   assert.deepEqual(withoutContents({ labels: { payload: 'x' }, n: 1 }).n, 1)
 })
 

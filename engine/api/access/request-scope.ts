@@ -37,12 +37,13 @@ export function definesNamespace(path: string, request: object): boolean {
   return resources.some(({ namespace }) => isMessage(namespace))
 }
 
-/** Redacts payloads, results and maps that may hold secrets. */
+/** Redacts payloads, results, queries of URLs and maps that may hold secrets. */
 export function withoutContents<T>(answer: T): T {
   if (Array.isArray(answer)) return answer.map(withoutContents) as T
   if (!isMessage(answer)) return answer
   const parts = Object.entries(answer).map(([name, part]): [string, unknown] => {
     if (part instanceof Uint8Array) return [name, new Uint8Array(0)]
+    if (typeof part === 'string' && /^url$|Url$/.test(name)) return [name, withoutQueryValues(part)]
     if (!isMessage(part)) return [name, part]
     if (name === 'result') return [name, null]
     if (closedMaps.has(name)) return [name, {}]
@@ -53,4 +54,9 @@ export function withoutContents<T>(answer: T): T {
 
 export function isMessage(part: unknown): part is Message {
   return typeof part === 'object' && part !== null && !(part instanceof Uint8Array)
+}
+
+/** Receivers that take no header often take a token in the query. The names of parameters stay. */
+export function withoutQueryValues(url: string): string {
+  return url.replace(/\?.*/s, (query) => query.replaceAll(/([?&])([^&=]*=)?[^&]*/g, '$1$2(hidden)'))
 }

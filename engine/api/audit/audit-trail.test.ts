@@ -174,3 +174,9 @@ test('a change that says too much is on record without its words', async () => {
   const [record] = await recordsOf('QueueService/CreateQueue', request, done)
   assert.deepEqual(JSON.parse(record?.change ?? ''), { truncated: true, fields: ['queue'] })
 })
+
+test("the values in a URL's query are not recorded", async () => {
+  const request = { schedule: { taskTemplate: { target: { webhook: { url: 'https://a.test/b?token=s3cret' } } } } }
+  const [record] = await recordsOf('ScheduleService/CreateSchedule', request, done)
+  assert.match(record?.change ?? '', /"https:..a.test.b\?token=\(hidden\)"/)
+})

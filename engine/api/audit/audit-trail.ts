@@ -10,6 +10,7 @@ import { withoutMaterial } from '#engine/catalog/secrets/secret-records'
 import type { AuditedField, AuditRecord } from '#engine/cluster/metadata/audit-log'
 import { camelCase, type JsonValue, type MessageName, type MessageOutputs, toJson } from '#proto'
 import { wrapEach } from '../access/guard.ts'
+import { withoutQueryValues } from '../access/request-scope.ts'
 import type { Handler, Handlers } from '../request/methods.ts'
 import { richStatusOf } from '../request/status.ts'
 import type { Warn } from '../service/leader-job.ts'
@@ -217,7 +218,9 @@ function withoutUserInfo(text: string): string {
 }
 
 function shown(value: JsonValue): JsonValue {
-  if (typeof value === 'string') return withoutUserInfo(value)
+  if (typeof value === 'string') {
+    return withoutUserInfo(value).replaceAll(/https?:\/\/\S*/gi, withoutQueryValues)
+  }
   if (Array.isArray(value)) return value.map(shown)
   if (typeof value !== 'object' || value === null) return value
   const kept = Object.entries(value).filter(([name]) => !hidden.has(name))
