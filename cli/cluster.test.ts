@@ -217,7 +217,8 @@ test('health reports each check, and sets the exit code', async () => {
     '!!  replicas  shard 1 on node 2 is more than 10000 entries behind',
     '!!  nodes     node 3 is down',
     '!!  nodes     node 1: its disk is slow',
-    'ok  versions  an upgrade is under way: 1.0 on node 1; 1.1 on node 2',
+    '?   versions  not known of node 3; of the others, ' +
+      'an upgrade is under way: 1.0 on node 1; 1.1 on node 2',
     '!!  clocks    node 2 (b) is -2000 ms off: check its time synchronization',
     '!!  clocks    shard 1 is 1m30s late',
     '!!  disks     node 1 has 1 MiB left: free some, or it will stop',
@@ -274,6 +275,33 @@ test('health tells a pending finalization from a node that went back too late', 
   const late = await healthWith('0.10.0', '0.10.0', '0.9.0')
   assert.equal(late.code, exitCodes.failed)
   assert.match(late.stdout, /^!! {2}versions {2}node 2 runs 0\.9\.0, but the cluster uses 0\.10/m)
+})
+
+test('health names nothing destructive, and speaks only for nodes that answer', async () => {
+  const healthWith = async (isUp: (nodeId: number) => boolean, more: object = {}) => {
+    const disk = { diskUsedBytes: 1, diskFreeBytes: 2 ** 40 }
+    const nodes = [1, 2, 3].map((nodeId) => {
+      return { nodeId, alive: isUp(nodeId), version: nodeId === 3 ? '0.1.0' : '0.5.0', ...disk }
+    })
+    const replicas = [1, 2, 3].map((nodeId) => {
+      return { nodeId, role: 'REPLICA_ROLE_FOLLOWER', alive: nodeId === 1 }
+    })
+    const [directory, ...shards] = Array.from({ length: 17 }, (_, id) =>
+      shard(id, { replicas, available: false }),
+    )
+    node.answers = { GetClusterStatus: { nodes, directory, shards, answeringNodeId: 1, ...more } }
+    return (await run(['cluster', 'health'])).stdout
+  }
+  const alone = await healthWith((nodeId) => nodeId === 1, { clusterVersion: '0.5.0' })
+  assert.match(alone, /majority +the metadata group and 16 shards have none: start node 2, 3, or/)
+  assert.match(alone, /^\? +disks +not known of node 2, 3;/m)
+  assert.match(alone, /^!! +versions +node 3 runs 0.1.0, but the cluster uses 0.5.0/m)
+  const quarantined = 'node 2 has quarantined damaged files'
+  const starting = await healthWith(() => true, { warnings: [quarantined] })
+  assert.match(starting, /have none: no leader is elected yet/)
+  assert.match(starting, /the metadata group and 16 shards on node 3 are not answering/)
+  assert.match(starting, new RegExp(`^! +disks +${quarantined}`, 'm'))
+  assert.doesNotMatch(alone + starting, /recover/)
 })
 
 test('a recovery shows the possible loss, and requires --accept-loss', async () => {

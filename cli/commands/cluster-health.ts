@@ -21,6 +21,7 @@ const pollMs = 500
 const shardsNamedMax = 3
 
 type Status = MessageOutputs['GetClusterStatusResponse']
+type Node = Status['nodes'][number]
 
 interface Check {
   readonly about: string
@@ -30,6 +31,8 @@ interface Check {
   readonly summary: string
   /** Printed, but they neither fail the check nor prolong --wait. */
   readonly warnings?: readonly string[]
+  /** Nodes of which the check knows nothing, so that `summary` does not speak for them. */
+  readonly unknown?: readonly Node[]
 }
 
 const noAnswer: Check = { about: 'answer', summary: '', problems: ['no node answers'] }
@@ -73,12 +76,14 @@ async function health(session: Session, options: { readonly wait?: string }): Pr
 }
 
 function linesOf(checks: readonly Check[]): readonly string[] {
-  return checks.flatMap(({ about, problems, summary, warnings = [] }) => {
+  return checks.flatMap(({ about, problems, summary, warnings = [], unknown = [] }) => {
     const lines = [
       ...problems.map((problem) => `!!  ${about.padEnd(9)} ${problem}`),
       ...warnings.map((warning) => `!   ${about.padEnd(9)} ${warning}`),
     ]
-    return lines.length === 0 ? [`ok  ${about.padEnd(9)} ${summary}`] : lines
+    if (lines.length > 0) return lines
+    if (unknown.length === 0) return [`ok  ${about.padEnd(9)} ${summary}`]
+    return [`?   ${about.padEnd(9)} not known of node ${idsOf(unknown)}; of the others, ${summary}`]
   })
 }
 
@@ -115,20 +120,27 @@ function checksOf(status: Status): readonly Check[] {
       : []),
     // Not a problem: --wait has to pass between the restarts of a paused cluster.
     ...(status.paused ? [{ about: 'dispatch', summary: pauseText(status), problems: [] }] : []),
-    {
-      about: 'disks',
-      summary: 'all have enough free space',
-      problems: nodes
-        .filter(({ alive, diskFreeBytes: free, diskUsedBytes: used }) => {
-          // A replica that is being rebuilt needs space next to the old one.
-          return alive && Number(used) > 0 && Number(free) < Math.max(diskFreeMin, Number(used))
-        })
-        .map((node) => {
-          const mebibytes = Math.floor(Number(node.diskFreeBytes) / 2 ** 20)
-          return `${nameOf(node)} has ${mebibytes} MiB left: free some, or it will stop`
-        }),
-    },
+    disks(status),
   ]
+}
+
+function disks({ nodes, warnings }: Status): Check {
+  const isMeasured = ({ alive, diskUsedBytes }: Node): boolean => alive && Number(diskUsedBytes) > 0
+  // A replica that is being rebuilt needs space next to the old one.
+  const isLow = ({ diskFreeBytes: free, diskUsedBytes: used }: Node): boolean =>
+    Number(free) < Math.max(diskFreeMin, Number(used))
+  return {
+    about: 'disks',
+    summary: 'all have enough free space',
+    problems: nodes
+      .filter((node) => isMeasured(node) && isLow(node))
+      .map((node) => {
+        const mebibytes = Math.floor(Number(node.diskFreeBytes) / 2 ** 20)
+        return `${nameOf(node)} has ${mebibytes} MiB left: free some, or it will stop`
+      }),
+    warnings: warnings.filter((warning) => warning.includes(' has quarantined ')),
+    unknown: nodes.filter((node) => !isMeasured(node)),
+  }
 }
 
 /** An upgrade under way passes, because it uses --wait between nodes. */
@@ -136,23 +148,24 @@ function versions({ nodes, clusterVersion: inForce }: Status): Check {
   const about = 'versions'
   const running = nodes.filter(({ alive }) => alive)
   const all = versionsOf(running)
-  const problems = running
+  const unknown = nodes.filter(({ alive }) => !alive)
+  // A node that is too old is refused, and so counts as down.
+  const problems = nodes
     .filter(({ version }) => version !== '' && compareVersions(version, inForce) < 0)
     .map(
       (node) => `${nameOf(node)} runs ${node.version}, but the cluster uses ${inForce}: upgrade it`,
     )
   if (all.length > 1) {
     const where = all.map((version) => {
-      const ids = running.filter((node) => node.version === version).map(({ nodeId }) => nodeId)
-      return `${version} on node ${ids.join(', ')}`
+      return `${version} on node ${idsOf(running.filter((node) => node.version === version))}`
     })
-    return { about, summary: `an upgrade is under way: ${where.join('; ')}`, problems }
+    return { about, summary: `an upgrade is under way: ${where.join('; ')}`, problems, unknown }
   }
   const [only = 'nothing'] = all
   const summary = `all nodes run ${only}`
   const isPending = inForce !== '' && compareVersions(inForce, only) < 0
   const pending = `${summary}; "schedctl cluster finalize" ends the upgrade from ${inForce}`
-  return { about, summary, problems, warnings: isPending ? [pending] : [] }
+  return { about, summary, problems, unknown, warnings: isPending ? [pending] : [] }
 }
 
 const compareVersions = (a: string, b: string): number =>
@@ -177,12 +190,22 @@ function pauseText({ pause }: Status): string {
 
 function majorities(status: Status): Check {
   const lost = groupsOf(status).filter(({ available }) => !available)
-  const remedy = 'start the nodes; if they are lost for good, "schedctl cluster recover"'
+  const down = status.nodes.filter(({ alive }) => !alive)
+  // Most such outages pass, so the forced recovery, which can lose data, is left to the manual.
+  const remedy = (group: (typeof lost)[number]): string => {
+    const voters = group.replicas.filter(({ role }) => role !== 'REPLICA_ROLE_LEARNER')
+    const silent = voters.filter(({ nodeId }) => down.some((node) => node.nodeId === nodeId))
+    if (silent.length === 0 || 2 * silent.length < voters.length) {
+      return 'no leader is elected yet; if that lasts, read the logs of the nodes'
+    }
+    const log = `the log of node ${status.answeringNodeId}`
+    return `start node ${idsOf(down)}, or see in ${log} why it gets no answer`
+  }
   return {
     about: 'majority',
     summary: `the metadata group and all ${status.shards.length} shards have one, and a leader`,
-    problems: together(lost, () => 'none').map(
-      ({ shards }) => `${shardsNamed(shards)} ${haveOf(shards)} none: ${remedy}`,
+    problems: together(lost, remedy).map(
+      ({ shards, what }) => `${shardsNamed(shards)} ${haveOf(shards)} none: ${what}`,
     ),
   }
 }
@@ -209,8 +232,11 @@ function replicas(status: Status): Check {
       ),
       ...together(
         found.filter(({ what }) => what !== ''),
-        ({ what, on }) => `on node ${on} ${what}`,
-      ).map(({ shards, what }) => `${shardsNamed(shards)} ${what}`),
+        ({ what, on }) => `on node ${on} is ${what}`,
+      ).map(({ shards, what }) => {
+        const state = shards.length === 1 ? what : what.replace(' is ', ' are ')
+        return `${shardsNamed(shards)} ${state}`
+      }),
     ],
   }
 }
@@ -220,10 +246,10 @@ type Replica = Status['shards'][number]['replicas'][number]
 /** Empty for a healthy replica. */
 function problemOf(shardId: number, replica: Replica): string {
   const { alive, role, lagEntries, installingSnapshot } = replica
-  if (!alive) return 'does not answer'
-  if (installingSnapshot) return 'is being rebuilt'
-  if (role === 'REPLICA_ROLE_LEARNER' && shardId !== 0) return 'is new'
-  return Number(lagEntries) > lagMax ? `is more than ${lagMax} entries behind` : ''
+  if (!alive) return 'not answering'
+  if (installingSnapshot) return 'being rebuilt'
+  if (role === 'REPLICA_ROLE_LEARNER' && shardId !== 0) return 'new'
+  return Number(lagEntries) > lagMax ? `more than ${lagMax} entries behind` : ''
 }
 
 /** Groups shards with the same problem, so that they share a line. */
@@ -237,8 +263,9 @@ function together<Item extends { readonly shardId: number }>(
 const haveOf = ({ length }: readonly unknown[]): string => (length === 1 ? 'has' : 'have')
 
 function shardsNamed(shards: readonly { readonly shardId: number }[]): string {
-  if (shards.length > shardsNamedMax) return `${shards.length} shards`
-  return shards.map(({ shardId }) => groupName(shardId)).join(', ')
+  const { length } = shards.filter(({ shardId }) => shardId !== 0)
+  if (length <= shardsNamedMax) return shards.map(({ shardId }) => groupName(shardId)).join(', ')
+  return `${length < shards.length ? 'the metadata group and ' : ''}${length} shards`
 }
 
 function clocks({ nodes, shards }: Status): Check {
@@ -254,11 +281,18 @@ function clocks({ nodes, shards }: Status): Check {
   const delay = formatDuration(latestMs)
   const one = late.length === 1 ? `is ${delay} late` : `are late, by ${delay} at most`
   const problems = late.length === 0 ? off : [...off, `${shardsNamed(late)} ${one}`]
-  return { about: 'clocks', summary: 'they agree', problems }
+  return {
+    about: 'clocks',
+    summary: 'they agree',
+    problems,
+    unknown: nodes.filter(({ alive }) => !alive),
+  }
 }
 
 export const groupName = (shardId: number): string =>
   shardId === 0 ? 'the metadata group' : `shard ${shardId}`
 
-const nameOf = ({ nodeId, zone }: Status['nodes'][number]): string =>
+const idsOf = (nodes: readonly Node[]): string => nodes.map(({ nodeId }) => nodeId).join(', ')
+
+const nameOf = ({ nodeId, zone }: Node): string =>
   zone === '' ? `node ${nodeId}` : `node ${nodeId} (${zone})`
