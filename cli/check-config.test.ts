@@ -40,7 +40,7 @@ test('it prints what is in force and where it is from, and creates nothing', () 
 
 test('it reports all unusable files at once, and warns of a key that all can read', () => {
   writeFileSync(join(folder, 'short.key'), 'short', { mode: 0o644 })
-  const { status, stderr } = check(`${smallest}
+  const { status, stderr } = check(`${smallest.replace('./data', 'short.key/data')}
 tls: { certificateFile: no.pem, keyFile: no.key, authorityFile: no-ca.pem }
 access: { rootKeyFile: short.key, tokens: { issuer: i, audience: a, keysFile: no.json } }
 secrets: { keyFile: no-secrets.key }`)
@@ -48,6 +48,7 @@ secrets: { keyFile: no-secrets.key }`)
   const expected = [/no.*\.pem/, /rootKeyFile: must hold at least 32/, /no.json/, /no-secrets.key/]
   for (const text of expected) assert.match(stderr, new RegExp(`^error: .*${text.source}`, 'm'))
   assert.match(stderr, /^warning: everybody on this machine can read a key; file: short.key/m)
+  assert.match(stderr, /^warning: node.dataDirectory: .*short.key is not a directory/m)
 })
 
 test('it refuses a misspelt setting, and prints no secret', () => {

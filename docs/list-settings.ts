@@ -15,15 +15,15 @@ export function settingsPage(): string {
 
 function linesOf({ path, schema, isRequired }: Setting): string[] {
   const { description = '' } = schema
-  if (!path.includes('.')) {
-    const table = ['| setting | values | default | meaning |', '|---|---|---|---|']
-    return ['', `## ${path}`, '', description, '', ...table]
-  }
+  const table = ['| setting | values | default | meaning |', '|---|---|---|---|']
+  const isTop = !path.includes('.')
+  if (isTop && schema.type === 'object') return ['', `## ${path}`, '', description, '', ...table]
   const hasDefault = schema.default !== undefined && schema.properties === undefined
   const value = typeof schema.default === 'string' ? schema.default : JSON.stringify(schema.default)
   const fallback = hasDefault ? `\`${value}\`` : isRequired ? 'required' : ''
   const cells = [`\`${path}\``, valuesOf(schema), fallback, description]
-  return [`| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`]
+  const row = `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`
+  return isTop ? ['', `## ${path}`, '', ...table, row] : [row]
 }
 
 function valuesOf(schema: SettingSchema): string {

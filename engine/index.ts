@@ -1,6 +1,7 @@
 // The engine as the daemon runs it: one call opens a node with all its ports.
 
-import { systemClock } from '#base/clock'
+import { getHeapStatistics } from 'node:v8'
+import { pause, systemClock } from '#base/clock'
 import { startWarnings } from '#engine/api/access/start-warnings'
 import { type GatewayOptions, RestGateway } from '#engine/api/rest/gateway'
 import { Routes } from '#engine/api/rest/routes'
@@ -8,15 +9,18 @@ import { type PublicServer, serviceNames, startPublicServer } from '#engine/api/
 import { SignInRoutes } from '#engine/api/sign-in/sign-in-routes'
 import { PeerTransport } from '#engine/cluster/transport/peer-transport'
 import type { NodeConfig } from '#engine/kernel/config'
-import { startAdminServer } from '#engine/node/admin-server'
+import { version } from '#engine/kernel/version'
+import { AdminPort } from '#engine/node/admin-port'
+import { adminRoutes } from '#engine/node/admin-server'
 import { realEnvironment } from '#engine/node/environment'
+import { HealthMonitor } from '#engine/node/health-monitor'
 import { tuneHeap } from '#engine/node/heap'
-import type { HttpPort } from '#engine/node/http-port'
 import { createNodeLog, logEvent, type NodeLog } from '#engine/node/log'
 import type { SchedNode } from '#engine/node/node'
-import { openNode } from '#engine/node/open-node'
+import { type NodeOptions, openNode } from '#engine/node/open-node'
 import { type NodeSecurity, securityOf } from '#engine/node/port-security'
-import { exitCodeOf, removedExit } from '#engine/node/start-failure'
+import { reload } from '#engine/node/reload'
+import { exitCodeOf, isFullDisk, removedExit } from '#engine/node/start-failure'
 import { openTracer } from '#engine/node/tracing/open-tracer'
 
 export { BackupDamageError } from '#engine/cluster/backup/part-file'
@@ -24,7 +28,7 @@ export * as backupTools from '#engine/node/backup-tools'
 export { RestoreError, restoreBackup } from '#engine/node/restore-backup'
 export { ConfigError, loadConfig, type NodeConfig, parseConfig } from '#engine/kernel/config'
 export { checkConfig } from '#engine/node/config-check'
-export { exitCodeOf, isFullDisk, unusableExit } from '#engine/node/start-failure'
+export { exitCodeOf, unusableExit } from '#engine/node/start-failure'
 export {
   makeCa,
   makeClientCertificate,
@@ -35,10 +39,16 @@ export { version } from '#engine/kernel/version'
 
 export interface RunningNode {
   readonly node: SchedNode
-  readonly logger: NodeLog['logger']
   /** Resolves with the exit code when the node has ended by itself or was stopped. */
   readonly ended: Promise<number>
+  /** Applies what it can of the configuration that `read` returns, and logs the outcome. */
+  reload(read: () => NodeConfig): void
   stop(): void
+}
+
+export interface StartOptions {
+  /** Told once, when the start begins to wait for disk space. */
+  readonly onFullDisk?: (error: unknown) => void
 }
 
 /** The node is to be started again at once. */
@@ -46,17 +56,20 @@ export const restartExit = -1
 
 /** A fatal error leaves this much time for the log line to be written. */
 const fatalGraceMs = 200
+/** A start that failed only because the disk is full is retried after this. */
+const fullDiskPauseMs = 10_000
 
-interface Ports {
+interface Served {
   readonly calls: PublicServer
-  readonly admin: HttpPort
+  readonly health: HealthMonitor
 }
 
-async function openPorts(
+async function serve(
   node: SchedNode,
   log: NodeLog,
-  { clients, admin }: NodeSecurity,
-): Promise<Ports> {
+  { clients, admin: security }: NodeSecurity,
+  adminPort: AdminPort,
+): Promise<Served> {
   for (const { message, ...fields } of startWarnings(node.config)) {
     log.logger.warn({ event: 'warning', ...fields }, message)
   }
@@ -64,70 +77,116 @@ async function openPorts(
     const stack = error instanceof Error ? error.stack : String(error)
     log.logger.error({ event: 'callFailed', path, stack }, 'a call failed unexpectedly')
   }
+  const health = new HealthMonitor(node, log.logger)
   const calls = await startPublicServer(node, { onError, security: clients })
   try {
     const answer: GatewayOptions['answer'] = (path, request, call) =>
       calls.answer(path, request, call)
     const gateway = { routes: new Routes(serviceNames), answer, onError }
     const [api, signIn] = [new RestGateway(gateway), new SignInRoutes(node, gateway)]
-    const options = { log, api, signIn, security: admin, refusals: calls.refusals }
-    return { calls, admin: await startAdminServer(node, options) }
+    const options = { log, health, api, signIn, security, refusals: calls.refusals }
+    await adminPort.serve(adminRoutes(node, options))
   } catch (error) {
     await calls.close()
     throw error
   }
+  health.start((isServing) => calls.setServing(isServing, 'serving'))
+  const { client, peer, admin } = node.ownAddress()
+  log.logger.info({ event: 'listening', client, peer, admin }, 'listening')
+  return { calls, health }
+}
+
+function logStart({ cluster }: NodeConfig, { logger }: NodeLog): void {
+  const heapBytesMax = getHeapStatistics().heap_size_limit
+  const fields = { event: 'starting', version, cluster: cluster.name, heapBytesMax }
+  logger.info(fields, `schedd ${version} starts as a node of ${cluster.name}`)
+}
+
+function loggedSecurity(config: NodeConfig, { logger }: NodeLog): NodeSecurity {
+  const security = securityOf(config, {
+    clock: systemClock,
+    warn: (message, fields) => logger.warn({ event: 'warning', ...fields }, message),
+  })
+  security.admin?.certificate.watch(({ endsMs }) => {
+    const ends = new Date(endsMs).toISOString()
+    logger.info({ event: 'certificateLoaded', ends }, 'the changed TLS files are in use')
+  })
+  return security
+}
+
+/** The node starts as soon as an operator frees space. */
+async function openWithRoom(
+  options: NodeOptions,
+  { logger }: NodeLog,
+  { onFullDisk }: StartOptions,
+): Promise<SchedNode> {
+  for (let isFirst = true; ; isFirst = false) {
+    try {
+      return await openNode(options)
+    } catch (error) {
+      if (!isFullDisk(error)) throw error
+      if (isFirst) onFullDisk?.(error)
+      logger.warn({ event: 'warning', error: String(error) }, 'waits for disk space')
+      await pause(systemClock, fullDiskPauseMs)
+    }
+  }
 }
 
 /** Opens a node and its ports; rejects when it must not run, with everything closed again. */
-export async function startNode(config: NodeConfig): Promise<RunningNode> {
+export async function startNode(
+  config: NodeConfig,
+  start: StartOptions = {},
+): Promise<RunningNode> {
   tuneHeap()
   // State, log and backups hold secrets in task headers: keep other users out.
   process.umask(0o077)
   const log = createNodeLog(config)
   const { logger } = log
+  logStart(config, log)
   const { promise: ended, resolve: finish } = Promise.withResolvers<number>()
   // The first request wins. It may come while the ports are still being opened.
   const { promise: stopRequested, resolve: end } = Promise.withResolvers<number>()
   const tracer = await openTracer(config, log)
-  const security = securityOf(config, {
-    clock: systemClock,
-    warn: (message, fields) => logger.warn({ event: 'warning', ...fields }, message),
-  })
+  const security = loggedSecurity(config, log)
+  const adminPort = new AdminPort(config, security.admin)
   let node: SchedNode | undefined
-  let ports: Ports | undefined
+  let served: Served | undefined
+  const options: NodeOptions = {
+    config,
+    environment: {
+      ...realEnvironment,
+      tracer,
+      connectPeers: (peers) => new PeerTransport({ ...peers, security: security.peers }),
+    },
+    onEvent: (event) => {
+      logEvent(logger, event)
+      if (event.type === 'ready') served?.calls.setServing(true)
+      // A cause that no restart mends has the same exit code whenever it is found.
+      if (event.type === 'fatal') setTimeout(finish, fatalGraceMs, exitCodeOf(event.error))
+      if (event.type === 'removed') end(removedExit)
+      if (event.type === 'restart') end(restartExit)
+    },
+  }
   try {
-    node = await openNode({
-      config,
-      environment: {
-        ...realEnvironment,
-        tracer,
-        connectPeers: (options) => new PeerTransport({ ...options, security: security.peers }),
-      },
-      onEvent: (event) => {
-        logEvent(logger, event)
-        if (event.type === 'ready') ports?.calls.setServing(true)
-        // A cause that no restart mends has the same exit code whenever it is found.
-        if (event.type === 'fatal') setTimeout(finish, fatalGraceMs, exitCodeOf(event.error))
-        if (event.type === 'removed') end(removedExit)
-        if (event.type === 'restart') end(restartExit)
-      },
-    })
-    ports = await openPorts(node, log, security)
+    await adminPort.openEarly()
+    node = await openWithRoom(options, log, start)
+    served = await serve(node, log, security, adminPort)
   } catch (error) {
     // First, so that it happens even if the node fails to stop.
     security.close()
+    await adminPort.close()
     await node?.stop()
     throw error
   }
-  const { calls, admin: adminServer } = ports
+  const { calls, health } = served
   if (node.isReady) calls.setServing(true)
-  const { client, peer, admin } = node.ownAddress()
-  logger.info({ event: 'listening', client, peer, admin }, 'listening')
   const stop = async (code: number): Promise<void> => {
+    health.stop()
     calls.setServing(false)
+    calls.setServing(false, 'serving')
     await calls.close()
     await node.stop()
-    await Promise.all([adminServer.close(), tracer?.close()])
+    await Promise.all([adminPort.close(), tracer?.close()])
     security.close()
     logger.info({ event: 'stopped' }, 'stopped')
     finish(code)
@@ -136,5 +195,5 @@ export async function startNode(config: NodeConfig): Promise<RunningNode> {
     logger.error({ event: 'stopFailed', error: String(error) }, 'the stop failed')
     finish(1)
   })
-  return { node, logger, ended, stop: () => end(0) }
+  return { node, ended, reload: (read) => reload(node, logger, read), stop: () => end(0) }
 }

@@ -91,3 +91,8 @@ function problemOf(finding: WalFinding): string | undefined {
       return undefined
   }
 }
+
+/** Whether a name in the data directory is that of a quarantined log file or state. */
+export function isQuarantined(name: string): boolean {
+  return name.endsWith(damagedSuffix) || /\.damaged-\d+$/.test(name)
+}

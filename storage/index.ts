@@ -6,7 +6,7 @@ export {
   type DataDirectoryRequest,
   openDataDirectory,
 } from './data-directory.ts'
-export { type DiskDamage, findDamage } from './disk-check.ts'
+export { type DiskDamage, findDamage, isQuarantined } from './disk-check.ts'
 export { visitDueEntries } from './due-entries.ts'
 export { scanIndex } from './index-scan.ts'
 export { IndexWriter } from './index-writer.ts'

@@ -1,8 +1,7 @@
-// `schedctl serve` (and `schedd`): runs a node until SIGTERM or SIGINT.
+// `schedctl serve` (and `schedd`): runs a node until SIGTERM or SIGINT. SIGHUP reloads its file.
 // Exit codes: 0 stopped, 1 failed, 77 the node was removed from its cluster, 78 the configuration
 // or the data directory is unusable until an operator repairs it.
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { Command } from 'commander'
 import { errorMessage } from '../failure.ts'
 import { restartWithTunedMalloc } from '../malloc-tuning.ts'
@@ -16,8 +15,6 @@ interface ServeOptions {
 /** Where the Debian package puts it. */
 const packagedConfig = '/etc/schedd/schedd.yaml'
 const needsConfig = 'error: a node needs -c, --config <file>; "schedd dev" runs a local cluster'
-/** A start that failed only because the disk is full is retried after this. */
-const fullDiskPauseMs = 10_000
 /** A hanging shutdown is cut short after this, or by a later signal. */
 const stopMaxMs = 30_000
 
@@ -55,7 +52,7 @@ async function serve(path: string): Promise<number> {
   restartWithTunedMalloc()
   // Node does not leave it ignored under nohup, and loading the engine takes a while.
   process.on('SIGHUP', () => {})
-  const { exitCodeOf, isFullDisk, loadConfig, restartExit, startNode } = await import('#engine')
+  const { exitCodeOf, loadConfig, restartExit, startNode } = await import('#engine')
   // A node keeps running when the reader of its output exits.
   for (const stream of [process.stdout, process.stderr]) {
     stream.removeAllListeners('error').on('error', () => {})
@@ -76,29 +73,25 @@ async function serve(path: string): Promise<number> {
     }
     process.on('SIGTERM', onSignal)
     process.on('SIGINT', onSignal)
-    process.on('SIGHUP', () => {
-      running?.logger.warn({ event: 'signalIgnored' }, 'SIGHUP is ignored; SIGTERM stops the node')
-    })
     if (process.env['SCHEDD_STOP_ON_STDIN_END'] === '1') {
       process.stdin.on('end', onSignal).on('error', onSignal).resume()
     }
-    const config = loadConfig(path, process.env)
-    const start = async (): Promise<typeof running> => {
-      for (let isFirst = true; ; isFirst = false) {
-        try {
-          return await startNode(config)
-        } catch (error) {
-          // The node starts as soon as an operator frees space.
-          if (!isFullDisk(error)) throw error
-          if (isFirst) reportRefusal(error, 'It starts by itself when there is room.\n')
-          await sleep(fullDiskPauseMs)
-        }
-      }
-    }
+    const read = () => loadConfig(path, process.env)
+    let isReloadDue = false
+    process.on('SIGHUP', () => {
+      isReloadDue = running === undefined
+      running?.reload(read)
+    })
+    let config = read()
     let code = restartExit
     while (code === restartExit) {
-      running = await start()
-      code = (await running?.ended) ?? 1
+      running = await startNode(config, {
+        onFullDisk: (error) => reportRefusal(error, 'It starts by itself when there is room.\n'),
+      })
+      if (isReloadDue) running.reload(read)
+      isReloadDue = false
+      code = await running.ended
+      config = running.node.config
       running = undefined
     }
     // Handles left open by a fatal error must not keep the process alive.

@@ -1,4 +1,4 @@
-# Prometheus alert rules for schedd. They expect one job per cluster, named "schedd" or "schedd…".
+# Prometheus alert rules for schedd. They expect one job per cluster, with "schedd" in its name.
 # critical: tasks are not running, or soon will not. warning: look at it within the working day.
 # Each alert has a section in docs/operate/runbooks.md.
 
@@ -6,7 +6,7 @@ groups:
   - name: schedd-cluster
     rules:
       - alert: ScheddNotMonitored
-        expr: absent(up{job=~"schedd.*"})
+        expr: absent(up{job=~".*schedd.*"})
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -14,10 +14,11 @@ groups:
           runbook: docs/operate/runbooks.md#scheddnotmonitored
 
       - alert: ScheddShardWithoutLeader
-        # The metadata group, shard 0, needs a leader too.
+        # The metadata group, shard 0, needs a leader too. Followers vouch for a leader that is not
+        # scraped; nodes of version 0.5.0 report only whether they lead.
         expr: |
           max by (job) (schedd_cluster_shards) + 1
-            - sum by (job) (max by (job, shard) (schedd_shard_is_leader)) > 0
+            - sum by (job) (max by (job, shard) (schedd_shard_has_leader or schedd_shard_is_leader)) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -25,7 +26,7 @@ groups:
           runbook: docs/operate/runbooks.md#scheddshardwithoutleader
 
       - alert: ScheddClusterDown
-        expr: max by (job) (up{job=~"schedd.*"}) == 0
+        expr: max by (job) (up{job=~".*schedd.*"}) == 0
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -89,7 +90,7 @@ groups:
   - name: schedd-nodes
     rules:
       - alert: ScheddNodeDown
-        expr: up{job=~"schedd.*"} == 0
+        expr: up{job=~".*schedd.*"} == 0
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -104,8 +105,17 @@ groups:
           summary: '{{ $labels.instance }} runs but is not ready.'
           runbook: docs/operate/runbooks.md#scheddnodenotready
 
+      - alert: ScheddNodeCutOff
+        # If no node serves, ScheddShardWithoutLeader says so.
+        expr: schedd_serving == 0 and schedd_ready == 1 and on (job) max by (job) (schedd_serving) == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} runs but reaches no majority.'
+          runbook: docs/operate/runbooks.md#scheddnodecutoff
+
       - alert: ScheddNodeRestarting
-        expr: changes(process_start_time_seconds{job=~"schedd.*"}[30m]) > 2
+        expr: changes(process_start_time_seconds{job=~".*schedd.*"}[30m]) > 2
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} restarted {{ $value }} times in 30 minutes.'
@@ -127,6 +137,17 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} gives up its leaderships because its disk is slow.'
           runbook: docs/operate/runbooks.md#schedddiskslow
+
+      - alert: ScheddDataDamaged
+        # A node repairs itself at its start, so the counter tells for an hour after that.
+        expr: |
+          schedd_disk_quarantined > 0 or (
+            schedd_replicas_lost_total > 0 and on (job, instance) time() - process_start_time_seconds < 3600
+          )
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} found damaged data on its disk.'
+          runbook: docs/operate/runbooks.md#schedddatadamaged
 
       - alert: ScheddClockSkew
         # The minimum names the node that is far from all others, and not those that it sees.

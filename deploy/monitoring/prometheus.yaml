@@ -1,5 +1,5 @@
 # A Prometheus configuration for one schedd cluster. Give each cluster a job of its own whose name
-# begins with "schedd": the alert rules and dashboards tell clusters apart by it.
+# contains "schedd": the alert rules and dashboards tell clusters apart by it.
 
 global:
   scrape_interval: 15s

@@ -127,7 +127,7 @@ export interface Api {
 export function handlersOf(node: ApiNode): Api {
   const { resources: store, router, keyring, quorumBoundedClock: clock } = node
   const { random, tracer, route } = node.environment
-  const { payloadBytesMax } = node.config.tasks
+  const payloadBytesMax = (): number => node.config.tasks.payloadBytesMax
   const view = new ResourceView(store)
   const shardCount = (): number => shardCountOf(node)
   const context = { node, store, view, clock, random, payloadBytesMax, router, shardCount, keyring }
@@ -140,7 +140,7 @@ export function handlersOf(node: ApiNode): Api {
   const events = new EventService({ ...context, metadata })
   const audits = new AuditService(metadata)
   const maps = new ShardMaps({ self: node.self, clock: node.clock, read: () => shardMap(node) })
-  const sender = new ChannelSender({ ...context, config: node.config, route })
+  const sender = new ChannelSender({ ...context, config: () => node.config, route })
   const workers = () => allWorkers(node)
   const methods: Handlers = {
     ...taskService({ ...context, workers }, () => node.nodeIds().length),
@@ -199,8 +199,8 @@ function shardCountOf(node: ApiNode): number {
 }
 
 export interface PublicServer {
-  /** Health of the whole server: SERVING or NOT_SERVING. */
-  setServing(serving: boolean): void
+  /** Health of the whole server, as `/readyz`, or of the service `serving`, as `/servingz`. */
+  setServing(serving: boolean, service?: 'serving'): void
   /** Answers a call of `Service/Method` that came through the REST gateway. */
   answer(
     path: string,
@@ -260,7 +260,7 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
   const reflection = streamOf(reflectionMethod, reflectionHandler(reflectedServices))
   const versions: object = { v1: reflection, v1alpha: reflection }
   server.addService(reflectionDefinition, versions as UntypedServiceImplementation)
-  const health = new HealthImplementation({ '': 'NOT_SERVING' })
+  const health = new HealthImplementation({ '': 'NOT_SERVING', serving: 'NOT_SERVING' })
   health.addToServer(server)
   const byGrpc = server.createConnectionInjector(ServerCredentials.createInsecure())
   const port = createPort(security, (socket) => {
@@ -271,7 +271,8 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
   })
   await new Promise<void>((resolve, reject) => {
     port.once('error', reject)
-    port.listen(hostAndPort(node.ownAddress().client), resolve)
+    const own = hostAndPort(node.ownAddress().client)
+    port.listen({ ...own, host: node.config.client.listenHost ?? own.host }, resolve)
   })
   return {
     answer: (path, request, call) => {
@@ -279,7 +280,8 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
       return answerOf(api, path)(request as never, callWithin(node.clock, timeoutMs, call))
     },
     refusals: guard?.refusals,
-    setServing: (serving) => health.setStatus('', serving ? 'SERVING' : 'NOT_SERVING'),
+    setServing: (serving, service) =>
+      health.setStatus(service ?? '', serving ? 'SERVING' : 'NOT_SERVING'),
     close: () => {
       port.close()
       gateway.stop(workersGraceMs)

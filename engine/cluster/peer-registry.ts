@@ -2,6 +2,7 @@
 
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
+import type { PeerFailure } from './transport/peer-transport.ts'
 import type { WirePong } from './transport/wire.ts'
 
 /** A peer counts as alive while its last answer is younger than this. */
@@ -22,6 +23,7 @@ export class PeerRegistry {
   private readonly sessionId: number
   private readonly clock: Clock
   private readonly states = new Map<NodeId, PeerState>()
+  private readonly failures = new Map<NodeId, PeerFailure>()
 
   constructor(self: NodeId, sessionId: number, clock: Clock) {
     this.self = self
@@ -36,11 +38,28 @@ export class PeerRegistry {
   /** Records a ping answer. Returns whether the peer's process has changed. */
   heard(peer: NodeId, pong: WirePong, receivedMs: number): 'same' | 'first' | 'restarted' {
     const before = this.states.get(peer)
+    this.failures.delete(peer)
     const { sessionId, version, draining: isDraining, commandLevel } = pong
     const lastSeenMs = receivedMs
     this.states.set(peer, { lastSeenMs, sessionId, version, isDraining, commandLevel })
     if (before?.sessionId === sessionId) return 'same'
     return before === undefined ? 'first' : 'restarted'
+  }
+
+  /** A peer that is too old may crash at once. Its version explains more than its closed port. */
+  failed(peer: NodeId, failure: PeerFailure): void {
+    const isExplained = this.failures.get(peer)?.version !== undefined
+    if (!isExplained || failure.version !== undefined) this.failures.set(peer, failure)
+  }
+
+  /** Undefined if it has answered since. */
+  failureOf(peer: NodeId): PeerFailure | undefined {
+    return this.failures.get(peer)
+  }
+
+  /** Of all failures, by node. */
+  reasons(): Readonly<Record<number, string>> {
+    return Object.fromEntries([...this.failures].map(([peer, { reason }]) => [peer, reason]))
   }
 
   /** When each last answered, by the wall clock of now. */

@@ -97,6 +97,21 @@ export function createAddressGuard(allowNetworks: readonly string[]): AddressGua
   }
 }
 
+/** A guard that follows a list which a reload of the configuration replaces. */
+export function followingGuard(allowNetworks: () => readonly string[]): AddressGuard {
+  let networks = allowNetworks()
+  let guard = createAddressGuard(networks)
+  return {
+    refuses(address, port) {
+      if (networks !== allowNetworks()) {
+        networks = allowNetworks()
+        guard = createAddressGuard(networks)
+      }
+      return guard.refuses(address, port)
+    },
+  }
+}
+
 /** A list for each family: one for both would find 8.8.8.8, as ::ffff:8.8.8.8, in ::/3. */
 class Networks {
   private readonly v4 = new BlockList()

@@ -7,6 +7,7 @@ import type {
   MessageAttempt,
   RunningAttempt,
   StoredWebhookAttempt,
+  WebhookLimits,
 } from './attempt.ts'
 
 export class AttemptRouter implements Executor {
@@ -34,6 +35,10 @@ export class AttemptRouter implements Executor {
     return attempt.message === undefined
       ? this.webhooks.start(attempt, done)
       : this.messages.start(attempt, done)
+  }
+
+  configure(limits: WebhookLimits): void {
+    this.webhooks.configure?.(limits)
   }
 
   async stop(graceMs: number): Promise<void> {

@@ -123,12 +123,21 @@ export interface RunningAttempt {
 }
 
 /** `Carried`: an executor may run one kind of attempts only. */
+export interface WebhookLimits {
+  readonly concurrency: number
+  readonly connectionsPerOrigin: number
+  /** Networks that webhooks may reach although they are private, as CIDR. */
+  readonly allowNetworks: readonly string[]
+}
+
 export interface Executor<Carried extends AttemptBase = Attempt> {
   readonly inFlight: number
   /** Attempts that may be started now. */
   readonly room: number
   /** Runs the attempt; `done` is called exactly once, later. Never throws. */
   start(attempt: Carried, done: (report: AttemptReport) => void): RunningAttempt
+  /** Applies to the attempts that start from now on. Absent: it has no such limits. */
+  configure?(limits: WebhookLimits): void
   /** Waits up to `graceMs` for running attempts, then aborts them (reported as TIMED_OUT). */
   stop(graceMs: number): Promise<void>
 }

@@ -1,7 +1,7 @@
 // An executor's in-flight attempts: concurrency limit, deadlines, report callbacks and shutdown.
 //   DELIVERY-1. Each attempt gets exactly one report, never from within `start`, whichever comes
 //       first: response, failure, deadline or shutdown.
-//   DELIVERY-6. At most `max` attempts are in flight.
+//   DELIVERY-6. No attempt starts while `max` are in flight.
 
 import type { Clock } from '#base/clock'
 
@@ -25,7 +25,7 @@ export interface InFlightAttempt {
 const sweepMs = 50
 
 export class InFlightAttempts<One extends InFlightAttempt> {
-  private readonly max: number
+  max: number
   private readonly limit: string
   private readonly clock: Clock
   /** Dense; each knows its position. */

@@ -62,6 +62,13 @@ const cluster = z.strictObject({
     )
     .describe('Lower-case letters, digits and hyphens. Nodes refuse peers of another name.'),
   nodes: z.array(member).min(1).max(101).describe('The nodes that found the cluster.'),
+  addressesFrom: z
+    .enum(['cluster', 'file'])
+    .default('cluster')
+    .describe(
+      '`file`: nodes are called at the addresses of `cluster.nodes` instead of the stored ones, ' +
+        'and this node stores its own. For a move to new addresses.',
+    ),
   shards: z.int().min(1).max(1024).default(16).describe('Fixed for the life of the cluster.'),
   replicationFactor: z
     .union([z.literal(1), z.literal(3), z.literal(5)], 'must be 1, 3 or 5')
@@ -164,12 +171,19 @@ const tls = z.strictObject({
     .describe('The client and admin ports, in order: TLS only, TLS or plain, mutual TLS only.'),
 })
 
-const admin = z.strictObject({
-  listenHost: z
+const listenHost = (port: 'client' | 'admin') =>
+  z
     .string()
     .refine((host) => isIP(host) !== 0, 'must be an IP address, such as "0.0.0.0" or "::" for all')
     .optional()
-    .describe("The IP address to listen on, if not that of the node's `admin`; `0.0.0.0` for all."),
+    .describe(
+      `The IP address to listen on, if not that of the node's \`${port}\`; \`0.0.0.0\` for all.`,
+    )
+
+const client = z.strictObject({ listenHost: listenHost('client') })
+
+const admin = z.strictObject({
+  listenHost: listenHost('admin'),
   names: z
     .array(text.max(253))
     .max(100)
@@ -242,10 +256,15 @@ export const configSchema = z.strictObject({
   tls: tls
     .optional()
     .describe('Without it no port has TLS. The files are PEM and are read again when they change.'),
+  client: client.prefault({}).describe('The client port.'),
   admin: admin.prefault({}).describe('The admin port.'),
   access: access
     .optional()
     .describe('Without it anyone who can reach the client or admin port has full access.'),
+  insecure: z
+    .boolean()
+    .default(false)
+    .describe('`true` ends the warnings of a node that is on a network without `tls` or `access`.'),
   secrets: secrets.prefault({}).describe('Encryption of stored secrets.'),
   metrics: metricsConfig.prefault({}).describe('What `/metrics` reports.'),
   tracing: tracingSchema,

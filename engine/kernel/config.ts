@@ -123,6 +123,7 @@ function relationProblems(config: NodeConfig): string[] {
 export const environmentSettings = {
   SCHEDD_NODE_ID: ['node', 'id'],
   SCHEDD_DATA_DIRECTORY: ['node', 'dataDirectory'],
+  SCHEDD_CLIENT_LISTEN_HOST: ['client', 'listenHost'],
   SCHEDD_LOG_LEVEL: ['log', 'level'],
 } as const
 

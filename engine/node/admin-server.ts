@@ -1,4 +1,4 @@
-// The admin HTTP server: routes to liveness, readiness, metrics, the REST API and the dashboard.
+// The admin HTTP server: routes to the health checks, metrics, the REST API and the dashboard.
 
 import { X509Certificate } from 'node:crypto'
 import { Resolver } from 'node:dns/promises'
@@ -14,7 +14,7 @@ import type { SignInRoutes } from '#engine/api/sign-in/sign-in-routes'
 import type { PortSecurity } from '#engine/cluster/tls/secure-port'
 import { hostAndPort } from '#engine/kernel/addresses'
 import { Dashboard } from './dashboard.ts'
-import { type HttpPort, openHttpPort } from './http-port.ts'
+import type { HealthMonitor } from './health-monitor.ts'
 import type { NodeLog } from './log.ts'
 import { metricsCollector } from './metrics.ts'
 import type { SchedNode } from './node.ts'
@@ -24,6 +24,7 @@ const reverseTimeoutMs = 1_000
 
 export interface AdminOptions {
   readonly log: NodeLog
+  readonly health: HealthMonitor
   readonly api: RestGateway
   readonly signIn: SignInRoutes
   /** Undefined: authentication is off, so only this node's own pages may call (ACCESS-6). */
@@ -31,13 +32,12 @@ export interface AdminOptions {
   readonly security: PortSecurity | undefined
 }
 
-/** Binds the admin port. Rejects when it is taken. */
-export async function startAdminServer(
+export function adminRoutes(
   node: SchedNode,
-  { log, api, signIn, security, refusals }: AdminOptions,
-): Promise<HttpPort> {
+  { log, health, api, signIn, security, refusals }: AdminOptions,
+): RequestListener {
   const dashboard = new Dashboard()
-  const collectMetrics = metricsCollector(node, { log, refusals, security })
+  const collectMetrics = metricsCollector(node, { log, health, refusals, security })
   const pages = refusals === undefined ? ownNamesOf(node, security) : undefined
   const route = async (request: IncomingMessage): Promise<Reply> => {
     const { url = '/', method, headers, socket } = request
@@ -55,8 +55,10 @@ export async function startAdminServer(
     if (path.startsWith('/auth/')) return json(await signIn.handle(request, path))
     if (method !== 'GET' && method !== 'HEAD')
       return text(405, 'only GET and HEAD are answered here\n')
-    if (path === '/livez') return text(200, 'ok\n')
-    if (path === '/readyz') return node.isReady ? text(200, 'ok\n') : text(503, 'not ready\n')
+    if (path === '/livez') return verdict(undefined)
+    if (path === '/readyz') return verdict(node.isReady ? undefined : 'not ready')
+    if (path === '/servingz') return verdict(health.whyNotServing())
+    if (path === '/caughtupz') return verdict(await health.whyNotCaughtUp())
     if (path === '/metrics') {
       return await collectMetrics().then(
         (body) => text(200, body, 'text/plain; version=0.0.4'),
@@ -68,17 +70,15 @@ export async function startAdminServer(
     return { ...file, status: headers['if-none-match'] === file.headers['etag'] ? 304 : 200 }
   }
   // Node omits the body for HEAD and for 304.
-  const answer: RequestListener = (request, response) => {
+  return (request, response) => {
     route(request)
       .then((reply) => response.writeHead(reply.status, reply.headers).end(reply.body))
       .catch(() => response.destroy())
   }
-  const { host, port } = hostAndPort(node.ownAddress().admin)
-  const address = { host: node.config.admin.listenHost ?? host, port }
-  return await openHttpPort({ address, security, answer })
 }
 
-const knownPaths = 'there are / (the dashboard), /livez, /readyz, /metrics and /v1/…\n'
+const knownPaths =
+  'there are / (the dashboard), /livez, /readyz, /servingz, /caughtupz, /metrics and /v1/…\n'
 
 interface Reply<Body = string | Buffer> {
   readonly status: number
@@ -88,6 +88,10 @@ interface Reply<Body = string | Buffer> {
 
 function text(code: number, body: string, type = 'text/plain'): Reply {
   return { status: code, headers: { 'content-type': type, 'cache-control': 'no-store' }, body }
+}
+
+function verdict(whyNot: string | undefined): Reply {
+  return whyNot === undefined ? text(200, 'ok\n') : text(503, `${whyNot}\n`)
 }
 
 function json(answer: Reply<string>): Reply {

@@ -29,7 +29,7 @@ interface BurstPaceOptions {
   readonly clock: Clock
   readonly slots: Slots
   /** Grants in one step, at most. */
-  readonly batchSize: number
+  readonly batchSize: () => number
   /** Calls of clients since the start. */
   readonly callCount: () => number
   /** Time that the event loop has worked since the start. */
@@ -69,7 +69,7 @@ export class BurstPace implements Slots {
     this.callCount = callCount
     const hasCallers = nowMs - this.calledMs <= callersMs
     this.grantsMax = hasCallers
-      ? Math.ceil(this.o.batchSize * this.share)
+      ? Math.ceil(this.o.batchSize() * this.share)
       : Number.POSITIVE_INFINITY
     this.reservedBefore = this.reserved
     this.steppedMs = nowMs

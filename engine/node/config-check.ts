@@ -1,8 +1,9 @@
 // `schedd --check-config`: reads the configuration and the files that it names as a start would,
-// and says what is in force. It opens no port and leaves the data directory alone, so it can run
+// and says what is in force. It opens no port and writes nothing, so it can run
 // beside the node.
 
-import { readFileSync } from 'node:fs'
+import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:fs'
+import { dirname, resolve } from 'node:path'
 import { Document, isMap, isScalar, isSeq, type Node } from 'yaml'
 import { systemClock } from '#base/clock'
 import { readRootKey } from '#engine/api/access/callers'
@@ -51,6 +52,10 @@ export function checkConfig(path: string, env: Environment): ConfigReport {
     }
   })
   for (const { message, ...fields } of startWarnings(config)) warn(message, fields)
+  const authorities = env['NODE_EXTRA_CA_CERTS']
+  if (authorities && !existsSync(authorities)) {
+    warn('NODE_EXTRA_CA_CERTS names no file', { file: authorities })
+  }
   let inForce = annotated(config, readConfigFile(path), env)
   const tracing = tracingSettings(config.tracing, env)
   if (typeof tracing === 'string') warn(`tracing is off: ${tracing}`, {})
@@ -71,8 +76,22 @@ function fileChecks(config: NodeConfig, warn: Warn): (() => unknown)[] {
     () => access && readRootKey(access.rootKeyFile, readFile),
     () => access?.tokens && new Tokens(access.tokens, { clock, readFile, warn }),
     () => access?.oidc && new IdentityProvider(access.oidc, { clock, readFile }),
+    () => checkDataDirectory(config.node.dataDirectory, warn),
     () => new Keyring(secrets, readFile, realEnvironment.random),
   ]
+}
+
+/** A warning only: the disk may not be mounted yet, or the node may run as another user. */
+function checkDataDirectory(path: string, warn: Warn): void {
+  let nearest = resolve(path)
+  while (!existsSync(nearest)) nearest = dirname(nearest)
+  try {
+    if (!statSync(nearest).isDirectory()) throw new Error(`${nearest} is not a directory`)
+    accessSync(nearest, constants.R_OK | constants.W_OK | constants.X_OK)
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error)
+    warn('node.dataDirectory: this user cannot keep data there', { why })
+  }
 }
 
 function annotated(config: NodeConfig, written: unknown, env: Environment): string {

@@ -61,7 +61,7 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
         server.close()
         setTimeout(() => {
           for (const socket of sockets) socket.destroy()
-        }, closeGraceMs)
+        }, closeGraceMs).unref()
       }),
   }
 }

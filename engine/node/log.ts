@@ -5,7 +5,7 @@ import { fstatSync } from 'node:fs'
 import type { Writable } from 'node:stream'
 import { type Logger, pino } from 'pino'
 import type { NodeConfig } from '#engine/kernel/config'
-import type { NodeEvent } from './node-events.ts'
+import type { NodeEvent, OutageEvent } from './node-events.ts'
 
 /** Bytes of log that may wait for a reader that does not read; beyond it lines are dropped. */
 export const logBufferBytesMax: number = 4 << 20
@@ -124,16 +124,46 @@ export function logEvent(logger: Logger, event: NodeEvent): void {
     case 'leader':
       logger.info(
         { event: type, ...fields },
-        `shard ${event.group}: ${event.leading ? 'leads' : 'follows'}`,
+        `shard ${event.group}: ${event.leading ? 'leads' : 'does not lead'}`,
       )
       return
     case 'members':
       logger.info({ event: type, ...fields }, `group ${event.group}: ${event.step}`)
       return
+    case 'replica':
+      logger.info({ event: type, group: event.group }, event.message)
+      return
+    case 'peerLost':
+    case 'peerBack':
+    case 'leadersLost':
+    case 'leadersBack':
+      // The end too is a warning, so that a log at that level does not show an endless outage.
+      logger.warn({ event: type, ...fields }, outageText(event))
+      return
+    case 'backupCompleted':
     case 'recovered':
     case 'bootstrapped':
     case 'ready':
     case 'peerRestarted':
       logger.info({ event: type, ...fields }, type)
+  }
+}
+
+function outageText(event: OutageEvent): string {
+  switch (event.type) {
+    case 'peerLost':
+      return `node ${event.peer} at ${event.address} is lost: ${event.error}`
+    case 'peerBack':
+      return `node ${event.peer} is back after ${event.seconds} s`
+    case 'leadersLost': {
+      const shards = event.groups.filter((group) => group !== 0)
+      const names = [
+        ...(shards.length < event.groups.length ? ['the metadata group'] : []),
+        ...(shards.length > 0 ? [`shard ${shards.join(', ')}`] : []),
+      ]
+      return `no leader with a majority is in reach for ${names.join(' and ')}`
+    }
+    case 'leadersBack':
+      return `every shard has a leader again, after ${event.seconds} s`
   }
 }

@@ -50,7 +50,7 @@ function leaderJobs(node: NodeParts, group: MetadataGroup): LeaderJob[] {
     ...{ store: client, leads, router, cluster, clock, warn },
     view: new ResourceView(client),
     random: node.environment.random,
-    allowNetworks: node.config.webhook.allowNetworks,
+    allowNetworks: () => node.config.webhook.allowNetworks,
     route: node.environment.route,
     shardCount: () => group.state.shards,
     tell: (event: LoggedEvent) => group.journal.event(event),
@@ -58,19 +58,20 @@ function leaderJobs(node: NodeParts, group: MetadataGroup): LeaderJob[] {
   const steps = operationSteps({
     ...context,
     clock: node.quorumBoundedClock,
-    s3: node.config.backup.s3,
+    s3: () => node.config.backup.s3,
+    onCompleted: (backupId, location) => node.tell({ type: 'backupCompleted', backupId, location }),
     topology: () => group.state,
     isAlive: (other) => node.peers.isAlive(other),
     propose: (command, timeoutMs) => client.propose(command, timeoutMs),
   })
   return [
     new OperationRunner({ ...context, steps }),
-    new BackupScheduler({ ...context, clock: node.quorumBoundedClock }, node.config.backup),
+    new BackupScheduler({ ...context, clock: node.quorumBoundedClock }, () => node.config.backup),
     new Trimmer(context),
     new QueueWatch(context),
     new ForecastWatch({ ...context, mayTell: () => isKnown(group.levels, 'FORECAST_LATE') }),
     new CalendarFollower({ ...context, downloads: new IcalDownloads(context) }),
     new CalendarChanges(context),
-    ...notificationJobs({ ...context, keyring: node.keyring, config: node.config }),
+    ...notificationJobs({ ...context, keyring: node.keyring, config: () => node.config }),
   ]
 }

@@ -42,6 +42,11 @@ export class DiskMetrics {
       'Size of the data directory: log and state',
       last?.diskUsedBytes ?? [],
     )
+    page.gauge(
+      'schedd_disk_quarantined',
+      'Damaged log files and states that were set aside and not yet deleted',
+      last?.quarantinedCount ?? [],
+    )
   }
 
   async #measure(): Promise<void> {

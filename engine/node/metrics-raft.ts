@@ -4,6 +4,7 @@ import type { NodeId } from '#base/brand'
 import { clockLagMs, type GroupReport, groupReport } from '#engine/cluster/metadata/node-status'
 import { metadataGroupId } from '#engine/cluster/metadata/topology'
 import type { MetricsPage, Sample } from './metrics-page.ts'
+import { hasLeader } from './outage-watch.ts'
 import type { NodeParts } from './shard-set.ts'
 
 /** A replica that is further behind its leader counts as missing. */
@@ -28,6 +29,14 @@ function addShards(page: MetricsPage, node: NodeParts): void {
     'schedd_shard_is_leader',
     '1 if this node leads the shard; shard 0 is the metadata group',
     by(groups, ({ leads }) => Number(leads)),
+  )
+  const isAlive = (peer: NodeId): boolean => node.peers.isAlive(peer)
+  page.gauge(
+    'schedd_shard_has_leader',
+    '1 if the replica here has a leader that answers',
+    [node.metadata.handle, ...shards.handles()].map(
+      (handle): Sample => [{ shard: handle.id }, Number(hasLeader(handle, self, isAlive))],
+    ),
   )
   page.gauge(
     'schedd_shard_replicas_missing',

@@ -8,6 +8,7 @@ import type { Material } from '#engine/cluster/tls/node-certificate'
 import type { PortSecurity } from '#engine/cluster/tls/secure-port'
 import { version } from '#engine/kernel/version'
 import { addBackupMetrics } from './backup-metrics.ts'
+import type { HealthMonitor } from './health-monitor.ts'
 import type { NodeLog } from './log.ts'
 import { addAliases } from './metrics-aliases.ts'
 import { DiskMetrics } from './metrics-disk.ts'
@@ -19,6 +20,7 @@ import type { SchedNode } from './node.ts'
 
 export interface MetricsSources {
   readonly log: NodeLog
+  readonly health: HealthMonitor
   /** Undefined: access control is off. */
   readonly refusals: Pick<Refusals, 'counts'> | undefined
   /** Undefined: TLS is off. */
@@ -28,7 +30,7 @@ export interface MetricsSources {
 /** Returns the function that answers a scrape. */
 export function metricsCollector(
   node: SchedNode,
-  { log, refusals, security }: MetricsSources,
+  { log, health, refusals, security }: MetricsSources,
 ): () => Promise<string> {
   const disk = new DiskMetrics(node)
   return async () => {
@@ -40,6 +42,7 @@ export function metricsCollector(
     addRaftMetrics(page, node)
     disk.addTo(page)
     addProcess(page, node)
+    addHealth(page, node, health)
     addBackupMetrics(page, node)
     addForecastMetrics(page, node)
     const { droppedLines } = log
@@ -112,6 +115,19 @@ function addDispatch(page: MetricsPage, node: SchedNode): void {
     'schedd_circuit_breakers_open',
     'Receiver hosts whose circuit breaker is open',
     shards.hostBreakers.openHosts().length,
+  )
+}
+
+function addHealth(page: MetricsPage, node: SchedNode, health: HealthMonitor): void {
+  page.gauge(
+    'schedd_serving',
+    '1 while it is ready and reaches the leaders of most shards',
+    Number(health.whyNotServing() === undefined),
+  )
+  page.counter(
+    'schedd_replicas_lost_total',
+    'Replicas that it found damaged or outdated, and gave up for a rebuild',
+    node.replicas.lostCount,
   )
 }
 

@@ -15,6 +15,7 @@ import { notServed } from '#engine/cluster/peer-calls'
 import { storeOrder } from '#engine/cluster/recovery/recovery-order'
 import { ScrubJobs } from '#engine/cluster/scrub-jobs'
 import { SchedulerError } from '#engine/kernel/errors'
+import { exposuresOf } from '#engine/kernel/exposures'
 import type { DigestRing, IndexedDigest } from '#engine/shard/digest-ring'
 import type { GroupHandle } from '#raft/host'
 import { findDamage, keys } from '#storage'
@@ -37,7 +38,7 @@ interface DiskUsage {
 
 export function nodeCallHandlers(node: NodeParts): NodeCallHandlers {
   const { self, clock, shards } = node
-  const backups = new BackupWriter(self, clock, node.config.backup.s3)
+  const backups = new BackupWriter(self, clock, () => node.config.backup.s3)
   const scrubs = new ScrubJobs(
     () => findDamage(node.files, { bytesPerSecondMax: scrubBytesPerSecondMax }),
     () => node.scrubber.hasten(),
@@ -84,6 +85,7 @@ function nodeReport(node: NodeParts, { disk, stateBytes }: DiskUsage): NodeRepor
     ...disk,
     tzdataVersion: process.versions['tz'] ?? '',
     rootKeyId: node.cluster.rootKeyId,
+    exposures: exposuresOf(node.config),
     warnings,
     attempts: shards.executing.status(),
     writeP99Ms: leaderships.disk.times.p99Ms(),

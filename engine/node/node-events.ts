@@ -1,6 +1,20 @@
 // The events that a node emits to its log and to tests.
 
+/** `seconds`: how long the outage has lasted. */
+export type OutageEvent = { readonly seconds: number } & (
+  | {
+      readonly type: 'peerLost'
+      readonly peer: number
+      readonly address: string
+      readonly error: string
+    }
+  | { readonly type: 'peerBack'; readonly peer: number; readonly address: string }
+  | { readonly type: 'leadersLost'; readonly groups: readonly number[] }
+  | { readonly type: 'leadersBack' }
+)
+
 export type NodeEvent =
+  | OutageEvent
   | { readonly type: 'recovered'; readonly groups: number; readonly entries: number }
   | { readonly type: 'bootstrapped'; readonly shards: number }
   | {
@@ -13,6 +27,9 @@ export type NodeEvent =
   /** This node, as leader, changed the group's membership; `step` describes how. */
   | { readonly type: 'members'; readonly group: number; readonly step: string }
   | { readonly type: 'peerRestarted'; readonly node: number }
+  /** A replica begins here without data, or was moved away. */
+  | { readonly type: 'replica'; readonly group: number; readonly message: string }
+  | { readonly type: 'backupCompleted'; readonly backupId: string; readonly location: string }
   | {
       readonly type: 'warning'
       readonly message: string

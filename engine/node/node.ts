@@ -43,6 +43,7 @@ import type { NodeEnvironment } from './environment.ts'
 import { shutDownGracefully } from './graceful-shutdown.ts'
 import { Leaderships } from './leaderships.ts'
 import { startMetadataGroup } from './metadata-wiring.ts'
+import { addressesInUse, peersOf } from './node-addresses.ts'
 import { nodeCallHandlers } from './node-call-handlers.ts'
 import type { NodeEvent } from './node-events.ts'
 import { ReplicaManager } from './replica-manager.ts'
@@ -57,7 +58,8 @@ const refreshTimeoutMs = 3_000
 export class SchedNode implements NodeParts {
   readonly self: NodeId
   readonly sessionId: number
-  readonly config: NodeConfig
+  /** Replaced by `reconfigure`. */
+  config: NodeConfig
   readonly clock: Clock
   readonly clocks: ClockQuorum
   readonly quorumBoundedClock: Clock
@@ -87,7 +89,7 @@ export class SchedNode implements NodeParts {
   private readonly recovered = new Map<GroupId, RecoveredGroup>()
   private readonly records: MemberRecords
   private readonly incarnations: PeerIncarnations
-  private readonly replicas: ReplicaManager
+  readonly replicas: ReplicaManager
   private readonly checkIn: SendCheckIn
   startedMetadata: MetadataGroup | undefined
   private wasBootstrapped = false
@@ -138,7 +140,7 @@ export class SchedNode implements NodeParts {
     this.connections = new ConnectionRegistry({
       clock,
       resources: () => this.resources.table,
-      allowNetworks: config.webhook.allowNetworks,
+      allowNetworks: () => this.config.webhook.allowNetworks,
       secrets,
     })
     this.executor = this.createExecutor(secrets)
@@ -150,7 +152,8 @@ export class SchedNode implements NodeParts {
       ...{ transport, node: self, incarnation },
       peers: () => this.peerIds(),
       // Until it has a topology, a joining node knows only some of the nodes.
-      onNodes: (nodes) => this.wasBootstrapped || transport.setPeers(nodes),
+      onNodes: (nodes) =>
+        this.wasBootstrapped || transport.setPeers(addressesInUse(config.cluster, nodes)),
     })
     this.leaderships = this.createLeaderships()
     const log = this.leaderships.disk.watch(this.log)
@@ -190,6 +193,7 @@ export class SchedNode implements NodeParts {
       refresh: () => this.resources.refresh(refreshTimeoutMs),
       isStopping: () => this.stopping,
       onFatal: this.onFatal,
+      note: (group, message) => this.tell({ type: 'replica', group, message }),
       warn: this.warn,
     })
   }
@@ -312,7 +316,7 @@ export class SchedNode implements NodeParts {
           ? (replaces) => this.checkIn({ isNew: true, replaces, ...invited, lost: [] })
           : undefined,
         joins: joinToken !== undefined,
-        say: (message) => this.warn(message, {}),
+        say: (message) => this.warn(message, { errors: this.peers.reasons() }),
       })
       const { voters, learners } = metadataMembers(this.config.cluster.nodes)
       await this.replicas.startMetadata(membershipOf(voters, learners), async (member) => {
@@ -330,6 +334,12 @@ export class SchedNode implements NodeParts {
       await this.transport.close()
       throw error
     }
+  }
+
+  /** `config` may differ only in what can be reloaded (reload.ts). */
+  reconfigure(config: NodeConfig): void {
+    this.config = config
+    this.executor.configure?.(config.webhook)
   }
 
   get metadata(): MetadataGroup {
@@ -360,9 +370,7 @@ export class SchedNode implements NodeParts {
   private async follow(state: Topology): Promise<void> {
     if (state.clusterName === '') return
     this.wasBootstrapped = true
-    this.transport.setPeers(
-      state.nodes.map(({ id, peer }) => ({ node: id as NodeId, address: peer })),
-    )
+    this.transport.setPeers(addressesInUse(this.config.cluster, peersOf(state.nodes)))
     await this.incarnations.learn(state.admissions ?? [], this.self)
     await this.replicas.follow(
       () => this.topology,

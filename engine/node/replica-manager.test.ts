@@ -59,6 +59,7 @@ async function open(t: TestContext) {
     refresh: () => isConfirmed,
     isStopping: () => false,
     onFatal: (error) => assert.fail(String(error)),
+    note: (_, message) => void said.push(message),
     warn: (message) => void said.push(message),
   })
   let current = stateOf([])

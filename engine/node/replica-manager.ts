@@ -34,6 +34,8 @@ import type { StateStore } from '#storage'
 
 /** A check-in is retried this often until it is answered. */
 const checkInEveryMs = 1_000
+const checkInsPerWarning = 10
+const waitsForMajority = 'waits for a majority of the metadata group to renew its lost replica'
 
 export interface RunningMember {
   readonly id: NodeId
@@ -64,7 +66,9 @@ export interface ReplicaManagerOptions {
   readonly refresh: () => Promise<void>
   readonly isStopping: () => boolean
   readonly onFatal: (error: unknown) => void
-  /** Logs the loss or rebuild of a replica. */
+  /** Logs that a replica begins or leaves, which is routine. */
+  readonly note: (group: GroupId, message: string) => void
+  /** Logs the loss of a replica. */
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
@@ -73,6 +77,8 @@ export class ReplicaManager {
   private readonly running = new Map<GroupId, number>()
   /** Lost member numbers that the metadata group has yet to raise. */
   private readonly lost = new Map<GroupId, number>()
+  /** Since the start. */
+  lostCount = 0
   private isKnown = false
   private askedMs = Number.NEGATIVE_INFINITY
   private readonly checkingIn = new SingleFlight()
@@ -106,6 +112,7 @@ export class ReplicaManager {
     await records.lose([{ group, number, reason }])
     recovered.delete(group)
     this.lost.set(group, number)
+    this.lostCount += 1
     const name = group === metadataGroupId ? 'the metadata group' : `shard ${group}`
     warn(`the replica of ${name} is lost here and is rebuilt from its peers: ${reason}`, { group })
   }
@@ -118,7 +125,7 @@ export class ReplicaManager {
     const group = metadataGroupId
     const { records, self } = this.o
     let wanted = 0
-    for (;;) {
+    for (let asked = 1; ; asked += 1) {
       const record = records.find(group)
       const plan =
         record?.state === 'live'
@@ -131,6 +138,7 @@ export class ReplicaManager {
         const number = record?.number ?? 0
         const answer = await this.checkIn([{ group, number }])
         wanted = answer?.numbers.find((each) => each.group === group)?.number ?? 0
+        if (wanted <= number && asked % checkInsPerWarning === 0) this.o.warn(waitsForMajority, {})
         if (wanted <= number) await pause(this.o.clock, checkInEveryMs)
       }
       if (this.o.isStopping()) throw new Error(`node ${self} was stopped while it started`)
@@ -192,14 +200,14 @@ export class ReplicaManager {
   }
 
   private async discard(group: GroupId): Promise<void> {
-    const { records, recovered, write, store, warn } = this.o
+    const { records, recovered, write, store, note } = this.o
     const number = this.running.get(group) ?? records.find(group)?.number ?? 0
     // If the group returns, it must be under another number (NODE-3).
     await records.lose([{ group, number, reason: 'it was moved to another node' }])
     this.running.delete(group)
     await beginGroup({ group, afresh: true, write, store })
     recovered.delete(group)
-    warn(`shard ${group} has left this node`, { group })
+    note(group, `shard ${group} has left this node`)
   }
 
   private async confirm(): Promise<void> {
@@ -243,7 +251,7 @@ export class ReplicaManager {
         recovered.set(group, await beginGroup({ group, afresh, write, store }))
       }
       await records.begin(group, number, first)
-      if (afresh) this.o.warn(`is rebuilt as member ${memberId(self, number)}`, { group, number })
+      if (afresh) this.o.note(group, `is rebuilt as member ${memberId(self, number)}`)
     }
     try {
       await start({ id: memberId(self, number), bootstrap: first })

@@ -86,8 +86,14 @@ export class ShardSet {
     const replicas = (): ShardReplica[] => [...this.locals.values()].map(({ replica }) => replica)
     this.backfill = new IndexBackfill(options, replicas)
     this.counters = new TaskCounters(options.config.metrics.queuesMax)
-    const { concurrency, connectionsPerOrigin: perHostMax } = options.config.webhook
-    this.hostBreakers = new CircuitBreakers({ concurrency, perHostMax })
+    this.hostBreakers = new CircuitBreakers({
+      get concurrency() {
+        return options.config.webhook.concurrency
+      },
+      get perHostMax() {
+        return options.config.webhook.connectionsPerOrigin
+      },
+    })
     const { clock, quorumBoundedClock } = options
     // Lazy: the metadata group starts later.
     const table = (): ResourceReader => options.resources.table
@@ -139,7 +145,7 @@ export class ShardSet {
     const pace = new BurstPace({
       clock,
       slots: this.executing.slots,
-      batchSize: this.o.config.webhook.batchSize,
+      batchSize: () => this.o.config.webhook.batchSize,
       callCount: () => [...this.locals.values()].reduce((sum, one) => sum + one.callCount, 0),
       busyMs: this.o.environment.busyMs ?? (() => 0),
       resumeAt: (atMs) => wakeups.resumeAt(atMs),

@@ -1,12 +1,13 @@
 // Connects the peer transport to the node's parts.
 
-import type { NodeId } from '#base/brand'
 import type { PeerIncarnations } from '#engine/cluster/membership/admission'
 import { acceptTombstone, tombstoneFor } from '#engine/cluster/membership/removal-tombstone'
 import { storedTopology } from '#engine/cluster/metadata/metadata-machine'
+import { versionRefusal } from '#engine/cluster/metadata/version-in-force'
 import { serveCall } from '#engine/cluster/peer-calls'
 import type { PeerNetwork, RemovalTombstone } from '#engine/cluster/transport/peer-transport'
 import { version } from '#engine/kernel/version'
+import { peersOf } from './node-addresses.ts'
 import type { NodeParts } from './shard-set.ts'
 
 export function connectPeers(
@@ -27,9 +28,7 @@ export function connectPeers(
     ...{ self, version, sessionId, incarnation, clock, warn },
     clusterId: config.cluster.name,
     listen: node.ownAddress().peer,
-    peers: config.cluster.nodes
-      .filter(({ id }) => id !== self)
-      .map(({ id, peer }) => ({ node: id as NodeId, address: peer })),
+    peers: peersOf(config.cluster.nodes.filter(({ id }) => id !== self)),
     isDraining: () => node.stopping || node.leaderships.isGivingWay,
     admit: (peer, theirs) => incarnations.admit(peer, theirs),
     onCall: (call) => {
@@ -43,6 +42,9 @@ export function connectPeers(
     onTombstone: (tombstone) => {
       leaving ??= leave(tombstone).catch(onFatal)
     },
+    versionRefusal: (peer, theirs) =>
+      node.startedMetadata && versionRefusal(node.startedMetadata.client, peer, theirs),
+    onPingFailed: (peer, failure) => node.peers.failed(peer, failure),
     onPong: (peer, pong, times) => {
       node.clocks.observe(peer, { ...times, peerWallMs: pong.wallMs })
       node.shards.stealer.hear(pong.surplusShards) // released name

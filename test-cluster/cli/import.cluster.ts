@@ -41,7 +41,7 @@ test('from another scheduler to a command that runs', async (t) => {
   await t.test('a node goes on after SIGHUP', async () => {
     const [node] = cluster.processes
     node?.signal('SIGHUP')
-    await node?.event('signalIgnored')
+    await node?.event('reloaded')
     await client.countTasks()
   })
   await t.test('EXEC-1, EXEC-2: failures, timeouts, cancellation and stop', () =>

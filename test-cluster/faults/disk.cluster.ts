@@ -148,6 +148,9 @@ test('a full disk stops its node by name; with space again it catches up', async
     readdirSync(data).filter((name) => name.endsWith('.tmp')),
     [],
   )
+  const waits = await node.event('warning', ({ msg }) => msg === 'waits for disk space')
+  assert.match(String(waits['error']), /disk is full/)
+  assert.equal((await fetch(`http://${cluster.nodes[2]?.admin}/livez`)).status, 200)
   rmSync(join(data, 'wal', 'filler'))
   enlarge()
   await within(60_000, 'node 3 is ready by itself', node.event('ready'))

@@ -203,8 +203,15 @@ async function isRebuilt(t: TestContext, cluster: ProcessCluster, id: number): P
   const says = (text: RegExp) => node.event('warning', (line) => text.test(String(line['msg'])))
   const lost = await within(5_000, 'what is lost', says(/is lost here and is rebuilt/))
   assert.equal(typeof lost['group'], 'number')
-  await within(5_000, 'who it is now', says(/is rebuilt as member \d+/))
+  await within(
+    5_000,
+    'who it is now',
+    node.event('replica', (line) => /is rebuilt as member \d+/.test(String(line['msg']))),
+  )
   await untilWhole(t, cluster, id)
+  const metrics = await (await fetch(`http://${cluster.nodes[id - 1]?.admin}/metrics`)).text()
+  assert.match(metrics, /^schedd_replicas_lost_total [1-9]/m)
+  assert.match(metrics, /^schedd_disk_quarantined [1-9]/m)
 }
 
 // If it broke, a node would vote with a log that lacks what it has acknowledged, and tasks be lost.

@@ -66,3 +66,14 @@ tests:
       - { series: 'schedd_backup_failures_total{job="schedd", instance="b"}', values: _x70 0 3x20 }
     promql_expr_test:
       - { expr: 'count(ALERTS{job="schedd"})', eval_time: 80m, exp_samples: [] }
+
+  - name: a leader that is not scraped wakes nobody, in a job that a Helm release names
+    interval: 1m
+    input_series:
+      - { series: 'up{job="prod-schedd-nodes", instance="a"}', values: 1x30 }
+      - { series: 'schedd_cluster_shards{job="prod-schedd-nodes", instance="a"}', values: 0x30 }
+      - { series: 'schedd_shard_is_leader{job="prod-schedd-nodes", instance="a", shard="0"}', values: 0x30 }
+      - { series: 'schedd_shard_has_leader{job="prod-schedd-nodes", instance="a", shard="0"}', values: 1x20 0x9 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS)', eval_time: 20m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="ScheddShardWithoutLeader"})', eval_time: 25m, exp_samples: [{ value: 1 }] }

@@ -147,6 +147,10 @@ async function alertsOfNeglect(
   await monitor.sees(
     'schedd_certificate_expiry_timestamp_seconds{certificate="authority"} - time() > 364 * 86400',
   )
+  const quarantined = join(node.cluster.process(1).directory, 'data', 'state.damaged-1')
+  await monitor.isQuiet({ alertname: 'ScheddDataDamaged' })
+  mkdirSync(quarantined)
+  await monitor.fires('ScheddDataDamaged', labels)
   await t.test('a disk that is nearly full', async (t) => {
     if (!node.hasSmallDisk) return t.skip('mounting a small disk is not permitted here')
     assert.match(await monitor.fires('ScheddDiskSpaceLow', labels), /has [\d.]+MiB of disk space/)
@@ -230,6 +234,14 @@ async function alertsOfCluster(monitor: Monitor, { cluster, client }: Fixture): 
   rmSync(slowDisk)
   for (let move = 0; move < 11; move += 1) await moveLeader(client, 1)
   await monitor.fires('ScheddLeadersFlapping', { job })
+
+  const { admin = '', peer = '' } = cluster.nodes[2] ?? {}
+  const callThirdAt = (peerAddress: string) =>
+    client.call('UpdateNode', { node: { nodeId: 3, peerAddress } })
+  await callThirdAt(`127.0.0.1:${(await freePorts(1)).join()}`)
+  await monitor.fires('ScheddNodeCutOff', { instance: admin })
+  await callThirdAt(peer)
+  await monitor.isQuiet({ alertname: 'ScheddNodeCutOff' })
 }
 
 async function alertsOfOutage(monitor: Monitor, { cluster }: Fixture): Promise<void> {

@@ -180,7 +180,7 @@ async function assertFinalizeIsRefusedWhileDown(mixed: MixedCluster): Promise<vo
   await follow(mixed, 1, commandsOf('Roll back', 1))
 }
 
-/** No feature level lies between the two versions, so the release starts on the finalized data. */
+/** The others refuse the node, so it gets no entry that it would apply otherwise. */
 async function assertLateRollbackIsReported(mixed: MixedCluster): Promise<void> {
   await mixed.install(3, 'released')
   const problem = `runs ${lastRelease.version}, but the cluster uses ${version}`
@@ -188,6 +188,8 @@ async function assertLateRollbackIsReported(mixed: MixedCluster): Promise<void> 
     const { code, output } = await schedctl(mixed, 1, 'schedctl cluster health')
     return (code === 1 && output.includes(problem)) || output
   })
+  await mixed.cluster.process(3).kill()
+  await mixed.install(3, 'new')
   await assertReplicasAgree(mixed.client)
 }
 

@@ -35,6 +35,7 @@ export function withinAllowedHosts(
       clock.soon(() => done(blocked(refusal, clock.wallMs())))
       return { cut: () => {} }
     },
+    configure: (limits) => executor.configure?.(limits),
     stop: (graceMs) => executor.stop(graceMs),
   }
 }

@@ -20,11 +20,23 @@ test('open ports and publicly readable keys cause warnings at startup', (t) => {
     return startWarnings(config).map(({ message }) => message)
   }
   assert.deepEqual(told('127.0.0.1'), [])
-  assert.deepEqual(told('10.0.0.1'), ['whoever reaches a port of this node may do everything'])
-  assert.deepEqual(told('127.0.0.1', { admin: { listenHost: '0.0.0.0' } }), told('10.0.0.1'))
+  const open = 'whoever reaches a port of this node may do everything'
+  const plain = 'keys and payloads can cross the network unencrypted'
+  const anyPeer = 'whoever reaches the peer port of this node can act as a node'
+  assert.deepEqual(told('10.0.0.1'), [open, plain, anyPeer])
+  assert.deepEqual(told('10.0.0.1', { insecure: true }), [])
+  for (const port of ['client', 'admin']) {
+    assert.deepEqual(told('127.0.0.1', { [port]: { listenHost: '0.0.0.0' } }), [open, plain])
+  }
+  const nodes = [{ id: 1, client: '127.0.0.1:1', peer: '10.0.0.1:2', admin: '127.0.0.1:3' }]
+  assert.deepEqual(told('', { cluster: { name: 'a', nodes } }), [anyPeer])
   const access = { rootKeyFile }
+  const tls = { certificateFile: 'node.pem', keyFile: 'node.key', authorityFile: 'authority.pem' }
   chmodSync(rootKeyFile, 0o644)
-  assert.deepEqual(told('10.0.0.1', { access }), ['everybody on this machine can read a key'])
+  assert.deepEqual(told('10.0.0.1', { access, tls }), ['everybody on this machine can read a key'])
   chmodSync(rootKeyFile, 0o640)
-  assert.deepEqual(told('10.0.0.1', { access }), [])
+  assert.deepEqual(told('10.0.0.1', { access, tls }), [])
+  assert.deepEqual(told('10.0.0.1', { access }), [plain, anyPeer])
+  assert.deepEqual(told('10.0.0.1', { access, tls: { ...tls, peers: 'preferred' } }), [anyPeer])
+  assert.deepEqual(told('10.0.0.1', { access, tls: { ...tls, clients: 'accepted' } }), [plain])
 })

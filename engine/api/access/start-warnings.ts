@@ -1,8 +1,8 @@
-// Security warnings at startup: ports without authentication, and world-readable key files.
+// Security warnings at startup: ports without authentication or TLS, and world-readable key files.
 
 import { statSync } from 'node:fs'
-import { isLoopback } from '#engine/kernel/addresses'
 import type { NodeConfig } from '#engine/kernel/config'
+import { type Exposure, exposuresOf } from '#engine/kernel/exposures'
 import { tenantProblem } from '#engine/kernel/oidc-config'
 
 export interface StartWarning {
@@ -10,24 +10,32 @@ export interface StartWarning {
   readonly [field: string]: string
 }
 
+const exposed: Readonly<Record<Exposure, StartWarning>> = {
+  noAccessControl: {
+    message: 'whoever reaches a port of this node may do everything',
+    why: 'there is no section "access" (docs/operate/access.md)',
+  },
+  plainClients: {
+    message: 'keys and payloads can cross the network unencrypted',
+    why: 'there is no section "tls", or tls.clients is "accepted" (docs/operate/security.md)',
+  },
+  plainPeers: {
+    message: 'whoever reaches the peer port of this node can act as a node',
+    why: 'there is no section "tls", or tls.peers is not "required" (docs/operate/security.md)',
+  },
+}
+const remedy = 'change that, or set "insecure: true" if it is intended'
+
 export function startWarnings(config: NodeConfig): StartWarning[] {
-  const { access, secrets, tls, node, cluster } = config
-  const { listenHost } = config.admin
-  const own = cluster.nodes.find(({ id }) => id === node.id)
-  const admin = listenHost === undefined ? own?.admin : `${listenHost}:0`
-  const isReached = [own?.client, admin].some((one) => one !== undefined && !isLoopback(one))
-  const warnings: StartWarning[] = []
-  if (access === undefined && isReached) {
-    const why = 'there is no section "access" (docs/operate/access.md)'
-    warnings.push({ message: 'whoever reaches a port of this node may do everything', why })
-  }
+  const { access, secrets, tls } = config
+  const warnings = exposuresOf(config).map((one): StartWarning => ({ ...exposed[one], remedy }))
   const why = access?.oidc && tenantProblem(access.oidc)
   if (why !== undefined) warnings.push({ message: 'single sign-on refuses everybody', why })
   const files = [access?.rootKeyFile, secrets.keyFile, ...secrets.oldKeyFiles, tls?.keyFile]
   for (const file of [...files, access?.oidc?.clientSecretFile]) {
     if (file === undefined || !isReadByAll(file)) continue
-    const remedy = `chmod o= ${file}`
-    warnings.push({ message: 'everybody on this machine can read a key', file, remedy })
+    const command = `chmod o= ${file}`
+    warnings.push({ message: 'everybody on this machine can read a key', file, remedy: command })
   }
   return warnings
 }

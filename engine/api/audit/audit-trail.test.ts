@@ -176,7 +176,9 @@ test('a change that says too much is on record without its words', async () => {
 })
 
 test("the values in a URL's query are not recorded", async () => {
-  const request = { schedule: { taskTemplate: { target: { webhook: { url: 'https://a.test/b?token=s3cret' } } } } }
+  const request = {
+    schedule: { taskTemplate: { target: { webhook: { url: 'https://a.test/b?token=s3cret' } } } },
+  }
   const [record] = await recordsOf('ScheduleService/CreateSchedule', request, done)
   assert.match(record?.change ?? '', /"https:..a.test.b\?token=\(hidden\)"/)
 })

@@ -47,7 +47,7 @@ test('two nodes that both think they lead start one backup (BACKUP-15)', async (
     const random = createPrng(seed).range
     const context = { store, view: new ResourceView(store), clock: systemClock, random }
     const warn = (message: string): void => void warnings.push(message)
-    new BackupScheduler({ ...context, leads: () => true, warn }, config).maintain()
+    new BackupScheduler({ ...context, leads: () => true, warn }, () => config).maintain()
   }
   while (warnings.length + store.table.countOf('operation') < 2) await nextTurn(systemClock)
   assert.equal(store.table.countOf('operation'), 1)

@@ -61,23 +61,30 @@ export function dueTimeOf(
 
 export class BackupScheduler {
   private readonly context: Context
-  private readonly config: BackupConfig
-  private readonly times: BackupTimes
+  /** A reload may change it at any time. */
+  private readonly configOf: () => BackupConfig
   private readonly job: LeaderJob
   /** Retention has run here since this backup ended. A new leader runs it once more. */
   private prunedAfterId = ''
   private nextWarningMs = 0
 
-  constructor(context: Context, config: BackupConfig) {
+  constructor(context: Context, configOf: () => BackupConfig) {
     this.context = context
-    this.config = config
-    this.times = { everyMs: configuredMs(config.every), offsetMs: configuredMs(config.offset) }
+    this.configOf = configOf
     this.job = new LeaderJob(context, roundIntervalMs, 'the backup schedule was interrupted')
   }
 
+  private get config(): BackupConfig {
+    return this.configOf()
+  }
+
+  private get times(): BackupTimes {
+    return { everyMs: configuredMs(this.config.every), offsetMs: configuredMs(this.config.offset) }
+  }
+
   maintain(): void {
-    const { location } = this.config
-    if (location === undefined || this.times.everyMs === 0) return
+    const { location, every } = this.config
+    if (location === undefined || every === undefined) return
     this.job.runIfDue(() => this.round(location))
   }
 

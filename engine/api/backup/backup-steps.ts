@@ -56,7 +56,8 @@ export interface BackupDetails {
 
 export interface BackupStepContext extends ClusterStepContext {
   /** Absent: only the environment names an S3 server. */
-  readonly s3?: S3Config
+  readonly s3?: () => S3Config
+  readonly onCompleted?: (backupId: string, location: string) => void
 }
 
 interface Order extends BackupDetails {
@@ -67,7 +68,7 @@ export function backupStep(context: BackupStepContext): OperationStep {
   return async (request, cursor) => {
     const details = request.details as unknown as BackupDetails
     try {
-      const store = openBackupStore(details.location, context.s3 ?? { addressing: 'path' })
+      const store = openBackupStore(details.location, context.s3?.() ?? { addressing: 'path' })
       if (details.verifies) return await verifyNext(context, { ...details, store }, cursor)
       return await backUpNext(context, { ...details, store }, cursor)
     } catch (error) {
@@ -78,7 +79,7 @@ export function backupStep(context: BackupStepContext): OperationStep {
   }
 }
 
-async function backUpNext(context: ClusterStepContext, order: Order, text: string) {
+async function backUpNext(context: BackupStepContext, order: Order, text: string) {
   const { clock, topology } = context
   const { store, backupId } = order
   const state = topology()
@@ -91,6 +92,7 @@ async function backUpNext(context: ClusterStepContext, order: Order, text: strin
   const { parts } = cursor
   if (parts.length > state.shards) {
     await completeBackup(store, { ...begunOf(order, state), completedMs: clock.wallMs(), parts })
+    context.onCompleted?.(backupId, order.location)
     // What a dead writer left behind only takes space: the backup is whole either way.
     await store.discardUnfinished(backupId).catch(() => {})
     return progress(undefined, 0)

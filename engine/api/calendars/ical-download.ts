@@ -5,7 +5,7 @@
 import { Client } from 'undici'
 import type { Clock } from '#base/clock'
 import type { ResourceView } from '#engine/catalog/resource-view'
-import { createAddressGuard } from '#engine/delivery/address-guard'
+import { followingGuard } from '#engine/delivery/address-guard'
 import { unreachable } from '#engine/delivery/failures'
 import { createResolver, resolveBySystem } from '#engine/delivery/resolver'
 import { type Connector, createConnector, type Route } from '#engine/delivery/webhook/connector'
@@ -50,13 +50,13 @@ export class IcalDownloads {
     readonly clock: Clock
     readonly view: ResourceView
     /** Networks that files may be in although they are private, as CIDR. */
-    readonly allowNetworks: readonly string[]
+    readonly allowNetworks: () => readonly string[]
     readonly route?: Route | undefined
   }) {
     const { clock, allowNetworks, view } = options
     this.view = view
     this.connector = createConnector({
-      guard: createAddressGuard(allowNetworks),
+      guard: followingGuard(allowNetworks),
       resolve: createResolver({ clock, resolve: resolveBySystem }),
       route: options.route,
     })

@@ -25,3 +25,10 @@ test('nodes that let everybody in, or have another root key, are named', () => {
     [true, true, true, false, false],
   )
 })
+
+test('a lack of TLS is named, and nothing of a node that is insecure on purpose', () => {
+  const node = { id: 1, addresses: ['10.0.0.1:7400'], rootKeyId: 'a' }
+  const nodes = [node, { ...node, id: 2, exposures: ['plainClients', 'plainPeers'] as const }]
+  assert.match(accessWarnings(nodes).join('\n'), /unencrypted at node 2: .*\n.*as a node at node 2/)
+  assert.deepEqual(accessWarnings([{ ...node, rootKeyId: '', exposures: [] }]), [])
+})

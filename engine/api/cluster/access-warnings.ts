@@ -1,6 +1,7 @@
-// Warns if nodes run without access control, or with different root keys.
+// Warns if nodes run without access control or TLS, or with different root keys.
 
 import { isLoopback } from '#engine/kernel/addresses'
+import type { Exposure } from '#engine/kernel/exposures'
 
 export interface NodeAccess {
   readonly id: number
@@ -8,21 +9,35 @@ export interface NodeAccess {
   readonly addresses: readonly string[]
   /** '' if access control is off; undefined if the node did not answer. */
   readonly rootKeyId: string | undefined
+  /** Undefined if the node did not answer, or is of version 0.5.0 or older. */
+  readonly exposures?: readonly Exposure[] | undefined
 }
 
 const byHand = 'docs/operate/access.md says how to change it'
+const tlsAdvice = 'require TLS (docs/operate/security.md), or set "insecure: true"'
+const withoutTls = [
+  ['plainClients', 'keys and payloads can cross the network unencrypted'],
+  ['plainPeers', 'whoever reaches the peer port can act as a node'],
+] as const
 
 export function accessWarnings(nodes: readonly NodeAccess[]): string[] {
   const open = nodes.filter(({ rootKeyId }) => rootKeyId === '')
   const guarded = nodes.filter(({ rootKeyId }) => rootKeyId)
   const groups = Map.groupBy(guarded, ({ rootKeyId }) => rootKeyId)
   const warnings: string[] = []
-  const isReached = open.some(({ addresses }) => addresses.some((one) => !isLoopback(one)))
+  const isReached = open.some(
+    ({ addresses, exposures }) =>
+      exposures?.includes('noAccessControl') ?? addresses.some((one) => !isLoopback(one)),
+  )
   if (groups.size > 0 && open.length > 0) {
     const where = `at ${named(open)}, though not at ${named(guarded)}`
     warnings.push(`everybody may do everything ${where}: set access there, too`)
   } else if (isReached) {
     warnings.push(`whoever reaches a port of the cluster may do everything: ${byHand}`)
+  }
+  for (const [exposure, risk] of withoutTls) {
+    const exposed = nodes.filter(({ exposures }) => exposures?.includes(exposure))
+    if (exposed.length > 0) warnings.push(`${risk} at ${named(exposed)}: ${tlsAdvice}`)
   }
   if (groups.size > 1) {
     const each = [...groups.values()].sort((a, b) => b.length - a.length).map(named)

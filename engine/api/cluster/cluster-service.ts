@@ -111,6 +111,9 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
     checkText({ v, field: 'reason' }, reason, apiLimits.reasonCharsMax)
     v.check()
     checkNodeId(node, nodeId)
+    if (node.topology.nodes.length === 1) {
+      throw unfit(`node ${nodeId} is the only one, so none can take its leaderships: just stop it`)
+    }
     const known = operationOfRequest(context, requestId, call)
     if (known !== undefined) return { operation: known }
     const drain = { node: nodeId, reason, sinceMs: node.clock.wallMs() }

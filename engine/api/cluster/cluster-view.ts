@@ -66,7 +66,8 @@ export async function viewCluster(node: ApiNode): Promise<ClusterView> {
   const nodes = state.nodes.map((one) => nodeView(node, one, reports.get(one.id), groups))
   const ofAccess = accessWarnings(
     state.nodes.map(({ id, client, admin }) => {
-      return { id, addresses: [client, admin], rootKeyId: reports.get(id)?.rootKeyId }
+      const { rootKeyId, exposures } = reports.get(id) ?? {}
+      return { id, addresses: [client, admin], rootKeyId, exposures }
     }),
   )
   const warnings = [...warningsOf(node, reports, groups), ...placementWarnings(state), ...ofAccess]
@@ -120,7 +121,7 @@ function nodeView(
     clientAddress: client,
     peerAddress,
     adminAddress: admin,
-    version: own ? version : (peer?.version ?? ''),
+    version: own ? version : (peers.failureOf(id as NodeId)?.version ?? peer?.version ?? ''),
     alive: node.isAlive(id),
     state: nodeState(state, id, led.length > 0),
     clockOffset: sample === undefined ? null : signedDuration(sample.offsetMs),
@@ -286,6 +287,11 @@ function warningsOf(node: ApiNode, reports: NodeReports, shards: readonly ShardV
     else if (!reports.has(id))
       warnings.push(`${where} is alive, but did not report its status in time`)
     for (const warning of reports.get(id)?.warnings ?? []) warnings.push(`${where}: ${warning}`)
+    const refused = node.peers.failureOf(id as NodeId)
+    if (refused?.version !== undefined) warnings.push(refused.reason)
+    if (reports.get(id)?.quarantinedCount) {
+      warnings.push(`${where} has quarantined damaged files: check its disk, then delete them`)
+    }
     const offsetMs = node.clocks.peers().find((each) => each.node === id)?.offsetMs ?? 0
     if (Math.abs(offsetMs) > clockWarningMs) {
       const offset = `${Math.round(offsetMs)} ms`

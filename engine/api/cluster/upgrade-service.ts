@@ -5,6 +5,7 @@ import type { NodeId } from '#base/brand'
 import { type ClusterVersion, putClusterVersion } from '#engine/catalog/cluster-version'
 import { ownVersion, versionInForce } from '#engine/cluster/metadata/version-in-force'
 import { SchedulerError } from '#engine/kernel/errors'
+import { byVersion, isOlder } from '#engine/kernel/version'
 import { invalid, Violations } from '#engine/kernel/violations'
 import type { ResourceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
@@ -80,8 +81,6 @@ function agreed(nodes: readonly Running[], requested: string): ClusterVersion {
   return { version, level: Math.min(...all.map(({ level }) => level)) }
 }
 
-const byVersion = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true })
-const isOlder = (a: string, b: string): boolean => byVersion(a, b) < 0
 const sortedVersions = (all: ClusterVersion[]) => all.map(({ version }) => version).sort(byVersion)
 
 export function versionsOf(node: ApiNode): Versions {

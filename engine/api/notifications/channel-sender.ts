@@ -8,7 +8,7 @@ import { ResourceView } from '#engine/catalog/resource-view'
 import { type ChannelMessage, channelOf } from '#engine/catalog/secrets/channel-record'
 import { DecryptionError, type Keyring } from '#engine/catalog/secrets/keyring'
 import { StoredSecrets } from '#engine/catalog/secrets/secret-source'
-import { createAddressGuard } from '#engine/delivery/address-guard'
+import { followingGuard } from '#engine/delivery/address-guard'
 import { pagerDutyBody, slackBody, webhookBody } from '#engine/delivery/notifications/http-formats'
 import {
   failed,
@@ -35,7 +35,7 @@ export interface ChannelSenderOptions {
   readonly keyring: Keyring
   readonly clock: Clock
   readonly route?: Route | undefined
-  readonly config: {
+  readonly config: () => {
     readonly cluster: { readonly name: string }
     readonly webhook: { readonly allowNetworks: readonly string[] }
     readonly notifications: {
@@ -66,11 +66,11 @@ export class ChannelSender {
   constructor(options: ChannelSenderOptions) {
     const { store, keyring, clock, config, route } = options
     this.o = options
-    this.cluster = config.cluster.name
+    this.cluster = config().cluster.name
     this.view = new ResourceView(store)
     this.secrets = new StoredSecrets({ keyring, clock, table: () => store.table })
     const resolve = createResolver({ clock, resolve: resolveBySystem })
-    const guard = createAddressGuard(config.webhook.allowNetworks)
+    const guard = followingGuard(() => config().webhook.allowNetworks)
     this.guarded = createConnector({ guard, resolve, route })
     this.toListedRelay = createConnector({ guard: { refuses: () => false }, resolve, route })
   }
@@ -103,7 +103,7 @@ export class ChannelSender {
     const refusal = disallowedHost(this.view, notification.namespace, host)
     if (refusal !== undefined) return failed(refusal)
     const { email } = channel
-    const { smtpRelays, proxy, proxiedHosts } = this.o.config.notifications
+    const { smtpRelays, proxy, proxiedHosts } = this.o.config().notifications
     const { timeoutMs, mailTimeoutMs = timeoutMs, reached = [] } = options
     const deadline = AbortSignal.timeout(Math.max(1, Math.floor(email ? mailTimeoutMs : timeoutMs)))
     const signal = AbortSignal.any([deadline, this.end.signal])

@@ -15,7 +15,7 @@ export interface ResourceContext {
   readonly clock: Clock
   readonly random: RandomInt
   /** `tasks.payloadBytesMax` of this node. Absent: the default. */
-  readonly payloadBytesMax?: number
+  readonly payloadBytesMax?: () => number
 }
 
 /** Access to the shards, which hold tasks and schedules. */

@@ -117,7 +117,8 @@ export function inputRules(
   namespace: string,
   storedBytes = 0,
 ): InputRules {
-  const { view, payloadBytesMax = apiLimits.payloadBytesDefaultMax } = context
+  const { view } = context
+  const payloadBytesMax = context.payloadBytesMax?.() ?? apiLimits.payloadBytesDefaultMax
   return {
     connections: (id) => kindOf(view.connection(namespace, id)?.message),
     payloadBytesMax: Math.max(payloadBytesMax, storedBytes),

@@ -83,7 +83,7 @@ function deadLetterStarter(kind: OperationKind, what: string) {
     }
     const given = strictFilterOf(v, request.filter)
     if (given.states !== undefined) v.add('filter.states', 'must be empty: dead letters are FAILED')
-    checkOverrides(v, overrides, { payloadBytesMax: context.payloadBytesMax })
+    checkOverrides(v, overrides, { payloadBytesMax: context.payloadBytesMax?.() })
     v.check()
     const filter = {
       ...given,

@@ -94,11 +94,11 @@ export class NotificationFixture {
     this.context = {
       ...{ ...options, router, random, shardCount: (): number => (this.isShardDown ? 2 : 1) },
       keyring: new Keyring({ keyFile: 'key', oldKeyFiles: [] }, key, random),
-      config: {
+      config: () => ({
         cluster: { name: 'test' },
         webhook: { allowNetworks },
         notifications: { smtpRelays, proxy, proxiedHosts },
-      },
+      }),
     }
     const { context } = this
     const sender = new ChannelSender(context)

@@ -55,7 +55,7 @@ export class ScheduleFixture {
   allowsNewFields = true
   /** What the node that is asked allows. */
   set payloadBytesMax(bytes: number) {
-    this.handlers = handlersOf({ ...this.context, payloadBytesMax: bytes })
+    this.handlers = handlersOf({ ...this.context, payloadBytesMax: () => bytes })
   }
   private readonly context: ResourceServicesContext
   private readonly t: TestContext

@@ -56,10 +56,10 @@ interface Job {
 export class BackupWriter {
   private readonly self: number
   private readonly clock: Clock
-  private readonly s3: S3Config
+  private readonly s3: () => S3Config
   private readonly jobs = new Map<string, Job>()
 
-  constructor(self: number, clock: Clock, s3: S3Config) {
+  constructor(self: number, clock: Clock, s3: () => S3Config) {
     this.self = self
     this.clock = clock
     this.s3 = s3
@@ -96,7 +96,7 @@ export class BackupWriter {
 
   private async write(job: Job, order: PartOrder, source: BackupSource): Promise<PartSummary> {
     const { location, backupId, bytesPerSecond, group, file = partName(group) } = order
-    const store = openBackupStore(location, this.s3)
+    const store = openBackupStore(location, this.s3())
     const begun = await readBegun(store, backupId)
     if (begun === undefined) {
       throw new Error(

@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ResourceTable } from '#engine/catalog/resource-table'
 import { Packr } from 'msgpackr'
 import type { MetadataCommand, MetadataOutcome } from '../metadata/metadata-machine.ts'
 import { type AdmissionCommand, applyTopology } from '../metadata/topology-commands.ts'
@@ -13,7 +14,10 @@ const packr = new Packr({ useRecords: false })
 const address = { client: 'c:1', peer: 'p:1', admin: 'a:1' }
 
 /** A directory of three nodes and one shard. */
-function handler(placement = [[1, 2, 3]]): (request: CheckIn) => Promise<AdmissionOutcome> {
+function handler(
+  placement = [[1, 2, 3]],
+  version = '0.5.0',
+): (request: CheckIn) => Promise<AdmissionOutcome> {
   let state: Topology = {
     ...emptyTopology,
     clusterName: 'test',
@@ -21,6 +25,7 @@ function handler(placement = [[1, 2, 3]]): (request: CheckIn) => Promise<Admissi
     replicationFactor: 3,
     nodes: [1, 2, 3].map((id) => ({ id, zone: `z${id}`, ...address })),
     placement,
+    foundedBy: { version, level: 9 },
   }
   let index = 0
   const propose = async (command: MetadataCommand): Promise<MetadataOutcome> => {
@@ -32,7 +37,7 @@ function handler(placement = [[1, 2, 3]]): (request: CheckIn) => Promise<Admissi
   return async (request) =>
     packr.unpack(
       await serveCheckIn(
-        { propose, wallMs: () => 0, topology: state },
+        { propose, wallMs: () => 0, topology: state, table: new ResourceTable() },
         { body: packr.pack(request), from: request.node, deadlineMs: 1_000 },
       ),
     ) as AdmissionOutcome
@@ -73,4 +78,12 @@ test('every replica that is lost is renewed, under its own number', async () => 
   assert.deepEqual([answer.admission, numbersIn(answer)], ['welcome', [1, 1]])
   const again = await ask({ node: 3, incarnation: 70, isNew: false, lost })
   assert.deepEqual(numbersIn(again), [1, 1], 'a second time changes nothing')
+})
+
+test('a node that is older than the cluster is not admitted', async () => {
+  const ask = handler(undefined, '0.10.0')
+  const empty = { node: 3, incarnation: 71, isNew: true, lost: [] }
+  await assert.rejects(ask(empty), { code: 'NODE_TOO_OLD' })
+  await assert.rejects(ask({ ...empty, version: '0.9.0' }), /runs 0.9.0, but the cluster uses 0.10/)
+  assert.equal((await ask({ ...empty, version: '0.10.0' })).admission, 'welcome')
 })

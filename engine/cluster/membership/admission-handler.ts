@@ -5,9 +5,11 @@ import { createHash } from 'node:crypto'
 import { pack, unpack } from 'msgpackr'
 import type { NodeId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
+import { version } from '#engine/kernel/version'
 import type { MetadataClient } from '../metadata/metadata-client.ts'
 import type { AdmissionCommand } from '../metadata/topology-commands.ts'
 import { admissionOf, type AdmissionOutcome, type Topology } from '../metadata/topology.ts'
+import { versionRefusal } from '../metadata/version-in-force.ts'
 import { callPeer } from '../transport/peer-call.ts'
 import type { PeerAddress, PeerNetwork } from '../transport/peer-transport.ts'
 import type { WireCall } from '../transport/wire.ts'
@@ -24,17 +26,23 @@ export interface CheckIn {
   readonly replaces?: number
   /** Issued when a joining node was added to the cluster. */
   readonly joinToken?: string
+  /** Of its schedd; absent up to 0.5.0. */
+  readonly version?: string
   /** Replicas that it has lost, and under which numbers. */
   readonly lost: readonly { readonly group: number; readonly number: number }[]
 }
 
 export async function serveCheckIn(
-  metadata: Pick<MetadataClient, 'propose' | 'wallMs' | 'topology'>,
+  metadata: Pick<MetadataClient, 'propose' | 'wallMs' | 'topology' | 'table'>,
   { body, from, deadlineMs: timeoutMs }: Pick<WireCall, 'body' | 'from' | 'deadlineMs'>,
 ): Promise<Uint8Array> {
-  const { node, incarnation, isNew, replaces, joinToken, lost } = unpack(body) as CheckIn
+  const checkIn = unpack(body) as CheckIn
+  const { node, incarnation, isNew, replaces, joinToken, lost } = checkIn
   // The transport has checked `from` against the certificate (TLS-1).
   if (node !== from) throw new SchedulerError('INTERNAL', `node ${from} can not ask for ${node}`)
+  // A joining node checks in before any ping has shown its version.
+  const refusal = versionRefusal(metadata, node, checkIn.version ?? '0.5.0')
+  if (refusal !== undefined) throw new SchedulerError('NODE_TOO_OLD', refusal)
   const propose = async (command: AdmissionCommand): Promise<AdmissionOutcome> => {
     const outcome = await metadata.propose(command, timeoutMs)
     if (typeof outcome === 'object' && 'admission' in outcome) return outcome
@@ -90,7 +98,7 @@ export function checkInSender(asking: {
     const all = peers()
     const first = asked % Math.max(1, all.length)
     asked += 1
-    const body = pack({ ...request, node, incarnation } satisfies CheckIn)
+    const body = pack({ ...request, node, incarnation, version } satisfies CheckIn)
     for (const to of [...all.slice(first), ...all.slice(0, first)]) {
       const call = { kind: 'admission', from: node, to, body, timeoutMs: checkInTimeoutMs }
       // This peer may be down or without a leader; the next may not be.

@@ -3,15 +3,19 @@
 import { readdir, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type NodeId, nodeOf, numberOf } from '#base/brand'
+import type { Exposure } from '#engine/kernel/exposures'
 import type { LocalShard } from '#engine/scheduler/local-shard'
 import type { IndexedDigest } from '#engine/shard/digest-ring'
 import { liveStates, taskStates } from '#machine'
 import type { GroupHandle } from '#raft/host'
+import { isQuarantined } from '#storage'
 
 export interface DiskReport {
   /** Of the file system that holds the data. */
   readonly diskFreeBytes: number
   readonly diskUsedBytes: number
+  /** Log files and states that were set aside as damaged. Older builds omit it. */
+  readonly quarantinedCount?: number
 }
 
 export interface NodeReport extends DiskReport {
@@ -21,6 +25,8 @@ export interface NodeReport extends DiskReport {
   readonly attempts?: ExecutorReport
   /** '' if authentication is off. Older builds omit it. */
   readonly rootKeyId?: string | undefined
+  /** Older builds omit it. */
+  readonly exposures?: readonly Exposure[]
   /** Of recent synced log writes; absent if there were none. */
   readonly writeP99Ms?: number | undefined
   /** When the node last heard from each peer, by its own clock. */
@@ -145,5 +151,6 @@ export async function diskReport(path: string): Promise<DiskReport> {
     stat(join(file.parentPath, file.name)).catch(() => ({ size: 0 })),
   )
   const diskUsedBytes = (await Promise.all(stats)).reduce((sum, { size }) => sum + size, 0)
-  return { diskFreeBytes: bavail * bsize, diskUsedBytes }
+  const quarantinedCount = entries.filter(({ name }) => isQuarantined(name)).length
+  return { diskFreeBytes: bavail * bsize, diskUsedBytes, quarantinedCount }
 }

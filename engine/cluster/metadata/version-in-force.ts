@@ -3,7 +3,7 @@
 
 import { type ClusterVersion, clusterVersionOf } from '#engine/catalog/cluster-version'
 import type { ResourceReader } from '#engine/catalog/resource-store'
-import { version } from '#engine/kernel/version'
+import { isOlder, version } from '#engine/kernel/version'
 import { commandLevel } from './feature-levels.ts'
 import type { Topology } from './topology.ts'
 
@@ -17,4 +17,15 @@ export function versionInForce(
   resources: ResourceReader,
 ): ClusterVersion {
   return clusterVersionOf(resources) ?? foundedBy ?? firstRelease
+}
+
+/** Why a node may not take part: it would stop at new entries, or apply them otherwise. */
+export function versionRefusal(
+  { topology, table }: { readonly topology: Topology; readonly table: ResourceReader },
+  node: number,
+  itsVersion: string,
+): string | undefined {
+  const needed = versionInForce(topology, table).version
+  if (!isOlder(itsVersion, needed)) return undefined
+  return `node ${node} runs ${itsVersion}, but the cluster uses ${needed}: upgrade it`
 }

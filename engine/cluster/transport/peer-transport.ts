@@ -68,6 +68,13 @@ export interface PeerAddress {
   readonly address: string
 }
 
+/** Why a peer does not count as alive. */
+export interface PeerFailure {
+  readonly reason: string
+  /** Of a peer that is refused for it. */
+  readonly version?: string
+}
+
 export interface PeerTransportOptions {
   readonly self: NodeId
   readonly clusterId: string
@@ -92,6 +99,9 @@ export interface PeerTransportOptions {
   readonly tombstoneFor: (peer: NodeId, incarnation: number) => RemovalTombstone | undefined
   /** A peer reports that this node is gone for good. */
   readonly onTombstone: (tombstone: RemovalTombstone) => void
+  /** Returns the reason if a peer of this version must not take part. */
+  readonly versionRefusal?: (peer: NodeId, version: string) => string | undefined
+  readonly onPingFailed?: (peer: NodeId, failure: PeerFailure) => void
   readonly onPong: (
     peer: NodeId,
     pong: WirePong,
@@ -123,6 +133,8 @@ export class PeerTransport implements PeerNetwork {
   private readonly names = new PeerIdentities<number>()
   /** Connections over which peers send their frames. */
   private readonly streams = new Set<Socket>()
+  /** Peers whose version is refused, with the reason. Only pings go to them and come from them. */
+  private readonly outdated = new Map<number, string>()
   private handler: TransportHandler | undefined
   private pingTimer: NodeJS.Timeout | undefined
   private closed = false
@@ -181,11 +193,15 @@ export class PeerTransport implements PeerNetwork {
   }
 
   send(to: NodeId, group: GroupId, message: PeerMessage): void {
-    this.links.get(nodeOf(to))?.queue(messageToWire(group, message))
+    this.linkTo(nodeOf(to))?.queue(messageToWire(group, message))
   }
 
   sendBeat(to: NodeId, beat: NodeBeat): void {
-    this.links.get(to)?.queueBeat(beatToWire(beat))
+    this.linkTo(to)?.queueBeat(beatToWire(beat))
+  }
+
+  private linkTo(node: NodeId): PeerLink | undefined {
+    return this.outdated.has(node) ? undefined : this.links.get(node)
   }
 
   flush(): void {
@@ -196,15 +212,15 @@ export class PeerTransport implements PeerNetwork {
     route: SnapshotRoute,
     stream: SnapshotStream,
   ): Promise<SnapshotAnswer | undefined> {
-    return await this.links.get(nodeOf(route.to))?.sendSnapshot(route, stream)
+    return await this.linkTo(nodeOf(route.to))?.sendSnapshot(route, stream)
   }
 
   async askSnapshot(route: SnapshotRoute, head: SnapshotHead): Promise<number | undefined> {
-    return await this.links.get(nodeOf(route.to))?.askSnapshot(route, head)
+    return await this.linkTo(nodeOf(route.to))?.askSnapshot(route, head)
   }
 
   call(to: NodeId, request: WireCall, timeoutMs: number): Promise<WireCallAnswer> | undefined {
-    return this.links.get(to)?.call(request, timeoutMs)
+    return this.linkTo(to)?.call(request, timeoutMs)
   }
 
   traffic(): Readonly<LinkTraffic> {
@@ -246,25 +262,39 @@ export class PeerTransport implements PeerNetwork {
       const { code, details } = error as ServiceError
       const tombstone = tombstoneOf(error)
       if (tombstone !== undefined) return { refusal: details, tombstone }
+      this.o.onPingFailed?.(peer, { reason: details })
       return code === status.FAILED_PRECONDITION ? { refusal: details } : undefined
     }
   }
 
   private ping(link: PeerLink): void {
-    const { clock } = this.o
+    const { clock, onPong, onPingFailed } = this.o
+    const { node } = link.o
     const sentMs = clock.monotonicMs()
     link.ping(this.pingRequest(), pingTimeoutMs).then(
       (pong) => {
         if (this.closed) return
+        // After a change of addresses, another node may have this one.
+        if (pong.node !== node) return onPingFailed?.(node, { reason: `it is node ${pong.node}` })
         link.heard()
-        this.o.onPong(link.o.node, pong, { sentMs, receivedMs: clock.monotonicMs() })
+        if (this.noteVersion(node, pong.version) !== undefined) return
+        onPong(node, pong, { sentMs, receivedMs: clock.monotonicMs() })
       },
       (error: unknown) => {
-        // A silent peer is a peer without samples: the clock quorum and the status show it.
+        onPingFailed?.(node, { reason: (error as ServiceError).details ?? String(error) })
         const tombstone = tombstoneOf(error)
         if (tombstone !== undefined && !this.closed) this.o.onTombstone(tombstone)
       },
     )
+  }
+
+  /** Returns the reason if the version is refused. */
+  private noteVersion(peer: NodeId, version: string): string | undefined {
+    const reason = this.o.versionRefusal?.(peer, version)
+    if (reason === undefined) return void this.outdated.delete(peer)
+    this.outdated.set(peer, reason)
+    this.o.onPingFailed?.(peer, { reason, version })
+    return reason
   }
 
   private pingRequest(): WirePing {
@@ -305,6 +335,7 @@ export class PeerTransport implements PeerNetwork {
       refuse()
       return
     }
+    if (this.outdated.has(from)) return
     try {
       const { messages, beat } = frameFromWire(frame, from, this.o.self)
       if (beat !== undefined) this.handler?.onBeat(from, beat)
@@ -314,11 +345,12 @@ export class PeerTransport implements PeerNetwork {
     }
   }
 
-  /** Refuses nodes of other clusters, and those that are gone for good (NODE-5). */
+  /** Refuses nodes of other clusters, outdated ones, and those that are gone for good (NODE-5). */
   private checkSender(metadata: Metadata): void {
     this.checkCluster(decodeURIComponent(String(metadata.get(originKey)[0] ?? '')))
     const [node = 0, incarnation = 0] = String(metadata.get(senderKey)[0]).split('.').map(Number)
     this.checkNotGone(node, incarnation)
+    refuseIf(this.outdated.get(node))
   }
 
   private checkCluster(theirs: string): void {
@@ -377,6 +409,7 @@ export class PeerTransport implements PeerNetwork {
     this.checkCluster(ping.clusterId)
     refuseIf(this.names.impostorIn(call, ping.from))
     this.checkNotGone(ping.from, ping.incarnation)
+    refuseIf(this.noteVersion(ping.from as NodeId, ping.version))
     refuseIf(await this.o.admit(ping.from as NodeId, ping.incarnation))
     return {
       node: this.o.self,

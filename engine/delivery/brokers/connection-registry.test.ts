@@ -25,17 +25,18 @@ async function put(store: SoloTable, message: MessageInputs['Connection']): Prom
 
 function bookOf(credentials: Record<string, OpenCredential> = {}) {
   const store = new SoloTable()
+  const allowed = { networks: ['127.0.0.0/8'] }
   const book = new ConnectionRegistry({
     clock: systemClock,
     resources: () => store.table,
-    allowNetworks: ['127.0.0.0/8'],
+    allowNetworks: () => allowed.networks,
     secrets: { credential: (_, id) => credentials[id] },
   })
-  return { store, book }
+  return { store, book, allowed }
 }
 
 test('settings are the same object until something about them changes (BROKER-7)', async () => {
-  const { store, book } = bookOf()
+  const { store, book, allowed } = bookOf()
   assert.equal(book.settingsOf('default', 'a'), 'there is no connection default/a')
   await put(store, { addresses: ['127.0.0.1:1'] })
   const first = book.settingsOf('default', 'a')
@@ -43,7 +44,12 @@ test('settings are the same object until something about them changes (BROKER-7)
   await put(store, { addresses: ['127.0.0.1:1'], description: 'another' })
   assert.equal(book.settingsOf('default', 'a'), first)
   await put(store, { addresses: ['127.0.0.1:2'] })
-  assert.notEqual(book.settingsOf('default', 'a'), first)
+  const second = book.settingsOf('default', 'a')
+  assert.notEqual(second, first)
+  allowed.networks = [...allowed.networks]
+  assert.equal(book.settingsOf('default', 'a'), second)
+  allowed.networks = []
+  assert.notEqual(book.settingsOf('default', 'a'), second, 'its connection is opened again')
 })
 
 test('a credential goes only where it may, and only if a broker can use it', async () => {

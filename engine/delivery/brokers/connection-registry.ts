@@ -1,5 +1,6 @@
 // The broker connections of all namespaces as settings that are ready to open, and TestConnection.
-// The settings stay the same object until the connection or its credential changes.
+// The settings stay the same object until the connection, its credential or the allowed networks
+// change.
 
 import type { Clock } from '#base/clock'
 import { parseAddress } from '#engine/catalog/broker-kinds'
@@ -8,7 +9,7 @@ import type { ResourceReader } from '#engine/catalog/resource-store'
 import { ResourceView } from '#engine/catalog/resource-view'
 import type { SecretSource } from '#engine/catalog/secrets/secret-source'
 import { joinKey, type QualifiedName } from '#machine'
-import { createAddressGuard } from '../address-guard.ts'
+import { type AddressGuard, followingGuard } from '../address-guard.ts'
 import { createResolver, type Resolve, resolveBySystem } from '../resolver.ts'
 import { isWithin } from '../webhook/authentication.ts'
 import { ignore } from './driver-support.ts'
@@ -22,7 +23,7 @@ interface ConnectionRegistryOptions {
   readonly clock: Clock
   readonly resources: () => ResourceReader
   /** Networks that brokers may be in although they are private, as CIDR. */
-  readonly allowNetworks: readonly string[]
+  readonly allowNetworks: () => readonly string[]
   readonly secrets: Pick<SecretSource, 'credential'>
   readonly resolve?: Resolve
 }
@@ -31,6 +32,7 @@ interface Known {
   /** The resources' generation at the last check. A snapshot replaces the table. */
   generation: number
   table: ResourceReader
+  networks: readonly string[]
   /** Everything that the settings depend on. */
   readonly signature: string
   readonly settings: PublishQueueSettings
@@ -43,7 +45,7 @@ export class ConnectionRegistry implements SettingsSource {
   private readonly o: ConnectionRegistryOptions
   private readonly view: ResourceView
   private readonly known = new Map<string, Known>()
-  private readonly guard: ReturnType<typeof createAddressGuard>
+  private readonly guard: AddressGuard
   private readonly resolve: Resolve
 
   constructor(options: ConnectionRegistryOptions) {
@@ -54,7 +56,7 @@ export class ConnectionRegistry implements SettingsSource {
         return resources()
       },
     })
-    this.guard = createAddressGuard(options.allowNetworks)
+    this.guard = followingGuard(options.allowNetworks)
     this.resolve = createResolver({ clock, resolve: options.resolve ?? resolveBySystem })
   }
 
@@ -63,7 +65,9 @@ export class ConnectionRegistry implements SettingsSource {
     const table = this.o.resources()
     const { generation } = table
     const known = this.known.get(key)
-    if (known?.generation === generation && known.table === table) return known.settings
+    const networks = this.o.allowNetworks()
+    const isChecked = known?.generation === generation && known.table === table
+    if (isChecked && known.networks === networks) return known.settings
     const message = this.view.connection(namespace, id)?.message
     const kind = kindOf(message)
     if (message === undefined || kind === undefined) {
@@ -80,10 +84,11 @@ export class ConnectionRegistry implements SettingsSource {
         : brokerCredential(this.o.secrets, { namespace, id: message.credential }, hosts)
     if (typeof credential === 'string') return `connection ${key}: ${credential}`
     const { tls, options } = message
-    const signature = JSON.stringify([kind, addresses, tls, options, credential])
+    const signature = JSON.stringify([kind, addresses, tls, options, credential, networks])
     if (known?.signature === signature) {
       known.generation = generation
       known.table = table
+      known.networks = networks
       return known.settings
     }
     const settings: PublishQueueSettings = {
@@ -94,7 +99,7 @@ export class ConnectionRegistry implements SettingsSource {
       credential,
       options,
     }
-    this.known.set(key, { generation, table, signature, settings })
+    this.known.set(key, { generation, table, networks, signature, settings })
     return settings
   }
 

@@ -1,6 +1,6 @@
 // The HTTP connection pool: one attempt at a time per connection, and a wait queue per origin.
-//   DELIVERY-3. An origin has at most `perOriginMax` connections, opening and aborted ones
-//       included.
+//   DELIVERY-3. An origin with `perOriginMax` connections, opening and aborted ones included, gets
+//       no further one.
 //   DELIVERY-4. At most `idleMax` connections are idle in total; the longest idle is closed first.
 //   DELIVERY-5. A connection that failed in any way carries no further attempt.
 // undici's Pool costs the same (measured: 17 to 19 µs of CPU per attempt), but cannot dequeue an
@@ -32,9 +32,11 @@ export class Connections {
   /** In the order in which they became idle. */
   private readonly idle = new Set<Connection>()
   private openCount = 0
+  perOriginMax: number
 
   constructor(options: Options) {
     this.o = options
+    this.perOriginMax = options.perOriginMax
   }
 
   /** Open, being opened, or cut off and not yet closed. */
@@ -58,7 +60,7 @@ export class Connections {
     if (connection !== undefined) {
       this.idle.delete(connection)
       connection.send(delivery, this.o.clock.monotonicMs())
-    } else if (origin.connectionCount < this.o.perOriginMax) {
+    } else if (origin.connectionCount < this.perOriginMax) {
       this.connect(origin).send(delivery, this.o.clock.monotonicMs())
     } else origin.enqueue(delivery)
   }
@@ -66,6 +68,14 @@ export class Connections {
   /** Removes an attempt from its wait queue, if it is queued. */
   withdraw(delivery: Delivery): void {
     this.origins.get(poolOf(delivery.destination))?.remove(delivery)
+  }
+
+  /** No connection that is open now carries a further attempt. Those under way go on. */
+  retire(): void {
+    for (const connection of this.idle) this.close(connection)
+    for (const origin of this.origins.values()) {
+      for (const connection of origin.connections) connection.isRetired = true
+    }
   }
 
   /** Closes all connections; their attempts fail. */
@@ -102,7 +112,7 @@ export class Connections {
   /** Called by a connection: its attempt is over. */
   settled(connection: Connection, clean: boolean): void {
     const { origin } = connection
-    if (!clean || connection.isClosed) {
+    if (!clean || connection.isClosed || connection.isRetired) {
       // Deferred, to leave the failed client's call and keep repeated failures off the stack.
       queueMicrotask(() => {
         this.close(connection)
@@ -121,7 +131,7 @@ export class Connections {
   }
 
   private refill(origin: Origin): void {
-    if (origin.connectionCount >= this.o.perOriginMax) return
+    if (origin.connectionCount >= this.perOriginMax) return
     const next = origin.dequeue()
     if (next === undefined) return
     // The origin was forgotten if this was its last connection.
@@ -162,6 +172,7 @@ class Connection implements Carrier {
   readonly client: Client
   private readonly owner: Connections
   private isBusy = false
+  isRetired = false
   isClosed = false
 
   constructor(client: Client, origin: Origin, owner: Connections) {

@@ -6,16 +6,14 @@ import { Packr } from 'msgpackr'
 import type { OpenCredential } from '#engine/catalog/secrets/secret-source'
 import { readWebhookTarget } from '#engine/shard/codec/webhook-spec'
 import type { FailureKind } from '#machine'
-import type { AttemptReport, StoredWebhookAttempt, WebhookAttempt } from '../attempt.ts'
+import type {
+  AttemptReport,
+  StoredWebhookAttempt,
+  WebhookAttempt,
+  WebhookLimits,
+} from '../attempt.ts'
 import type { LeaseDeadline } from '../lease-deadline.ts'
 import { storedRequest } from './stored-request.ts'
-
-export interface WebhookLimits {
-  readonly concurrency: number
-  readonly connectionsPerOrigin: number
-  /** Networks that webhooks may reach although they are private, as CIDR. */
-  readonly allowNetworks: readonly string[]
-}
 
 export interface ThreadOptions extends WebhookLimits {
   /** Makes the tokens by which receivers report later; absent: none can. */
@@ -33,6 +31,8 @@ export interface ToThread {
   readonly secrets: readonly SecretUpdate[]
   /** The node's quorum-bounded wall time when the monotonic clock stood at zero. */
   readonly wallZeroMs: number
+  /** New limits, which hold after these orders. */
+  readonly limits?: WebhookLimits
   /** Set once, at shutdown: the grace period for running attempts. */
   readonly stopWithinMs?: number
 }

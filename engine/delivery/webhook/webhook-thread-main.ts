@@ -65,6 +65,7 @@ port.on('message', (message: ToThread) => {
     if (order.length === 2) running.get(order[0])?.cut(order[1])
     else start(order)
   }
+  if (message.limits !== undefined) executor.configure(message.limits)
   if (stopWithinMs !== undefined) void stop(stopWithinMs)
 })
 

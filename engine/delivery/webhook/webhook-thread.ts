@@ -8,7 +8,13 @@ import { type Clock, kernelMs } from '#base/clock'
 import { SlotMap } from '#base/slot-map'
 import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { SecretSource } from '#engine/catalog/secrets/secret-source'
-import type { AttemptReport, Executor, RunningAttempt, StoredWebhookAttempt } from '../attempt.ts'
+import type {
+  AttemptReport,
+  Executor,
+  RunningAttempt,
+  StoredWebhookAttempt,
+  WebhookLimits,
+} from '../attempt.ts'
 import type { SessionDeadline } from '../lease-deadline.ts'
 import {
   type FromThread,
@@ -21,7 +27,6 @@ import {
   type ThreadOptions,
   type ToThread,
   unpack,
-  type WebhookLimits,
 } from './thread-messages.ts'
 import { SecretSender } from './thread-secrets.ts'
 
@@ -34,7 +39,7 @@ export interface WebhookThreadOptions extends WebhookLimits {
 type Done = (report: AttemptReport) => void
 
 export class WebhookThread implements Executor<StoredWebhookAttempt> {
-  private readonly concurrency: number
+  private concurrency: number
   private readonly clock: Clock
   private readonly updates: SecretSender
   private readonly worker: Worker
@@ -101,6 +106,12 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
     }
   }
 
+  configure({ concurrency, connectionsPerOrigin, allowNetworks }: WebhookLimits): void {
+    if (this.state !== 'RUNS') return
+    this.concurrency = concurrency
+    this.post({ limits: { concurrency, connectionsPerOrigin, allowNetworks } })
+  }
+
   /** 0: there is none. */
   private numberOf(trust: SessionDeadline | undefined): number {
     if (trust === undefined) return 0
@@ -119,7 +130,7 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
 
   private readonly flush = (): void => this.post({})
 
-  private post(more: Pick<ToThread, 'stopWithinMs'>): void {
+  private post(more: Pick<ToThread, 'limits' | 'stopWithinMs'>): void {
     const orders = pack(this.orders)
     const { deadlines, secrets } = this
     this.orders = []

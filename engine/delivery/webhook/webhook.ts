@@ -1,8 +1,14 @@
 // The webhook executor: sends attempts by HTTP and reports their outcomes.
 
 import type { Clock } from '#base/clock'
-import { createAddressGuard } from '../address-guard.ts'
-import type { AttemptReport, Executor, RunningAttempt, WebhookAttempt } from '../attempt.ts'
+import { followingGuard } from '../address-guard.ts'
+import type {
+  AttemptReport,
+  Executor,
+  RunningAttempt,
+  WebhookAttempt,
+  WebhookLimits,
+} from '../attempt.ts'
 import { InFlightAttempts } from '../in-flight.ts'
 import { createResolver, type Resolve, resolveBySystem } from '../resolver.ts'
 import { Connections } from './connections.ts'
@@ -15,7 +21,6 @@ import {
   type PreparedRequest,
   type PreparerOptions,
 } from './request.ts'
-import type { WebhookLimits } from './thread-messages.ts'
 
 type Done = (report: AttemptReport) => void
 
@@ -43,10 +48,12 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
   private readonly prepare: Prepare
   private readonly tokens: OauthTokens
   private readonly underWay: InFlightAttempts<Delivery>
+  private allowNetworks: readonly string[]
 
   constructor(options: WebhookExecutorOptions) {
     const { clock, certificateAuthority, concurrency } = options
-    const guard = createAddressGuard(options.allowNetworks)
+    this.allowNetworks = options.allowNetworks
+    const guard = followingGuard(() => this.allowNetworks)
     this.clock = clock
     this.underWay = new InFlightAttempts({ max: concurrency, limit: 'webhook.concurrency', clock })
     this.prepare = createPreparer(options)
@@ -80,6 +87,16 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
 
   get originCount(): number {
     return this.connections.originCount
+  }
+
+  configure({ concurrency, connectionsPerOrigin, allowNetworks }: WebhookLimits): void {
+    // Addresses are checked when a connection is opened, so the open ones must go.
+    const isNarrower = this.allowNetworks.some((network) => !allowNetworks.includes(network))
+    this.allowNetworks = allowNetworks
+    this.underWay.max = concurrency
+    if (isNarrower || connectionsPerOrigin < this.connections.perOriginMax)
+      this.connections.retire()
+    this.connections.perOriginMax = connectionsPerOrigin
   }
 
   start(attempt: WebhookAttempt, done: Done): RunningAttempt {

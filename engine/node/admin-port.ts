@@ -1,0 +1,52 @@
+// The admin port, which opens before the node: a start can wait for peers or disk space for any
+// time, and a supervisor must not take that for a dead process. admin-server.ts has the routes.
+
+import type { RequestListener } from 'node:http'
+import { status } from '@grpc/grpc-js'
+import { defined } from '#base/assert'
+import { errorAnswer } from '#engine/api/rest/rest-error'
+import type { PortSecurity } from '#engine/cluster/tls/secure-port'
+import { hostAndPort } from '#engine/kernel/addresses'
+import type { NodeConfig } from '#engine/kernel/config'
+import { type HttpPort, type HttpPortOptions, openHttpPort } from './http-port.ts'
+
+export class AdminPort {
+  private readonly options: HttpPortOptions
+  private port: HttpPort | undefined
+  private answer: RequestListener = answerWhileStarting
+
+  constructor({ node, cluster, admin }: NodeConfig, security: PortSecurity | undefined) {
+    const own = cluster.nodes.find(({ id }) => id === node.id)
+    const { host, port } = hostAndPort(defined(own, 'a configuration lists its node').admin)
+    const address = { host: admin.listenHost ?? host, port }
+    this.options = { address, security, answer: (...exchange) => this.answer(...exchange) }
+  }
+
+  /** A failure is left to `serve`: a second process is better told that the data is in use. */
+  async openEarly(): Promise<void> {
+    this.port = await openHttpPort(this.options).catch(() => undefined)
+  }
+
+  /** Rejects when the port is taken. */
+  async serve(answer: RequestListener): Promise<void> {
+    this.answer = answer
+    this.port ??= await openHttpPort(this.options)
+  }
+
+  async close(): Promise<void> {
+    await this.port?.close()
+  }
+}
+
+const starting = 'the node is starting; its log says what it waits for'
+
+const answerWhileStarting: RequestListener = ({ url = '/' }, response) => {
+  const send = (code: number, body: string, type = 'text/plain'): void => {
+    response.writeHead(code, { 'content-type': type, 'cache-control': 'no-store' }).end(`${body}\n`)
+  }
+  if (url.startsWith('/v1/')) {
+    const error = errorAnswer({ code: status.UNAVAILABLE, message: starting, details: [] })
+    send(error.status, error.body, 'application/json')
+  } else if (url.split('?', 1)[0] === '/livez') send(200, 'ok')
+  else send(503, starting)
+}

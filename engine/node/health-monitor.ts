@@ -1,0 +1,123 @@
+// Watches a running node for its operator: logs outages and addresses that differ, and answers the
+// health checks. The node itself does not depend on it.
+
+import type { Logger } from 'pino'
+import { type GroupId, nodeOf } from '#base/brand'
+import type { Timer } from '#base/clock'
+import { SingleFlight } from '#engine/cluster/metadata/single-flight'
+import { metadataGroupId, wantedIn } from '#engine/cluster/metadata/topology'
+import type { GroupHandle } from '#raft/host'
+import { logEvent } from './log.ts'
+import { addressDifferences, addressesInUse, peersOf, storeOwnAddresses } from './node-addresses.ts'
+import type { SchedNode } from './node.ts'
+import { OutageWatch } from './outage-watch.ts'
+
+const lookEveryMs = 500
+/** A replica has this long to show that it has caught up. */
+const catchUpMsMax = 2_000
+
+const movedAdvice =
+  'the addresses in the file are not those that the cluster has stored, and the stored ones are ' +
+  'used. If nodes have moved, see docs/operate/scale.md, "Change addresses"'
+
+export class HealthMonitor {
+  private readonly node: SchedNode
+  private readonly logger: Logger
+  private readonly outages: OutageWatch
+  private readonly storing = new SingleFlight()
+  private toldDifferences = ''
+  private wasServing = false
+  private isStopped = false
+  private timer: Timer | undefined
+
+  constructor(node: SchedNode, logger: Logger) {
+    this.node = node
+    this.logger = logger
+    this.outages = new OutageWatch({
+      self: node.self,
+      topology: () => node.topology,
+      peers: () => {
+        const { cluster } = node.config
+        const { nodes } = node.topology.clusterName === '' ? cluster : node.topology
+        return addressesInUse(cluster, peersOf(nodes))
+      },
+      isAlive: (peer) => node.isAlive(peer),
+      failureOf: (peer) => node.peers.failureOf(peer)?.reason,
+      replicaOf: (group) => this.replicaOf(group),
+      tell: (event) => logEvent(logger, event),
+    })
+  }
+
+  /** `onChange` is told when the node begins or ceases to serve. */
+  start(onChange: (isServing: boolean) => void): void {
+    const { clock } = this.node
+    this.outages.look(clock.monotonicMs())
+    this.lookAtAddresses()
+    const isServing = this.whyNotServing() === undefined
+    if (isServing !== this.wasServing) onChange(isServing)
+    this.wasServing = isServing
+    this.timer = clock.after(lookEveryMs, () => this.start(onChange))
+  }
+
+  stop(): void {
+    this.isStopped = true
+    this.timer?.cancel()
+  }
+
+  whyNotServing(): string | undefined {
+    if (this.isStopped) return 'it stops'
+    if (!this.outages.hasMajority) return 'it reaches no majority'
+    return this.node.isReady ? undefined : 'not ready'
+  }
+
+  /** Undefined if every replica placed here votes and has all that is committed now. */
+  async whyNotCaughtUp(): Promise<string | undefined> {
+    const { self, topology, clock } = this.node
+    const why = this.whyNotServing()
+    if (why !== undefined) return why
+    const shards = topology.placement.flatMap((nodes, at) => (nodes.includes(self) ? at + 1 : []))
+    const deadlineMs = clock.monotonicMs() + catchUpMsMax
+    const groups = [metadataGroupId, ...shards] as GroupId[]
+    const answers = await Promise.all(groups.map((group) => this.hasCaughtUp(group, deadlineMs)))
+    const behind = groups.filter((_, at) => !answers[at])
+    return behind.length === 0 ? undefined : `behind in shard ${behind.join(', ')}`
+  }
+
+  private hasCaughtUp(group: GroupId, deadlineMs: number): Promise<boolean> {
+    const replica = this.replicaOf(group)
+    const { self, topology } = this.node
+    // Nodes beyond the voters of the metadata group stay learners.
+    const wanted = wantedIn(topology, group).voters.find((member) => nodeOf(member) === self)
+    if (replica === undefined || (wanted !== undefined && !replica.voters.includes(wanted))) {
+      return Promise.resolve(false)
+    }
+    return new Promise((resolve) => {
+      replica.read(deadlineMs, ({ type }) => resolve(type === 'ready'))
+    })
+  }
+
+  private replicaOf(group: GroupId): GroupHandle | undefined {
+    const { metadata, shards } = this.node
+    return group === metadataGroupId ? metadata.handle : shards.locals.get(group)?.handle
+  }
+
+  private lookAtAddresses(): void {
+    const { node, logger } = this
+    // Until then the topology may be one that the log has since changed.
+    if (!node.metadata.isCurrent) return
+    const { nodes, addressesFrom } = node.config.cluster
+    if (addressesFrom === 'file') {
+      if (addressDifferences([node.ownAddress()], node.topology).length === 0) return
+      this.storing.run(async () => {
+        if (!(await storeOwnAddresses(node))) return
+        const { client, peer, admin } = node.ownAddress()
+        logger.info({ event: 'addressesStored', client, peer, admin }, 'its addresses are stored')
+      })
+      return
+    }
+    const differences = addressDifferences(nodes, node.topology)
+    if (differences.join() === this.toldDifferences) return
+    this.toldDifferences = differences.join()
+    if (differences.length > 0) logger.warn({ event: 'addressesDiffer', differences }, movedAdvice)
+  }
+}

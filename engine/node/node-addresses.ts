@@ -1,0 +1,50 @@
+// The addresses of nodes are in the topology and in the configuration. The topology counts, but
+// changing it takes a majority, which nodes at new addresses cannot form. `cluster.addressesFrom:
+// file` breaks that circle: they meet at the file's addresses, and then each stores its own.
+
+import type { NodeId } from '#base/brand'
+import { type ClusterNode, drainOf, type Topology } from '#engine/cluster/metadata/topology'
+import type { PeerAddress } from '#engine/cluster/transport/peer-transport'
+import type { NodeConfig } from '#engine/kernel/config'
+import type { NodeContext } from './node-context.ts'
+
+type Cluster = Pick<NodeConfig['cluster'], 'nodes' | 'addressesFrom'>
+
+const ports = ['client', 'peer', 'admin'] as const
+const storeTimeoutMs = 5_000
+
+export function peersOf(nodes: readonly Pick<ClusterNode, 'id' | 'peer'>[]): PeerAddress[] {
+  return nodes.map(({ id, peer }) => ({ node: id as NodeId, address: peer }))
+}
+
+/** Where this node calls the nodes of the cluster. */
+export function addressesInUse(cluster: Cluster, stored: readonly PeerAddress[]): PeerAddress[] {
+  const preferred = cluster.addressesFrom === 'file' ? peersOf(cluster.nodes) : []
+  return stored.map((peer) => preferred.find(({ node }) => node === peer.node) ?? peer)
+}
+
+/** One phrase for each address of the file that the cluster has stored otherwise. */
+export function addressDifferences(
+  listed: Cluster['nodes'],
+  { nodes }: Pick<Topology, 'nodes'>,
+): string[] {
+  return listed.flatMap((inFile) => {
+    const stored = nodes.find(({ id }) => id === inFile.id) ?? inFile
+    return ports
+      .filter((port) => stored[port] !== inFile[port])
+      .map((port) => `node ${inFile.id} ${port}: ${inFile[port]} here, ${stored[port]} stored`)
+  })
+}
+
+/** Stores the addresses at which this node listens. False: there was nothing to change. */
+export async function storeOwnAddresses(node: NodeContext): Promise<boolean> {
+  // The command replaces the node's whole entry, or adds one, so it must start from the newest.
+  await node.resources.refresh(storeTimeoutMs)
+  const own = node.ownAddress()
+  const stored = node.topology.nodes.find(({ id }) => id === node.self)
+  if (stored === undefined || drainOf(node.topology, node.self)?.leaves === true) return false
+  if (addressDifferences([own], node.topology).length === 0) return false
+  const moved = { ...stored, client: own.client, peer: own.peer, admin: own.admin }
+  await node.resources.propose({ type: 'PutNode', node: moved }, storeTimeoutMs)
+  return true
+}

@@ -1,0 +1,49 @@
+// If this breaks: a node that is older than the cluster's version gets entries that it stops at or
+// applies otherwise, and nothing tells the operator why it is down.
+// Covers: engine/cluster/transport/peer-transport.ts engine/cluster/metadata/version-in-force.ts
+
+import assert from 'node:assert/strict'
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { version } from '#engine'
+import { eventually, startFixture } from '../rig/cluster-fixture.ts'
+import { orSkip } from '../servers/missing-tool.ts'
+import { lastRelease, unpackReleased } from './released-program.ts'
+
+test('a node that is too old is refused until it is upgraded', { timeout: 240_000 }, async (t) => {
+  const released = await orSkip(t, unpackReleased(lastRelease))
+  if (released === undefined) return
+  const current = join(import.meta.dirname, '../..')
+  let program = current
+  const { cluster, client } = await startFixture(t, {
+    cluster: { shards: 1, of: (id) => (id === 3 ? { program: () => program } : {}) },
+  })
+  const [first, third] = [cluster.process(1), cluster.process(3)]
+  const why = `node 3 runs ${lastRelease.version}, but the cluster uses ${version}: upgrade it`
+  await third.stop()
+  program = released
+  third.start()
+  await eventually('the refusal', async () => {
+    const { warnings, nodes } = await client.call('GetClusterStatus', {})
+    const isRefused = nodes[2]?.alive === false && nodes[2].version === lastRelease.version
+    return (isRefused && warnings.includes(why)) || warnings.join()
+  })
+  await first.event('peerLost', ({ error }) => error === why)
+  assert.equal(
+    third.count('ready', () => true),
+    0,
+    'it has heard from no leader',
+  )
+
+  await third.kill()
+  rmSync(join(third.directory, 'data'), { recursive: true })
+  third.start()
+  await third.event('warning', ({ msg }) => String(msg).includes(why))
+  await third.event('warning', ({ msg }) => String(msg).includes('to readmit this node'))
+
+  await third.kill()
+  program = current
+  await cluster.restart(3)
+  await first.event('peerBack')
+})
