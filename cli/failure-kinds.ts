@@ -13,13 +13,22 @@ export const failureGroupKind: MessageKind = {
   idField: 'target',
   columns: [
     { header: 'TARGET', cell: (group) => text(group['target']) },
-    { header: 'FAILURE', cell: (group) => enumName('FAILURE_KIND_', group['kind']) },
+    { header: 'PATH', cell: (group) => text(group['path']) },
+    { header: 'FAILURE', cell: (group) => enumName('FAILURE_KIND_', group['kind'] ?? 'EXPIRED') },
     { header: 'STATUS', cell: (group) => text(group['httpStatus']) },
-    { header: 'FAILED', cell: (group) => count(group['deadLetterCount']) },
+    { header: 'FAILED', cell: (group) => count(group['deadLetterCount'] ?? group['expiredCount']) },
     { header: 'RETRYING', cell: (group) => count(group['retryingCount']) },
     { header: 'SINCE', cell: (group, show) => show.time(group['firstTime']) },
-    { header: 'LAST ERROR', cell: (group) => text(group['lastError']) },
+    { header: 'CAUSE', isWhole: true, cell: (group) => text(group['causeId']) },
+    { header: 'LAST ERROR', cell: errorOf },
   ],
+}
+
+/** The receiver's own words say more than "the receiver answered 500". */
+function errorOf({ lastResponse, lastError, errorType, queue, otherCauses }: Json): string {
+  const words = Buffer.from(text(lastResponse), 'base64').toString() || text(lastError)
+  const prefixes = [otherCauses && 'various', queue && `in queue ${text(queue)}`, errorType]
+  return [...prefixes, words].filter(Boolean).map(text).join(': ')
 }
 
 export const receiverKind: MessageKind = {

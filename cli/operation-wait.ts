@@ -44,6 +44,14 @@ export async function followOperation(
   if (state !== 'succeeded' || isDamaged) process.exitCode = exitCodes.failed
 }
 
+/** What a cancellation came to: it may have been too late, or still be under way. */
+export function stopText(operation: Operation__Output | null): string {
+  if (operation === null || !isOver(operation)) return 'is stopping; "op wait" shows what it did'
+  const progress = progressOf(operation)
+  if (operation.state !== 'OPERATION_STATE_CANCELLED') return `had ended already (${progress})`
+  return `cancelled; its changes so far are not undone (${progress})`
+}
+
 function isOver({ state }: Operation__Output): boolean {
   return state !== 'OPERATION_STATE_PENDING' && state !== 'OPERATION_STATE_RUNNING'
 }

@@ -294,6 +294,10 @@ function progressOf(operation: Json): string {
   return `${text(operation['succeededCount'] ?? 0)}${total}${failed}`
 }
 
+function operationStateOf({ state, stopping }: Json): string {
+  return stopping === true ? 'STOPPING' : enumName('OPERATION_STATE_', state)
+}
+
 export const operationKind: MessageKind = {
   message: 'Operation',
   name: 'operation',
@@ -302,9 +306,10 @@ export const operationKind: MessageKind = {
   columns: [
     { header: 'OPERATION', cell: (item) => text(item['operationId']) },
     { header: 'KIND', cell: (item) => enumName('OPERATION_KIND_', item['kind']) },
-    { header: 'STATE', cell: (item) => enumName('OPERATION_STATE_', item['state']) },
+    { header: 'STATE', cell: operationStateOf },
     { header: 'DONE', cell: progressOf },
     { header: 'WHAT', cell: (item) => text(item['detail']) },
+    { header: 'FILTER', wide: true, cell: (item) => text(item['selection']) },
     { header: 'STARTED', wide: true, cell: (item, show) => show.time(item['createTime']) },
     { header: 'ENDED', wide: true, cell: (item, show) => show.time(item['endTime']) },
   ],
@@ -312,8 +317,10 @@ export const operationKind: MessageKind = {
     ['operation', text(item['operationId'])],
     ['namespace', text(item['namespace'])],
     ['kind', enumName('OPERATION_KIND_', item['kind'])],
-    ['state', enumName('OPERATION_STATE_', item['state'])],
+    ['state', operationStateOf(item)],
     ['what', `${text(item['detail'])}${item['dryRun'] === true ? ' (dry run: counts only)' : ''}`],
+    ['filter', text(item['selection'])],
+    ['by', text(item['createdBy'])],
     ['done', progressOf(item)],
     ['unchanged', text(item['unchangedCount'])],
     ['error', text(object(item['error'])['message'])],

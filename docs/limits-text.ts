@@ -115,6 +115,8 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | dead letters | {deadLetterCountMax} | {deadLetterCountDefault} |
 | retention by count | {keptCountMax} | |
 | redrives per second | | {redrivePerSecondDefault} |
+| failure groups | {shard/query/failure-groups#failureGroupsMax} | |
+| causes of one receiver and status | {shard/query/failure-groups#causesPerSymptomMax} | |
 
 ## Calls
 

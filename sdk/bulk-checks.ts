@@ -81,6 +81,7 @@ export const checkDeadLetterFilter = bulkFilter<DeadLetterFilter>({
   nextAttemptTime: range,
   targetKinds: listOf(text),
   errorContains: text,
+  causeId: text,
   failureKinds: listOf(text),
   httpStatuses: listOf(elsewhere),
   deadLetterReasons: listOf(text),

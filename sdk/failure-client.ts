@@ -11,20 +11,29 @@ import { counts, dateOf, pick, shortName } from './wire-values.ts'
 
 /** Tasks whose last attempt failed in the same way at the same receiver. */
 export interface FailureGroup {
+  /** Names the group in a filter. Empty while a cluster is being upgraded from 0.5.0. */
+  readonly causeId: string
   /** A webhook's host, a broker connection or a worker's handler. */
   readonly target: string
   readonly targetKind: TargetKind
   /** Without its query. Empty unless all tasks of the group have the same. */
   readonly url: string
+  /** A webhook's path, with `*` for its ids. */
+  readonly path: string
   readonly kind: FailureKind
+  readonly errorType: string
+  /** What is left when the ten largest causes of this receiver, kind and status are listed. */
+  readonly otherCauses: boolean
   /** 0: there was no response. */
   readonly httpStatus: number
   readonly deadLetterCount: number
   readonly retryingCount: number
-  /** The oldest of the tasks' last failures. */
+  /** When the first of the tasks began to fail in this way. */
   readonly firstTime: Date | undefined
   readonly lastTime: Date | undefined
   readonly lastError: string
+  /** The beginning of the newest response; empty for viewers. */
+  readonly lastResponse: string
   readonly lastTaskId: string
   /** For `deadLetters`, `queues.redriveAll` and `queues.purgeDeadLetters`; undefined: none. */
   readonly deadLetterFilter: TaskFilterOptions | undefined
@@ -32,9 +41,19 @@ export interface FailureGroup {
   readonly retryingFilter: TaskFilterOptions | undefined
 }
 
+/** Tasks of one queue and receiver that did not start before their deadline. */
+export interface ExpiredGroup
+  extends Pick<FailureGroup, 'target' | 'targetKind' | 'firstTime' | 'lastTime' | 'lastTaskId'> {
+  readonly queue: string
+  readonly expiredCount: number
+  /** For `tasks`. */
+  readonly filter: TaskFilterOptions
+}
+
 export interface FailureGroups {
   /** The largest first. */
   readonly groups: readonly FailureGroup[]
+  readonly expired: readonly ExpiredGroup[]
   /** Counting stopped at a limit, so there may be more. */
   readonly lowerBound: boolean
 }
@@ -72,11 +91,15 @@ export class FailureClient {
     this.calls = calls
   }
 
-  /** Dead letters and retrying tasks by receiver and error. `endTime` narrows the dead letters. */
+  /** Dead letters and retrying tasks by cause. `endTime` does not narrow retrying tasks. */
   async groups(filter: FailureFilter = {}, options: ReadOptions = {}): Promise<FailureGroups> {
-    const request = { ...this.calls.readScope(options), filter: filterOf(filter) }
+    const request = { ...this.calls.readScope(options), filter: filterOf(filter), byCause: true }
     const { groups, lowerBound } = await this.calls.call('CountFailures', request, options)
-    return { groups: groups.map((group) => groupOf(group, filter)), lowerBound }
+    return {
+      groups: groups.flatMap((group) => (group.expiredFilter ? [] : groupOf(group, filter))),
+      expired: groups.flatMap((group) => (group.expiredFilter ? expiredOf(group, filter) : [])),
+      lowerBound,
+    }
   }
 
   /** Iterates over the receivers in the order of their names. */
@@ -90,22 +113,37 @@ export class FailureClient {
 }
 
 function groupOf(wire: MessageOutputs['FailureGroup'], given: FailureFilter): FailureGroup {
-  const { target, httpStatus } = wire
+  const { target, httpStatus, causeId } = wire
   const kind = shortName('FAILURE_KIND_', wire.kind)
   const targetKind = wire.targetKind as TargetKind
   const { endTime, ...others } = given
   const cause = { target, targetKinds: [targetKind], failureKinds: [kind] }
-  const filter = { ...others, ...cause, httpStatuses: [httpStatus] }
+  const filter = { ...others, ...cause, ...(causeId && { causeId }), httpStatuses: [httpStatus] }
   const until = dateOf(wire.deadLetterFilter?.endTime?.until)
   return {
     ...pick(wire, 'target', 'url', 'httpStatus', 'lastError', 'lastTaskId'),
+    ...pick(wire, 'causeId', 'path', 'errorType', 'otherCauses'),
     ...counts(wire, 'deadLetterCount', 'retryingCount'),
+    lastResponse: new TextDecoder().decode(wire.lastResponse),
     targetKind,
     kind,
     firstTime: dateOf(wire.firstTime),
     lastTime: dateOf(wire.lastTime),
     deadLetterFilter: until && { ...filter, endTime: { ...endTime, until } },
     retryingFilter: wire.retryingFilter ? { ...filter, states: ['RETRYING', 'READY'] } : undefined,
+  }
+}
+
+function expiredOf(wire: MessageOutputs['FailureGroup'], given: FailureFilter): ExpiredGroup {
+  const until = dateOf(wire.expiredFilter?.endTime?.until)
+  const endTime = { ...given.endTime, ...(until && { until }) }
+  return {
+    ...pick(wire, 'target', 'queue', 'lastTaskId'),
+    ...counts(wire, 'expiredCount'),
+    targetKind: wire.targetKind as TargetKind,
+    firstTime: dateOf(wire.firstTime),
+    lastTime: dateOf(wire.lastTime),
+    filter: { ...given, causeId: wire.causeId, states: ['EXPIRED'], endTime },
   }
 }
 

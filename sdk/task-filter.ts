@@ -55,8 +55,10 @@ export interface TaskFilterOptions {
   /** A webhook's host, with its port if that is not the usual one. */
   readonly target?: string
   readonly targetKinds?: readonly TargetKind[]
-  /** A case-insensitive substring of the last error's message. */
+  /** A case-insensitive substring of the last error or, for editors, of its response. */
   readonly errorContains?: string
+  /** That of a failure group. */
+  readonly causeId?: string
   /** The kind of the last failure. */
   readonly failureKinds?: readonly FailureKind[]
   /** The status of the last response: a single value or an inclusive range; 0: none. */
@@ -82,6 +84,7 @@ export function filterOf(options: TaskFilterOptions): TaskFilter {
     target: options.target ?? '',
     targetKinds: [...(options.targetKinds ?? [])],
     errorContains: options.errorContains ?? '',
+    causeId: options.causeId ?? '',
     failureKinds: wireEnums('FAILURE_KIND_', failureKinds),
     httpStatuses: httpStatuses.map(wireStatusRange),
     deadLetterReasons: wireEnums('DEAD_LETTER_REASON_', deadLetterReasons),

@@ -20,6 +20,8 @@ const redriveOptions = {
   ...selectOptions,
   ...flags.overrides,
   '--message <destination>': 'override the broker destination, as in "task create"',
+  '--host <host>': 'override the host of the webhook URL; path and query stay',
+  '--overwrite': 'allow one --url or --host for dead letters of different endpoints',
   '--to-queue <queue>': 'override the queue',
   ...flags.due,
   ...flags.etag,
@@ -59,7 +61,10 @@ export const deadLetterCommands = [
       const isBulk = isByFilter(ids, options, selection)
       const overrides = await redriveOverridesOf(options)
       if (isBulk) {
-        const request = { ...(await prepareBulk(session, options, 'redrives')), overrides }
+        const onDifference =
+          `ON_DIFFERENCE_${options.overwrite ? 'OVERWRITE' : 'UNSPECIFIED'}` as const
+        const selected = await prepareBulk(session, options, 'redrives')
+        const request = { ...selected, overrides, onDifference }
         return await followOperation(session, await call('RedriveDeadLetters', request), options)
       }
       const change = { etag: options.etag ?? '', overrides, scheduleTime: dueTimestampOf(options) }
@@ -93,10 +98,10 @@ async function filterOf({ queue = '', ...others }: Options<typeof filters>) {
 }
 
 async function redriveOverridesOf(options: Options<typeof redriveOptions>) {
-  const { data, contentType, url, message, toQueue, label } = options
-  if ((data ?? contentType ?? url ?? message ?? toQueue ?? label) === undefined) return null
+  const { data, contentType, url, host, message, toQueue, label } = options
+  if ((data ?? contentType ?? url ?? host ?? message ?? toQueue ?? label) === undefined) return null
   const broker = message === undefined ? {} : { target: { queue: messageOf(message, undefined) } }
-  return { ...(await overridesOf(options)), ...broker, queue: toQueue ?? '' }
+  return { ...(await overridesOf(options)), ...broker, host: host ?? '', queue: toQueue ?? '' }
 }
 
 /** Prints the number of matches and returns the request. */

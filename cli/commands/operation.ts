@@ -2,7 +2,7 @@
 
 import { command } from '../command.ts'
 import { flags } from '../flags.ts'
-import { followOperation } from '../operation-wait.ts'
+import { followOperation, stopText } from '../operation-wait.ts'
 import { operationKind } from '../resource-kinds.ts'
 
 export const operationCommands = [
@@ -36,8 +36,7 @@ export const operationCommands = [
     summary: 'stop an operation; its changes so far are not undone',
     async run({ call, done }, _, operationId) {
       const { operation } = await call('CancelOperation', { operationId })
-      const summary = `operation/${operationId} cancelled; its changes so far are not undone`
-      await done(operationKind, operation, summary)
+      await done(operationKind, operation, `operation/${operationId} ${stopText(operation)}`)
     },
   }),
 ]

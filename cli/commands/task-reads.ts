@@ -74,13 +74,17 @@ export const taskReadCommands = [
   }),
   command({
     usage: 'failures',
-    summary: 'count failed and retrying tasks by receiver and error',
+    summary: 'count failed, retrying and expired tasks by cause',
     options: failureFilterOptions,
     examples: ['task failures --ended-from "1h ago"'],
-    notes: 'To retry a group, give its --target, --failure and --status to "dlq redrive".',
+    notes: 'To retry a group, give its CAUSE to "dlq redrive --cause".',
     async run({ call, out, checkNamespace, namespace }, options) {
       const filter = await taskFilterOf(options)
-      const { groups, lowerBound } = await call('CountFailures', { namespace, filter })
+      const { groups, lowerBound } = await call('CountFailures', {
+        namespace,
+        filter,
+        byCause: true,
+      })
       if (groups.length === 0) await checkNamespace()
       await out.list(failureGroupKind, [await jsonListOf('FailureGroup', groups)])
       if (lowerBound) out.note('these are lower bounds: counting stopped at a limit')

@@ -27,24 +27,41 @@ export interface OperationRecord {
   readonly phase: 'count' | 'change'
   /** Where the next step continues; '' at the start. Only the step interprets it. */
   readonly cursor: string
+  /** The page after `cursor`, if it may have been written but is not counted yet. */
+  readonly begun?: BegunPage | undefined
 }
-type StoredFields = [1, Uint8Array, OperationRequest, OperationRecord['phase'], string]
+
+/** What a page is about to change: enough for another runner to finish and count it. */
+export interface BegunPage {
+  readonly records: readonly (readonly [key: string, version: number])[]
+  /** Records of the page that need no change. */
+  readonly unchanged: number
+  /** The id that the next page starts after; null: the shard has no more. */
+  readonly nextAfterId: string | null
+}
+
+type StoredFields = [1, Uint8Array, OperationRequest, OperationRecord['phase'], string, BegunPage?]
 
 const packr = new Packr({ useRecords: false })
 const codec = apiCodec('Operation')
 
-export function encodeOperation({
-  operation,
-  request,
-  phase,
-  cursor,
-}: OperationRecord): Uint8Array {
-  return packr.pack([1, codec.encode(operation), request, phase, cursor] satisfies StoredFields)
+export function encodeOperation(record: OperationRecord): Uint8Array {
+  const { operation, request, phase, cursor, begun } = record
+  const fields: StoredFields = [1, codec.encode(operation), request, phase, cursor]
+  return packr.pack(begun === undefined ? fields : [...fields, begun])
 }
 
 export function decodeOperation(value: Uint8Array): OperationRecord {
-  const [, operation, request, phase, cursor] = packr.unpack(value) as StoredFields
-  return { operation: codec.decode(operation), request, phase, cursor }
+  const [, operation, request, phase, cursor, begun] = packr.unpack(value) as StoredFields
+  return { operation: codec.decode(operation), request, phase, cursor, ...(begun && { begun }) }
+}
+
+/**
+ * Whether a cancellation leaves the end to the runner, which knows the counts. Operations of the
+ * cluster count no user's records, and a page of theirs can take long.
+ */
+export function isEndedByRunner({ namespace }: OperationRequest): boolean {
+  return namespace !== ''
 }
 
 const ended = ['OPERATION_STATE_SUCCEEDED', 'OPERATION_STATE_FAILED', 'OPERATION_STATE_CANCELLED']

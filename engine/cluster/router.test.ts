@@ -74,7 +74,10 @@ test('a hint that does not lead on is dropped, and every replica is asked in tur
     if (count === 1) return notLeader(2)
     return node === 3 ? answer : silent
   })
-  assert.equal(await router.call(shard, 'write', write, clock.monotonicMs() + 10_000), answer)
+  assert.deepEqual(await router.call(shard, 'write', write, clock.monotonicMs() + 10_000), {
+    ...answer,
+    isResent: true,
+  })
   assert.deepEqual(nodesOf(asked).slice(0, 2), [1, 2])
   assert.equal(asked.at(-1)?.node, 3)
 })

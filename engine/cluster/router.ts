@@ -97,7 +97,8 @@ export class Router {
       if (leftMs <= 0 && call.name === 'write') throw maybeDone ?? tooLate(group)
       try {
         const send = (): Promise<AnswerOf<N>> => this.callOnce(group, call, { leftMs, attempt })
-        return await (grantsLeases ? this.order(send) : send())
+        const answer = await (grantsLeases ? this.order(send) : send())
+        return maybeDone === undefined ? answer : { ...answer, isResent: true }
       } catch (error) {
         if (!(error instanceof SchedulerError)) throw error
         attempt += 1

@@ -130,6 +130,8 @@ export interface WriteAnswer {
   readonly schedules: readonly (ScheduleRecord | undefined)[]
   /** Shard time of the answer; it decides which of the tasks are READY. */
   readonly clockMs: number
+  /** Set by the router: an earlier try of this write may have been applied. */
+  readonly isResent?: boolean
   /** For a read on the leader: the reason each task waits. */
   readonly holds?: readonly (TaskHold | undefined)[]
 }

@@ -2,9 +2,8 @@
 // step, and the tally of the commands' outcomes.
 
 import type { GroupId } from '#base/brand'
-import type { OperationRequest } from '#engine/catalog/operation-record'
+import type { BegunPage, OperationRequest } from '#engine/catalog/operation-record'
 import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
-import type { WriteAnswer } from '#engine/scheduler/local-shard'
 import type { Command } from '#machine'
 import { apiLimits } from '#proto'
 import type { ShardContext } from '../request/context.ts'
@@ -30,6 +29,28 @@ export type CommandFor<R> = (
   nowMs: number,
 ) => KeyedCommand | undefined
 
+/** How an operation finds, reads and changes the records of one shard. */
+export interface BulkKind<R> {
+  readonly commandFor: CommandFor<R>
+  readonly list: (page: BulkPage) => Promise<Listed<R>>
+  readonly read: (page: BulkPage, keys: readonly string[]) => Promise<readonly (R | undefined)[]>
+  /** Adds the outcomes to the page's tally. */
+  readonly change: (page: BulkPage, records: readonly R[]) => Promise<void>
+  /** Whether a record shows the change; undefined: it is gone. Default: it has a new version. */
+  readonly isDone?: ((record: R | undefined, listedVersion: number) => boolean) | undefined
+}
+
+interface Listed<R> {
+  readonly records: readonly R[]
+  /** Undefined: the shard has no more. */
+  readonly nextAfterId: string | undefined
+}
+
+interface Versioned {
+  readonly key: string
+  readonly version: number
+}
+
 type KeyedCommand = Extract<Command, { readonly key: string }>
 
 export const unconditional = { expectedVersion: 0, requestHash: 0 } as const
@@ -37,9 +58,6 @@ export const unconditional = { expectedVersion: 0, requestHash: 0 } as const
 export const deletionMemory = { memoryMs: 60_000, creationMemoryMs: apiLimits.creationMemoryMs }
 
 const bulkCommandBytes = 256
-/** Tries of a write whose reply was lost, and the time that each retry gets. */
-const writesPerPageMax = 5
-const repetitionMs = 5_000
 
 /** Refusals that mean that the record is gone, or in a state that needs no change. */
 const harmless: readonly ErrorCode[] = [
@@ -50,10 +68,9 @@ const harmless: readonly ErrorCode[] = [
   'SCHEDULE_NOT_FOUND',
 ]
 
-/** `visit` returns the id to continue after, or undefined at the end of the shard. */
-export function bulkStep(
+export function bulkStep<R extends Versioned>(
   context: ShardContext,
-  visit: (page: BulkPage) => Promise<string | undefined>,
+  kind: BulkKind<R>,
 ): OperationStep {
   return async (request, cursor, options) => {
     // The stored cursor is `shard afterId`, or '' at the start.
@@ -62,29 +79,93 @@ export function bulkStep(
     const tally = { succeeded: 0, unchanged: 0, failures: [] }
     if (shard > context.shardCount()) return { ...tally, cursor: undefined }
     const deadlineMs = deadlineOf(context, options)
-    const afterId = cursor.slice(space + 1)
-    const nextAfterId = await visit({ ...options, request, shard, afterId, deadlineMs, tally })
-    if (nextAfterId !== undefined) return { ...tally, cursor: `${shard} ${nextAfterId}` }
+    const page = { ...options, request, shard, afterId: cursor.slice(space + 1), deadlineMs, tally }
+    const { begun } = options
+    const nextAfterId = await (begun ? finish(kind, page, begun) : visit(context, kind, page))
+    if (nextAfterId !== null) return { ...tally, cursor: `${shard} ${nextAfterId}` }
     return { ...tally, cursor: shard < context.shardCount() ? `${shard + 1} ` : undefined }
   }
 }
 
+/** Returns the id to continue after; null: the shard has no more. */
+async function visit<R extends Versioned>(
+  { clock }: ShardContext,
+  kind: BulkKind<R>,
+  page: BulkPage,
+): Promise<string | null> {
+  const { records, nextAfterId = null } = await kind.list(page)
+  const nowMs = clock.wallMs()
+  const wanted = records.filter((record) => kind.commandFor(record, page.request, nowMs))
+  const unchanged = records.length - wanted.length
+  page.tally.unchanged += unchanged
+  if (page.onlyCounts) page.tally.succeeded += wanted.length
+  if (page.onlyCounts || wanted.length === 0) return nextAfterId
+  const versions = wanted.map(({ key, version }) => [key, version] as const)
+  const begun = { records: versions, unchanged, nextAfterId }
+  await page.begin?.(begun)
+  try {
+    await kind.change(page, wanted)
+    return nextAfterId
+  } catch (error) {
+    if (!(error instanceof SchedulerError) || error.code !== 'OUTCOME_UNKNOWN') throw error
+    // The page's own time has usually run out by now.
+    return await finish(kind, { ...page, deadlineMs: clock.monotonicMs() + page.timeoutMs }, begun)
+  }
+}
+
+/**
+ * Finishes a page whose write has an unknown outcome (OPERATION-4). Listing it again would miss
+ * what no longer matches the filter. It is counted from the records afterwards, because the first
+ * write may arrive as late as just before the second.
+ */
+async function finish<R extends Versioned>(
+  kind: BulkKind<R>,
+  page: BulkPage,
+  begun: BegunPage,
+): Promise<string | null> {
+  const { left } = await progressOf(kind, page, begun)
+  const { tally } = page
+  tally.failures.length = 0
+  await kind.change(page, left)
+  tally.succeeded = (await progressOf(kind, page, begun)).doneCount
+  const othersCount = begun.records.length - tally.succeeded - tally.failures.length
+  tally.unchanged = begun.unchanged + Math.max(0, othersCount)
+  return begun.nextAfterId
+}
+
+async function progressOf<R extends Versioned>(
+  { read, isDone = hasNewVersion }: BulkKind<R>,
+  page: BulkPage,
+  { records }: BegunPage,
+): Promise<{ readonly doneCount: number; readonly left: R[] }> {
+  const keys = records.map(([key]) => key)
+  const now = await read(page, keys)
+  const notDone = now.filter((record, at) => !isDone(record, records[at]?.[1] ?? 0))
+  const left = notDone.filter((record) => record !== undefined)
+  return { doneCount: now.length - notDone.length, left }
+}
+
+function hasNewVersion(record: Versioned | undefined, listedVersion: number): boolean {
+  return record !== undefined && record.version !== listedVersion
+}
+
+export const isDeleted = (record: Versioned | undefined): boolean => record === undefined
+
 /** Changes the records and tallies the outcomes, except version conflicts: returns their keys. */
 export async function changeRecords<R>(
-  context: ShardContext,
-  page: BulkPage,
+  { router, clock }: ShardContext,
+  { tally, request, shard, deadlineMs }: BulkPage,
   records: readonly R[],
   commandFor: CommandFor<R>,
 ): Promise<string[]> {
-  const { tally, request } = page
-  const nowMs = context.clock.wallMs()
+  const nowMs = clock.wallMs()
   const commands = records.flatMap((record) => commandFor(record, request, nowMs) ?? [])
   tally.unchanged += records.length - commands.length
-  if (page.onlyCounts || commands.length === 0) {
-    tally.succeeded += commands.length
-    return []
-  }
-  const { outcomes } = await writeUntilKnown(context, page, commands)
+  if (commands.length === 0) return []
+  const write = writeOf(commands, commands.length * bulkCommandBytes)
+  const { outcomes, isResent } = await router.call(shard, 'write', write, deadlineMs)
+  // The outcomes of a second try do not say what the first one changed.
+  if (isResent) throw new SchedulerError('OUTCOME_UNKNOWN', 'the first reply to a page was lost')
   const conflicts: string[] = []
   for (const [i, { key }] of commands.entries()) {
     const outcome = outcomes[i]
@@ -95,28 +176,6 @@ export async function changeRecords<R>(
     else tally.failures.push(failureOf(key, `it was refused: ${outcome.code}`))
   }
   return conflicts
-}
-
-/**
- * Resends a write of unknown outcome unchanged, so that the shard recognises the repetition.
- * Listing the page again would miss the deleted records, and the operation would not count them.
- */
-async function writeUntilKnown(
-  { router, clock }: ShardContext,
-  { shard, deadlineMs }: BulkPage,
-  commands: readonly Command[],
-): Promise<WriteAnswer> {
-  const write = writeOf(commands, commands.length * bulkCommandBytes)
-  for (let triesLeft = writesPerPageMax; ; triesLeft -= 1) {
-    try {
-      return await router.call(shard, 'write', write, deadlineMs)
-    } catch (error) {
-      const isUnknown = error instanceof SchedulerError && error.code === 'OUTCOME_UNKNOWN'
-      if (!isUnknown || triesLeft <= 1) throw error
-      // The page's own time has usually run out by now.
-      deadlineMs = Math.max(deadlineMs, clock.monotonicMs() + repetitionMs)
-    }
-  }
 }
 
 export function failureOf(resourceId: string, message: string): PageResult['failures'][number] {

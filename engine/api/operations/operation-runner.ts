@@ -4,12 +4,15 @@
 //   OPERATION-2. A page may run twice, on an old and a new leader or after a crash: steps are
 //       idempotent, and the second run counts as unchanged.
 //   OPERATION-3. Progress is written on condition of the version read: a superseded runner stops.
+//   OPERATION-4. A bulk page is on record before it is written, and none is begun after a
+//       cancellation. So the final counts are true, whichever runner writes them.
 
 import { type Clock, pause } from '#base/clock'
 import {
+  type BegunPage,
   decodeOperation,
-  encodeOperation,
   hasEnded,
+  isEndedByRunner,
   type OperationKind,
   type OperationMessage,
   type OperationRecord,
@@ -19,6 +22,7 @@ import type { ResourceStore } from '#engine/catalog/resource-store'
 import { SchedulerError } from '#engine/kernel/errors'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { richStatusOf } from '../request/status.ts'
+import { Checkpoint, putOperation } from './checkpoint.ts'
 
 export const operationLimits = {
   /** Operations that run at the same time; the others wait, the oldest first. */
@@ -39,6 +43,8 @@ export const operationLimits = {
 
 /** Wait after a page that could not be done. */
 const failureDelayMs = 500
+/** A paced operation looks for a cancellation this often. */
+const paceStepMs = 250
 
 export interface PageResult {
   /** Where the next page starts; undefined: nothing is left. */
@@ -55,6 +61,10 @@ export interface PageOptions {
   /** Changes at most so many. */
   readonly limit: number
   readonly timeoutMs: number
+  /** An earlier try began this page: the step finishes and counts it (OPERATION-4). */
+  readonly begun?: BegunPage | undefined
+  /** Puts the page on record. Rejects if it must not be written. */
+  readonly begin?: (page: BegunPage) => Promise<void>
 }
 
 /** Processes one page of an operation. Rejects when the page has to be tried again. */
@@ -65,11 +75,6 @@ export type OperationStep = (
 ) => Promise<PageResult>
 
 export type OperationSteps = Readonly<Partial<Record<OperationKind, OperationStep>>>
-
-interface Versioned {
-  readonly record: OperationRecord
-  readonly version: number
-}
 
 interface RunnerOptions {
   readonly store: ResourceStore
@@ -95,7 +100,7 @@ export class OperationRunner {
     const nowMs = this.o.clock.wallMs()
     for (const { key, version, updatedMs, value } of this.o.store.table.list('operation')) {
       const { operation } = decodeOperation(value)
-      if (!hasEnded(operation)) this.begin(key)
+      if (!hasEnded(operation)) this.begin(key, operation)
       else if (updatedMs + operationLimits.keptMs < nowMs) this.remove(key, version)
     }
   }
@@ -104,8 +109,9 @@ export class OperationRunner {
     this.stopped = true
   }
 
-  private begin(id: string): void {
-    if (this.underWay.has(id) || this.underWay.size >= operationLimits.underWayMax) return
+  private begin(id: string, { stopping }: OperationMessage): void {
+    const hasRoom = stopping || this.underWay.size < operationLimits.underWayMax
+    if (this.underWay.has(id) || !hasRoom) return
     this.underWay.add(id)
     this.run(id)
       .catch((error: unknown) =>
@@ -117,7 +123,7 @@ export class OperationRunner {
   private remove(key: string, version: number): void {
     if (this.underWay.has(key)) return
     this.underWay.add(key)
-    this.put(key, version, undefined)
+    putOperation(this.o, { id: key, version })
       .catch(() => {
         // The next round tries again.
       })
@@ -125,38 +131,45 @@ export class OperationRunner {
   }
 
   private async run(id: string): Promise<void> {
-    let current = this.read(id)
-    let writtenAtMs = this.o.clock.monotonicMs()
+    const checkpoint = Checkpoint.open(this.o, id)
+    if (checkpoint === undefined) return
+    // A cancellation ends a pending operation itself, so that must have changed nothing.
+    const { operation, request } = checkpoint.record
+    if (operation.state === 'OPERATION_STATE_PENDING' && isEndedByRunner(request)) {
+      const state = 'OPERATION_STATE_RUNNING'
+      await checkpoint.write({ ...checkpoint.record, operation: { ...operation, state } })
+    }
     let failedPages = 0
-    while (current !== undefined && !this.stopped && this.o.leads()) {
+    while (checkpoint.isOurs() && !this.stopped && this.o.leads()) {
       const startedMs = this.o.clock.monotonicMs()
-      let next: OperationRecord
       try {
-        next = await this.page(current.record)
+        checkpoint.record = await this.page(checkpoint)
         failedPages = 0
       } catch (error) {
+        if (error instanceof PageRefused) continue
         if (!isOutage(error)) failedPages += 1
         if (!isHopeless(error) && failedPages <= operationLimits.pageFailuresMax) {
           await pause(this.o.clock, failureDelayMs)
           continue
         }
-        const operation = failedBy(current.record.operation, error, this.o.clock.wallMs())
-        next = { ...current.record, operation }
+        const failed = failedBy(checkpoint.record.operation, error, this.o.clock.wallMs())
+        checkpoint.record = { ...checkpoint.record, operation: failed, begun: undefined }
       }
-      const ended = hasEnded(next.operation)
-      const due = startedMs - writtenAtMs >= operationLimits.recordIntervalMs
-      if (ended || due) {
-        const version = await this.put(id, current.version, encodeOperation(next))
-        current = version === undefined ? undefined : { record: next, version }
-        writtenAtMs = this.o.clock.monotonicMs()
-        if (ended) return
-      } else current = { record: next, version: current.version }
-      await this.keepPace(next, startedMs)
+      const { record } = checkpoint
+      const waitMs = this.paceMs(record, startedMs)
+      const isDue = startedMs + waitMs - checkpoint.writtenAtMs >= operationLimits.recordIntervalMs
+      if (hasEnded(record.operation)) return await checkpoint.write(record)
+      if (isDue) await checkpoint.write(record)
+      await this.wait(checkpoint, waitMs)
     }
   }
 
-  private async page(record: OperationRecord): Promise<OperationRecord> {
-    const { request, cursor } = record
+  private async page(checkpoint: Checkpoint): Promise<OperationRecord> {
+    const { record } = checkpoint
+    const { request, cursor, begun } = record
+    if (checkpoint.isStopping && begun === undefined) {
+      return { ...record, operation: cancelled(record.operation, this.o.clock.wallMs()) }
+    }
     const step = this.o.steps[request.kind]
     if (step === undefined) {
       throw new SchedulerError('UNIMPLEMENTED', `this node can not do ${request.kind}`)
@@ -166,37 +179,40 @@ export class OperationRunner {
     const perSecond = isFast ? Infinity : Math.ceil(request.maxPerSecond)
     const limit = Math.min(perSecond, operationLimits.pageMax)
     const { pageTimeoutMs: timeoutMs } = operationLimits
-    const page = await step(request, cursor, { onlyCounts, limit, timeoutMs })
-    return afterPage(record, page, this.o.clock.wallMs())
+    const begin = async (page: BegunPage): Promise<void> => {
+      const mayBegin = checkpoint.isOurs() && !checkpoint.isStopping
+      if (!mayBegin || !(await checkpoint.tryWrite({ ...record, begun: page }))) {
+        throw new PageRefused()
+      }
+    }
+    const page = await step(request, cursor, { onlyCounts, limit, timeoutMs, begun, begin })
+    return afterPage({ ...record, begun: undefined }, page, this.o.clock.wallMs())
   }
 
-  /** Spaces pages so that the operation stays within `max_per_second`. */
-  private async keepPace(record: OperationRecord, startedMs: number): Promise<void> {
-    const { request, operation, phase } = record
-    if (request.maxPerSecond === 0 || phase === 'count') return
+  /** The wait that keeps the operation within `max_per_second`. */
+  private paceMs({ request, operation, phase }: OperationRecord, startedMs: number): number {
+    if (request.maxPerSecond === 0 || phase === 'count') return 0
     const counted = Number(operation.succeededCount)
     const begunMs = Number(operation.createTime?.seconds ?? 0) * 1_000
     const earliestMs = begunMs + (counted / request.maxPerSecond) * 1_000
     const waitMs = Math.min(earliestMs - this.o.clock.wallMs(), 60_000)
-    const spentMs = this.o.clock.monotonicMs() - startedMs
-    if (waitMs > spentMs) await pause(this.o.clock, waitMs)
+    return waitMs > this.o.clock.monotonicMs() - startedMs ? waitMs : 0
   }
 
-  private read(id: string): Versioned | undefined {
-    const found = this.o.store.table.get('operation', id)
-    if (found === undefined) return undefined
-    const record = decodeOperation(found.value)
-    return hasEnded(record.operation) ? undefined : { record, version: found.version }
-  }
-
-  /** Returns the new version; undefined: cancelled, or taken by another runner (OPERATION-3). */
-  private async put(id: string, version: number, value?: Uint8Array): Promise<number | undefined> {
-    const change = { kind: 'operation', key: id, expected: version, value } as const
-    const set = { changes: [change], requestHash: 0, atMs: this.o.clock.wallMs() }
-    const outcome = await this.o.store.change(set, operationLimits.pageTimeoutMs)
-    return outcome.ok ? outcome.versions[0] : undefined
+  /** A cancellation ends the wait. */
+  private async wait(checkpoint: Checkpoint, waitMs: number): Promise<void> {
+    const { clock } = this.o
+    const untilMs = clock.monotonicMs() + waitMs
+    for (let leftMs = waitMs; leftMs > 0; ) {
+      if (this.stopped || !checkpoint.isOurs() || checkpoint.isStopping) return
+      await pause(clock, Math.min(leftMs, paceStepMs))
+      leftMs = Math.min(leftMs - paceStepMs, untilMs - clock.monotonicMs())
+    }
   }
 }
+
+/** The operation was cancelled, or taken by another runner, while a page was being listed. */
+class PageRefused extends Error {}
 
 /** The record after one more page of its phase. */
 function afterPage(record: OperationRecord, page: PageResult, nowMs: number): OperationRecord {
@@ -257,6 +273,10 @@ function counted(record: OperationRecord, nowMs: number): OperationRecord {
 function succeeded(operation: OperationMessage, nowMs: number): OperationMessage {
   const endTime = toTimestamp(nowMs)
   return { ...operation, state: 'OPERATION_STATE_SUCCEEDED', endTime }
+}
+
+export function cancelled(operation: OperationMessage, nowMs: number): OperationMessage {
+  return { ...operation, state: 'OPERATION_STATE_CANCELLED', endTime: toTimestamp(nowMs) }
 }
 
 function failedBy(operation: OperationMessage, error: unknown, nowMs: number): OperationMessage {

@@ -7,6 +7,7 @@ import {
   decodeOperation,
   encodeOperation,
   hasEnded,
+  isEndedByRunner,
   type OperationKind,
   type OperationMessage,
   type OperationRequest,
@@ -18,19 +19,21 @@ import { hash53 } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs, toTimestamp } from '#engine/kernel/wire-time'
 import { apiCodec, apiLimits, type MessageOutputs, namePatterns } from '#proto'
-import type { CallContext, ResourceContext } from '../request/context.ts'
+import type { CallContext, ResourceContext, ServiceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
 import { checkText } from '../request/policy-input.ts'
 import { change, notFound, ownId, pageOfMessages, refresh } from '../request/resource-calls.ts'
 import { answerMs } from '../request/status.ts'
 import { checkNamespace, checkRequestId } from '../request/validate.ts'
-import { operationLimits } from './operation-runner.ts'
+import { cancelled, operationLimits } from './operation-runner.ts'
 
 type BulkOptions = MessageOutputs['BulkOptions'] | null
 
 /** WaitOperation polls this often. */
 const waitStepMs = 100
+/** CancelOperation waits this long for the final counts. */
+const stopWaitMs = 2_000
 
 export interface Started {
   readonly kind: OperationKind
@@ -38,11 +41,13 @@ export interface Started {
   readonly details: Readonly<Record<string, unknown>>
   /** The description that users see. */
   readonly what: string
+  /** Its filter in words. */
+  readonly selection?: string
   /** Changes that commit atomically with the operation's record. */
   readonly alongside?: () => readonly ResourceChange[]
 }
 
-export const operationMethods: Methods<'OperationService', ResourceContext> = {
+export const operationMethods: Methods<'OperationService', ServiceContext> = {
   async GetOperation(context, request, call) {
     const id = checkedId(request.operationId)
     await refresh(context, call)
@@ -78,7 +83,7 @@ export const operationMethods: Methods<'OperationService', ResourceContext> = {
     return await untilEnded(context, id, untilMs)
   },
 
-  /** Nothing is rolled back, and the current page may still complete. */
+  /** Nothing is rolled back, and the page under way completes (OPERATION-4). */
   async CancelOperation(context, request, call) {
     const v = new Violations()
     const requestId = checkRequestId(v, request.requestId)
@@ -88,17 +93,19 @@ export const operationMethods: Methods<'OperationService', ResourceContext> = {
       const found = context.store.table.get('operation', id)
       if (found === undefined) throw notFound('operation', id)
       const record = decodeOperation(found.value)
-      if (hasEnded(record.operation)) return []
-      const endTime = toTimestamp(context.clock.wallMs())
-      const state = 'OPERATION_STATE_CANCELLED'
-      const value = encodeOperation({
-        ...record,
-        operation: { ...record.operation, state, endTime },
-      })
-      const cancelled = { kind: 'operation', key: id, expected: found.version, value } as const
-      return [cancelled, ...undoneBy(context, record.request)]
+      const { operation, request: asked } = record
+      if (hasEnded(operation) || operation.stopping) return []
+      const isUnderWay = operation.state === 'OPERATION_STATE_RUNNING' && isEndedByRunner(asked)
+      const stopped =
+        isUnderWay && context.router.allows('stoppingOperations')
+          ? { ...operation, stopping: true }
+          : cancelled(operation, context.clock.wallMs())
+      const value = encodeOperation({ ...record, operation: stopped })
+      const put = { kind: 'operation', key: id, expected: found.version, value } as const
+      return [put, ...undoneBy(context, asked)]
     })
-    return { operation: readOperation(context, id) }
+    const withinMs = Math.min(stopWaitMs, call.timeoutMs / 2)
+    return await untilEnded(context, id, context.clock.monotonicMs() + withinMs)
   },
 }
 
@@ -127,7 +134,8 @@ export function activeOperation(
 ): OperationMessage | undefined {
   for (const { value } of context.store.table.list('operation')) {
     const { operation, request } = decodeOperation(value)
-    if (request.kind === kind && !hasEnded(operation) && matches(request)) return operation
+    const isActive = !hasEnded(operation) && !operation.stopping
+    if (request.kind === kind && isActive && matches(request)) return operation
   }
   return undefined
 }
@@ -163,6 +171,8 @@ export async function startOperation(
       createTime: toTimestamp(nowMs),
       dryRun: request.dryRun,
       detail: what,
+      selection: started.selection ?? '',
+      createdBy: call.actor ?? '',
     }),
   )
   const counts = request.dryRun || request.maxAffected > 0

@@ -7,7 +7,7 @@ import type { OperationStep } from '../operations/operation-runner.ts'
 import type { ServiceContext } from '../request/context.ts'
 import { progress } from '../service/admin-operation.ts'
 import { tryChange } from '../service/leader-job.ts'
-import { cancelCommand, stepOf } from '../tasks/task-steps.ts'
+import { cancelStep } from '../tasks/task-steps.ts'
 import { liveCount, readQueueNumbers } from './queue-stats-reader.ts'
 
 /** The cursor after all tasks are cancelled: check for late arrivals, then remove the queue. */
@@ -16,7 +16,7 @@ const removes = 'remove'
 const againMs = 200
 
 export function deleteQueueStep(context: ServiceContext): OperationStep {
-  const cancel = stepOf(context, cancelCommand)
+  const cancel = cancelStep(context)
   return async (request, cursor, options) => {
     if (cursor !== removes) {
       const page = await cancel(request, cursor, options)

@@ -1,7 +1,8 @@
 // Calls from the API to the shards: routing, deadlines, fan-out, etags and idempotency hashes.
 
 import type { GroupId } from '#base/brand'
-import type { ErrorCode } from '#engine/kernel/errors'
+import type { ShardFeature } from '#engine/cluster/metadata/feature-levels'
+import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
 import { contentBits, hash53 } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import type { ReadRequest, WriteAnswer, WriteRequest } from '#engine/scheduler/local-shard'
@@ -28,6 +29,13 @@ export function onEveryShard<T>(
 ): Promise<T[]> {
   const deadlineMs = deadlineOf(context, call)
   return Promise.all(allShards(context).map((shard) => query(shard, deadlineMs)))
+}
+
+/** Refuses a field that an older node would ignore, and so do something else than was asked. */
+export function assertInForce(context: ShardContext, feature: ShardFeature, field: string): void {
+  if (context.router.allows(feature)) return
+  const remedy = 'upgrade all nodes, then run "schedctl cluster finalize"'
+  throw new SchedulerError('UPGRADE_NOT_FINALIZED', `${field} is new in this version: ${remedy}`)
 }
 
 export function isStale(request: { readonly consistency?: string }): boolean {

@@ -6,15 +6,18 @@ import { ScheduleCache, type TimeSources } from '#engine/scheduler/schedules/sch
 import { idOf, lifeOf, type ScheduleRecord } from '#machine'
 import { apiCodec } from '#proto'
 import {
+  type BulkKind,
   bulkStep,
   changeRecords,
   type CommandFor,
   deletionMemory,
+  isDeleted,
   reasonOf,
   unconditional,
 } from '../operations/bulk-step.ts'
 import type { OperationStep, OperationSteps } from '../operations/operation-runner.ts'
 import { checkBulk, type Started, startOperation } from '../operations/operation-service.ts'
+import { selectionOf } from '../operations/selection.ts'
 import type { CallContext, ShardContext } from '../request/context.ts'
 import type { Methods, RequestOf } from '../request/methods.ts'
 import { pauseEndOf } from './schedule-actions.ts'
@@ -60,7 +63,8 @@ async function start(
   scheduleMatcher(context, v, filter)
   v.check()
   const details = { ...started.details, filter: apiCodec('ScheduleFilter').encode(filter ?? {}) }
-  return await startOperation(context, { ...started, namespace, details }, options, call)
+  const selection = selectionOf('ScheduleFilter', filter)
+  return await startOperation(context, { ...started, selection, namespace, details }, options, call)
 }
 
 export function bulkScheduleSteps(node: ShardContext & TimeSources): OperationSteps {
@@ -68,28 +72,41 @@ export function bulkScheduleSteps(node: ShardContext & TimeSources): OperationSt
   return {
     OPERATION_KIND_PAUSE_SCHEDULES: stepOf(context, pauseCommand),
     OPERATION_KIND_RESUME_SCHEDULES: stepOf(context, resumeCommand),
-    OPERATION_KIND_DELETE_SCHEDULES: stepOf(context, deleteCommand),
+    OPERATION_KIND_DELETE_SCHEDULES: stepOf(context, deleteCommand, isDeleted),
   }
 }
 
-function stepOf(context: TimesContext, commandFor: CommandFor<ScheduleRecord>): OperationStep {
-  return bulkStep(context, async (page) => {
-    const { shard, afterId, deadlineMs } = page
-    const { namespace, details } = page.request
-    const bounds = { scanMax: scanPerPageMax, limit: scanPerPageMax, filter: {}, stale: false }
-    const list = { kind: 'schedule', namespace, afterId, ...bounds } as const
-    const { schedules, nextAfterId } = await context.router.call(shard, 'list', list, deadlineMs)
-    // The filter was validated when the operation was accepted.
-    const filter = apiCodec('ScheduleFilter').decode(details['filter'] as Uint8Array)
-    const matching = schedules.filter(scheduleMatcher(context, new Violations(), filter))
-    const taken = matching.slice(0, page.limit)
-    if (details['cancelTasks'] === true && !page.onlyCounts) {
-      // Before the deletion, so that a repeated page still finds the schedule and its runs.
-      for (const schedule of taken) await cancelUnlistedRuns(context, schedule, deadlineMs)
-    }
-    await changeRecords(context, page, taken, commandFor)
-    const last = taken.at(-1)
-    return taken.length < matching.length && last !== undefined ? idOf(last.key) : nextAfterId
+function stepOf(
+  context: TimesContext,
+  commandFor: CommandFor<ScheduleRecord>,
+  isDone?: BulkKind<ScheduleRecord>['isDone'],
+): OperationStep {
+  const { router } = context
+  return bulkStep(context, {
+    commandFor,
+    isDone,
+    async list({ request: { namespace, details }, shard, afterId, limit, deadlineMs }) {
+      const bounds = { scanMax: scanPerPageMax, limit: scanPerPageMax, filter: {}, stale: false }
+      const list = { kind: 'schedule', namespace, afterId, ...bounds } as const
+      const { schedules, nextAfterId } = await router.call(shard, 'list', list, deadlineMs)
+      // The filter was validated when the operation was accepted.
+      const filter = apiCodec('ScheduleFilter').decode(details['filter'] as Uint8Array)
+      const matching = schedules.filter(scheduleMatcher(context, new Violations(), filter))
+      const records = matching.slice(0, limit)
+      const last = records.length < matching.length ? records.at(-1) : undefined
+      return { records, nextAfterId: last === undefined ? nextAfterId : idOf(last.key) }
+    },
+    async read({ shard, deadlineMs }, keys) {
+      const read = { tasks: [], schedules: keys, stale: false }
+      return (await router.call(shard, 'read', read, deadlineMs)).schedules
+    },
+    async change(page, schedules) {
+      if (page.request.details['cancelTasks'] === true) {
+        // Before the deletion, so that a repeated page still finds the schedule and its runs.
+        for (const one of schedules) await cancelUnlistedRuns(context, one, page.deadlineMs)
+      }
+      await changeRecords(context, page, schedules, commandFor)
+    },
   })
 }
 

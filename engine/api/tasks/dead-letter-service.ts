@@ -12,6 +12,7 @@ import { guardsOf, isRefused, isStale, onEveryShard } from '../request/shard-cal
 import { checkNamespace } from '../request/validate.ts'
 import { merge, readToken, startIn, writeToken } from './dead-letter-order.ts'
 import { filterOf } from './filter-input.ts'
+import { resolveFilter } from './filter-resolution.ts'
 import {
   changeReply,
   type FoundTask,
@@ -37,15 +38,16 @@ export const deadLetterMethods: Methods<'QueueService', TaskContext> = {
     if (queue !== '' && !namePatterns.queueId.test(queue)) {
       v.add('queue_id', 'must be 1 to 100 of [A-Za-z0-9_.-]')
     }
-    const filter = filterOf({ v, field: 'filter' }, request.filter)
-    if (filter.states !== undefined) v.add('filter.states', 'has to be empty: all are FAILED')
+    const given = filterOf({ v, field: 'filter' }, request.filter)
+    if (given.states !== undefined) v.add('filter.states', 'has to be empty: all are FAILED')
     if (orderBy !== '' && orderBy !== 'end_time desc') {
       v.add('order_by', 'must be "end_time desc" or empty: the newest first')
     }
     const { pageSize, pageToken } = checkPaging(v, request)
-    const name = fingerprint([namespace, queue, filter])
+    const name = fingerprint([namespace, queue, given])
     const from = readToken(v, pageToken, name)
     v.check()
+    const filter = await resolveFilter(context, namespace, given, call)
     const stale = isStale(request)
     const query = { namespace, queue, filter, limit: pageSize, scanMax: scanPerShardMax, stale }
     const answers = await onEveryShard(context, call, (shard, deadlineMs) =>

@@ -1,14 +1,22 @@
-// CountFailures: dead letters and retrying tasks by receiver and error, each group with the filters
-// that select it (FAILURE-1).
+// CountFailures: dead letters, retrying and expired tasks by receiver and error, each group with
+// the filters that select it (FAILURE-1).
 
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
-import { type FailureGroup, joinFailures } from '#engine/shard/query/failure-groups'
+import { causeId, otherCausesId, symptomName } from '#engine/shard/query/failure-cause'
+import {
+  type FailureGroup,
+  type FailureGroups,
+  type FailureQuery,
+  groupName,
+  joinFailures,
+} from '#engine/shard/query/failure-groups'
 import type { MessageOutputs } from '#proto'
 import type { Methods } from '../request/methods.ts'
 import { isStale, onEveryShard } from '../request/shard-calls.ts'
 import { checkNamespace } from '../request/validate.ts'
 import { filterOf } from './filter-input.ts'
+import { resolveFilter } from './filter-resolution.ts'
 import { scanShareOf } from './newest-order.ts'
 
 type WireFilter = MessageOutputs['TaskFilter'] | null
@@ -17,33 +25,46 @@ export const failureMethods: Methods<'TaskService'> = {
   async CountFailures(context, request, call) {
     const v = new Violations()
     const namespace = checkNamespace(v, 'namespace', request.namespace)
-    const filter = filterOf({ v, field: 'filter' }, request.filter)
-    if (filter.states !== undefined) {
+    const given = filterOf({ v, field: 'filter' }, request.filter)
+    if (given.states !== undefined) {
       v.add('filter.states', 'has to be empty: failed and retrying tasks are counted apart')
     }
     v.check()
+    const filter = await resolveFilter(context, namespace, given, call)
+    const byCause = request.byCause && context.router.allows('failureCauses')
     const scanMax = scanShareOf(context.shardCount())
-    const query = { namespace, filter, scanMax, stale: isStale(request) }
-    const { groups, lowerBound } = joinFailures(
-      await onEveryShard(context, call, (shard, deadlineMs) =>
-        context.router.call(shard, 'failures', query, deadlineMs),
-      ),
-    )
-    return { groups: groups.map((group) => groupToWire(group, request.filter)), lowerBound }
+    const query = { namespace, filter, scanMax, byCause, stale: isStale(request) }
+    const ask = async (more: Pick<FailureQuery, 'listed'>): Promise<FailureGroups> =>
+      joinFailures(
+        await onEveryShard(context, call, (shard, deadlineMs) =>
+          context.router.call(shard, 'failures', { ...query, ...more }, deadlineMs),
+        ),
+      )
+    const first = await ask({})
+    const listed = first.groups.filter(({ cause }) => cause !== undefined)
+    // A cause that is large on one shard may be among the others on the next: all count again.
+    const hasOthers = byCause && listed.length < first.groups.length
+    const { groups, lowerBound } = hasOthers ? await ask({ listed: listed.map(groupName) }) : first
+    const toWire = (group: FailureGroup): object =>
+      groupToWire(group, request.filter, byCause ? causeIdOf(group, listed) : '')
+    return { groups: groups.map(toWire), lowerBound: lowerBound || first.lowerBound }
   },
 }
 
-function groupToWire(group: FailureGroup, given: WireFilter): object {
-  const { target, targetKind, status, deadCount, retryingCount } = group
-  const kind = `FAILURE_KIND_${group.kind}`
-  const filter = {
-    ...given,
-    target,
-    targetKinds: [targetKind],
-    failureKinds: [kind],
-    // No status is below 100. In JSON, 0 to 0 would be an empty range, which bulk calls refuse.
-    httpStatuses: [{ first: status, last: status || 99 }],
-  }
+function causeIdOf(group: FailureGroup, listed: readonly FailureGroup[]): string {
+  if (group.cause !== undefined) return causeId(group, group.cause.hash)
+  const siblings = listed.filter((other) => symptomName(other) === symptomName(group))
+  return otherCausesId(group, siblings.flatMap(({ cause }) => cause?.hash ?? []).sort())
+}
+
+function groupToWire(group: FailureGroup, given: WireFilter, id: string): object {
+  const { target, targetKind, status, deadCount, retryingCount, cause } = group
+  const isExpired = group.kind === 'EXPIRED'
+  const kind = `FAILURE_KIND_${isExpired ? 'UNSPECIFIED' : group.kind}`
+  const ofCause = { ...given, target, targetKinds: [targetKind], causeId: id || given?.causeId }
+  // No status is below 100. In JSON, 0 to 0 would be an empty range, which bulk calls refuse.
+  const httpStatuses = [{ first: status, last: status || 99 }]
+  const filter = { ...ofCause, failureKinds: [kind], httpStatuses }
   // The end leaves out what fails after the count, a redriven task that fails again included.
   const endTime = { from: given?.endTime?.from ?? null, until: toTimestamp(group.lastDeadMs + 1) }
   const states = ['TASK_STATE_RETRYING', 'TASK_STATE_READY']
@@ -53,13 +74,21 @@ function groupToWire(group: FailureGroup, given: WireFilter): object {
     url: group.url,
     kind,
     httpStatus: status,
-    deadLetterCount: String(deadCount),
+    deadLetterCount: String(isExpired ? 0 : deadCount),
     retryingCount: String(retryingCount),
+    expiredCount: String(isExpired ? deadCount : 0),
     firstTime: toTimestamp(group.firstMs),
     lastTime: toTimestamp(group.lastMs),
     lastError: group.lastError,
+    lastResponse: Buffer.from(group.lastResponse ?? ''),
     lastTaskId: group.lastTaskId,
-    deadLetterFilter: deadCount === 0 ? null : { ...filter, endTime },
+    causeId: id,
+    path: cause?.path ?? '',
+    errorType: cause?.errorType ?? '',
+    queue: cause?.queue ?? '',
+    otherCauses: id !== '' && cause === undefined,
+    deadLetterFilter: isExpired || deadCount === 0 ? null : { ...filter, endTime },
     retryingFilter: retryingCount === 0 ? null : { ...filter, endTime: null, states },
+    expiredFilter: isExpired ? { ...ofCause, endTime, states: ['TASK_STATE_EXPIRED'] } : null,
   }
 }

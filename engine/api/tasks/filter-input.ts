@@ -2,6 +2,7 @@
 
 import { parseSelector } from '#engine/kernel/label-selector'
 import { timestampMs } from '#engine/kernel/wire-time'
+import { causeIdPattern } from '#engine/shard/query/failure-cause'
 import type { TaskFilter, TimeBounds } from '#engine/shard/query/task-filter'
 import { apiLimits, type MessageOutputs, snakeCase } from '#proto'
 import { type FieldPath, within } from '../request/policy-input.ts'
@@ -59,6 +60,10 @@ export function filterOf(given: FieldPath, wire: WireFilter | null | undefined):
     v.add(at('error_contains'), `must have at most ${apiLimits.errorContainsCharsMax} characters`)
   }
   set('errorContains', wire.errorContains || undefined)
+  if (wire.causeId !== '' && !causeIdPattern.test(wire.causeId)) {
+    v.add(at('cause_id'), 'is not the id of a cause; "schedctl task failures" lists them')
+  }
+  set('causeId', wire.causeId || undefined)
   const statuses = wire.httpStatuses.map(({ first, last }) => [first, last || first])
   if (statuses.length > 0) set('statuses', statuses)
   if (wire.minAttemptCount > 0) set('attemptCountMin', wire.minAttemptCount)

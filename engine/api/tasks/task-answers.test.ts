@@ -24,25 +24,22 @@ test('a task that has ended ends every wait, and is not said to have no result y
   await assert.rejects(rpc('GetTaskResult', { taskId: 'a' }), /is CANCELLED: no result$/)
 })
 
-test('a search for a handler that looks like a host says how to find it', async (t) => {
+test('a handler that looks like a host is found, unless there is such a host', async (t) => {
   const { rpc } = await startTaskFixture(t)
   await rpc('CreateTask', { task })
-  const warningsOf = async (method: string, filter: object): Promise<string> => {
-    const { warnings = [] } = (await rpc(method, { filter })) as Partial<
-      MessageOutputs['ListTasksResponse']
-    >
-    return warnings.map(({ message }) => message).join()
+  const filter = { target: 'mail.send' }
+  const idsOf = async (request: object): Promise<string[]> => {
+    const { tasks } = (await rpc('ListTasks', request)) as MessageOutputs['ListTasksResponse']
+    return tasks.map(({ taskId }) => taskId)
   }
-  for (const method of ['ListTasks', 'CountTasks', 'PurgeDeadLetters']) {
-    assert.match(await warningsOf(method, { target: 'mail.send' }), /--target-kind worker/, method)
+  for (const more of [{}, { orderBy: 'create_time desc' }, { namespace: '-' }]) {
+    assert.deepEqual(await idsOf({ filter, ...more }), ['a'], JSON.stringify(more))
   }
-  for (const filter of [
-    { target: 'send' },
-    { target: '10.0.0.1:80' },
-    { target: 'a.b', targetKinds: ['webhook'] },
-  ]) {
-    assert.equal(await warningsOf('ListTasks', filter), '')
-  }
+  assert.partialDeepStrictEqual(await rpc('CountTasks', { filter }), { count: '1' })
+  assert.deepEqual(await idsOf({ filter: { ...filter, targetKinds: ['webhook'] } }), [])
+  const target = { webhook: { url: 'http://mail.send/x' } }
+  await rpc('CreateTask', { task: { taskId: 'b', target } })
+  assert.deepEqual(await idsOf({ filter }), ['b'], 'a host is answered from its index')
 })
 
 test('a task for a handler that no worker has names it, and those that they have', async (t) => {

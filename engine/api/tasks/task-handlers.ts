@@ -4,7 +4,6 @@ import { type Handlers, serve } from '../request/methods.ts'
 import { deadLetterMethods } from './dead-letter-service.ts'
 import { failureMethods } from './failure-counts.ts'
 import { receiverMethods } from './receiver-list.ts'
-import { withTargetWarning } from './target-warning.ts'
 import { taskActionMethods } from './task-actions.ts'
 import { taskListMethods } from './task-list.ts'
 import { TaskQuotas } from './task-quotas.ts'
@@ -16,10 +15,10 @@ import { usageReader } from './usage-reader.ts'
 export function taskService(node: TaskReadContext, nodeCount?: () => number): Handlers {
   const context = { ...node, quotas: new TaskQuotas(node, usageReader(node), nodeCount) }
   const tables = [taskWriteMethods, taskActionMethods, taskReadMethods, taskListMethods]
-  return withTargetWarning({
+  return {
     ...serve('TaskService', context, ...tables, failureMethods),
     ...serve('QueueService', context, deadLetterMethods, bulkDeadLetterMethods),
     ...serve('TargetService', context, receiverMethods),
     ...serve('OperationService', context, bulkTaskMethods),
-  })
+  }
 }

@@ -24,6 +24,7 @@ import {
   waitingOnly,
 } from './due-order.ts'
 import { filterOf } from './filter-input.ts'
+import { resolveFilter } from './filter-resolution.ts'
 import {
   checkNewestFirst,
   ended,
@@ -62,16 +63,17 @@ export const taskListMethods: Methods<'TaskService'> = {
     const v = new Violations()
     const { orderBy, namespace: given } = request
     const namespace = given === '-' ? given : checkNamespace(v, 'namespace', given)
-    const filter = filterOf({ v, field: 'filter' }, request.filter)
+    const asked = filterOf({ v, field: 'filter' }, request.filter)
     const { pageSize: limit, pageToken } = checkPaging(v, request)
-    if (orderBy === nextFirst) checkNextFirst(v, namespace, filter)
+    if (orderBy === nextFirst) checkNextFirst(v, namespace, asked)
     else if (orderBy === newestFirst) checkNewestFirst(v, namespace)
     else if (orderBy !== '') {
       v.add('order_by', `has to be "${newestFirst}", "${nextFirst}" or empty`)
     }
-    const queryId = fingerprint([namespace, filter, ...(orderBy === '' ? [] : [orderBy])])
+    const queryId = fingerprint([namespace, asked, ...(orderBy === '' ? [] : [orderBy])])
     const token = readToken(v, pageToken, queryId)
     v.check()
+    const filter = await resolveFilter(context, namespace, asked, call)
     const bounds = { limit, scanMax: scanPerCallMax, bytesMax: apiLimits.pageBytesMax }
     const query = { kind: 'task', namespace, filter, stale: isStale(request), ...bounds } as const
     const list = orderedLists[orderBy] ?? listByShard

@@ -7,7 +7,8 @@ import type { WireTarget } from '#engine/kernel/wire-types'
 import { decodeSpec, type Spec, withSpec } from '#engine/shard/codec/task-spec'
 import { plainDefinition, type TaskDefinition } from '#machine'
 import { apiCodec, type MessageOutputs } from '#proto'
-import type { CallContext, ResourceContext } from '../request/context.ts'
+import type { CallContext, ServiceContext } from '../request/context.ts'
+import { assertInForce } from '../request/shard-calls.ts'
 import { connectionsOf } from './message-input.ts'
 import {
   checkOpen,
@@ -21,6 +22,8 @@ import { checkContent, checkContentType, checkTarget, isJson } from './task-inpu
 export type Overrides = MessageOutputs['TaskOverrides']
 
 const path = 'overrides.'
+/** A DNS name with a scheme and a port. */
+const hostCharsMax = 270
 
 export function checkOverrides(
   v: Violations,
@@ -35,11 +38,28 @@ export function checkOverrides(
     v.add(`${path}override_payload`, 'must be true for the payload to be used')
   }
   if (overrides.target !== null) checkTarget({ target: overrides.target }, context)
+  if (overrides.host !== '') checkHost(v, overrides)
+}
+
+function checkHost(v: Violations, { host, target }: Overrides): void {
+  if (target !== null) v.add(`${path}host`, 'contradicts a new target: give one of them')
+  const isOrigin = /^(?:https?:\/\/)?[^/?#@\\\s]+\/?$/i.test(host)
+  if (isOrigin && host.length <= hostCharsMax && URL.canParse(withHost('http://a', host))) return
+  const examples = 'new.example.com, new.example.com:8443 or https://new.example.com'
+  v.add(`${path}host`, `must be a host without a path, such as ${examples}`)
+}
+
+/** By text, so that path and query keep their spelling. */
+function withHost(url: string, host: string): string {
+  const origin = host.replace(/\/$/, '')
+  return url.replace(/^([^/]*\/\/)[^/?#]*/, (_, scheme: string) =>
+    origin.includes('//') ? origin : scheme + origin,
+  )
 }
 
 /** Checks the overrides and the connection and queue that they name. Throws all violations. */
 export async function admitOverrides(
-  context: ResourceContext,
+  context: ServiceContext,
   v: Violations,
   { namespace, overrides }: { readonly namespace: string; readonly overrides: Overrides | null },
   call: CallContext,
@@ -49,6 +69,7 @@ export async function admitOverrides(
     await resolveReferences(context, [{ namespace, queue: '', connections }], call)
   checkOverrides(v, overrides, inputRules(context, namespace))
   v.check()
+  if (overrides?.host) assertInForce(context, 'failureCauses', `${path}host`)
   if (!overrides?.queue) return
   const destination = { namespace, queue: overrides.queue }
   await resolveReferences(context, [destination], call)
@@ -74,8 +95,8 @@ export function withStoredOverrides(
 /** The overrides must have been checked. */
 export function withOverrides(definition: TaskDefinition, overrides: Overrides): TaskDefinition {
   const spec = decodeSpec(definition.spec)
-  const { target } = overrides
-  const changed = target === null ? spec.target : retargeted(spec.target, target)
+  const { target, host } = overrides
+  const changed = target === null ? rehosted(spec.target, host) : retargeted(spec.target, target)
   const content = {
     ...spec,
     target: changed,
@@ -98,6 +119,12 @@ function typeAfter(before: string, { payload, overridePayload }: Overrides): str
   if (isJson(payload)) return wasJson ? before : 'application/json'
   if (!isUtf8(payload)) return wasJson || /^text\/.*utf-8/i.test(before) ? '' : before
   return wasJson ? 'text/plain; charset=utf-8' : before
+}
+
+function rehosted(target: Spec['target'], host: string): Spec['target'] {
+  const { webhook } = target
+  if (host === '' || !webhook) return target
+  return { webhook: { ...webhook, url: withHost(webhook.url, host) } }
 }
 
 /** The same call to another address: fields that the override leaves unset keep their values. */

@@ -14,6 +14,7 @@ import { isStale, type Located, onEveryShard, readShard } from '../request/shard
 import { answerMs } from '../request/status.ts'
 import { checkNamespace, checkSpan } from '../request/validate.ts'
 import { filterOf } from './filter-input.ts'
+import { resolveFilter } from './filter-resolution.ts'
 import {
   failedItem,
   foundToWire,
@@ -131,8 +132,9 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
   async CountTasks(context, request, call) {
     const v = new Violations()
     const namespace = checkNamespace(v, 'namespace', request.namespace)
-    const filter = filterOf({ v, field: 'filter' }, request.filter)
+    const given = filterOf({ v, field: 'filter' }, request.filter)
     v.check()
+    const filter = await resolveFilter(context, namespace, given, call)
     const answers = await onEveryShard(context, call, (shard, deadlineMs) =>
       context.router.call(
         shard,

@@ -168,6 +168,6 @@ test('what was deleted is counted, though the answer was lost', async (t) => {
   await create(bulk)
   for (const id of ids) await bulk.fixture.run(id, 'SUCCEEDED')
   bulk.losesAnswer = true
-  assert.deepEqual(await bulk.all('OPERATION_KIND_DELETE_TASKS'), [3, 2])
+  assert.deepEqual(await bulk.all('OPERATION_KIND_DELETE_TASKS'), [5, 0])
   for (const id of ids) assert.equal(stateOf(bulk, id), undefined, id)
 })

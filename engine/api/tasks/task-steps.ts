@@ -1,35 +1,41 @@
 // Bulk operations on tasks: the methods that start them, and the command of each kind.
 
 import { isDeepStrictEqual } from 'node:util'
-import type { OperationKind } from '#engine/catalog/operation-record'
+import type { OperationKind, OperationRequest } from '#engine/catalog/operation-record'
 import { Violations } from '#engine/kernel/violations'
-import { decodeSpec, withSpec } from '#engine/shard/codec/task-spec'
+import { decodeSpec, type Spec, withSpec } from '#engine/shard/codec/task-spec'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
 import type { TaskRecord } from '#machine'
 import { apiLimits, type MessageOutputs, snakeCase } from '#proto'
 import {
+  type BulkKind,
   type BulkPage,
   bulkStep,
   changeRecords,
   type CommandFor,
   deletionMemory,
   failureOf,
+  isDeleted,
   reasonOf,
   unconditional,
 } from '../operations/bulk-step.ts'
 import type { OperationStep, OperationSteps } from '../operations/operation-runner.ts'
-import { checkBulk, type Started, startOperation } from '../operations/operation-service.ts'
+import {
+  checkBulk,
+  operationOfRequest,
+  type Started,
+  startOperation,
+} from '../operations/operation-service.ts'
+import { selectionOf } from '../operations/selection.ts'
 import type { CallContext, ServiceContext, ShardContext } from '../request/context.ts'
 import { checkLabels } from '../request/label-input.ts'
 import type { Methods, RequestOf } from '../request/methods.ts'
+import { assertInForce } from '../request/shard-calls.ts'
 import { filterOf, timeFields } from './filter-input.ts'
+import { resolveFilter } from './filter-resolution.ts'
+import { checkDifferences } from './redrive-differences.ts'
 import { cancellation } from './task-actions.ts'
-import {
-  checkOverrides,
-  type Overrides,
-  storedOverrides,
-  withStoredOverrides,
-} from './task-overrides.ts'
+import { checkOverrides, storedOverrides, withStoredOverrides } from './task-overrides.ts'
 
 /** Records that one page scans, matching or not. */
 const scanPerPageMax = 5_000
@@ -60,16 +66,20 @@ export const bulkDeadLetterMethods: Methods<'QueueService'> = {
   PurgeDeadLetters: deadLetterStarter('OPERATION_KIND_PURGE_DEAD_LETTERS', 'deletes dead letters'),
 }
 
-type DeadLetterRequest = RequestOf<'PurgeDeadLetters'> & { readonly overrides?: Overrides | null }
+type DeadLetterRequest = RequestOf<'PurgeDeadLetters'> &
+  Partial<Pick<RequestOf<'RedriveDeadLetters'>, 'overrides' | 'onDifference'>>
 
 function starter(kind: OperationKind, what: string, more: Started['details'] = {}) {
   return async (context: ServiceContext, request: RequestOf<'BulkRunTasks'>, call: CallContext) => {
     const v = new Violations()
     const namespace = checkBulk(v, request)
     if (request.filter === null) v.add('filter', 'is required; an empty one means every task')
-    const details = { ...more, filter: strictFilterOf(v, request.filter) }
+    const given = strictFilterOf(v, request.filter)
     v.check()
-    return await startOperation(context, { kind, what, namespace, details }, request.options, call)
+    const details = { ...more, filter: await resolveFilter(context, namespace, given, call) }
+    const selection = selectionOf('TaskFilter', request.filter)
+    const started = { kind, what, selection, namespace, details }
+    return await startOperation(context, started, request.options, call)
   }
 }
 
@@ -77,7 +87,7 @@ function deadLetterStarter(kind: OperationKind, what: string) {
   return async (context: ServiceContext, request: DeadLetterRequest, call: CallContext) => {
     const v = new Violations()
     const namespace = checkBulk(v, request)
-    const { queueId, overrides = null } = request
+    const { queueId, options, overrides = null, onDifference } = request
     if (request.filter === null && queueId === '') {
       v.add('filter', 'is required without a queue_id; an empty one means every dead letter')
     }
@@ -85,13 +95,18 @@ function deadLetterStarter(kind: OperationKind, what: string) {
     if (given.states !== undefined) v.add('filter.states', 'must be empty: dead letters are FAILED')
     checkOverrides(v, overrides, { payloadBytesMax: context.payloadBytesMax?.() })
     v.check()
-    const filter = {
-      ...given,
-      ...(queueId === '' ? {} : { queues: [queueId] }),
-      states: ['FAILED'],
-    }
+    if (overrides?.host) assertInForce(context, 'failureCauses', 'overrides.host')
+    const inQueue = queueId === '' ? {} : { queues: [queueId] }
+    const failed = { ...given, ...inQueue, states: ['FAILED'] } as const
+    const filter = await resolveFilter(context, namespace, failed, call)
+    // A repeated request gets its operation, whatever has become of the tasks.
+    const isNew = operationOfRequest(context, options?.requestId ?? '', call) === undefined
+    const redrive = overrides && isNew && { namespace, filter, overrides, onDifference }
+    const warnings = redrive ? await checkDifferences(context, redrive, call) : []
     const details = { filter, ...storedOverrides(overrides) }
-    return await startOperation(context, { kind, what, namespace, details }, request.options, call)
+    const selection = selectionOf('TaskFilter', { ...request.filter, ...inQueue })
+    const started = { kind, what, selection, namespace, details }
+    return { ...(await startOperation(context, started, options, call)), warnings }
   }
 }
 
@@ -107,44 +122,73 @@ function strictFilterOf(v: Violations, wire: MessageOutputs['TaskFilter'] | null
 
 export function taskSteps(context: ShardContext): OperationSteps {
   return {
-    OPERATION_KIND_CANCEL_TASKS: stepOf(context, cancelCommand),
-    OPERATION_KIND_PURGE_QUEUE: stepOf(context, cancelCommand),
-    OPERATION_KIND_DELETE_TASKS: stepOf(context, deleteCommand),
-    OPERATION_KIND_PURGE_DEAD_LETTERS: stepOf(context, deleteCommand),
+    OPERATION_KIND_CANCEL_TASKS: cancelStep(context),
+    OPERATION_KIND_PURGE_QUEUE: cancelStep(context),
+    OPERATION_KIND_DELETE_TASKS: stepOf(context, deleteCommand, isDeleted),
+    OPERATION_KIND_PURGE_DEAD_LETTERS: stepOf(context, deleteCommand, isDeleted),
     OPERATION_KIND_RUN_TASKS: stepOf(context, runCommand),
     OPERATION_KIND_REDRIVE: stepOf(context, redriveCommand),
-    OPERATION_KIND_UPDATE_TASK_LABELS: stepOf(context, labelsCommand),
+    OPERATION_KIND_UPDATE_TASK_LABELS: labelsStep(context),
   }
 }
 
-export function stepOf(context: ShardContext, commandFor: CommandFor<TaskRecord>): OperationStep {
-  return bulkStep(context, async (page) => {
-    const { shard, afterId, limit, deadlineMs } = page
-    const { kind, namespace, details } = page.request
-    const query = { kind: 'task', namespace, filter: details['filter'] as TaskFilter } as const
-    const list = { ...query, afterId, limit, scanMax: scanPerPageMax, stale: false }
-    const { tasks, nextAfterId } = await context.router.call(shard, 'list', list, deadlineMs)
-    const conflicts = await changeRecords(context, page, tasks, commandFor)
-    if (kind === 'OPERATION_KIND_UPDATE_TASK_LABELS') await relabel(context, page, conflicts)
-    else page.tally.unchanged += conflicts.length
-    return nextAfterId
+export function cancelStep(context: ShardContext): OperationStep {
+  return stepOf(context, cancelCommand, (task) => task?.state === 'CANCELLED')
+}
+
+/** An attempt changes the version too, so the labels themselves say whether a task is done. */
+function labelsStep(context: ShardContext): OperationStep {
+  return (request, cursor, options) => {
+    const isDone = (task?: TaskRecord): boolean =>
+      task !== undefined && newLabelsOf(decodeSpec(task.definition.spec), request) === undefined
+    return stepOf(context, labelsCommand, isDone)(request, cursor, options)
+  }
+}
+
+function stepOf(
+  context: ShardContext,
+  commandFor: CommandFor<TaskRecord>,
+  isDone?: BulkKind<TaskRecord>['isDone'],
+): OperationStep {
+  return bulkStep(context, {
+    commandFor,
+    isDone,
+    async list({ request: { namespace, details }, shard, afterId, limit, deadlineMs }) {
+      const query = { kind: 'task', namespace, filter: details['filter'] as TaskFilter } as const
+      const list = { ...query, afterId, limit, scanMax: scanPerPageMax, stale: false }
+      const { tasks, nextAfterId } = await context.router.call(shard, 'list', list, deadlineMs)
+      return { records: tasks, nextAfterId }
+    },
+    read: (page, keys) => readTasks(context, page, keys),
+    async change(page, tasks) {
+      const conflicts = await changeRecords(context, page, tasks, commandFor)
+      if (commandFor === labelsCommand) await relabel(context, page, conflicts)
+      else page.tally.unchanged += conflicts.length
+    },
   })
+}
+
+async function readTasks(
+  { router }: ShardContext,
+  { shard, deadlineMs }: BulkPage,
+  keys: readonly string[],
+): Promise<readonly (TaskRecord | undefined)[]> {
+  const read = { tasks: keys, schedules: [], stale: false }
+  return (await router.call(shard, 'read', read, deadlineMs)).tasks
 }
 
 /** An attempt began or ended since these tasks were listed. Their labels must change regardless. */
 async function relabel(context: ShardContext, page: BulkPage, conflicts: string[]): Promise<void> {
   let keys = conflicts
   for (let tries = 0; tries < triesPerPageMax && keys.length > 0; tries += 1) {
-    const read = { tasks: keys, schedules: [], stale: false }
-    const { tasks } = await context.router.call(page.shard, 'read', read, page.deadlineMs)
-    const existing = tasks.filter((task) => task !== undefined)
+    const existing = (await readTasks(context, page, keys)).filter((task) => task !== undefined)
     page.tally.unchanged += keys.length - existing.length
     keys = await changeRecords(context, page, existing, labelsCommand)
   }
   page.tally.failures.push(...keys.map((key) => failureOf(key, 'it was refused: VERSION_MISMATCH')))
 }
 
-export const cancelCommand: CommandFor<TaskRecord> = (task, request) => {
+const cancelCommand: CommandFor<TaskRecord> = (task, request) => {
   if (task.endedAtMs !== 0) return undefined
   return cancellation(task.key, unconditional, reasonOf(request))
 }
@@ -173,13 +217,18 @@ const redriveCommand: CommandFor<TaskRecord> = (task, request, nowMs) => {
 const labelsCommand: CommandFor<TaskRecord> = (task, request) => {
   if (task.endedAtMs !== 0) return undefined
   const spec = decodeSpec(task.definition.spec)
-  const set = (request.details['setLabels'] ?? {}) as Readonly<Record<string, string>>
-  const removed = new Set((request.details['removeLabels'] ?? []) as readonly string[])
-  const remaining = Object.entries(spec.labels).filter(([name]) => !removed.has(name))
-  const labels = { ...Object.fromEntries(remaining), ...set }
-  const isSame = isDeepStrictEqual(labels, { ...spec.labels })
-  if (isSame || Object.keys(labels).length > apiLimits.labelCountMax) return undefined
+  const labels = newLabelsOf(spec, request)
+  if (labels === undefined || Object.keys(labels).length > apiLimits.labelCountMax) return undefined
   const definition = withSpec(task.definition, { ...spec, labels })
   const { key, version: expectedVersion } = task
   return { type: 'UpdateTask', key, expectedVersion, definition, requestHash: 0 }
+}
+
+/** Undefined: the task has them already. */
+function newLabelsOf(spec: Spec, { details }: OperationRequest): Spec['labels'] | undefined {
+  const set = (details['setLabels'] ?? {}) as Spec['labels']
+  const removed = new Set((details['removeLabels'] ?? []) as readonly string[])
+  const remaining = Object.entries(spec.labels).filter(([name]) => !removed.has(name))
+  const labels = { ...Object.fromEntries(remaining), ...set }
+  return isDeepStrictEqual(labels, { ...spec.labels }) ? undefined : labels
 }

@@ -24,6 +24,7 @@ import { OperationRunner } from '../operations/operation-runner.ts'
 import { operationMethods } from '../operations/operation-service.ts'
 import { QueueWatch } from '../queues/queue-watch.ts'
 import { Trimmer } from '../queues/trimmer.ts'
+import type { CallContext } from '../request/context.ts'
 import { type Handler, serve } from '../request/methods.ts'
 import { resourceHandlers, type ResourceServicesContext } from '../resource-handlers.ts'
 import { taskService } from '../tasks/task-handlers.ts'
@@ -153,11 +154,15 @@ export class ScheduleFixture {
   }
 
   /** A call as the server sees it, with the defaults of the wire. */
-  async ask<Answer = Record<string, never>>(method: string, request: object): Promise<Answer> {
+  async ask<Answer = Record<string, never>>(
+    method: string,
+    request: object,
+    more?: Partial<CallContext>,
+  ): Promise<Answer> {
     const name = `${method.split('/')[1]}Request` as MessageName
     const codec = apiCodec(name)
     const handler = this.handlers[method] as Handler
-    const answer = await handler(codec.decode(codec.encode(request)) as never, call)
+    const answer = await handler(codec.decode(codec.encode(request)) as never, { ...call, ...more })
     return answer as Answer
   }
 

@@ -24,6 +24,10 @@ const shardsSince = {
   packedState: 8,
   /** The same for state format 3. */
   stateFormat3: 9,
+  /** Task filters name a cause and search responses; a redrive replaces the host. */
+  failureCauses: 10,
+  /** A cancelled operation is ended by its runner, with the final counts (OPERATION-4). */
+  stoppingOperations: 10,
   /** With catch-up ALL, missed runs wait for each other (SCHEDULE-12). */
   owedRuns: 10,
   /** The machine follows its newest rules (machine/level.ts). */

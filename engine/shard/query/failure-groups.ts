@@ -1,52 +1,56 @@
-// Groups a shard's dead letters and retrying tasks by receiver and error, newest first and up to
-// a bound.
+// Groups a shard's dead letters, retrying and expired tasks by receiver and error, newest first and
+// up to a bound.
 //   FAILURE-1. Tasks are grouped by values that a filter can ask for, so a filter selects exactly
 //       one group, and retrying a group touches no other.
 
-import { idOf, type TaskRecord } from '#machine'
+import { dueAtMs, idOf, type TaskRecord } from '#machine'
 import { decodeSpec } from '../codec/task-spec.ts'
 import { indexTermOf } from '../index-terms.ts'
-import { lastFailure } from '../task-view.ts'
+import { lastFailure, lastFailureKind } from '../task-view.ts'
 import { type DeadCursor, findDeadLetters } from './dead-letters.ts'
 import {
-  type FailureKind,
-  failureKindOf,
-  matcherOf,
-  type TaskFilter,
-  targetKindOf,
-  targetOf,
-} from './task-filter.ts'
+  type Cause,
+  causeOf,
+  errorOf,
+  responseOf,
+  type Symptom,
+  symptomName,
+  symptomOf,
+} from './failure-cause.ts'
+import { matcherOf, type TaskFilter } from './task-filter.ts'
 import type { TaskSource } from './task-scan.ts'
 import type { Written } from './task-search.ts'
 import { entriesBefore, numberCeiling } from './term-entries.ts'
 
 /** Groups in one answer; the smallest are left out. */
 export const failureGroupsMax = 200
+/** Causes that are listed for one symptom; the others form one group. */
+export const causesPerSymptomMax = 10
+/** Characters of a response that a group shows. */
+const responseCharsMax = 300
 /** Records that are read in one turn of the event loop. */
 const readSizeMax = 250
 
 /** Sent between nodes, like the answer. */
 export interface FailureQuery {
   readonly namespace: string
-  /** Its `endTime` applies to dead letters only. */
+  /** Its `endTime` does not apply to retrying tasks. */
   readonly filter: TaskFilter
-  /** Dead letters that are read at most, and as many retrying tasks. */
+  /** Tasks of each state that are read at most. */
   readonly scanMax: number
+  /** Splits the groups by cause, and counts expired tasks too. */
+  readonly byCause?: boolean
+  /** The `groupName`s of the causes to list. Absent: the largest of this shard. */
+  readonly listed?: readonly string[]
 }
 
-/** What the tasks of a group have in common. */
-interface FailureCause {
-  readonly targetKind: string
-  readonly target: string
-  readonly kind: FailureKind
-  /** 0: there was no response. */
-  readonly status: number
-}
-
-export interface FailureGroup extends FailureCause {
+export interface FailureGroup extends Symptom {
+  /** Absent: any, or by cause all that are not listed. */
+  readonly cause?: Cause | undefined
+  /** Dead letters, or expired tasks if that is the kind. */
   readonly deadCount: number
   readonly retryingCount: number
-  /** The oldest and the newest of the tasks' last failures. */
+  /** When the first task began to fail in this way, and the newest failure. */
   readonly firstMs: number
   readonly lastMs: number
   /** When the newest dead letter ended; 0: there is none. */
@@ -55,6 +59,7 @@ export interface FailureGroup extends FailureCause {
   readonly url: string
   /** Of the task that failed last. */
   readonly lastError: string
+  readonly lastResponse?: string
   readonly lastTaskId: string
 }
 
@@ -69,22 +74,30 @@ export async function groupFailures(
   query: FailureQuery,
   written: Written,
 ): Promise<FailureGroups> {
+  const { byCause = false } = query
   const groups = new Map<string, FailureGroup>()
   const add = (task: TaskRecord): void => {
-    const group = groupOf(task)
+    const group = groupOf(task, byCause)
     if (group !== undefined) addGroup(groups, group)
   }
-  const hasAllDead = await visitDead(source, query, written, add)
-  const hasAllRetrying = await visitRetrying(source, query, add)
-  return largest(groups, !hasAllDead || !hasAllRetrying)
+  const areWhole = [
+    await visitDead(source, query, written, add),
+    await visitState(source, query, 'RETRYING', add),
+    !byCause || (await visitState(source, query, 'EXPIRED', add)),
+  ]
+  return bounded([...groups.values()], areWhole.includes(false), query.listed)
 }
 
 /** Joins the answers of several shards. */
 export function joinFailures(parts: readonly FailureGroups[]): FailureGroups {
   const groups = new Map<string, FailureGroup>()
   for (const group of parts.flatMap((part) => part.groups)) addGroup(groups, group)
-  const lowerBound = parts.some((part) => part.lowerBound)
-  return largest(groups, lowerBound)
+  const isCut = parts.some((part) => part.lowerBound)
+  return bounded([...groups.values()], isCut)
+}
+
+export function groupName(group: FailureGroup): string {
+  return `${group.cause?.hash ?? ''} ${symptomName(group)}`
 }
 
 /** True: it has visited all of them. */
@@ -108,15 +121,16 @@ async function visitDead(
 }
 
 /** True: it has visited all of them. */
-async function visitRetrying(
+async function visitState(
   source: TaskSource,
   { namespace, filter, scanMax }: FailureQuery,
+  state: 'RETRYING' | 'EXPIRED',
   visit: (task: TaskRecord) => void,
 ): Promise<boolean> {
   const { machine } = source
   const { endTime: _, ...others } = filter
-  const matches = matcherOf(others)
-  const term = indexTermOf.state(namespace, 'RETRYING')
+  const matches = matcherOf(state === 'RETRYING' ? others : filter)
+  const term = indexTermOf.state(namespace, state)
   const limit = Math.min(scanMax, readSizeMax)
   let before = numberCeiling
   for (let scanned = 0; scanned < scanMax; scanned += limit) {
@@ -124,7 +138,7 @@ async function visitRetrying(
     for (const { key, number } of entries) {
       before = number
       const task = key.startsWith(`${namespace}/`) ? machine.readTask(key) : undefined
-      if (task?.number !== number || task.state !== 'RETRYING') continue
+      if (task?.number !== number || task.state !== state) continue
       if (matches(task, { state: machine.stateOf(task), nowMs: machine.clockMs })) visit(task)
     }
     if (entries.length < limit) return true
@@ -133,31 +147,44 @@ async function visitRetrying(
 }
 
 /** A group of one; undefined: the task waits again without having failed. */
-function groupOf(task: TaskRecord): FailureGroup | undefined {
-  const kind = failureKindOf(task)
-  if (kind === undefined) return undefined
+function groupOf(task: TaskRecord, byCause: boolean): FailureGroup | undefined {
   const spec = decodeSpec(task.definition.spec)
-  const last = lastFailure(task)
-  const isDead = task.state === 'FAILED'
-  const atMs = isDead ? task.endedAtMs : (last?.endedAtMs ?? task.updatedAtMs)
+  const symptom = symptomOf(task, spec)
+  if (symptom === undefined) return undefined
+  const last = symptom.kind === 'EXPIRED' ? undefined : lastFailure(task)
+  const hasEnded = task.state !== 'RETRYING'
+  const atMs = hasEnded ? task.endedAtMs : (last?.endedAtMs ?? task.updatedAtMs)
   return {
-    targetKind: targetKindOf(spec),
-    target: targetOf(spec),
-    kind,
-    status: task.attempts.at(-1)?.status ?? 0,
-    deadCount: isDead ? 1 : 0,
-    retryingCount: isDead ? 0 : 1,
-    firstMs: atMs,
+    ...symptom,
+    cause: byCause ? causeOf(task, spec, symptom) : undefined,
+    deadCount: hasEnded ? 1 : 0,
+    retryingCount: hasEnded ? 0 : 1,
+    firstMs: last === undefined ? atMs : Math.min(atMs, failingSinceMs(task)),
     lastMs: atMs,
-    lastDeadMs: isDead ? atMs : 0,
+    lastDeadMs: hasEnded ? atMs : 0,
     url: spec.target.webhook?.url.split(/[?#]/, 1)[0] ?? '',
-    lastError: last?.error || (task.extra?.endNote ?? ''),
+    lastError: errorOf(task),
+    lastResponse: byCause ? responseOf(last).slice(0, responseCharsMax) : '',
     lastTaskId: idOf(task.key),
   }
 }
 
+/** The first of the attempts in a row that failed like the last one, redrives included. */
+function failingSinceMs({ attempts, definition }: TaskRecord): number {
+  const failures = attempts.map((attempt) => {
+    const kind = lastFailureKind({ attempts: [attempt] })
+    return kind && `${kind} ${attempt.status}`
+  })
+  const at = failures.findLastIndex((one) => one !== undefined && one !== failures.at(-1)) + 1
+  const first = attempts[failures.indexOf(failures.at(-1), at)]
+  if (first === undefined) return Infinity
+  // A record keeps only the last attempts. Those before them began when the task was due.
+  const isCut = at === 0 && (attempts[0]?.attempt ?? 1) > 1
+  return isCut ? Math.min(first.endedAtMs, dueAtMs(definition)) : first.endedAtMs
+}
+
 function addGroup(groups: Map<string, FailureGroup>, group: FailureGroup): void {
-  const name = `${group.targetKind} ${group.kind} ${group.status} ${group.target}`
+  const name = groupName(group)
   const known = groups.get(name)
   groups.set(name, known === undefined ? group : joined(known, group))
 }
@@ -173,9 +200,30 @@ function joined(a: FailureGroup, b: FailureGroup): FailureGroup {
   }
 }
 
-function largest(groups: ReadonlyMap<string, FailureGroup>, isCut: boolean): FailureGroups {
-  const sizeOf = (group: FailureGroup): number => group.deadCount + group.retryingCount
-  const sorted = [...groups.values()].sort((a, b) => sizeOf(b) - sizeOf(a) || b.lastMs - a.lastMs)
+/** Messages that differ for every task must not crowd out the failures of other receivers. */
+function bounded(
+  all: readonly FailureGroup[],
+  isCut: boolean,
+  listed: readonly string[] = largestCauses(all),
+): FailureGroups {
+  const names = new Set(listed)
+  const groups = new Map<string, FailureGroup>()
+  for (const group of all) {
+    addGroup(groups, names.has(groupName(group)) ? group : { ...group, cause: undefined })
+  }
+  const sorted = [...groups.values()].sort(largestFirst)
   const lowerBound = isCut || sorted.length > failureGroupsMax
   return { groups: sorted.slice(0, failureGroupsMax), lowerBound }
+}
+
+function largestCauses(all: readonly FailureGroup[]): string[] {
+  const causes = all.filter(({ cause }) => cause !== undefined).sort(largestFirst)
+  return [...Map.groupBy(causes, symptomName).values()].flatMap((ofSymptom) =>
+    ofSymptom.slice(0, causesPerSymptomMax).map(groupName),
+  )
+}
+
+function largestFirst(a: FailureGroup, b: FailureGroup): number {
+  const sizeOf = (group: FailureGroup): number => group.deadCount + group.retryingCount
+  return sizeOf(b) - sizeOf(a) || b.lastMs - a.lastMs
 }

@@ -1,24 +1,25 @@
 // The API's TaskFilter as plain data that is sent to shard leaders, and its match against a task.
 
 import { labelsMatch, type Selector } from '#engine/kernel/label-selector'
-import {
-  type FailureKind as RecordedKind,
-  hasEnded,
-  idOf,
-  type TaskRecord,
-  type VisibleTaskState,
-} from '#machine'
-import { decodeSpec, type Spec } from '../codec/task-spec.ts'
-import { lastFailure, lastFailureKind, triggerSourceOf } from '../task-view.ts'
+import { hasEnded, idOf, type TaskRecord, type VisibleTaskState } from '#machine'
+import { decodeSpec } from '../codec/task-spec.ts'
+import { lastFailure, triggerSourceOf } from '../task-view.ts'
 import { usesConnection } from './connection-use.ts'
+import {
+  errorOf,
+  type FailureKind,
+  failureKindOf,
+  hasCause,
+  responseOf,
+  targetKindOf,
+  targetOf,
+} from './failure-cause.ts'
 
 /** Half open, in milliseconds; absent: no bound. */
 export interface TimeBounds {
   readonly fromMs?: number
   readonly untilMs?: number
 }
-
-export type FailureKind = Exclude<RecordedKind, 'NONE'>
 
 /** Absent: any. Values of a list are joined by OR, fields by AND. */
 export interface TaskFilter {
@@ -34,11 +35,16 @@ export interface TaskFilter {
   readonly nominalTime?: TimeBounds
   readonly nextAttemptTime?: TimeBounds
   readonly target?: string
+  /** No task has `target` as its host, so it is looked for among the handlers (INDEX-3). */
+  readonly seeksHandler?: boolean
   /** Tasks that have not ended and go through this connection. */
   readonly connectionInUse?: string
   readonly concurrencyKey?: string
   readonly orderingKey?: string
   readonly errorContains?: string
+  /** `errorContains` also searches the response: the caller may read it. */
+  readonly searchesResponse?: boolean
+  readonly causeId?: string
   readonly failureKinds?: readonly FailureKind[]
   readonly statuses?: readonly (readonly [first: number, last: number])[]
   readonly endReasons?: readonly string[]
@@ -87,24 +93,35 @@ function matchesRecord(filter: TaskFilter, task: TaskRecord, { state, nowMs }: M
 function matchesAttempts(filter: TaskFilter, task: TaskRecord): boolean {
   const { attemptCountMin = 0, failureKinds, statuses } = filter
   const status = task.attempts.at(-1)?.status ?? 0
-  const text = filter.errorContains?.toLowerCase()
   return (
     task.attemptCount >= attemptCountMin &&
     isAmong(failureKinds, failureKindOf(task)) &&
     (statuses?.some(([first, last]) => status >= first && status <= last) ?? true) &&
-    (text === undefined || lastFailure(task)?.error.toLowerCase().includes(text) === true)
+    matchesError(filter, task)
   )
 }
 
+function matchesError({ errorContains, searchesResponse }: TaskFilter, task: TaskRecord): boolean {
+  if (errorContains === undefined) return true
+  const wanted = errorContains.toLowerCase()
+  const has = (text = ''): boolean => text.toLowerCase().includes(wanted)
+  const last = lastFailure(task)
+  if (has(last?.error) || has(errorOf(task)) || has(last?.details?.errorType)) return true
+  if (searchesResponse !== true || last === undefined) return false
+  // A group shows the response as one line, and people search for what they see.
+  return has(Buffer.from(last.response).toString()) || has(responseOf(last))
+}
+
 function matchesSpec(filter: TaskFilter, task: TaskRecord): boolean {
-  const { labels, target, targetKinds, connectionInUse: id } = filter
+  const { labels, target, targetKinds, causeId, connectionInUse: id } = filter
   if (id !== undefined && (hasEnded(task) || !usesConnection(task.definition, id))) return false
-  if (labels === undefined && target === undefined && targetKinds === undefined) return true
+  if ((labels ?? target ?? targetKinds ?? causeId) === undefined) return true
   const spec = decodeSpec(task.definition.spec)
   return (
     (labels === undefined || labelsMatch(labels, spec.labels)) &&
     (target === undefined || target === targetOf(spec)) &&
-    isAmong(targetKinds, targetKindOf(spec))
+    isAmong(targetKinds, targetKindOf(spec)) &&
+    (causeId === undefined || hasCause(task, spec, causeId))
   )
 }
 
@@ -121,26 +138,4 @@ function isWithin(bounds: TimeBounds | undefined, timeMs: number): boolean {
   if (bounds === undefined) return true
   const { fromMs = -Infinity, untilMs = Infinity } = bounds
   return timeMs !== 0 && timeMs >= fromMs && timeMs < untilMs
-}
-
-/** A dead letter that has no failed attempt grew too old while it waited for its host. */
-export function failureKindOf(task: TaskRecord): FailureKind | undefined {
-  const kind = lastFailureKind(task) ?? 'NONE'
-  if (kind !== 'NONE') return kind
-  return task.state === 'FAILED' ? 'CONNECT' : undefined
-}
-
-/** Stands for the empty handler, which a filter cannot name. No handler has parentheses. */
-const unnamedHandler = '(unnamed)'
-
-/** The name that a filter's `target` matches: a connection, a handler or a webhook's host. */
-export function targetOf({ target }: Spec): string {
-  if (target.queue) return target.queue.connection
-  if (target.worker) return target.worker.handler || unnamedHandler
-  return URL.parse(target.webhook?.url ?? '')?.host ?? ''
-}
-
-export function targetKindOf({ target }: Spec): string {
-  if (target.queue) return 'queue'
-  return target.worker ? 'worker' : 'webhook'
 }

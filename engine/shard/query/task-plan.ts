@@ -1,6 +1,6 @@
 // Query planner: chooses the narrowest index for a task filter.
 //   INDEX-3. Every task that matches a filter is in one of the access paths of its plan. The one
-//       exception is a handler that is named like a host, unless the filter asks for workers.
+//       exception is a handler named like a host, unless the filter asks for workers or handlers.
 
 import type { TaskState } from '#machine'
 import { apiLimits } from '#proto'
@@ -29,7 +29,7 @@ type Plan = readonly AccessPath[] | undefined
 
 /** Values of a label or a queue that are looked up one by one; more are not worth it. */
 const lookUpsMax = 16
-/** A name with a dot, a port or an IPv6 address is not worth a scan for a handler. */
+/** A name with a dot, a port or an IPv6 address is seldom worth a scan for a handler. */
 export const isTakenForHost = (target: string): boolean => /[.[]|:\d+$/.test(target)
 
 export const waitingStates: readonly string[] = ['PENDING', 'READY', 'RETRYING']
@@ -91,20 +91,22 @@ function byStates(namespace: string, { states }: TaskFilter, rare?: readonly str
   return paths
 }
 
-function byFailure(namespace: string, { failureKinds, errorContains, statuses }: TaskFilter): Plan {
-  const isFailure = failureKinds !== undefined || errorContains !== undefined
+function byFailure(namespace: string, filter: TaskFilter): Plan {
+  const { failureKinds, errorContains, causeId, statuses } = filter
+  const isFailure = (failureKinds ?? errorContains ?? causeId) !== undefined
   if (!isFailure && statuses === undefined) return undefined
   // Retry rules can declare any status a success.
-  const wanted: readonly TaskState[] = isFailure ? failing : [...failing, 'COMPLETED']
+  const wanted: readonly TaskState[] = [...failing, isFailure ? 'EXPIRED' : 'COMPLETED']
   const paths = wanted.map((state) => termPath(indexTermOf.state(namespace, state)))
   return [{ type: 'leases' }, ...paths]
 }
 
 /** Hosts and connections are indexed, the handlers of workers are not. */
-function byTarget(namespace: string, { target, targetKinds }: TaskFilter): Plan {
+function byTarget(namespace: string, { target, targetKinds, seeksHandler }: TaskFilter): Plan {
   if (target === undefined || targetKinds?.includes('worker') === true) return undefined
   const indexed = termPath(indexTermOf.target(namespace, target))
-  const mayBeHandler = targetKinds === undefined && !isTakenForHost(target)
+  const mayBeHandler =
+    targetKinds === undefined && (seeksHandler === true || !isTakenForHost(target))
   return mayBeHandler ? [indexed, { type: 'workers' }] : [indexed]
 }
 

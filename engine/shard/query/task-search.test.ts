@@ -15,6 +15,7 @@ import { commandToFields } from '../codec/command-codec.ts'
 import { decodeTask } from '../codec/record-codec.ts'
 import { encodeSpec } from '../codec/task-spec.ts'
 import { indexTermOf, termsOf } from '../index-terms.ts'
+import { causeId } from './failure-cause.ts'
 import { groupFailures } from './failure-groups.ts'
 import { findNewest, type NewestQuery } from './newest-tasks.ts'
 import { countScanMax, countTasks } from './task-counts.ts'
@@ -125,6 +126,7 @@ function anyFilter(prng: Prng, nowMs: number): TaskFilter {
     () => ({ target: prng.pick(['h0.example', 'h1.example', 'none']) }),
     () => ({ target: prng.pick(['send', 'mail:send']) }),
     () => ({ target: prng.pick(['send', 'mail.send']), targetKinds: some(['worker', 'webhook']) }),
+    () => ({ target: 'mail.send', seeksHandler: true }),
     () => ({ failureKinds: some(['HTTP_STATUS', 'TIMEOUT', 'CONNECT'] as const) }),
     () => ({ errorContains: 'REFUSED' }),
     () => ({
@@ -213,6 +215,7 @@ async function checkGroups(shard: SoloShard, namespace: string, what: string): P
   const countOf = (filter: TaskFilter, state: string): number =>
     matching(shard, namespace, filter).filter((task) => task.state === state).length
   for (const { target, targetKind, kind, status, deadCount, retryingCount } of groups) {
+    assert.ok(kind !== 'EXPIRED', what)
     const receiver = { target, targetKinds: [targetKind] }
     const cause = { ...receiver, failureKinds: [kind], statuses: [[status, status]] } as const
     assert.equal(deadCount, countOf({ ...cause, endTime }, 'FAILED'), what)
@@ -220,6 +223,13 @@ async function checkGroups(shard: SoloShard, namespace: string, what: string): P
   }
   const total = groups.reduce((sum, group) => sum + group.deadCount + group.retryingCount, 0)
   assert.equal(total, countOf({ endTime }, 'FAILED') + countOf({}, 'RETRYING'), what)
+  const byCause = { ...query, byCause: true }
+  const fine = await groupFailures(sourceOf(shard), byCause, () => shard.replica.written())
+  for (const group of fine.groups) {
+    const filter = { causeId: causeId(group, group.cause?.hash ?? '') }
+    assert.equal(group.deadCount, countOf({ ...filter, endTime }, 'FAILED'), what)
+    assert.equal(group.retryingCount, countOf(filter, 'RETRYING'), what)
+  }
 }
 
 async function play(t: TestContext, seed: number): Promise<void> {

@@ -1260,8 +1260,9 @@ class Operation:
     total_count: int = 0
     """How many resources it is about, as far as is known."""
     succeeded_count: int = 0
-    """How many were changed (with dry run: would be). If the node that ran it died, some of what it
-    changed last may count as unchanged, or not at all if it was deleted."""
+    """How many were changed (with dry run: would be). A redrive counts the tasks that it queued
+    again, whatever becomes of them. If the node that ran a backfill died, the runs of its last half
+    second may count as unchanged."""
     failed_count: int = 0
     """How many could not be."""
     unchanged_count: int = 0
@@ -1284,6 +1285,11 @@ class Operation:
     """Up to 10 of the failures."""
     expire_time: Optional[datetime] = None
     """When the record will be deleted: 7 days after its end."""
+    stopping: bool = False
+    """RUNNING: it was cancelled, and ends when the page under way is counted."""
+    selection: str = ""
+    """Its filter in words, such as `queues mail; target example.com`. Empty if it has none, or
+    means all."""
 
 
 @dataclass(frozen=True)
@@ -1352,10 +1358,12 @@ class TaskFilter(TypedDict, total=False):
     next_attempt_time: TimeRange
     """`next_attempt_time` in the range."""
     target: str
-    """The webhook's host, or the connection of a queue target, or a worker's handler. For a handler
-    that has a dot in its name or ends like a port, add `worker` to `target_kinds`."""
+    """The webhook's host, or the connection of a queue target, or a worker's handler. A name with a
+    dot or a port is a handler's only if no task has it as its host, or `target_kinds` has
+    `worker`."""
     error_contains: str
-    """Part of the last error's message, case ignored. At most 256 characters."""
+    """Part of the last error's message or type, case ignored; for callers who may read results,
+    also of the response or the stack. At most 256 characters."""
     failure_kinds: Sequence[FailureKind]
     """The kind of the last failure is any of these."""
     http_statuses: Sequence[HttpStatusRange]
@@ -1374,6 +1382,8 @@ class TaskFilter(TypedDict, total=False):
     """At least this many attempts."""
     overdue_by: timedelta
     """Due for longer than this and not terminal."""
+    cause_id: str
+    """The `cause_id` of a FailureGroup."""
 
 
 class ScheduleFilter(TypedDict, total=False):

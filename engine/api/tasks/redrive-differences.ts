@@ -1,0 +1,119 @@
+// Checks a bulk redrive for overrides that would give one URL, host or payload to tasks in which it
+// differs. The old values are lost, and refunds that go to the invoice endpoint may well succeed.
+
+import type { GroupId } from '#base/brand'
+import { Violations } from '#engine/kernel/violations'
+import { decodeSpec, type Spec } from '#engine/shard/codec/task-spec'
+import type { DeadCursor } from '#engine/shard/query/dead-letters'
+import { pathPatternOf, targetOf } from '#engine/shard/query/failure-cause'
+import type { TaskFilter } from '#engine/shard/query/task-filter'
+import type { CallContext, ShardContext } from '../request/context.ts'
+import type { RequestOf } from '../request/methods.ts'
+import { onEveryShard } from '../request/shard-calls.ts'
+import type { Warning } from '../request/warnings.ts'
+import { scanShareOf } from './newest-order.ts'
+import type { Overrides } from './task-overrides.ts'
+
+/** Dead letters in one call to a shard. Large payloads make its pages shorter. */
+const pageSize = 500
+
+interface Redrive {
+  readonly namespace: string
+  readonly filter: TaskFilter
+  readonly overrides: Overrides
+  readonly onDifference: RequestOf<'RedriveDeadLetters'>['onDifference'] | undefined
+}
+
+/** Something that an override overwrites. */
+interface Aspect {
+  readonly field: string
+  readonly valueOf: (spec: Spec) => string
+  readonly describe: (examples: string) => string
+  /** Refused unless the caller asks to overwrite; others are only warned of. */
+  readonly isGrave?: boolean
+}
+
+const paths: Aspect = {
+  field: 'overrides.target',
+  valueOf: (spec) =>
+    spec.target.webhook ? pathPatternOf(spec.target.webhook.url) : targetOf(spec),
+  describe: (examples) =>
+    `sends tasks for different endpoints (${examples}) to one; a new host would keep each path`,
+  isGrave: true,
+}
+
+const urls: Aspect = {
+  field: 'overrides.target',
+  valueOf: ({ target }) => target.webhook?.url ?? '',
+  describe: () =>
+    'overwrites URLs that differ in host, ids or query; a new host would keep the rest',
+}
+
+const hosts: Aspect = {
+  field: 'overrides.host',
+  valueOf: targetOf,
+  describe: (examples) => `is one host for the tasks of different receivers (${examples})`,
+  isGrave: true,
+}
+
+const payloads: Aspect = {
+  field: 'overrides.payload',
+  valueOf: ({ payload }) => Buffer.from(payload).toString('latin1'),
+  describe: () => 'overwrites payloads that differ from task to task',
+}
+
+/** Throws what is refused, and returns the warnings. */
+export async function checkDifferences(
+  context: ShardContext,
+  redrive: Redrive,
+  call: CallContext,
+): Promise<Warning[]> {
+  const { overrides, onDifference } = redrive
+  const aspects = [
+    ...(overrides.target?.webhook ? [paths, urls] : []),
+    ...(overrides.host === '' ? [] : [hosts]),
+    ...(overrides.overridePayload ? [payloads] : []),
+  ]
+  if (aspects[0] === undefined || onDifference === 'ON_DIFFERENCE_OVERWRITE') return []
+  // Two values prove a difference.
+  const seen = new Map(aspects.map((aspect) => [aspect, new Set<string>()]))
+  const note = (spec: Spec): void => {
+    for (const [{ valueOf }, values] of seen) if (values.size < 2) values.add(valueOf(spec))
+  }
+  const areWhole = await onEveryShard(context, call, (shard, deadlineMs) =>
+    visit(context, redrive, { shard, deadlineMs }, note),
+  )
+  const v = new Violations()
+  const warnings = new Map<string, Warning>()
+  for (const [{ field, describe, isGrave }, values] of seen) {
+    if (values.size < 2 || warnings.has(field)) continue
+    const message = describe([...values].sort().join(', '))
+    warnings.set(field, { code: 'OVERWRITES_DIFFERENCES', field, message })
+    if (isGrave === true || onDifference === 'ON_DIFFERENCE_REFUSE') {
+      v.add(field, `${message}. Narrow the filter, or allow overwriting (--overwrite)`)
+    }
+  }
+  v.check()
+  if (areWhole.every(Boolean)) return [...warnings.values()]
+  const message = 'overwrites older tasks that were not compared: only the newest were'
+  return [...warnings.values(), { code: 'NOT_ALL_COMPARED', field: aspects[0].field, message }]
+}
+
+/** True: it has visited all of the shard's dead letters that match. */
+async function visit(
+  context: ShardContext,
+  { namespace, filter }: Redrive,
+  { shard, deadlineMs }: { readonly shard: GroupId; readonly deadlineMs: number },
+  note: (spec: Spec) => void,
+): Promise<boolean> {
+  const queue = filter.queues?.length === 1 ? (filter.queues[0] ?? '') : ''
+  const query = { namespace, queue, filter, limit: pageSize, scanMax: pageSize, stale: false }
+  let from: DeadCursor | undefined
+  for (let left = scanShareOf(context.shardCount()); left > 0; left -= pageSize) {
+    const page = await context.router.call(shard, 'deadLetters', { ...query, from }, deadlineMs)
+    for (const task of page.tasks) note(decodeSpec(task.definition.spec))
+    if (page.next === undefined) return true
+    from = page.next
+  }
+  return false
+}

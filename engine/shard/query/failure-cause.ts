@@ -1,0 +1,152 @@
+// The cause of a task's failure: what is left of its path, error and response without the ids and
+// numbers that differ from task to task. A filter names a cause by a hash of that.
+
+import { hash53 } from '#engine/kernel/hash'
+import type { AttemptRecord, FailureKind as RecordedKind, TaskRecord } from '#machine'
+import type { Spec } from '../codec/task-spec.ts'
+import { isUndelivered } from '../task-output.ts'
+import { lastFailure, lastFailureKind } from '../task-view.ts'
+
+export type FailureKind = Exclude<RecordedKind, 'NONE'>
+
+/** Bytes of a response that are read, and characters of a pattern that tell causes apart. */
+const responseBytesMax = 2_048
+const patternCharsMax = 300
+
+/** What the failures of a receiver have in common, whatever their causes. */
+export interface Symptom {
+  readonly targetKind: string
+  readonly target: string
+  /** EXPIRED: it did not start in time. */
+  readonly kind: FailureKind | 'EXPIRED'
+  /** 0: there was no response. */
+  readonly status: number
+}
+
+/** Undefined: the task's last attempt did not fail, and it has not expired. */
+export function symptomOf(task: TaskRecord, spec: Spec): Symptom | undefined {
+  const kind = task.state === 'EXPIRED' ? 'EXPIRED' : failureKindOf(task)
+  if (kind === undefined) return undefined
+  const status = kind === 'EXPIRED' ? 0 : (task.attempts.at(-1)?.status ?? 0)
+  return { targetKind: targetKindOf(spec), target: targetOf(spec), kind, status }
+}
+
+export function symptomName({ targetKind, target, kind, status }: Symptom): string {
+  return `${targetKind} ${kind} ${status} ${target}`
+}
+
+/** What tells the causes of one symptom apart. */
+export interface Cause {
+  readonly hash: string
+  /** With `*` for its ids; '': the request did not get as far as a path. */
+  readonly path: string
+  readonly errorType: string
+  /** Only of expired tasks, which their queue held back. */
+  readonly queue: string
+}
+
+export function causeOf(task: TaskRecord, spec: Spec, { kind }: Symptom): Cause {
+  const isExpired = kind === 'EXPIRED'
+  const last = isExpired ? undefined : lastFailure(task)
+  const url = isExpired || isUndelivered(kind) ? undefined : spec.target.webhook?.url
+  const path = url === undefined ? '' : pathPatternOf(url)
+  const errorType = last?.details?.errorType ?? ''
+  const queue = isExpired ? task.definition.queue : ''
+  const texts = [errorOf(task), responseOf(last)].map(messagePatternOf)
+  return { hash: shortHash([path, errorType, queue, ...texts].join('\n')), path, errorType, queue }
+}
+
+/** An id names one cause of a symptom, or all of its causes but some. */
+export const causeIdPattern: RegExp = /^[0-9a-z]{6}(?:-[0-9a-z]{6}|-not(?:-[0-9a-z]{6}){0,50})$/
+
+export function causeId(symptom: Symptom, hash: string): string {
+  return `${shortHash(symptomName(symptom))}-${hash}`
+}
+
+export function otherCausesId(symptom: Symptom, hashes: readonly string[]): string {
+  return causeId(symptom, ['not', ...hashes].join('-'))
+}
+
+export function hasCause(task: TaskRecord, spec: Spec, id: string): boolean {
+  const [ofSymptom, ...hashes] = id.split('-')
+  const symptom = symptomOf(task, spec)
+  if (symptom === undefined || shortHash(symptomName(symptom)) !== ofSymptom) return false
+  return hashes.includes(causeOf(task, spec, symptom).hash) !== (hashes[0] === 'not')
+}
+
+function shortHash(text: string): string {
+  return hash53(text).toString(36).padStart(6, '0').slice(-6)
+}
+
+/** The error of the last attempt, or what the task waited for when it ended. */
+export function errorOf(task: TaskRecord): string {
+  const hasNote = task.state === 'FAILED' || task.state === 'EXPIRED'
+  const note = hasNote ? (task.extra?.endNote ?? '') : ''
+  return task.state === 'EXPIRED' ? note : lastFailure(task)?.error || note
+}
+
+/** The beginning of a response as one line, without markup; '': it is no text. */
+export function responseOf(attempt: AttemptRecord | undefined): string {
+  // A worker's failure stores its stack there, which changes with every deployment.
+  if (attempt === undefined || attempt.details?.kind === 'WORKER') return ''
+  const text = utf8.decode(attempt.response.subarray(0, responseBytesMax)).trim()
+  // The cut may have split the last character.
+  if (/\0|\ufffd./s.test(text)) return ''
+  const plain = text.startsWith('<') ? text.replaceAll(/<[^<>]*(?:>|$)/g, ' ') : text
+  return plain.replaceAll(/\s+/g, ' ').trim()
+}
+
+const utf8 = new TextDecoder()
+
+/** The path of a URL, with `*` for its ids. */
+export function pathPatternOf(url: string): string {
+  const path = /^[^/]*\/\/[^/?#]*([^?#]*)/.exec(url)?.[1] || '/'
+  // An escape is part of a name, and its digits are no number.
+  return withoutIds(path.replaceAll(/(?:%[0-9a-f]{2})+/gi, decodedOrSame)).slice(0, patternCharsMax)
+}
+
+function decodedOrSame(escapes: string): string {
+  return utf8.decode(Buffer.from(escapes.replaceAll('%', ''), 'hex'))
+}
+
+export function messagePatternOf(text: string): string {
+  return withoutIds(text.slice(0, responseBytesMax)).slice(0, patternCharsMax)
+}
+
+/** A word with a digit or an `@`. The lookbehind keeps the search linear. */
+const variableWord = /(?<![\w.+@-])[\w.+-]*[\d@][\w.+@-]*/g
+/** From this length on a word is taken for one id, such as a UUID, whose parts may lack digits. */
+const wholeIdCharsMin = 20
+
+function withoutIds(text: string): string {
+  const replaced = text.replaceAll(variableWord, (word) => {
+    const isOneId = word.length >= wholeIdCharsMin && word.replaceAll(/\D/g, '').length > 1
+    if (isOneId || word.includes('@')) return '*'
+    // A version, as in /v2/, is the same for all tasks.
+    return word.replaceAll(/[a-z\d]+/gi, (part) => (/^(?:\D+|v\d)$/.test(part) ? part : '*'))
+  })
+  // 7, -1.5, 1,200 and 12:30 are one number each.
+  return replaced.replaceAll(/(?<!\w)-(?=\*)|(?<=\*)(?:[.,:-]\*)+/g, '')
+}
+
+/** A dead letter that has no failed attempt grew too old while it waited for its host. */
+export function failureKindOf(task: TaskRecord): FailureKind | undefined {
+  const kind = lastFailureKind(task) ?? 'NONE'
+  if (kind !== 'NONE') return kind
+  return task.state === 'FAILED' ? 'CONNECT' : undefined
+}
+
+/** Stands for the empty handler, which a filter cannot name. No handler has parentheses. */
+const unnamedHandler = '(unnamed)'
+
+/** The name that a filter's `target` matches: a connection, a handler or a webhook's host. */
+export function targetOf({ target }: Spec): string {
+  if (target.queue) return target.queue.connection
+  if (target.worker) return target.worker.handler || unnamedHandler
+  return URL.parse(target.webhook?.url ?? '')?.host ?? ''
+}
+
+export function targetKindOf({ target }: Spec): string {
+  if (target.queue) return 'queue'
+  return target.worker ? 'worker' : 'webhook'
+}
