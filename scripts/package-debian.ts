@@ -29,7 +29,9 @@ export async function makeDebianPackage(target: Target): Promise<string> {
   const control = readFileSync(join(sources, 'control'), 'utf8')
   installProgram(target, machine)
   copy(join(target.home, 'share'), join(machine, 'usr/share'))
-  copy(join(root, 'deploy/schedd.service'), join(machine, 'usr/lib/systemd/system/schedd.service'))
+  for (const unit of ['schedd.service', 'schedd@.service']) {
+    copy(join(target.home, 'deploy', unit), join(machine, 'usr/lib/systemd/system', unit))
+  }
   copy(join(sources, 'lintian-overrides'), join(machine, 'usr/share/lintian/overrides/schedd'))
   write(join(machine, 'usr/share/doc/schedd/changelog.gz'), changelog(control))
   const files = filesIn(machine)

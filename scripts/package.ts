@@ -36,6 +36,7 @@ import {
 import { makeImage } from './package-image.ts'
 import { writeManuals } from './package-manuals.ts'
 import { packageFolders, packLibrary, packServer } from './package-npm.ts'
+import { unitTemplate } from './package-units.ts'
 import { root, runSteps, seconds, type Step } from './steps.ts'
 
 const usage = `usage: npm run package -- [--arch x64] [--arch arm64] [--image] [--npm] [--quick]
@@ -111,6 +112,8 @@ function gatherProgram({ architecture, home }: Target): string {
   for (const path of globSync('deploy/{schedd.*,monitoring}', { cwd: root })) {
     copy(join(root, path), join(home, path), (file) => !/\.ts$|\/test(data|ing)$/.test(file))
   }
+  const unit = readFileSync(join(root, 'deploy/schedd.service'), 'utf8')
+  write(join(home, 'deploy/schedd@.service'), unitTemplate(unit))
   for (const name of ['schedctl', 'schedd']) {
     const lines = [
       '#!/bin/sh',

@@ -195,13 +195,18 @@ test('a machine without npm and Node runs the packages', withBuild, async (t) =>
 
   await t.test('the image runs a node, not as root', (t) => imageRuns(t, machine))
 
-  await t.test('systemd takes the unit', async (t) => {
+  await t.test('systemd takes the unit and its template', async (t) => {
     if ((await orSkip(t, installed('systemd-analyze'))) === undefined) return
-    const unit = readFileSync(join(machine.root, 'usr/lib/systemd/system/schedd.service'), 'utf8')
-    const file = join(machine.root, 'schedd.service')
-    writeFileSync(file, unit.replace('=/usr/bin/', `=${machine.root}/usr/bin/`))
-    const { stderr } = await run('systemd-analyze', ['verify', file])
-    assert.doesNotMatch(stderr, /schedd/)
+    const own = { 'schedd.service': 'schedd', 'schedd@.service': 'schedd-%i' }
+    for (const [name, stem] of Object.entries(own)) {
+      const unit = readFileSync(join(machine.root, 'usr/lib/systemd/system', name), 'utf8')
+      assert.ok(unit.includes(`--config /etc/schedd/${stem}.yaml\n`), name)
+      assert.ok(unit.includes(`\nStateDirectory=${stem}\n`), name)
+      const file = join(machine.root, name)
+      writeFileSync(file, unit.replace('=/usr/bin/', `=${machine.root}/usr/bin/`))
+      const { stderr } = await run('systemd-analyze', ['verify', file])
+      assert.doesNotMatch(stderr, /schedd/)
+    }
   })
 
   await t.test('a node starts, takes a task, and stops', async (t) => {
