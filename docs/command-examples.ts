@@ -51,6 +51,7 @@ const endings: Readonly<Record<string, string>> = {
   diff: '-f cluster.yaml',
   events: '--task order-1',
   audit: '--resource queues/mail',
+  'join-token': '--expires-in 10m',
   serve: '-c schedd.yaml',
 }
 

@@ -160,6 +160,7 @@ These count over all namespaces. Beyond them, a creation fails with \`OVERLOADED
 | credentials | {catalog/resource-table#credentialsMax} |
 | API keys | {catalog/resource-table#apiKeysMax} |
 | hosts with a limit | {catalog/resource-table#hostLimitsMax} |
+| join tokens used within a week | {catalog/resource-table#joinTokensMax} |
 | all of these together | {catalog/resource-table#tableBytesMax} |
 
 ## What is remembered

@@ -18,13 +18,14 @@ import { tuneHeap } from '#engine/node/heap'
 import { createNodeLog, logEvent, type NodeLog } from '#engine/node/log'
 import type { SchedNode } from '#engine/node/node'
 import { type NodeOptions, openNode } from '#engine/node/open-node'
-import { type NodeSecurity, securityOf } from '#engine/node/port-security'
+import { type NodeSecurity, openSecurity } from '#engine/node/port-security'
 import { reload } from '#engine/node/reload'
 import { exitCodeOf, isFullDisk, removedExit } from '#engine/node/start-failure'
 import { openTracer } from '#engine/node/tracing/open-tracer'
 
 export { BackupDamageError } from '#engine/cluster/backup/part-file'
 export * as backupTools from '#engine/node/backup-tools'
+export * as setupTools from '#engine/node/setup-tools'
 export { RestoreError, restoreBackup } from '#engine/node/restore-backup'
 export { ConfigError, loadConfig, type NodeConfig, parseConfig } from '#engine/kernel/config'
 export { checkConfig } from '#engine/node/config-check'
@@ -102,14 +103,14 @@ function logStart({ cluster }: NodeConfig, { logger }: NodeLog): void {
   logger.info(fields, `schedd ${version} starts as a node of ${cluster.name}`)
 }
 
-function loggedSecurity(config: NodeConfig, { logger }: NodeLog): NodeSecurity {
-  const security = securityOf(config, {
+async function loggedSecurity(config: NodeConfig, { logger }: NodeLog): Promise<NodeSecurity> {
+  const security = await openSecurity(config, {
     clock: systemClock,
     warn: (message, fields) => logger.warn({ event: 'warning', ...fields }, message),
   })
   security.admin?.certificate.watch(({ endsMs }) => {
     const ends = new Date(endsMs).toISOString()
-    logger.info({ event: 'certificateLoaded', ends }, 'the changed TLS files are in use')
+    logger.info({ event: 'certificateLoaded', ends }, 'a new certificate or CA is in use')
   })
   return security
 }
@@ -147,7 +148,7 @@ export async function startNode(
   // The first request wins. It may come while the ports are still being opened.
   const { promise: stopRequested, resolve: end } = Promise.withResolvers<number>()
   const tracer = await openTracer(config, log)
-  const security = loggedSecurity(config, log)
+  const security = await loggedSecurity(config, log)
   const adminPort = new AdminPort(config, security.admin)
   let node: SchedNode | undefined
   let served: Served | undefined

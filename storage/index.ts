@@ -5,6 +5,7 @@ export {
   DataDirectoryError,
   type DataDirectoryRequest,
   openDataDirectory,
+  readDataIdentity,
 } from './data-directory.ts'
 export { type DiskDamage, findDamage, isQuarantined } from './disk-check.ts'
 export { visitDueEntries } from './due-entries.ts'

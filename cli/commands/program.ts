@@ -38,6 +38,7 @@ import { nextCommand, scheduleReadCommands } from './schedule-reads.ts'
 import { scheduleCommands } from './schedule.ts'
 import { secretCommands } from './secret.ts'
 import { registerServe } from './serve.ts'
+import { setupCommands } from './setup.ts'
 import { shardCommands } from './shard.ts'
 import { targetCommands } from './target.ts'
 import { taskBulkCommands } from './task-bulk.ts'
@@ -101,6 +102,7 @@ const commands: readonly Registration[] = [
   protoCommands,
   registerCompletion,
   versionCommand,
+  ...setupCommands,
   registerServe,
   registerDev,
 ]

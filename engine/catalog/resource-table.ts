@@ -89,6 +89,8 @@ export const resourceLimits = {
   clusterVersionsMax: 1,
   /** What the backup schedule has done. */
   backupSchedulesMax: 1,
+  /** Join tokens that were used within a week. */
+  joinTokensMax: 1_000,
   /** Bytes of one value. */
   valueBytesMax: 256 << 10,
   /** Bytes of all values. */
@@ -121,6 +123,7 @@ const countLimits = {
   clusterPause: 'clusterPausesMax',
   clusterVersion: 'clusterVersionsMax',
   backupSchedule: 'backupSchedulesMax',
+  joinToken: 'joinTokensMax',
 } as const
 
 export const resourceKinds = Object.keys(countLimits) as readonly ResourceKind[]

@@ -36,6 +36,13 @@ const node = z.strictObject({
       'From `schedctl node add`, for the first start of a node that joins a running cluster. ' +
         '`cluster.nodes` then needs only this node and some of the others.',
     ),
+  mayFoundCluster: z
+    .boolean()
+    .default(true)
+    .describe(
+      'If false, a node with an empty data directory starts only if `cluster.nodes` names ' +
+        'another one. `schedd init` sets it, so that a lost disk never makes a second cluster.',
+    ),
 })
 
 const member = z.strictObject({
@@ -81,6 +88,13 @@ const cluster = z.strictObject({
     .describe(
       'The replicas of a node that is down this long are rebuilt on other nodes. ' +
         '3000 to 604800000 (a week), or 0 to leave that to an operator.',
+    ),
+  autoRebalance: z
+    .boolean()
+    .default(false)
+    .describe(
+      'Starts a rebalance when a node without replicas could take some, or when a shard lacks a ' +
+        'replica that a node could take. `schedd init` sets it.',
     ),
   auditKeptDays: z
     .int()
@@ -154,10 +168,25 @@ const webhook = z.strictObject({
     .describe('Private networks that webhooks and brokers may be in, such as `10.1.0.0/16`.'),
 })
 
-const tls = z.strictObject({
-  certificateFile: text.describe("This node's certificate, followed by any intermediates."),
-  keyFile: text.describe("The certificate's private key."),
+const tlsSettings = z.strictObject({
+  certificateFile: text
+    .optional()
+    .describe("This node's certificate, followed by any intermediates."),
+  keyFile: text.optional().describe("The certificate's private key."),
   authorityFile: text.describe('The CA that certificates of nodes and clients must chain to.'),
+  authorityKeyFile: text
+    .optional()
+    .describe(
+      "The CA's private key, in place of `certificateFile` and `keyFile`. The node then issues " +
+        'and renews its own certificate, and lets machines in by `schedd join`.',
+    ),
+  names: z
+    .array(z.string().regex(/^[\w*.:-]{1,253}$/, 'must be a host name or an IP address'))
+    .max(100)
+    .optional()
+    .describe(
+      "With `authorityKeyFile`: further hosts for the certificate, such as a load balancer's.",
+    ),
   peers: z
     .enum(['required', 'preferred', 'accepted'])
     .default('required')
@@ -170,6 +199,19 @@ const tls = z.strictObject({
     .default('required')
     .describe('The client and admin ports, in order: TLS only, TLS or plain, mutual TLS only.'),
 })
+
+const tls = tlsSettings
+  .refine(
+    ({ certificateFile, keyFile, authorityKeyFile }) =>
+      [certificateFile, keyFile].every(
+        (file) => (file === undefined) !== (authorityKeyFile === undefined),
+      ),
+    'needs certificateFile and keyFile, or else authorityKeyFile',
+  )
+  .refine(
+    ({ names, authorityKeyFile }) => names === undefined || authorityKeyFile !== undefined,
+    'has names, which count only with authorityKeyFile: put them into the certificate instead',
+  )
 
 const listenHost = (port: 'client' | 'admin') =>
   z

@@ -161,7 +161,7 @@ test('the environment wins over the file, the file over the defaults', (t) => {
   assert.equal(plain.cluster.shards, 3)
   const env = { SCHEDD_NODE_ID: '2', SCHEDD_DATA_DIRECTORY: '/data', SCHEDD_LOG_LEVEL: 'warn' }
   const changed = loadConfig(path, env)
-  assert.deepEqual(changed.node, { id: 2, dataDirectory: '/data' })
+  assert.deepEqual(changed.node, { id: 2, dataDirectory: '/data', mayFoundCluster: true })
   assert.equal(changed.log.level, 'warn')
   assert.deepEqual(changed.cluster, plain.cluster)
   for (const id of ['two', '', '1.5']) {

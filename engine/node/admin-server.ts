@@ -8,6 +8,7 @@ import { TLSSocket } from 'node:tls'
 import { status } from '@grpc/grpc-js'
 import { OwnNames } from '#engine/api/access/own-names'
 import type { Refusals } from '#engine/api/access/refusals'
+import { joinPath, serveJoin } from '#engine/api/cluster/join-route'
 import type { RestGateway } from '#engine/api/rest/gateway'
 import { errorAnswer } from '#engine/api/rest/rest-error'
 import type { SignInRoutes } from '#engine/api/sign-in/sign-in-routes'
@@ -53,6 +54,7 @@ export function adminRoutes(
     }
     if (isApi) return json(await signIn.callApi(api, request))
     if (path.startsWith('/auth/')) return json(await signIn.handle(request, path))
+    if (path === joinPath) return json(await serveJoin(node, request, refusals))
     if (method !== 'GET' && method !== 'HEAD')
       return text(405, 'only GET and HEAD are answered here\n')
     if (path === '/livez') return verdict(undefined)

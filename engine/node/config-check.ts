@@ -21,7 +21,7 @@ import {
 import { allSettings } from '#engine/kernel/config-settings'
 import { tracingSettings } from '#engine/kernel/tracing-config'
 import { realEnvironment } from './environment.ts'
-import { securityOf } from './port-security.ts'
+import { checkSecurity } from './port-security.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
 type Warn = (message: string, fields: Readonly<Record<string, unknown>>) => void
@@ -72,7 +72,7 @@ function fileChecks(config: NodeConfig, warn: Warn): (() => unknown)[] {
   const clock = systemClock
   const readFile = (file: string): string => readFileSync(file, 'utf8')
   return [
-    () => securityOf(config, { clock, warn }).close(),
+    () => checkSecurity(config, { clock, warn }),
     () => access && readRootKey(access.rootKeyFile, readFile),
     () => access?.tokens && new Tokens(access.tokens, { clock, readFile, warn }),
     () => access?.oidc && new IdentityProvider(access.oidc, { clock, readFile }),

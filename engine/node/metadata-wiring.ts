@@ -5,6 +5,7 @@ import { BackupScheduler } from '#engine/api/backup/backup-scheduler'
 import { CalendarChanges } from '#engine/api/calendars/calendar-changes'
 import { CalendarFollower } from '#engine/api/calendars/calendar-follower'
 import { IcalDownloads } from '#engine/api/calendars/ical-download'
+import { AutoRebalance } from '#engine/api/cluster/auto-rebalance'
 import { ForecastWatch } from '#engine/api/forecast/forecast-watch'
 import { notificationJobs } from '#engine/api/notifications/notification-jobs'
 import { operationSteps } from '#engine/api/operation-steps'
@@ -67,6 +68,12 @@ function leaderJobs(node: NodeParts, group: MetadataGroup): LeaderJob[] {
   return [
     new OperationRunner({ ...context, steps }),
     new BackupScheduler({ ...context, clock: node.quorumBoundedClock }, () => node.config.backup),
+    new AutoRebalance({
+      ...context,
+      isOn: () => node.config.cluster.autoRebalance,
+      topology: () => group.state,
+      isAlive: (other) => node.peers.isAlive(other),
+    }),
     new Trimmer(context),
     new QueueWatch(context),
     new ForecastWatch({ ...context, mayTell: () => isKnown(group.levels, 'FORECAST_LATE') }),

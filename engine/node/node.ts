@@ -12,6 +12,7 @@ import { MemberRecords, membershipOf } from '#engine/cluster/membership/member-r
 import { MembershipDriver } from '#engine/cluster/membership/membership-driver'
 import { restoreGroup } from '#engine/cluster/membership/restore-group'
 import type { ShardFeature } from '#engine/cluster/metadata/feature-levels'
+import { rememberUnlistedPeers, unlistedPeers } from '#engine/cluster/membership/unlisted-peers'
 import type { MetadataClient } from '#engine/cluster/metadata/metadata-client'
 import { MetadataGroup } from '#engine/cluster/metadata/metadata-group'
 import { type Propose, storedTopology } from '#engine/cluster/metadata/metadata-machine'
@@ -296,7 +297,8 @@ export class SchedNode implements NodeParts {
     this.startedMetadata?.state.replicationFactor || this.config.cluster.replicationFactor
 
   private peerIds(): NodeId[] {
-    return this.nodeIds().filter((id) => id !== this.self)
+    const unlisted = this.wasBootstrapped ? [] : unlistedPeers(this.store).map(({ node }) => node)
+    return [...new Set([...this.nodeIds(), ...unlisted])].filter((id) => id !== this.self)
   }
 
   async start(): Promise<void> {
@@ -372,6 +374,8 @@ export class SchedNode implements NodeParts {
     this.wasBootstrapped = true
     this.transport.setPeers(addressesInUse(this.config.cluster, peersOf(state.nodes)))
     await this.incarnations.learn(state.admissions ?? [], this.self)
+    const listed = peersOf(this.config.cluster.nodes)
+    await rememberUnlistedPeers(this.store, { all: peersOf(state.nodes), listed })
     await this.replicas.follow(
       () => this.topology,
       () => this.metadata.machine.appliedIndex,

@@ -5,9 +5,9 @@ import { assertRestored, ownIncarnation } from '#engine/cluster/membership/node-
 import { assertNotGone } from '#engine/cluster/membership/removal-tombstone'
 import { forceRecovery } from '#engine/cluster/recovery/force-recovery'
 import { storedOrder } from '#engine/cluster/recovery/recovery-order'
-import type { NodeConfig } from '#engine/kernel/config'
+import { ConfigError, type NodeConfig } from '#engine/kernel/config'
 import type { LogStore } from '#raft/host/ports'
-import { discardStaged, recoverInstalls, type StateStore } from '#storage'
+import { discardStaged, readDataIdentity, recoverInstalls, type StateStore } from '#storage'
 import { type NodeEnvironment, realEnvironment } from './environment.ts'
 import type { NodeEvent } from './node-events.ts'
 import { SchedNode } from './node.ts'
@@ -22,6 +22,7 @@ export interface NodeOptions {
 /** Rejects if the node must not run (bad data, port in use). */
 export async function openNode(options: NodeOptions): Promise<SchedNode> {
   const { config, environment = realEnvironment } = options
+  assertMayStart(config)
   const directory = environment.openDirectory({
     path: config.node.dataDirectory,
     clusterId: config.cluster.name,
@@ -55,4 +56,15 @@ export async function openNode(options: NodeOptions): Promise<SchedNode> {
     directory.release()
     throw error
   }
+}
+
+/** A node that knows no other has nobody to tell it that its cluster exists already. */
+function assertMayStart({ node, cluster }: NodeConfig): void {
+  if (node.mayFoundCluster || cluster.nodes.length > 1) return
+  if (readDataIdentity(node.dataDirectory) !== undefined) return
+  throw new ConfigError('node.dataDirectory', [
+    `${node.dataDirectory} is empty, and this node would found a second cluster. ` +
+      'Mount its disk, or restore a backup. If the data is lost and the cluster runs on, add two ' +
+      'of its other nodes to cluster.nodes: this one is then rebuilt from them',
+  ])
 }

@@ -1,7 +1,8 @@
 // Derives each port's TLS settings from the configuration; all share one certificate.
 
 import type { Clock } from '#base/clock'
-import { NodeCertificate } from '#engine/cluster/tls/node-certificate'
+import { type Issuer, NodeCertificate } from '#engine/cluster/tls/node-certificate'
+import { openIssuer, readAuthority } from '#engine/cluster/tls/own-issuer'
 import { mutualTlsPeers, type PeerSecurity } from '#engine/cluster/tls/peer-security'
 import type { PortSecurity } from '#engine/cluster/tls/secure-port'
 import type { NodeConfig } from '#engine/kernel/config'
@@ -14,13 +15,33 @@ export interface NodeSecurity {
   close(): void
 }
 
-/** Throws a ConfigError for files that can not be used. */
-export function securityOf(
+interface Environment {
+  readonly clock: Clock
+  readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
+}
+
+/** Rejects with a ConfigError for files that can not be used. */
+export async function openSecurity(
   config: NodeConfig,
-  environment: {
-    readonly clock: Clock
-    readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
-  },
+  environment: Environment,
+): Promise<NodeSecurity> {
+  const { tls } = config
+  if (tls?.authorityKeyFile === undefined) return securityOf(config, environment)
+  return securityOf(config, {
+    ...environment,
+    issuer: await openIssuer(config, tls, environment.clock),
+  })
+}
+
+/** Throws what `openSecurity` would reject with. */
+export function checkSecurity(config: NodeConfig, environment: Environment): void {
+  if (config.tls?.authorityKeyFile === undefined) securityOf(config, environment).close()
+  else readAuthority(config.tls)
+}
+
+function securityOf(
+  config: NodeConfig,
+  environment: Environment & { readonly issuer?: Issuer },
 ): NodeSecurity {
   const { tls, cluster, node } = config
   if (tls === undefined) {

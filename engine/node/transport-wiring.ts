@@ -2,6 +2,7 @@
 
 import type { PeerIncarnations } from '#engine/cluster/membership/admission'
 import { acceptTombstone, tombstoneFor } from '#engine/cluster/membership/removal-tombstone'
+import { unlistedPeers } from '#engine/cluster/membership/unlisted-peers'
 import { storedTopology } from '#engine/cluster/metadata/metadata-machine'
 import { versionRefusal } from '#engine/cluster/metadata/version-in-force'
 import { serveCall } from '#engine/cluster/peer-calls'
@@ -17,6 +18,7 @@ export function connectPeers(
 ): PeerNetwork {
   const { self, config, clock, sessionId, store, warn, onFatal } = node
   const stored = storedTopology(store)
+  const listed = config.cluster.nodes
   let leaving: Promise<void> | undefined
   const leave = async (tombstone: RemovalTombstone): Promise<void> => {
     const error = await acceptTombstone(store, self, tombstone)
@@ -28,7 +30,10 @@ export function connectPeers(
     ...{ self, version, sessionId, incarnation, clock, warn },
     clusterId: config.cluster.name,
     listen: node.ownAddress().peer,
-    peers: peersOf(config.cluster.nodes.filter(({ id }) => id !== self)),
+    peers: [
+      ...peersOf(listed.filter(({ id }) => id !== self)),
+      ...unlistedPeers(store).filter((peer) => !listed.some(({ id }) => id === peer.node)),
+    ],
     isDraining: () => node.stopping || node.leaderships.isGivingWay,
     admit: (peer, theirs) => incarnations.admit(peer, theirs),
     onCall: (call) => {

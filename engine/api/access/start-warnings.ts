@@ -32,7 +32,7 @@ export function startWarnings(config: NodeConfig): StartWarning[] {
   const why = access?.oidc && tenantProblem(access.oidc)
   if (why !== undefined) warnings.push({ message: 'single sign-on refuses everybody', why })
   const files = [access?.rootKeyFile, secrets.keyFile, ...secrets.oldKeyFiles, tls?.keyFile]
-  for (const file of [...files, access?.oidc?.clientSecretFile]) {
+  for (const file of [...files, tls?.authorityKeyFile, access?.oidc?.clientSecretFile]) {
     if (file === undefined || !isReadByAll(file)) continue
     const command = `chmod o= ${file}`
     warnings.push({ message: 'everybody on this machine can read a key', file, remedy: command })

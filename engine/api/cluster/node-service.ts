@@ -2,6 +2,7 @@
 
 import { drawHex } from '#base/prng'
 import { hashOfToken } from '#engine/cluster/membership/admission-handler'
+import { isKnown } from '#engine/cluster/metadata/feature-levels'
 import { sharesAddress } from '#engine/cluster/metadata/moves'
 import { replacementFor } from '#engine/cluster/metadata/rebalance'
 import { type ClusterNode, invitationOf, type Topology } from '#engine/cluster/metadata/topology'
@@ -32,17 +33,26 @@ export const nodeMethods: Methods<'ClusterService', ClusterContext> = {
     const v = new Violations()
     checkRequestId(v, request.requestId)
     await node.resources.refresh(call.timeoutMs)
-    const added = checkNode(v, request.node, request.node?.nodeId || nextId(node.topology))
-    v.check()
     const joinToken = `join-${drawHex(random, tokenBytes)}`
     const untilMs = clock.wallMs() + invitationMs
-    const invitation = { node: added.id, secretHash: hashOfToken(joinToken), untilMs }
-    const outcome = await changeTopology(node, { type: 'AddNode', node: added, invitation }, call)
-    if (outcome !== 'refused') return { node: await viewNode(node, added.id), joinToken }
-    assertOwnAddresses(node.topology, added)
-    const remedy = 'leave node_id out for the next free one'
-    const why = `the id ${added.id} is taken, or was before; ${remedy}`
-    throw new SchedulerError('RESOURCE_EXISTS', why)
+    const wanted = request.node?.nodeId ?? 0
+    const isNewId = wanted === 0 && isKnown(node.metadata.levels, 'newNodeId')
+    // Machines that join at the same time choose the same id: the later ones take the next.
+    for (;;) {
+      const added = checkNode(v, request.node, wanted || nextId(node.topology))
+      v.check()
+      const invitation = { node: added.id, secretHash: hashOfToken(joinToken), untilMs }
+      const command = { type: 'AddNode', node: added, invitation } as const
+      const outcome = await changeTopology(node, isNewId ? { ...command, isNewId } : command, call)
+      if (outcome !== 'refused') return { node: await viewNode(node, added.id), joinToken }
+      assertOwnAddresses(node.topology, added)
+      // The same addresses under the same id: an earlier try of this request.
+      const isRepeated = node.topology.nodes.some((other) => sharesAddress(other, added))
+      if (wanted === 0 && !isRepeated && nextId(node.topology) > added.id) continue
+      const remedy = 'leave node_id out for the next free one'
+      const why = `the id ${added.id} is taken, or was before; ${remedy}`
+      throw new SchedulerError('RESOURCE_EXISTS', why)
+    }
   },
 
   async UpdateNode({ node }, request, call) {

@@ -8,6 +8,8 @@ type Name =
   /** Identifies this data directory. */
   | 'incarnation'
   | `peer/${number}`
+  /** Peers that the configuration does not list (unlisted-peers.ts). */
+  | 'unlistedPeers'
   | 'admitted'
   /** The index of the metadata entry that readmitted the node. */
   | 'admittedAt'

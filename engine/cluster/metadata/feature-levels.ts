@@ -44,6 +44,7 @@ export type Known =
   | ResourceField
   | 'FORECAST_LATE'
   | 'auditedFields'
+  | 'newNodeId'
 
 /** Features newer than level 6, the oldest supported. */
 const knownSince: Readonly<Partial<Record<Known, number>>> = {
@@ -57,6 +58,8 @@ const knownSince: Readonly<Partial<Record<Known, number>>> = {
   auditedFields: 9,
   ics_only: 10,
   ics_except: 10,
+  joinToken: 10,
+  newNodeId: 10,
 }
 
 export interface KnownLevels {

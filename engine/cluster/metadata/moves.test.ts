@@ -96,6 +96,8 @@ test('ids and addresses are given once, also when their node is gone (TOPOLOGY-1
   assert.equal(them.apply(twin), 'refused')
   them.apply(add(4))
   assert.equal(them.apply(add(4)), 'done', 'a new invitation for a node that has not come')
+  const rival = { ...add(4), node: { ...nodeOf(5), id: 4 }, isNewId: true } as MoveCommand
+  assert.equal(them.apply(rival), 'refused', 'another machine chose the same free id')
   assert.equal(them.apply({ type: 'RemoveNode', node: 4 }), 'done')
   assert.equal(them.apply(add(4)), 'refused')
 })

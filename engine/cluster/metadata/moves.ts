@@ -31,7 +31,13 @@ export { isLeaving }
 
 export type MoveCommand =
   /** If repeated before the node joins, the newer invitation wins. */
-  | { readonly type: 'AddNode'; readonly node: ClusterNode; readonly invitation: Invitation }
+  | {
+      readonly type: 'AddNode'
+      readonly node: ClusterNode
+      readonly invitation: Invitation
+      /** The proposer chose the id as a free one, so it replaces no invitation. */
+      readonly isNewId?: true
+    }
   /** The node holds no more shards and leaves the metadata group too. */
   | { readonly type: 'DismissNode'; readonly node: number }
   /** The node has left every group and is forgotten. */
@@ -71,10 +77,9 @@ export function replicaLeft(state: Topology, replica: ReplicaId): TopologyChange
 
 export function addNode(
   state: Topology,
-  node: ClusterNode,
-  invitation: Invitation,
+  { node, invitation, isNewId }: MoveCommand & { readonly type: 'AddNode' },
 ): TopologyChange {
-  const isInvited = invitationOf(state, node.id) !== undefined
+  const isInvited = isNewId !== true && invitationOf(state, node.id) !== undefined
   const others = state.nodes.filter(({ id }) => id !== node.id || !isInvited)
   const isTaken = others.some((other) => other.id === node.id || sharesAddress(other, node))
   if (isTaken || state.formerNodes?.includes(node.id) === true) return refused(state)

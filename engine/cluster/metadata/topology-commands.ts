@@ -84,7 +84,7 @@ export function applyTopology(
     case 'RenewMember':
       return admit(state, command, index)
     case 'AddNode':
-      return moves.addNode(state, command.node, command.invitation)
+      return moves.addNode(state, command)
     case 'DismissNode':
       return moves.dismissNode(state, command.node)
     case 'RemoveNode':

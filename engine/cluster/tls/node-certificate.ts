@@ -1,4 +1,5 @@
-// A node's TLS certificate and trusted CA, reloaded when their files change.
+// A node's TLS certificate and trusted CA, reloaded when their files change or renewed by
+// own-issuer.ts.
 //   TLS-1. Between nodes a certificate is valid only for the node it names,
 //       `spiffe://CLUSTER/node/ID`: a stolen or faulty one compromises at most that node.
 //   TLS-2. Unusable files change nothing: the node keeps its current certificate and warns.
@@ -30,6 +31,13 @@ export interface CertificateOwner {
   readonly node: number
 }
 
+/** Takes the place of the files of certificate and key. */
+export interface Issuer {
+  readonly first: Material
+  /** `current` itself, with the trusted CAs of now, unless it is time for another. */
+  renewed(current: Material): Promise<Material>
+}
+
 type Warn = (message: string, fields: Readonly<Record<string, unknown>>) => void
 
 export class NodeCertificate {
@@ -37,6 +45,7 @@ export class NodeCertificate {
   readonly #files: TlsConfig
   readonly #clock: Clock
   readonly #warn: Warn
+  readonly #issuer: Issuer | undefined
   readonly #watchers = new Set<(material: Material) => void>()
   #material: Material
   #timer: Timer | undefined
@@ -47,13 +56,14 @@ export class NodeCertificate {
   constructor(
     files: TlsConfig,
     owner: CertificateOwner,
-    { clock, warn }: { readonly clock: Clock; readonly warn: Warn },
+    { clock, warn, issuer }: Readonly<{ clock: Clock; warn: Warn; issuer?: Issuer | undefined }>,
   ) {
     this.#files = files
     this.owner = owner
     this.#clock = clock
     this.#warn = warn
-    this.#material = readMaterial(files, owner)
+    this.#issuer = issuer
+    this.#material = issuer?.first ?? readMaterial(files, owner)
     this.#warnOfEnd()
     this.#rereadLater()
   }
@@ -75,16 +85,18 @@ export class NodeCertificate {
 
   #rereadLater(): void {
     this.#timer = this.#clock.after(rereadMs, () => {
-      this.#reread()
+      void this.#reread()
       this.#warnOfEnd()
       this.#rereadLater()
     })
   }
 
   /** Files being rewritten may not match each other; the next reload succeeds (TLS-2). */
-  #reread(): void {
+  async #reread(): Promise<void> {
     try {
-      const next = readMaterial(this.#files, this.owner)
+      const next = this.#issuer
+        ? await this.#issuer.renewed(this.#material)
+        : readMaterial(this.#files, this.owner)
       this.#refused = ''
       if (isSame(next, this.#material)) return
       this.#material = next
@@ -105,7 +117,8 @@ export class NodeCertificate {
     if (endsMs - nowMs > warnBeforeMs || nowMs - this.#warnedMs < dayMs) return
     this.#warnedMs = nowMs
     const ends = new Date(endsMs).toISOString()
-    this.#warn(`the certificate of this node ends at ${ends}: replace its files`, { ends })
+    const remedy = this.#issuer ? 'mend the files of its CA' : 'replace its files'
+    this.#warn(`the certificate of this node ends at ${ends}: ${remedy}`, { ends })
   }
 }
 
@@ -133,13 +146,14 @@ function readMaterial(files: TlsConfig, owner: CertificateOwner): Material {
   return { certificate, privateKey, authority, endsMs: Date.parse(own.validTo) }
 }
 
-type FileField = 'certificateFile' | 'keyFile' | 'authorityFile'
+type FileField = 'certificateFile' | 'keyFile' | 'authorityFile' | 'authorityKeyFile'
 
 function readPem(files: TlsConfig, field: FileField): Buffer {
-  return parsed(field, files, () => readFileSync(files[field]))
+  return parsed(field, files, () => readFileSync(files[field] ?? ''))
 }
 
-function parsed<T>(field: FileField, files: TlsConfig, read: () => T): T {
+/** Turns what `read` throws into a ConfigError that names setting and file. */
+export function parsed<T>(field: FileField, files: Pick<TlsConfig, FileField>, read: () => T): T {
   try {
     return read()
   } catch (error) {

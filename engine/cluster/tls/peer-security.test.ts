@@ -13,7 +13,7 @@ import { type Clock, systemClock } from '#base/clock'
 import { freePorts } from '#engine/kernel/free-ports'
 import { installed, orSkip } from '#test-tools'
 import { PeerTransport } from '../transport/peer-transport.ts'
-import { makeCa, makeNodeCertificate } from './make-certificates.ts'
+import { type CertificateFiles, makeCa, makeNodeCertificate } from './make-certificates.ts'
 import {
   namesIn,
   NodeCertificate,
@@ -37,7 +37,7 @@ function filesOf(
   directory: string,
   node: number,
   mode: TlsConfig['peers'] = 'required',
-): TlsConfig {
+): TlsConfig & CertificateFiles {
   const files = makeNodeCertificate(directory, { cluster, node, hosts: ['127.0.0.1'], days })
   const authorityFile = join(directory, 'authority.pem')
   return { ...files, authorityFile, peers: mode, clients: 'required' }

@@ -1,0 +1,151 @@
+// What `init` and `join` share once the machine's first node has a configuration: further nodes,
+// the services, and the context of schedctl. Each step looks at what is there before it acts.
+
+import { readFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { parseDocument } from 'yaml'
+import { type NodeConfig, setupTools } from '#engine'
+import type { MachineOptions } from '../commands/setup.ts'
+import { readConfiguration, writeConfiguration } from '../config-file.ts'
+import { UsageError } from '../failure.ts'
+import type { Output } from '../output.ts'
+import { assertNoData, type MachineFiles, suffixOf } from './machine-files.ts'
+import { assertCanListen, type Member, nextPlace, nodeCountOf, ownMember } from './own-node.ts'
+import { isInvited, memberOf, Registry, type Status } from './registry.ts'
+import { hasServices, startService, unitOf } from './services.ts'
+
+const { machineCount } = setupTools
+
+const startMsMax = 90_000
+/** For one question to a cluster that may not be running. */
+const askMs = 3_000
+const pollMs = 300
+
+/** Returns how many machines the cluster is known to have. `invited` have fresh invitations. */
+export async function bringUp(
+  out: Output,
+  files: MachineFiles,
+  options: MachineOptions,
+  invited: readonly number[] = [],
+): Promise<number> {
+  const first = files.firstConfig()
+  const starts = options.start !== false && hasServices(files)
+  const start = (ordinal: number, { node }: NodeConfig, hasChanged: boolean): void => {
+    if (starts) startService(ordinal, { dataDirectory: node.dataDirectory, hasChanged })
+    else out.line(`Start node ${node.id} with: schedd --config ${files.configFile(ordinal)}`)
+  }
+  await storeContext(out, first, first.cluster.nodes)
+  using registry = new Registry(
+    first,
+    first.cluster.nodes.map(({ client }) => client),
+  )
+  start(1, first, false)
+  let status = starts ? await waitFor(registry, []) : await ask(registry)
+  const count = nodeCountOf(options)
+  if (status === undefined) {
+    if (count > 1) out.line('Once it runs, run this command again to add the other nodes.')
+    return machineCount(first.cluster.nodes)
+  }
+  const ids: number[] = []
+  for (let ordinal = 1; ordinal <= count || files.config(ordinal) !== undefined; ordinal += 1) {
+    const before = files.config(ordinal)
+    const isStale =
+      before !== undefined && !invited.includes(before.node.id) && hasNotJoined(status, before)
+    if (isStale) await inviteAgain(files, registry, { ordinal, config: before })
+    const config = before ?? (await addNode(files, registry, ordinal))
+    if (ordinal > 1 || (isStale && starts)) start(ordinal, config, isStale)
+    ids.push(config.node.id)
+  }
+  if (starts) {
+    status = await waitFor(registry, ids)
+    out.line(`Node ${ids.join(', ')} ${ids.length === 1 ? 'runs' : 'run'} here.`)
+    for (const warning of status.placementWarnings) out.line(`Warning: ${warning}.`)
+  }
+  const members = status.nodes.map(memberOf)
+  await storeContext(out, first, members, { isQuiet: true })
+  return machineCount(members)
+}
+
+function hasNotJoined({ nodes }: Status, { node: { id, dataDirectory } }: NodeConfig): boolean {
+  const node = nodes.find(({ nodeId }) => nodeId === id)
+  if (node !== undefined) return isInvited(node)
+  throw new UsageError(
+    `the cluster does not list node ${id}`,
+    'the id of a node that was removed is never used again',
+    `if it was removed, move its configuration and ${dataDirectory} away, and join again`,
+  )
+}
+
+/** Its invitation lasts an hour, and may be over. */
+async function inviteAgain(
+  files: MachineFiles,
+  registry: Registry,
+  { ordinal, config }: { readonly ordinal: number; readonly config: NodeConfig },
+): Promise<void> {
+  const joinToken = await registry.inviteAgain(ownMember(config))
+  if (joinToken === undefined) return
+  const document = parseDocument(readFileSync(files.configFile(ordinal), 'utf8'))
+  document.setIn(['node', 'joinToken'], joinToken)
+  files.rewriteConfig(ordinal, document)
+}
+
+/** It gets the settings of the machine's first node. */
+async function addNode(
+  files: MachineFiles,
+  registry: Registry,
+  ordinal: number,
+): Promise<NodeConfig> {
+  const first = files.firstConfig()
+  const place = nextPlace(first, ordinal)
+  const dataDirectory = `${first.node.dataDirectory}${suffixOf(ordinal)}`
+  assertNoData(dataDirectory)
+  await assertCanListen(place)
+  const { id, joinToken, nodes } = await registry.invite(place)
+  const written = setupTools.readConfigFile(files.configFile(1)) as { readonly cluster: object }
+  files.makeDataDirectory(dataDirectory)
+  const node = { id, dataDirectory, joinToken }
+  return files.writeConfig(ordinal, { ...written, node, cluster: { ...written.cluster, nodes } })
+}
+
+/** Undefined: no node answers, or the cluster is still being founded. */
+async function ask(registry: Registry): Promise<Status | undefined> {
+  const status = await registry.status(askMs).catch(() => undefined)
+  return status?.nodes.length === 0 ? undefined : status
+}
+
+/** Until the cluster answers, and these nodes are in it. */
+async function waitFor(registry: Registry, ids: readonly number[]): Promise<Status> {
+  const untilMs = performance.now() + startMsMax
+  while (performance.now() < untilMs) {
+    const status = await ask(registry)
+    const running = status?.nodes.filter((node) => node.alive && !isInvited(node)) ?? []
+    const areIn = ids.every((id) => running.some(({ nodeId }) => nodeId === id))
+    if (status !== undefined && areIn) return status
+    await sleep(pollMs)
+  }
+  throw new UsageError(
+    `the nodes of this machine are not in the cluster after ${startMsMax / 1_000} s`,
+    `"journalctl -u ${unitOf(1)} -u 'schedd@*'" says why`,
+    'check that the machines reach each other on all three ports, and run this again',
+  )
+}
+
+/** A context of that name for another cluster, and the choice of the current one, are kept. */
+export async function storeContext(
+  out: Output,
+  { cluster: { name }, tls, access }: NodeConfig,
+  nodes: readonly Member[],
+  { isQuiet = false } = {},
+): Promise<void> {
+  const { contexts, currentContext = name } = await readConfiguration()
+  const own = { authority: tls?.authorityFile ?? '', apiKeyFile: access?.rootKeyFile ?? '' }
+  const note = (text: string): void => void (isQuiet || out.note(text))
+  const before = contexts[name]
+  if (before !== undefined && before.authority !== own.authority) {
+    return note(`schedctl has another context named ${name} already, which was left as it is`)
+  }
+  const context = { ...own, ...before, endpoints: nodes.map(({ client }) => client) }
+  await writeConfiguration({ currentContext, contexts: { ...contexts, [name]: context } })
+  if (currentContext !== name)
+    note(`"schedctl context use ${name}" makes schedctl use this cluster`)
+}

@@ -1,0 +1,90 @@
+// `schedd join`: trades the token for the cluster's keys, and registers the machine's first node.
+// The configuration comes last, so a machine that has one has everything else (SETUP-1).
+
+import { randomBytes } from 'node:crypto'
+import { rmSync } from 'node:fs'
+import { text as readAll } from 'node:stream/consumers'
+import { setupTools } from '#engine'
+import type { MachineOptions } from '../commands/setup.ts'
+import { UsageError } from '../failure.ts'
+import type { Output } from '../output.ts'
+import { bringUp } from './bring-up.ts'
+import { assertNoData, MachineFiles } from './machine-files.ts'
+import { assertAgrees, assertCanListen, dataDirectoryOf, firstPlace } from './own-node.ts'
+import { findPinnedNode, pinnedIn } from './redeem.ts'
+import { Registry } from './registry.ts'
+
+const { decodeJoinToken, keyFileNames, oldSecretsKeyForm } = setupTools
+
+/** Makes a token this machine's own, until the machine has joined (TLS-4). */
+const claimName = 'join.claim'
+
+export async function join(out: Output, options: MachineOptions, given: string): Promise<void> {
+  const text = (given === '-' ? await readAll(process.stdin) : given).trim()
+  const token = decodeJoinToken(text)
+  if (token === undefined) {
+    const why = 'it was not copied whole, or is not from "schedd init" or "schedd join-token"'
+    throw new UsageError('that is no join token', why, 'copy it again')
+  }
+  const files = new MachineFiles(options.directory)
+  files.prepare()
+  const isNew = files.config(1) === undefined
+  const { authority } = keyFileNames
+  if (files.has(authority) && pinnedIn(files.read(authority), token) === undefined) {
+    throw new UsageError(
+      'this machine belongs to another cluster',
+      `the token's CA is not in ${files.pathOf(authority)}, so nothing was changed`,
+      `if that cluster is gone, stop its node and move ${files.directory} and its data away`,
+    )
+  }
+  if (isNew) await enter(out, files, options, { ...token, text })
+  rmSync(files.pathOf(claimName), { force: true })
+  const config = files.firstConfig()
+  assertAgrees(config, options, files.configFile(1))
+  out.line(`This machine is ${isNew ? 'now' : 'already'} in the cluster ${config.cluster.name}.`)
+  await bringUp(out, files, options, isNew ? [config.node.id] : [])
+}
+
+async function enter(
+  out: Output,
+  files: MachineFiles,
+  options: MachineOptions,
+  token: setupTools.JoinToken & { readonly text: string },
+): Promise<void> {
+  const dataDirectory = dataDirectoryOf(options)
+  assertNoData(dataDirectory)
+  const node = await findPinnedNode(token)
+  const place = firstPlace(options, options.address ?? node.localAddress)
+  await assertCanListen(place)
+  const claim = files.keep(claimName, randomBytes(32).toString('hex'))
+  const bundle = await node.redeem(token.text, claim)
+  keepKeys(files, bundle)
+  const keys = files.keySettings(options.tlsName)
+  using registry = new Registry(keys, bundle.endpoints)
+  if (options.host === undefined) await registry.assertOwnHost(place)
+  const { id, joinToken, nodes } = await registry.invite(place)
+  files.makeDataDirectory(dataDirectory)
+  files.writeConfig(1, {
+    node: { id, dataDirectory, joinToken },
+    cluster: { ...bundle.cluster, nodes },
+    ...keys,
+    ...bundle.settings,
+  })
+  if (bundle.notCopied.length === 0) return
+  const settings = bundle.notCopied.join(', ')
+  out.note(`${token.address} also sets ${settings}: add them to ${files.configFile(1)} and restart`)
+}
+
+function keepKeys(files: MachineFiles, bundle: setupTools.JoinBundle): void {
+  const known: readonly string[] = Object.values(keyFileNames)
+  for (const [name, text] of Object.entries(bundle.files)) {
+    if (!known.includes(name) && !oldSecretsKeyForm.test(name)) continue
+    if (files.keep(name, text).trim() === text.trim()) continue
+    const why = "it differs from the cluster's, and a key is never replaced"
+    throw new UsageError(
+      `${files.pathOf(name)} is in the way`,
+      why,
+      'move it away and run this again',
+    )
+  }
+}

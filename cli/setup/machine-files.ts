@@ -1,0 +1,177 @@
+// The files of a machine that `init` or `join` sets up: their places, owners and modes.
+//   SETUP-1. A file appears whole or not at all, and no key and no data is ever replaced. So a
+//       command that was interrupted can be run again.
+
+import { spawnSync } from 'node:child_process'
+import * as fs from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { Document, isMap, isSeq } from 'yaml'
+import { defined } from '#base/assert'
+import { loadConfig, type NodeConfig, parseConfig, setupTools } from '#engine'
+import { errorMessage, UsageError } from '../failure.ts'
+
+const { keyFileNames } = setupTools
+
+/** The Debian package installs a copy of it as the configuration. */
+const exampleFile = join(import.meta.dirname, '..', '..', 'deploy', 'schedd.yaml')
+const heading = ' Yours to edit. "schedd --check-config" checks it and shows every setting.'
+
+/** A machine's nodes are counted from 1, whatever their ids are. */
+export const suffixOf = (ordinal: number): string => (ordinal === 1 ? '' : `-${ordinal}`)
+
+export class MachineFiles {
+  readonly directory: string
+  /** The user `schedd`. Undefined: all files are the caller's. */
+  readonly user = serviceUser()
+
+  constructor(directory: string) {
+    this.directory = resolve(directory)
+  }
+
+  /** Fails early if the caller may not write there. */
+  prepare(): void {
+    try {
+      if (fs.mkdirSync(this.directory, { recursive: true })) fs.chmodSync(this.directory, 0o755)
+      fs.accessSync(this.directory, fs.constants.W_OK)
+    } catch (error) {
+      const remedy = 'run this as root, or give --directory and --data-directory'
+      throw new UsageError(`${this.directory} can not be written`, errorMessage(error), remedy)
+    }
+  }
+
+  pathOf(name: string): string {
+    return join(this.directory, name)
+  }
+
+  has(name: string): boolean {
+    return fs.existsSync(this.pathOf(name))
+  }
+
+  read(name: string): string {
+    return fs.readFileSync(this.pathOf(name), 'utf8')
+  }
+
+  /** Writes the file unless it exists, and returns what it holds (SETUP-1). */
+  keep(name: string, text: string): string {
+    if (this.has(name)) this.#protect(this.pathOf(name), name)
+    else this.#write(name, text)
+    return this.read(name)
+  }
+
+  configFile(ordinal: number): string {
+    return this.pathOf(`schedd${suffixOf(ordinal)}.yaml`)
+  }
+
+  /** Undefined: there is none, or only the package's example. */
+  config(ordinal: number): NodeConfig | undefined {
+    const file = this.configFile(ordinal)
+    if (!fs.existsSync(file)) return undefined
+    const isExample =
+      fs.existsSync(exampleFile) && fs.readFileSync(file).equals(fs.readFileSync(exampleFile))
+    if (isExample) return undefined
+    const config = checked(() => loadConfig(file, {}))
+    if (config.tls?.authorityKeyFile !== undefined && config.access !== undefined) return config
+    throw new UsageError(
+      `${file} was not made by "schedd init" or "schedd join"`,
+      'it may belong to a cluster, so nothing was changed',
+      'move it away if no node uses it',
+    )
+  }
+
+  firstConfig(): NodeConfig {
+    return defined(this.config(1), 'the first node is set up before all else')
+  }
+
+  writeConfig(ordinal: number, settings: object): NodeConfig {
+    const config = checked(() => parseConfig(settings, this.configFile(ordinal)))
+    const document = new Document(settings, { aliasDuplicateObjects: false })
+    document.commentBefore = heading
+    const nodes = document.getIn(['cluster', 'nodes'])
+    for (const node of isSeq(nodes) ? nodes.items : []) if (isMap(node)) node.flow = true
+    this.rewriteConfig(ordinal, document)
+    return config
+  }
+
+  rewriteConfig(ordinal: number, document: Document): void {
+    this.#write(`schedd${suffixOf(ordinal)}.yaml`, document.toString({ lineWidth: 0 }))
+  }
+
+  /** The sections that name the key files. */
+  keySettings(names: readonly string[] | undefined) {
+    const authorityFile = this.pathOf(keyFileNames.authority)
+    const authorityKeyFile = this.pathOf(keyFileNames.authorityKey)
+    const oldKeyFiles = fs
+      .readdirSync(this.directory)
+      .filter((name) => setupTools.oldSecretsKeyForm.test(name))
+      .map((name) => this.pathOf(name))
+    return {
+      tls: { authorityFile, authorityKeyFile, ...(names && { names }) },
+      access: { rootKeyFile: this.pathOf(keyFileNames.rootKey) },
+      secrets: {
+        ...(this.has(keyFileNames.secretsKey) && { keyFile: this.pathOf(keyFileNames.secretsKey) }),
+        ...(oldKeyFiles.length > 0 && { oldKeyFiles }),
+      },
+    }
+  }
+
+  /** Gives the directory and what lies directly in it to the service's user. */
+  makeDataDirectory(path: string): void {
+    fs.mkdirSync(dirname(path), { recursive: true })
+    fs.mkdirSync(path, { recursive: true, mode: 0o700 })
+    fs.chmodSync(path, 0o700)
+    if (this.user === undefined) return
+    const { uid, gid } = this.user
+    fs.chownSync(path, uid, gid)
+    for (const name of fs.readdirSync(path)) fs.lchownSync(join(path, name), uid, gid)
+  }
+
+  #write(name: string, text: string): void {
+    const temporary = this.pathOf(`.${name}.new`)
+    fs.rmSync(temporary, { force: true })
+    fs.writeFileSync(temporary, text, { mode: 0o600, flag: 'wx', flush: true })
+    this.#protect(temporary, name)
+    fs.renameSync(temporary, this.pathOf(name))
+    const folder = fs.openSync(this.directory, 'r')
+    fs.fsyncSync(folder)
+    fs.closeSync(folder)
+  }
+
+  /** The service can read its keys, but not change them. */
+  #protect(path: string, name: string): void {
+    if (this.user !== undefined) fs.chownSync(path, 0, this.user.gid)
+    const secretMode = this.user === undefined ? 0o600 : 0o640
+    fs.chmodSync(path, name === keyFileNames.authority ? 0o644 : secretMode)
+  }
+}
+
+export function assertNoData(path: string): void {
+  const [found] = fs.existsSync(path) ? fs.readdirSync(path) : []
+  if (found === undefined) return
+  throw new UsageError(
+    `${path} is not empty`,
+    `it holds ${found}, and may have the last copy of tasks`,
+    'move it away, or give another --data-directory',
+  )
+}
+
+/** Reports settings and directories that the engine refuses as the caller's mistake. */
+export function checked<T>(read: () => T): T {
+  try {
+    return read()
+  } catch (error) {
+    if (!/^(Config|DataDirectory)Error$/.test((error as Error).name)) throw error
+    throw new UsageError(
+      errorMessage(error),
+      'a node could not start so',
+      'correct it and run this again',
+    )
+  }
+}
+
+function serviceUser(): { readonly uid: number; readonly gid: number } | undefined {
+  if (process.getuid?.() !== 0) return undefined
+  const { status, stdout } = spawnSync('getent', ['passwd', 'schedd'], { encoding: 'utf8' })
+  if (status !== 0) return undefined
+  const [, , uid, gid] = stdout.split(':')
+  return { uid: Number(uid), gid: Number(gid) }
+}

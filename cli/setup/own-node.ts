@@ -1,0 +1,124 @@
+// The addresses and directories of this machine's nodes, from the options or the configuration.
+
+import { once } from 'node:events'
+import { createServer, isIP } from 'node:net'
+import { hostname, networkInterfaces } from 'node:os'
+import { resolve } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { defined } from '#base/assert'
+import { type NodeConfig, setupTools } from '#engine'
+import type { InitOptions, MachineOptions } from '../commands/setup.ts'
+import { errorMessage, UsageError } from '../failure.ts'
+
+const { hostAndPort } = setupTools
+
+export type Member = NodeConfig['cluster']['nodes'][number]
+export type Place = Omit<Member, 'id'>
+
+const portDefault = 7_400
+/** Between the client ports of two nodes of a machine. */
+const portStep = 10
+/** As `cluster.nodes` holds at most 101, on at least three machines. */
+export const nodesPerMachineMax = 32
+
+export const dataDirectoryOf = ({ dataDirectory = '/var/lib/schedd' }: MachineOptions): string =>
+  resolve(dataDirectory)
+
+export const nodeCountOf = ({ nodes = '1' }: MachineOptions): number =>
+  integerOf(nodes, '--nodes', nodesPerMachineMax)
+
+export function integerOf(text: string, flag: string, max: number): number {
+  if (/^[1-9]\d*$/.test(text) && Number(text) <= max) return Number(text)
+  throw new UsageError(`${flag}: "${text}" is not possible`, `it must be 1 to ${max}`, 'correct it')
+}
+
+export function firstPlace(options: MachineOptions, address: string): Place {
+  const { zone = 'default', host = hostname(), port = String(portDefault) } = options
+  const isName = /^[A-Za-z0-9][A-Za-z0-9.-]*$/.test(address)
+  if ((isIP(address) === 0 && !isName) || ['0.0.0.0', '::'].includes(address)) {
+    const why = 'it must be the one address or name at which others reach this machine'
+    throw new UsageError(
+      `--address: "${address}" is not possible`,
+      why,
+      'give the port with --port',
+    )
+  }
+  const first = integerOf(port, '--port', 65_533 - portStep * (nodeCountOf(options) - 1))
+  const at = (offset: number): string => addressOf(address, first + offset)
+  return { zone, host, client: at(0), peer: at(1), admin: at(2) }
+}
+
+export function ownMember({ node, cluster }: NodeConfig): Member {
+  return defined(
+    cluster.nodes.find(({ id }) => id === node.id),
+    'a configuration lists its node',
+  )
+}
+
+/** Of a further node on the machine of `first`. */
+export function nextPlace(first: NodeConfig, ordinal: number): Place {
+  const { zone, host, client, peer, admin } = ownMember(first)
+  if (host === undefined) {
+    const remedy = 'set its host in cluster.nodes and with "schedctl node update --host"'
+    throw new UsageError('no node can be added here', 'the first one names no machine', remedy)
+  }
+  const moved = (address: string): string => {
+    const parts = hostAndPort(address)
+    return addressOf(parts.host, parts.port + portStep * (ordinal - 1))
+  }
+  return { zone, host, client: moved(client), peer: moved(peer), admin: moved(admin) }
+}
+
+const addressOf = (host: string, port: number): string =>
+  isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`
+
+/** A wrong guess would be written into the cluster, so with several addresses it asks. */
+export function onlyAddress(): string {
+  const addresses = Object.values(networkInterfaces())
+    .flatMap((each) => each ?? [])
+    .filter(({ internal, family }) => !internal && family === 'IPv4')
+    .map(({ address }) => address)
+  const [only] = addresses
+  if (only !== undefined && addresses.length === 1) return only
+  const why = `it has ${addresses.join(', ') || 'no IPv4 address but loopback'}`
+  throw new UsageError("this machine's address is not clear", why, 'choose one with --address')
+}
+
+export async function assertCanListen({ client, peer, admin }: Place): Promise<void> {
+  for (const address of [client, peer, admin]) {
+    const server = createServer()
+    await once(server.listen(hostAndPort(address)), 'listening').catch((error: unknown) => {
+      const remedy = 'give an --address of this machine, and a --port that is free'
+      throw new UsageError(`no node can listen at ${address}`, errorMessage(error), remedy)
+    })
+    await once(server.close(), 'close')
+  }
+}
+
+/** An option that contradicts the existing configuration must not be ignored in silence. */
+export function assertAgrees(config: NodeConfig, options: InitOptions, file: string): void {
+  const own = ownMember(config)
+  const { host: address, port } = hostAndPort(own.client)
+  const pairs = {
+    name: [options.name, config.cluster.name],
+    shards: [options.shards, String(config.cluster.shards)],
+    'allow-network': [options.allowNetwork, config.webhook.allowNetworks],
+    address: [options.address, address],
+    zone: [options.zone, own.zone],
+    host: [options.host, own.host],
+    port: [options.port, String(port)],
+    'tls-name': [options.tlsName, config.tls?.names],
+    'data-directory': [
+      options.dataDirectory && dataDirectoryOf(options),
+      config.node.dataDirectory,
+    ],
+  }
+  for (const [flag, [given, there]] of Object.entries(pairs)) {
+    if (given === undefined || isDeepStrictEqual(given, there)) continue
+    throw new UsageError(
+      `--${flag} differs from ${file}, which has ${JSON.stringify(there ?? null)}`,
+      `this machine is node ${own.id} of the cluster ${config.cluster.name} already`,
+      'leave the option out',
+    )
+  }
+}

@@ -1,0 +1,99 @@
+// The client of a node's `/join` (engine/api/cluster/join-route.ts).
+//   SETUP-2. The token is sent, and keys are accepted, only over a connection that is verified
+//       against the one CA that the token pins.
+
+import { once } from 'node:events'
+import type { IncomingMessage } from 'node:http'
+import { request, type RequestOptions } from 'node:https'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { setupTools } from '#engine'
+import { errorMessage, UsageError } from '../failure.ts'
+
+const { certificatesIn, claimHeader, hostAndPort, joinPath, pinOf } = setupTools
+
+const timeoutMs = 30_000
+/** Long enough for an election, or for a node that has just joined to report its version. */
+const retryForMs = 10_000
+const retryEveryMs = 500
+const unauthorized = 401
+/** The first answer comes from a server that is not verified yet. */
+const answerCharsMax = 1 << 20
+
+export interface PinnedNode {
+  /** The address of this machine on the way to the node. */
+  readonly localAddress: string
+  redeem(token: string, claim: string): Promise<setupTools.JoinBundle>
+}
+
+export function pinnedIn(pem: string, { pin }: setupTools.JoinToken): string | undefined {
+  return certificatesIn(pem)
+    .find((certificate) => pinOf(certificate) === pin)
+    ?.toString()
+}
+
+export async function findPinnedNode(token: setupTools.JoinToken): Promise<PinnedNode> {
+  const { address } = token
+  // Unverified, so it sends nothing and its answer counts only if it has the pinned hash.
+  const { body, localAddress } = await ask(address, { rejectUnauthorized: false })
+  const ca = pinnedIn(String((body as { authority?: unknown }).authority), token)
+  if (ca === undefined) {
+    throw new UsageError(
+      `${address} is not the cluster that the token is for`,
+      'it has another CA, so the token was not sent',
+      'check the network, or make a new token with "schedd join-token"',
+    )
+  }
+  return {
+    localAddress,
+    async redeem(text, claim) {
+      const headers = { authorization: `Bearer ${text}`, [claimHeader]: claim }
+      // Explicit, so that NODE_TLS_REJECT_UNAUTHORIZED can not turn it off.
+      const options = { method: 'POST', headers, ca, rejectUnauthorized: true }
+      return (await ask(address, options)).body as setupTools.JoinBundle
+    },
+  }
+}
+
+async function ask(
+  address: string,
+  options: RequestOptions,
+  untilMs: number = performance.now() + retryForMs,
+): Promise<{ readonly body: object; readonly localAddress: string }> {
+  const { status, ...answer } = await exchange(address, options).catch((error: unknown) => {
+    const remedy = 'check that its node runs and that the firewall lets this machine in'
+    throw new UsageError(`${address} does not answer`, errorMessage(error), remedy)
+  })
+  if (status === 200) return answer
+  if (status !== unauthorized && performance.now() < untilMs) {
+    await sleep(retryEveryMs)
+    return await ask(address, options, untilMs)
+  }
+  const { error } = answer.body as { error?: { message: string } }
+  const message = error?.message ?? `it answers with ${status}`
+  throw new UsageError(
+    `${address} does not let this machine join`,
+    message,
+    'mend that and run this again',
+  )
+}
+
+async function exchange(address: string, options: RequestOptions) {
+  const signal = AbortSignal.timeout(timeoutMs)
+  const sent = request({
+    ...hostAndPort(address),
+    path: joinPath,
+    agent: false,
+    signal,
+    ...options,
+  })
+  const [response] = (await once(sent.end(), 'response')) as [IncomingMessage]
+  const localAddress = response.socket.localAddress ?? ''
+  let text = ''
+  for await (const chunk of response.setEncoding('utf8')) {
+    text += String(chunk)
+    if (text.length > answerCharsMax) throw new Error('its answer is too long')
+  }
+  const isJson = response.headers['content-type']?.startsWith('application/json') === true
+  const body = (isJson ? JSON.parse(text) : {}) as object
+  return { status: response.statusCode, body, localAddress }
+}

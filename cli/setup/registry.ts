@@ -1,0 +1,110 @@
+// The cluster's list of nodes, read and extended with the root key through the public API.
+
+import { readFileSync } from 'node:fs'
+import { setupTools } from '#engine'
+import type { MessageOutputs } from '#proto'
+import { SchedulerClient } from '#sdk'
+import { UsageError } from '../failure.ts'
+import type { Member, Place } from './own-node.ts'
+import { rootKeyOf } from './tokens.ts'
+
+export type Status = MessageOutputs['GetClusterStatusResponse']
+type Node = Status['nodes'][number]
+
+interface Keys {
+  readonly tls?: { readonly authorityFile: string } | undefined
+  readonly access?: { readonly rootKeyFile: string } | undefined
+}
+
+export interface Invitation {
+  readonly id: number
+  readonly joinToken: string
+  /** For `cluster.nodes`, with the new one. */
+  readonly nodes: readonly Member[]
+}
+
+const callMs = 20_000
+
+export const isInvited = ({ state }: Node): boolean => state === 'NODE_STATE_JOINING'
+
+export class Registry implements Disposable {
+  readonly #client: SchedulerClient
+
+  constructor({ tls, access }: Keys, endpoints: readonly string[]) {
+    const authority = readFileSync(tls?.authorityFile ?? '', 'utf8')
+    const apiKey = rootKeyOf(access?.rootKeyFile)
+    this.#client = new SchedulerClient({
+      endpoints,
+      apiKey,
+      tls: { authority },
+      deadlineMs: callMs,
+    })
+  }
+
+  status(deadlineMs = callMs): Promise<Status> {
+    return this.#client.call('GetClusterStatus', { omitShards: true }, { deadlineMs })
+  }
+
+  /** Takes over an invitation that an interrupted run left at the same address. */
+  async invite(place: Place): Promise<Invitation> {
+    const { peer } = place
+    const { nodes } = await this.status()
+    const earlier = nodes.find(({ peerAddress }) => peerAddress === peer)
+    if (earlier !== undefined && !isInvited(earlier)) {
+      throw new UsageError(
+        `node ${earlier.nodeId} has the address ${peer} already`,
+        'it was on this machine before, or an address is used twice',
+        `if it is gone, run "schedctl node remove ${earlier.nodeId} --force --wait" elsewhere`,
+      )
+    }
+    const { node, joinToken } = await this.#add({ id: earlier?.nodeId ?? 0, ...place })
+    const id = node?.nodeId ?? 0
+    const others = nodes.filter((other) => !isInvited(other)).map(memberOf)
+    return { id, joinToken, nodes: [...others, { id, ...place }] }
+  }
+
+  /** A new `node.joinToken`. Undefined: the node has joined meanwhile. */
+  async inviteAgain(member: Member): Promise<string | undefined> {
+    try {
+      return (await this.#add(member)).joinToken
+    } catch (error) {
+      if ((error as { code?: unknown }).code === 'RESOURCE_EXISTS') return undefined
+      throw error
+    }
+  }
+
+  #add({ id: nodeId, zone, host = '', client, peer, admin }: Member) {
+    const addresses = { clientAddress: client, peerAddress: peer, adminAddress: admin }
+    return this.#client.call('AddNode', { node: { nodeId, zone, host, ...addresses } })
+  }
+
+  /** Machines cloned from one image may have one name, and would then count as one. */
+  async assertOwnHost({ host, peer }: Place): Promise<void> {
+    const addressOf = (address: string): string => setupTools.hostAndPort(address).host
+    const twin = (await this.status()).nodes.find(
+      (node) => node.host === host && addressOf(node.peerAddress) !== addressOf(peer),
+    )
+    if (twin === undefined) return
+    throw new UsageError(
+      `node ${twin.nodeId}, at ${twin.peerAddress}, is on a machine named ${host} too`,
+      'nodes with the same machine name never hold the same shard',
+      'give this machine its own name with --host',
+    )
+  }
+
+  [Symbol.dispose](): void {
+    this.#client.close()
+  }
+}
+
+export function memberOf(node: Node): Member {
+  const {
+    nodeId: id,
+    zone,
+    host,
+    clientAddress: client,
+    peerAddress: peer,
+    adminAddress: admin,
+  } = node
+  return { id, zone, ...(host !== '' && { host }), client, peer, admin }
+}

@@ -1,0 +1,46 @@
+// Makes join tokens from this machine's keys.
+
+import { randomBytes, X509Certificate } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { defined } from '#base/assert'
+import { type NodeConfig, setupTools } from '#engine'
+import { UsageError } from '../failure.ts'
+import type { Output } from '../output.ts'
+import { parseDuration } from '../times.ts'
+import { checked, MachineFiles } from './machine-files.ts'
+import { ownMember } from './own-node.ts'
+
+const { encodeJoinToken, joinTokenMsMax, pinOf, readAuthority, readRootKey } = setupTools
+
+export function printToken(
+  out: Output,
+  { directory, expiresIn }: Readonly<Record<'directory' | 'expiresIn', string>>,
+): void {
+  const lifeMs = parseDuration(expiresIn, '--expires-in')
+  if (lifeMs <= 0 || lifeMs > joinTokenMsMax) {
+    const why = 'a token opens the whole cluster, so it lasts more than 0s and at most 24h'
+    throw new UsageError(`--expires-in: ${expiresIn} is not possible`, why, 'correct it')
+  }
+  const files = new MachineFiles(directory)
+  const config = files.config(1)
+  if (config === undefined) {
+    const why = `"schedd init" or "schedd join" has not written ${files.configFile(1)}`
+    throw new UsageError('this machine is in no cluster', why, 'run this on one that is')
+  }
+  out.line(newToken(config, lifeMs))
+}
+
+export function newToken(config: NodeConfig, lifeMs: number): string {
+  const { certificate } = checked(() => readAuthority(defined(config.tls, 'it was set up')))
+  const token = {
+    address: ownMember(config).admin,
+    pin: pinOf(new X509Certificate(certificate)),
+    id: randomBytes(8).toString('hex'),
+    untilMs: Math.round(Date.now() + lifeMs),
+  }
+  return encodeJoinToken(token, rootKeyOf(config.access?.rootKeyFile))
+}
+
+export function rootKeyOf(path = ''): string {
+  return checked(() => readRootKey(path, (file) => readFileSync(file, 'utf8')))
+}

@@ -1,0 +1,63 @@
+// The metadata leader's job behind `cluster.autoRebalance`: it starts a rebalance when a shard
+// lacks a replica that some node could take, or when a node without replicas could have some.
+
+import type { NodeId } from '#base/brand'
+import { type IsFit, nextMove, replacementFor } from '#engine/cluster/metadata/rebalance'
+import { isFitIn } from '#engine/cluster/metadata/replacer'
+import type { Topology } from '#engine/cluster/metadata/topology'
+import { activeOperation, startOperation } from '../operations/operation-service.ts'
+import type { ResourceContext } from '../request/context.ts'
+import { LeaderJob, type LeaderJobContext } from '../service/leader-job.ts'
+
+const roundIntervalMs = 1_000
+const writeTimeoutMs = 5_000
+/** As many as replacement fills at once. */
+const maxParallel = 4
+const kind = 'OPERATION_KIND_MOVE_REPLICAS'
+
+interface Context extends ResourceContext, LeaderJobContext {
+  readonly isOn: () => boolean
+  readonly topology: () => Topology
+  readonly isAlive: (node: NodeId) => boolean
+}
+
+export class AutoRebalance {
+  readonly #context: Context
+  readonly #job: LeaderJob
+
+  constructor(context: Context) {
+    this.#context = context
+    this.#job = new LeaderJob(context, roundIntervalMs, 'a rebalance could not be started')
+  }
+
+  maintain(): void {
+    if (this.#context.isOn()) this.#job.runIfDue(() => this.#round())
+  }
+
+  stop(): void {
+    this.#job.stop()
+  }
+
+  async #round(): Promise<void> {
+    const context = this.#context
+    const state = context.topology()
+    if (!hasRoomToGrow(state, isFitIn(state, context.isAlive))) return
+    if (activeOperation(context, kind, () => true) !== undefined) return
+    const what = 'gives replicas to nodes that have joined'
+    const started = { kind, namespace: '', details: { maxParallel }, what } as const
+    await startOperation(context, started, null, { timeoutMs: writeTimeoutMs })
+  }
+}
+
+/** A mere imbalance is none: it may be an operator's own placement. */
+export function hasRoomToGrow(state: Topology, isFit: IsFit): boolean {
+  const canFill = state.placement.some(
+    ({ length }, position) =>
+      length < state.replicationFactor &&
+      replacementFor(state, { group: position + 1, from: 0 }, isFit) !== undefined,
+  )
+  const used = new Set(state.placement.flat())
+  const isEmpty: IsFit = (node) => isFit(node) && !used.has(node)
+  if (canFill || !state.nodes.some(({ id }) => isEmpty(id))) return canFill
+  return (nextMove(state, isEmpty)?.to ?? 0) !== 0
+}

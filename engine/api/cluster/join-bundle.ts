@@ -1,0 +1,81 @@
+// What a joining machine is given: the cluster's keys, and the settings that all nodes share.
+
+import { isDeepStrictEqual } from 'node:util'
+import type { NodeConfig } from '#engine/kernel/config'
+import { configSchema } from '#engine/kernel/config-schema'
+import type { ApiNode } from './api-node.ts'
+
+type Section = Readonly<Record<string, unknown>>
+
+/** The property names are a wire format. */
+export interface JoinBundle {
+  readonly cluster: { readonly name: string } & Section
+  /** The client addresses of all nodes. */
+  readonly endpoints: readonly string[]
+  /** Contents by file name. */
+  readonly files: Readonly<Record<string, string>>
+  /** By section, those that differ from their defaults. */
+  readonly settings: Readonly<Record<string, Section>>
+  /** Other settings that the answering node has. They may name files of its machine. */
+  readonly notCopied: readonly string[]
+}
+
+export const keyFileNames = {
+  authority: 'authority.pem',
+  authorityKey: 'authority.key',
+  rootKey: 'root.key',
+  secretsKey: 'secrets.key',
+} as const
+
+export const oldSecretsKeyForm = /^secrets-old-\d+\.key$/
+
+const copied: readonly string[] = ['timing', 'raft', 'tasks', 'webhook', 'metrics', 'log']
+/** The joining machine writes these itself. */
+const written = /^(node|cluster|secrets)\.|^tls\.(authority|names)|^access\.rootKeyFile/
+
+export function bundleOf({ config, topology, environment }: ApiNode): JoinBundle {
+  const { tls, access, secrets } = config
+  const paths = [
+    [keyFileNames.authority, tls?.authorityFile],
+    [keyFileNames.authorityKey, tls?.authorityKeyFile],
+    [keyFileNames.rootKey, access?.rootKeyFile],
+    [keyFileNames.secretsKey, secrets.keyFile],
+    ...secrets.oldKeyFiles.map((path, at) => [`secrets-old-${at + 1}.key`, path] as const),
+  ] as const
+  const files = paths.flatMap(([name, path]) =>
+    path === undefined ? [] : [[name, environment.readKeyFile(path)] as const],
+  )
+  const changed = changedSettings(config)
+  // That one is only for the time of a move to new addresses.
+  const { addressesFrom: _, ...shared } = changed.get('cluster') ?? {}
+  const { clusterName: name, shards, replicationFactor, nodes } = topology
+  return {
+    cluster: { ...shared, name, shards, replicationFactor },
+    endpoints: nodes.map(({ client }) => client),
+    files: Object.fromEntries(files),
+    settings: Object.fromEntries([...changed].filter(([section]) => copied.includes(section))),
+    notCopied: [...changed]
+      .filter(([section]) => !copied.includes(section))
+      .flatMap(([section, values]) => Object.keys(values).map((key) => `${section}.${key}`))
+      .filter((path) => !written.test(path)),
+  }
+}
+
+function changedSettings(config: NodeConfig): Map<string, Section> {
+  const { node, cluster, tls, access } = config
+  const defaults: Section = configSchema.parse({
+    node,
+    cluster: { name: cluster.name, nodes: cluster.nodes },
+    tls: { authorityFile: tls?.authorityFile, authorityKeyFile: tls?.authorityKeyFile },
+    access: { rootKeyFile: access?.rootKeyFile },
+  })
+  const changed = new Map<string, Section>()
+  for (const [section, values] of Object.entries(config)) {
+    const usual = new Map(Object.entries(defaults[section] ?? {}))
+    const others = Object.entries(values ?? {}).filter(
+      ([key, value]) => !isDeepStrictEqual(value, usual.get(key)),
+    )
+    if (others.length > 0) changed.set(section, Object.fromEntries(others))
+  }
+  return changed
+}

@@ -1,0 +1,20 @@
+// The peers that joined after a node's configuration was written. They are in the topology, but a
+// node that has lost its replica of the metadata group must still know whom to ask for a new one.
+
+import type { StateStore } from '#storage'
+import type { PeerAddress } from '../transport/peer-transport.ts'
+import { readValue, writeValues } from './node-identity.ts'
+
+export function unlistedPeers(store: StateStore): PeerAddress[] {
+  return JSON.parse(readValue(store, 'unlistedPeers') ?? '[]') as PeerAddress[]
+}
+
+export async function rememberUnlistedPeers(
+  store: StateStore,
+  { all, listed }: Readonly<Record<'all' | 'listed', readonly PeerAddress[]>>,
+): Promise<void> {
+  const others = all.filter((peer) => !listed.some(({ node }) => node === peer.node))
+  const text = JSON.stringify(others)
+  if (text === JSON.stringify(unlistedPeers(store))) return
+  await writeValues(store, { unlistedPeers: text })
+}

@@ -1,0 +1,73 @@
+// A node that has the CA's key issues its own certificate, and holds it only in memory.
+//   TLS-3. Renewal needs no other node and writes no file: a certificate is issued at every start,
+//       and again while two thirds of its life are left.
+
+import { createPrivateKey, X509Certificate } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import type { Clock } from '#base/clock'
+import { hostAndPort } from '#engine/kernel/addresses'
+import { ConfigError, type NodeConfig } from '#engine/kernel/config'
+import { type Issuer, type Material, parsed, type TlsConfig } from './node-certificate.ts'
+import { type Authority, dayMs, newKey, type NodeSubject, pemOf, signNode } from './x509.ts'
+
+export const lifeMs: number = 90 * dayMs
+export const renewAfterMs: number = lifeMs / 3
+
+type AuthorityFiles = Pick<TlsConfig, 'authorityFile' | 'authorityKeyFile'>
+
+/** Throws a ConfigError for files that can not be used. */
+export async function openIssuer(
+  config: NodeConfig,
+  tls: TlsConfig,
+  clock: Clock,
+): Promise<Issuer> {
+  const { node, cluster } = config
+  const addresses = cluster.nodes
+    .filter(({ id }) => id === node.id)
+    .flatMap(({ client, admin }) => [client, admin])
+  const hosts = [...addresses.map((address) => hostAndPort(address).host), ...(tls.names ?? [])]
+  const subject = { cluster: cluster.name, node: node.id, hosts }
+  let signedBy = ''
+  const renewed = async (current?: Material): Promise<Material> => {
+    const authority = readAuthority(tls)
+    const nowMs = clock.wallMs()
+    const isFresh = current !== undefined && current.endsMs - nowMs > lifeMs - renewAfterMs
+    if (isFresh && signedBy === authority.certificate) {
+      return { ...current, authority: authority.trusted }
+    }
+    const material = await issue(authority, subject, nowMs + lifeMs)
+    signedBy = authority.certificate
+    return { ...material, authority: authority.trusted }
+  }
+  return { first: await renewed(), renewed }
+}
+
+async function issue(
+  authority: Authority,
+  subject: NodeSubject,
+  untilMs: number,
+): Promise<Omit<Material, 'authority'>> {
+  const key = newKey()
+  const certificate = await signNode(authority, subject, { key, untilMs })
+  const endsMs = Date.parse(new X509Certificate(certificate).validTo)
+  return { certificate: Buffer.from(certificate), privateKey: Buffer.from(pemOf(key)), endsMs }
+}
+
+/** While the CA changes, its file holds two certificates: the key says which one signs. */
+export function readAuthority(files: AuthorityFiles): Authority & { readonly trusted: Buffer } {
+  const { authorityFile, authorityKeyFile = '' } = files
+  const trusted = parsed('authorityFile', files, () => readFileSync(authorityFile))
+  const all = parsed('authorityFile', files, () => certificatesIn(trusted.toString()))
+  const key = parsed('authorityKeyFile', files, () =>
+    createPrivateKey(readFileSync(authorityKeyFile)),
+  )
+  const own = all.find((certificate) => certificate.checkPrivateKey(key))
+  if (own !== undefined) return { certificate: own.toString(), key, trusted }
+  const problem = `${authorityKeyFile} is the key of no certificate in ${authorityFile}`
+  throw new ConfigError('tls.authorityKeyFile', [problem])
+}
+
+export function certificatesIn(pem: string): X509Certificate[] {
+  const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []
+  return blocks.map((block) => new X509Certificate(block))
+}

@@ -1,0 +1,118 @@
+// Signs X.509 certificates: that of a cluster's CA, and those that its nodes issue to themselves.
+// Does not: touch files or read the clock.
+
+import { createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto'
+import { isIP } from 'node:net'
+
+export const dayMs = 86_400_000
+/** Length of a common name (X.520). Those of CAs and nodes are only for people. */
+const subjectCharsMax = 64
+const curveNames: Readonly<Record<string, string>> = {
+  prime256v1: 'P-256',
+  secp384r1: 'P-384',
+  secp521r1: 'P-521',
+}
+
+export interface Authority {
+  /** PEM. */
+  readonly certificate: string
+  readonly key: KeyObject
+}
+
+export interface NodeSubject {
+  readonly cluster: string
+  readonly node: number
+  /** By which clients reach it. */
+  readonly hosts: readonly string[]
+}
+
+export function newKey(): KeyObject {
+  return generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey
+}
+
+export const pemOf = (key: KeyObject): string =>
+  key.export({ type: 'pkcs8', format: 'pem' }).toString()
+
+/** It is valid from a day ago, for machines whose clocks are behind. */
+export async function signAuthority(
+  key: KeyObject,
+  { cluster, nowMs, days }: Readonly<{ cluster: string; nowMs: number; days: number }>,
+): Promise<string> {
+  const x509 = await library()
+  const name = nameOf(`schedd authority of ${cluster}`)
+  const { keyCertSign, cRLSign } = x509.KeyUsageFlags
+  const certificate = await x509.X509CertificateGenerator.create({
+    ...signerOf(key),
+    subject: name,
+    issuer: name,
+    publicKey: publicPartOf(key),
+    notBefore: new Date(nowMs - dayMs),
+    notAfter: new Date(nowMs + days * dayMs),
+    extensions: [
+      new x509.BasicConstraintsExtension(true, 0, true),
+      new x509.KeyUsagesExtension(keyCertSign | cRLSign, true),
+      await x509.SubjectKeyIdentifierExtension.create(publicPartOf(key)),
+    ],
+  })
+  return `${certificate.toString('pem')}\n`
+}
+
+/** It is valid from the CA's own start on, so a signer's clock that is ahead does no harm. */
+export async function signNode(
+  authority: Authority,
+  { cluster, node, hosts }: NodeSubject,
+  { key, untilMs }: { readonly key: KeyObject; readonly untilMs: number },
+): Promise<string> {
+  const x509 = await library()
+  const issuer = new x509.X509Certificate(authority.certificate)
+  const { serverAuth, clientAuth } = x509.ExtendedKeyUsage
+  const extensions = [
+    new x509.BasicConstraintsExtension(false, undefined, true),
+    new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
+    new x509.ExtendedKeyUsageExtension([serverAuth, clientAuth]),
+    await x509.SubjectKeyIdentifierExtension.create(publicPartOf(key)),
+  ]
+  const keyId = issuer.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId
+  const identifiers = keyId === undefined ? [] : [new x509.AuthorityKeyIdentifierExtension(keyId)]
+  const names = new x509.SubjectAlternativeNameExtension([
+    ...[...new Set(hosts)].map((value) => ({ type: isIP(value) ? 'ip' : 'dns', value }) as const),
+    { type: 'url', value: `spiffe://${cluster}/node/${node}` },
+  ])
+  const certificate = await x509.X509CertificateGenerator.create({
+    ...signerOf(authority.key),
+    subject: nameOf(`node ${node} of ${cluster}`),
+    issuer: issuer.subjectName,
+    publicKey: publicPartOf(key),
+    notBefore: issuer.notBefore,
+    notAfter: new Date(untilMs),
+    extensions: [...extensions, ...identifiers, names],
+  })
+  return `${certificate.toString('pem')}\n`
+}
+
+/** Loaded on first use: a node with certificate files never needs it. */
+async function library() {
+  // The library requires this polyfill to be loaded before it.
+  await import('reflect-metadata')
+  return await import('@peculiar/x509')
+}
+
+const nameOf = (subject: string) => [{ CN: [subject.slice(0, subjectCharsMax)] }]
+
+const publicPartOf = (key: KeyObject) =>
+  new Uint8Array(createPublicKey(key).export({ type: 'spki', format: 'der' }))
+
+function signerOf(key: KeyObject) {
+  const namedCurve = curveNames[key.asymmetricKeyDetails?.namedCurve ?? ''] ?? ''
+  const algorithms: Readonly<Record<string, { name: string; namedCurve?: string; hash?: string }>> =
+    {
+      ec: { name: 'ECDSA', namedCurve, hash: 'SHA-256' },
+      rsa: { name: 'RSASSA-PKCS1-v1_5', hash: 'SHA-256' },
+      ed25519: { name: 'Ed25519' },
+    }
+  const signingAlgorithm = algorithms[key.asymmetricKeyType ?? '']
+  if (signingAlgorithm === undefined) {
+    throw new Error(`a ${key.asymmetricKeyType} key can not sign: use ECDSA, RSA or Ed25519`)
+  }
+  return { signingAlgorithm, signingKey: key.toCryptoKey(signingAlgorithm, false, ['sign']) }
+}

@@ -1,0 +1,17 @@
+// What `schedd init` and `schedd join` need of the engine.
+
+export { readRootKey } from '#engine/api/access/callers'
+export { type JoinBundle, keyFileNames, oldSecretsKeyForm } from '#engine/api/cluster/join-bundle'
+export { claimHeader, joinPath, joinTokenMsMax } from '#engine/api/cluster/join-route'
+export { machineCount, safeMachinesMin } from '#engine/cluster/metadata/topology'
+export {
+  decodeJoinToken,
+  encodeJoinToken,
+  type JoinToken,
+  pinOf,
+} from '#engine/cluster/tls/join-token'
+export { certificatesIn, readAuthority } from '#engine/cluster/tls/own-issuer'
+export { newKey, pemOf, signAuthority } from '#engine/cluster/tls/x509'
+export { hostAndPort } from '#engine/kernel/addresses'
+export { readConfigFile } from '#engine/kernel/config'
+export { openDataDirectory } from '#storage'

@@ -1,0 +1,195 @@
+// If this broke: one command a machine would not give a safe cluster, a token would let in a
+// wrong machine, or running a command again would destroy keys.
+// Covers: cli/setup/ cli/commands/setup.ts engine/cluster/tls/ engine/api/cluster/join-
+// Covers: engine/api/cluster/auto-rebalance.ts engine/cluster/membership/unlisted-peers.ts
+
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import * as fs from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test, type TestContext } from 'node:test'
+import { promisify } from 'node:util'
+import { NodeProcess } from '#cli/local-cluster'
+import { loadConfig, setupTools } from '#engine'
+import { freePorts } from '#engine/kernel/free-ports'
+import { compileCache } from '../../cli/testing/compile-cache.ts'
+import { eventually } from '../rig/cluster-fixture.ts'
+
+const main = join(import.meta.dirname, '..', '..', 'cli', 'main.ts')
+const keyFiles = Object.values(setupTools.keyFileNames)
+/** A whole block of free ports, so that those of two nodes lie ten apart. */
+const portCount = 31
+
+/** A folder that stands for a machine, with its own /etc/schedd, data and schedctl context. */
+async function machineFor(t: TestContext, name: string) {
+  const root = fs.mkdtempSync(join(tmpdir(), `schedd-join-${name}-`))
+  const [etc, data] = [join(root, 'etc'), join(root, 'data')]
+  const [port = 0] = await freePorts(portCount)
+  const processes: NodeProcess[] = []
+  t.after(async () => {
+    await Promise.all(processes.map((each) => each.kill()))
+    fs.rmSync(root, { recursive: true })
+  })
+  const env = { PATH: process.env['PATH'], XDG_CONFIG_HOME: root, ...compileCache }
+  const run = async (line: string): Promise<string> =>
+    (await promisify(execFile)(process.execPath, [main, ...line.split(' ')], { env })).stdout
+  const own = `--host ${name} --port ${port} --directory ${etc} --data-directory ${data}`
+  return {
+    root,
+    etc,
+    data,
+    run,
+    processes,
+    setUp: (line: string) => run(`${line} ${own}`),
+    token: async (more = '1h') =>
+      (await run(`join-token --directory ${etc} --expires-in ${more}`)).trim(),
+    files: () =>
+      fs.readdirSync(etc).map((file) => [file, fs.readFileSync(join(etc, file), 'utf8')]),
+    start(file = 'schedd.yaml'): NodeProcess {
+      const config = setupTools.readConfigFile(join(etc, file)) as { node: { id: number } }
+      const node = new NodeProcess({
+        id: config.node.id,
+        directory: join(root, file),
+        config,
+        env: compileCache,
+      })
+      processes.push(node)
+      node.start()
+      return node
+    },
+  }
+}
+
+type Machine = Awaited<ReturnType<typeof machineFor>>
+
+async function untilPlaced(machine: Machine, replicaCounts: RegExp): Promise<void> {
+  await machine.run('cluster health --wait 3m')
+  const ask = async (): Promise<true | string> => {
+    const { nodes } = JSON.parse(await machine.run('cluster status -o json')) as {
+      nodes: { replicaCount?: number }[]
+    }
+    const counts = nodes.map(({ replicaCount = 0 }) => replicaCount).join()
+    return replicaCounts.test(counts) || counts
+  }
+  await eventually('the placement', ask, { timeoutMs: 120_000, everyMs: 1_000 })
+}
+
+async function founds(a: Machine): Promise<string[]> {
+  const printed = await a.setUp('init --address 127.0.0.1 --shards 4 --allow-network 10.1.0.0/16')
+  for (const file of [...keyFiles, 'schedd.yaml'].filter((name) => name !== 'authority.pem')) {
+    assert.equal(fs.statSync(join(a.etc, file)).mode & 0o037, 0, file)
+  }
+  assert.equal(fs.statSync(a.data).mode & 0o777, 0o700)
+  const keys = a.files()
+  // As after an interruption before the last step.
+  fs.rmSync(join(a.etc, 'schedd.yaml'))
+  await a.setUp('init --address 127.0.0.1 --shards 4 --allow-network 10.1.0.0/16')
+  await a.start().event('ready')
+  await a.run('task create --id kept --url https://example.com/ --in 100d')
+  await a.run('secret create signing')
+  assert.match(await a.run('cluster health --wait 1m'), /not safe yet: it has 1 of the 3/)
+  assert.match(await a.setUp('init'), /is already in the cluster prod/)
+  await assert.rejects(a.setUp('init --name other'), /--name differs/)
+  assert.deepEqual(a.files(), keys)
+  return printed.match(/schedd-join-[\w-]{80,}/g) ?? []
+}
+
+async function refusesTokens(a: Machine, c: Machine, used: string): Promise<void> {
+  const token = setupTools.decodeJoinToken(used)
+  assert.ok(token !== undefined)
+  const rootKey = fs.readFileSync(join(a.etc, 'root.key'), 'utf8').trim()
+  const fresh = { ...token, id: '01'.repeat(8) }
+  const refusals = [
+    [used, /another machine has used the token/],
+    [used.slice(0, -3), /not copied whole/],
+    [await a.token('1ms'), /has expired/],
+    [setupTools.encodeJoinToken(fresh, 'the root key of another cluster'), /not one of this/],
+    [setupTools.encodeJoinToken({ ...fresh, pin: '00'.repeat(32) }, rootKey), /was not sent/],
+  ] as const
+  for (const [text, why] of refusals) await assert.rejects(c.setUp(`join ${text}`), why)
+  assert.deepEqual(fs.readdirSync(c.etc), ['join.claim'])
+}
+
+async function restores(t: TestContext, old: Machine): Promise<void> {
+  const location = join(old.root, 'backups')
+  fs.mkdirSync(location)
+  await old.run(`backup create -d ${location} --wait`)
+  const [backupId] = /\d{8}T\d{6}Z-\w+/.exec(await old.run(`backup list -d ${location}`)) ?? []
+  const fresh = await machineFor(t, 'e')
+  const init = 'init --address 127.0.0.1 --name prod2 --shards 4 --for-restore'
+  await assert.rejects(fresh.setUp(init), /needs the keys of the lost cluster/)
+  for (const file of keyFiles) fs.copyFileSync(join(old.etc, file), join(fresh.etc, file))
+  await fresh.setUp(init)
+  await fresh.run(`backup restore ${backupId} -d ${location} -c ${join(fresh.etc, 'schedd.yaml')}`)
+  assert.match(await fresh.setUp('init'), /schedd join schedd-join-/)
+  await fresh.start().event('ready')
+  assert.match(await fresh.run('task get kept'), /PENDING/)
+}
+
+test('a cluster is set up with one command a machine', { timeout: 600_000 }, async (t) => {
+  const [a, b] = [await machineFor(t, 'a'), await machineFor(t, 'b')]
+  const [c, d] = [await machineFor(t, 'c'), await machineFor(t, 'd')]
+  const [first = '', second = ''] = await founds(a)
+
+  await t.test('a machine gets keys and settings, and joining again is harmless', async () => {
+    await b.setUp(`join ${first}`)
+    assert.match(await b.setUp(`join ${first}`), /is already in the cluster/)
+    const keysOf = (machine: Machine) => machine.files().filter(([name]) => name !== 'schedd.yaml')
+    assert.deepEqual(keysOf(b), keysOf(a))
+    const { webhook } = loadConfig(join(b.etc, 'schedd.yaml'), {})
+    assert.deepEqual(webhook.allowNetworks, ['10.1.0.0/16'])
+    await b.start().event('ready')
+  })
+
+  await t.test('a token that is not right gets nothing (TLS-4, SETUP-2)', () =>
+    refusesTokens(a, c, first),
+  )
+
+  await t.test('a join that stopped after it had used its token goes on (SETUP-1)', async () => {
+    fs.writeFileSync(join(c.etc, 'secrets.key'), 'of another cluster')
+    await assert.rejects(c.setUp(`join ${second}`), /secrets\.key is in the way/)
+    fs.rmSync(join(c.etc, 'secrets.key'))
+    await c.setUp(`join ${second}`)
+    await c.start().event('ready')
+  })
+
+  await t.test('the cluster grows to three replicas by itself', async () => {
+    await untilPlaced(c, /^4,4,4$/)
+    assert.doesNotMatch(await c.run('cluster health --wait 1m'), /not safe/)
+  })
+
+  await t.test('the first node, whose file lists no other, is rebuilt after damage', async () => {
+    await a.processes[0]?.kill()
+    for (const part of ['state', 'wal']) fs.rmSync(join(a.data, part), { recursive: true })
+    await a.start().event('ready')
+    await untilPlaced(c, /^4,4,4$/)
+  })
+
+  await t.test('with an empty disk it founds no second cluster', async () => {
+    await a.processes[1]?.kill()
+    fs.rmSync(a.data, { recursive: true })
+    assert.equal(await a.start().ended(), 78)
+  })
+
+  await t.test('without the first machine, another one joins with two nodes', async () => {
+    await d.setUp(`join ${await b.token()} --nodes 2`)
+    await Promise.all([d.start().event('ready'), d.start('schedd-2.yaml').event('ready')])
+    await b.run('node remove 1 --force --wait')
+    await b.run('cluster rebalance --wait')
+    await untilPlaced(d, /^4,4,2,2$/)
+    assert.match(await d.run('task get kept'), /PENDING/)
+  })
+
+  await t.test('the audit log has the joins, and no record or log has a token', async () => {
+    const audit = await b.run('audit -A -o json')
+    assert.match(audit, /"method": "Join"/)
+    const logs = [a, b].flatMap(({ processes }) =>
+      processes.map(({ logPath }) => fs.readFileSync(logPath, 'utf8')),
+    )
+    assert.match(logs.join(), /a caller was refused/)
+    for (const text of [audit, ...logs]) assert.doesNotMatch(text, /join-[\w-]{40}/)
+  })
+
+  await t.test('a backup and the four key files make a new cluster', (t) => restores(t, b))
+})
