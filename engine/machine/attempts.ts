@@ -19,7 +19,7 @@ import type { AttemptRecord, EndReason, Lease, TaskRecord } from './records.ts'
 import { backoffMs, decideRetry, type RetryDecision } from './retry.ts'
 import { addExtra, changeTask, dropLease, markEnded, ok, type State } from './state.ts'
 import type { AttemptOutcome } from './states.ts'
-import { countedAttempts, hasEnded } from './tasks.ts'
+import { countedAttempts, dueAtMs, hasEnded } from './tasks.ts'
 
 export function completeAttempts(state: State, command: CompleteAttempts): Outcome {
   return applyReports(state, command.sessionId, command.results, complete)
@@ -181,10 +181,11 @@ function release(
     endAttempt(state, task, attempt, { to: 'FAILED', reason: decision.reason })
     return
   }
-  changeTask(state, task, 'RETRYING', (t) => {
+  const isPending = attempt.outcome === 'NOT_SENT' && awaitsFirstStart(state, task)
+  changeTask(state, task, isPending ? 'PENDING' : 'RETRYING', (t) => {
     t.attemptCount -= 1
     t.lease = undefined
-    t.nextAttemptAtMs = decision.atMs
+    t.nextAttemptAtMs = isPending ? dueAtMs(t.definition) : decision.atMs
     const { token, outcome, worker } = attempt
     if (worker !== undefined && (outcome === 'SNOOZED' || outcome === 'NOT_SENT')) {
       addExtra(t, { undone: { token, outcome } })
@@ -193,6 +194,12 @@ function release(
     if (next.resetsAttempts === true) addExtra(t, { attemptsBefore: t.attemptCount })
     if (next.agesAnew === true) addExtra(t, { agesFromMs: next.notBeforeMs })
   })
+}
+
+/** Whether its start deadline applies again if the attempt in flight never began. */
+function awaitsFirstStart(state: State, { definition, attemptCount, extra }: TaskRecord): boolean {
+  const isFirst = attemptCount === 1 && (extra?.snoozeCount ?? 0) === 0
+  return isFirst && definition.startDeadlineMs > 0 && follows(state, 'deadlinesOutlastReleases')
 }
 
 function decide(

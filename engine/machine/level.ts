@@ -14,6 +14,8 @@ const rulesSince = {
   lossesBackOff: 10,
   /** An attempt that its executor's stop cuts short is not counted. */
   stopsAreFree: 10,
+  /** A task that is given back before it ever began is still bound by its start deadline. */
+  deadlinesOutlastReleases: 10,
   /** A dedupe window ends if its task is cancelled or deleted before any attempt. */
   unusedKeysAreFreed: 10,
   /** The maximum age counts from the first attempt, if that was held back for long. */

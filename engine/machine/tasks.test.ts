@@ -29,7 +29,8 @@ test('only FAILED leaves its end (TASK-1); leases lead to results, only the untr
       if (to === 'FAILED') assert.equal(isStep, !ended.includes(from))
       if (to === 'EXPIRED') assert.equal(isStep, from === 'PENDING')
       if (to === 'CANCELLED') assert.equal(isStep, !ended.includes(from))
-      if (to === 'PENDING') assert.equal(isStep, from === 'PENDING' || from === 'FAILED')
+      const isUntried = from === 'PENDING' || leased.includes(from)
+      if (to === 'PENDING') assert.equal(isStep, isUntried || from === 'FAILED')
       if (!leased.includes(to)) continue
       // What was claimed is started.
       const starts = from === 'CLAIMED' && to === 'RUNNING'
