@@ -97,7 +97,9 @@ function problemsOf(rule: Json): string[] {
   return [...list(rule['warnings']).map(text), ...errors]
 }
 
-function watchedBy({ deadLetters, failingReceivers, lateTasks, pausedSchedules }: Json): string[] {
+function watchedBy(rule: Json): string[] {
+  const { deadLetters, failingReceivers, lateTasks, pausedSchedules, missedRuns } = rule
+  const skips = object(missedRuns)['ignoreOverlap'] ? 'skipped but for overlap' : 'skipped'
   const { minFailures = 5, minPercent = 50 } = object(failingReceivers)
   const failing = `${text(minFailures)} failures a minute and ${text(minPercent)}% of attempts`
   const { includeManual } = object(pausedSchedules)
@@ -106,6 +108,7 @@ function watchedBy({ deadLetters, failingReceivers, lateTasks, pausedSchedules }
     failingReceivers && `failing-receivers: ${failing}`,
     lateTasks && `late-tasks: due for ${duration(object(lateTasks)['lateAfter']) || '5m'}`,
     pausedSchedules && `paused-schedules: ${includeManual ? 'all' : 'automatic'} pauses`,
+    missedRuns && `missed-runs: expired or ${skips}`,
   ].filter((what) => typeof what === 'string')
 }
 

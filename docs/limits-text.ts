@@ -155,6 +155,8 @@ These count over all namespaces. Beyond them, a creation fails with \`OVERLOADED
 | queues | {catalog/resource-table#queuesMax} |
 | keys with their own limit, weight or pause | {catalog/resource-table#keysMax} |
 | calendars | {catalog/resource-table#calendarsMax} |
+| acknowledged problems | {catalog/resource-table#acknowledgementsMax} |
+| the time of an acknowledgement | {api/problems/acknowledgements#spanMsMax} |
 | connections | {catalog/resource-table#connectionsMax} |
 | signing secrets | {catalog/resource-table#secretsMax} |
 | credentials | {catalog/resource-table#credentialsMax} |

@@ -76,6 +76,8 @@ export interface RuleSettings {
   readonly lateTasks?: { readonly lateAfterMs?: number | undefined } | null
   /** Default: only schedules that paused themselves after failures. */
   readonly pausedSchedules?: { readonly includeManual?: boolean } | null
+  /** Default: tasks and runs that expired, and runs skipped for overlap, downtime or a quota. */
+  readonly missedRuns?: { readonly ignoreOverlap?: boolean } | null
   /** Default 1 minute. */
   readonly fireAfterMs?: number | undefined
   /** Default 5 minutes. */
@@ -103,7 +105,12 @@ export interface NotificationRule extends Required<RuleInput>, ResourceFields {
 }
 
 export interface Alert {
-  readonly condition: 'DEAD_LETTERS' | 'FAILING_RECEIVERS' | 'LATE_TASKS' | 'PAUSED_SCHEDULES'
+  readonly condition:
+    | 'DEAD_LETTERS'
+    | 'FAILING_RECEIVERS'
+    | 'LATE_TASKS'
+    | 'PAUSED_SCHEDULES'
+    | 'MISSED_RUNS'
   readonly startTime: Date | undefined
   /** Undefined while it is open. */
   readonly endTime: Date | undefined
@@ -177,7 +184,7 @@ export class ChannelClient {
 
 const ruleSettings = [
   ...['description', 'labels', 'queue', 'channels', 'severity', 'disabled'],
-  ...['deadLetters', 'failingReceivers', 'lateTasks', 'pausedSchedules'],
+  ...['deadLetters', 'failingReceivers', 'lateTasks', 'pausedSchedules', 'missedRuns'],
   ...['fireAfterMs', 'resolveAfterMs', 'groupIntervalMs', 'repeatIntervalMs'],
 ] as readonly (keyof RuleSettings)[]
 
@@ -269,6 +276,7 @@ export function wireRuleOf(
   return {
     ...{ namespace, ruleId, description, labels, queue, channels: [channels].flat(), disabled },
     ...{ deadLetters, failingReceivers, pausedSchedules },
+    missedRuns: settings.missedRuns ?? null,
     lateTasks: lateTasks ? { lateAfter } : null,
     fireAfter: wireDuration(settings.fireAfterMs, 'fireAfterMs'),
     resolveAfter: wireDuration(settings.resolveAfterMs, 'resolveAfterMs'),
@@ -282,7 +290,7 @@ function ruleOf(wire: MessageOutputs['NotificationRule']): NotificationRule {
   return {
     ...resourceOf(wire),
     ...pick(wire, 'ruleId', 'labels', 'queue', 'channels', 'disabled', 'warnings'),
-    ...pick(wire, 'deadLetters', 'failingReceivers', 'pausedSchedules'),
+    ...pick(wire, 'deadLetters', 'failingReceivers', 'pausedSchedules', 'missedRuns'),
     lateTasks: wire.lateTasks && { lateAfterMs: msOf(wire.lateTasks.lateAfter) },
     fireAfterMs: msOf(wire.fireAfter),
     resolveAfterMs: msOf(wire.resolveAfter),

@@ -8,6 +8,7 @@ import { exitCodes } from '../exit-codes.ts'
 import { jsonOf } from '../output.ts'
 import type { Session } from '../session.ts'
 import { durationOf, formatDuration, msOf } from '../times.ts'
+import { noteProblems } from './problems.ts'
 
 /** A replica catches up with this many entries in a moment. */
 const lagMax = 10_000
@@ -71,8 +72,16 @@ async function health(session: Session, options: { readonly wait?: string }): Pr
     const json = await jsonOf('GetClusterStatusResponse', status)
     if (!(await out.document(json))) for (const line of linesOf(checks)) out.line(line)
     if (!isHealthy) process.exitCode = isServed(status) ? exitCodes.failed : exitCodes.unavailable
+    else if (out.isTable && options.wait === undefined) await noteTasks(session)
     return
   }
+}
+
+/** A healthy cluster says nothing of its tasks. The check does not fail with this remark. */
+async function noteTasks(session: Session): Promise<void> {
+  const request = { namespace: '-', pageSize: 1 }
+  const answer = await session.call('ListProblems', request).catch(() => undefined)
+  noteProblems(session, answer?.summaries ?? [])
 }
 
 function linesOf(checks: readonly Check[]): readonly string[] {

@@ -76,7 +76,13 @@ export const eventTypes: readonly string[] = [
       (name) => `schedule_${name}`,
     ),
   )
-  .concat(['queue_paused', 'queue_resumed', 'dead_letters_full', 'target_disabled'])
+  .concat([
+    'queue_paused',
+    'queue_resumed',
+    'dead_letters_full',
+    'target_disabled',
+    'forecast_late',
+  ])
   .concat(['leader_changed', 'node_up', 'node_down', 'clock_skew'])
   .concat(['cluster_paused', 'cluster_resumed'])
 

@@ -29,6 +29,7 @@ import { keyCommands, subjectCommands, whoamiCommand } from './key.ts'
 import { namespaceCommands } from './namespace.ts'
 import { nodeCommands } from './node.ts'
 import { operationCommands } from './operation.ts'
+import { problemCommands } from './problems.ts'
 import { protoCommands } from './proto.ts'
 import { queueKeyCommands } from './queue-keys.ts'
 import { queueCommands } from './queue.ts'
@@ -61,6 +62,7 @@ const commands: readonly Registration[] = [
   ]),
   nextCommand,
   forecastCommand,
+  ...problemCommands,
   group({ usage: 'queue', summary: 'manage queues and their limits' }, [
     ...queueCommands,
     ...queueKeyCommands,

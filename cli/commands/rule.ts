@@ -15,6 +15,7 @@ export const conditionNames = [
   'failing_receivers',
   'late_tasks',
   'paused_schedules',
+  'missed_runs',
 ] as const
 export const severities = ['INFO', 'WARNING', 'ERROR', 'CRITICAL'] as const
 
@@ -36,6 +37,11 @@ const fields = {
   ),
   '--include-manual': field.flag('paused_schedules.include_manual', 'also pauses by users'),
   '--no-include-manual': field.flag('paused_schedules.include_manual', 'only automatic pauses'),
+  '--ignore-overlap': field.flag(
+    'missed_runs.ignore_overlap',
+    'runs skipped for overlap are not missed',
+  ),
+  '--no-ignore-overlap': field.flag('missed_runs.ignore_overlap', 'they are'),
   '--fire-after <duration>': field.duration(
     'fire_after',
     'notify when a condition has held this long (default: 1m)',
@@ -78,9 +84,19 @@ export const ruleCommands = [
       'rule create everything --channel team',
       'rule create billing --queue billing --on dead-letters,late-tasks --channel on-call',
     ],
-    async run({ write, done, namespace }, options, ruleId) {
+    async run({ write, done, out, namespace }, options, ruleId) {
       const rule = { ...definitionOf(options).rule, namespace, ruleId }
-      const response = await write('CreateNotificationRule', { rule })
+      const response = await write('CreateNotificationRule', { rule }).catch((error: unknown) => {
+        // "All conditions" are those that the cluster has.
+        const { code } = error as { readonly code?: unknown }
+        const isUpgrading = code === 'UPGRADE_NOT_FINALIZED' || code === 'NODE_TOO_OLD'
+        if (!isUpgrading || options.on !== undefined || options.ignoreOverlap !== undefined)
+          throw error
+        out.note(
+          'warning: missed-runs is not watched: add it with --on once the upgrade is finalized',
+        )
+        return write('CreateNotificationRule', { rule: { ...rule, missedRuns: null } })
+      })
       await done(ruleKind, response.rule, `rule/${ruleId} created`)
     },
   }),

@@ -8,6 +8,7 @@ import { brokerKinds, clearedOfConnection } from '../commands/connection.ts'
 import { clearedOfCredential } from '../commands/credential.ts'
 import { eventTypes } from '../commands/events.ts'
 import { clearedOfNamespace } from '../commands/namespace.ts'
+import { problemSeverities } from '../commands/problems.ts'
 import { clearedOfQueue } from '../commands/queue.ts'
 import { clearedOfRule, conditionNames, severities } from '../commands/rule.ts'
 import { algorithms } from '../commands/secret.ts'
@@ -61,6 +62,7 @@ export const knownWords: Readonly<Record<string, readonly string[]>> = {
   'channel --security <mode>': written(smtpSecurities),
   'rule --on <conditions>': written(conditionNames),
   'rule --severity <level>': written(severities),
+  '--fail-on <severity>': written(problemSeverities),
   'export --kind <kind>': written(resourceKinds),
 }
 

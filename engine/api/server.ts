@@ -34,6 +34,7 @@ import { withAudit } from './audit/audit-trail.ts'
 import { backupMethods } from './backup/backup-service.ts'
 import type { ApiNode } from './cluster/api-node.ts'
 import { clusterMethods, shardMap } from './cluster/cluster-service.ts'
+import { viewCluster } from './cluster/cluster-view.ts'
 import { maintenanceMethods } from './cluster/maintenance-service.ts'
 import { nodeMethods } from './cluster/node-service.ts'
 import { pauseMethods } from './cluster/pause-service.ts'
@@ -45,6 +46,8 @@ import { EventService } from './events/event-service.ts'
 import { ChannelSender } from './notifications/channel-sender.ts'
 import { channelMethods } from './notifications/channel-service.ts'
 import { operationMethods } from './operations/operation-service.ts'
+import { ProblemReader } from './problems/problem-reader.ts'
+import { problemMethods } from './problems/problem-service.ts'
 import {
   reflectionDefinition,
   reflectionHandler,
@@ -142,6 +145,7 @@ export function handlersOf(node: ApiNode): Api {
   const maps = new ShardMaps({ self: node.self, clock: node.clock, read: () => shardMap(node) })
   const sender = new ChannelSender({ ...context, config: () => node.config, route })
   const workers = () => allWorkers(node)
+  const reader = new ProblemReader({ ...context, workers, viewCluster: () => viewCluster(node) })
   const methods: Handlers = {
     ...taskService({ ...context, workers }, () => node.nodeIds().length),
     ...resourceHandlers({
@@ -154,6 +158,7 @@ export function handlersOf(node: ApiNode): Api {
     ...serve('OperationService', context, operationMethods),
     ...serve('TargetService', context, targetMethods),
     ...serve('NotificationService', { ...context, sender }, channelMethods),
+    ...serve('NotificationService', { ...context, reader }, problemMethods),
     ...serve('SecretService', context, webhookSecretMethods, credentialMethods),
     ...serve('WorkerService', { gateway, reportTokens: new ReportTokens(keyring) }, workerMethods),
     ...serve('WorkerService', node, workerListMethods),

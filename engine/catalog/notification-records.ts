@@ -17,6 +17,7 @@ export const conditions = [
   'FAILING_RECEIVERS',
   'LATE_TASKS',
   'PAUSED_SCHEDULES',
+  'MISSED_RUNS',
 ] as const
 export type Condition = (typeof conditions)[number]
 export type Severity = 'info' | 'warning' | 'error' | 'critical'
@@ -55,6 +56,8 @@ export interface Alert {
 export interface Subject {
   readonly id: string
   readonly detail: string
+  /** Only for a condition that has both. */
+  readonly kind?: 'queue' | 'schedule'
 }
 
 export interface Delivery {

@@ -9,7 +9,7 @@ export type ResourceReader = Pick<
 >
 
 /** A field that an older node would drop when it changes the resource. */
-export type ResourceField = 'ics_url' | 'ics_only' | 'ics_except' | 'backup_storage'
+export type ResourceField = 'ics_url' | 'ics_only' | 'ics_except' | 'backup_storage' | 'missed_runs'
 
 export interface ResourceStore {
   readonly table: ResourceReader

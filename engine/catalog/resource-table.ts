@@ -83,6 +83,8 @@ export const resourceLimits = {
   rulesMax: 1_000,
   /** Rules with alerts, including deleted ones whose last message is not delivered yet. */
   ruleStatesMax: 2_000,
+  /** Acknowledged problems, over all namespaces. */
+  acknowledgementsMax: 2_000,
   /** The current or last pause of the whole cluster. */
   clusterPausesMax: 1,
   /** The version that was finalized last. */
@@ -120,6 +122,7 @@ const countLimits = {
   channel: 'channelsMax',
   rule: 'rulesMax',
   ruleState: 'ruleStatesMax',
+  acknowledgement: 'acknowledgementsMax',
   clusterPause: 'clusterPausesMax',
   clusterVersion: 'clusterVersionsMax',
   backupSchedule: 'backupSchedulesMax',

@@ -10,8 +10,10 @@ import { ForecastWatch } from '#engine/api/forecast/forecast-watch'
 import { notificationJobs } from '#engine/api/notifications/notification-jobs'
 import { operationSteps } from '#engine/api/operation-steps'
 import { OperationRunner } from '#engine/api/operations/operation-runner'
+import { AcknowledgementSweeper } from '#engine/api/problems/acknowledgement-sweeper'
 import { QueueWatch } from '#engine/api/queues/queue-watch'
 import { Trimmer } from '#engine/api/queues/trimmer'
+import { allWorkers } from '#engine/api/workers/list-workers'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { commandLevel, isKnown } from '#engine/cluster/metadata/feature-levels'
 import { reportedGroupStatus } from '#engine/cluster/metadata/group-status'
@@ -54,6 +56,8 @@ function leaderJobs(node: NodeParts, group: MetadataGroup): LeaderJob[] {
     allowNetworks: () => node.config.webhook.allowNetworks,
     route: node.environment.route,
     shardCount: () => group.state.shards,
+    workers: () =>
+      allWorkers({ cluster, nodeIds: () => group.state.nodes.map(({ id }) => id as NodeId) }),
     tell: (event: LoggedEvent) => group.journal.event(event),
   }
   const steps = operationSteps({
@@ -79,6 +83,7 @@ function leaderJobs(node: NodeParts, group: MetadataGroup): LeaderJob[] {
     new ForecastWatch({ ...context, mayTell: () => isKnown(group.levels, 'FORECAST_LATE') }),
     new CalendarFollower({ ...context, downloads: new IcalDownloads(context) }),
     new CalendarChanges(context),
+    new AcknowledgementSweeper(context),
     ...notificationJobs({ ...context, keyring: node.keyring, config: () => node.config }),
   ]
 }

@@ -89,7 +89,7 @@ export interface ShardCalls {
   queueStats: Call<QueueStatsQuery & Consistency, ShardQueueStats>
   queueKeys: Call<QueueKeysQuery & Consistency, QueueKeys>
   usage: Call<UsageQuery & Consistency, Usage>
-  /** For notification rules, which exist only once every node knows this call. */
+  /** For the list of problems and the notification rules. */
   conditions: Call<ConditionsQuery, ShardConditions>
   /** Finished tasks, for the trimmer that bounds their number. */
   retained: Call<RetainedRequest, RetainedTasks>
@@ -236,9 +236,12 @@ export class LocalShard implements ShardHandlers {
     this.limiter = new RateLimiterHome(options.limits ?? { limitOf: () => undefined }, clock)
     this.retainedScan = bounds && new RetainedScan(bounds, replica.endedRuns)
     this.dueTally = new DueTally(() => replica.machine, clock.forCallers ?? clock)
-    this.conditionReader = new ConditionReader(clock)
+    this.conditionReader = new ConditionReader(clock, this.dueTally)
     this.forecaster = new ShardForecaster(options)
-    replica.listen({ touched: (touched) => this.waits.touched(touched) })
+    replica.listen({
+      touched: (touched) => this.waits.touched(touched),
+      happened: (events) => this.conditionReader.note(replica.machine, events),
+    })
   }
 
   /** Proposes and waits until it is committed and applied here. */

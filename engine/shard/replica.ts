@@ -13,6 +13,7 @@ import {
   createMachine,
   emptyShardMeta,
   type Machine,
+  type MachineEvent,
   type Measurement,
   type RecordChange,
   type RevokedLease,
@@ -77,6 +78,8 @@ export interface ApplyListener {
   measured(term: Term, measurements: readonly Measurement[]): void
   /** The same, with the time at which the entry was proposed. */
   dispatched(atMs: number, measurements: readonly Measurement[]): void
+  /** The events of an entry, while its records are as it left them. */
+  happened(events: readonly MachineEvent[]): void
   /** The changes of a flush, in the turn in which it is written. */
   flushed(changes: readonly RecordChange[]): void
 }
@@ -237,6 +240,7 @@ export class ShardReplica implements StateMachine {
       const events = this.current.takeEvents()
       this.eventLog.append(entry.index, events)
       this.endedRuns.note(events)
+      this.listener.happened?.(events)
       this.rates.note(events, (key) => this.current.readTask(key))
       this.term = entry.term
       this.current.collectDue(collectPerEntryMax)

@@ -174,6 +174,7 @@ export class Guard {
 function needsOf(path: string, rule: MethodRule, request: object): Need[] {
   const { role } = rule
   const { namespace } = request as { readonly namespace?: unknown }
+  if (namespace === '-' && rule.filtersAll === true) return []
   const isOfAll = namespace === '-' || (rule.emptyIsAll === true && !namespace)
   if (rule.of === 'cluster' || isOfAll) return [{ role, namespace: undefined }]
   const needs: Need[] = [...namespacesIn(path, request)].map((each) => ({ role, namespace: each }))

@@ -22,6 +22,8 @@ export interface MethodRule {
   readonly of: 'namespace' | 'cluster'
   /** A request that names no namespace means all of them. */
   readonly emptyIsAll?: boolean
+  /** `-` means the namespaces that the caller may see, and the method leaves out the others. */
+  readonly filtersAll?: boolean
 }
 
 interface ServiceRule {
@@ -62,6 +64,10 @@ const methods: Readonly<Record<string, MethodRule>> = {
   'NamespaceService/GetNamespace': { role: 'ROLE_VIEWER', of: 'namespace' },
   'NamespaceService/GetNamespaceUsage': { role: 'ROLE_VIEWER', of: 'namespace' },
   'ClusterService/GetNamespaceActivity': { role: 'ROLE_VIEWER', of: 'namespace' },
+  'NotificationService/ListProblems': { role: 'ROLE_VIEWER', of: 'namespace', filtersAll: true },
+  // Those who can retry or delete the tasks of a problem can also say that they know of it.
+  'NotificationService/AcknowledgeProblem': { role: 'ROLE_EDITOR', of: 'namespace' },
+  'NotificationService/UnacknowledgeProblem': { role: 'ROLE_EDITOR', of: 'namespace' },
   // Every client needs the map for routing.
   'ClusterService/GetShardMap': anybody,
   'ClusterService/WatchShardMap': anybody,

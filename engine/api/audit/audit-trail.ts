@@ -44,6 +44,7 @@ const resourceFields: readonly (readonly [field: string, collection: string])[] 
   ['connectionId', 'connections'],
   ['channelId', 'notificationChannels'],
   ['ruleId', 'notificationRules'],
+  ['problemId', 'problems'],
   ['apiKeyId', 'apiKeys'],
   ['subject', 'subjects'],
   ['operationId', 'operations'],

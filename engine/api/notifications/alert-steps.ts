@@ -87,8 +87,9 @@ function revised(alert: Alert, nowMs: number): Alert {
 
 function hasGrown(alert: Alert, found: Finding): boolean {
   if (found.subjectCount > alert.subjectCount) return true
-  // Old dead letters keep an alert open, and must not hide a flood of new ones.
-  if (alert.condition === 'DEAD_LETTERS' && found.weight >= 2 * alert.weight) return true
+  // Old losses keep an alert open, and must not hide a flood of new ones.
+  const isOfLosses = alert.condition === 'DEAD_LETTERS' || alert.condition === 'MISSED_RUNS'
+  if (isOfLosses && found.weight >= 2 * alert.weight) return true
   // In a list that was cut, a new name may only have changed its rank.
   if (alert.subjectCount > subjectsNamedMax) return false
   return found.subjects.some(({ id }) => !alert.subjects.some((known) => known.id === id))

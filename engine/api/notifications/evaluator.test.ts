@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { conditionLimits } from '#engine/scheduler/stats/shard-conditions'
+import { schedulesPerPageMax } from '#engine/scheduler/stats/schedule-troubles'
 import { tallyLimits } from '#engine/shard/query/due-tally'
 import { NotificationFixture, startEndpoint, target } from '../testing/notification-fixture.ts'
 
@@ -277,7 +277,7 @@ test('paused schedules: automatic pauses by default, on any page of the scan', a
     const schedule = { scheduleId, spec: { cron: ['@yearly'] }, taskTemplate: { target }, ...more }
     return f.cluster.schedules('CreateSchedule', { schedule })
   }
-  const length = conditionLimits.schedulesPerCallMax
+  const length = schedulesPerPageMax
   await Promise.all(Array.from({ length }, (_, at) => add(`a${at}`)))
   await add('manual', { initialPauseReason: 'not\nyet' })
   await add('sick', { pausePolicy: { afterConsecutiveFailures: 1 } })
@@ -286,18 +286,17 @@ test('paused schedules: automatic pauses by default, on any page of the scan', a
   await f.cluster.run(tasks[0]?.taskId ?? '', 'FAILED_PERMANENT')
   await f.addRule({ pausedSchedules: {} })
   await f.addRule({ ruleId: 's', pausedSchedules: { includeManual: true } })
-  assert.deepEqual(await f.toldAfter(0), [])
   const sick = { id: 'sick', detail: 'paused itself (1 runs failed in a row)' }
   const manual = { id: 'manual', detail: 'paused by a user (not yet)' }
   assert.deepEqual(
     (await f.after(0)).map(({ subjects }) => subjects),
     [[sick], [sick, manual]],
   )
-  // A new leader of the shard starts at the first page, which has no paused schedule.
+  // A new leader of the shard has to find them again.
   f.cluster.shard.local.leadershipChanged()
   assert.deepEqual([await f.toldAfter(0), await f.toldAfter(0)], [[], []])
   await f.cluster.schedules('ResumeSchedule', { scheduleId: 'sick' })
-  assert.deepEqual([await f.toldAfter(0), await f.toldAfter(0)], [[], ['cleared sick']])
+  assert.deepEqual([await f.toldAfter(0), await f.toldAfter(0)], [['cleared sick'], []])
   await f.cluster.schedules('DeleteSchedule', { scheduleId: 'manual' })
-  assert.deepEqual([await f.toldAfter(0), await f.toldAfter(0)], [[], ['cleared sick,manual']])
+  assert.deepEqual([await f.toldAfter(0), await f.toldAfter(0)], [['cleared sick,manual'], []])
 })

@@ -10,12 +10,12 @@ import {
   type RuleState,
 } from '#engine/catalog/notification-records'
 import type { ResourceRecord } from '#engine/catalog/resource-table'
-import { SchedulerError } from '#engine/kernel/errors'
-import type { ShardContext } from '../request/context.ts'
-import { onEveryShard } from '../request/shard-calls.ts'
+import { ProblemList } from '../problems/problem-list.ts'
+import { listCriteria } from '../problems/problem.ts'
+import { Survey, type SurveyContext } from '../problems/survey.ts'
 import { LeaderJob } from '../service/leader-job.ts'
 import { closed, nextAlert, nextStreak, type Streak } from './alert-steps.ts'
-import { conditionField, Observation } from './findings.ts'
+import { conditionField, findingOf, type Observation } from './findings.ts'
 import { policyOf } from './rule-input.ts'
 import type { StateWriter, StateWriterOptions } from './state-writer.ts'
 
@@ -30,7 +30,7 @@ export const evaluatorLimits = {
 
 const failure = 'notification rules could not be evaluated; the next round tries again'
 
-export interface EvaluatorOptions extends StateWriterOptions, ShardContext {
+export interface EvaluatorOptions extends StateWriterOptions, SurveyContext {
   readonly writer: StateWriter
 }
 
@@ -70,7 +70,7 @@ export class Evaluator {
     const records = new Set(store.table.list('rule'))
     const observation = await this.observe([...records].map(ruleOf).filter(isEnabled))
     if (!this.job.isActive) return
-    this.partialRounds = observation.hasAllShards ? 0 : this.partialRounds + 1
+    this.partialRounds = hasAllShards(observation) ? 0 : this.partialRounds + 1
     const keys = new Set([...records, ...store.table.list('ruleState')].map(({ key }) => key))
     await writer.update([...keys], (state, key) => {
       const record = store.table.get('rule', key)
@@ -81,19 +81,32 @@ export class Evaluator {
   }
 
   private async observe(rules: readonly RuleMessage[]): Promise<Observation> {
-    if (rules.length === 0) return new Observation([])
+    const { store, view, clock } = this.o
+    // An acknowledgement is judged by the list's problem, for which everything has to be read.
+    const readsAll = store.table.countOf('acknowledgement') > 0
     const query = {
-      scopes: [...new Set(rules.map(({ namespace, queue }) => `${namespace}/${queue}`))],
-      readsDue: rules.some(({ lateTasks }) => lateTasks),
-      readsSchedules: rules.some(({ pausedSchedules }) => pausedSchedules),
+      scopes: [
+        ...new Set(rules.map(({ namespace, queue }) => `${namespace}/${readsAll ? '' : queue}`)),
+      ],
+      readsDue: readsAll || rules.some(({ lateTasks }) => lateTasks),
+      readsSchedules: rules.some((rule) => rule.pausedSchedules || rule.missedRuns),
+      readsDetails: readsAll,
     }
-    const answers = await onEveryShard(this.o, evaluatorLimits, (shard, deadlineMs) =>
-      this.o.router.call(shard, 'conditions', query, deadlineMs).catch((error: unknown) => {
-        if (error instanceof SchedulerError) return undefined
-        throw error
-      }),
-    )
-    return new Observation(answers)
+    const survey =
+      rules.length === 0
+        ? new Survey([])
+        : await Survey.take(this.o, query, evaluatorLimits.timeoutMs)
+    const { table } = store
+    const scene = {
+      survey,
+      view,
+      table,
+      criteria: listCriteria,
+      nowMs: clock.wallMs(),
+      forecast: new Map(),
+    }
+    const list = readsAll ? new ProblemList(scene) : undefined
+    return { scene, isAcknowledged: (problem) => list?.isAcknowledged(problem) === true }
   }
 
   private nextState(
@@ -110,7 +123,7 @@ export class Evaluator {
       return before === undefined ? [] : closed(before, this.o.clock.wallMs())
     })
     const isLasting = state.isPartial || this.partialRounds >= evaluatorLimits.partialRoundsMin
-    return { alerts, isPartial: isWatching && !observation.hasAllShards && isLasting }
+    return { alerts, isPartial: isWatching && !hasAllShards(observation) && isLasting }
   }
 
   private evaluate(
@@ -125,7 +138,7 @@ export class Evaluator {
     this.memories.set(record, memories)
     const known = memories.get(condition)
     const wasFound = (id: string): boolean => known?.ids?.has(id) ?? mayBeSubject(before, id)
-    const found = observation.find(rule, condition, wasFound)
+    const found = findingOf(observation, rule, condition, wasFound)
     const streak = nextStreak(known?.streak, found, clock.monotonicMs())
     // A partial round may add queues, but cannot tell that one has recovered.
     const ids = found.isComplete ? found.ids : known?.ids && new Set([...known.ids, ...found.ids])
@@ -134,6 +147,8 @@ export class Evaluator {
     return nextAlert(before, { condition, policy, found, streak, nowMs: clock.wallMs() })
   }
 }
+
+const hasAllShards = ({ scene }: Observation): boolean => scene.survey.unreadShards.length === 0
 
 const isEnabled = (rule: RuleMessage): boolean => !rule.disabled
 

@@ -1,13 +1,13 @@
 // Wires the two jobs of the metadata leader that turn rules into messages.
 
-import type { ShardContext } from '../request/context.ts'
+import type { SurveyContext } from '../problems/survey.ts'
 import { ChannelSender, type ChannelSenderOptions } from './channel-sender.ts'
 import { Dispatcher } from './dispatcher.ts'
 import { Evaluator } from './evaluator.ts'
 import { StateWriter, type StateWriterOptions } from './state-writer.ts'
 
 export function notificationJobs(
-  context: StateWriterOptions & ShardContext & ChannelSenderOptions,
+  context: StateWriterOptions & SurveyContext & ChannelSenderOptions,
 ): readonly [Evaluator, Dispatcher] {
   const shared = { ...context, writer: new StateWriter(context) }
   return [new Evaluator(shared), new Dispatcher({ ...shared, sender: new ChannelSender(context) })]

@@ -31,9 +31,17 @@ export const ruleLimits = {
   failuresDefault: 5,
   /** Their share of the queue's attempts. */
   failurePercentDefault: 50,
+  /** How long a run that expired or was skipped meets the condition. */
+  missedWithinMs: 3_600_000,
 } as const
 
-const conditionFields = ['dead_letters', 'failing_receivers', 'late_tasks', 'paused_schedules']
+const conditionFields = [
+  'dead_letters',
+  'failing_receivers',
+  'late_tasks',
+  'paused_schedules',
+  'missed_runs',
+]
 export const ruleFields = [
   ...['description', 'labels', 'queue', 'channels', ...conditionFields],
   ...['fire_after', 'resolve_after', 'group_interval', 'repeat_interval', 'severity', 'disabled'],
@@ -54,7 +62,7 @@ export function checkRule(v: Violations, rule: RuleMessage): void {
     checkResourceId(v, field, channel)
     if (channels.indexOf(channel) < position) v.add(field, 'is a duplicate; name each channel once')
   }
-  if (!deadLetters && !failingReceivers && !lateTasks && !pausedSchedules) {
+  if (!deadLetters && !failingReceivers && !lateTasks && !pausedSchedules && !rule.missedRuns) {
     v.add('rule', `watches nothing: set at least one of ${conditionFields.join(', ')}`)
   }
   const counts = { min: 0, max: apiLimits.deadLetterCountMax }

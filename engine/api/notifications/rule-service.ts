@@ -7,11 +7,10 @@ import {
   type RuleMessage,
   ruleOf,
 } from '#engine/catalog/notification-records'
-import { shownChannel } from '#engine/catalog/secrets/channel-record'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
-import { joinKey } from '#machine'
 import type { MessageOutputs } from '#proto'
+import { brokenChannelsOf, missingOf } from '../problems/rule-problems.ts'
 import type { CallContext, ResourceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import {
@@ -43,20 +42,23 @@ const rules: EditableType<RuleMessage> = {
   toWire(resource, context) {
     const { alerts, isPartial } = readState(context.store.table, resource.record?.key ?? '')
     const { message } = resource
-    const warnings = missingOf(context, message.namespace, message).map(({ problem }) => problem)
-    warnings.push(...brokenChannelsOf(context, message))
+    const warnings = missingOf(catalogOf(context), message.namespace, message).map(
+      ({ problem }) => problem,
+    )
+    warnings.push(...brokenChannelsOf(context.store.table, message))
     if (isPartial) warnings.push(partial)
     return { ...withRecordFields(resource), alerts: alerts.map(wireAlert), warnings }
   },
 
   /** A misspelt name would make a rule that stays silent. What an update leaves alone may stay. */
   admit(context, name, next) {
-    assertRoom(context, name, next)
+    assertStorable(context, name, next)
     const { namespace, key } = name
     const record = context.store.table.get('rule', key)
-    const before = record === undefined ? [] : missingOf(context, namespace, ruleOf(record))
+    const before =
+      record === undefined ? [] : missingOf(catalogOf(context), namespace, ruleOf(record))
     const v = new Violations()
-    for (const { field, problem } of missingOf(context, namespace, next)) {
+    for (const { field, problem } of missingOf(catalogOf(context), namespace, next)) {
       if (!before.some((known) => known.problem === problem)) v.add(field, problem)
     }
     v.check()
@@ -64,7 +66,7 @@ const rules: EditableType<RuleMessage> = {
 }
 
 /** A file may name a channel that is created later, since no export brings channels along. */
-const appliedRules: EditableType<RuleMessage> = { ...rules, admit: assertRoom }
+const appliedRules: EditableType<RuleMessage> = { ...rules, admit: assertStorable }
 const typeFor = (call: CallContext) => (call.isApplied === true ? appliedRules : rules)
 
 export const ruleMethods: Methods<'NotificationService', ResourceContext> = {
@@ -79,7 +81,8 @@ export const ruleMethods: Methods<'NotificationService', ResourceContext> = {
   DeleteNotificationRule: (...args) => deleteResource(rules, ...args),
 }
 
-function assertRoom({ store }: ResourceContext, name: ResourceName, next: RuleMessage): void {
+function assertStorable({ store }: ResourceContext, name: ResourceName, next: RuleMessage): void {
+  if (next.missedRuns) store.assertKnown?.('missed_runs')
   if (next.queue !== '') return
   const max = ruleLimits.namespaceRulesMax
   const wide = store.table.list('rule', `${name.namespace}/`).filter((one) => !ruleOf(one).queue)
@@ -88,36 +91,7 @@ function assertRoom({ store }: ResourceContext, name: ResourceName, next: RuleMe
   throw invalid('rule.queue', `is required: ${problem}; a rule can have several channels`)
 }
 
-function missingOf({ store, view }: ResourceContext, namespace: string, rule: RuleMessage) {
-  const missing = rule.channels
-    .filter((id) => store.table.get('channel', joinKey(namespace, id)) === undefined)
-    .map((id) => ({
-      field: 'rule.channels',
-      problem: `there is no channel ${id}: make it with "schedctl channel create"`,
-    }))
-  const { queue } = rule
-  const mayAppear = view.namespace(namespace)?.message.createQueuesOnUse === true
-  if (queue === '' || mayAppear || view.queue(namespace, queue) !== undefined) return missing
-  const problem = `there is no queue ${queue}: make it with "schedctl queue create"`
-  return [...missing, { field: 'rule.queue', problem }]
-}
-
-/** A leaked secret can be deleted at once, whatever uses it. Its rules must not fail in silence. */
-function brokenChannelsOf({ store }: ResourceContext, rule: RuleMessage): string[] {
-  const find = (kind: 'channel' | 'secret' | 'credential', id: string) =>
-    store.table.get(kind, joinKey(rule.namespace, id))
-  return rule.channels.flatMap((id) => {
-    const record = find('channel', id)
-    const webhook = record && shownChannel(record).webhook
-    const used = [
-      ['secret', webhook?.signingSecret ?? ''],
-      ['credential', webhook?.credential ?? ''],
-    ] as const
-    return used
-      .filter(([kind, name]) => name !== '' && find(kind, name) === undefined)
-      .map(([kind, name]) => `channel ${id} cannot send: there is no ${kind} ${name}`)
-  })
-}
+const catalogOf = ({ store, view }: ResourceContext) => ({ table: store.table, view })
 
 function wireAlert(alert: Alert): MessageOutputs['Alert'] {
   return {
@@ -125,7 +99,7 @@ function wireAlert(alert: Alert): MessageOutputs['Alert'] {
     startTime: toTimestamp(alert.startedMs),
     endTime: alert.status === 'firing' ? null : toTimestamp(alert.revisedMs),
     subjectCount: alert.subjectCount,
-    subjects: [...alert.subjects],
+    subjects: alert.subjects.map((subject) => ({ kind: '', ...subject })),
     deliveries: alert.deliveries.map(({ channel, isSent, error, failingSinceMs }) => ({
       channel,
       delivered: isSent,

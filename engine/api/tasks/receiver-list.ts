@@ -75,7 +75,7 @@ function receiverToWire(stats: ReceiverStats, disabledCount: number): object {
   }
 }
 
-function stateOf(stats: ReceiverStats, disabledCount: number): ReceiverState {
+export function stateOf(stats: ReceiverStats, disabledCount: number): ReceiverState {
   const { reason, attemptCount, failureCount } = stats
   if (reason === 'SILENT') return 'RECEIVER_STATE_CIRCUIT_OPEN'
   if (reason === 'THROTTLED') return 'RECEIVER_STATE_THROTTLED'

@@ -17,9 +17,14 @@ import { apiCodec, type MessageName } from '#proto'
 import { ChannelSender } from '../notifications/channel-sender.ts'
 import { channelMethods } from '../notifications/channel-service.ts'
 import { notificationJobs } from '../notifications/notification-jobs.ts'
+import { AcknowledgementSweeper } from '../problems/acknowledgement-sweeper.ts'
+import { ProblemReader } from '../problems/problem-reader.ts'
+import { problemMethods } from '../problems/problem-service.ts'
+import type { Caller } from '../request/context.ts'
 import { type Handler, type Handlers, serve } from '../request/methods.ts'
 import { credentialMethods } from '../secrets/credential-service.ts'
 import { webhookSecretMethods } from '../secrets/webhook-secret-service.ts'
+import type { ListedWorker } from '../workers/list-workers.ts'
 import { ScheduleFixture } from './schedule-fixture.ts'
 
 export interface Posted {
@@ -73,6 +78,11 @@ export class NotificationFixture {
   /** A second shard, on another node, refuses every call. */
   isShardDown = false
   timeoutMs = 30_000
+  /** Absent: there is no access control. */
+  caller: Caller | undefined
+  readonly workers: ListedWorker[] = []
+  /** How often the nodes were asked for their workers: once for each survey. */
+  workerListCount = 0
   private jobs: ReturnType<typeof notificationJobs>
   private readonly handlers: Handlers
 
@@ -93,6 +103,10 @@ export class NotificationFixture {
     })
     this.context = {
       ...{ ...options, router, random, shardCount: (): number => (this.isShardDown ? 2 : 1) },
+      workers: async () => {
+        this.workerListCount += 1
+        return this.workers
+      },
       keyring: new Keyring({ keyFile: 'key', oldKeyFiles: [] }, key, random),
       config: () => ({
         cluster: { name: 'test' },
@@ -102,9 +116,11 @@ export class NotificationFixture {
     }
     const { context } = this
     const sender = new ChannelSender(context)
+    const reader = new ProblemReader(context)
     this.jobs = notificationJobs(context)
     this.handlers = {
       ...serve('NotificationService', { ...context, sender }, channelMethods),
+      ...serve('NotificationService', { ...context, reader }, problemMethods),
       ...serve('SecretService', context, webhookSecretMethods, credentialMethods),
     }
   }
@@ -121,7 +137,8 @@ export class NotificationFixture {
     const handler: Handler | undefined = this.handlers[named]
     if (handler === undefined) return await this.cluster.ask<Answer>(named, request)
     const codec = apiCodec(`${named.split('/')[1]}Request` as MessageName)
-    const call = { timeoutMs: this.timeoutMs }
+    const { timeoutMs, caller } = this
+    const call = { timeoutMs, ...(caller && { caller, actor: caller.actor }) }
     return (await handler(codec.decode(codec.encode(request)) as never, call)) as Answer
   }
 
@@ -169,6 +186,10 @@ export class NotificationFixture {
 
   evaluate(): Promise<void> {
     return this.jobs[0].round()
+  }
+
+  sweep(): Promise<void> {
+    return new AcknowledgementSweeper(this.context).round()
   }
 
   /** Starts one message per channel. */

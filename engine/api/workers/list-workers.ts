@@ -36,7 +36,9 @@ export function workersHere({ workers, pollers, o: { nodeId } }: WorkerGateway):
   return [...connected, ...polling]
 }
 
-export async function allWorkers(node: ApiNode): Promise<ListedWorker[]> {
+export async function allWorkers(
+  node: Pick<ApiNode, 'nodeIds' | 'cluster'>,
+): Promise<ListedWorker[]> {
   const answers = node.nodeIds().map((id) => node.cluster.tryCall(id, 'workers', {}))
   return (await Promise.all(answers)).flatMap((answer) => answer?.workers ?? []) as ListedWorker[]
 }

@@ -56,6 +56,8 @@ const knownSince: Readonly<Partial<Record<Known, number>>> = {
   ruleState: 7,
   FORECAST_LATE: 8,
   auditedFields: 9,
+  acknowledgement: 10,
+  missed_runs: 10,
   ics_only: 10,
   ics_except: 10,
   joinToken: 10,

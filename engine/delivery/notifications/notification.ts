@@ -47,6 +47,7 @@ const wording = {
     title: 'paused schedules',
     command: 'schedule list --state paused',
   },
+  missed_runs: { noun: 'schedule', title: 'missed runs', command: 'problems' },
 } as const
 
 /** One line of names that the API has validated, and therefore fit for a mail header. */
@@ -56,7 +57,9 @@ export function titleOf(notification: Notification): string {
   if (condition === 'test') return `[TEST] A sample notification from schedd ${place}`
   const { noun, title } = wording[condition]
   const status = notification.resolution === 'closed' ? 'closed' : notification.status
-  const which = subjectCount === 1 ? `${noun} ${subjects[0]?.id}` : `${subjectCount} ${noun}s`
+  const nouns = [...new Set(subjects.map(({ kind }) => kind ?? noun))].sort()
+  const several = `${subjectCount} ${nouns.map((one) => `${one}s`).join(' and ') || `${noun}s`}`
+  const which = subjectCount === 1 ? `${nouns[0] ?? noun} ${subjects[0]?.id}` : several
   return `[${status.toUpperCase()}] ${title}: ${which} ${place}`
 }
 
@@ -71,7 +74,7 @@ export function bodyOf(notification: Notification): string {
     resolution === 'cleared' && 'This is over. The last report was:',
     resolution === 'closed' &&
       'The rule was changed, disabled or deleted, so this may not be over. The last report was:',
-    ...subjects.map(({ id, detail }) => `- ${noun} ${id}: ${detail}`),
+    ...subjects.map(({ id, detail, kind }) => `- ${kind ?? noun} ${id}: ${detail}`),
     unnamed > 0 && `- and ${unnamed} more`,
     notification.description,
     `Rule ${rule}, severity ${severity}, firing from ${notification.startTime}${until}`,

@@ -56,7 +56,7 @@ function handlersAt(waitLists: readonly string[], prefix: string): string[] {
 }
 
 /** Omits NO_WORKER: a shard does not know whether workers are connected. */
-function limitedBy(machine: Machine, queue: string, reasons: WaitReasons): HoldReason[] {
+export function limitedBy(machine: Machine, queue: string, reasons: WaitReasons): HoldReason[] {
   const found = new Set<HoldReason>()
   for (const waitList of machine.waitLists()) {
     if (waitList.startsWith(workerWaitList) || machine.heldCount(waitList, queue) === 0) continue

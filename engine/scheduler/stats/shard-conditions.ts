@@ -1,31 +1,40 @@
-// What one shard knows of the conditions that notification rules watch. One answer covers all
-// rules, so a round of the evaluator costs one call per shard however many queues there are.
+// What one shard knows of problems. One answer covers all namespaces and rules, so a survey costs
+// one call per shard however many queues there are.
+//   PROBLEM-2. An answer comes from counters, from what the leader has followed in memory, and from
+//       a bounded number of reads. It says what it has not seen.
 
-import type { Clock } from '#base/clock'
-import { scanSchedules } from '#engine/shard/query/schedule-scan'
+import { type Clock, nextTurn } from '#base/clock'
+import { scheduleKeyOf } from '#engine/shard/ended-runs'
+import type { DueTally } from '#engine/shard/query/due-tally'
 import type { TaskSource } from '#engine/shard/query/task-scan'
 import type { QueueRateTracker } from '#engine/shard/queue-rates'
 import {
   countedStates,
   idOf,
-  lifeOf,
   type Machine,
+  type MachineEvent,
   namespaceOf,
-  type ScheduleRecord,
   siblingKey,
+  workerWaitList,
 } from '#machine'
-import type { WaitReasons } from './task-hold.ts'
+import type { ReceiverStats } from '../limits/receiver-stats.ts'
+import { FailureSamples, type QueueSamples } from './failure-samples.ts'
+import { type Missed, MissedTally } from './missed-tally.ts'
+import { limitedBy } from './queue-stats.ts'
+import {
+  type FailingSchedule,
+  type PausedGroup,
+  type ScheduleGroup,
+  ScheduleTroubles,
+} from './schedule-troubles.ts'
+import type { HoldReason, WaitReasons } from './task-hold.ts'
 
 export const conditionLimits = {
   /** Due tasks that one answer reads; a shard with more queues that have due tasks is partial. */
   dueReadsMax: 2_000,
-  /** Schedules that one answer reads; the next answer continues after them. */
-  schedulesPerCallMax: 500,
-  /** A scan of the schedules that was not continued for this long starts again. */
-  scanGapMsMax: 60_000,
-  /** Paused schedules that an answer names per queue and cause; the others are counted. */
-  pausedNamedMax: 10,
-  /** Queues whose open circuit breakers one answer lists. */
+  /** A new leader reads its schedules and missed runs this long per answer, until it has all. */
+  catchUpMsMax: 1_000,
+  /** Queues whose open circuit breakers one answer lists, and whose limits. */
   blockedQueuesMax: 200,
 } as const
 
@@ -34,7 +43,9 @@ export interface ConditionsQuery {
   /** `namespace/` or `namespace/queue`. */
   readonly scopes: readonly string[]
   readonly readsDue: boolean
+  /** Paused and failing schedules, and missed runs. */
   readonly readsSchedules: boolean
+  readonly readsDetails?: boolean
 }
 
 export interface ShardConditions {
@@ -43,8 +54,13 @@ export interface ShardConditions {
   readonly paused: readonly PausedGroup[]
   /** No task that was overlooked has been due for longer than this. */
   readonly unseenLateMs: number
-  /** False: the scan of the schedules has not come round yet. */
+  /** False: `paused`, `failing` and `missed` are not whole yet. */
   readonly hasAllPaused: boolean
+  /** Version 0.5.0 sends none of the following. */
+  readonly failing?: readonly ScheduleGroup<FailingSchedule>[]
+  readonly missed?: readonly Missed[]
+  readonly details?: readonly QueueDetails[]
+  readonly receivers?: readonly (readonly [namespace: string, stats: readonly ReceiverStats[]])[]
 }
 
 /** A tuple, because an answer may have thousands. Attempts are those of the last minute. */
@@ -59,18 +75,14 @@ export type QueueRow = readonly [
   blockedHost: string,
 ]
 
-export interface PausedGroup {
-  /** `namespace/queue`. */
+/** Of a queue with due, retrying or dead tasks. */
+export interface QueueDetails extends QueueSamples {
   readonly queue: string
-  readonly isAutomatic: boolean
-  count: number
-  readonly named: { readonly id: string; readonly reason: string }[]
-}
-
-interface Paused extends Pick<PausedGroup, 'queue' | 'isAutomatic'> {
-  readonly reason: string
-  /** The pass of the scan that saw it last. */
-  readonly pass: number
+  /** An estimate beyond `tallyLimits.keysMax`. */
+  readonly dueCount: number
+  readonly limitedBy: readonly HoldReason[]
+  /** Due tasks that wait for a worker. */
+  readonly handlers: readonly (readonly [handler: string, count: number])[]
 }
 
 interface ConditionSource extends TaskSource {
@@ -79,115 +91,161 @@ interface ConditionSource extends TaskSource {
   readonly written: () => Promise<void>
 }
 
+/** What a leader follows from the first question on, so that other replicas pay nothing. */
+interface Followed {
+  readonly schedules: ScheduleTroubles
+  readonly missed: MissedTally
+  readonly reading: AsyncGenerator<void>
+}
+
 const deadAt = countedStates.indexOf('FAILED')
 const retryingAt = countedStates.indexOf('RETRYING')
 
 export class ConditionReader {
   private readonly clock: Clock
-  private scan: PausedScan | undefined
+  private readonly dueTally: DueTally
+  private followed: Followed | undefined
+  private samples: FailureSamples | undefined
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, dueTally: DueTally) {
     this.clock = clock
+    this.dueTally = dueTally
   }
 
-  /** What was scanned under an earlier leadership may be out of date. */
+  /** A follower may skip entries by a snapshot, so each leadership reads anew. */
   reset(): void {
-    this.scan = undefined
+    this.followed = undefined
+    this.samples = undefined
+  }
+
+  note(machine: Machine, events: readonly MachineEvent[]): void {
+    const { followed, samples } = this
+    if (followed === undefined && samples === undefined) return
+    for (const event of events) {
+      const { type, key, queue } = event
+      const hasFailed = type === 'TASK_FAILED' || type === 'TASK_RETRYING'
+      if (hasFailed) samples?.invalidate(siblingKey(key, queue))
+      if (followed !== undefined) follow(followed, machine, event)
+    }
   }
 
   async answer(source: ConditionSource, query: ConditionsQuery): Promise<ShardConditions> {
     const scopes = new Set(query.scopes)
     const isWatched = (queue: string): boolean =>
       scopes.has(queue) || scopes.has(`${namespaceOf(queue)}/`)
-    const scan = query.readsSchedules ? await this.continueScan(source) : undefined
-    if (scan === undefined) this.scan = undefined
+    const followed = query.readsSchedules
+      ? (this.followed ??= startFollowing(source, this.clock))
+      : undefined
+    const hasAllPaused = followed !== undefined && (await this.catchUp(followed))
     const nowMs = this.clock.wallMs()
     const due = query.readsDue ? oldestDue(source.machine, isWatched) : undefined
-    const blocked = blockedHosts(source, isWatched)
-    const queues: QueueRow[] = []
     const stored = source.machine.counts().map(({ namespace, queue }) => `${namespace}/${queue}`)
     // A queue that retains no finished tasks has attempts, but may have no task.
-    for (const queue of new Set([...stored, ...source.rates.trackedQueues()])) {
-      if (!isWatched(queue)) continue
+    const names = [...new Set([...stored, ...source.rates.trackedQueues()])].filter(isWatched)
+    const blocked = blockedHosts(source, isWatched)
+    const queues = names.flatMap((queue): QueueRow[] => {
       const [namespace, id] = [namespaceOf(queue), idOf(queue)]
       const counts = source.machine.countsOf(namespace, id) ?? []
       const { started, failed } = source.rates.of(namespace, id, nowMs)
       const lateMs = Math.max(0, nowMs - (due?.byQueue.get(queue) ?? nowMs))
       const [dead, retrying] = [counts[deadAt] ?? 0, counts[retryingAt] ?? 0]
       const host = blocked.get(queue) ?? ''
-      if (dead + retrying + started + failed + lateMs === 0 && host === '') continue
-      queues.push([queue, dead, retrying, started, failed, lateMs, host])
+      if (dead + retrying + started + failed + lateMs === 0 && host === '') return []
+      return [[queue, dead, retrying, started, failed, lateMs, host]]
+    })
+    const namespaces = query.readsDetails === true ? [...new Set(names.map(namespaceOf))] : []
+    return {
+      queues,
+      unseenLateMs: Math.max(0, nowMs - (due?.unseenFromMs ?? 0)),
+      hasAllPaused,
+      ...(followed?.schedules.groups(isWatched) ?? { paused: [] }),
+      missed: followed?.missed.rows(source.machine, isWatched, nowMs) ?? [],
+      receivers: namespaces.map((namespace) => [namespace, source.reasons.receiversOf(namespace)]),
+      details: query.readsDetails === true ? await this.detailsOf(source, queues) : [],
     }
-    const unseenLateMs = Math.max(0, nowMs - (due?.unseenFromMs ?? 0))
-    const paused = scan?.groups(isWatched) ?? []
-    return { queues, paused, unseenLateMs, hasAllPaused: scan?.isWhole ?? false }
   }
 
-  private async continueScan(source: ConditionSource): Promise<PausedScan> {
-    const nowMs = this.clock.monotonicMs()
-    if (this.scan === undefined || nowMs - this.scan.continuedMs > conditionLimits.scanGapMsMax) {
-      this.scan = new PausedScan()
+  /** True: all that was stored has been read. Concurrent calls share the pages. */
+  private async catchUp(followed: Followed): Promise<boolean> {
+    const untilMs = this.clock.monotonicMs() + conditionLimits.catchUpMsMax
+    try {
+      while ((await followed.reading.next()).done !== true) {
+        if (this.clock.monotonicMs() >= untilMs) return false
+        await nextTurn(this.clock)
+      }
+    } catch (error) {
+      // A generator that has thrown counts as done.
+      if (this.followed === followed) this.followed = undefined
+      throw error
     }
-    const { scan } = this
-    scan.continuedMs = nowMs
-    await scan.step(source)
-    return scan
+    return this.followed === followed
+  }
+
+  private async detailsOf(
+    source: ConditionSource,
+    rows: readonly QueueRow[],
+  ): Promise<QueueDetails[]> {
+    const samples = (this.samples ??= new FailureSamples())
+    const handlers = waitingHandlers(source.machine)
+    const late = rows.filter((row) => row[5] > 0).sort((a, b) => b[5] - a[5])
+    const limits = new Map(
+      late
+        .slice(0, conditionLimits.blockedQueuesMax)
+        .map(([queue]) => [queue, limitedBy(source.machine, queue, source.reasons)]),
+    )
+    const due = late.length === 0 ? undefined : await this.dueTally.look()
+    await samples.refresh(
+      source,
+      rows.map(([queue, dead, retrying]) => ({ queue, dead, retrying })),
+    )
+    return rows.flatMap(([queue, dead, retrying, , , lateMs]) => {
+      if (dead + retrying + lateMs === 0) return []
+      const { pending = 0, retrying: again = 0 } = due?.get(queue) ?? {}
+      return {
+        queue,
+        dueCount: lateMs === 0 ? 0 : Math.max(1, pending + again),
+        limitedBy: limits.get(queue) ?? [],
+        handlers: handlers.get(queue) ?? [],
+        ...samples.of(queue),
+      }
+    })
   }
 }
 
-/** No index has the paused schedules, so they are found by an endless scan, a page at a time. */
-class PausedScan {
-  continuedMs = 0
-  private readonly paused = new Map<string, Paused>()
-  private pass = 0
-  private afterId = ''
-  private stepping: Promise<void> | undefined
-
-  get isWhole(): boolean {
-    return this.pass > 0
+function startFollowing(source: ConditionSource, clock: Clock): Followed {
+  const [schedules, missed] = [new ScheduleTroubles(), new MissedTally()]
+  async function* read(): AsyncGenerator<void> {
+    await source.written()
+    yield* missed.readStored(source, clock.wallMs())
+    yield* schedules.readStored(source)
   }
-
-  /** A retried call shares the page of the call before it. */
-  step(source: ConditionSource): Promise<void> {
-    this.stepping ??= this.readPage(source).finally(() => (this.stepping = undefined))
-    return this.stepping
-  }
-
-  groups(isWatched: (queue: string) => boolean): PausedGroup[] {
-    const groups = new Map<string, PausedGroup>()
-    for (const [key, { queue, isAutomatic, reason }] of this.paused) {
-      if (!isWatched(queue)) continue
-      const name = `${queue} ${isAutomatic}`
-      const group = groups.get(name) ?? { queue, isAutomatic, count: 0, named: [] }
-      groups.set(name, group)
-      group.count += 1
-      if (group.count <= conditionLimits.pausedNamedMax) group.named.push({ id: idOf(key), reason })
-    }
-    return [...groups.values()]
-  }
-
-  private async readPage(source: ConditionSource): Promise<void> {
-    const { afterId, pass } = this
-    // The scan sees only stored keys. Later passes rely on the shard's own flushes.
-    if (pass === 0 && afterId === '') await source.written()
-    const limit = conditionLimits.schedulesPerCallMax
-    const page = await scanSchedules(source, { namespace: '', afterId, limit })
-    for (const schedule of page.schedules) {
-      if (schedule.paused) this.paused.set(schedule.key, pausedOf(schedule, pass))
-      else this.paused.delete(schedule.key)
-    }
-    this.afterId = page.nextAfterId ?? ''
-    if (page.nextAfterId !== undefined) return
-    // Whatever this pass did not meet has been deleted.
-    for (const [key, seen] of this.paused) if (seen.pass < pass) this.paused.delete(key)
-    this.pass += 1
-  }
+  return { schedules, missed, reading: read() }
 }
 
-function pausedOf(schedule: ScheduleRecord, pass: number): Paused {
-  const { by = '', reason = '' } = lifeOf(schedule).pause ?? {}
-  const queue = siblingKey(schedule.key, schedule.template.queue)
-  return { queue, isAutomatic: by === 'auto', reason, pass }
+function follow({ schedules, missed }: Followed, machine: Machine, event: MachineEvent): void {
+  const { type, key } = event
+  if (type === 'TASK_EXPIRED' || type === 'TASK_SKIPPED') {
+    const task = machine.readTask(key)
+    if (task?.state === event.state && task !== undefined) missed.note(task)
+  } else if (type === 'TASK_FAILED' || type === 'TASK_COMPLETED') {
+    const schedule = scheduleKeyOf(key)
+    if (schedule === undefined) return
+    if (type === 'TASK_FAILED') schedules.note(machine, schedule, key)
+    else if (schedules.has(schedule)) schedules.note(machine, schedule)
+  } else if (event.state === undefined && type.startsWith('SCHEDULE_')) schedules.note(machine, key)
+}
+
+/** By `namespace/queue`. A wait list for workers is named `namespace/queue/handler/priority`. */
+function waitingHandlers(machine: Machine): Map<string, [string, number][]> {
+  const found = new Map<string, [string, number][]>()
+  for (const waitList of machine.waitLists()) {
+    if (!waitList.startsWith(workerWaitList)) continue
+    const [namespace, id, ...rest] = waitList.slice(workerWaitList.length).split('/')
+    const handlers = found.get(`${namespace}/${id}`) ?? []
+    found.set(`${namespace}/${id}`, handlers)
+    handlers.push([rest.slice(0, -1).join('/'), machine.heldCount(waitList)])
+  }
+  return found
 }
 
 /** A sample of all due tasks would not do: one queue's backlog would hide the other queues. */

@@ -1,0 +1,48 @@
+// Removes, on the metadata leader, the acknowledgements that no longer cover a problem (PROBLEM-3).
+// It runs whether or not anybody looks at the list, and costs nothing while there are none.
+
+import { removalsOf, resourceLimits } from '#engine/catalog/resource-table'
+import { LeaderJob, type LeaderJobContext, tryChange } from '../service/leader-job.ts'
+import { acknowledgementOf } from './acknowledgements.ts'
+import { problemLimits, ProblemReader, type ReaderContext } from './problem-reader.ts'
+
+const intervalMs = 5_000
+const failure = 'acknowledgements could not be checked; the next round tries again'
+/** Only these can depend on the forecast, which is the most costly part. */
+const ofForecast = /^[^/]*\/(?:forecast-late|queue-paused)/
+
+export class AcknowledgementSweeper {
+  private readonly o: ReaderContext
+  private readonly job: LeaderJob
+  private readonly reader: ProblemReader
+
+  constructor(context: ReaderContext & LeaderJobContext) {
+    this.o = context
+    this.job = new LeaderJob(context, intervalMs, failure)
+    this.reader = new ProblemReader(context)
+  }
+
+  maintain(): void {
+    if (this.o.store.table.countOf('acknowledgement') > 0) this.job.runIfDue(() => this.round())
+  }
+
+  stop(): void {
+    this.job.stop()
+  }
+
+  async round(): Promise<void> {
+    // Listed first: one that is given meanwhile may be about a problem that the survey has missed.
+    const records = this.o.store.table.list('acknowledgement')
+    const needsForecast = records.some(({ key }) => ofForecast.test(key))
+    const { list, wholeAtMs } = await this.reader.read({ needsForecast })
+    const lapsed = records.filter((record) => {
+      const { atMs, untilMs } = acknowledgementOf(record)
+      const isUncovered = atMs <= wholeAtMs && list.acknowledgementOf(record.key) === undefined
+      return isUncovered || untilMs <= list.scene.nowMs
+    })
+    if (lapsed.length === 0 || !this.job.isActive) return
+    // If one was renewed meanwhile, the next round sees it.
+    const changes = removalsOf(lapsed.slice(0, resourceLimits.changesMax))
+    await tryChange(this.o, changes, problemLimits.timeoutMs)
+  }
+}

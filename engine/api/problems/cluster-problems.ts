@@ -1,0 +1,133 @@
+// What could not be checked, and what is wrong with the nodes.
+//   PROBLEM-1. What was not read is a problem, which nobody can acknowledge: the list is empty only
+//       if every shard has answered in full.
+
+import { hash53 } from '#engine/kernel/hash'
+import type { ClusterView } from '../cluster/cluster-view.ts'
+import { lateDefaultMs } from '../forecast/prediction.ts'
+import {
+  counted,
+  namesOf,
+  type Problem,
+  type ProblemSeverity,
+  sentences,
+  type Words,
+} from './problem.ts'
+import type { Survey } from './survey.ts'
+
+const ofCluster = { namespace: '', subjectKind: 'cluster', subject: '' } as const
+
+const shardNames = (shards: readonly number[]): string =>
+  shards.length === 1 ? `shard ${shards.join()}` : counted(shards.length, 'shard')
+
+export function unchecked(survey: Survey, isForecastMissing: boolean): Problem[] {
+  const { unreadShards, unfinishedShards, olderShards, unseenLateMs } = survey
+  const problems: Problem[] = []
+  const add = (
+    name: string,
+    count: number,
+    words: Omit<Words, 'command'>,
+    severity: ProblemSeverity = 'WARNING',
+  ): void => {
+    const whole = { ...words, command: 'cluster health' }
+    problems.push({
+      ...ofCluster,
+      id: `unchecked/${name}`,
+      kind: 'UNCHECKED',
+      severity,
+      count,
+      words: () => whole,
+    })
+  }
+  if (unreadShards.length > 0) {
+    const verb = unreadShards.length === 1 ? 'does' : 'do'
+    const title = `${shardNames(unreadShards)} ${verb} not answer`
+    const detail = 'Tasks there may not start, and their problems are not listed.'
+    add(
+      'shards',
+      unreadShards.length,
+      { title, detail, remedy: 'Bring the nodes back.' },
+      'CRITICAL',
+    )
+  } else if (isForecastMissing) {
+    add('forecast', 0, {
+      title: 'the forecast could not be checked',
+      remedy: 'Ask again in a minute.',
+    })
+  }
+  if (olderShards.length > 0) {
+    add('version', olderShards.length, {
+      title: `an older version leads ${shardNames(olderShards)}`,
+      detail: 'It does not tell of missed runs, failing schedules, receivers and missing workers.',
+      remedy: 'Finish the upgrade.',
+    })
+  } else if (unfinishedShards.length > 0) {
+    add('schedules', unfinishedShards.length, {
+      title: `the schedules of ${shardNames(unfinishedShards)} are still being checked`,
+      remedy: 'Ask again in a moment.',
+    })
+  }
+  if (unseenLateMs > lateDefaultMs && survey.longestLateMs > lateDefaultMs) {
+    add('backlog', 0, {
+      title: 'too many tasks are due to check them all',
+      detail: 'More queues may be late than are listed.',
+      remedy: 'Add nodes, or limit the queue that floods them.',
+    })
+  }
+  return problems
+}
+
+/** Warnings that only follow from a node that is down. */
+const ofAbsence = /^node \d+( \(.*\))? does not answer| has no leader | lacks \d+ of its voting/
+
+/** A node that is down has a warning for each of its shards; here it is one problem. */
+export function degraded({
+  nodes,
+  groups,
+  warnings,
+}: Pick<ClusterView, 'nodes' | 'groups' | 'warnings'>): Problem[] {
+  const common = { ...ofCluster, kind: 'CLUSTER_DEGRADED' } as const
+  const command = 'cluster health'
+  const others = warnings.filter((warning) => !ofAbsence.test(warning))
+  // The same warning of many shards is one problem, and one whose numbers change stays the same.
+  const byText = Map.groupBy(others, (text) => text.replaceAll(/(?<!node \d*)\d+/g, ''))
+  const problems = [...byText].map(([text, [title = '', ...more]]): Problem => {
+    const detail = more.length === 0 ? '' : `And ${more.length} more like it.`
+    const words = () => ({ title, detail, remedy: "See the cluster's health.", command })
+    return {
+      ...common,
+      id: `cluster-warning/${hash53(text).toString(36)}`,
+      severity: 'WARNING',
+      count: 0,
+      words,
+    }
+  })
+  if (others.length === warnings.length) return problems
+  const down = nodes.filter(({ alive }) => alive !== true).map(({ nodeId }) => String(nodeId))
+  const stopped = groups.filter(({ available }) => !available).map(({ shardId }) => shardId)
+  const words = () => {
+    const shards = stopped.filter((id) => id !== 0)
+    const names = [
+      shards.length > 0 && shardNames(shards),
+      stopped.includes(0) && 'the metadata group',
+    ]
+    const absent =
+      down.length === 1
+        ? `node ${down.join()} does not answer`
+        : `nodes ${namesOf(down)} do not answer`
+    const missing =
+      stopped.length > 0 ? 'part of the cluster has no leader' : 'replicas are missing'
+    return {
+      title: down.length > 0 ? absent : missing,
+      detail: sentences(
+        stopped.length > 0
+          ? `No leader, so work waits: ${names.filter(Boolean).join(' and ')}.`
+          : 'Still working, with fewer replicas.',
+      ),
+      remedy: 'Bring the nodes back.',
+      command,
+    }
+  }
+  const severity = stopped.length > 0 ? 'CRITICAL' : 'WARNING'
+  return [{ ...common, id: 'nodes-down', severity, count: down.length, words }, ...problems]
+}

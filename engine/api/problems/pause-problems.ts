@@ -1,0 +1,142 @@
+// Pauses that hold tasks back or will, and the delays that the forecast expects.
+
+import { clusterPauseInForce, type PauseInfo } from '#engine/catalog/cluster-pause'
+import { isPaused } from '#engine/catalog/queue-record'
+import { timestampMs } from '#engine/kernel/wire-time'
+import { splitKey } from '#machine'
+import { counted, type Problem, roughSpan, sentences } from './problem.ts'
+import { hasBegun, ofQueue } from './queue-problems.ts'
+import type { Scene } from './scene.ts'
+
+const reasonOf = (pause: PauseInfo | null): string | false =>
+  pause !== null && pause.reason !== '' && `Reason: ${pause.reason}`
+
+export function pausedCluster({ table, nowMs }: Scene): Problem[] {
+  const pause = clusterPauseInForce(table, nowMs)
+  if (pause === null) return []
+  const words = () => ({
+    title: 'the cluster is paused',
+    detail: sentences('No task starts.', reasonOf(pause)),
+    remedy: 'Resume it.',
+    command: 'cluster resume',
+  })
+  return [
+    {
+      namespace: '',
+      id: 'cluster-paused',
+      kind: 'CLUSTER_PAUSED',
+      severity: 'CRITICAL',
+      subjectKind: 'cluster',
+      subject: '',
+      count: 0,
+      sinceMs: timestampMs(pause.pauseTime),
+      words,
+    },
+  ]
+}
+
+export function pausedNamespace(namespace: string, { view, survey }: Scene): Problem[] {
+  if (view.namespace(namespace)?.message.paused !== true) return []
+  const queues = [...survey.queuesOf(namespace).values()]
+  const count = queues.reduce((sum, { dueCount }) => sum + dueCount, 0)
+  const words = () => ({
+    title: `namespace ${namespace} is paused`,
+    detail: sentences(
+      'None of its tasks start.',
+      count > 0 && `${counted(count, 'is', 'are')} due.`,
+    ),
+    remedy: 'Resume it.',
+    command: `ns update ${namespace} --no-paused`,
+  })
+  return [
+    {
+      namespace,
+      id: 'namespace-paused',
+      kind: 'NAMESPACE_PAUSED',
+      severity: 'CRITICAL',
+      subjectKind: 'namespace',
+      subject: namespace,
+      count,
+      words,
+    },
+  ]
+}
+
+/** Of all namespaces. A pause that nothing runs into is no problem. */
+export function pausedQueues({ view, survey, forecast, nowMs }: Scene): Problem[] {
+  return view.storedQueues().flatMap(({ message }): Problem[] => {
+    if (!isPaused(message, nowMs)) return []
+    const { namespace, queueId: id, pause } = message
+    const { lateMs = 0, dueCount = 0 } = survey.queuesOf(namespace).get(id) ?? {}
+    const ahead = forecast.get(`${namespace}/${id}`)?.find((period) => period.isPaused)
+    if (lateMs === 0 && ahead === undefined) return []
+    const count = lateMs > 0 ? dueCount : Math.round(ahead?.taskCount ?? 0)
+    const words = () => {
+      const inMs = Math.max(0, (ahead?.fromMs ?? 0) - nowMs)
+      const when = inMs < 60_000 ? '' : `, starting in ${roughSpan(inMs)}`
+      const waiting =
+        lateMs > 0
+          ? `${counted(count, 'due task waits', 'due tasks wait')}.`
+          : `${counted(count, 'task')} will wait for it${when}.`
+      return {
+        title: `queue ${id} is paused`,
+        detail: sentences(waiting, reasonOf(pause)),
+        remedy: 'Resume it, or acknowledge the pause if it is planned.',
+        command: `queue resume ${id}`,
+      }
+    }
+    return [
+      {
+        ...ofQueue({ namespace, id }, 'queue-paused'),
+        kind: 'QUEUE_PAUSED',
+        severity: lateMs > 0 ? 'ERROR' : 'WARNING',
+        count,
+        sinceMs: timestampMs(pause?.pauseTime),
+        words,
+      },
+    ]
+  })
+}
+
+/** Of all namespaces and the cluster: the worst period of each that no pause causes. */
+export function lateForecasts(scene: Scene): Problem[] {
+  return [...scene.forecast].flatMap(([scope, periods]): Problem[] => {
+    const worst = periods.find((period) => !period.isPaused && period.untilMs > scene.nowMs)
+    if (worst === undefined) return []
+    const { namespace, id } = scope === '' ? { namespace: '', id: '' } : splitKey(scope)
+    const subjectKind = id !== '' ? 'queue' : namespace !== '' ? 'namespace' : 'cluster'
+    const subject = id || namespace
+    // Everybody sees the problems of the cluster, but not how many tasks the others have.
+    const count = scope === '' ? 0 : Math.round(worst.taskCount)
+    const isNow = hasBegun(worst, scene)
+    const words = () => {
+      const tasks =
+        scope === '' ? 'tasks' : `${counted(count, 'task')} of ${subjectKind} ${subject}`
+      const rate = Number(worst.capacity.rate.toPrecision(3))
+      const when = isNow
+        ? 'More is due'
+        : `In ${roughSpan(worst.fromMs - scene.nowMs)}, more falls due`
+      return {
+        title: `${tasks} will start up to ${roughSpan(worst.delayMs)} late`,
+        detail: `${when} than can start on time, at ${rate} a second.`,
+        remedy: 'Raise the limit, or spread the work with jitter.',
+        command: id === '' ? 'forecast' : `forecast --queue ${id}`,
+      }
+    }
+    return [
+      {
+        namespace,
+        id: id === '' ? 'forecast-late' : `forecast-late/${id}`,
+        kind: 'FORECAST_LATE',
+        severity: 'WARNING',
+        subjectKind,
+        subject,
+        queue: id,
+        count,
+        sinceMs: worst.fromMs,
+        causes: isNow ? [`${namespace}/late/${id}`] : [],
+        words,
+      },
+    ]
+  })
+}

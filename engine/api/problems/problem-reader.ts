@@ -1,0 +1,127 @@
+// Gathers the answers for the list of problems, once for all callers of a node.
+//   PROBLEM-4. A node has one survey and one forecast under way at most, and rests in proportion to
+//       what each took, so the cost does not grow with the number of open dashboards.
+
+import type { Clock } from '#base/clock'
+import { LimitView } from '#engine/scheduler/limits/limit-view'
+import type { ClusterView } from '../cluster/cluster-view.ts'
+import { forecastLimits, minuteMs } from '../forecast/forecast-input.ts'
+import { isLowerBound } from '../forecast/forecast-notes.ts'
+import { predict } from '../forecast/forecast-service.ts'
+import type { LatePeriod } from '../forecast/prediction.ts'
+import type { ResourceContext } from '../request/context.ts'
+import { degraded, unchecked } from './cluster-problems.ts'
+import { ProblemList } from './problem-list.ts'
+import { listCriteria } from './problem.ts'
+import { Survey, type SurveyContext, unanswered } from './survey.ts'
+
+export const problemLimits = {
+  /** A shard answers within this time, or is a problem. */
+  timeoutMs: 4_000,
+  /** An answer is reused for this many times as long as it took. */
+  reusePerRead: 20,
+  /** But a survey of the shards no longer than this. */
+  surveyAgeMsMax: 5_000,
+  /** And a forecast no longer than this. */
+  forecastAgeMsMax: 60_000,
+} as const
+
+export interface ReaderContext extends SurveyContext, Pick<ResourceContext, 'store' | 'view'> {
+  /** Absent: the nodes are not looked at. */
+  readonly viewCluster?: () => Promise<ClusterView>
+}
+
+interface Forecast {
+  readonly atMs: number
+  readonly periods: readonly LatePeriod[]
+  readonly isWhole: boolean
+}
+
+export interface Reading {
+  readonly list: ProblemList
+  /** A problem from before this time that is not in the list has ended. 0: not all was read. */
+  readonly wholeAtMs: number
+}
+
+export class ProblemReader {
+  private readonly o: ReaderContext
+  private readonly surveys: Reused<readonly [Survey, ClusterView | undefined]>
+  private readonly forecasts: Reused<Forecast | undefined>
+
+  constructor(context: ReaderContext) {
+    const { surveyAgeMsMax, forecastAgeMsMax } = problemLimits
+    const limits = new LimitView({ table: () => context.store.table })
+    this.o = context
+    this.surveys = new Reused(context.clock, surveyAgeMsMax, () =>
+      Promise.all([this.survey(), context.viewCluster?.()]),
+    )
+    this.forecasts = new Reused(context.clock, forecastAgeMsMax, () =>
+      this.forecast(limits).catch(unanswered),
+    )
+  }
+
+  /** The catalog is always read as it is now, so a resume or an acknowledgement shows at once. */
+  async read({ needsForecast = true } = {}): Promise<Reading> {
+    const { view, store, clock } = this.o
+    const [survey, cluster] = await this.surveys.get()
+    const isAnswered = survey.unreadShards.length === 0
+    const forecast = isAnswered && needsForecast ? await this.forecasts.get() : undefined
+    const scene = {
+      survey,
+      view,
+      table: store.table,
+      criteria: listCriteria,
+      nowMs: clock.wallMs(),
+      forecast: Map.groupBy(forecast?.periods ?? [], ({ capacity }) => capacity.scope),
+    }
+    const gaps = unchecked(survey, needsForecast && forecast === undefined)
+    const list = new ProblemList(scene, [...gaps, ...(cluster ? degraded(cluster) : [])])
+    const isWhole = gaps.length === 0 && forecast?.isWhole !== false
+    return { list, wholeAtMs: isWhole ? (forecast?.atMs ?? scene.nowMs) : 0 }
+  }
+
+  private survey(): Promise<Survey> {
+    const scopes = this.o.view.namespaces().map(({ message }) => `${message.namespace}/`)
+    const query = { scopes, readsDue: true, readsSchedules: true, readsDetails: true }
+    return Survey.take(this.o, query, problemLimits.timeoutMs)
+  }
+
+  private async forecast(limits: LimitView): Promise<Forecast> {
+    const nowMs = this.o.clock.wallMs()
+    const fromMs = nowMs - (nowMs % minuteMs)
+    const span = { nowMs, fromMs, untilMs: fromMs + forecastLimits.horizonMsDefault }
+    const all = { namespace: '', queue: '', whatIf: undefined, focus: undefined, lateMs: undefined }
+    const { parts, prediction } = await predict(
+      { ...this.o, limits },
+      { ...span, ...all },
+      problemLimits,
+    )
+    return { atMs: nowMs, periods: prediction.latePeriods, isWhole: !isLowerBound(span, parts) }
+  }
+}
+
+/** Single flight, and a cache whose lifetime follows the cost of filling it. */
+class Reused<Value> {
+  private readonly clock: Clock
+  private readonly ageMsMax: number
+  private readonly load: () => Promise<Value>
+  private value: Promise<Value> | undefined
+  private untilMs = 0
+
+  constructor(clock: Clock, ageMsMax: number, load: () => Promise<Value>) {
+    this.clock = clock
+    this.ageMsMax = ageMsMax
+    this.load = load
+  }
+
+  get(): Promise<Value> {
+    const startMs = this.clock.monotonicMs()
+    if (this.value !== undefined && startMs < this.untilMs) return this.value
+    this.untilMs = Infinity
+    this.value = this.load().finally(() => {
+      const endMs = this.clock.monotonicMs()
+      this.untilMs = endMs + Math.min(this.ageMsMax, (endMs - startMs) * problemLimits.reusePerRead)
+    })
+    return this.value
+  }
+}

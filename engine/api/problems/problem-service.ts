@@ -1,0 +1,216 @@
+// ListProblems and the acknowledgements of NotificationService.
+//   PROBLEM-5. A caller gets the problems of the namespaces that it may view, the nodes' only if it
+//       may view the cluster, and responses only where it may read those of a task.
+
+import { stateOf } from '#engine/catalog/notification-records'
+import { removalsOf } from '#engine/catalog/resource-table'
+import { oneLine } from '#engine/delivery/notifications/notification'
+import { SchedulerError } from '#engine/kernel/errors'
+import { Violations } from '#engine/kernel/violations'
+import { timestampMs, toDuration, toTimestamp } from '#engine/kernel/wire-time'
+import { sampleLimits } from '#engine/scheduler/stats/failure-samples'
+import { namespaceOf } from '#machine'
+import { apiLimits } from '#proto'
+import { may } from '../access/guard.ts'
+import type { CallContext, ResourceContext, Role } from '../request/context.ts'
+import type { Methods } from '../request/methods.ts'
+import { checkPaging } from '../request/paging.ts'
+import { checkText } from '../request/policy-input.ts'
+import { change, pageOfMessages } from '../request/resource-calls.ts'
+import { checkNamespace, checkRequestId } from '../request/validate.ts'
+import { checkNamespaceOrAll } from '../service/checks.ts'
+import {
+  type Acknowledgement,
+  acknowledgementLimits,
+  acknowledgementOf,
+  boundsFor,
+  encodeAcknowledgement,
+} from './acknowledgements.ts'
+import type { Listed, ProblemList } from './problem-list.ts'
+import type { ProblemReader } from './problem-reader.ts'
+import { commandOf, keyOf, type Problem } from './problem.ts'
+
+interface ProblemContext extends ResourceContext {
+  readonly reader: ProblemReader
+}
+
+export const problemMethods: Methods<'NotificationService', ProblemContext> = {
+  async ListProblems({ reader }, request, call) {
+    const v = new Violations()
+    const namespace = checkNamespaceOrAll(v, request.namespace)
+    const paging = checkPaging(v, request)
+    v.check()
+    assertViewsAny(call)
+    const { list } = await reader.read()
+    const visible = list.listed().filter(({ problem }) => isVisible(problem, call))
+    const asked = visible.filter(
+      ({ problem }) => namespace === '-' || ['', namespace].includes(problem.namespace),
+    )
+    const page = pageOfMessages(asked, paging, ({ rank }) => rank, {
+      message: 'Problem',
+      toWire: ({ problem, acknowledgement }) => toWire(problem, acknowledgement, call),
+    })
+    const summaries = summariesOf(list, visible, call)
+    return { problems: page.items, nextPageToken: page.nextPageToken, summaries }
+  },
+
+  async AcknowledgeProblem(context, request, call) {
+    const { store, clock, reader } = context
+    const v = new Violations()
+    const { key, requestId } = checkProblem(v, request)
+    checkText({ v, field: 'note' }, request.note, apiLimits.reasonCharsMax)
+    const untilMs = checkEnd(v, timestampMs(request.until), clock.wallMs())
+    v.check()
+    const problem = findProblem((await reader.read()).list, key)
+    const given = {
+      actor: call.actor ?? 'anonymous',
+      note: request.note,
+      atMs: clock.wallMs(),
+      untilMs,
+      ...boundsFor(problem),
+    }
+    await change(context, { call, requestId, method: 'AcknowledgeProblem' }, () => {
+      const expected = store.table.get('acknowledgement', key)?.version ?? 'absent'
+      return [{ kind: 'acknowledgement', key, expected, value: encodeAcknowledgement(given) }]
+    })
+    // A repeated request has stored nothing new.
+    const record = store.table.get('acknowledgement', key)
+    return { problem: toWire(problem, record && acknowledgementOf(record), call) }
+  },
+
+  async UnacknowledgeProblem(context, request, call) {
+    const { store, reader } = context
+    const v = new Violations()
+    const { key, requestId } = checkProblem(v, request)
+    v.check()
+    await store.refresh(call.timeoutMs)
+    if (store.table.get('acknowledgement', key) === undefined) {
+      findProblem((await reader.read()).list, key)
+      return {}
+    }
+    await change(context, { call, requestId, method: 'UnacknowledgeProblem' }, () =>
+      removalsOf([store.table.get('acknowledgement', key) ?? []].flat()),
+    )
+    return {}
+  },
+}
+
+const hasRole = ({ caller }: CallContext, role: Role, namespace: string | undefined): boolean =>
+  caller === undefined || may(caller, role, namespace)
+
+/** An empty list would tell a worker's key that everything is fine. */
+function assertViewsAny({ caller }: CallContext): void {
+  if (
+    caller === undefined ||
+    caller.grants.some(({ namespace }) => may(caller, 'ROLE_VIEWER', namespace))
+  )
+    return
+  const message = `${caller.actor} may not list problems: it needs the role viewer in a namespace`
+  throw new SchedulerError('PERMISSION_DENIED', message, {
+    metadata: { role: 'viewer', namespace: '' },
+  })
+}
+
+function isVisible({ namespace, kind }: Problem, call: CallContext): boolean {
+  if (namespace !== '') return hasRole(call, 'ROLE_VIEWER', namespace)
+  return kind !== 'CLUSTER_DEGRADED' || hasRole(call, 'ROLE_VIEWER', undefined)
+}
+
+function checkProblem(
+  v: Violations,
+  request: { readonly namespace: string; readonly problemId: string; readonly requestId: string },
+): { readonly key: string; readonly requestId: string } {
+  const namespace = checkNamespace(v, 'namespace', request.namespace)
+  const id = request.problemId
+  if (id === '') v.add('problem_id', 'is required; "schedctl problems" lists the ids')
+  checkText({ v, field: 'problem_id' }, id, apiLimits.descriptionCharsMax)
+  return { key: keyOf({ namespace, id }), requestId: checkRequestId(v, request.requestId) }
+}
+
+function checkEnd(v: Violations, untilMs: number | undefined, nowMs: number): number {
+  const { spanMsDefault, spanMsMax } = acknowledgementLimits
+  if (untilMs === undefined) return nowMs + spanMsDefault
+  // The caller's clock may be a little ahead.
+  if (untilMs <= nowMs || untilMs > nowMs + spanMsMax + 60_000) {
+    v.add('until', 'must be within the next 30 days; leave it unset for 24 hours')
+  }
+  return untilMs
+}
+
+function findProblem(list: ProblemList, key: string): Problem {
+  const problem = list.get(key)
+  if (problem !== undefined) return problem
+  const id = key.slice(key.indexOf('/') + 1)
+  const message =
+    list.get(`/${id}`) === undefined
+      ? `namespace ${namespaceOf(key)} has no problem ${id}; it may be over`
+      : `${id} is a problem of the whole cluster, which cannot be acknowledged`
+  throw new SchedulerError('RESOURCE_NOT_FOUND', message, {
+    metadata: { kind: 'problem', id: key },
+  })
+}
+
+function toWire(problem: Problem, given: Acknowledgement | undefined, call: CallContext): object {
+  const { namespace, sample } = problem
+  const words = problem.words()
+  const { error = '', response = '' } = sample ?? {}
+  const showsResponse = response.trim() !== '' && hasRole(call, 'ROLE_EDITOR', namespace)
+  return {
+    namespace,
+    problemId: problem.id,
+    kind: `PROBLEM_KIND_${problem.kind}`,
+    severity: `ALERT_SEVERITY_${problem.severity}`,
+    subjectKind: problem.subjectKind,
+    subject: problem.subject,
+    queue: problem.queue ?? '',
+    count: String(problem.count),
+    title: words.title,
+    detail: words.detail ?? '',
+    error: oneLine(showsResponse ? `${error}: ${response}` : error, sampleLimits.wordsMax),
+    sinceTime: toTimestamp(problem.sinceMs ?? 0),
+    remedy: words.remedy,
+    command: commandOf(problem, words),
+    acknowledgement:
+      given === undefined
+        ? null
+        : {
+            actor: given.actor,
+            note: given.note,
+            createTime: toTimestamp(given.atMs),
+            until: toTimestamp(given.untilMs),
+            endCount: String(given.endCount),
+          },
+  }
+}
+
+/** `visible` is in order of harm, and so are the summaries. */
+function summariesOf(
+  { scene }: ProblemList,
+  visible: readonly Listed[],
+  call: CallContext,
+): object[] {
+  const byNamespace = Map.groupBy(visible, ({ problem }) => problem.namespace)
+  const alertCounts = new Map<string, number>()
+  for (const record of scene.table.list('ruleState')) {
+    const namespace = namespaceOf(record.key)
+    const open = stateOf(record).alerts.filter(({ status }) => status === 'firing')
+    if (open.length === 0 || !hasRole(call, 'ROLE_VIEWER', namespace)) continue
+    alertCounts.set(namespace, (alertCounts.get(namespace) ?? 0) + open.length)
+  }
+  return [...new Set([...byNamespace.keys(), ...alertCounts.keys()])].map((namespace) => {
+    const all = byNamespace.get(namespace) ?? []
+    const open = all.filter(({ acknowledgement }) => acknowledgement === undefined)
+    const worst = open[0]?.problem
+    const queues = [...scene.survey.queuesOf(namespace).values()]
+    return {
+      namespace,
+      problemCount: open.length,
+      acknowledgedCount: all.length - open.length,
+      severity: `ALERT_SEVERITY_${worst?.severity ?? 'UNSPECIFIED'}`,
+      title: worst?.words().title ?? '',
+      deadLetterCount: String(queues.reduce((sum, { dead }) => sum + dead, 0)),
+      delay: toDuration(queues.reduce((most, { lateMs }) => Math.max(most, lateMs), 0)),
+      openAlertCount: alertCounts.get(namespace) ?? 0,
+    }
+  })
+}

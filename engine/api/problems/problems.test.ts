@@ -1,0 +1,320 @@
+// If this breaks: the list says that everything is fine while work is lost or stuck, tells of one
+// cause many times, or shows a caller what is not its own.
+// Run: slow
+// Covers: engine/api/problems/ engine/scheduler/stats/
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { timestampMs } from '#engine/kernel/wire-time'
+import { missedLimits } from '#engine/scheduler/stats/missed-tally'
+import { workerWaitList } from '#machine'
+import { target } from '../testing/notification-fixture.ts'
+import { ProblemFixture } from '../testing/problem-fixture.ts'
+import { degraded, unchecked } from './cluster-problems.ts'
+import { Survey } from './survey.ts'
+
+const [minuteMs, hourMs] = [60_000, 3_600_000]
+const startDeadline = { seconds: 5 }
+
+test('dead letters are listed by queue, the most first, with the words of the latest', async (t) => {
+  const p = await ProblemFixture.start(t)
+  await p.f.addTask('good')
+  await p.f.cluster.run('good', 'SUCCEEDED')
+  assert.deepEqual(await p.list(), { problems: [], nextPageToken: '', summaries: [] })
+  await p.f.addDeadLetter('a', 'alone')
+  const firstMs = p.f.cluster.nowMs
+  await p.failWith('first', 'template not found')
+  assert.match((await p.get('dead-letters/default')).error, /template not found/)
+  await p.f.cluster.pass(hourMs)
+  await p.failWith('second', 'ledger\nis locked')
+  assert.deepEqual(await p.lines(), ['dead-letters/default 2', 'dead-letters/alone 1'])
+  const { title, error, sinceTime, command } = await p.get('dead-letters/default')
+  assert.deepEqual(
+    [title, error, timestampMs(sinceTime), command],
+    [
+      '2 dead letters in queue default',
+      'the receiver answered 400: ledger is locked',
+      firstMs,
+      'schedctl dlq list --queue default',
+    ],
+  )
+  const { nextPageToken: pageToken } = await p.list('', { pageSize: 1 })
+  assert.deepEqual(
+    (await p.list('', { pageToken })).problems.map(({ subject }) => subject),
+    ['alone'],
+  )
+  for (const id of ['a', 'first', 'second']) await p.f.removeTask(id)
+  assert.deepEqual(await p.lines(), [])
+})
+
+test('expired tasks are a problem for a day, also to a leader that did not see them end', async (t) => {
+  const p = await ProblemFixture.start(t)
+  const add = (from: number, length: number) => {
+    const tasks = Array.from({ length }, (_, at) => ({
+      taskId: `t${from + at}`,
+      target,
+      startDeadline,
+    }))
+    return p.f.ask('TaskService/BatchCreateTasks', { tasks })
+  }
+  await add(0, 30)
+  await p.expireAfter(6_000)
+  assert.deepEqual(await p.lines(), ['expired/default 30'])
+  await p.f.cluster.pass(2 * hourMs)
+  await add(30, 9)
+  await p.expireAfter(6_000)
+  assert.equal((await p.get('expired/default')).title, '39 tasks of queue default expired')
+  p.f.cluster.shard.local.leadershipChanged()
+  assert.deepEqual(await p.lines(), ['expired/default 39'])
+  await p.f.cluster.pass(missedLimits.windowMs - hourMs)
+  assert.deepEqual(await p.lines(), ['expired/default 9'])
+  await p.f.cluster.pass(2 * hourMs)
+  assert.deepEqual(await p.lines(), [])
+})
+
+test('runs that were skipped for overlap or downtime are a problem, those of a pause not', async (t) => {
+  const p = await ProblemFixture.start(t)
+  await p.addSchedule('slow')
+  await p.addSchedule('resting', { initialPauseReason: 'planned' })
+  await p.f.cluster.pass(minuteMs)
+  const [running = ''] = await p.dueIds()
+  await p.f.cluster.run(running)
+  assert.deepEqual(await p.lines(), [])
+  for (let at = 0; at < 3; at += 1) await p.f.cluster.pass(minuteMs)
+  const { title, detail } = await p.get('skipped-runs/slow')
+  assert.equal(title, '3 runs of schedule slow were skipped')
+  assert.equal(detail, 'Cause: the previous run had not finished.')
+  await p.f.cluster.end(running, 'SUCCEEDED')
+  await p.runMinute('SUCCEEDED')
+  await p.f.cluster.pass(29 * minuteMs)
+  await p.runMinute('SUCCEEDED')
+  const after = await p.get('skipped-runs/slow')
+  assert.match(
+    after.detail,
+    /^Cause: missed while the cluster was down or behind \(2\d\); the previous run/,
+  )
+  p.f.cluster.shard.local.leadershipChanged()
+  assert.deepEqual(await p.lines(), [`skipped-runs/slow ${after.count}`])
+  await p.f.cluster.schedules('DeleteSchedule', { scheduleId: 'slow' })
+  assert.deepEqual(await p.lines(), [])
+})
+
+test('a schedule whose runs fail is named until one succeeds, also by a retry', async (t) => {
+  const p = await ProblemFixture.start(t)
+  await p.addSchedule('report')
+  const ofSchedules = async () => (await p.lines()).filter((line) => line.startsWith('schedule'))
+  await p.runMinute('FAILED_PERMANENT')
+  assert.deepEqual(await ofSchedules(), ['schedule-failing/report 1'])
+  await p.runMinute('FAILED_PERMANENT')
+  assert.equal(
+    (await p.get('schedule-failing/report')).title,
+    'the last 2 runs of schedule report failed',
+  )
+  await p.runMinute('SUCCEEDED')
+  assert.deepEqual(await ofSchedules(), [])
+  await p.f.cluster.pass(minuteMs)
+  const [taskId = ''] = await p.dueIds()
+  await p.f.cluster.run(taskId, 'FAILED_PERMANENT')
+  assert.deepEqual(await ofSchedules(), ['schedule-failing/report 1'])
+  await p.f.ask('QueueService/RedriveDeadLetter', { taskId })
+  await p.f.cluster.run(taskId, 'SUCCEEDED')
+  assert.deepEqual(await ofSchedules(), [])
+})
+
+test('many schedules with the same trouble are one problem', async (t) => {
+  const p = await ProblemFixture.start(t)
+  for (let at = 10; at < 22; at += 1)
+    await p.addSchedule(`s${at}`, {}, { startDeadline: { seconds: 50 } })
+  await p.runMinute('FAILED_PERMANENT')
+  await p.f.cluster.pass(minuteMs)
+  await p.expireAfter(35_000)
+  assert.deepEqual(await p.lines(), [
+    'dead-letters/default 12',
+    'expired/default 12',
+    'schedules-failing/default 12',
+  ])
+  assert.equal(
+    (await p.get('schedules-failing/default')).detail,
+    'They are s10, s11, s12 and 9 more.',
+  )
+  assert.match((await p.get('expired/default')).detail, /runs of s10, s11, s12 and 9 more\.$/)
+})
+
+test('a paused queue is a problem once something will need it, and explains its delay', async (t) => {
+  const p = await ProblemFixture.start(t)
+  await p.addQueue('night')
+  await p.f.ask('QueueService/PauseQueue', { queueId: 'night', reason: 'migration' })
+  assert.deepEqual(await p.lines(), [])
+  const delay = { seconds: 5 * 3_600 + 90 }
+  await p.f.ask('TaskService/CreateTask', { task: { queue: 'night', target, delay } })
+  const ahead = await p.get('queue-paused/night')
+  assert.equal(ahead.severity, 'ALERT_SEVERITY_WARNING')
+  assert.match(ahead.detail, /^1 task will wait for it, starting in 5 hours.*\. Reason: migration$/)
+  await p.f.cluster.pass(6 * hourMs)
+  assert.deepEqual(await p.lines(), ['queue-paused/night 1'])
+  assert.equal((await p.get('queue-paused/night')).severity, 'ALERT_SEVERITY_ERROR')
+  await p.f.ask('QueueService/ResumeQueue', { queueId: 'night' })
+  assert.match((await p.get('late/night')).title, /^queue night is 58 minutes 30 seconds behind$/)
+})
+
+test('a backlog is a problem in its first second, and is told once when it is late', async (t) => {
+  const p = await ProblemFixture.start(t)
+  await p.addQueue('slow', { rateLimit: { maxDispatchesPerSecond: 0.02 } })
+  const tasks = Array.from({ length: 39 }, () => ({ queue: 'slow', target }))
+  await p.f.ask('TaskService/BatchCreateTasks', { tasks })
+  await p.f.cluster.pass(1_000)
+  assert.match(
+    (await p.get('forecast-late/slow')).title,
+    /^39 tasks of queue slow will start up to 3\d minutes/,
+  )
+  await p.f.cluster.pass(minuteMs)
+  assert.deepEqual(await p.lines(), ['late/slow 39'])
+  assert.match(
+    (await p.get('late/slow')).detail,
+    /^39 due tasks wait\. By the forecast, .* 3\d minutes/,
+  )
+})
+
+test('a task that waits for a retry is a problem, unless most attempts succeed', async (t) => {
+  const p = await ProblemFixture.start(t)
+  const failedMs = p.f.cluster.nowMs
+  await p.failWith('flaky', 'busy', { outcome: 'FAILED_RETRYABLE' })
+  const { title, error, sinceTime, severity } = await p.get('attempts-failing/default')
+  assert.deepEqual(
+    [title, error, timestampMs(sinceTime), severity],
+    [
+      '1 task of queue default failed and will be retried',
+      'the receiver answered 400: busy',
+      failedMs,
+      'ALERT_SEVERITY_WARNING',
+    ],
+  )
+  for (const id of ['a', 'b']) {
+    await p.f.addTask(id)
+    await p.f.cluster.run(id, 'SUCCEEDED')
+  }
+  assert.deepEqual(await p.lines(), [])
+})
+
+test('a handler that no worker has, and a worker whose handlers hang', async (t) => {
+  const p = await ProblemFixture.start(t)
+  await p.f.ask('TaskService/CreateTask', { task: { target: { worker: { handler: 'sned' } } } })
+  await p.f.cluster.pass(2 * minuteMs)
+  const { machine } = p.f.cluster.shard.replica
+  // As the leader's matcher does.
+  for (const { key } of machine.takeWork(10))
+    machine.holdReady(key, `${workerWaitList}default/default/sned/5`)
+  assert.equal((await p.get('no-worker/default')).title, 'queue default has no worker')
+  const worker = {
+    namespace: 'default',
+    workerId: 'w',
+    queues: ['default'],
+    handlers: ['send'],
+    capacity: 1,
+    clientVersion: '',
+    labels: {},
+    address: '',
+    connectedAtMs: 0,
+    credits: 1,
+    inFlightCount: 0,
+    seenAtMs: 0,
+    nodeId: 1,
+    draining: false,
+    overdueCount: 0,
+  }
+  p.f.workers.push(worker)
+  assert.deepEqual(await p.lines(), ['no-worker/default 1'])
+  const { title, detail } = await p.get('no-worker/default')
+  assert.equal(
+    `${title}. ${detail}`,
+    'no worker of queue default has the handler sned. 1 due task waits. Its workers have send.',
+  )
+  worker.handlers = ['sned']
+  assert.deepEqual(await p.lines(), ['late/default 1'])
+  Object.assign(worker, { credits: 0, overdueCount: 1 })
+  assert.deepEqual(await p.lines(), ['worker-stuck/w 1'])
+})
+
+test('PROBLEM-1: a shard that does not answer is the first problem, and hides no other', async (t) => {
+  const p = await ProblemFixture.start(t)
+  p.f.isShardDown = true
+  assert.deepEqual(await p.lines(), ['unchecked/shards 1'])
+  await p.f.addDeadLetter('a')
+  assert.deepEqual(await p.lines(), ['unchecked/shards 1', 'dead-letters/default 1'])
+  await assert.rejects(p.acknowledge('unchecked/shards'), /cannot be acknowledged/)
+})
+
+test('PROBLEM-2: an answer that is not whole, or of an older version, is not fine', () => {
+  const old = { queues: [], paused: [], unseenLateMs: 0, hasAllPaused: true }
+  const whole = { ...old, missed: [] }
+  const idsOf = (...answers: ConstructorParameters<typeof Survey>[0]): string[] =>
+    unchecked(new Survey(answers), false).map(({ id }) => id)
+  assert.deepEqual(idsOf(whole, whole), [])
+  assert.deepEqual(idsOf(whole, old), ['unchecked/version'])
+  assert.deepEqual(idsOf(whole, { ...whole, hasAllPaused: false }), ['unchecked/schedules'])
+  const queues = [['a/q', 0, 0, 0, 0, hourMs, '']] as const
+  assert.deepEqual(idsOf({ ...whole, queues, unseenLateMs: hourMs }), ['unchecked/backlog'])
+})
+
+test('a dead node is one problem, whatever number of shards it leaves short', () => {
+  const groups = [0, 1, 2].map((shardId) => ({
+    shardId,
+    leaderNodeId: 1,
+    available: shardId < 2,
+    wellPlaced: true,
+    replicas: [],
+  }))
+  const warnings = [
+    'node 3 (c) does not answer',
+    'node 1: its clock is off by 250 ms',
+    'node 2: its clock is off by 300 ms',
+    'shard 1 lacks 1 of its voting replicas',
+    'shard 2 has no leader with a majority',
+  ]
+  const nodes = [1, 2, 3].map((nodeId) => ({ nodeId, alive: nodeId < 3 }))
+  const found = degraded({ nodes, groups, warnings })
+  assert.deepEqual(
+    found.map(({ severity, words }) => `${severity} ${words().title}`),
+    ['CRITICAL node 3 does not answer', `WARNING ${warnings[1]}`, `WARNING ${warnings[2]}`],
+  )
+  const [later] = degraded({
+    nodes: [],
+    groups: [],
+    warnings: ['node 1: its clock is off by 9 ms'],
+  })
+  assert.equal(later?.id, found[1]?.id)
+})
+
+test('PROBLEM-4: callers at the same time share one survey', async (t) => {
+  const p = await ProblemFixture.start(t)
+  await Promise.all(Array.from({ length: 50 }, () => p.list('-')))
+  assert.equal(p.f.workerListCount, 1)
+})
+
+test('PROBLEM-5: all namespaces are those of the caller, and responses are for editors', async (t) => {
+  const p = await ProblemFixture.start(t)
+  for (const namespace of ['shop', 'mail', 'other']) {
+    await p.f.ask('NamespaceService/CreateNamespace', { namespace: { namespace } })
+    await p.failWith('t', `card of ${namespace}`, { namespace })
+  }
+  const grants = [
+    { namespace: 'shop', role: 'ROLE_VIEWER' },
+    { namespace: 'mail', role: 'ROLE_EDITOR' },
+    { namespace: 'other', role: 'ROLE_WORKER' },
+  ] as const
+  p.f.caller = { actor: 'key/k', grants }
+  assert.deepEqual(
+    (await p.list('-')).problems.map(({ namespace, error }) => `${namespace}: ${error}`),
+    ['mail: the receiver answered 400: card of mail', 'shop: the receiver answered 400'],
+  )
+  const { problems, summaries } = await p.list('shop')
+  assert.equal(problems.length, 1)
+  assert.deepEqual(
+    summaries.map(
+      (one) => `${one.namespace} ${one.problemCount} ${one.deadLetterCount} ${one.title}`,
+    ),
+    ['mail 1 1 1 dead letter in queue default', 'shop 1 1 1 dead letter in queue default'],
+  )
+  p.f.caller = { actor: 'key/w', grants: [grants[2]] }
+  await assert.rejects(p.list('-'), { code: 'PERMISSION_DENIED' })
+})

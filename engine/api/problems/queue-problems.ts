@@ -1,0 +1,237 @@
+// The problems of a queue's tasks: dead letters, failing attempts, a missing worker and delays.
+
+import { durationMs } from '#engine/kernel/wire-time'
+import type { HoldReason } from '#engine/scheduler/stats/task-hold'
+import { lateDefaultMs } from '../forecast/prediction.ts'
+import type { ListedWorker } from '../workers/list-workers.ts'
+import { counted, namesOf, type Problem, roughSpan, sentences } from './problem.ts'
+import type { Scene } from './scene.ts'
+import { type QueueTotals, targetOfHost } from './survey.ts'
+import { spanWords } from '../service/time-words.ts'
+
+/** A worker that restarts, or polls again, is back within this time. */
+const workerGraceMs = 5_000
+
+export const ofQueue = ({ namespace, id }: Pick<QueueTotals, 'namespace' | 'id'>, name: string) =>
+  ({ namespace, id: `${name}/${id}`, subjectKind: 'queue', subject: id, queue: id }) as const
+
+export function deadLetters(queue: QueueTotals, { criteria }: Scene): Problem[] {
+  const { id, dead, deadSample: sample } = queue
+  if (dead < criteria.deadLettersMin) return []
+  const words = () => ({
+    title: `${counted(dead, 'dead letter')} in queue ${id}`,
+    detail:
+      sample === undefined ? '' : `${dead === 1 ? 'It' : 'The latest'} failed at ${sample.target}.`,
+    remedy: 'Mend the cause, then retry or delete them.',
+    command: `dlq list --queue ${id}`,
+    brief: `${dead} dead letter${dead === 1 ? '' : 's'}`,
+  })
+  const sinceMs = queue.firstDeadMs
+  const named = ofQueue(queue, 'dead-letters')
+  return [
+    { ...named, kind: 'DEAD_LETTERS', severity: 'ERROR', count: dead, sinceMs, sample, words },
+  ]
+}
+
+export function failingAttempts(queue: QueueTotals, { criteria }: Scene): Problem[] {
+  const { namespace, id, started, failed, retrying, blockedHost } = queue
+  const sample = retrying > 0 ? queue.retryingSample : queue.deadSample
+  // An attempt that fails now may have started before this minute.
+  const attempts = Math.max(started, failed)
+  const isMostlyFailing = failed * 100 >= attempts * criteria.failurePercentMin
+  const isFailing = failed >= criteria.failuresMin && isMostlyFailing
+  // Backoff makes failures rare long before the receiver is well again.
+  const isUnproven =
+    retrying > 0 && isMostlyFailing && (criteria.wasFailing?.(id) ?? sample !== undefined)
+  if (!isFailing && !isUnproven && blockedHost === '') return []
+  const words = () => {
+    const lately =
+      failed > 0 &&
+      `${failed} of ${attempts} attempt${attempts === 1 ? '' : 's'} failed in the last minute`
+    return {
+      title:
+        retrying > 0
+          ? `${counted(retrying, 'task')} of queue ${id} failed and will be retried`
+          : `the attempts of queue ${id} fail`,
+      detail: sentences(lately && `${lately}.`, sample && `The latest failed at ${sample.target}.`),
+      remedy: 'Mend the receiver or the handler before the tasks run out of attempts.',
+      command: `task list --queue ${id} --state retrying`,
+      brief: [
+        blockedHost !== '' && `${blockedHost} does not answer`,
+        lately,
+        retrying > 0 && `${retrying} task${retrying === 1 ? '' : 's'} waiting for a retry`,
+      ]
+        .filter(Boolean)
+        .join('; '),
+    }
+  }
+  const target = blockedHost === '' ? sample?.target : targetOfHost(blockedHost)
+  const causes = [`${namespace}/receiver-down/${target}`]
+  if (retrying === 0) causes.push(`${namespace}/dead-letters/${id}`)
+  return [
+    {
+      ...ofQueue(queue, 'attempts-failing'),
+      kind: 'ATTEMPTS_FAILING',
+      severity: Math.max(failed, retrying) >= criteria.failuresMin ? 'ERROR' : 'WARNING',
+      count: retrying || failed,
+      weight: failed,
+      sinceMs: queue.firstRetryMs,
+      sample,
+      causes,
+      words,
+    },
+  ]
+}
+
+const workersOf = ({ namespace, id }: QueueTotals, { survey }: Scene): ListedWorker[] =>
+  survey.workersOf(namespace).filter(({ queues, draining }) => !draining && queues.includes(id))
+
+export function missingWorkers(queue: QueueTotals, scene: Scene): Problem[] {
+  const { id, lateMs } = queue
+  if (queue.handlers.size === 0 || lateMs < workerGraceMs) return []
+  const workers = workersOf(queue, scene)
+  const missing = [...queue.handlers].filter(
+    ([name]) =>
+      !workers.some(({ handlers }) => !name || handlers.length === 0 || handlers.includes(name)),
+  )
+  if (missing.length === 0) return []
+  const count = missing.reduce((sum, [, waiting]) => sum + waiting, 0)
+  const words = () => {
+    const names = missing.map(([name]) => name).filter(Boolean)
+    const needed = `${names.length === 1 ? 'handler' : 'handlers'} ${namesOf(names.sort())}`
+    const offered = [...new Set(workers.flatMap(({ handlers }) => handlers))].sort()
+    const waiting = counted(count, 'due task waits', 'due tasks wait')
+    const isAbsent = workers.length === 0
+    return {
+      title: isAbsent ? `queue ${id} has no worker` : `no worker of queue ${id} has the ${needed}`,
+      detail: isAbsent
+        ? `${waiting}${names.length === 0 ? '' : ` for the ${needed}`}.`
+        : `${waiting}. Its workers have ${namesOf(offered)}.`,
+      remedy: isAbsent ? 'Start a worker.' : 'Start a worker that has it, or correct the name.',
+      command: 'worker list',
+    }
+  }
+  const sinceMs = scene.nowMs - lateMs
+  const causes = pausesOver(queue)
+  return [
+    {
+      ...ofQueue(queue, 'no-worker'),
+      kind: 'NO_WORKER',
+      severity: 'ERROR',
+      count,
+      sinceMs,
+      causes,
+      words,
+    },
+  ]
+}
+
+const holdWords: Readonly<Partial<Record<HoldReason, string>>> = {
+  QUEUE_RATE: "the queue's rate limit",
+  QUEUE_CONCURRENCY: "the queue's concurrency limit",
+  KEY_RATE: "a key's rate limit",
+  KEY_CONCURRENCY: "a key's concurrency limit",
+  KEY_PAUSED: 'a paused key',
+  KEY_THROTTLED: 'a throttled key',
+  HOST_RATE: "a host's rate limit",
+  HOST_CONCURRENCY: "a host's concurrency limit",
+  HOST_BUSY: 'a slow receiver',
+  HOST_THROTTLED: 'a receiver that asks for less',
+  CIRCUIT_OPEN: 'a receiver that does not answer',
+  NAMESPACE: "the namespace's quota",
+  ORDERING: 'earlier tasks with their ordering key',
+}
+
+export function lateTasks(queue: QueueTotals, scene: Scene): Problem[] {
+  const { namespace, id, lateMs, dueCount: count } = queue
+  if (lateMs === 0) return []
+  const lateAfterMs =
+    scene.criteria.lateAfterMs ??
+    (durationMs(scene.view.queue(namespace, id)?.message.overdueAfter) || lateDefaultMs)
+  if (lateMs <= lateAfterMs) return []
+  const words = () => {
+    const holds = [...queue.limitedBy].flatMap((reason) => holdWords[reason] ?? [])
+    if (queue.handlers.size > 0) holds.push('a lack of free workers')
+    const ahead = scene.forecast
+      .get(`${namespace}/${id}`)
+      ?.find((period) => hasBegun(period, scene))
+    return {
+      title: `queue ${id} is ${roughSpan(lateMs)} behind`,
+      detail: sentences(
+        count > 0 && `${counted(count, 'due task waits', 'due tasks wait')}.`,
+        holds.length > 0 && `Held back by ${namesOf(holds)}.`,
+        ahead && `By the forecast, tasks will start up to ${roughSpan(ahead.delayMs)} late.`,
+      ),
+      remedy: 'Raise the limit that holds it back, or add capacity.',
+      command: `queue stats ${id}`,
+      brief: `a task has been due for ${spanWords(lateMs - (lateMs % 1_000))}`,
+    }
+  }
+  return [
+    {
+      ...ofQueue(queue, 'late'),
+      kind: 'LATE',
+      severity: 'WARNING',
+      count,
+      weight: lateMs,
+      sinceMs: scene.nowMs - lateMs,
+      causes: [...pausesOver(queue), ...stoppersOf(queue, scene)],
+      words,
+    },
+  ]
+}
+
+export const hasBegun = (
+  period: { readonly fromMs: number; readonly isPaused: boolean },
+  { nowMs }: Scene,
+): boolean => !period.isPaused && period.fromMs <= nowMs
+
+const pausesOver = ({ namespace, id }: QueueTotals): string[] => [
+  '/cluster-paused',
+  `${namespace}/namespace-paused`,
+  `${namespace}/queue-paused/${id}`,
+]
+
+/** None while a limit holds tasks back too: those would be late anyway. */
+function stoppersOf(queue: QueueTotals, scene: Scene): string[] {
+  const { namespace, id, blockedHost, limitedBy } = queue
+  if ([...limitedBy].some((reason) => reason !== 'CIRCUIT_OPEN')) return []
+  const stoppers = [`${namespace}/no-worker/${id}`]
+  if (blockedHost !== '') stoppers.push(`${namespace}/receiver-down/${targetOfHost(blockedHost)}`)
+  const stuck = queue.handlers.size === 0 ? [] : workersOf(queue, scene).filter(isFullyStuck)
+  return [...stoppers, ...stuck.map(({ workerId }) => `${namespace}/worker-stuck/${workerId}`)]
+}
+
+/** A worker that polls does not tell its capacity. */
+const isFullyStuck = ({ overdueCount = 0, capacity }: ListedWorker): boolean =>
+  capacity > 0 && overdueCount >= capacity
+
+export function stuckWorkers(namespace: string, { survey }: Scene): Problem[] {
+  return survey.workersOf(namespace).flatMap((worker): Problem[] => {
+    const { workerId, queues, overdueCount: count = 0 } = worker
+    if (count === 0) return []
+    const words = () => ({
+      title: `worker ${workerId} has ${counted(count, 'stuck handler')}`,
+      detail: sentences(
+        count === 1
+          ? 'It goes on although its attempt is over.'
+          : 'They go on although their attempts are over.',
+        isFullyStuck(worker) && `No slot is left for ${namesOf(queues)}.`,
+      ),
+      remedy: 'Restart the worker, and let its handlers stop when they are aborted.',
+      command: 'worker list',
+    })
+    return [
+      {
+        namespace,
+        id: `worker-stuck/${workerId}`,
+        kind: 'WORKER_STUCK',
+        severity: isFullyStuck(worker) ? 'ERROR' : 'WARNING',
+        subjectKind: 'worker',
+        subject: workerId,
+        count,
+        words,
+      },
+    ]
+  })
+}

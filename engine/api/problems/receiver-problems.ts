@@ -1,0 +1,99 @@
+// Hosts and brokers that do not answer, fail or ask for less, and URLs that are disabled.
+
+import { targetCodec } from '#engine/catalog/disabled-targets'
+import { timestampMs } from '#engine/kernel/wire-time'
+import { receiverLimits } from '#engine/scheduler/limits/receiver-stats'
+import { namespaceOf } from '#machine'
+import { stateOf } from '../tasks/receiver-list.ts'
+import { counted, type Problem, roughSpan, sentences } from './problem.ts'
+import type { Scene } from './scene.ts'
+import { earliest, later, targetOfHost } from './survey.ts'
+
+const troubleWords: Readonly<Record<string, string>> = {
+  RECEIVER_STATE_CIRCUIT_OPEN: 'does not answer',
+  RECEIVER_STATE_FAILING: 'is failing',
+  RECEIVER_STATE_THROTTLED: 'is overloaded',
+}
+
+const window = roughSpan(receiverLimits.windowMs)
+
+export function receiversDown(namespace: string, { survey }: Scene): Problem[] {
+  return survey.receiversOf(namespace).flatMap((stats): Problem[] => {
+    const { host, attemptCount, failureCount, lastError, lastFailureMs } = stats
+    const state = stateOf(stats, 0)
+    const trouble = troubleWords[state]
+    if (trouble === undefined) return []
+    const queues = [...survey.queuesOf(namespace).values()]
+    const retrying = queues.filter(({ retryingSample }) => retryingSample?.target === host)
+    const count = Math.max(
+      stats.waitingCount,
+      retrying.reduce((sum, queue) => sum + queue.retrying, 0),
+    )
+    // A stored attempt has the response too.
+    const stored = retrying.map(({ retryingSample }) => retryingSample).reduce(later, undefined)
+    const seen = { target: host, error: lastError, response: '', atMs: lastFailureMs }
+    const words = () => ({
+      title: `${host} ${trouble}`,
+      detail: sentences(
+        count > 0 && `${counted(count, 'task waits', 'tasks wait')}.`,
+        failureCount > 0 &&
+          `${failureCount} of ${counted(attemptCount, 'attempt')} failed in the last ${window}.`,
+      ),
+      remedy: 'Mend the receiver; its tasks go on by themselves.',
+      command: 'target receivers',
+    })
+    // If nothing waits for it, its dead letters say it all.
+    const dead = count > 0 ? [] : queues.filter(({ deadSample }) => deadSample?.target === host)
+    return [
+      {
+        namespace,
+        id: `receiver-down/${host}`,
+        kind: 'RECEIVER_DOWN',
+        severity: count > 0 && state !== 'RECEIVER_STATE_THROTTLED' ? 'ERROR' : 'WARNING',
+        subjectKind: 'receiver',
+        subject: host,
+        count,
+        sinceMs:
+          stats.openSinceMs ||
+          retrying.map(({ firstRetryMs }) => firstRetryMs).reduce(earliest, undefined),
+        sample:
+          stored !== undefined && (stored.error === lastError || lastError === '') ? stored : seen,
+        causes: dead.map(({ id }) => `${namespace}/dead-letters/${id}`),
+        words,
+      },
+    ]
+  })
+}
+
+/** Of all namespaces. */
+export function disabledTargets({ table }: Scene): Problem[] {
+  if (table.countOf('disabledTarget') === 0) return []
+  const targets = table.list('disabledTarget').map(({ key, value }) => {
+    const target = targetCodec.decode(value)
+    return { ...target, namespace: namespaceOf(key), host: targetOfHost(target.url) }
+  })
+  const groups = Map.groupBy(targets, ({ namespace, host }) => `${namespace}/${host}`)
+  return [...groups.values()].map((all): Problem => {
+    const { namespace = '', host = '', reason = '' } = all[0] ?? {}
+    const words = () => ({
+      title: `${host} has ${counted(all.length, 'disabled URL')}`,
+      detail: sentences(
+        'Their tasks fail without an attempt.',
+        reason !== '' && `Reason: ${reason}`,
+      ),
+      remedy: 'Enable them, or stop creating tasks for them.',
+      command: 'target list',
+    })
+    return {
+      namespace,
+      id: `target-disabled/${host}`,
+      kind: 'TARGET_DISABLED',
+      severity: 'WARNING',
+      subjectKind: 'receiver',
+      subject: host,
+      count: all.length,
+      sinceMs: Math.min(...all.map(({ disableTime }) => timestampMs(disableTime) ?? 0)),
+      words,
+    }
+  })
+}

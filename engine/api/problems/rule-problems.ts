@@ -1,0 +1,84 @@
+// What keeps a notification rule from notifying.
+
+import { readState, type RuleMessage, ruleOf } from '#engine/catalog/notification-records'
+import type { ResourceReader } from '#engine/catalog/resource-store'
+import type { ResourceView } from '#engine/catalog/resource-view'
+import { shownChannel } from '#engine/catalog/secrets/channel-record'
+import { joinKey, splitKey } from '#machine'
+import type { Problem } from './problem.ts'
+
+interface Catalog {
+  readonly table: ResourceReader
+  readonly view: ResourceView
+}
+
+/** Of all namespaces. */
+export function brokenRules(catalog: Catalog): Problem[] {
+  const { table } = catalog
+  if (table.countOf('rule') === 0) return []
+  return table.list('rule').flatMap((record): Problem[] => {
+    const rule = ruleOf(record)
+    const { namespace, id } = splitKey(record.key)
+    const failing = readState(table, record.key)
+      .alerts.flatMap(({ deliveries }) => deliveries)
+      .find(({ error }) => error !== '')
+    const detail = failing
+      ? `Channel ${failing.channel}: ${failing.error}`
+      : (missingOf(catalog, namespace, rule)[0]?.problem ?? brokenChannelsOf(table, rule)[0])
+    if (detail === undefined || rule.disabled) return []
+    const words = () => ({
+      title: `alert rule ${id} cannot notify`,
+      detail,
+      remedy: 'Mend its channel, or the rule.',
+      command: `rule get ${id}`,
+    })
+    return [
+      {
+        namespace,
+        id: `rule-broken/${id}`,
+        kind: 'RULE_BROKEN',
+        severity: 'WARNING',
+        subjectKind: 'rule',
+        subject: id,
+        count: 0,
+        sinceMs: failing?.failingSinceMs,
+        words,
+      },
+    ]
+  })
+}
+
+export function missingOf(
+  { table, view }: Catalog,
+  namespace: string,
+  rule: RuleMessage,
+): { readonly field: string; readonly problem: string }[] {
+  const missing = rule.channels
+    .filter((id) => table.get('channel', joinKey(namespace, id)) === undefined)
+    .map((id) => ({
+      field: 'rule.channels',
+      problem: `there is no channel ${id}: make it with "schedctl channel create"`,
+    }))
+  const { queue } = rule
+  const mayAppear = view.namespace(namespace)?.message.createQueuesOnUse === true
+  if (queue === '' || mayAppear || view.queue(namespace, queue) !== undefined) return missing
+  const problem = `there is no queue ${queue}: make it with "schedctl queue create"`
+  return [...missing, { field: 'rule.queue', problem }]
+}
+
+/** A leaked secret can be deleted at once, whatever uses it. Its rules must not fail in silence. */
+export function brokenChannelsOf(table: ResourceReader, rule: RuleMessage): string[] {
+  const find = (kind: 'channel' | 'secret' | 'credential', id: string) =>
+    table.get(kind, joinKey(rule.namespace, id))
+  return rule.channels.flatMap((id) => {
+    const record = find('channel', id)
+    const webhook = record && shownChannel(record).webhook
+    const used = [
+      ['secret', webhook?.signingSecret ?? ''],
+      ['credential', webhook?.credential ?? ''],
+    ] as const
+    return used
+      .filter(([kind, name]) => name !== '' && find(kind, name) === undefined)
+      .map(([kind, name]) => `channel ${id} cannot send: there is no ${kind} ${name}`)
+  })
+}

@@ -1,0 +1,191 @@
+// Runs and tasks that never started, and schedules that fail or have paused themselves. More than a
+// few schedules of one queue with the same trouble are summed up in one problem of that queue.
+
+import { compareText } from '#base/order'
+import type { Missed, MissReason } from '#engine/scheduler/stats/missed-tally'
+import type { FailureSample } from '#engine/scheduler/stats/failure-samples'
+import {
+  counted,
+  namedMax,
+  namesOf,
+  type Problem,
+  type ProblemKind,
+  roughSpan,
+  sentences,
+  type Words,
+} from './problem.ts'
+import { ofQueue } from './queue-problems.ts'
+import type { Scene } from './scene.ts'
+import { later, type QueueTotals } from './survey.ts'
+
+const ofSchedule = ({ namespace, id: queue }: QueueTotals, name: string, id: string) =>
+  ({ namespace, id: `${name}/${id}`, subjectKind: 'schedule', subject: id, queue }) as const
+
+const sumOf = (all: readonly { readonly count: number }[]): number =>
+  all.reduce((sum, { count }) => sum + count, 0)
+
+export function missedRuns(queue: QueueTotals, scene: Scene): Problem[] {
+  const { criteria, nowMs, view } = scene
+  if (queue.missed.length === 0 || view.queue(queue.namespace, queue.id) === undefined) return []
+  const rows = queue.missed
+    .filter(({ lastMs }) => nowMs - lastMs <= criteria.missedWithinMs)
+    .filter(({ reason }) => reason !== 'overlap' || !criteria.ignoresOverlap)
+  const byKind = Map.groupBy(
+    rows,
+    ({ reason }): ProblemKind => (reason === 'expired' ? 'EXPIRED' : 'SKIPPED'),
+  )
+  return [...byKind].flatMap(([kind, all]): Problem[] => {
+    const name = kind.toLowerCase()
+    const common = (own: readonly Missed[], schedule: string) => ({
+      kind,
+      severity: kind === 'EXPIRED' ? ('ERROR' as const) : ('WARNING' as const),
+      count: sumOf(own),
+      sinceMs: own.reduce((first, { firstMs }) => Math.min(first, firstMs), Infinity),
+      words: () => missedWords(own, { queue: queue.id, schedule, nowMs }),
+    })
+    const bySchedule = Map.groupBy(all, ({ schedule }) => schedule)
+    const ofAll = ofQueue(queue, name)
+    if (bySchedule.has('') || bySchedule.size > namedMax) return [{ ...ofAll, ...common(all, '') }]
+    // A rule looks less far back than the list, which may sum up what the rule names.
+    const causes = [`${queue.namespace}/${ofAll.id}`]
+    return [...bySchedule].map(([id, own]) => ({
+      ...ofSchedule(queue, `${name}-runs`, id),
+      ...common(own, id),
+      causes,
+    }))
+  })
+}
+
+const reasonWords: Readonly<Record<MissReason, readonly [cause: string, remedy: string]>> = {
+  expired: [
+    'not started within the start deadline',
+    'Find what held them back, or allow a later start; then run them again.',
+  ],
+  overlap: [
+    'the previous run had not finished',
+    'Let runs end sooner or come less often, or change the overlap policy.',
+  ],
+  downtime: [
+    'missed while the cluster was down or behind',
+    'Backfill them, or change the catch-up policy.',
+  ],
+  quota: ['a quota of the namespace was reached', 'Raise the quota, and backfill them.'],
+}
+
+/** `schedule` is '' for all of the queue. */
+function missedWords(
+  rows: readonly Missed[],
+  of: { readonly queue: string; readonly schedule: string; readonly nowMs: number },
+): Words {
+  const { queue, schedule, nowMs } = of
+  const reasons = [...Map.groupBy(rows, ({ reason }) => reason)]
+    .map(([reason, own]) => ({ reason, count: sumOf(own) }))
+    .sort((a, b) => b.count - a.count)
+  const { reason: main = 'expired' } = reasons[0] ?? {}
+  const count = sumOf(rows)
+  const hasTasks = main === 'expired' && rows.some((row) => row.schedule === '')
+  const bound = rows.some((row) => row.isLowerBound) ? 'at least ' : ''
+  const amount = `${bound}${counted(count, hasTasks ? 'task' : 'run')}`
+  const verb = main === 'expired' ? 'expired' : `${count === 1 ? 'was' : 'were'} skipped`
+  const why = reasons
+    .map((one) => `${reasonWords[one.reason][0]}${reasons.length > 1 ? ` (${one.count})` : ''}`)
+    .join('; ')
+  const agoMs = nowMs - rows.reduce((last, { lastMs }) => Math.max(last, lastMs), 0)
+  const worst = rows.toSorted((a, b) => b.count - a.count || compareText(a.schedule, b.schedule))
+  const names =
+    schedule === '' ? [...new Set(worst.map((row) => row.schedule))].filter(Boolean) : []
+  const among = names.length > 0 && `Among them are runs of ${namesOf(names)}.`
+  return {
+    title: `${amount} of ${schedule === '' ? `queue ${queue}` : `schedule ${schedule}`} ${verb}`,
+    detail: sentences(
+      `Cause: ${why}.`,
+      count > 1 && agoMs >= 60_000 && `The latest was ${roughSpan(agoMs)} ago.`,
+      among,
+    ),
+    remedy: reasonWords[main][1],
+    command:
+      schedule === ''
+        ? `task list --queue ${queue} --state ${main === 'expired' ? 'expired' : 'skipped'}`
+        : `schedule occurrences ${schedule}`,
+    brief: sentences(`${amount} ${verb} in the last day (${why})${among ? '.' : ''}`, among),
+  }
+}
+
+export function failingSchedules(queue: QueueTotals): Problem[] {
+  const named = queue.failing
+    .flatMap((group) => group.named)
+    .map(({ id, failuresInRow: count, sinceMs, sample }): Problem => {
+      const words = () => ({
+        title: `the last ${count === 1 ? 'run' : counted(count, 'run')} of schedule ${id} failed`,
+        detail: sample === undefined ? '' : `It calls ${sample.target}.`,
+        remedy: 'Mend the cause, then retry the run or trigger a new one.',
+        command: `schedule occurrences ${id}`,
+      })
+      const own = ofSchedule(queue, 'schedule-failing', id)
+      return { ...own, kind: 'SCHEDULE_FAILING', severity: 'ERROR', count, sinceMs, sample, words }
+    })
+  const count = sumOf(queue.failing)
+  return summedUp(named, { ...ofQueue(queue, 'schedules-failing'), count }, () => ({
+    title: `the last runs of ${counted(count, 'schedule')} in queue ${queue.id} failed`,
+    remedy: 'Mend the cause, then retry their runs.',
+    command: `dlq list --queue ${queue.id}`,
+  }))
+}
+
+export function pausedSchedules(queue: QueueTotals, { criteria }: Scene): Problem[] {
+  const groups = queue.paused.filter((group) => group.isAutomatic || criteria.includesManualPauses)
+  const named = groups.flatMap(({ named: schedules, isAutomatic }) =>
+    schedules.map(({ id, reason, sinceMs, sample }): Problem => {
+      const cause = isAutomatic ? 'paused itself' : 'paused by a user'
+      const words = () => ({
+        title: `schedule ${id} ${cause}`,
+        detail: reason === '' ? '' : `${reason}.`,
+        remedy: 'Mend the cause, then resume it.',
+        command: `schedule resume ${id}`,
+        brief: reason === '' ? cause : `${cause} (${reason})`,
+      })
+      const own = ofSchedule(queue, 'schedule-paused', id)
+      const weight = Number(isAutomatic)
+      return {
+        ...own,
+        kind: 'SCHEDULE_PAUSED',
+        severity: 'ERROR',
+        count: 1,
+        weight,
+        sinceMs,
+        sample,
+        words,
+      }
+    }),
+  )
+  const count = sumOf(groups)
+  return summedUp(named, { ...ofQueue(queue, 'schedules-paused'), count }, () => ({
+    title: `${counted(count, 'schedule')} in queue ${queue.id} paused themselves`,
+    remedy: 'Mend the cause, then resume them.',
+    command: 'schedule list --state paused',
+  }))
+}
+
+function summedUp(
+  named: readonly Problem[],
+  sum: ReturnType<typeof ofQueue> & { readonly count: number },
+  words: () => Words,
+): Problem[] {
+  const [first] = named
+  if (first === undefined || sum.count <= namedMax) return [...named]
+  const names = named.map(({ subject }) => subject).sort(compareText)
+  const ofAll: Problem = {
+    ...sum,
+    kind: first.kind,
+    severity: first.severity,
+    unnamedCount: sum.count - named.length,
+    sinceMs: Math.min(...named.map(({ sinceMs = 0 }) => sinceMs)),
+    sample: named.reduce<FailureSample | undefined>(
+      (last, { sample }) => later(last, sample),
+      undefined,
+    ),
+    words: () => ({ ...words(), detail: `They are ${namesOf(names, sum.count)}.` }),
+  }
+  const causes = [`${sum.namespace}/${sum.id}`]
+  return [ofAll, ...named.map((problem) => ({ ...problem, causes }))]
+}

@@ -1,0 +1,175 @@
+// The totals that problems are found in: the answers of all shards added up by queue and receiver,
+// and the workers that are connected. It judges nothing.
+
+import { SchedulerError } from '#engine/kernel/errors'
+import { joinReceivers, type ReceiverStats } from '#engine/scheduler/limits/receiver-stats'
+import type { FailureSample } from '#engine/scheduler/stats/failure-samples'
+import type { Missed } from '#engine/scheduler/stats/missed-tally'
+import type {
+  FailingSchedule,
+  PausedGroup,
+  ScheduleGroup,
+} from '#engine/scheduler/stats/schedule-troubles'
+import type {
+  ConditionsQuery,
+  QueueDetails,
+  ShardConditions,
+} from '#engine/scheduler/stats/shard-conditions'
+import type { HoldReason } from '#engine/scheduler/stats/task-hold'
+import { type QualifiedName, splitKey } from '#machine'
+import type { ShardContext } from '../request/context.ts'
+import { onEveryShard } from '../request/shard-calls.ts'
+import type { ListedWorker } from '../workers/list-workers.ts'
+
+export interface SurveyContext extends ShardContext {
+  readonly workers: () => Promise<readonly ListedWorker[]>
+}
+
+export class QueueTotals {
+  readonly namespace: string
+  readonly id: string
+  dead = 0
+  retrying = 0
+  /** Attempts of the last minute. */
+  started = 0
+  failed = 0
+  lateMs = 0
+  blockedHost = ''
+  dueCount = 0
+  firstDeadMs: number | undefined
+  firstRetryMs: number | undefined
+  deadSample: FailureSample | undefined
+  retryingSample: FailureSample | undefined
+  readonly limitedBy = new Set<HoldReason>()
+  /** Due tasks that wait for a worker, by handler. */
+  readonly handlers = new Map<string, number>()
+  readonly paused: PausedGroup[] = []
+  readonly failing: ScheduleGroup<FailingSchedule>[] = []
+  readonly missed: Missed[] = []
+
+  constructor(name: QualifiedName) {
+    this.namespace = name.namespace
+    this.id = name.id
+  }
+
+  addDetails(details: QueueDetails): void {
+    this.dueCount += details.dueCount
+    this.firstDeadMs = earliest(this.firstDeadMs, details.firstDeadMs)
+    this.firstRetryMs = earliest(this.firstRetryMs, details.firstRetryMs)
+    this.deadSample = later(this.deadSample, details.dead)
+    this.retryingSample = later(this.retryingSample, details.retrying)
+    for (const reason of details.limitedBy) this.limitedBy.add(reason)
+    for (const [handler, count] of details.handlers) {
+      this.handlers.set(handler, (this.handlers.get(handler) ?? 0) + count)
+    }
+  }
+}
+
+export class Survey {
+  /** Shards that did not answer. */
+  readonly unreadShards: readonly number[]
+  /** Shards whose leader has yet to read all its schedules and missed runs. */
+  readonly unfinishedShards: readonly number[]
+  /** Shards whose leader runs a version that tells only a part. */
+  readonly olderShards: readonly number[]
+  /** No due task that was overlooked has waited longer. */
+  readonly unseenLateMs: number
+  /** How long the task that waits longest has been due. */
+  longestLateMs = 0
+  private readonly queues = new Map<string, Map<string, QueueTotals>>()
+  private readonly receivers = new Map<string, ReceiverStats[]>()
+  private readonly workers: ReadonlyMap<string, readonly ListedWorker[]>
+
+  /** In the order of the shards; undefined stands for one that did not answer. */
+  constructor(
+    answers: readonly (ShardConditions | undefined)[],
+    workers: readonly ListedWorker[] = [],
+  ) {
+    const shardsWhere = (holds: (answer: ShardConditions | undefined) => boolean): number[] =>
+      answers.flatMap((answer, at) => (holds(answer) ? [at + 1] : []))
+    this.unreadShards = shardsWhere((answer) => answer === undefined)
+    this.unfinishedShards = shardsWhere((answer) => answer?.hasAllPaused === false)
+    this.olderShards = shardsWhere((answer) => answer !== undefined && answer.missed === undefined)
+    this.unseenLateMs = Math.max(0, ...answers.map((answer) => answer?.unseenLateMs ?? 0))
+    this.workers = Map.groupBy(workers, ({ namespace }) => namespace)
+    for (const answer of answers) if (answer !== undefined) this.add(answer)
+  }
+
+  static async take(
+    context: SurveyContext,
+    query: ConditionsQuery,
+    timeoutMs: number,
+  ): Promise<Survey> {
+    const [answers, workers] = await Promise.all([
+      onEveryShard(context, { timeoutMs }, (shard, deadlineMs) =>
+        context.router.call(shard, 'conditions', query, deadlineMs).catch(unanswered),
+      ),
+      query.readsDetails === true ? context.workers() : [],
+    ])
+    return new Survey(answers, workers)
+  }
+
+  /** Those that have something to report. */
+  queuesOf(namespace: string): ReadonlyMap<string, QueueTotals> {
+    return this.queues.get(namespace) ?? new Map()
+  }
+
+  receiversOf(namespace: string): ReceiverStats[] {
+    return joinReceivers(this.receivers.get(namespace) ?? [])
+  }
+
+  workersOf(namespace: string): readonly ListedWorker[] {
+    return this.workers.get(namespace) ?? []
+  }
+
+  private add(answer: ShardConditions): void {
+    for (const [key, dead, retrying, started, failed, lateMs, blockedHost] of answer.queues) {
+      const totals = this.totalsOf(key)
+      totals.dead += dead
+      totals.retrying += retrying
+      totals.started += started
+      totals.failed += failed
+      totals.lateMs = Math.max(totals.lateMs, lateMs)
+      this.longestLateMs = Math.max(this.longestLateMs, lateMs)
+      totals.blockedHost ||= blockedHost
+    }
+    for (const details of answer.details ?? []) this.totalsOf(details.queue).addDetails(details)
+    for (const group of answer.paused) this.totalsOf(group.queue).paused.push(group)
+    for (const group of answer.failing ?? []) this.totalsOf(group.queue).failing.push(group)
+    for (const row of answer.missed ?? []) this.totalsOf(row.queue).missed.push(row)
+    for (const [namespace, stats] of answer.receivers ?? []) {
+      const hosts = stats.map((one) => ({ ...one, host: targetOfHost(one.host) }))
+      this.receivers.set(namespace, (this.receivers.get(namespace) ?? []).concat(hosts))
+    }
+  }
+
+  private totalsOf(key: string): QueueTotals {
+    const { namespace, id } = splitKey(key)
+    const queues = this.queues.get(namespace) ?? new Map<string, QueueTotals>()
+    this.queues.set(namespace, queues)
+    const totals = queues.get(id) ?? new QueueTotals({ namespace, id })
+    queues.set(id, totals)
+    return totals
+  }
+}
+
+/** An origin or `connection NAME`, as filters and failures name it. */
+export const targetOfHost = (host: string): string =>
+  URL.parse(host)?.host ?? host.replace('connection ', '')
+
+export function unanswered(error: unknown): undefined {
+  if (error instanceof SchedulerError) return undefined
+  throw error
+}
+
+export function later(
+  a: FailureSample | undefined,
+  b: FailureSample | undefined,
+): FailureSample | undefined {
+  return (b?.atMs ?? -1) > (a?.atMs ?? -1) ? b : a
+}
+
+/** Undefined and 0 stand for no time. */
+export function earliest(a: number | undefined, b: number | undefined): number | undefined {
+  return a && b ? Math.min(a, b) : a || b
+}

@@ -1,0 +1,152 @@
+// The words of each queue's latest failure, of its dead letters and of its retrying tasks. They are
+// read from the indexes, and again only after the queue has changed.
+
+import { decodeSpec } from '#engine/shard/codec/task-spec'
+import { deadQueueHash } from '#engine/shard/dead-letter-index'
+import { indexTermOf } from '#engine/shard/index-terms'
+import { targetOf } from '#engine/shard/query/task-filter'
+import type { TaskSource } from '#engine/shard/query/task-scan'
+import { entriesBefore, numberCeiling } from '#engine/shard/query/term-entries'
+import { lastFailure } from '#engine/shard/task-view'
+import { namespaceOf, siblingKey, splitKey, type TaskRecord } from '#machine'
+import { keys, scanIndex } from '#storage'
+
+export const sampleLimits = {
+  /** Queues whose samples one answer reads anew; those read longest ago come first. */
+  queuesMax: 50,
+  /** Retrying tasks of a namespace among which the samples of its queues are looked for. */
+  retryingMax: 100,
+  /** Characters of an error, and bytes of a response. */
+  wordsMax: 300,
+} as const
+
+/** Sent between nodes, like `QueueSamples`. */
+export interface FailureSample {
+  /** A host, a connection or a handler. */
+  readonly target: string
+  readonly error: string
+  /** The start of the response, which viewers must not see. */
+  readonly response: string
+  readonly atMs: number
+}
+
+export interface QueueSamples {
+  readonly dead?: FailureSample | undefined
+  /** When the oldest dead letter ended. */
+  readonly firstDeadMs?: number | undefined
+  readonly retrying?: FailureSample | undefined
+  /** The earliest failure among the retrying tasks that were read. */
+  readonly firstRetryMs?: number | undefined
+}
+
+interface Counted {
+  /** `namespace/queue`. */
+  readonly queue: string
+  readonly dead: number
+  readonly retrying: number
+}
+
+interface Read extends Counted {
+  readonly samples: QueueSamples
+  isStale: boolean
+}
+
+export class FailureSamples {
+  /** The one that was read longest ago comes first. */
+  private readonly reads = new Map<string, Read>()
+
+  /** A task of the queue has failed, which may leave its counts as they were. */
+  invalidate(queue: string): void {
+    const read = this.reads.get(queue)
+    if (read !== undefined) read.isStale = true
+  }
+
+  of(queue: string): QueueSamples | undefined {
+    return this.reads.get(queue)?.samples
+  }
+
+  async refresh(
+    source: TaskSource & { readonly written: () => Promise<void> },
+    counted: readonly Counted[],
+  ): Promise<void> {
+    for (const { queue } of this.reads.values()) {
+      const { namespace, id } = splitKey(queue)
+      if (source.machine.countsOf(namespace, id) === undefined) this.reads.delete(queue)
+    }
+    const ranks = new Map([...this.reads.keys()].map((queue, rank) => [queue, rank]))
+    const changed = counted
+      .filter(({ queue, dead, retrying }) => {
+        const read = this.reads.get(queue)
+        if (read === undefined) return dead + retrying > 0
+        return read.isStale || read.dead !== dead || read.retrying !== retrying
+      })
+      .sort((a, b) => (ranks.get(a.queue) ?? -1) - (ranks.get(b.queue) ?? -1))
+      .slice(0, sampleLimits.queuesMax)
+    if (changed.length > 0) await source.written()
+    for (const [namespace, queues] of Map.groupBy(changed, ({ queue }) => namespaceOf(queue))) {
+      const isRetrying = queues.some(({ retrying }) => retrying > 0)
+      const latest = isRetrying ? await latestRetrying(source, namespace) : undefined
+      for (const one of queues) {
+        const ofDead = one.dead > 0 ? await deadSamples(source, one.queue) : {}
+        const samples = { ...ofDead, ...latest?.get(one.queue) }
+        this.reads.delete(one.queue)
+        this.reads.set(one.queue, { ...one, samples, isStale: false })
+      }
+    }
+  }
+}
+
+/** Undefined: the task has not failed, or waits again without having failed. */
+export function sampleOf(task: TaskRecord): FailureSample | undefined {
+  const last = lastFailure(task)
+  const error = last?.error || task.extra?.endNote
+  if (task.state !== 'FAILED' && !error) return undefined
+  const { wordsMax } = sampleLimits
+  return {
+    target: targetOf(decodeSpec(task.definition.spec)),
+    error: (error ?? '').slice(0, wordsMax),
+    response:
+      last === undefined ? '' : new TextDecoder().decode(last.response.subarray(0, wordsMax)),
+    atMs: task.endedAtMs || (last?.endedAtMs ?? 0),
+  }
+}
+
+async function deadSamples(source: TaskSource, queue: string): Promise<QueueSamples> {
+  const { namespace, id } = splitKey(queue)
+  const range = keys.deadRange(source.group, deadQueueHash(namespace, id))
+  const endOf = async (reverse: boolean): Promise<TaskRecord | undefined> => {
+    // A row may be out of date, or belong to another queue with the same hash.
+    for await (const rows of scanIndex(source.store, { ...range, reverse, limitRows: 10 })) {
+      for (const row of rows) {
+        const task = source.machine.peekTask(keys.decodeLeaseValue(row.value))
+        const isOwn = task !== undefined && siblingKey(task.key, task.definition.queue) === queue
+        if (isOwn && task.state === 'FAILED') return task
+      }
+    }
+    return undefined
+  }
+  const [newest, oldest] = [await endOf(false), await endOf(true)]
+  return { dead: newest && sampleOf(newest), firstDeadMs: oldest?.endedAtMs }
+}
+
+/** By `namespace/queue`. */
+async function latestRetrying(
+  source: TaskSource,
+  namespace: string,
+): Promise<Map<string, QueueSamples>> {
+  const term = indexTermOf.state(namespace, 'RETRYING')
+  const bounds = { before: numberCeiling, limit: sampleLimits.retryingMax }
+  const latest = new Map<string, QueueSamples>()
+  for (const { key } of await entriesBefore(source, term, bounds)) {
+    const task = source.machine.peekTask(key)
+    const sample = task?.state === 'RETRYING' ? sampleOf(task) : undefined
+    if (task === undefined || sample === undefined) continue
+    const queue = siblingKey(key, task.definition.queue)
+    const { retrying = sample, firstRetryMs = Infinity } = latest.get(queue) ?? {}
+    latest.set(queue, {
+      retrying: sample.atMs > retrying.atMs ? sample : retrying,
+      firstRetryMs: Math.min(firstRetryMs, task.attempts[0]?.endedAtMs ?? sample.atMs),
+    })
+  }
+  return latest
+}
