@@ -92,7 +92,7 @@ export function useLive<T>(
 }
 
 /** Polling goes on, so that a page is current as it thaws. What was not yet shown stays live. */
-function useUnlessFrozen<T>(key: string, value: T): T {
+export function useUnlessFrozen<T>(key: string, value: T): T {
   const shown = useRef<{ readonly key: string; readonly value: T }>(undefined)
   if (!useContext(Frozen)) shown.current = { key, value }
   return (shown.current?.key === key ? shown.current.value : undefined) ?? value

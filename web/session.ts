@@ -60,6 +60,11 @@ export class Session {
     })
   }
 
+  /** The highest role in a namespace, in lower case. */
+  roleIn(namespace: string): string | undefined {
+    return ladder.findLast((role) => this.may(role, namespace))?.toLowerCase()
+  }
+
   sees(namespace: string): boolean {
     return this.may('VIEWER', namespace)
   }

@@ -13,6 +13,7 @@ import {
 } from './browser-session.ts'
 import { commandLine, loading } from './controls.ts'
 import { forgetDrafts } from './form.ts'
+import { lastNamespace } from './last-namespace.ts'
 import { clearCache, useEvent } from './live.ts'
 import { linkTo, parseRoute } from './route.ts'
 import { schedctl } from './schedctl.ts'
@@ -111,9 +112,9 @@ async function stateNow(): Promise<State> {
 /** An address that names a namespace is left as it is. */
 function enterOwnNamespace(session: Session): void {
   const home = parseRoute('')
-  const own = session.namespaces.find((name) => session.sees(name))
-  if (location.hash.length > '#/'.length || own === undefined || session.sees(home.namespace))
-    return
+  const choices = [lastNamespace ?? home.namespace, home.namespace, ...session.namespaces]
+  const own = choices.find((name) => session.sees(name)) ?? home.namespace
+  if (location.hash.length > '#/'.length || own === home.namespace) return
   location.replace(linkTo(home, { namespace: own }))
 }
 

@@ -55,9 +55,9 @@ const hostOf = (url: string): string => new URL(url).host
 
 /** No click. */
 async function isAllFine({ page, billingUrl, crmUrl }: Scene): Promise<void> {
-  await page.getByRole('heading', { name: /^\d problems: / }).waitFor()
+  await page.getByRole('heading', { name: /^\d problems need attention\.$/ }).waitFor()
   const expected = [
-    `12 tasks failed at ${hostOf(billingUrl)}`,
+    new RegExp(`12 dead letters in queue billing.*${hostOf(billingUrl)}.*invoice-v2 not found`),
     new RegExp(`${hostOf(crmUrl)} (is failing|does not answer).*8 tasks wait`),
     /Queue exports is paused.*the disk is replaced/,
   ]
@@ -88,7 +88,7 @@ async function otherNodeDies({ page, cluster }: Scene): Promise<void> {
   })
   expectOutage(page)
   await cluster.processes[2]?.kill()
-  await page.getByRole('link', { name: 'Details: node 3 does not answer' }).click()
+  await page.getByRole('link', { name: 'See cluster: node 3 does not answer' }).click()
   await page.getByRole('row', { name: /^node 3( unreachable)+$/ }).waitFor()
   const causes = page
     .locator('.causes > .callout')
@@ -156,7 +156,7 @@ async function whatFailed({ page, billingUrl }: Scene): Promise<void> {
 /** Two clicks. */
 async function retry({ page, client, repair }: Scene): Promise<void> {
   repair()
-  const problem = problems(page).filter({ hasText: 'tasks failed at' })
+  const problem = problems(page).filter({ hasText: 'dead letters in queue' })
   await problem.getByRole('button', { name: /^Retry 12/ }).click()
   await page.getByRole('dialog').getByRole('button', { name: 'Retry 12 dead letters' }).click()
   await page.getByRole('link', { name: /^dead letters 0/i }).waitFor()

@@ -38,7 +38,10 @@ test('the frame, the overview, events and alerts', async (t) => {
 })
 
 /** The disk of a busy test machine may be slow, and the overview is right to say so. */
-const allFine = /^Everything is fine\.$|^1 problem: node 1 .*disk/
+const allFine = (page: Page) =>
+  page
+    .getByRole('region', { name: 'What needs attention' })
+    .filter({ hasText: /^Everything is fine\.|^1 problem needs attention.*Node 1.*disk/ })
 
 const focused = (page: Page): Promise<string> =>
   page.evaluate(`document.activeElement.ariaLabel ?? document.activeElement.textContent`)
@@ -55,7 +58,7 @@ async function firstVisit({ page, cluster }: Shown): Promise<void> {
   page.on('request', (request) => urls.push(new URL(request.url())))
   const script = page.waitForResponse('/ui/main.js')
   await page.goto('/')
-  await page.getByRole('heading', { name: allFine }).waitFor()
+  await allFine(page).waitFor()
   assert.equal((await script).headers()['content-encoding'], 'gzip')
   assert.deepEqual([...new Set(urls.map(({ host }) => host))], [cluster.nodes[0]?.admin])
   const files = new Set(urls.map(({ pathname }) => pathname).filter((at) => at.startsWith('/ui/')))
@@ -71,7 +74,7 @@ async function keyboard({ page }: Shown): Promise<void> {
   await navigation(page).getByRole('link', { name: 'Events' }).press('Enter')
   await page.getByRole('heading', { name: 'Events', level: 1 }).waitFor()
   assert.equal(await page.evaluate('document.activeElement.localName'), 'main')
-  assert.equal(await page.title(), 'Events · schedd')
+  assert.match(await page.title(), /^(\(1\) )?Events · schedd$/)
   // A filter is no new page: the focus stays where it is.
   await page.getByRole('button', { name: 'failed' }).press('Enter')
   await page.getByRole('button', { name: 'failed', pressed: true }).waitFor()
@@ -152,16 +155,16 @@ async function remedies(shown: Shown): Promise<void> {
   })
   await runShownCommand(shown, 'schedctl ns update default --paused')
   await page.goto('/#/default/overview')
-  await page
-    .getByRole('heading', { name: /^\d problems: the cluster is paused; this namespace is paused/ })
-    .waitFor()
+  await page.getByRole('heading', { name: /^\d problems need attention/ }).waitFor()
+  await page.getByText('The cluster is paused', { exact: true }).waitFor()
+  await page.getByText('Namespace default is paused', { exact: true }).waitFor()
   await page.getByRole('button', { name: 'Resume cluster' }).click()
   await page.getByRole('button', { name: 'Resume namespace' }).click()
   await page.getByText('schedctl ns update default --no-paused').waitFor()
   await page.getByText('1 due task waits. Reason: migration').waitFor()
   await page.getByRole('button', { name: 'Resume queue order-7-mail' }).click()
   assert.equal((await client.waitTask('held')).state, 'COMPLETED')
-  await page.getByRole('heading', { name: allFine }).waitFor()
+  await allFine(page).waitFor()
   // The other namespace has two completed tasks, which are not counted here.
   await page.getByRole('link', { name: /success rate 100 % 1 of 1 tasks/i }).waitFor()
 }
@@ -240,7 +243,8 @@ async function alerts({ t, page, client }: Shown): Promise<void> {
   await page.getByText(/The sample was not accepted: .*404/).waitFor()
   await look(page, 'alerts-firing')
   await navigation(page).getByRole('link', { name: 'Overview' }).click()
-  await page.getByRole('link', { name: 'Details: alert rule all cannot notify' }).waitFor()
+  await page.getByRole('link', { name: 'See alerts: alert rule all cannot notify' }).waitFor()
+  await navigation(page).getByTitle('1 firing').waitFor()
 }
 
 async function missing({ page }: Shown): Promise<void> {
@@ -249,7 +253,7 @@ async function missing({ page }: Shown): Promise<void> {
   assert.equal(await page.getByRole('main').getByText('0').count(), 0)
   await page.goto('/#/default/tasks/100%')
   await page.getByRole('main', { name: 'Tasks' }).getByRole('alert').waitFor()
-  assert.equal(await page.title(), '100% · Tasks · schedd')
+  assert.match(await page.title(), /^(\(\d\) )?100% · Tasks · schedd$/)
 }
 
 async function longTable({ t, page, client, receiver }: Shown): Promise<void> {

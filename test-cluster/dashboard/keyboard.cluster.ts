@@ -164,7 +164,7 @@ async function fiveQuestions({ page, billingUrl, crmUrl, repair }: Scene): Promi
   const navigate = (name: string) =>
     use(page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name }), 'Shift+Tab')
   await visit(page, 'default/overview')
-  await page.getByRole('heading', { name: /^\d problems: / }).waitFor()
+  await page.getByRole('heading', { name: /^\d problems need attention\.$/ }).waitFor()
   await page
     .getByRole('status')
     .getByText(/^\d problems to look at$/)

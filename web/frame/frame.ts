@@ -3,12 +3,16 @@
 import { type ComponentChildren, h } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { useStatus } from '../cluster/status.ts'
-import { icon, page } from '../controls.ts'
+import { icon, page, pill } from '../controls.ts'
+import { useLastNamespace } from '../last-namespace.ts'
 import { Frozen, isOffline } from '../live.ts'
 import { Notices } from '../notices.ts'
+import { Problems, useProblems } from '../overview/problems.ts'
+import { type Verdict, verdictOf } from '../overview/verdict.ts'
 import { prefer, preference, useAppearance } from '../preferences.ts'
 import { linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
+import { plural } from '../wording.ts'
 import { displayZone, localZoneName } from '../zone.ts'
 import { banners, health, InNamespace } from './banner.ts'
 import { useFreeze } from './freeze.ts'
@@ -20,6 +24,9 @@ import { Shortcuts } from './shortcuts.ts'
 export function Frame(props: NavigationProps): ComponentChildren {
   const { route, session } = props
   const status = useStatus(session)
+  const problems = useProblems(props)
+  const verdict = verdictOf(problems.value ?? {}, route.namespace)
+  useLastNamespace(route.namespace, problems)
   useAppearance()
   const freeze = useFreeze(route)
   // On a phone, the navigation is behind a button.
@@ -27,13 +34,12 @@ export function Frame(props: NavigationProps): ComponentChildren {
   const isMenuOpen = menuOpenAt === route
   const main = useRef<HTMLElement>(null)
   const title = [route.id, pageNamed(route.page)?.title ?? 'Not found'].filter(Boolean).join(' · ')
-  useAnnouncedPage(main, title)
+  useAnnouncedPage(main, title, verdict.count)
   const skip = (event: Event): void => {
     // The address belongs to the router.
     event.preventDefault()
     main.current?.focus()
   }
-  const menu = { 'aria-label': 'Menu', 'aria-expanded': isMenuOpen, 'aria-controls': 'navigation' }
   return h(
     'div',
     { class: `frame ${isMenuOpen ? 'menu-open' : ''} ${isOffline(status.error) ? 'offline' : ''}` },
@@ -41,30 +47,40 @@ export function Frame(props: NavigationProps): ComponentChildren {
       'header',
       { class: 'top' },
       h('a', { class: 'skip', href: '#content', onClick: skip }, 'Skip to content'),
-      h(
-        'button',
-        {
-          class: 'symbol opens-menu',
-          ...menu,
-          onClick: () => setMenuOpenAt(isMenuOpen ? undefined : route),
-        },
-        icon('menu'),
-      ),
+      menuButton(isMenuOpen, () => setMenuOpenAt(isMenuOpen ? undefined : route)),
       brand(route),
       h(Search, { route, session }),
       h('span', { class: 'spacer' }),
+      problemCount(verdict, route),
       health(status, route),
       h(Shortcuts, { route, session }),
       appearance(freeze.button),
     ),
-    h(Navigation, props),
+    h(Problems.Provider, { value: problems }, h(Navigation, props)),
     h(
       'main',
       { id: 'content', ref: main, tabIndex: -1 },
       banners(status, props, freeze.banner),
-      h(Frozen.Provider, { value: freeze.isFrozen }, contentOf(props)),
+      h(
+        Frozen.Provider,
+        { value: freeze.isFrozen },
+        h(Problems.Provider, { value: problems }, contentOf(props)),
+      ),
     ),
     h(Notices, {}),
+  )
+}
+
+function menuButton(isOpen: boolean, onClick: () => void): ComponentChildren {
+  const look = { 'aria-label': 'Menu', 'aria-expanded': isOpen, 'aria-controls': 'navigation' }
+  return h('button', { class: 'symbol opens-menu', ...look, onClick }, icon('menu'))
+}
+
+/** Beside the cluster's health, which is "ok" through most incidents. */
+function problemCount({ count, tone }: Verdict, route: Route): ComponentChildren {
+  const href = linkTo(route, { page: 'overview' })
+  return (
+    count > 0 && h('a', { class: 'health problems', href }, pill(plural(count, 'problem'), tone))
   )
 }
 
@@ -79,10 +95,16 @@ function brand({ namespace }: Route): ComponentChildren {
 }
 
 /** A new page gets the focus, as it would after a real load; a changed filter keeps it. */
-function useAnnouncedPage(main: { readonly current: HTMLElement | null }, title: string): void {
+function useAnnouncedPage(
+  main: { readonly current: HTMLElement | null },
+  title: string,
+  problemCount: number,
+): void {
   const isFirst = useRef(true)
   useLayoutEffect(() => {
-    document.title = `${title} · schedd`
+    document.title = `${problemCount === 0 ? '' : `(${problemCount}) `}${title} · schedd`
+  }, [title, problemCount])
+  useLayoutEffect(() => {
     main.current?.setAttribute('aria-label', title.replace(/^.* · /, ''))
     if (!isFirst.current) main.current?.focus({ preventScroll: true })
     isFirst.current = false

@@ -1,15 +1,18 @@
 // The side bar: the namespace, the pages with their counts, and who is signed in.
 
 import { type ComponentChildren, h } from 'preact'
+import { useContext } from 'preact/hooks'
 import { apiEvents, get, path } from '../api.ts'
 import { icon } from '../controls.ts'
 import { count, shortCount } from '../format.ts'
 import { useEvent, useLive } from '../live.ts'
 import { useNamespaces } from '../namespaces.ts'
-import { isInTrouble } from '../overview/problems.ts'
+import { Problems } from '../overview/problems.ts'
+import { toneOf, verdictOf } from '../overview/verdict.ts'
 import type { PageEntry } from '../page-entry.ts'
 import { go, linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
+import { plural } from '../wording.ts'
 import { listedPages, pageNamed } from './pages.ts'
 import { SavedViews } from './saved-views.ts'
 
@@ -40,7 +43,14 @@ export function Navigation(props: NavigationProps): ComponentChildren {
     h(
       'div',
       { class: 'who' },
-      h('span', null, session.actor === 'anonymous' ? '' : session.actor),
+      h(
+        'span',
+        null,
+        session.actor !== 'anonymous' && [
+          h('span', { class: 'role' }, session.roleIn(route.namespace)),
+          h('span', null, session.actor),
+        ],
+      ),
       signOut && h('button', { class: 'quiet', onClick: signOut }, 'Sign out'),
     ),
   )
@@ -83,11 +93,16 @@ function useBadges({ route, session }: PageProps): Readonly<Record<string, Badge
     byState
       .filter(({ state = '' }) => states.test(state))
       .reduce((total, each) => total + Number(each.count ?? 0), 0)
-
+  const listing = useContext(Problems).value ?? {}
+  const { openAlertCount = 0 } = listing.summaries?.find((one) => one.namespace === namespace) ?? {}
+  const troubled = receivers.filter(({ state = '' }) => !/_(?:OK|IDLE)$/.test(state))
+  const tone = toneOf(listing.problems?.[0]?.severity)
   return {
+    overview: { amount: verdictOf(listing, namespace).ownCount, unit: 'to look at', tone },
+    alerts: { amount: openAlertCount, unit: 'firing', tone: 'bad' },
     tasks: { amount: sum(/PENDING|READY|CLAIMED|RUNNING|RETRYING/), unit: 'unfinished', tone: '' },
     failures: { amount: sum(/FAILED/), unit: 'dead letters', tone: 'bad' },
-    receivers: { amount: receivers.filter(isInTrouble).length, unit: 'in trouble', tone: 'warn' },
+    receivers: { amount: troubled.length, unit: 'in trouble', tone: 'warn' },
   }
 }
 
@@ -97,7 +112,14 @@ function NamespaceChoice({ route, session }: PageProps): ComponentChildren {
     const namespace = (event.currentTarget as HTMLSelectElement).value
     go(route, { namespace })
   }
-  const options = names.map((name) => h('option', { key: name, value: name }, name))
+  const { summaries = [] } = useContext(Problems).value ?? {}
+  const counts = new Map(summaries.map(({ namespace, problemCount }) => [namespace, problemCount]))
+  const options = names.map((name) => {
+    // The chosen one has its count beside Overview, and no room for it here.
+    const amount = name === route.namespace ? 0 : (counts.get(name) ?? 0)
+    const label = amount === 0 ? name : `${name} (${plural(amount, 'problem')})`
+    return h('option', { key: name, value: name }, label)
+  })
   return h(
     'div',
     { class: 'namespace' },

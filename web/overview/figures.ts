@@ -76,7 +76,9 @@ function successTile(
   if (ended.lowerBound !== true) {
     const [good, all] = [amountOf(ended, 'COMPLETED'), amountOf(ended, 'COMPLETED,FAILED,EXPIRED')]
     if (all === 0) return show(0, 0, 'no task ended in the last hour')
-    return show(good, all, `${count(good)} of ${count(all)} tasks in the last hour`)
+    const expired = amountOf(ended, 'EXPIRED')
+    const lost = expired === 0 ? '' : `; ${count(expired)} expired`
+    return show(good, all, `${count(good)} of ${count(all)} tasks in the last hour${lost}`)
   }
   const total = (field: 'dispatchRate' | 'failureRate'): number =>
     queues.reduce((sum, { stats }) => sum + (stats?.[field] ?? 0), 0)

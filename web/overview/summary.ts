@@ -1,119 +1,126 @@
-// The top of the overview: one sentence, then each problem with its remedy.
+// The top of the overview: the verdict, each problem with its remedy, and the other namespaces.
 
 import { type ComponentChildren, h } from 'preact'
-import { useState } from 'preact/hooks'
-import { invoke, patch, path } from '../api.ts'
-import { resumeCluster } from '../cluster/pause.ts'
-import { Action, icon, loading, longText, when } from '../controls.ts'
-import { RetryGroup } from '../failures/group.ts'
-import { linkTo } from '../route.ts'
+import { useContext, useState } from 'preact/hooks'
+import { commandLine, icon, loading, longText, pill, table, when } from '../controls.ts'
+import { count, durationMs, span } from '../format.ts'
+import { useUnlessFrozen } from '../live.ts'
+import { linkTo, type Route } from '../route.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
 import { capitalized, plural } from '../wording.ts'
-import { type Fix, type Problem, problemsOf, sentenceOf } from './problems.ts'
-import type { Reading } from './signals.ts'
+import { Problems } from './problems.ts'
+import { acknowledgement, detailsOf, fixOf } from './remedies.ts'
+import { type Problem, type ProblemSummary, toneOf, verdictOf } from './verdict.ts'
 
 /** More than these are behind a button. */
-const shownMax = 6
+const shownMax = 10
 
-export function Summary(props: PageProps & { readonly reading: Reading }): ComponentChildren {
-  const { signals, isComplete, failed } = props.reading
+export function Summary(props: PageProps): ComponentChildren {
+  const { namespace } = props.route
+  const { value, error } = useContext(Problems)
+  const listing = useUnlessFrozen(namespace, value)
   const [showsAll, setShowsAll] = useState(false)
-  const problems = problemsOf(signals)
-  const [first] = failed
-  if (first !== undefined) {
-    const parts = new Intl.ListFormat('en-GB').format(failed.map(([part]) => part))
-    problems.push({
-      tone: 'warn',
-      title: `${parts} could not be checked`,
-      detail: first[1].message,
-    })
+  if (listing === undefined && error === undefined)
+    return h('section', { class: 'card' }, loading())
+  const verdict = verdictOf(listing ?? {}, namespace)
+  // The last answer may have been that everything is fine.
+  const unknown = error && {
+    tone: 'warn',
+    headline: 'The problems could not be checked.',
+    note: error.message,
   }
-  if (problems.length === 0 && !isComplete) return h('section', { class: 'card' }, loading())
-  const tone = problems[0]?.tone ?? 'good'
-  const sentence = tone === 'good' ? 'Everything is fine.' : sentenceOf(problems)
-  const shown = showsAll ? problems : problems.slice(0, shownMax)
-  const more = h('button', { onClick: () => setShowsAll(true) }, `Show all ${problems.length}`)
+  const { tone, headline, note } = unknown ?? verdict
+  const { problems = [], nextPageToken } = listing ?? {}
+  const open = problems.filter((problem) => problem.acknowledgement === undefined)
+  const known = problems.filter((problem) => problem.acknowledgement !== undefined)
+  const shown = showsAll ? open : open.slice(0, shownMax)
+  const lines = (some: readonly Problem[]): ComponentChildren =>
+    some.length > 0 &&
+    h(
+      'ul',
+      null,
+      some.map((problem) => problemLine(problem, props)),
+    )
+  const more =
+    shown.length < open.length
+      ? h('button', { onClick: () => setShowsAll(true) }, `Show ${open.length - shown.length} more`)
+      : nextPageToken && ['For the rest:', commandLine(schedctl('problems', [], { namespace }))]
   return h(
     'section',
     { class: `card attention ${tone}`, 'aria-label': 'What needs attention' },
     h(
       'header',
       null,
-      icon(tone === 'good' ? 'check' : 'alert'),
-      h('h2', null, sentence),
-      tone === 'good' && h('p', null, 'Nothing is failing or late, and there are no dead letters.'),
+      icon(tone === 'good' ? 'check' : tone === '' ? 'info' : 'alert'),
+      h('h2', null, headline),
+      note && h('p', null, note),
     ),
-    // Without the sentence's numbers, which would be read out at every poll.
-    h('p', { class: 'unseen', role: 'status' }, `${plural(problems.length, 'problem')} to look at`),
-    shown.length > 0 &&
-      h(
-        'ul',
-        null,
-        shown.map((problem) => problemLine(problem, props)),
-      ),
-    shown.length < problems.length && h('footer', null, more),
-    !isComplete && loading(),
+    h('p', { class: 'unseen', role: 'status' }, `${plural(verdict.count, 'problem')} to look at`),
+    lines(shown),
+    more && h('footer', null, more),
+    lines(known),
+    verdict.others.length > 0 &&
+      h('div', { class: 'elsewhere' }, otherNamespaces(verdict.others, props.route)),
   )
 }
 
 function problemLine(problem: Problem, props: PageProps): ComponentChildren {
-  const { tone, title, detail, since, to, fix } = problem
-  const more = { class: 'button quiet', 'aria-label': `Details: ${title}` }
-  // The numbers in a title change, which must not close a dialog of this line.
-  const group = fix?.type === 'retry' ? [fix.group.kind, fix.group.httpStatus] : []
+  const { problemId, kind, title = '', subjectKind, detail, error, sinceTime, remedy } = problem
+  const given = problem.acknowledgement
+  const [label, to] = detailsOf(problem, props.route)
+  const fix = fixOf(problem, props)
+  const link = {
+    class: 'button quiet',
+    'aria-label': `${label}: ${title}`,
+    href: linkTo(props.route, to),
+  }
+  const by = given?.actor === 'anonymous' ? '' : ` by ${given?.actor}`
+  const isAhead = kind === 'PROBLEM_KIND_FORECAST_LATE'
   return h(
     'li',
-    { key: JSON.stringify([to, group, fix?.type ?? title]), class: tone },
+    { key: problemId, class: given ? 'known' : toneOf(problem.severity) },
     h(
       'div',
       { class: 'about' },
-      h('strong', null, to?.page === 'receivers' ? title : capitalized(title)),
-      since && h('span', { class: 'note' }, ' began ', when(since)),
-      h('div', { class: 'detail' }, longText(detail)),
+      h('strong', null, subjectKind === 'receiver' ? title : capitalized(title)),
+      sinceTime && !isAhead && h('span', { class: 'note' }, ' began ', when(sinceTime)),
+      given
+        ? h(
+            'div',
+            { class: 'detail' },
+            `Acknowledged${by}${given.note ? `: ${given.note}` : ''}. It returns `,
+            when(given.until),
+            given.endCount ? `, or at a count of ${count(given.endCount)}.` : '.',
+          )
+        : [
+            h('div', { class: 'detail' }, [detail, remedy].filter(Boolean).join(' ')),
+            error && h('div', { class: 'words' }, longText(error)),
+          ],
     ),
     h(
       'div',
       { class: 'actions' },
-      fix && fixOf(fix, props),
-      to && h('a', { ...more, href: linkTo(props.route, to) }, 'Details'),
+      fix,
+      label !== '' && h('a', link, label),
+      acknowledgement(problem, props),
     ),
   )
 }
 
-function fixOf(fix: Fix, { route, session }: PageProps): ComponentChildren {
-  const { namespace } = route
-  const at = path`/v1/namespaces/${namespace}`
-  switch (fix.type) {
-    case 'resumeCluster':
-      return resumeCluster(session)
-    case 'retry':
-      return (
-        session.mayCall('QueueService/RedriveDeadLetters', namespace) &&
-        h(RetryGroup, { route, group: fix.group })
-      )
-    case 'resumeNamespace': {
-      const act = async (): Promise<string> => {
-        await patch(at, { namespace: { paused: false }, updateMask: 'paused' })
-        return 'Namespace resumed.'
-      }
-      const command = schedctl('ns update', [namespace], { noPaused: true })
-      const mayResume = session.mayCall('NamespaceService/UpdateNamespace', namespace)
-      return mayResume && h(Action, { label: 'Resume namespace', act, command })
-    }
-    default: {
-      const isQueue = fix.type === 'resumeQueue'
-      const kind = isQueue ? 'queue' : 'schedule'
-      const method = isQueue ? 'QueueService/ResumeQueue' : 'ScheduleService/ResumeSchedule'
-      const act = invoke(
-        at + path`/${`${kind}s`}/${fix.id}:resume`,
-        `${capitalized(kind)} resumed.`,
-      )
-      const command = schedctl(`${kind} resume`, [fix.id], { namespace })
-      const name = `Resume ${kind} ${fix.id}`
-      return (
-        session.mayCall(method, namespace) && h(Action, { label: 'Resume', name, act, command })
-      )
-    }
-  }
+function otherNamespaces(summaries: readonly ProblemSummary[], route: Route): ComponentChildren {
+  const name = ({ namespace = '' }: ProblemSummary): ComponentChildren =>
+    h('a', { href: linkTo(route, { namespace, page: 'overview' }) }, namespace)
+  const worst = ({ problemCount = 0, acknowledgedCount, severity, title }: ProblemSummary) =>
+    problemCount === 0
+      ? `${acknowledgedCount} acknowledged`
+      : [pill(plural(problemCount, 'problem'), toneOf(severity)), ' ', title]
+  const waited = ({ delay }: ProblemSummary): string =>
+    durationMs(delay) < 1_000 ? '–' : span(durationMs(delay))
+  return table(summaries, { keyOf: (row) => row.namespace, none: '' }, [
+    { title: 'Other namespaces', cell: name },
+    { title: 'Worst problem', isLong: true, cell: worst },
+    { title: 'Dead letters', isNumber: true, cell: (row) => count(row.deadLetterCount) },
+    { title: 'Behind by', isNumber: true, cell: waited },
+  ])
 }

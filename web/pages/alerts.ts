@@ -75,9 +75,9 @@ function unwatched(namespace: string): ComponentChildren {
 
 function alertTable(alerts: readonly Alert[], route: Route): ComponentChildren {
   const subjects = ({ condition, subjects = [], subjectCount = 0 }: Alert): ComponentChildren => {
-    const page = condition === 'ALERT_CONDITION_PAUSED_SCHEDULES' ? 'schedules' : 'queues'
-    const lines = subjects.map(({ id = '', detail }) =>
-      h('li', null, h('a', { href: linkTo(route, { page, id }) }, id), `: ${detail}`),
+    const usual = condition === 'ALERT_CONDITION_PAUSED_SCHEDULES' ? 'schedule' : 'queue'
+    const lines = subjects.map(({ id = '', detail, kind = usual }) =>
+      h('li', null, h('a', { href: linkTo(route, { page: `${kind}s`, id }) }, id), `: ${detail}`),
     )
     const more = subjectCount - subjects.length
     return h('ul', null, lines, more > 0 && h('li', null, `and ${more} more`))
@@ -120,6 +120,7 @@ function ruleTable(rules: readonly Rule[]): ComponentChildren {
       rule.failingReceivers && 'failing receivers',
       rule.lateTasks && 'late tasks',
       rule.pausedSchedules && 'paused schedules',
+      rule.missedRuns && 'missed runs',
     ].filter(Boolean)
     const where = rule.queue === undefined ? 'all queues' : `queue ${rule.queue}`
     const notes = [`${where}; tells ${rule.channels?.join(', ')}`, ...(rule.warnings ?? [])]

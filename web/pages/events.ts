@@ -51,7 +51,7 @@ function timeFilter(route: Route): Readonly<Record<string, string>> {
 const kinds: Readonly<Record<string, string>> = {
   failed: 'TASK_FAILED TASK_EXPIRED LEASE_LOST DEAD_LETTERS_FULL TARGET_DISABLED',
   retried: 'TASK_RETRYING TASK_REDRIVEN',
-  late: 'TASK_OVERDUE',
+  late: 'TASK_OVERDUE FORECAST_LATE',
   skipped: 'TASK_SKIPPED TASK_CANCELLED',
   completed: 'TASK_COMPLETED',
   created: 'TASK_CREATED',

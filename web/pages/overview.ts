@@ -8,7 +8,7 @@ import { useLive } from '../live.ts'
 import type { Message } from '../messages.ts'
 import { OperationProgress } from '../operations/progress.ts'
 import { Figures } from '../overview/figures.ts'
-import { useSignals } from '../overview/signals.ts'
+import { useQueueStats } from '../overview/queue-stats.ts'
 import { Summary } from '../overview/summary.ts'
 import { linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
@@ -18,14 +18,14 @@ import { Tonight } from './tonight.ts'
 
 export function Overview({ route, session }: PageProps): ComponentChildren {
   const { namespace } = route
-  const reading = useSignals({ route, session })
+  const queues = useQueueStats(namespace)
   return page(
     'Overview',
     null,
-    h(Summary, { route, session, reading }),
+    h(Summary, { route, session }),
     h(FirstSteps, { route, session }),
     h(OperationProgress, { route, session, onProgress: () => {} }),
-    h(Figures, { route, queues: reading.signals.queues }),
+    h(Figures, { route, queues }),
     mainAndAside(
       [h(Tonight, { route }), h(ActivityCharts, { key: namespace, namespace })],
       h(NextRuns, { route }),

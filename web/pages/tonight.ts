@@ -22,7 +22,10 @@ export function Tonight({ route }: { readonly route: Route }): ComponentChildren
       return [
         worst && callout('warn', lateText(worst)),
         forecast.peak === undefined
-          ? empty('Nothing is due', 'Tasks and schedule runs of the next 24 hours appear here.')
+          ? empty(
+              worst ? 'Nothing more falls due' : 'Nothing is due',
+              'Tasks and schedule runs of the next 24 hours appear here.',
+            )
           : h(Timeline, { forecast, isSmall: true }),
       ]
     }),

@@ -18,6 +18,7 @@ const conditions = [
   ['failingReceivers', 'Failing receivers'],
   ['lateTasks', 'Late tasks'],
   ['pausedSchedules', 'Paused schedules'],
+  ['missedRuns', 'Missed runs'],
 ] as const
 
 type Row = readonly [name: string, label: string, option: string, hint: string]
@@ -83,6 +84,10 @@ function kindOf(channels: readonly string[]): Kind<Rule> {
       ['pausedSchedules.includeManual', 'Also pauses by users', 'include-manual', ''],
       flag,
     ),
+    threshold(
+      ['missedRuns.ignoreOverlap', 'Ignore runs skipped for overlap', 'ignore-overlap', ''],
+      flag,
+    ),
     ...timings.map(([name, label, option, hint]) => ({
       name,
       label,
@@ -124,8 +129,7 @@ export function Rules(props: PageProps): ComponentChildren {
       severity: 'error',
       channels: channels.length === 1 ? channels.join() : '',
     },
-    purpose:
-      'A rule tells you of dead letters, failing receivers, late tasks and paused schedules.',
+    purpose: 'A rule tells you when tasks fail, are late or never run, and when schedules pause.',
     columns: [
       { title: 'State', isLong: true, cell: stateOf },
       { title: 'Watches', isLong: true, cell: watchedBy },

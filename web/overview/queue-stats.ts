@@ -1,0 +1,23 @@
+// The queues of a namespace with their statistics, for the overview's figures.
+
+import { get, path } from '../api.ts'
+import { useLive } from '../live.ts'
+import type { Message } from '../messages.ts'
+
+/** Enough for all queues of a cluster. */
+const pagesMax = 10
+
+export function useQueueStats(namespace: string): readonly Message<'Queue'>[] | undefined {
+  const at = path`/v1/namespaces/${namespace}/queues`
+  return useLive(`overview ${at}`, 5_000, async (signal) => {
+    const queues: Message<'Queue'>[] = []
+    let pageToken = ''
+    for (let i = 0; i < pagesMax && (i === 0 || pageToken !== ''); i += 1) {
+      const query = { view: 'VIEW_FULL', pageSize: '1000', pageToken }
+      const page = await get<'ListQueuesResponse'>(at, query, signal)
+      queues.push(...(page.queues ?? []))
+      pageToken = page.nextPageToken ?? ''
+    }
+    return queues
+  }).value
+}
