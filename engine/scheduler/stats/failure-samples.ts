@@ -4,7 +4,7 @@
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { deadQueueHash } from '#engine/shard/dead-letter-index'
 import { indexTermOf } from '#engine/shard/index-terms'
-import { targetOf } from '#engine/shard/query/task-filter'
+import { errorOf, responseOf, targetOf } from '#engine/shard/query/failure-cause'
 import type { TaskSource } from '#engine/shard/query/task-scan'
 import { entriesBefore, numberCeiling } from '#engine/shard/query/term-entries'
 import { lastFailure } from '#engine/shard/task-view'
@@ -16,7 +16,7 @@ export const sampleLimits = {
   queuesMax: 50,
   /** Retrying tasks of a namespace among which the samples of its queues are looked for. */
   retryingMax: 100,
-  /** Characters of an error, and bytes of a response. */
+  /** Characters of an error, and of a response. */
   wordsMax: 300,
 } as const
 
@@ -99,14 +99,13 @@ export class FailureSamples {
 /** Undefined: the task has not failed, or waits again without having failed. */
 export function sampleOf(task: TaskRecord): FailureSample | undefined {
   const last = lastFailure(task)
-  const error = last?.error || task.extra?.endNote
-  if (task.state !== 'FAILED' && !error) return undefined
+  const error = errorOf(task)
+  if (task.state !== 'FAILED' && error === '') return undefined
   const { wordsMax } = sampleLimits
   return {
     target: targetOf(decodeSpec(task.definition.spec)),
-    error: (error ?? '').slice(0, wordsMax),
-    response:
-      last === undefined ? '' : new TextDecoder().decode(last.response.subarray(0, wordsMax)),
+    error: error.slice(0, wordsMax),
+    response: responseOf(last).slice(0, wordsMax),
     atMs: task.endedAtMs || (last?.endedAtMs ?? 0),
   }
 }
