@@ -3,60 +3,17 @@
 // Covers: deploy/helm/ deploy/compose/
 
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { readFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { test, type TestContext } from 'node:test'
-import { promisify } from 'node:util'
-import { loadConfig, makeCa, makeNodeCertificate, version } from '#engine'
-import { freePorts } from '#engine/kernel/free-ports'
+import { loadConfig, version } from '#engine'
 import { eventually } from '../rig/cluster-fixture.ts'
-import { condaProgram } from '../servers/conda-packages.ts'
+import { debianProgram } from '../servers/debian-packages.ts'
 import { orSkip } from '../servers/missing-tool.ts'
-import { objectsOf, Pod } from './pod.ts'
+import { chart, deploy, podsFor, secure, toolFor } from './chart.ts'
+import { objectsOf, type Pod } from './pod.ts'
 
-const deploy = join(import.meta.dirname, '..', '..', 'deploy')
-const chart = join(deploy, 'helm', 'schedd')
-const secure = 'image.repository=schedd,tlsSecret=certificates,keysSecret=keys'
 const patient = { timeoutMs: 90_000, everyMs: 200 }
-
-type Tool = (...args: readonly string[]) => Promise<string>
-
-const sources = {
-  helm: { package: 'kubernetes-helm', versionMin: '3.10', versionArgs: ['version', '--short'] },
-  'docker-compose': { versionMin: '2.20' },
-}
-
-/** Undefined if the test is skipped. */
-async function toolFor(t: TestContext, name: keyof typeof sources): Promise<Tool | undefined> {
-  const file = await orSkip(t, condaProgram(name, sources[name]))
-  if (file === undefined) return undefined
-  return async (...args) => (await promisify(execFile)(file, args)).stdout
-}
-
-async function podsFor(t: TestContext, rendered: string): Promise<[Pod, Pod, Pod]> {
-  const folder = mkdtempSync(join(tmpdir(), 'schedd-chart-'))
-  const subject = { cluster: 'prod', days: 30 }
-  makeCa(folder, subject)
-  writeFileSync(join(folder, 'root.key'), 'k'.repeat(64), { mode: 0o600 })
-  writeFileSync(join(folder, 'secrets.key'), Buffer.alloc(32).toString('base64'), { mode: 0o600 })
-  const ports = await freePorts(9)
-  const secrets = { certificates: folder, keys: folder }
-  const podOf = (ordinal: number): Pod => {
-    makeNodeCertificate(folder, { ...subject, node: ordinal, hosts: ['127.0.0.1'] })
-    const directory = join(folder, `pod-${ordinal}`)
-    const pod = new Pod({ rendered, ordinal, directory, secrets, ports })
-    pod.mount()
-    return pod
-  }
-  const pods: [Pod, Pod, Pod] = [podOf(1), podOf(2), podOf(3)]
-  t.after(() => {
-    for (const pod of pods) pod.kill()
-    rmSync(folder, { recursive: true, maxRetries: 5 })
-  })
-  return pods
-}
 
 const becomesReady = (pod: Pod): Promise<true> =>
   eventually('readiness', async () => (await pod.passes('readinessProbe')) || pod.output, patient)
@@ -69,19 +26,22 @@ async function stateOf(pod: Pod, node: string): Promise<string> {
 test('pods form a cluster with TLS; one that stops is drained until it is back', async (t) => {
   const helm = await toolFor(t, 'helm')
   if (helm === undefined) return
-  const rendered = await helm('template', 'prod', chart, '--set', `${secure},cluster.shards=3`)
-  const [first, second, third] = await podsFor(t, rendered)
+  const values = `${secure},cluster.shards=3,resources.limits.memory=4Gi`
+  const rendered = await helm('template', 'prod', chart, '--set', values)
+  const [first, second, third] = (await podsFor(t, rendered)).pods
   for (const pod of [first, second, third]) pod.start()
   for (const pod of [first, second, third]) await becomesReady(pod)
   assert.ok(await first.passes('livenessProbe'))
+  const heapGib = Number(/"heapBytesMax":(\d+)/.exec(first.output)?.[1]) / 2 ** 30
+  assert.ok(heapGib >= 3 && heapGib < 3.5, `a heap of ${heapGib} GiB`)
   await assert.rejects(first.exec('env', 'SCHEDCTL_API_KEY=wrong', 'schedctl', 'node', 'list'))
 
   await second.preStop()
   assert.equal(await stateOf(second, '2'), 'DRAINED')
   assert.equal(await second.terminate(), 0)
   second.start()
-  const isActive = async () => (await stateOf(first, '2')) === 'ACTIVE' || second.output
-  await eventually('the undrain', isActive, patient)
+  await becomesReady(second)
+  assert.equal(await stateOf(first, '2'), 'ACTIVE')
 
   await first.exec('schedctl', 'node', 'drain', '3', '--wait')
   await eventually('the drain', async () => (await stateOf(third, '3')) === 'DRAINED' || 'no')
@@ -112,6 +72,55 @@ test('nothing waits for a first node to be ready, which needs the others', async
     metadata: { name: 'prod-schedd-nodes' },
     spec: { clusterIP: 'None', publishNotReadyAddresses: true },
   })
+})
+
+test('the values for one node, for OpenShift and for the Prometheus Operator', async (t) => {
+  const helm = await toolFor(t, 'helm')
+  if (helm === undefined) return
+  const ids = ['runAsUser', 'runAsGroup', 'fsGroup'].map((id) => `podSecurityContext.${id}=null`)
+  const more = 'replicas=1,podLabels.team=ops,serviceAccountName=own,serviceMonitor.enabled=true'
+  const values = [secure, more, ...ids].join()
+  const rendered = await helm('template', 'prod', chart, '--is-upgrade', '--set', values)
+  assert.doesNotMatch(rendered, /preStop|65532/)
+  const template = { metadata: { labels: { team: 'ops' } }, spec: { serviceAccountName: 'own' } }
+  for (const kind of ['StatefulSet', 'Job']) {
+    assert.partialDeepStrictEqual(objectsOf(rendered, kind), [{ spec: { template } }])
+  }
+  const label = { 'app.kubernetes.io/component': 'nodes' }
+  const [headless, other] = objectsOf(rendered, 'Service')
+  assert.partialDeepStrictEqual(headless, { metadata: { labels: label } })
+  assert.doesNotMatch(JSON.stringify(other), /component/)
+  const endpoint = {
+    relabelings: [{ targetLabel: 'job', replacement: 'default/prod-schedd' }],
+    tlsConfig: { serverName: 'prod-schedd.default.svc.cluster.local' },
+  }
+  assert.partialDeepStrictEqual(objectsOf(rendered, 'ServiceMonitor'), [
+    { spec: { selector: { matchLabels: label }, endpoints: [endpoint] } },
+  ])
+})
+
+async function assertProbed(t: TestContext, security: string): Promise<void> {
+  const helm = await toolFor(t, 'helm')
+  if (helm === undefined) return
+  const values = `${security},replicas=1,cluster.shards=1`
+  const [only] = (await podsFor(t, await helm('template', 'prod', chart, '--set', values))).pods
+  assert.ok(!(await only.passes('readinessProbe')))
+  only.start()
+  await becomesReady(only)
+  await assert.rejects(only.exec('sh', '/etc/schedd/config/ask.sh', '/nothing'))
+  assert.doesNotMatch(only.output, /insecure: true/)
+}
+
+test('with mutual TLS, a pod is ready only when its node serves', async (t) => {
+  await assertProbed(t, `${secure},config.tls.clients=certified`) // released name
+})
+
+test("without TLS too, by the image's BusyBox", async (t) => {
+  const busybox = await orSkip(t, debianProgram('busybox'))
+  if (busybox === undefined) return
+  const PATH = `${process.env['PATH']}:${dirname(busybox.path)}`
+  t.mock.property(process, 'env', { ...process.env, PATH })
+  await assertProbed(t, 'image.repository=schedd,insecure=true')
 })
 
 test('the chart refuses values that make no safe cluster', async (t) => {

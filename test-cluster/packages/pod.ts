@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { get } from 'node:https'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -13,17 +13,17 @@ import { parseAllDocuments } from 'yaml'
 import { z } from 'zod'
 
 const command = z.array(z.string())
-const httpProbe = z.object({
-  httpGet: z.object({ port: z.string(), path: z.string(), scheme: z.literal('HTTPS') }),
-})
+const action = z.object({ exec: z.object({ command }) })
+const httpGet = z.object({ port: z.string(), path: z.string(), scheme: z.literal('HTTPS') })
 const container = z.object({
   command,
-  lifecycle: z.object({ preStop: z.object({ exec: z.object({ command }) }) }),
+  lifecycle: z.object({ preStop: action }).optional(),
   env: z.array(z.object({ name: z.string(), value: z.string().optional() })),
   ports: z.array(z.object({ name: z.string(), containerPort: z.int() })),
   volumeMounts: z.array(z.object({ name: z.string(), mountPath: z.string() })),
-  livenessProbe: httpProbe,
-  readinessProbe: httpProbe,
+  livenessProbe: z.object({ httpGet: z.unknown().optional() }),
+  readinessProbe: action,
+  resources: z.object({ limits: z.object({ memory: z.string().endsWith('Gi') }).optional() }),
 })
 const volume = z.object({
   name: z.string(),
@@ -43,8 +43,8 @@ const configMap = z.object({ data: z.record(z.string(), z.string()) })
 
 const bin = join(import.meta.dirname, '..', '..', 'bin')
 const firstPort = 7400
-/** Stands for `0.0.0.0`. It differs from the nodes' address, so the probes show that it is used. */
-const listenHost = '127.0.0.2'
+/** Stands for `0.0.0.0`. It differs from the nodes' address, so calls show that it is used. */
+export const listenHost = '127.0.0.2'
 
 /** The objects of one kind in what `helm template` printed. */
 export function objectsOf(rendered: string, kind: string): unknown[] {
@@ -77,18 +77,24 @@ export class Pod {
     this.#container = this.#set.spec.template.spec.containers[0]
   }
 
+  get isStarted(): boolean {
+    return this.#child !== undefined
+  }
+
+  /** As for a new pod: only the volume with the data is kept. */
   mount(): void {
     const { directory, rendered, secrets } = this.#o
-    mkdirSync(directory)
+    mkdirSync(directory, { recursive: true })
     for (const { name } of this.#container.volumeMounts) {
       const source = this.#set.spec.template.spec.volumes.find((each) => each.name === name)
       const folder = join(directory, name)
+      if (source !== undefined) rmSync(folder, { recursive: true, force: true })
       if (source?.secret) symlinkSync(secrets[source.secret.secretName] ?? '', folder)
-      else mkdirSync(folder)
+      else mkdirSync(folder, { recursive: true })
       if (source?.configMap === undefined) continue
       const { data } = configMap.parse(objectsOf(rendered, 'ConfigMap')[0])
       for (const [file, text] of Object.entries(data)) {
-        writeFileSync(join(folder, file), this.#local(text))
+        writeFileSync(join(folder, file), this.#local(text, '127.0.0.1'))
       }
     }
   }
@@ -109,7 +115,7 @@ export class Pod {
   }
 
   preStop(): Promise<string> {
-    return this.exec(...this.#container.lifecycle.preStop.exec.command)
+    return this.exec(...(this.#container.lifecycle?.preStop.exec.command ?? ['true']))
   }
 
   /** The exit code after SIGTERM. */
@@ -134,7 +140,14 @@ export class Pod {
 
   /** Like the kubelet, it neither verifies the certificate nor sends a key. */
   passes(probe: 'livenessProbe' | 'readinessProbe'): Promise<boolean> {
-    const { port: name, path } = this.#container[probe].httpGet
+    const { livenessProbe, readinessProbe } = this.#container
+    if (probe === 'readinessProbe') {
+      return this.exec(...readinessProbe.exec.command).then(
+        () => true,
+        () => false,
+      )
+    }
+    const { port: name, path } = httpGet.parse(livenessProbe.httpGet)
     const declared = this.#container.ports.find((each) => each.name === name)
     const port = this.#port(this.#o.ordinal, declared?.containerPort ?? 0)
     return new Promise((resolve) => {
@@ -147,15 +160,22 @@ export class Pod {
 
   #environment(): Record<string, string> {
     const podName = `${this.#set.metadata.name}-${this.#o.ordinal}`
-    const variables = this.#container.env.map(({ name, value = podName }): [string, string] => [
+    const { env, resources } = this.#container
+    const ofPod: Readonly<Record<string, string>> = {
+      POD_NAME: podName,
+      POD_IP: listenHost,
+      ADMIN_PORT: String(this.#port(this.#o.ordinal, 7402)),
+      MEMORY_LIMIT_MIB: String(Number.parseFloat(resources.limits?.memory ?? '') * 1_024),
+    }
+    const variables = env.map(({ name, value = '' }): [string, string] => [
       name,
-      this.#local(value.replaceAll('$(POD_NAME)', podName)),
+      ofPod[name] ?? this.#local(value.replaceAll('$(POD_NAME)', podName)),
     ])
     return { ...Object.fromEntries(variables), PATH: `${bin}:${process.env['PATH']}` }
   }
 
   /** A name that Kubernetes would not give a pod stays as it is, and so cannot be bound. */
-  #local(text: string): string {
+  #local(text: string, host = listenHost): string {
     const { metadata, spec } = this.#set
     const names = `${metadata.name}-(\\d+)\\.${spec.serviceName}\\.default\\.svc\\.cluster\\.local`
     const mounts = this.#container.volumeMounts
@@ -166,7 +186,7 @@ export class Pod {
       .replaceAll(paths, (path) => join(this.#o.directory, nameAt(path)))
       .replaceAll(
         new RegExp(`${names}:(\\d+)`, 'g'),
-        (_, ordinal: string, port: string) => `127.0.0.1:${this.#port(+ordinal, +port)}`,
+        (_, ordinal: string, port: string) => `${host}:${this.#port(+ordinal, +port)}`,
       )
   }
 

@@ -24,14 +24,16 @@ insecure: false
 
 # More settings for every node, as in schedd.yaml: webhook, log, tls.clients, ...
 config:
-  # All addresses, so that `kubectl port-forward` reaches the dashboard. With IPv6: "::".
+  # All addresses, so that `kubectl port-forward` reaches this port and the client port. With IPv6: "::".
   admin: { listenHost: 0.0.0.0 }
 
 storage:
+  # To change it later, see docs/operate/containers.md.
   size: 20Gi
   # Default: the default class of the Kubernetes cluster.
   className: ""
 
+# If you set limits.memory, give at least 4Gi. The heap may take three quarters of it.
 resources:
   requests: { cpu: "1", memory: 2Gi }
 
@@ -44,9 +46,40 @@ zones:
 # How long a pod waits for its drain before it stops anyway.
 drainSeconds: 30
 
+# `helm upgrade` changes nothing unless all pods are ready and `schedctl cluster health` passes.
+upgradeCheck:
+  enabled: true
+  # How long it waits for the cluster to become healthy.
+  waitSeconds: 60
+  # Such as one that keeps a service mesh's sidecar out, with which a Job never ends.
+  podAnnotations: {}
+
+# OnDelete: an upgrade replaces no pod. You delete them, one at a time.
+updateStrategy: RollingUpdate
+
+# For the Prometheus Operator.
+serviceMonitor:
+  enabled: false
+  # Those by which your Prometheus selects ServiceMonitors.
+  labels: {}
+  interval: 15s
+  # With mutual TLS: a Secret with tls.crt and tls.key.
+  clientSecret: ""
+
+# On OpenShift, which assigns the ids itself, set runAsUser, runAsGroup and fsGroup to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+
 # The DNS suffix of the Kubernetes cluster.
 clusterDomain: cluster.local
 
+serviceAccountName: ""
+podLabels: {}
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []

@@ -33,6 +33,9 @@ data:
   {{- $_ := set $own "access" (dict "rootKeyFile" "/etc/schedd/keys/root.key") }}
   {{- $_ := set $own "secrets" (dict "keyFile" "/etc/schedd/keys/secrets.key") }}
   {{- end }}
+  {{- if and $.Values.insecure (not (and $.Values.tlsSecret $.Values.keysSecret)) }}
+  {{- $_ := set $own "insecure" true }}
+  {{- end }}
   node-{{ $id }}.yaml: |
     {{- mergeOverwrite (deepCopy $.Values.config) $own | toYaml | nindent 4 }}
   {{- end }}

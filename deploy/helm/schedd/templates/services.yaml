@@ -3,7 +3,10 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "schedd.name" . }}-nodes
-  labels: {{- include "schedd.labels" . | nindent 4 }}
+  labels:
+    {{- include "schedd.labels" . | nindent 4 }}
+    # Sets it apart from the other Service, so that each node is scraped once.
+    app.kubernetes.io/component: nodes
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
