@@ -1,27 +1,23 @@
 // If this breaks: after SIGHUP a node claims a setting that it does not use, is silent about one
 // that needs a restart, or is ended by a typing error.
-// Covers: engine/node/reload.ts cli/commands/serve.ts engine/delivery/address-guard.ts
+// Covers: engine/node/reload.ts cli/commands/serve.ts deploy/schedd.service
 
 import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { startFixture } from '../rig/cluster-fixture.ts'
+import { promisify } from 'node:util'
+import { type Fixture, startFixture } from '../rig/cluster-fixture.ts'
+
+const root = join(import.meta.dirname, '../..')
 
 test('SIGHUP applies what can be reloaded, and names the rest', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, {
     cluster: { nodes: 1, webhook: { allowNetworks: [] } },
   })
   const node = cluster.process(1)
-  const original = JSON.parse(readFileSync(node.configPath, 'utf8')) as object
-  const seen = new Set<object>()
-  const reload = async (changes: object, event = 'reloaded') => {
-    writeFileSync(node.configPath, JSON.stringify({ ...original, ...changes }))
-    node.signal('SIGHUP')
-    const line = await node.event(event, (one) => !seen.has(one))
-    seen.add(line)
-    return line
-  }
+  const { original, next, reload } = reloadsOf(node)
   const delivery = async (): Promise<string> => {
     const { taskId } = await client.createTask({ webhook: receiver.url, retry: { maxAttempts: 1 } })
     return (await client.waitTask(taskId)).state
@@ -65,6 +61,13 @@ test('SIGHUP applies what can be reloaded, and names the rest', async (t) => {
     assert.equal(await delivery(), 'COMPLETED')
   })
 
+  await t.test("the service's reload signals only for a right file", async () => {
+    await assert.rejects(systemctlReload(node), /there is no setting concurency/)
+    writeFileSync(node.configPath, JSON.stringify(original))
+    await systemctlReload(node)
+    await next('reloaded')
+  })
+
   await t.test('backups begin, and the level of the log changes', async () => {
     const backup = { location: join(cluster.directory, 'backups'), every: '1d' }
     mkdirSync(backup.location)
@@ -78,3 +81,32 @@ test('SIGHUP applies what can be reloaded, and names the rest', async (t) => {
     )
   })
 })
+
+type Node = Fixture['cluster']['processes'][number]
+
+function reloadsOf(node: Node) {
+  const original = JSON.parse(readFileSync(node.configPath, 'utf8')) as object
+  const seen = new Set<object>()
+  const next = async (event: string) => {
+    const line = await node.event(event, (one) => !seen.has(one))
+    seen.add(line)
+    return line
+  }
+  const reload = (changes: object, event = 'reloaded') => {
+    writeFileSync(node.configPath, JSON.stringify({ ...original, ...changes }))
+    node.signal('SIGHUP')
+    return next(event)
+  }
+  return { original, next, reload }
+}
+
+/** Runs the unit's line as systemd would. */
+function systemctlReload(node: Node): Promise<unknown> {
+  const unit = readFileSync(join(root, 'deploy/schedd.service'), 'utf8')
+  const script = (/^ExecReload=\/bin\/sh -c '(.*)'$/m.exec(unit)?.[1] ?? '')
+    .replace('/usr/bin', join(root, 'bin'))
+    .replace('/etc/schedd/schedd.yaml', node.configPath)
+    .replace('$$', () => '$')
+  const env = { ...process.env, MAINPID: String(node.pid) }
+  return promisify(execFile)('sh', ['-c', script], { env })
+}
