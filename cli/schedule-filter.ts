@@ -20,6 +20,7 @@ export const filterHelp = `Filters are field=value; several are joined by AND. T
   state=active,paused,completed     queue=mail,reports
   labels=team=a,!old                id=<prefix of ids>
   target=example.com (the host)   failures=3 (in a row, at least)
+  id-contains=backup (any part of the id)
   overdue=10m (the next run is at least this late)
   next-from=<time>, next-until=<time> (time of the next run)`
 
@@ -83,6 +84,7 @@ const fields: Readonly<Record<string, (value: string, option: string) => Schedul
   queue: (value, option) => ({ queues: listOf(value, option) }),
   labels: (value) => ({ labelSelector: value }),
   id: (value) => ({ scheduleIdPrefix: value }),
+  'id-contains': (value) => ({ scheduleIdContains: value }),
   target: (value) => ({ target: value }),
   failures: (value, option) => ({ minConsecutiveFailures: countOf(value, option) ?? 0 }),
   overdue: (value, option) => ({ overdueBy: spanOf(parseDuration(value, option)) }),

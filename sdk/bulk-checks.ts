@@ -63,6 +63,7 @@ const shared = {
 export const checkScheduleFilter = bulkFilter<ScheduleFilterOptions>({
   ...shared,
   scheduleIdPrefix: text,
+  scheduleIdContains: text,
   minConsecutiveFailures: whole,
   nextRunFrom: elsewhere,
   nextRunUntil: elsewhere,

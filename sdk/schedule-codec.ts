@@ -150,6 +150,7 @@ export function scheduleFilterOf(filter: ScheduleFilterOptions): ScheduleFilter 
     states: wireEnums('SCHEDULE_STATE_', filter.states),
     labelSelector: filter.labelSelector ?? '',
     scheduleIdPrefix: filter.scheduleIdPrefix ?? '',
+    scheduleIdContains: filter.scheduleIdContains ?? '',
     queues: [...(filter.queues ?? [])],
     target: filter.target ?? '',
     minConsecutiveFailures: filter.minConsecutiveFailures ?? 0,

@@ -282,6 +282,8 @@ export interface ScheduleFilterOptions {
   readonly states?: readonly ScheduleState[]
   readonly labelSelector?: string
   readonly scheduleIdPrefix?: string
+  /** Any part of the id, case ignored. */
+  readonly scheduleIdContains?: string
   readonly queues?: readonly string[]
   /** The URL of the webhook. */
   readonly target?: string

@@ -78,7 +78,7 @@ export const scheduleCommands = [
     options: {
       ...scheduleFilterOptions,
       ...flags.limit('500'),
-      '--order-by <field>': 'id, created, updated or next-run; append " desc" to reverse',
+      '--order-by <field>': 'id, created, updated, next-run or failing; append " desc" to reverse',
       '--full': 'include payloads, metadata and the next ten times',
       ...flags.allNamespaces,
     },
@@ -184,11 +184,12 @@ const orderNames: Readonly<Record<string, string>> = {
   CREATED: 'create_time',
   UPDATED: 'update_time',
   NEXT_RUN: 'next_run_time',
+  FAILING: 'failing_first',
 }
 
 function orderOf(text: string | undefined): string {
   if (text === undefined) return ''
   const [field, ...direction] = text.trim().split(/\s+/)
-  const name = nameOf(field, '--order-by', ['ID', 'CREATED', 'UPDATED', 'NEXT_RUN'])
+  const name = nameOf(field, '--order-by', ['ID', 'CREATED', 'UPDATED', 'NEXT_RUN', 'FAILING'])
   return [orderNames[name ?? ''], ...direction].join(' ')
 }

@@ -28,6 +28,7 @@ const wireNames: Readonly<Record<ShardCallName, string>> = {
   deadLetters: 'deadLetters',
   newest: 'newest',
   failures: 'failures',
+  schedules: 'schedules',
   receivers: 'receivers',
   queueStats: 'queueStats',
   queueKeys: 'queueKeys',

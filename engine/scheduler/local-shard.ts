@@ -19,8 +19,13 @@ import {
   groupFailures,
 } from '#engine/shard/query/failure-groups'
 import { findNewest, type NewestQuery, type NewestTasks } from '#engine/shard/query/newest-tasks'
-import { scanOccurrences } from '#engine/shard/query/occurrence-scan'
-import { scanSchedules } from '#engine/shard/query/schedule-scan'
+import { occurrencePage } from '#engine/shard/query/occurrence-scan'
+import {
+  type FoundSchedules,
+  ScheduleIndex,
+  type ScheduleSearch,
+} from '#engine/shard/query/schedule-index'
+import { countSchedules, scanSchedules } from '#engine/shard/query/schedule-scan'
 import { type CountedTasks, countTasks, type TaskCountQuery } from '#engine/shard/query/task-counts'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
 import type { TaskSource } from '#engine/shard/query/task-scan'
@@ -32,7 +37,7 @@ import { taskView } from '#engine/shard/task-view'
 import { type TaskWait, TaskWaits } from '#engine/shard/task-waits'
 import type { Outcome, ScheduleRecord, TaskRecord } from '#machine'
 import type { GroupHandle } from '#raft/host'
-import { keys, type StateStore } from '#storage'
+import type { StateStore } from '#storage'
 import {
   type ForecastQuery,
   type ShardForecast,
@@ -85,6 +90,7 @@ export interface ShardCalls {
   deadLetters: Call<DeadLetterQuery & Consistency, DeadLetterAnswer>
   newest: Call<NewestQuery & Consistency, NewestTasks & { readonly clockMs: number }>
   failures: Call<FailureQuery & Consistency, FailureGroups>
+  schedules: Call<ScheduleSearch & Consistency, FoundSchedules & { readonly clockMs: number }>
   receivers: Call<{ readonly namespace: string }, { readonly receivers: readonly ReceiverStats[] }>
   queueStats: Call<QueueStatsQuery & Consistency, ShardQueueStats>
   queueKeys: Call<QueueKeysQuery & Consistency, QueueKeys>
@@ -221,6 +227,7 @@ export class LocalShard implements ShardHandlers {
   private readonly dueTally: DueTally
   private readonly conditionReader: ConditionReader
   private readonly forecaster: ShardForecaster
+  private readonly scheduleIndex: ScheduleIndex
   private readonly limiter: RateLimiterHome
   private readonly retainedScan: RetainedScan | undefined
   private readonly reasons: WaitReasons
@@ -238,9 +245,11 @@ export class LocalShard implements ShardHandlers {
     this.dueTally = new DueTally(() => replica.machine, clock.forCallers ?? clock)
     this.conditionReader = new ConditionReader(clock, this.dueTally)
     this.forecaster = new ShardForecaster(options)
+    this.scheduleIndex = new ScheduleIndex(clock.forCallers ?? clock)
     replica.listen({
       touched: (touched) => this.waits.touched(touched),
       happened: (events) => this.conditionReader.note(replica.machine, events),
+      flushed: (changes) => this.scheduleIndex.flushed(changes),
     })
   }
 
@@ -318,6 +327,16 @@ export class LocalShard implements ShardHandlers {
     return await groupFailures(this.source, query, this.written)
   }
 
+  async schedules(
+    query: RequestOf<'schedules'>,
+    timeoutMs: number,
+  ): Promise<AnswerOf<'schedules'>> {
+    if (!query.stale) await this.readIndex(timeoutMs)
+    await this.replica.written()
+    const found = await this.scheduleIndex.search(this.source, query)
+    return { ...found, clockMs: this.replica.machine.clockMs }
+  }
+
   async receivers({ namespace }: RequestOf<'receivers'>): Promise<AnswerOf<'receivers'>> {
     this.checkLeads()
     return { receivers: this.reasons.receiversOf(namespace) }
@@ -364,7 +383,8 @@ export class LocalShard implements ShardHandlers {
 
   async usage(request: RequestOf<'usage'>, timeoutMs: number): Promise<Usage> {
     if (!request.stale) await this.readIndex(timeoutMs)
-    const scheduleCount = request.countsSchedules ? await this.countSchedules(request) : 0
+    if (request.countsSchedules) await this.replica.flush()
+    const scheduleCount = request.countsSchedules ? await countSchedules(this.source, request) : 0
     const { machine, rates, durable } = this.replica
     const known = { rates, nowMs: this.o.clock.wallMs(), payloadBytes: durable.payloadBytes ?? [] }
     return usageOf(machine, request, { ...known, scheduleCount })
@@ -408,14 +428,6 @@ export class LocalShard implements ShardHandlers {
 
   private matcher(): WorkerMatcher {
     return defined(this.o.work, 'a served shard has a worker matcher')
-  }
-
-  private async countSchedules({ namespace }: UsageQuery): Promise<number> {
-    await this.replica.flush()
-    const range = keys.scheduleRange(this.group, { prefix: `${namespace}/` })
-    let count = 0
-    for await (const page of this.o.store.scan(range)) count += page.length
-    return count
   }
 
   private get source(): TaskSource {
@@ -465,14 +477,10 @@ export class LocalShard implements ShardHandlers {
   private async listOccurrences(request: ListRequest): Promise<ListAnswer> {
     const { namespace, filter, afterId, limit } = request
     await this.replica.flush()
-    const { machine } = this.replica
     const scheduleKey = `${namespace}/${filter.scheduleId ?? ''}`
     const query = { scheduleKey, beforeMs: Number(afterId), limit }
-    const { tasks, isCut } = await scanOccurrences(this.source, query)
-    const schedule = machine.readSchedule(scheduleKey)
-    const schedules = schedule === undefined ? [] : [schedule]
-    const nextAfterId = isCut ? String(tasks.at(-1)?.origin?.nominalMs ?? 0) : undefined
-    return { tasks, schedules, nextAfterId, clockMs: machine.clockMs }
+    const page = await occurrencePage(this.source, query)
+    return { ...page, clockMs: this.replica.machine.clockMs }
   }
 
   private async listSchedules(request: ListRequest): Promise<ListAnswer> {

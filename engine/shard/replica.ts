@@ -207,9 +207,15 @@ export class ShardReplica implements StateMachine {
     this.onApplied = onApplied
   }
 
-  /** Listeners are called synchronously while entries are applied. */
+  /** Listeners are called synchronously while entries are applied. Flushes may have several. */
   listen(listener: Partial<ApplyListener>): void {
+    const [first, second] = [this.listener.flushed, listener.flushed]
     this.listener = { ...this.listener, ...listener }
+    if (first === undefined || second === undefined) return
+    this.listener.flushed = (changes) => {
+      first(changes)
+      second(changes)
+    }
   }
 
   attach(resume: () => void): void {

@@ -106,6 +106,7 @@ export function taskToWire(task: TaskRecord, view: TaskView): object {
     shard: view.shard,
     snoozeCount: extra?.snoozeCount ?? 0,
     redriveCount: extra?.redriveCount ?? 0,
+    lastStartTime: last === first ? null : toTimestamp(last?.startedAtMs ?? 0),
   }
 }
 

@@ -20,6 +20,7 @@ import { checkBulk, type Started, startOperation } from '../operations/operation
 import { selectionOf } from '../operations/selection.ts'
 import type { CallContext, ShardContext } from '../request/context.ts'
 import type { Methods, RequestOf } from '../request/methods.ts'
+import { assertInForce } from '../request/shard-calls.ts'
 import { pauseEndOf } from './schedule-actions.ts'
 import type { ScheduleContext, TimesContext } from './schedule-calls.ts'
 import { scheduleMatcher } from './schedule-filter.ts'
@@ -62,6 +63,9 @@ async function start(
   if (filter === null) v.add('filter', 'is required; an empty one means every schedule')
   scheduleMatcher(context, v, filter)
   v.check()
+  if (filter?.scheduleIdContains) {
+    assertInForce(context, 'scheduleSearch', 'filter.schedule_id_contains')
+  }
   const details = { ...started.details, filter: apiCodec('ScheduleFilter').encode(filter ?? {}) }
   const selection = selectionOf('ScheduleFilter', filter)
   return await startOperation(context, { ...started, selection, namespace, details }, options, call)

@@ -1,16 +1,14 @@
 // Validates a ScheduleFilter and compiles it to a predicate, for lists, counts and bulk operations.
 
-import { labelsMatch, parseSelector } from '#engine/kernel/label-selector'
+import { parseSelector } from '#engine/kernel/label-selector'
 import type { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
-import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
-import { decodeSpec } from '#engine/shard/codec/task-spec'
-import { targetOf } from '#engine/shard/query/failure-cause'
-import { idOf, lifeOf, type ScheduleRecord } from '#machine'
+import { type RowFilter, rowMatches, rowOf } from '#engine/shard/query/schedule-rows'
+import type { ScheduleRecord } from '#machine'
 import type { MessageOutputs } from '#proto'
 import { checkTargetFilter } from '../tasks/filter-input.ts'
 import { type TimesContext, tryTimesOf } from './schedule-calls.ts'
-import { nextRunMs, stateOf } from './schedule-output.ts'
+import { nextRunMs } from './schedule-output.ts'
 
 type Filter = MessageOutputs['ScheduleFilter'] | null
 export type Match = (schedule: ScheduleRecord) => boolean
@@ -18,25 +16,13 @@ export type Match = (schedule: ScheduleRecord) => boolean
 export function scheduleMatcher(context: TimesContext, v: Violations, filter: Filter): Match {
   if (filter === null) return () => true
   const nowMs = context.clock.wallMs()
-  const { states, scheduleIdPrefix, queues, target, minConsecutiveFailures } = filter
-  const selector = parseSelector(v, 'filter.label_selector', filter.labelSelector)
   const fromMs = timestampMs(filter.nextRunFrom)
   const untilMs = timestampMs(filter.nextRunUntil)
   const overdueMs = durationMs(filter.overdueBy)
-  if (minConsecutiveFailures < 0) v.add('filter.min_consecutive_failures', 'must not be negative')
+  const ofRows = rowFilterOf(v, filter)
   if (overdueMs !== undefined && overdueMs < 0) v.add('filter.overdue_by', 'must not be negative')
-  checkTargetFilter({ v, field: 'filter.target' }, target)
   const checks: Match[] = []
-  if (states.length > 0) checks.push((schedule) => states.includes(stateOf(schedule)))
-  if (scheduleIdPrefix !== '') checks.push(({ key }) => idOf(key).startsWith(scheduleIdPrefix))
-  if (queues.length > 0) checks.push(({ template }) => queues.includes(template.queue))
-  if (target !== '') checks.push(({ template }) => targetOf(decodeSpec(template.spec)) === target)
-  if (selector.length > 0) {
-    checks.push(({ spec }) => labelsMatch(selector, decodeSchedule(spec).message.labels))
-  }
-  if (minConsecutiveFailures > 0) {
-    checks.push((schedule) => lifeOf(schedule).failuresInRow >= minConsecutiveFailures)
-  }
+  if (Object.keys(ofRows).length > 0) checks.push((one) => rowMatches(ofRows, rowOf(one)))
   if (fromMs !== undefined || untilMs !== undefined) {
     checks.push((schedule) => {
       const nextMs = nextRunMs(schedule, tryTimesOf(context, schedule))
@@ -49,4 +35,30 @@ export function scheduleMatcher(context: TimesContext, v: Violations, filter: Fi
     })
   }
   return (schedule) => checks.every((check) => check(schedule))
+}
+
+/** The next run takes the schedule's times, which its row does not have. */
+export function asksForNextRun(filter: Filter): boolean {
+  return (filter?.nextRunFrom ?? filter?.nextRunUntil ?? filter?.overdueBy ?? null) !== null
+}
+
+/** All of the filter but the next run. */
+export function rowFilterOf(v: Violations, filter: Filter): RowFilter {
+  if (filter === null) return {}
+  const { states, scheduleIdPrefix, scheduleIdContains, queues, target } = filter
+  const labels = parseSelector(v, 'filter.label_selector', filter.labelSelector)
+  const failuresMin = filter.minConsecutiveFailures
+  if (failuresMin < 0) v.add('filter.min_consecutive_failures', 'must not be negative')
+  checkTargetFilter({ v, field: 'filter.target' }, target)
+  // An enum value that the schema does not know arrives as a number.
+  const names = states.map((state: string | number) => String(state).replace('SCHEDULE_STATE_', ''))
+  return {
+    ...(states.length > 0 && { states: names }),
+    ...(scheduleIdPrefix !== '' && { idPrefix: scheduleIdPrefix }),
+    ...(scheduleIdContains !== '' && { idContains: scheduleIdContains.toLowerCase() }),
+    ...(queues.length > 0 && { queues }),
+    ...(target !== '' && { target }),
+    ...(labels.length > 0 && { labels }),
+    ...(failuresMin > 0 && { failuresMin }),
+  }
 }

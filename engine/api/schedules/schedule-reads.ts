@@ -1,16 +1,23 @@
 // ScheduleService methods that read: get, list and count, with ordering and paging over all shards.
 
+import { defined } from '#base/assert'
 import type { GroupId } from '#base/brand'
 import { compareText } from '#base/order'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { countThatFits, scheduleBytes } from '#engine/shard/query/record-bytes'
+import {
+  comparePositions,
+  type Position,
+  type ScheduleSearch,
+} from '#engine/shard/query/schedule-index'
+import { rankOf, type RowFilter, rowOf } from '#engine/shard/query/schedule-rows'
 import { idOf, lifeOf, occurrenceKey, type ScheduleRecord } from '#machine'
 import type { CallContext } from '../request/context.ts'
 import type { RequestOf } from '../request/methods.ts'
 import { checkPaging, type Paging } from '../request/paging.ts'
 import { pageOf } from '../request/resource-calls.ts'
-import { allShards, deadlineOf, isStale, readShard } from '../request/shard-calls.ts'
+import { allShards, deadlineOf, isStale, onEveryShard, readShard } from '../request/shard-calls.ts'
 import { checkNamespace } from '../request/validate.ts'
 import {
   readSchedule,
@@ -19,12 +26,12 @@ import {
   scheduleReply,
   tryTimesOf,
 } from './schedule-calls.ts'
-import { type Match, scheduleMatcher } from './schedule-filter.ts'
+import { asksForNextRun, type Match, rowFilterOf, scheduleMatcher } from './schedule-filter.ts'
 import { nextRunMs, scheduleToWire, stateOf } from './schedule-output.ts'
 
 /** Schedules per page of a shard. */
 const shardPageMax = 500
-/** Schedules that a count, or an order other than by id, may collect. */
+/** Schedules that a count or an order may collect where the shards cannot search. */
 const schedulesSortedMax = 100_000
 
 /** A schedule and the shard that it was found on. */
@@ -47,6 +54,8 @@ interface Source {
   readonly namespace: string
   readonly stale: boolean
   readonly matches: Match
+  /** The same as `matches` for the shards. Undefined: they cannot search for it. */
+  readonly filter: RowFilter | undefined
 }
 
 const bytesOf = ({ schedule }: Found): number => scheduleBytes(schedule)
@@ -63,9 +72,7 @@ export const scheduleReadMethods: ScheduleMethods = {
     const paging = checkPaging(v, request)
     const order = orderOf(v, request.orderBy)
     v.check()
-    const isById = order.by === 'schedule_id' && !order.descending
-    const found = isById ? pageById(source, paging) : pageByOrder(source, order, paging)
-    const { page, nextPageToken } = await found
+    const { page, nextPageToken } = await findPage(source, order, paging)
     return { schedules: await toWire(source, page, request.view === 'VIEW_FULL'), nextPageToken }
   },
 
@@ -73,12 +80,15 @@ export const scheduleReadMethods: ScheduleMethods = {
     const v = new Violations()
     const source = sourceOf(context, v, request, call)
     v.check()
+    const { filter } = source
+    if (filter !== undefined) return await countByIndex(source, filter)
     const all = await collect(source)
     const byState = Object.groupBy(all, ({ schedule }) => stateOf(schedule))
     return {
       count: String(all.length),
       activeCount: String(byState.SCHEDULE_STATE_ACTIVE?.length ?? 0),
       pausedCount: String(byState.SCHEDULE_STATE_PAUSED?.length ?? 0),
+      failingCount: String(all.filter(({ schedule }) => lifeOf(schedule).failuresInRow > 0).length),
     }
   },
 }
@@ -92,7 +102,74 @@ function sourceOf(
   const { namespace: given, filter } = request
   const namespace = given === '-' ? '' : checkNamespace(v, 'namespace', given)
   const matches = scheduleMatcher(context, v, filter)
-  return { context, call, namespace, stale: isStale(request), matches }
+  const isSearched = context.router.allows('scheduleSearch') && !asksForNextRun(filter)
+  // The matcher has reported the violations.
+  const ofRows = isSearched ? rowFilterOf(new Violations(), filter) : undefined
+  return { context, call, namespace, stale: isStale(request), matches, filter: ofRows }
+}
+
+/** All three ways have the same page tokens, so the way may change between pages. */
+function findPage(source: Source, order: Order, paging: Paging): Promise<Page> {
+  const { filter } = source
+  const { by, descending } = order
+  const isById = by === 'schedule_id' && !descending
+  // Exports read all schedules once, and need no index for that.
+  const isScan = isById && Object.keys(filter ?? {}).length === 0
+  if (filter !== undefined && by !== 'next_run_time' && !isScan) {
+    return pageByIndex(source, { filter, order: by, descending }, paging)
+  }
+  return isById ? pageById(source, paging) : pageByOrder(source, order, paging)
+}
+
+function search(source: Source, query: Omit<ScheduleSearch, 'namespace'>) {
+  const { context, call, namespace, stale } = source
+  return onEveryShard(context, call, async (shard, deadlineMs) => {
+    const asked = { ...query, namespace, stale }
+    return { shard, ...(await context.router.call(shard, 'schedules', asked, deadlineMs)) }
+  })
+}
+
+async function countByIndex(source: Source, filter: RowFilter): Promise<object> {
+  const query = { filter, order: 'schedule_id', descending: false, after: null, limit: 0 } as const
+  const parts = await search(source, query)
+  const names = ['count', 'activeCount', 'pausedCount', 'failingCount'] as const
+  return Object.fromEntries(
+    names.map((name) => [name, String(parts.reduce((sum, { counts }) => sum + counts[name], 0))]),
+  )
+}
+
+async function pageByIndex(
+  source: Source,
+  query: Pick<ScheduleSearch, 'filter' | 'order' | 'descending'>,
+  { pageToken, pageSize }: Paging,
+): Promise<Page> {
+  const isById = query.order === 'schedule_id'
+  const prefix = isById && !query.descending && source.namespace ? `${source.namespace}/` : ''
+  const [rank, key = ''] = isById ? [0, prefix + pageToken] : pageToken.split(' ')
+  const after = pageToken === '' ? null : { rank: Number(rank), key }
+  const parts = await search(source, { ...query, after, limit: pageSize })
+  const compare = comparePositions(query.descending)
+  // A shard whose page is full may have more schedules before those of the others.
+  const [cut] = parts.flatMap(({ cutAt }) => cutAt ?? []).sort(compare)
+  const sure = parts
+    .flatMap(({ schedules, positions, shard, clockMs }) =>
+      schedules.map((schedule, at) => ({
+        schedule,
+        shard,
+        clockMs,
+        at: defined(positions[at], 'a position'),
+      })),
+    )
+    .filter(({ at }) => cut === undefined || compare(at, cut) <= 0)
+    .sort((a, b) => compare(a.at, b.at))
+  const page = sure.slice(0, countThatFits(sure, pageSize, bytesOf))
+  const last = page.length < sure.length ? page.at(-1)?.at : cut
+  if (last === undefined) return { page, nextPageToken: '' }
+  return { page, nextPageToken: isById ? last.key.slice(prefix.length) : tokenOf(last) }
+}
+
+function tokenOf({ rank, key }: Position): string {
+  return `${String(rank).padStart(16, '0')} ${key}`
 }
 
 /** Merges the shards' pages, each of which is in key order. */
@@ -121,12 +198,12 @@ async function pageByOrder(source: Source, order: Order, paging: Paging): Promis
 
 /** A text that sorts in the requested order. It also serves as the page token. */
 function sortKey({ context }: Source, { by }: Order, schedule: ScheduleRecord): string {
-  const byTime = (ms: number): string => `${String(ms).padStart(16, '0')} ${schedule.key}`
-  if (by === 'schedule_id') return schedule.key
-  if (by === 'create_time') return byTime(schedule.createdAtMs)
-  if (by === 'update_time') return byTime(schedule.updatedAtMs)
+  const { key } = schedule
+  if (by === 'schedule_id') return key
+  if (by !== 'next_run_time') return tokenOf({ rank: rankOf(by, rowOf(schedule)), key })
   // Schedules without a next run come last.
-  return byTime(nextRunMs(schedule, tryTimesOf(context, schedule)) || Number.MAX_SAFE_INTEGER)
+  const rank = nextRunMs(schedule, tryTimesOf(context, schedule)) || Number.MAX_SAFE_INTEGER
+  return tokenOf({ rank, key })
 }
 
 async function collect(source: Source): Promise<Found[]> {
@@ -178,7 +255,13 @@ async function toWire(source: Source, page: readonly Found[], full: boolean): Pr
   })
 }
 
-const orders = ['schedule_id', 'create_time', 'update_time', 'next_run_time'] as const
+const orders = [
+  'schedule_id',
+  'create_time',
+  'update_time',
+  'next_run_time',
+  'failing_first',
+] as const
 
 interface Order {
   readonly by: (typeof orders)[number]

@@ -201,7 +201,7 @@ test('lists: in order over pages, by filters; counts agree', async (t) => {
   assert.equal(await list({ filter: { overdueBy: { seconds: '0' } } }), '')
   await assert.rejects(list({ orderBy: 'colour' }), /must be one of schedule_id/)
   const counts = await fixture.schedules('CountSchedules', {})
-  assert.deepEqual(counts, { count: '5', activeCount: '4', pausedCount: '1' })
+  assert.deepEqual(counts, { count: '5', activeCount: '4', pausedCount: '1', failingCount: '0' })
 })
 
 test('a schedule of the first format goes on, and takes policies when it is changed', async (t) => {

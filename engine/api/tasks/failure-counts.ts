@@ -76,6 +76,7 @@ function groupToWire(group: FailureGroup, given: WireFilter, id: string): object
     httpStatus: status,
     deadLetterCount: String(isExpired ? 0 : deadCount),
     retryingCount: String(retryingCount),
+    readyCount: String(group.readyCount ?? 0),
     expiredCount: String(isExpired ? deadCount : 0),
     firstTime: toTimestamp(group.firstMs),
     lastTime: toTimestamp(group.lastMs),

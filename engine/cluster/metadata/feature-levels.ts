@@ -28,6 +28,8 @@ const shardsSince = {
   failureCauses: 10,
   /** A cancelled operation is ended by its runner, with the final counts (OPERATION-4). */
   stoppingOperations: 10,
+  /** Leaders search and count their schedules; a filter names any part of an id. */
+  scheduleSearch: 10,
   /** With catch-up ALL, missed runs wait for each other (SCHEDULE-12). */
   owedRuns: 10,
   /** The machine follows its newest rules (machine/level.ts). */

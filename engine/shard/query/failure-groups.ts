@@ -50,6 +50,8 @@ export interface FailureGroup extends Symptom {
   /** Dead letters, or expired tasks if that is the kind. */
   readonly deadCount: number
   readonly retryingCount: number
+  /** Of those, the ones that are due. Version 0.5.0 does not send it. */
+  readonly readyCount?: number
   /** When the first task began to fail in this way, and the newest failure. */
   readonly firstMs: number
   readonly lastMs: number
@@ -78,7 +80,8 @@ export async function groupFailures(
   const groups = new Map<string, FailureGroup>()
   const add = (task: TaskRecord): void => {
     const group = groupOf(task, byCause)
-    if (group !== undefined) addGroup(groups, group)
+    const readyCount = source.machine.stateOf(task) === 'READY' ? 1 : 0
+    if (group !== undefined) addGroup(groups, { ...group, readyCount })
   }
   const areWhole = [
     await visitDead(source, query, written, add),
@@ -194,6 +197,7 @@ function joined(a: FailureGroup, b: FailureGroup): FailureGroup {
     ...(a.lastMs >= b.lastMs ? a : b),
     deadCount: a.deadCount + b.deadCount,
     retryingCount: a.retryingCount + b.retryingCount,
+    readyCount: (a.readyCount ?? 0) + (b.readyCount ?? 0),
     firstMs: Math.min(a.firstMs, b.firstMs),
     lastDeadMs: Math.max(a.lastDeadMs, b.lastDeadMs),
     url: a.url === b.url ? a.url : '',

@@ -1,6 +1,6 @@
 // Lists a schedule's occurrence records, the newest first. Their keys sort by nominal time.
 
-import { type Machine, occurrenceKey, type TaskRecord } from '#machine'
+import { type Machine, occurrenceKey, type ScheduleRecord, type TaskRecord } from '#machine'
 import { keys } from '#storage'
 import type { TaskSource } from './task-scan.ts'
 
@@ -14,15 +14,33 @@ export interface OccurrenceQuery {
   readonly limit: number
 }
 
-export interface FoundOccurrences {
+interface FoundOccurrences {
   /** Descending; a range of skipped occurrences sorts by its last time. */
   readonly tasks: TaskRecord[]
   /** There may be older ones. */
   readonly isCut: boolean
 }
 
+export interface OccurrencePage {
+  readonly tasks: readonly TaskRecord[]
+  /** The schedule itself, unless it was deleted. */
+  readonly schedules: readonly ScheduleRecord[]
+  /** The time that the next page lies before; undefined: there is none. */
+  readonly nextAfterId: string | undefined
+}
+
 /** The caller must flush first. */
-export async function scanOccurrences(
+export async function occurrencePage(
+  source: TaskSource,
+  query: OccurrenceQuery,
+): Promise<OccurrencePage> {
+  const { tasks, isCut } = await scanOccurrences(source, query)
+  const schedule = source.machine.readSchedule(query.scheduleKey)
+  const nextAfterId = isCut ? String(tasks.at(-1)?.origin?.nominalMs ?? 0) : undefined
+  return { tasks, schedules: schedule === undefined ? [] : [schedule], nextAfterId }
+}
+
+async function scanOccurrences(
   source: TaskSource,
   query: OccurrenceQuery,
 ): Promise<FoundOccurrences> {

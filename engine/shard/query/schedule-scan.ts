@@ -37,3 +37,13 @@ export async function scanSchedules(
   }
   return { schedules, nextAfterId: undefined }
 }
+
+export async function countSchedules(
+  { group, store }: TaskSource,
+  { namespace }: Pick<ScheduleQuery, 'namespace'>,
+): Promise<number> {
+  let count = 0
+  const range = keys.scheduleRange(group, { prefix: `${namespace}/` })
+  for await (const page of store.scan(range)) count += page.length
+  return count
+}

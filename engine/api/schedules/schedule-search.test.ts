@@ -1,0 +1,95 @@
+// If this breaks: a search or a count of schedules misses some, shows what has changed as it was,
+// or differs from reading all of them.
+// Run: slow
+// Covers: engine/api/schedules engine/shard/query
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { createPrng } from '#base/prng'
+import type { MessageOutputs } from '#proto'
+import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
+import { make, minuteMs, start, template } from '../testing/schedule-requests.ts'
+
+type Listed = MessageOutputs['ListSchedulesResponse']
+
+/** `between` is called after each page. */
+async function idsOf(fixture: ScheduleFixture, request: object, between = (): unknown => null) {
+  const ids: string[] = []
+  let pageToken = ''
+  do {
+    const page = await fixture.schedules<Listed>('ListSchedules', { ...request, pageToken })
+    ids.push(...page.schedules.map(({ scheduleId }) => scheduleId))
+    pageToken = page.nextPageToken
+    between()
+  } while (pageToken !== '')
+  return ids
+}
+
+async function failLastRun(fixture: ScheduleFixture, scheduleId: string): Promise<void> {
+  type Got = MessageOutputs['GetScheduleResponse']
+  const { schedule } = await fixture.schedules<Got>('GetSchedule', { scheduleId })
+  await fixture.run(schedule?.lastTaskId ?? '', 'FAILED_PERMANENT')
+}
+
+test('any part of an id is found, failing schedules come first, and counts follow changes', async (t) => {
+  const { fixture } = await start(t)
+  for (const scheduleId of ['audit', 'backup-db', 'nightly-Backup', 'report']) {
+    await make(fixture, { scheduleId })
+  }
+  const filter = { scheduleIdContains: 'BACKUP' }
+  assert.deepEqual(await idsOf(fixture, { filter }), ['backup-db', 'nightly-Backup'])
+  await fixture.pass(minuteMs)
+  await failLastRun(fixture, 'report')
+  await fixture.schedules('PauseSchedule', { scheduleId: 'audit' })
+  await fixture.schedules('DeleteSchedule', { scheduleId: 'backup-db' })
+  const failingFirst = ['report', 'audit', 'nightly-Backup']
+  assert.deepEqual(await idsOf(fixture, { orderBy: 'failing_first', pageSize: 2 }), failingFirst)
+  const counts = { count: '3', activeCount: '2', pausedCount: '1', failingCount: '1' }
+  assert.deepEqual(await fixture.schedules('CountSchedules', {}), counts)
+  fixture.allowsNewFields = false
+  const pause = fixture.ask('OperationService/BulkPauseSchedules', { filter })
+  await assert.rejects(pause, /schedule_id_contains is new/)
+})
+
+test('the shards find what reading all schedules finds, with the same page tokens', async (t) => {
+  const prng = createPrng(Number(process.env['SEED'] ?? 1))
+  const { fixture } = await start(t)
+  await fixture.ask('QueueService/CreateQueue', { queue: { queueId: 'mail' } })
+  const define = (scheduleId: string) => ({
+    scheduleId,
+    labels: { team: prng.pick(['a', 'b']) },
+    taskTemplate: { ...template, queue: prng.pick(['default', 'mail']) },
+  })
+  for (let at = 0; at < 40; at += 1) {
+    await make(fixture, define(`s-${(at * 7) % 40}`))
+    await fixture.pass(prng.pick([0, 5_000]))
+  }
+  await fixture.pass(minuteMs)
+  for (let round = 0; round < 20; round += 1) {
+    const scheduleId = `s-${round}`
+    await prng.pick([
+      () => failLastRun(fixture, scheduleId),
+      () => fixture.schedules('PauseSchedule', { scheduleId }),
+      () => fixture.schedules('DeleteSchedule', { scheduleId }),
+      () => fixture.schedules('UpdateSchedule', { schedule: define(scheduleId) }),
+    ])()
+    const filter = prng.pick([
+      {},
+      { scheduleIdContains: '1' },
+      { labelSelector: 'team=a' },
+      { queues: ['mail'], states: ['SCHEDULE_STATE_ACTIVE'] },
+      { minConsecutiveFailures: 1 },
+    ])
+    const by = prng.pick(['schedule_id', 'create_time', 'update_time', 'failing_first'])
+    const request = { filter, orderBy: by + prng.pick(['', ' desc']), pageSize: prng.pick([2, 7]) }
+    const answerOf = async (searches: boolean, between?: () => unknown) => {
+      fixture.allowsNewFields = searches
+      const counts = await fixture.schedules('CountSchedules', { filter })
+      return { counts, ids: await idsOf(fixture, request, between) }
+    }
+    const expected = await answerOf(false)
+    const alternate = (): boolean => (fixture.allowsNewFields = !fixture.allowsNewFields)
+    assert.deepEqual(await answerOf(true, alternate), expected, JSON.stringify(request))
+    assert.deepEqual(await answerOf(true), expected, JSON.stringify(request))
+  }
+})

@@ -1,0 +1,162 @@
+// The rows of all of a shard's schedules, in memory, so that a search or a count among 100,000
+// decodes none of them. The first query reads them, flushes keep them current, and they are dropped
+// when nobody asks.
+
+import type { Clock } from '#base/clock'
+import { compareText } from '#base/order'
+import type { Machine, RecordChange, ScheduleRecord } from '#machine'
+import { keys } from '#storage'
+import { decodeSchedule } from '../codec/record-codec.ts'
+import { countThatFits, scheduleBytes } from './record-bytes.ts'
+import {
+  rankOf,
+  type RowFilter,
+  rowMatches,
+  rowOf,
+  type RowOrder,
+  type ScheduleRow,
+} from './schedule-rows.ts'
+import type { TaskSource } from './task-scan.ts'
+
+const unusedMsMax = 15 * 60_000
+
+export interface Position {
+  readonly rank: number
+  readonly key: string
+}
+
+/** Sent between nodes, like the answer. */
+export interface ScheduleSearch {
+  /** '': all. */
+  readonly namespace: string
+  readonly filter: RowFilter
+  readonly order: RowOrder
+  readonly descending: boolean
+  /** Null: from the start. */
+  readonly after: Position | null
+  /** 0: it only counts. */
+  readonly limit: number
+}
+
+export interface ScheduleCounts {
+  count: number
+  activeCount: number
+  pausedCount: number
+  failingCount: number
+}
+
+export interface FoundSchedules {
+  readonly schedules: readonly ScheduleRecord[]
+  /** The position of each schedule. */
+  readonly positions: readonly Position[]
+  /** The last position that was looked at, if there are more after it. */
+  readonly cutAt: Position | null
+  /** Of all that match, whatever the page. */
+  readonly counts: ScheduleCounts
+}
+
+interface Rows {
+  /** A snapshot replaces the machine and the store's records without a flush. */
+  readonly machine: Machine
+  /** Undefined: deleted while the store was being read. */
+  readonly byKey: Map<string, ScheduleRow | undefined>
+  reading: Promise<void> | undefined
+}
+
+export class ScheduleIndex {
+  private readonly clock: Clock
+  private rows: Rows | undefined
+  private usedAtMs = 0
+
+  constructor(clock: Clock) {
+    this.clock = clock
+  }
+
+  flushed(changes: readonly RecordChange[]): void {
+    if (this.clock.monotonicMs() - this.usedAtMs > unusedMsMax) this.rows = undefined
+    if (this.rows === undefined) return
+    const { byKey, reading } = this.rows
+    for (const { type, key, record } of changes) {
+      if (type !== 'schedule') continue
+      if (record === undefined && reading === undefined) byKey.delete(key)
+      else byKey.set(key, record && rowOf(record, byKey.get(key)))
+    }
+  }
+
+  /** Sees what has been flushed. */
+  async search(source: TaskSource, query: ScheduleSearch): Promise<FoundSchedules> {
+    const { counts, first } = select(await this.rowsOf(source), query)
+    const found = first.slice(0, query.limit).flatMap((position) => {
+      const schedule = source.machine.readSchedule(position.key)
+      return schedule === undefined ? [] : [{ position, schedule }]
+    })
+    const count = countThatFits(found, query.limit, ({ schedule }) => scheduleBytes(schedule))
+    const page = found.slice(0, count)
+    const lastOfMore = first.length > query.limit ? first[query.limit - 1] : undefined
+    return {
+      schedules: page.map(({ schedule }) => schedule),
+      positions: page.map(({ position }) => position),
+      cutAt: (count < found.length ? page.at(-1)?.position : lastOfMore) ?? null,
+      counts,
+    }
+  }
+
+  private async rowsOf(source: TaskSource): Promise<Iterable<ScheduleRow | undefined>> {
+    this.usedAtMs = this.clock.monotonicMs()
+    if (this.rows?.machine !== source.machine) {
+      const fresh: Rows = { machine: source.machine, byKey: new Map(), reading: undefined }
+      this.rows = fresh
+      fresh.reading = this.read(source, fresh)
+    }
+    const { rows } = this
+    await rows.reading
+    return rows.byKey.values()
+  }
+
+  private async read({ store, group }: TaskSource, rows: Rows): Promise<void> {
+    try {
+      for await (const page of store.scan(keys.scheduleRange(group, { prefix: '' }))) {
+        for (const { value } of page) {
+          const schedule = decodeSchedule(value)
+          // What a flush has brought meanwhile is newer than the scan's view.
+          if (!rows.byKey.has(schedule.key)) rows.byKey.set(schedule.key, rowOf(schedule))
+        }
+      }
+      rows.reading = undefined
+    } catch (error) {
+      if (this.rows === rows) this.rows = undefined
+      throw error
+    }
+  }
+}
+
+export function comparePositions(descending: boolean): (a: Position, b: Position) => number {
+  return (a, b) => (descending ? -1 : 1) * (a.rank - b.rank || compareText(a.key, b.key))
+}
+
+/** Counts the matches, and keeps the first of them: one more than the limit, if there are more. */
+function select(
+  rows: Iterable<ScheduleRow | undefined>,
+  { namespace, filter, order, descending, after, limit }: ScheduleSearch,
+): { readonly counts: ScheduleCounts; readonly first: readonly Position[] } {
+  const counts = { count: 0, activeCount: 0, pausedCount: 0, failingCount: 0 }
+  const prefix = namespace === '' ? '' : `${namespace}/`
+  const compare = comparePositions(descending)
+  let first: Position[] = []
+  /** Enough rows before this one are known. Sorting all would take ten times as long. */
+  let bound: Position | undefined
+  for (const row of rows) {
+    if (row === undefined || !row.key.startsWith(prefix) || !rowMatches(filter, row)) continue
+    counts.count += 1
+    if (row.state === 'ACTIVE') counts.activeCount += 1
+    if (row.state === 'PAUSED') counts.pausedCount += 1
+    if (row.failuresInRow > 0) counts.failingCount += 1
+    const position = { rank: rankOf(order, row), key: row.key }
+    const isOutside =
+      (after && compare(position, after) <= 0) || (bound && compare(position, bound) > 0)
+    if (limit === 0 || isOutside || first.push(position) <= 4 * limit) continue
+    first = first.sort(compare).slice(0, limit + 1)
+    bound = first.at(-1)
+  }
+  return { counts, first: first.sort(compare) }
+}

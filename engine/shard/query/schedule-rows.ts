@@ -1,0 +1,79 @@
+// What lists and counts need of a schedule, and the filter over that.
+
+import { labelsMatch, type Selector } from '#engine/kernel/label-selector'
+import { idOf, lifeOf, type ScheduleRecord } from '#machine'
+import { decodeSchedule } from '../codec/schedule-spec.ts'
+import { decodeSpec } from '../codec/task-spec.ts'
+import { targetOf } from './failure-cause.ts'
+
+export interface ScheduleRow {
+  readonly key: string
+  readonly state: 'ACTIVE' | 'PAUSED' | 'COMPLETED'
+  readonly failuresInRow: number
+  readonly createdAtMs: number
+  readonly updatedAtMs: number
+  readonly queue: string
+  /** The two that are costly to decode, and the number and version that they are of. */
+  readonly target: string
+  readonly labels: Readonly<Record<string, string>>
+  readonly number: number
+  readonly version: number
+}
+
+/** Sent between nodes. Absent: any. */
+export interface RowFilter {
+  readonly states?: readonly string[]
+  readonly idPrefix?: string
+  /** In lower case. */
+  readonly idContains?: string
+  readonly queues?: readonly string[]
+  readonly target?: string
+  readonly labels?: Selector
+  readonly failuresMin?: number
+}
+
+export type RowOrder = 'schedule_id' | 'create_time' | 'update_time' | 'failing_first'
+
+/** `before`: an earlier row of the same key. */
+export function rowOf(schedule: ScheduleRecord, before?: ScheduleRow): ScheduleRow {
+  const { key, number, version, template, createdAtMs, updatedAtMs } = schedule
+  const { isExhausted, failuresInRow } = lifeOf(schedule)
+  const same = before?.number === number && before.version === version ? before : undefined
+  return {
+    key,
+    state: isExhausted ? 'COMPLETED' : schedule.paused ? 'PAUSED' : 'ACTIVE',
+    failuresInRow,
+    createdAtMs,
+    updatedAtMs,
+    queue: template.queue,
+    target: same?.target ?? targetOf(decodeSpec(template.spec)),
+    labels: same?.labels ?? decodeSchedule(schedule.spec).message.labels,
+    number,
+    version,
+  }
+}
+
+export function rowMatches(filter: RowFilter, row: ScheduleRow): boolean {
+  const { states, queues, target, failuresMin = 0, idPrefix, idContains, labels } = filter
+  return (
+    states?.includes(row.state) !== false &&
+    queues?.includes(row.queue) !== false &&
+    (target === undefined || target === row.target) &&
+    row.failuresInRow >= failuresMin &&
+    (idPrefix === undefined || idOf(row.key).startsWith(idPrefix)) &&
+    (idContains === undefined || idOf(row.key).toLowerCase().includes(idContains)) &&
+    (labels === undefined || labelsMatch(labels, row.labels))
+  )
+}
+
+/** Above any count of failures. */
+const failuresCeiling = 1e9
+
+/** Rows are ordered by this number, then by key. */
+export function rankOf(order: RowOrder, row: ScheduleRow): number {
+  if (order === 'schedule_id') return 0
+  if (order === 'create_time') return row.createdAtMs
+  if (order === 'update_time') return row.updatedAtMs
+  // A schedule that has ended would stay on top for ever.
+  return failuresCeiling - (row.state === 'COMPLETED' ? 0 : row.failuresInRow)
+}
