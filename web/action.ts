@@ -42,7 +42,7 @@ export function Action(props: ActionProps): ComponentChildren {
   const { label, name = label, question, command, isDangerous = false } = props
   const [isBusy, setBusy] = useState(false)
   const [asked, setAsked] = useState('')
-  const fail = (error: unknown): void => notify(failureText(error), true)
+  const fail = (error: unknown): void => notify(`${name}: ${failureText(error)}`, true)
   const act = (): void => {
     setAsked('')
     setBusy(true)

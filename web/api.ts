@@ -4,6 +4,7 @@ import type { MessageOutputs } from '#proto/messages'
 import { fetchSignedIn } from './browser-session.ts'
 import type { Message } from './messages.ts'
 import { warn } from './notices.ts'
+import { plainMessage } from './plain-message.ts'
 import { inTurn } from './read-slots.ts'
 
 export interface Violation {
@@ -101,7 +102,11 @@ async function call(method: string, at: string, init: RequestInit): Promise<obje
   const unmentioned = violations
     .filter(({ description }) => !message.includes(description))
     .map(({ field, description }) => `\n${field}: ${description}`)
-  throw new ApiError(status, message + unmentioned.join(''), violations)
+  const plain = violations.map(({ field, description }) => ({
+    field,
+    description: plainMessage(description),
+  }))
+  throw new ApiError(status, plainMessage(message + unmentioned.join('')), plain)
 }
 
 interface Body {

@@ -3,6 +3,7 @@
 import { type ComponentChildren, h } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { icon } from './icons.ts'
+import { shownCommand } from './secret-headers.ts'
 
 /** `what` completes the button's name: "Copy id". */
 export function copyButton(text: string, what: string): ComponentChildren {
@@ -40,19 +41,19 @@ function copy(text: string): boolean {
 }
 
 /** A payload or a response. It may scroll, so the keyboard can reach it. */
-export function codeBlock(text: string, label: string): ComponentChildren {
+export function codeBlock(text: string, label: string, copied = text): ComponentChildren {
   return h(
     'div',
     { class: 'code' },
     h('pre', { tabIndex: 0, role: 'group', 'aria-label': label }, text),
-    copyButton(text, label.toLowerCase()),
+    copyButton(copied, label.toLowerCase()),
   )
 }
 
-/** The same action for a terminal; schedctl.ts builds the text. */
+/** The same action for a terminal; schedctl.ts builds the text. Its copy has the secrets too. */
 export function commandLine(command: string | undefined): ComponentChildren {
   if (command === undefined || command === '') return null
-  const words = command
+  const words = shownCommand(command)
     .split(/(\s+)/)
     .map((word) => (word.startsWith('-') ? h('span', null, word) : word))
   return h(

@@ -63,7 +63,21 @@ export function pauseText(pause: Message<'PauseInfo'> | undefined): ComponentChi
 }
 
 export function resourceLink(route: Route, page: string, id = ''): ComponentChildren {
-  return h('a', { href: linkTo(route, { page, id }) }, id)
+  return h('a', { href: linkTo(route, { page, id }) }, breakable(id))
+}
+
+/** Longer words may break anywhere, or they would push a table out of its card. */
+const wordCharsMax = 24
+
+/** An id or a URL that wraps after its separators, and not inside its words. */
+export function breakable(text: string): ComponentChildren {
+  const words = text.split(/(?<=[-_@/:])/)
+  const look = words.every(({ length }) => length <= wordCharsMax) ? 'whole-words' : ''
+  return h(
+    'span',
+    { class: look },
+    words.map((one, at) => [at > 0 && h('wbr', null), one]),
+  )
 }
 
 /** Characters that a table cell shows before it is expanded. */

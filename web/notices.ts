@@ -7,6 +7,7 @@ import { icon } from './icons.ts'
 
 interface Notice {
   readonly id: number
+  readonly atMs: number
   readonly text: string
   readonly tone: 'good' | 'warn' | 'bad'
   /** The action as a schedctl command. */
@@ -14,6 +15,7 @@ interface Notice {
 }
 
 const shownMs = 6_000
+const freshMs = 2_000
 const shownMax = 3
 
 let notices: readonly Notice[] = []
@@ -34,13 +36,21 @@ export function warn(texts: readonly string[]): void {
   add({ text, tone: 'warn', command: undefined })
 }
 
-function add(notice: Omit<Notice, 'id'>): void {
+function add(notice: Omit<Notice, 'id' | 'atMs'>): void {
   const id = nextId
   nextId += 1
-  show([...notices, { ...notice, id }].slice(-shownMax))
+  show([...notices, { ...notice, id, atMs: performance.now() }].slice(-shownMax))
   noticeEvents.dispatchEvent(new Event('shown'))
-  // Errors and warnings stay until they are dismissed.
+  // Errors and warnings stay until they are dismissed, or their page is left.
   if (notice.tone === 'good') expire(id)
+}
+
+/** One that has just appeared may be about the action that led to the next page. */
+function leavePage({ oldURL, newURL }: HashChangeEvent): void {
+  if (oldURL.split('?')[0] === newURL.split('?')[0]) return
+  for (const { id, tone, atMs } of notices) {
+    if (tone !== 'good' && performance.now() - atMs > freshMs) dismiss(id)
+  }
 }
 
 /** A notice stays while someone points at the notices, or has the focus there. */
@@ -64,7 +74,11 @@ export function Notices(): ComponentChildren {
   useEffect(() => {
     const watch = (): void => redraw((times) => times + 1)
     watchers.add(watch)
-    return () => void watchers.delete(watch)
+    addEventListener('hashchange', leavePage)
+    return () => {
+      watchers.delete(watch)
+      removeEventListener('hashchange', leavePage)
+    }
   }, [])
   return h(
     'div',

@@ -38,6 +38,7 @@ export function selectionBar(
     'div',
     { class: 'selection', role: 'group', 'aria-label': 'Selection' },
     h('strong', { role: 'status' }, `${count(keys.length)} selected`),
+    h('kbd', { title: 'This key leads here', 'aria-hidden': true }, 'a'),
     ...actions,
     h('button', { class: 'quiet', onClick: clear }, 'Clear'),
   )

@@ -70,8 +70,14 @@ function openRow(event: MouseEvent, keys: () => readonly string[]): void {
 
 /** Users choose names, so a column that is usually short may have to wrap. */
 function isLongName(content: ComponentChildren): boolean {
-  const text = isValidElement(content) ? content.props.children : content
-  return typeof text === 'string' && text.length > unwrappedCharsMax
+  const isName = typeof content === 'string' || isValidElement(content)
+  return isName && textOf(content).length > unwrappedCharsMax
+}
+
+function textOf(content: ComponentChildren): string {
+  if (Array.isArray(content)) return content.map(textOf).join('')
+  if (isValidElement(content)) return textOf(content.props.children)
+  return typeof content === 'string' ? content : ''
 }
 
 function classOf<Row>({ isNumber, isLong, isActions }: Column<Row>): string {

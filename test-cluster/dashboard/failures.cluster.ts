@@ -159,7 +159,7 @@ async function editAndRetry(scene: Scene): Promise<void> {
   await look(page, 'task-failed')
   await press(page, 'Edit and retry')
   await press(dialog, 'Retry')
-  await page.getByText('Succeeded with attempt 3').waitFor()
+  await page.getByText(/^Succeeded .*, with attempt 3/).waitFor()
   const { payload } = await client.getTask('invoice-1001')
   assert.equal(Buffer.from(payload).toString(), '{"id":12345678901234567890}')
 }
@@ -199,7 +199,7 @@ async function retryGroup(scene: Scene): Promise<void> {
   assert.equal(await dialog.getByLabel('Do nothing if more match than').inputValue(), '11')
   assert.match(await commandIn(dialog), / --ended-until .* --max 11/)
   await press(dialog, 'Retry 11 dead letters')
-  await page.getByText('11 of 11 done').waitFor()
+  await page.getByText('11 of 11 queued again').waitFor()
   await page.getByRole('link', { name: title }).waitFor({ state: 'detached' })
   await untilCount(client, { taskIdPrefix: 'invoice', states: ['COMPLETED'] }, 12)
   assert.equal(await countOf(client, { triggerSources: ['REDRIVE'] }), 12)
@@ -443,7 +443,8 @@ async function breakers({ t, page, client }: Scene): Promise<void> {
     await client.batchCreateTasks(
       Array.from({ length: 40 }, () => ({ webhook: server.url, delayMs: 0 })),
     )
-    const name = new RegExp(`^${new URL(server.url).origin} .* ${state} circuit opened .* waiting`)
+    const since = state === 'down' ? 'circuit opened' : 'slowed down'
+    const name = new RegExp(`^${new URL(server.url).origin} .* ${state} ${since} .* waiting`)
     await page.getByRole('row', { name }).waitFor()
   }
   await screenshots(page, 'receivers-down')

@@ -236,7 +236,7 @@ async function skipped({ page, client, receiver }: Shown): Promise<void> {
   await press(page, 'Run now')
   await page.getByRole('link', { name: /^slow@/ }).waitFor()
   await press(page, 'Run now')
-  await page.getByText('Run skipped: the previous run had not finished.').waitFor()
+  await page.getByText('slow skipped the run: the previous run had not finished.').waitFor()
   const row = page.getByRole('row', { name: /skipped/ })
   await row.getByText('the previous run had not finished').waitFor()
   assert.equal(await row.getByRole('link').count(), 0)

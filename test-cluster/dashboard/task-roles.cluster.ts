@@ -15,7 +15,7 @@ async function buttonsAt(page: Page, place: string, text: string): Promise<strin
   await main.getByText(text).first().waitFor()
   const labels = await main.locator('button:not(.symbol, .chip):visible').allInnerTexts()
   assert.equal(await main.getByRole('alert').count(), 0, place)
-  return labels
+  return labels.filter((label) => label !== 'JSON' && label !== 'Download')
 }
 
 test('each role gets its own controls, and an admin repairs a group', async (t) => {
@@ -48,6 +48,9 @@ test('each role gets its own controls, and an admin repairs a group', async (t) 
       const list = await buttonsAt(page, 'dead-letters', 'the receiver answered 400')
       const groups = await buttonsAt(page, 'failures', 'HTTP 400 from')
       assert.deepEqual({ task, groups, list, receivers }, expected[role])
+      const hints = await page.getByText('needs the role admin').count()
+      const responses = await page.getByText('private answer').count()
+      assert.deepEqual([hints, responses], [Number(role === 'EDITOR'), Number(role !== 'VIEWER')])
       if (role !== 'ADMIN') return
       await page.getByRole('button', { name: /^Retry 1: / }).click()
       await page.getByText('Change them first').click()
@@ -56,7 +59,7 @@ test('each role gets its own controls, and an admin repairs a group', async (t) 
       await client.waitTask('later')
       await page.getByLabel('New URL').fill(receiver.url)
       await page.getByRole('button', { name: 'Retry 1 dead letter' }).click()
-      await page.getByRole('list', { name: 'Bulk operations' }).getByText('succeeded').waitFor()
+      await page.getByRole('list', { name: 'Bulk operations' }).getByText('finished').waitFor()
       assert.equal((await client.waitTask('lost')).state, 'COMPLETED')
       assert.equal((await client.waitTask('later')).state, 'FAILED')
       await client.deleteTask('later')

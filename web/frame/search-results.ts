@@ -1,4 +1,5 @@
-// Finds tasks, schedules and queues by the beginning of their id, in all namespaces of the user.
+// Finds schedules by any part of their id, and tasks and queues by its beginning, in all namespaces
+// of the user.
 
 import { get, path } from '../api.ts'
 import { word } from '../format.ts'
@@ -25,7 +26,7 @@ export async function findIn(
   const [{ schedules = [] }, { queues = [] }, { tasks = [] }, exact] = await Promise.all([
     get<'ListSchedulesResponse'>(
       `${at}/schedules`,
-      { pageSize, 'filter.scheduleIdPrefix': text },
+      { pageSize, 'filter.scheduleIdContains': text },
       signal,
     ),
     get<'ListQueuesResponse'>(`${at}/queues`, { pageSize, 'filter.queueIdPrefix': text }, signal),

@@ -24,6 +24,7 @@ const shortcuts: Readonly<Record<string, readonly [what: string, act: () => void
   j: ['Next row, also from its page', () => step(1)],
   k: ['Previous row', () => step(-1)],
   x: ['Select the row', () => find('tr:focus-within > .tick > input')?.click()],
+  a: ['Go to the actions for the selected rows', () => find('.selection button')?.focus()],
   u: ['Back to the list', () => find('.trail > .back')?.click()],
   '.': ['Freeze the page, or let it update again', () => find('.top .freezes')?.click()],
 }

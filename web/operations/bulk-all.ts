@@ -107,7 +107,7 @@ function formOf(
     const at = path`/v1/namespaces/${namespace}/` + all.path
     const request = { filter, options, ...all.request?.(values) }
     const { operation = {} } = await post<'BulkRunTasksResponse'>(at, request)
-    watchOperation(operation)
+    watchOperation(operation, subject)
     await after?.()
     return `Started: ${many.toLowerCase()} will be ${done}.`
   }

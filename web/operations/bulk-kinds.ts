@@ -138,7 +138,8 @@ export const label: BulkKind = {
 }
 
 /** Empty fields change nothing. */
-const changesIn = ({ url, payload, queue }: Values): Changes => ({
+const changesIn = ({ url, host, payload, queue }: Values): Changes => ({
+  host: host || undefined,
   url: url || undefined,
   payload: payload || undefined,
   queue: queue || undefined,
@@ -156,10 +157,15 @@ export const retry: BulkKind = {
     path: 'deadLetters:redrive',
     // A receiver that has just recovered must not be overrun.
     perSecond: 10,
-    request: (values) => ({ overrides: overridesOf(changesIn(values)) }),
+    request: (values) => ({
+      overrides: overridesOf(changesIn(values)),
+      // A warning would come after the damage.
+      onDifference: `ON_DIFFERENCE_${values['overwrite'] ? 'OVERWRITE' : 'REFUSE'}`,
+    }),
     command(options, values) {
-      const { url, payload, queue: toQueue } = changesIn(values)
-      return withPayload(payload, 'dlq redrive', [], { ...options, url, toQueue })
+      const { url, host, payload, queue: toQueue } = changesIn(values)
+      const overwrite = Boolean(values['overwrite'])
+      return withPayload(payload, 'dlq redrive', [], { ...options, host, url, toQueue, overwrite })
     },
   },
   each: {
@@ -172,9 +178,29 @@ export const retry: BulkKind = {
 
 /** Only an operation takes these: an editor may retry single tasks, but not change dead letters. */
 export const fixFields: readonly Field[] = [
-  { name: 'url', label: 'New URL', api: 'overrides.target', ...fix },
+  {
+    name: 'host',
+    label: 'New host',
+    help: 'Each task keeps its path and query.',
+    api: 'overrides.host',
+    ...fix,
+  },
+  {
+    name: 'url',
+    label: 'New URL',
+    help: 'All tasks go to this one URL.',
+    api: 'overrides.target',
+    ...fix,
+  },
   { name: 'queue', label: 'New queue', api: 'overrides.queue', ...fix },
   { name: 'payload', label: 'New payload', api: 'overrides.payload', isLong: true, ...fix },
+  {
+    name: 'overwrite',
+    label: 'Overwrite even what differs from task to task',
+    type: 'checkbox',
+    isFor: ({ host, url, payload }) => Boolean(host || url || payload),
+    section: fix.section,
+  },
 ]
 
 export const purge: BulkKind = {

@@ -1,15 +1,15 @@
 // One operation in words: what it does, how far it is, and the button that stops it.
 
 import { type ComponentChildren, h } from 'preact'
-import { invoke, path } from '../api.ts'
+import { newRequestId, path, post } from '../api.ts'
 import { Action, meter, pill } from '../controls.ts'
-import { count, word } from '../format.ts'
-import type { Message } from '../messages.ts'
+import { word } from '../format.ts'
 import { schedctl } from '../schedctl.ts'
 import type { Session } from '../session.ts'
 import { sentence } from '../tasks/words.ts'
+import { type Operation, progressText, stateOf } from './operation-words.ts'
 
-export type Operation = Message<'Operation'>
+export { type Operation, progressText }
 
 const titles: Readonly<Record<string, string>> = {
   redrive: 'Retry dead letters',
@@ -27,23 +27,8 @@ export function operationTitle({ kind }: Operation): string {
 
 export const isActive = ({ state }: Operation): boolean => /PENDING|RUNNING/.test(state ?? '')
 
-export function operationPill({ state, dryRun, failedCount }: Operation): ComponentChildren {
-  const name = word(state, 'OPERATION_STATE')
-  if (dryRun === true) return pill(name === 'succeeded' ? 'dry run' : `dry run, ${name}`, '')
-  return name === 'succeeded' && failedCount !== undefined
-    ? pill('partly failed', 'warn')
-    : pill(name)
-}
-
-export function progressText(operation: Operation): string {
-  const { totalCount, succeededCount, unchangedCount, failedCount, error } = operation
-  if (operation.dryRun === true) return `${count(totalCount)} would change; nothing was changed`
-  const parts = [
-    `${count(succeededCount)}${totalCount === undefined ? '' : ` of ${count(totalCount)}`} done`,
-    unchangedCount && `${count(unchangedCount)} needed no change`,
-    failedCount && `${count(failedCount)} failed`,
-  ]
-  return [parts.filter(Boolean).join(', '), sentence(error?.message)].filter(Boolean).join('. ')
+export function operationPill(operation: Operation): ComponentChildren {
+  return pill(...stateOf(operation))
 }
 
 export function progressBar(operation: Operation): ComponentChildren {
@@ -66,13 +51,22 @@ export function stopButton(
   session: Session,
   after: () => Promise<void>,
 ): ComponentChildren {
-  if (!isActive(operation) || !mayStop(session, operation)) return null
+  if (!isActive(operation) || operation.stopping === true || !mayStop(session, operation))
+    return null
   const { operationId = '' } = operation
+  const act = async (): Promise<string> => {
+    const at = path`/v1/operations/${operationId}:cancel`
+    const answer = await post<'CancelOperationResponse'>(at, { requestId: newRequestId() })
+    const { operation: now = {} } = answer
+    if (isActive(now)) return 'Stopping after the page under way. What was done stays done.'
+    const isStopped = now.state === 'OPERATION_STATE_CANCELLED'
+    return `${isStopped ? 'Stopped' : 'It had ended already'}: ${progressText(now)}`
+  }
   return h(Action, {
     label: 'Stop',
     name: `Stop: ${operationTitle(operation)}`,
     command: schedctl('op cancel', [operationId]),
-    act: invoke(path`/v1/operations/${operationId}:cancel`, 'Stopped. What was done stays done.'),
+    act,
     after,
   })
 }

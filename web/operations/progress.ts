@@ -7,6 +7,8 @@ import { apiEvents, get, path } from '../api.ts'
 import { icon } from '../controls.ts'
 import { useEvent, useLive } from '../live.ts'
 import type { PageProps } from '../session.ts'
+import { noteLine } from '../tasks/cells.ts'
+import { inDisplayZone } from '../tasks/verdict.ts'
 import {
   isActive,
   type Operation,
@@ -21,8 +23,11 @@ const watchedMax = 5
 /** By id, as last seen. */
 const watched = new Map<string, Operation>()
 
-export function watchOperation(operation: Operation): void {
-  watched.set(operation.operationId ?? '', operation)
+/** `subject` names what it changes in the user's words, and stays in the place of its filter. */
+export function watchOperation(operation: Operation, subject?: string): void {
+  const id = operation.operationId ?? ''
+  const selection = subject ?? watched.get(id)?.selection
+  watched.set(id, { ...operation, ...(selection && { selection }) })
   const ended = [...watched.values()].filter((each) => !isActive(each))
   for (const { operationId = '' } of ended.slice(0, -watchedMax)) watched.delete(operationId)
 }
@@ -32,7 +37,9 @@ export function OperationProgress(
 ): ComponentChildren {
   const { route, session, onProgress } = props
   const { namespace } = route
-  const shown = [...watched.values()].filter((each) => each.namespace === namespace)
+  const isOfPage = ({ kind }: Operation): boolean =>
+    String(kind).endsWith('_SCHEDULES') === (route.page === 'schedules')
+  const shown = [...watched.values()].filter((one) => one.namespace === namespace && isOfPage(one))
   const everyMs = shown.some(isActive) ? 1_000 : 5_000
   const { reload } = useLive(`progress ${namespace}`, everyMs, (signal) =>
     refresh(namespace, signal),
@@ -58,7 +65,12 @@ export function OperationProgress(
       { key: operationId, class: 'card' },
       h('strong', null, operationTitle(operation)),
       operationPill(operation),
-      h('span', { class: 'told', role: 'status' }, progressText(operation)),
+      h(
+        'div',
+        { class: 'told', role: 'status' },
+        progressText(operation),
+        operation.selection && noteLine(inDisplayZone(operation.selection)),
+      ),
       progressBar(operation),
       stopButton(operation, session, reload),
       !isActive(operation) && h('button', look, icon('close')),

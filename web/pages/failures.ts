@@ -1,5 +1,5 @@
-// The failures page: dead letters and retrying tasks by receiver and error, or the dead letters one
-// by one.
+// The failures page: dead letters, retrying and expired tasks by cause, or the dead letters one by
+// one.
 
 import { type ComponentChildren, h } from 'preact'
 import { get, invoke, path } from '../api.ts'
@@ -15,6 +15,7 @@ import {
   tabs,
   useSelection,
 } from '../controls.ts'
+import { downloadButton } from '../download.ts'
 import { GroupCard, groupKey } from '../failures/group.ts'
 import { useLive } from '../live.ts'
 import type { Message, Task } from '../messages.ts'
@@ -28,14 +29,11 @@ import { linkTo, type Route } from '../route.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
 import type { Column } from '../table.ts'
-import { idOf, nameCell, noteLine, timeCell } from '../tasks/cells.ts'
+import { idOf, nameCell, noteLine, taskColumns, timeCell } from '../tasks/cells.ts'
 import { FilterBar } from '../tasks/filter-bar.ts'
 import { type Filter, filterIn, queryOf, within } from '../tasks/filter.ts'
 import { type Bounds, useRangedPages } from '../tasks/ranged-pages.ts'
 import { plural } from '../wording.ts'
-
-/** Groups that fetch their last response, each with a call of its own. */
-const responsesMax = 8
 
 const isList = ({ page: name, query }: Route): boolean =>
   name === 'dead-letters' || query['view'] === 'list'
@@ -55,9 +53,15 @@ interface ViewProps extends PageProps {
 const filterOf = ({ query }: Route, bounds: Bounds): Filter =>
   within(filterIn({ ...query, states: '' }), 'endTime', bounds)
 
+interface FrameView {
+  readonly hasDead: boolean
+  readonly reload: () => Promise<void>
+  readonly download?: ComponentChildren
+}
+
 function frame(
   { route, session, range }: ViewProps,
-  view: { readonly hasDead: boolean; readonly reload: () => Promise<void> },
+  view: FrameView,
   ...content: ComponentChildren[]
 ): ComponentChildren {
   const tab = (label: string, name: string) => {
@@ -72,18 +76,28 @@ function frame(
       { label: 'More' },
       h(BulkButton, { ...bulk, kind: purge, label: 'Delete all', isDangerous: true }),
     ),
-    h(BulkButton, { ...bulk, kind: retry, label: 'Retry all', isMain: true }),
+    h(BulkButton, { ...bulk, kind: retry, label: 'Retry all' }),
   ]
+  const mayRetryAll = session.mayCall(retry.all.method, route.namespace)
+  const mayRetryOne = session.mayCall(retry.each.method, route.namespace)
   const names = ['target', 'queue', 'schedule', 'labels', 'error'] as const
   return page(
     {
       title: 'Failures',
-      lead: 'Tasks that are being retried, and dead letters, which were given up.',
+      lead: 'Tasks that are being retried, were given up (dead letters), or expired.',
     },
-    view.hasDead && session.mayCall(retry.all.method, route.namespace) && actions,
+    [view.download, view.hasDead && mayRetryAll && actions],
     h(OperationProgress, { route, session, onProgress: () => void view.reload() }),
     tabs('Views of the failures', [tab('By cause', ''), tab('Dead letters', 'list')]),
     h(FilterBar, { route, names, range: defaultRange(route) }),
+    view.hasDead &&
+      mayRetryOne &&
+      !mayRetryAll &&
+      h(
+        'p',
+        { class: 'note' },
+        'Retrying a whole group needs the role admin. You can retry selected dead letters.',
+      ),
     ...content,
   )
 }
@@ -94,20 +108,21 @@ function Groups(props: ViewProps): ComponentChildren {
   const { route, session, range } = props
   const at = path`/v1/namespaces/${route.namespace}/tasks`
   const live = useLive(JSON.stringify(['failures', at, route.query]), 5_000, async (signal) => {
-    const query = queryOf(filterOf(route, range.bounds()))
-    const [failures, all] = await Promise.all([
+    const query = { ...queryOf(filterOf(route, range.bounds())), byCause: 'true' }
+    const [failures, all, down] = await Promise.all([
       get<'CountFailuresResponse'>(`${at}:countFailures`, query, signal),
       get<'CountTasksResponse'>(`${at}:count`, { 'filter.states': 'TASK_STATE_FAILED' }, signal),
+      receiversDown(route, signal),
     ])
-    return { ...failures, deadCount: Number(all.count ?? 0) }
+    return { ...failures, down, deadCount: Number(all.count ?? 0) }
   })
   const { value, reload } = live
   const { groups = [], deadCount = 0, lowerBound = false } = value ?? {}
   const shownCount = groups.reduce((sum, group) => sum + Number(group.deadLetterCount ?? 0), 0)
-  const mayRead = session.mayCall('TaskService/GetTaskResult', route.namespace)
-  const cards = groups.map((group, rank) => {
-    const showsResponse = mayRead && rank < responsesMax
-    const own = { key: groupKey(group), group, range: range.name, showsResponse, after: reload }
+  const cards = groups.map((group) => {
+    const isWorker = group.targetKind === 'worker'
+    const down = isWorker ? undefined : value?.down.find(({ target }) => target === group.target)
+    const own = { key: groupKey(group), group, range: range.name, down, after: reload }
     return h(GroupCard, { route, session, ...own })
   })
   const isNarrowed = range.name !== 'all' || Object.keys(filterIn(route.query)).length > 0
@@ -137,7 +152,22 @@ function Groups(props: ViewProps): ComponentChildren {
   )
 }
 
+/** The groups are shown without this if it cannot be read. */
+async function receiversDown(
+  { namespace }: Route,
+  signal: AbortSignal,
+): Promise<Message<'Receiver'>[]> {
+  const at = path`/v1/namespaces/${namespace}/receivers`
+  const answer = await get<'ListReceiversResponse'>(at, { pageSize: '1000' }, signal).catch(
+    () => undefined,
+  )
+  return answer?.receivers?.filter(({ state }) => state === 'RECEIVER_STATE_CIRCUIT_OPEN') ?? []
+}
+
 // ------------------------------------------------------------------------------------ one by one
+
+const tasksOf = ({ deadLetters }: Message<'ListDeadLettersResponse'>): Task[] | undefined =>
+  deadLetters?.map(({ task = {} }) => task)
 
 function DeadLetters(props: ViewProps): ComponentChildren {
   const { route, session, range } = props
@@ -146,9 +176,7 @@ function DeadLetters(props: ViewProps): ComponentChildren {
     range,
     queryOf: (bounds: Bounds) => queryOf(filterOf(route, bounds)),
   }
-  const paged = useRangedPages<'ListDeadLettersResponse', Task>(route, list, ({ deadLetters }) =>
-    deadLetters?.map(({ task = {} }: Message<'DeadLetter'>) => task),
-  )
+  const paged = useRangedPages<'ListDeadLettersResponse', Task>(route, list, tasksOf)
   const { items: rows = [], reload } = paged
   const selection = useSelection(rows.map(idOf))
   const mayChange = session.mayCall(retry.each.method, route.namespace)
@@ -158,9 +186,16 @@ function DeadLetters(props: ViewProps): ComponentChildren {
     selection: mayChange ? selection : undefined,
   }
   const columns = [...columnsOf(route), ...(mayChange ? [retryColumn(route, reload)] : [])]
+  const download = downloadButton<'ListDeadLettersResponse', Task>({
+    name: `dead-letters-${route.namespace}`,
+    at: list.at,
+    query: list.queryOf(range.bounds()),
+    itemsOf: tasksOf,
+    columns: taskColumns,
+  })
   return frame(
     props,
-    { hasDead: rows.length > 0, reload },
+    { hasDead: rows.length > 0, reload, download: rows.length > 0 && download },
     pagedCard(paged, () => table(rows, options, columns)),
     h(SelectedActions, { route, session, kinds: [retry, purge], rows, selection, after: reload }),
   )

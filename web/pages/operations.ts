@@ -2,7 +2,7 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { get } from '../api.ts'
-import { copyButton, empty, loaded, page, table, tabs, when } from '../controls.ts'
+import { copyButton, empty, loaded, longText, page, table, tabs, when } from '../controls.ts'
 import { span } from '../format.ts'
 import { useLive } from '../live.ts'
 import {
@@ -16,6 +16,8 @@ import {
 } from '../operations/operation.ts'
 import { linkTo } from '../route.ts'
 import type { PageProps } from '../session.ts'
+import { noteLine } from '../tasks/cells.ts'
+import { inDisplayZone } from '../tasks/verdict.ts'
 
 const pagesMax = 10
 
@@ -78,7 +80,12 @@ function titleOf(operation: Operation): ComponentChildren {
   const more = [namespace === undefined && 'whole cluster', createdBy && `by ${createdBy}`]
   const note = [operationId, ...more].filter(Boolean).join(', ')
   const copy = copyButton(operationId, `id ${operationId}`)
-  return [operationTitle(operation), h('div', { class: 'note cell-note operation-id' }, note, copy)]
+  const selection = operation.selection && noteLine(longText(inDisplayZone(operation.selection)))
+  return [
+    operationTitle(operation),
+    selection,
+    h('div', { class: 'note cell-note operation-id' }, note, copy),
+  ]
 }
 
 function progressOf(operation: Operation): ComponentChildren {

@@ -17,9 +17,10 @@ import {
   when,
 } from '../controls.ts'
 import { FormButton, type FormProps, type Values } from '../form.ts'
-import { count, word } from '../format.ts'
+import { count } from '../format.ts'
 import { useLive } from '../live.ts'
 import type { Message } from '../messages.ts'
+import { receiverState as stateOf } from '../receiver-state.ts'
 import { linkTo, type Route } from '../route.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
@@ -43,10 +44,10 @@ const looks: Readonly<Record<string, readonly [name: string, tone: string, probl
   failing: ['failing', 'bad', 'fails most attempts'],
   disabled: ['URL disabled', 'bad', 'has a disabled URL'],
   throttled: ['throttled', 'warn', 'asks for fewer requests'],
+  flaky: ['flaky', 'warn', 'fails some attempts'],
   ok: ['ok', 'good'],
   idle: ['idle', ''],
 }
-const stateOf = ({ state }: Receiver): string => word(state, 'RECEIVER_STATE')
 const rankOf = (receiver: Receiver): number => Object.keys(looks).indexOf(stateOf(receiver))
 
 const rowsMax = 1_000
@@ -139,7 +140,7 @@ function stateCell(receiver: Receiver): ComponentChildren {
   const { openTime, waitingCount } = receiver
   return [
     pill(name, tone),
-    openTime && noteLine('circuit opened ', when(openTime)),
+    openTime && noteLine(name === 'throttled' ? 'slowed down ' : 'circuit opened ', when(openTime)),
     waitingCount && noteLine(`${count(waitingCount)} waiting`),
   ]
 }

@@ -4,7 +4,6 @@ import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
 import { get } from '../api.ts'
 import {
-  callout,
   card,
   chips,
   details,
@@ -14,21 +13,19 @@ import {
   mainAndAside,
   Menu,
   page,
-  pauseText,
   pendingPage,
   pill,
   resourceLink,
-  tile,
-  tiles,
-  when,
 } from '../controls.ts'
-import { count, span, specText, targetText, word } from '../format.ts'
+import { count, specText, targetText, word } from '../format.ts'
+import { JsonButton } from '../json-view.ts'
 import { useLive } from '../live.ts'
 import type { Task } from '../messages.ts'
 import { go, linkTo, type Route } from '../route.ts'
+import { schedctl } from '../schedctl.ts'
 import { EditSchedule } from '../schedules/edit-schedule.ts'
 import { catchupChoices, overlapChoices } from '../schedules/policy-parts.ts'
-import { durationBars, runDurationMs, runTable } from '../schedules/runs.ts'
+import { durationBars, runTable } from '../schedules/runs.ts'
 import {
   backfill,
   deletion,
@@ -37,12 +34,13 @@ import {
   runNow,
   schedulePath,
 } from '../schedules/schedule-actions.ts'
+import { ScheduleSummary } from '../schedules/schedule-summary.ts'
 import { valuesOf } from '../schedules/schedule-values.ts'
 import type { Schedule } from '../schedules/setting-parts.ts'
 import { explain, explanations, nextTimes } from '../schedules/times-preview.ts'
 import { WhyNot } from '../schedules/why-not.ts'
 import type { PageProps } from '../session.ts'
-import { plural } from '../wording.ts'
+import { requestOf } from '../tasks/timeline.ts'
 import { zoneName } from '../zone.ts'
 import { NewSchedule } from './new-schedule.ts'
 
@@ -66,7 +64,9 @@ export function SchedulePage({ route, session }: PageProps): ComponentChildren {
   const { schedule, runs, meaning } = value
   const subject = { schedule, after: reload }
   const close = (): void => setForm(undefined)
-  const actions = session.mayCall('ScheduleService/UpdateSchedule', namespace) && [
+  const mayChange = session.mayCall('ScheduleService/UpdateSchedule', namespace)
+  const command = schedctl('schedule get', [id], { namespace, output: 'json' })
+  const actions = mayChange && [
     runNow(subject),
     pauseOrResume(subject),
     h('button', { type: 'button', class: 'main', onClick: () => setForm('edit') }, 'Edit'),
@@ -83,69 +83,21 @@ export function SchedulePage({ route, session }: PageProps): ComponentChildren {
   const back = { href: linkTo(route, {}), label: 'Schedules' }
   return page(
     { title, lead: meaning.summary, back, copy: id },
-    actions,
+    [h(JsonButton, { title: `Schedule ${id}`, message: schedule, command }), actions],
     errorAlert(error),
-    trouble(schedule, runs, route),
-    figures(schedule, runs, route),
+    h(ScheduleSummary, { route, session, schedule, runs, isCut: runs.length === runsShown.first }),
     mainAndAside(h(Runs, { route, schedule, newest: runs }), [
       card(
         { title: 'Next runs', note: zoneName() },
         nextTimes(meaning.nextTimes),
         explanations(meaning.explanations),
       ),
+      card('Request', requestOf(schedule.taskTemplate ?? {}, mayChange)),
       h(WhyNot, { key: id, schedule }),
       card('Details', detailsOf(schedule, route)),
     ]),
     form === 'edit' && h(EditSchedule, { ...subject, close }),
     form === 'copy' && h(NewSchedule, { route, like: schedule, close }),
-  )
-}
-
-function trouble(
-  { pause, stats }: Schedule,
-  runs: readonly Task[],
-  route: Route,
-): ComponentChildren {
-  const failures = stats?.consecutiveFailures ?? 0
-  const failed = runs.find(({ state }) => state === 'TASK_STATE_FAILED')
-  const href = linkTo(route, { page: 'tasks', id: failed?.taskId ?? '' })
-  const which = failures === 1 ? 'The last run' : `The last ${count(failures)} runs`
-  const why = failed?.lastError?.message
-  return [
-    pause && callout('warn', ['Its runs are skipped while it is paused: ', pauseText(pause)]),
-    failures > 0 &&
-      callout(
-        'bad',
-        `${which} failed${why ? `: ${why}` : '.'}`,
-        failed && h('a', { class: 'button', href }, 'Open the run'),
-      ),
-  ]
-}
-
-function figures({ stats = {}, nextRunTime }: Schedule, runs: readonly Task[], route: Route) {
-  const only = (states: string): string => linkTo(route, { id: route.id, query: { states } })
-  const skipped = (stats.skipped ?? []).toSorted((a, b) => Number(b.count) - Number(a.count))
-  const skippedCount = skipped.reduce((sum, one) => sum + Number(one.count), 0)
-  const durations = runs.flatMap((run) => runDurationMs(run) ?? []).sort((a, b) => a - b)
-  const median = durations[Math.floor(durations.length / 2)]
-  const mostly = skipped[0] && `mostly: ${word(skipped[0].reason, 'SKIP_REASON')}`
-  return tiles(
-    tile('', 'Next run', when(nextRunTime)),
-    tile(
-      only('COMPLETED'),
-      'Completed',
-      count(stats.completedCount),
-      '',
-      `of ${plural(stats.runCount, 'run')}`,
-    ),
-    tile(
-      only('FAILED'),
-      'Failed',
-      count(stats.failedCount),
-      Number(stats.failedCount) > 0 ? 'bad' : '',
-    ),
-    tile(only('SKIPPED'), 'Skipped', count(skippedCount), '', mostly),
-    tile('', 'Usual duration', median === undefined ? '–' : span(median)),
   )
 }
 

@@ -2,7 +2,7 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
-import { failureText, invoke, newRequestId, path, remove } from '../api.ts'
+import { apiEvents, failureText, get, invoke, newRequestId, path, remove } from '../api.ts'
 import {
   Action,
   chips,
@@ -18,17 +18,34 @@ import {
   useSelection,
   when,
 } from '../controls.ts'
-import { specText, word } from '../format.ts'
+import type { CsvColumns } from '../csv.ts'
+import { downloadButton } from '../download.ts'
+import { specText, targetText, word } from '../format.ts'
+import { useEvent, useLive } from '../live.ts'
+import type { Message } from '../messages.ts'
+import { OperationProgress } from '../operations/progress.ts'
 import { firstPage, pagedCard, searchField, usePages } from '../paged.ts'
 import { go, linkTo, type Route } from '../route.ts'
 import { schedctl } from '../schedctl.ts'
+import { ChangeAll } from '../schedules/change-all.ts'
 import { RunDots } from '../schedules/runs.ts'
 import { schedulePath } from '../schedules/schedule-actions.ts'
+import {
+  type ScheduleFilter,
+  scheduleFilterIn,
+  scheduleQueryOf,
+} from '../schedules/schedule-filter.ts'
 import type { Schedule } from '../schedules/setting-parts.ts'
 import { WeekCalendar } from '../schedules/week-calendar.ts'
 import type { PageProps } from '../session.ts'
+import { noteLine } from '../tasks/cells.ts'
+import { useSuggestions } from '../tasks/filter-bar.ts'
+import { listIn } from '../tasks/filter.ts'
+import { pairLines } from '../tasks/input.ts'
 import { plural } from '../wording.ts'
 import { NewSchedule } from './new-schedule.ts'
+
+type Counts = Message<'CountSchedulesResponse'>
 
 const idOf = ({ scheduleId = '' }: Schedule): string => scheduleId
 
@@ -36,9 +53,20 @@ export function Schedules({ route, session }: PageProps): ComponentChildren {
   const [isNew, setNew] = useState(false)
   const mayEdit = session.mayCall('ScheduleService/CreateSchedule', route.namespace)
   const isCalendar = route.query['view'] === 'calendar'
+  const { namespace } = route
+  const download = downloadButton<'ListSchedulesResponse', Schedule>({
+    ...listOf(route),
+    name: `schedules-${namespace}`,
+    itemsOf: ({ schedules }) => schedules,
+    columns: csvColumns,
+  })
   return page(
     'Schedules',
-    mayEdit && h('button', { class: 'main', onClick: () => setNew(true) }, 'New schedule'),
+    [
+      !isCalendar && download,
+      !isCalendar && mayEdit && h(ChangeAll, { namespace, filter: scheduleFilterIn(route.query) }),
+      mayEdit && h('button', { class: 'main', onClick: () => setNew(true) }, 'New schedule'),
+    ],
     tabs('View', [
       { label: 'List', href: linkTo(route, {}), isCurrent: !isCalendar },
       {
@@ -47,60 +75,50 @@ export function Schedules({ route, session }: PageProps): ComponentChildren {
         isCurrent: isCalendar,
       },
     ]),
-    isCalendar ? h(WeekCalendar, { route }) : h(ScheduleList, { route, mayEdit }),
+    isCalendar ? h(WeekCalendar, { route }) : h(ScheduleList, { route, session, mayEdit }),
     isNew && h(NewSchedule, { route, close: () => setNew(false) }),
   )
 }
 
-const stateChips = [
-  { value: 'ACTIVE', label: 'Active' },
-  { value: 'PAUSED', label: 'Paused' },
-  { value: 'COMPLETED', label: 'Ended' },
-]
-const failingChips = [{ value: '1', label: 'Failing' }]
-const orderChips = [{ value: 'next_run_time', label: 'Next run first' }]
+const orders = [
+  ['', 'Failing first'],
+  ['schedule_id', 'By name'],
+  ['next_run_time', 'Next run first'],
+] as const
 
-function ScheduleList(props: {
-  readonly route: Route
-  readonly mayEdit: boolean
-}): ComponentChildren {
-  const { route, mayEdit } = props
-  const { id = '', states = '', failing = '', order = '' } = route.query
-  const listOf = (text: string): string[] => text.split(',').filter(Boolean)
-  const filter = {
-    'filter.scheduleIdPrefix': id,
-    'filter.states': listOf(states).map((state) => `SCHEDULE_STATE_${state}`),
-    'filter.minConsecutiveFailures': failing,
-    orderBy: order,
-  }
-  const at = path`/v1/namespaces/${route.namespace}/schedules`
+function listOf({ namespace, query }: Route) {
+  const orderBy = query['order'] || 'failing_first'
+  const at = path`/v1/namespaces/${namespace}/schedules`
+  return { at, query: { ...scheduleQueryOf(scheduleFilterIn(query)), orderBy } }
+}
+
+function ScheduleList(props: PageProps & { readonly mayEdit: boolean }): ComponentChildren {
+  const { route, session, mayEdit } = props
+  const { at, query } = listOf(route)
   const paged = usePages<'ListSchedulesResponse', Schedule>(
     route,
     at,
-    filter,
+    query,
     (one) => one.schedules,
   )
   const selection = useSelection((paged.items ?? []).map(idOf))
-  const set = (name: string) => (chosen: readonly string[]) =>
-    go(route, { query: { ...route.query, ...firstPage, [name]: chosen.join() } })
   const none =
-    id + states + failing === ''
+    Object.keys(scheduleFilterIn(route.query)).length === 0
       ? empty('No schedules yet', 'A schedule makes a task at each of its times.')
       : 'No matching schedules.'
   return [
-    toolbar(
-      searchField(route, 'id', 'Name begins with'),
-      chips('States', stateChips, listOf(states), set('states')),
-      chips('Last run', failingChips, listOf(failing), set('failing')),
-      chips('Order', orderChips, listOf(order), set('order')),
-    ),
+    h(OperationProgress, { route, session, onProgress: () => void paged.reload() }),
+    h(Filters, { route }),
     selectionBar(selection, bulkActions(route, selection, paged.reload)),
     pagedCard(paged, (rows) =>
       table(rows, { keyOf: idOf, none, selection: mayEdit ? selection : undefined }, [
         {
           title: 'Schedule',
           isLong: true,
-          cell: (row) => resourceLink(route, 'schedules', idOf(row)),
+          cell: (row) => [
+            resourceLink(route, 'schedules', idOf(row)),
+            noteLine(`queue ${queueOf(row)}`),
+          ],
         },
         { title: 'State', cell: statePill },
         { title: 'Runs', isLong: true, cell: timesOf },
@@ -111,12 +129,76 @@ function ScheduleList(props: {
   ]
 }
 
+function Filters({ route }: { readonly route: Route }): ComponentChildren {
+  const { states, failing, order = '' } = route.query
+  const { queue: queues = [] } = useSuggestions(route.namespace)
+  const { all, matching } = useCounts(route)
+  const countOf = (value: string | undefined): number | undefined => all && Number(value ?? 0)
+  const endedCount =
+    all && Number(all.count ?? 0) - Number(all.activeCount ?? 0) - Number(all.pausedCount ?? 0)
+  const stateChips = [
+    { value: 'ACTIVE', label: 'Active', count: countOf(all?.activeCount) },
+    { value: 'PAUSED', label: 'Paused', count: countOf(all?.pausedCount) },
+    { value: 'COMPLETED', label: 'Ended', count: endedCount },
+  ]
+  const failingChips = [{ value: '1', label: 'Failing', count: countOf(all?.failingCount) }]
+  const set = (name: string) => (chosen: readonly string[]) =>
+    go(route, { query: { ...route.query, ...firstPage, [name]: chosen.join() } })
+  const onChange = ({ currentTarget }: Event): void =>
+    set('order')([(currentTarget as HTMLSelectElement).value])
+  const options = orders.map(([value, label]) => h('option', { value }, label))
+  return [
+    toolbar(
+      chips('States', stateChips, listIn(states), set('states')),
+      chips('Last run', failingChips, listIn(failing), set('failing')),
+      h('span', { class: 'note' }, matching && plural(matching.count ?? 0, 'schedule')),
+    ),
+    toolbar(
+      h('select', { 'aria-label': 'Order', value: order, onChange }, options),
+      searchField(route, 'id', 'Name contains'),
+      searchField(route, 'queue', 'Queue', queues),
+      searchField(route, 'labels', 'Labels: team=mail'),
+    ),
+  ]
+}
+
+/** `all` is without the filters that the chips set. */
+function useCounts({ namespace, query }: Route): Partial<Record<'all' | 'matching', Counts>> {
+  const at = path`/v1/namespaces/${namespace}/schedules:count`
+  const filter = scheduleFilterIn(query)
+  const { states, minConsecutiveFailures, ...others } = filter
+  const { value = {}, reload } = useLive(JSON.stringify([at, filter]), 5_000, async (signal) => {
+    const countOf = (of: ScheduleFilter): Promise<Counts> =>
+      get<'CountSchedulesResponse'>(at, scheduleQueryOf(of), signal)
+    const all = await countOf(others)
+    return { all, matching: (states ?? minConsecutiveFailures) ? await countOf(filter) : all }
+  })
+  useEvent(apiEvents, 'changed', reload)
+  return value
+}
+
+const queueOf = ({ taskTemplate }: Schedule): string => taskTemplate?.queue || 'default'
+
+const csvColumns: CsvColumns<Schedule> = {
+  id: idOf,
+  state: ({ state }) => word(state, 'SCHEDULE_STATE'),
+  times: ({ spec }) => specText(spec),
+  queue: queueOf,
+  target: ({ taskTemplate: { target } = {} }) => target?.webhook?.url ?? targetText(target),
+  'next run': ({ nextRunTime }) => nextRunTime,
+  'failures in a row': ({ stats }) => stats?.consecutiveFailures ?? 0,
+  labels: ({ labels }) => pairLines(labels).join(', '),
+  description: ({ description }) => description,
+}
+
 /** A node of an older version sends no summary. */
 const timesOf = ({ specSummary, spec }: Schedule): ComponentChildren =>
   h('span', { title: specText(spec) }, specSummary || specText(spec))
 
-function statePill({ state, stats }: Schedule): ComponentChildren {
+function statePill({ state, stats, lastTaskState }: Schedule): ComponentChildren {
   const isFailing = state === 'SCHEDULE_STATE_ACTIVE' && (stats?.consecutiveFailures ?? 0) > 0
+  // The count of failures ignores a retry by hand.
+  if (isFailing && lastTaskState === 'TASK_STATE_COMPLETED') return pill('recovered', 'warn')
   return isFailing ? pill('failing', 'bad') : pill(word(state, 'SCHEDULE_STATE'))
 }
 

@@ -16,9 +16,11 @@ import {
   when,
 } from '../controls.ts'
 import { durationMs, span, targetText, word } from '../format.ts'
+import { JsonButton } from '../json-view.ts'
 import { useLive } from '../live.ts'
 import type { Message, Task } from '../messages.ts'
 import { linkTo, type Route } from '../route.ts'
+import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
 import { pairLines } from '../tasks/input.ts'
 import { TaskActions } from '../tasks/task-actions.ts'
@@ -43,6 +45,7 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
   const { task, attempts, explanations } = value
   const mayChange = session.mayCall('TaskService/UpdateTask', namespace)
   const duplicate = (): void => setOriginal(task)
+  const command = schedctl('task get', [id], { namespace, output: 'json' })
   const hasStarted = attempts.length > 0 || task.inFlightAttempt !== undefined
   return page(
     {
@@ -50,7 +53,10 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
       back: { href: linkTo(route, { page: 'tasks' }), label: 'Tasks' },
       copy: id,
     },
-    mayChange && h(TaskActions, { key: at, route, session, task, after: reload, duplicate }),
+    [
+      h(JsonButton, { title: `Task ${id}`, message: task, command }),
+      mayChange && h(TaskActions, { key: at, route, session, task, after: reload, duplicate }),
+    ],
     errorAlert(error),
     verdict(route, task, explanations),
     mainAndAside(

@@ -4,6 +4,7 @@ import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
 import { type ApiError, apiEvents, get, path } from '../api.ts'
 import { chips, empty, Menu, page, table, useSelection } from '../controls.ts'
+import { downloadButton } from '../download.ts'
 import { useEvent, useLive } from '../live.ts'
 import type { Task } from '../messages.ts'
 import { BulkButton } from '../operations/bulk-all.ts'
@@ -17,9 +18,9 @@ import { go, linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
 import type { Column } from '../table.ts'
 import { stateNamed } from '../task-summary.ts'
-import { idOf, nameCell, stateCell, timeCell } from '../tasks/cells.ts'
+import { idOf, nameCell, stateCell, taskColumns, timeCell } from '../tasks/cells.ts'
 import { FilterBar } from '../tasks/filter-bar.ts'
-import { type Filter, filterIn, listIn, queryOf, within } from '../tasks/filter.ts'
+import { type Filter, filterIn, listIn, queryOf, timeFieldIn, within } from '../tasks/filter.ts'
 import { pairLines } from '../tasks/input.ts'
 import { type Bounds, useRangedPages } from '../tasks/ranged-pages.ts'
 import { NewTask } from './new-task.ts'
@@ -35,10 +36,10 @@ export function Tasks(props: PageProps): ComponentChildren {
   const { route, session } = props
   const { namespace } = route
   const [isNew, setNew] = useState(false)
-  const { paged, order } = useTasks(route)
+  const { paged, order, download } = useTasks(route)
   const { items: rows = [], reload } = paged
   const selection = useSelection(rows.map(idOf))
-  const filter = within(filterIn(route.query), 'createTime', rangeOf(route).bounds())
+  const filter = within(filterIn(route.query), timeFieldIn(route.query), rangeOf(route).bounds())
   const mayChange = session.mayCall('TaskService/CreateTask', namespace)
   const bulk = [run, label, cancel].map((kind) => {
     const look = { label: `${kind.verb} all matching`, isDangerous: kind.isDangerous === true }
@@ -52,13 +53,14 @@ export function Tasks(props: PageProps): ComponentChildren {
     : empty('No tasks yet', 'A task calls a URL, a broker or a worker at a given time.')
   return page(
     { title: 'Tasks', lead: orderNote(route, order) },
-    mayChange && [
-      h(Menu, { label: 'Change all' }, bulk),
-      h('button', { class: 'main', onClick: () => setNew(true) }, 'New task'),
+    [
+      rows.length > 0 && download,
+      mayChange && h(Menu, { label: 'Change all' }, bulk),
+      mayChange && h('button', { class: 'main', onClick: () => setNew(true) }, 'New task'),
     ],
     h(OperationProgress, { ...props, onProgress: () => void reload() }),
     h(StateChips, { route, filter }),
-    h(FilterBar, { route, names: searches, range: 'all', seenLabels }),
+    h(FilterBar, { route, names: searches, range: 'all', seenLabels, hasTimeChoice: true }),
     pagedCard(paged, () =>
       table(
         rows,
@@ -122,19 +124,30 @@ function useTasks(route: Route) {
   const list = {
     at: path`/v1/namespaces/${route.namespace}/tasks`,
     range,
-    queryOf: (bounds: Bounds) => ({ ...queryOf(within(listed, 'createTime', bounds)), orderBy }),
+    queryOf: (bounds: Bounds) => ({
+      ...queryOf(within(listed, timeFieldIn(route.query), bounds)),
+      orderBy,
+    }),
   }
   const paged = useRangedPages<'ListTasksResponse', Task>(route, list, ({ tasks }) => tasks)
+  const download = downloadButton<'ListTasksResponse', Task>({
+    name: `tasks-${route.namespace}`,
+    at: list.at,
+    query: list.queryOf(range.bounds()),
+    itemsOf: ({ tasks }) => tasks,
+    columns: taskColumns,
+  })
   const [refusal, setRefusal] = useState<ApiError>()
   const { error } = paged
-  if (error === undefined || !isOrderRefused(error) || order === 'none') return { paged, order }
+  if (error === undefined || !isOrderRefused(error) || order === 'none')
+    return { paged, order, download }
   if (error !== refusal) {
     const hasIndex = order === 'newest' && started.length > 0 && error.status !== 'UNIMPLEMENTED'
     fallbacks.set(name, hasIndex ? 'started' : 'none')
     setRefusal(error)
     setTimeout(() => void paged.reload())
   }
-  return { paged: { ...paged, error: undefined }, order }
+  return { paged: { ...paged, error: undefined }, order, download }
 }
 
 /** The creation index is not built yet, or a node of an older version leads a shard. */

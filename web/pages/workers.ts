@@ -1,14 +1,27 @@
 // The workers page: the processes that are connected and pull tasks.
 
 import { type ComponentChildren, h } from 'preact'
-import { path } from '../api.ts'
-import { empty, meter, page, pill, resourceLink, table, toolbar, when } from '../controls.ts'
+import { get, path } from '../api.ts'
+import {
+  callout,
+  empty,
+  meter,
+  page,
+  pill,
+  resourceLink,
+  table,
+  toolbar,
+  when,
+} from '../controls.ts'
 import { count } from '../format.ts'
+import { useLive } from '../live.ts'
 import type { Message } from '../messages.ts'
 import { pagedCard, searchField, usePages } from '../paged.ts'
+import type { Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
 import { noteLine } from '../tasks/cells.ts'
 import { pairLines } from '../tasks/input.ts'
+import { plural } from '../wording.ts'
 
 type Worker = Message<'Worker'>
 
@@ -29,6 +42,7 @@ export function Workers({ route }: PageProps): ComponentChildren {
   return page(
     { title: 'Workers', lead: 'The processes that pull tasks, and how busy they are.' },
     null,
+    h(UnservedQueues, { route }),
     toolbar(searchField(route, 'queue', 'Queue'), searchField(route, 'labels', 'Labels: zone=a')),
     pagedCard(paged, (rows) =>
       table(rows, { keyOf: (row) => `${row.workerId} ${row.address}`, none }, [
@@ -45,6 +59,36 @@ export function Workers({ route }: PageProps): ComponentChildren {
       ]),
     ),
   )
+}
+
+const unservedMax = 5
+
+/** The queues whose due tasks wait for a worker, and that no worker asks for. */
+function UnservedQueues({ route }: { readonly route: Route }): ComponentChildren {
+  const at = path`/v1/namespaces/${route.namespace}`
+  const { value = [] } = useLive(`unserved ${at}`, 10_000, async (signal) => {
+    const query = { pageSize: '1000' }
+    const [{ queues = [] }, { workers = [], nextPageToken }] = await Promise.all([
+      get<'ListQueuesResponse'>(`${at}/queues`, { ...query, view: 'VIEW_FULL' }, signal),
+      get<'ListWorkersResponse'>(`${at}/workers`, query, signal),
+    ])
+    const served = new Set(workers.flatMap((worker) => worker.queues ?? []))
+    const waiting = queues.filter(({ stats }) =>
+      stats?.blockedBy?.includes('BLOCK_REASON_NO_WORKER'),
+    )
+    return nextPageToken === undefined
+      ? waiting.filter(({ queueId = '' }) => !served.has(queueId))
+      : []
+  })
+  return value
+    .slice(0, unservedMax)
+    .map(({ queueId, stats }) =>
+      callout('warn', [
+        'No worker is connected for queue ',
+        resourceLink(route, 'queues', queueId),
+        `, which has ${plural(stats?.readyCount, 'due task')}.`,
+      ]),
+    )
 }
 
 function nameOf({ workerId, address, clientVersion, labels }: Worker): ComponentChildren {

@@ -49,7 +49,7 @@ const reasons: Readonly<Record<string, string>> = {
   'key rate': "a key's limit of starts per second",
   'key concurrency': "a key's limit of tasks at a time",
   ordering: 'earlier tasks with the same ordering key',
-  'no worker': 'no worker has room',
+  'no worker': 'no worker is connected, or none has room',
   'circuit open': 'a receiver is down',
   capacity: 'the nodes are full',
   overlap: 'earlier runs of a schedule',

@@ -8,6 +8,7 @@ import { count, skipText, span, word } from '../format.ts'
 import { useLive } from '../live.ts'
 import type { Task } from '../messages.ts'
 import { linkTo, type Route } from '../route.ts'
+import { runDurationMs } from './run-figures.ts'
 import { schedulePath } from './schedule-actions.ts'
 import type { Schedule } from './setting-parts.ts'
 import { timeText } from './times-preview.ts'
@@ -27,12 +28,6 @@ const tones: Readonly<Record<string, string>> = {
   cancelled: '',
 }
 const toneOf = (run: Task): string => tones[stateOf(run)] ?? 'busy'
-
-/** From the start of the first attempt to the end of the last. */
-export function runDurationMs({ startTime, endTime }: Task): number | undefined {
-  if (startTime === undefined || endTime === undefined) return undefined
-  return Math.max(0, Date.parse(endTime) - Date.parse(startTime))
-}
 
 /** Asks only while it is in sight, and again when the schedule's last run has changed. */
 export function RunDots({ schedule }: { readonly schedule: Schedule }): ComponentChildren {

@@ -32,7 +32,7 @@ export function runNow({ schedule, after }: Subject): ComponentChildren {
       request,
     )
     if (task?.state !== 'TASK_STATE_SKIPPED') return 'Extra run started.'
-    throw new Error(`Run skipped: ${skipText(task.skipReason)}.`)
+    throw new Error(`${schedule.scheduleId} skipped the run: ${skipText(task.skipReason)}.`)
   }
   return h(Action, { label: 'Run now', after, act, command: commandOf('trigger', schedule) })
 }

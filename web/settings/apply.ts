@@ -4,6 +4,7 @@ import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
 import { ApiError, failureText, newRequestId, path, post } from '../api.ts'
 import { callout, card, commandLine, pill, sideBySide } from '../controls.ts'
+import { download } from '../download.ts'
 import { count, word } from '../format.ts'
 import type { Message } from '../messages.ts'
 import { listAll } from '../resources/resource-list.ts'
@@ -227,10 +228,4 @@ function changeOf(change: Change): ComponentChildren {
     warnings.map((warning) => h('p', { class: 'warning' }, warning)),
     error && h('p', { class: 'trouble' }, error.message),
   )
-}
-
-function download(name: string, text: string): undefined {
-  const href = URL.createObjectURL(new Blob([text], { type: 'text/plain' }))
-  Object.assign(document.createElement('a'), { href, download: name }).click()
-  URL.revokeObjectURL(href)
 }

@@ -2,9 +2,11 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { pill, resourceLink, when } from '../controls.ts'
+import type { CsvColumns } from '../csv.ts'
 import { skipText, targetText, word } from '../format.ts'
 import type { Task } from '../messages.ts'
 import type { Route } from '../route.ts'
+import { pairLines } from './input.ts'
 import { causeText } from './words.ts'
 import { plural } from '../wording.ts'
 
@@ -37,4 +39,20 @@ export function stateCell({
 
 export function timeCell(time: string | undefined): ComponentChildren {
   return h('span', { class: 'unbroken' }, when(time))
+}
+
+/** For a download. */
+export const taskColumns: CsvColumns<Task> = {
+  id: idOf,
+  state: ({ state }) => word(state, 'TASK_STATE'),
+  queue: ({ queue }) => queue,
+  target: ({ target }) => target?.webhook?.url ?? targetText(target),
+  schedule: ({ scheduleId }) => scheduleId,
+  created: ({ createTime }) => createTime,
+  due: ({ scheduleTime }) => scheduleTime,
+  ended: ({ endTime }) => endTime,
+  attempts: ({ attemptCount = 0 }) => attemptCount,
+  'last status': ({ lastError, result }) => lastError?.httpStatus ?? result?.httpStatus,
+  'last error': ({ lastError }) => lastError?.message,
+  labels: ({ labels }) => pairLines(labels).join(', '),
 }

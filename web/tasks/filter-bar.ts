@@ -7,14 +7,16 @@ import { icon, toolbar } from '../controls.ts'
 import { useLive } from '../live.ts'
 import { firstPage, searchField } from '../paged.ts'
 import { RangePicker } from '../range.ts'
-import { linkTo, type Route } from '../route.ts'
+import { go, linkTo, type Route } from '../route.ts'
+import { capitalized } from '../wording.ts'
+import { timeFields } from './filter.ts'
 import { causeText } from './words.ts'
 
 const labels = {
   id: 'Id begins with',
   queue: 'Queue',
   schedule: 'Schedule',
-  target: 'Host or connection',
+  target: 'Host or handler',
   labels: 'Labels: team=mail',
   error: 'Error contains',
 } as const
@@ -29,6 +31,8 @@ export function FilterBar(props: {
   readonly range: string
   /** As `key=value`, from the rows in view: no call lists the labels in use. */
   readonly seenLabels?: readonly string[]
+  /** The user chooses which of a task's times the range is about. */
+  readonly hasTimeChoice?: boolean
 }): ComponentChildren {
   const { route, names, range, seenLabels = [] } = props
   const suggestions: Suggestions = { ...useSuggestions(route.namespace), labels: seenLabels }
@@ -40,15 +44,30 @@ export function FilterBar(props: {
     'Filters',
     icon('down'),
   )
-  return toolbar(h(RangePicker, { route, fallback: range }), unfold, ...fields, causeChip(route))
+  const picker = [
+    props.hasTimeChoice && timeChoice(route),
+    h(RangePicker, { route, fallback: range }),
+  ]
+  return toolbar(picker, unfold, ...fields, causeChip(route))
+}
+
+function timeChoice(route: Route): ComponentChildren {
+  const onChange = ({ currentTarget }: Event): void => {
+    const by = (currentTarget as HTMLSelectElement).value
+    go(route, { query: { ...route.query, ...firstPage, by } })
+  }
+  const options = Object.keys(timeFields).map((value) => h('option', { value }, capitalized(value)))
+  const value = route.query['by'] ?? 'created'
+  return h('select', { 'aria-label': 'Which time', value, onChange }, options)
 }
 
 /** The part of a filter that a failure group has set, and that no field shows. */
 function causeChip(route: Route): ComponentChildren {
-  const { failure = '', status = '' } = route.query
-  if (failure === '') return null
-  const text = causeText(`FAILURE_KIND_${failure}`, Number(status))
-  const query = { ...route.query, ...firstPage, failure: '', status: '', kind: '' }
+  const { failure = '', status = '', cause = '' } = route.query
+  if (failure + cause === '') return null
+  const kind = failure && causeText(`FAILURE_KIND_${failure}`, Number(status))
+  const text = cause === '' ? kind : `${kind || 'Expired'}, one group`
+  const query = { ...route.query, ...firstPage, failure: '', status: '', kind: '', cause: '' }
   const look = { class: 'button cause', 'aria-label': `Remove the filter: ${text}` }
   return h('a', { ...look, href: linkTo(route, { query }) }, text, icon('close'))
 }

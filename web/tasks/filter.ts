@@ -24,6 +24,7 @@ export function filterIn(address: Address): Filter {
     target: address['target'],
     labelSelector: address['labels'],
     errorContains: address['error'],
+    causeId: address['cause'],
     targetKinds: listIn(kind),
     failureKinds: listIn(failure).map((name) => `FAILURE_KIND_${name}`),
     httpStatuses:
@@ -32,10 +33,18 @@ export function filterIn(address: Address): Filter {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value?.length))
 }
 
+/** The times that a range may mean, by their name in the address. */
+export const timeFields = { created: 'createTime', due: 'scheduleTime', ended: 'endTime' } as const
+type TimeField = (typeof timeFields)[keyof typeof timeFields]
+
+export function timeFieldIn({ by = '' }: Address): TimeField {
+  return by === 'due' || by === 'ended' ? timeFields[by] : timeFields.created
+}
+
 /** `since` and `until` are ISO times, or empty. */
 export function within(
   filter: Filter,
-  field: 'createTime' | 'endTime',
+  field: TimeField,
   { since, until }: { readonly since: string; readonly until: string },
 ): Filter {
   if (since === '' && until === '') return filter
@@ -43,12 +52,15 @@ export function within(
 }
 
 /** For calls that take the filter as query parameters, which have room for one status. */
-export function queryOf({ createTime, endTime, httpStatuses, ...others }: Filter): Query {
+export function queryOf(filter: Filter): Query {
+  const { createTime, scheduleTime, endTime, httpStatuses, ...others } = filter
   const status = httpStatuses?.[0]
   const fields = {
     ...others,
     'createTime.from': createTime?.from,
     'createTime.until': createTime?.until,
+    'scheduleTime.from': scheduleTime?.from,
+    'scheduleTime.until': scheduleTime?.until,
     'endTime.from': endTime?.from,
     'endTime.until': endTime?.until,
     'httpStatuses.first': status && String(status.first ?? 0),
@@ -72,6 +84,9 @@ export function optionsOf(filter: Filter): CommandOptions {
     failure: names(filter.failureKinds, 'FAILURE_KIND'),
     status: filter.httpStatuses?.map(({ first = 0 }) => first || 'none').join(),
     error: filter.errorContains,
+    cause: filter.causeId,
+    dueFrom: filter.scheduleTime?.from,
+    dueUntil: filter.scheduleTime?.until,
     createdFrom: filter.createTime?.from,
     createdUntil: filter.createTime?.until,
     endedFrom: filter.endTime?.from,

@@ -152,13 +152,15 @@ function editForm(task: Task, queues: readonly string[]): Omit<FormProps, 'close
 
 export interface Changes {
   readonly url?: string | undefined
+  readonly host?: string | undefined
   readonly payload?: string | undefined
   readonly queue?: string | undefined
 }
 
-export function overridesOf({ url, payload, queue }: Changes): object | undefined {
-  if ((url ?? payload ?? queue) === undefined) return undefined
+export function overridesOf({ url, host, payload, queue }: Changes): object | undefined {
+  if ((url ?? host ?? payload ?? queue) === undefined) return undefined
   return {
+    ...(host !== undefined && { host: host.trim() }),
     ...(url !== undefined && { target: { webhook: { url: url.trim() } } }),
     ...(payload !== undefined && { payload: toBase64(payload), overridePayload: true }),
     ...(queue !== undefined && { queue: queue.trim() }),

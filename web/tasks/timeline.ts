@@ -5,6 +5,7 @@ import { type ComponentChildren, h } from 'preact'
 import { codeBlock, details, exactly, pill } from '../controls.ts'
 import { durationMs, payload, span, targetText, word } from '../format.ts'
 import type { Message, Task } from '../messages.ts'
+import { shownHeaders } from '../secret-headers.ts'
 import { clockTime, dateTime, dayOf } from '../zone.ts'
 import { pairLines } from './input.ts'
 import { causeText, sentence } from './words.ts'
@@ -154,19 +155,18 @@ function exchange(task: Task, attempt: Attempt, showsContents: boolean): Compone
   )
 }
 
-/** Their values are left out, because people share their screens. */
-const secretHeader = /auth|token|key|secret|cookie|password/i
-
-export function requestOf(task: Task, showsContents: boolean): ComponentChildren {
+export function requestOf(
+  task: Pick<Task, 'target' | 'payload' | 'contentType'>,
+  showsContents: boolean,
+): ComponentChildren {
   const { webhook, queue } = task.target ?? {}
   const method = word(webhook?.method, 'HTTP_METHOD').toUpperCase() || 'POST'
-  const given = Object.entries((webhook ?? queue)?.headers ?? {})
-  const headers = given.map(([name, value]) => [name, secretHeader.test(name) ? '•••' : value])
+  const headers = shownHeaders((webhook ?? queue)?.headers ?? {})
   const type = task.contentType === undefined ? [] : [`content-type: ${task.contentType}`]
   const head = [
     webhook === undefined ? targetText(task.target) : `${method} ${webhook.url}`,
     ...type,
-    ...pairLines(Object.fromEntries(headers), ': '),
+    ...pairLines(headers, ': '),
   ]
   const text = [head.join('\n'), payload(task.payload)].filter(Boolean).join('\n\n')
   return [

@@ -66,8 +66,8 @@ function verdictOf(task: Task, explanations: readonly Explanation[]): Verdict {
       return { tone: 'busy', headline, reasons: [progress] }
     }
     case 'completed': {
-      const which = attemptCount > 1 ? ` with attempt ${attemptCount}` : ''
-      return { tone: 'good', headline: [`Succeeded${which} `, when(endTime), '.'], reasons: [] }
+      const which = attemptCount > 1 ? `, with attempt ${attemptCount}` : ''
+      return { tone: 'good', headline: ['Succeeded ', when(endTime), `${which}.`], reasons: [] }
     }
     default:
       return endOf(task, reasons.at(-1) ?? '')

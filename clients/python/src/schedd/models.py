@@ -632,6 +632,9 @@ class Task:
     """How often a worker postponed it."""
     redrive_count: int = 0
     """How often it was redriven from the dead letters."""
+    last_start_time: Optional[datetime] = None
+    """When the last attempt that has ended was sent. Unset if that is the first: see
+    `start_time`."""
 
     def decoded(self) -> Any:
         """`payload` by its content type: JSON as its value, text as a string, else bytes."""
@@ -1408,6 +1411,8 @@ class ScheduleFilter(TypedDict, total=False):
     """At least this many failures in a row."""
     overdue_by: timedelta
     """The next run should have been longer ago than this."""
+    schedule_id_contains: str
+    """Any part of `schedule_id`, case ignored."""
 
 
 class QueueFilter(TypedDict, total=False):

@@ -1,0 +1,29 @@
+// A button that shows a task or a schedule as the API returns it.
+
+import { type ComponentChildren, h } from 'preact'
+import { useState } from 'preact/hooks'
+import { codeBlock, commandLine, Dialog } from './controls.ts'
+import { shownJson } from './secret-headers.ts'
+
+export function JsonButton(props: {
+  /** Such as `Task order-1`. */
+  readonly title: string
+  readonly message: object
+  readonly command: string
+}): ComponentChildren {
+  const { title, message, command } = props
+  // A copy, so that a poll does not move the text while it is being read.
+  const [shown, setShown] = useState<object>()
+  const close = (): void => setShown(undefined)
+  return [
+    h('button', { type: 'button', onClick: () => setShown(message) }, 'JSON'),
+    shown &&
+      h(
+        Dialog,
+        { title, close, isWide: true },
+        codeBlock(shownJson(shown), 'JSON', JSON.stringify(shown, null, 2)),
+        commandLine(command),
+        h('footer', null, h('button', { type: 'button', onClick: close }, 'Close')),
+      ),
+  ]
+}

@@ -1,0 +1,41 @@
+// An operation's state and progress in words. Pure.
+
+import { count, word } from '../format.ts'
+import type { Message } from '../messages.ts'
+import { sentence } from '../tasks/words.ts'
+
+export type Operation = Message<'Operation'>
+
+/** These only queue tasks, so their success says nothing about the tasks' own. */
+const queuing: Readonly<Record<string, string>> = {
+  OPERATION_KIND_REDRIVE: 'queued again',
+  OPERATION_KIND_RUN_TASKS: 'made due',
+  OPERATION_KIND_BACKFILL: 'queued',
+}
+
+/** Without a tone it has the usual one of its name. */
+export function stateOf(operation: Operation): readonly [name: string, tone?: string] {
+  const { state, kind = '', dryRun, failedCount, stopping } = operation
+  const name = word(state, 'OPERATION_STATE')
+  if (dryRun === true) return [name === 'succeeded' ? 'dry run' : `dry run, ${name}`, '']
+  if (stopping === true) return ['stopping', 'warn']
+  if (name !== 'succeeded') return [name]
+  if (failedCount !== undefined) return ['partly failed', 'warn']
+  return kind in queuing ? ['finished', ''] : [name]
+}
+
+export function progressText(operation: Operation): string {
+  const { kind = '', totalCount, succeededCount, unchangedCount, failedCount, error } = operation
+  if (operation.dryRun === true) return `${count(totalCount)} would change; nothing was changed`
+  const total = totalCount === undefined ? '' : ` of ${count(totalCount)}`
+  const parts = [
+    `${count(succeededCount)}${total} ${queuing[kind] ?? 'done'}`,
+    unchangedCount && `${count(unchangedCount)} needed no change`,
+    failedCount && `${count(failedCount)} failed`,
+  ]
+  const isRedriven = kind === 'OPERATION_KIND_REDRIVE' && operation.endTime && succeededCount
+  const note = isRedriven && 'Any that fail again return to Failures.'
+  return [parts.filter(Boolean).join(', '), sentence(error?.message) || note]
+    .filter(Boolean)
+    .join('. ')
+}

@@ -1,0 +1,91 @@
+// The menu that pauses, resumes or deletes all schedules that match a filter. Each item counts
+// them, asks, and starts an operation.
+
+import { type ComponentChildren, h } from 'preact'
+import { useState } from 'preact/hooks'
+import { buttonLook } from '../action.ts'
+import { failureText, get, path, post } from '../api.ts'
+import { Menu } from '../controls.ts'
+import { Form, type FormProps } from '../form.ts'
+import type { Message } from '../messages.ts'
+import { notify } from '../notices.ts'
+import { watchOperation } from '../operations/progress.ts'
+import { schedctl } from '../schedctl.ts'
+import { plural } from '../wording.ts'
+import { type ScheduleFilter, scheduleOptionsOf, scheduleQueryOf } from './schedule-filter.ts'
+
+interface Change {
+  readonly verb: 'Pause' | 'Resume' | 'Delete'
+  /** The only state that it changes; absent: any. */
+  readonly state?: NonNullable<ScheduleFilter['states']>[number]
+  readonly effect: string
+}
+
+const changes: readonly Change[] = [
+  {
+    verb: 'Pause',
+    state: 'SCHEDULE_STATE_ACTIVE',
+    effect: 'Their runs are skipped until they are resumed.',
+  },
+  { verb: 'Resume', state: 'SCHEDULE_STATE_PAUSED', effect: 'The runs of the pause stay skipped.' },
+  { verb: 'Delete', effect: 'Runs that are not over will go on. This cannot be undone.' },
+]
+
+interface Matching {
+  readonly namespace: string
+  readonly filter: ScheduleFilter
+}
+
+export function ChangeAll({ namespace, filter: given }: Matching): ComponentChildren {
+  const [form, setForm] = useState<Omit<FormProps, 'close'>>()
+  const open = async (change: Change): Promise<void> => {
+    const { verb, state } = change
+    // A pause would replace the reason and the end of the pauses that there are.
+    const filter = { ...given, ...(state && { states: [state] }) }
+    const isPossible = state === undefined || given.states?.includes(state) !== false
+    const at = path`/v1/namespaces/${namespace}/schedules:count`
+    const { count }: Message<'CountSchedulesResponse'> = isPossible
+      ? await get<'CountSchedulesResponse'>(at, scheduleQueryOf(filter))
+      : {}
+    if (count === undefined) notify(`No matching schedule can be ${verb.toLowerCase()}d.`)
+    else setForm(formOf(change, { namespace, filter }, count))
+  }
+  const items = changes.map((change) => {
+    const label = `${change.verb} all matching`
+    const look = buttonLook({ label, isDangerous: change.verb === 'Delete' })
+    const onClick = (): void =>
+      void open(change).catch((error: unknown) => notify(`${label}: ${failureText(error)}`, true))
+    return h('button', { ...look, onClick }, label)
+  })
+  return h(
+    Menu,
+    { label: 'Change all' },
+    items,
+    form && h(Form, { ...form, close: () => setForm(undefined) }),
+  )
+}
+
+function formOf(
+  { verb, effect }: Change,
+  { namespace, filter }: Matching,
+  count: string,
+): Omit<FormProps, 'close'> {
+  const many = plural(count, 'schedule')
+  const done = `${verb.toLowerCase()}d`
+  const options = { namespace, ...scheduleOptionsOf(filter), max: count }
+  return {
+    title: `${verb} all matching schedules`,
+    button: `${verb} ${many}`,
+    intro: `${many} will be ${done}. ${effect}`,
+    isDangerous: verb === 'Delete',
+    fields: verb === 'Pause' ? [{ name: 'reason', label: 'Reason' }] : [],
+    command: ({ reason }) => schedctl(`schedule ${verb.toLowerCase()}`, [], { ...options, reason }),
+    async send({ reason }, requestId) {
+      const at = path`/v1/namespaces/${namespace}/schedules:bulk${verb}`
+      const request = { filter, options: { maxAffected: count, reason, requestId } }
+      const { operation = {} } = await post<'BulkPauseSchedulesResponse'>(at, request)
+      watchOperation(operation)
+      return `Started: ${many} will be ${done}.`
+    },
+  }
+}

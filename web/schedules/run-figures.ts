@@ -1,0 +1,42 @@
+// A schedule's figures, made to agree with its list of runs. Its counters ignore what a retry by
+// hand made of a run, and count the times of a pause only when it ends. Pure.
+
+import { count } from '../format.ts'
+import type { Message, Task } from '../messages.ts'
+
+type Schedule = Message<'Schedule'>
+
+/** Of the last attempt: the waits before it are no work. */
+export function runDurationMs({ startTime, lastStartTime, endTime }: Task): number | undefined {
+  const start = lastStartTime ?? startTime
+  if (start === undefined || endTime === undefined) return undefined
+  return Math.max(0, Date.parse(endTime) - Date.parse(start))
+}
+
+const isRecovered = ({ state, redriveCount }: Task): boolean =>
+  state === 'TASK_STATE_COMPLETED' && redriveCount !== undefined
+
+/** `runs` are the newest first. '': nothing is failing. */
+export function failuresText({ stats }: Schedule, runs: readonly Task[]): string {
+  const failures = stats?.consecutiveFailures ?? 0
+  const failed = runs.filter((run) => run.state === 'TASK_STATE_FAILED' || run.redriveCount)
+  const recovered = failed.slice(0, failures).filter(isRecovered).length
+  if (recovered === failures) return ''
+  const which = failures === 1 ? 'The last run' : `The last ${count(failures)} runs`
+  const since = recovered === 0 ? '' : `, and ${count(recovered)} of them succeeded when retried`
+  return `${which} failed${since}`
+}
+
+/** `isCut`: there may be older runs than those given. */
+export function skippedText(
+  { stats, pause }: Schedule,
+  runs: readonly Task[],
+  isCut: boolean,
+): string {
+  const counted = (stats?.skipped ?? []).reduce((sum, one) => sum + Number(one.count), 0)
+  const pausedMs = Date.parse(pause?.pauseTime ?? '')
+  const isOfPause = ({ skipReason, nominalTime = '' }: Task): boolean =>
+    skipReason === 'SKIP_REASON_PAUSED' && Date.parse(nominalTime) >= pausedMs
+  const isLowerBound = isCut && isOfPause(runs.at(-1) ?? {})
+  return `${count(counted + runs.filter(isOfPause).length)}${isLowerBound ? '+' : ''}`
+}

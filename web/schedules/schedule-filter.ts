@@ -1,0 +1,41 @@
+// A schedule filter in its three forms: a page's address, a request, and schedctl's options. Pure.
+
+import type { Query } from '../api.ts'
+import { word } from '../format.ts'
+import type { Message } from '../messages.ts'
+import type { CommandOptions } from '../schedctl.ts'
+import { listIn } from '../tasks/filter.ts'
+
+export type ScheduleFilter = Message<'ScheduleFilter'>
+
+export function scheduleFilterIn(address: Readonly<Record<string, string>>): ScheduleFilter {
+  const { id, queue, labels, states, failing } = address
+  const stateNames = listIn(states).map((state) => `SCHEDULE_STATE_${state}`)
+  return {
+    ...(id && { scheduleIdContains: id }),
+    ...(queue && { queues: listIn(queue) }),
+    ...(labels && { labelSelector: labels }),
+    ...(states && { states: stateNames as NonNullable<ScheduleFilter['states']> }),
+    ...(failing && { minConsecutiveFailures: Number(failing) }),
+  }
+}
+
+export function scheduleQueryOf(filter: ScheduleFilter): Query {
+  const fields = Object.entries(filter)
+  return Object.fromEntries(
+    fields.map(([name, value]) => [`filter.${name}`, [value].flat().map(String)]),
+  )
+}
+
+/** `--all` stands for the empty filter. */
+export function scheduleOptionsOf(filter: ScheduleFilter): CommandOptions {
+  const fields = {
+    'id-contains': filter.scheduleIdContains,
+    queue: filter.queues?.join(),
+    labels: filter.labelSelector,
+    state: filter.states?.map((state) => word(state, 'SCHEDULE_STATE')).join(),
+    failures: filter.minConsecutiveFailures,
+  }
+  const terms = Object.entries(fields).flatMap(([name, value]) => (value ? `${name}=${value}` : []))
+  return { filter: terms, all: terms.length === 0 }
+}

@@ -1,0 +1,22 @@
+// If this breaks: a shared screen shows a token in a command or in JSON.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { schedctl } from './schedctl.ts'
+import { shownCommand, shownJson } from './secret-headers.ts'
+
+test('a command shows all but the values of secret headers', () => {
+  const commandOf = (value: string): string =>
+    schedctl('task create', [], { header: [`Authorization=${value}`, 'X-A=b c'], data: 'key=1' })
+  for (const value of ['abc', 'Bearer abc', "it's so", 'a\tb']) {
+    assert.equal(shownCommand(commandOf(value)), commandOf('•••'), value)
+  }
+})
+
+test('JSON hides them wherever a target is', () => {
+  const of = (token: string): object => ({
+    callbacks: [{ target: { webhook: { headers: { 'X-Token': token, 'X-A': 'b' } } } }],
+    labels: { headers: 'key' },
+  })
+  assert.deepEqual(JSON.parse(shownJson(of('abc'))), of('•••'))
+})

@@ -1,0 +1,32 @@
+// Hides the values of headers that look like credentials, because people share their screens. Pure.
+
+const secretName = /auth|token|key|secret|cookie|password/i
+const hidden = '•••'
+
+type Headers = Readonly<Record<string, string | undefined>>
+
+export function shownHeaders(headers: Headers): Headers {
+  const all = Object.entries(headers)
+  return Object.fromEntries(
+    all.map(([name, value]) => [name, secretName.test(name) ? hidden : value]),
+  )
+}
+
+/** A message as JSON. */
+export function shownJson(message: object): string {
+  const replace = (name: string, value: unknown): unknown =>
+    name === 'headers' && typeof value === 'object' ? shownHeaders(value as Headers) : value
+  return JSON.stringify(message, replace, 2)
+}
+
+/** One word of a command, in any of the forms that `quoted` gives it. */
+const shellWord = /(?:\$'(?:[^'\\]|\\.)*'|'[^']*'|\\'|[^\s'])+/g
+
+export function shownCommand(command: string): string {
+  let before = ''
+  return command.replaceAll(shellWord, (word) => {
+    const name = before === '--header' ? /^\$?'?([^:=]*[:=] ?)/.exec(word)?.[1] : undefined
+    before = word
+    return name !== undefined && secretName.test(name) ? `'${name}${hidden}'` : word
+  })
+}
