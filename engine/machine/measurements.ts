@@ -2,7 +2,7 @@
 // them, and unlike events they are neither stored nor sent. They are taken at the change itself,
 // because the record loses the due time at a grant and keeps nothing of a released attempt.
 
-import type { Lease, SkipReason, TaskRecord } from './records.ts'
+import type { Lease, SkipReason, TaskDefinition, TaskRecord } from './records.ts'
 import { type AttemptOutcome, type TaskState, taskStates } from './states.ts'
 
 export type Measurement = { readonly key: string; readonly queue: string } & (
@@ -15,6 +15,8 @@ export type Measurement = { readonly key: string; readonly queue: string } & (
       readonly outcome: AttemptOutcome
       readonly durationMs: number
       readonly isRetried: boolean
+      /** Names the receiver. */
+      readonly definition: Pick<TaskDefinition, 'spec'>
     }
   | { readonly type: 'finished'; readonly state: TaskState }
 )
@@ -63,5 +65,5 @@ function attemptEnd(task: TaskRecord, was: Before, lease: Lease): Measurement {
   const { outcome, startedAtMs, endedAtMs } = attempt
   const durationMs = Math.max(0, endedAtMs - (startedAtMs || lease.grantedAtMs))
   const isRetried = task.state === 'RETRYING'
-  return { key, queue, type: 'attempted', outcome, durationMs, isRetried }
+  return { key, queue, type: 'attempted', outcome, durationMs, isRetried, definition: task.definition }
 }

@@ -72,6 +72,7 @@ export class ShardSet {
     perHostMax: Infinity,
   })
   private readonly pace: BurstPace
+  private readonly slowStart: SlowStart
   readonly executing: NodeExecutor
   readonly stealer: WorkStealer
   readonly counters: TaskCounters
@@ -105,6 +106,7 @@ export class ShardSet {
     const view = (): ResourceView => new ResourceView(options.resources)
     this.schedules = new ScheduleCache(sourcesOf(view, options.environment.random))
     const slowStart = new SlowStart(quorumBoundedClock, () => holds.clusterResumedMs)
+    this.slowStart = slowStart
     const session = {
       sessionId: options.sessionId,
       nodeId: options.self,
@@ -235,6 +237,7 @@ export class ShardSet {
       ...{ handle, replica, proposer, store, clock, ...sources },
       limits: this.limits,
       timeSources: sourcesOf(() => this.queues, o.environment.random),
+      isSlowStart: () => this.slowStart.rate < Infinity,
       bounds: new RetentionCounts(this.queues),
       reasons: this.reasonsOf(replica, grants, { hosts, keys }),
     })

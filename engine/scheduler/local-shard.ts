@@ -216,6 +216,7 @@ interface LocalShardOptions {
   readonly reasons?: WaitReasons
   /** For forecasts. Absent: there are no calendars. */
   readonly timeSources?: TimeSources
+  readonly isSlowStart?: () => boolean
 }
 
 export class LocalShard implements ShardHandlers {

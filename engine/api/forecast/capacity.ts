@@ -8,15 +8,16 @@ import type { ResourceView } from '#engine/catalog/resource-view'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
 import type { ShardForecast } from '#engine/scheduler/forecast/shard-forecast'
 import {
-  type Drain,
+  type Burst,
   type QueueThroughput,
   rateOf,
+  type Throughput,
 } from '#engine/scheduler/forecast/throughput-meter'
 import type { LimitView, ScopeLimit } from '#engine/scheduler/limits/limit-view'
 import { namespaceOf, splitKey } from '#machine'
 
 export const capacityLimits = {
-  /** A smaller backlog is no measurement. */
+  /** A smaller backlog or burst is no measurement. */
   startsMin: 100,
   /** A backlog that drained more slowly than this per second was held up by its receivers. */
   clusterRateMin: 500,
@@ -70,12 +71,9 @@ export class Capacities {
     const { namespace, id } = splitKey(scope)
     const { record, message } = this.#context.view.queue(namespace, id) ?? {}
     const measures = this.#byQueue.get(scope) ?? []
-    // A backlog from before the last change may have drained under other limits.
-    const drains = measures
-      .map(({ drain }) => drain)
-      .filter((drain) => drain && drain.fromMs >= (record?.updatedMs ?? 0))
     const limited = configured(this.#context.limits.limitOf(scope), measures)
-    const measured = this.#measured(drains)
+    // A backlog from before the last change may have drained under other limits.
+    const measured = this.#measured(measures, record?.updatedMs ?? 0)
     const isSlower = measured.rate < limited.rate * capacityLimits.measuredShareMax
     const isHeld = message !== undefined && isPaused(message, this.#nowMs)
     return {
@@ -98,7 +96,7 @@ export class Capacities {
   }
 
   ofCluster(): Capacity {
-    const measured = this.#measured(this.#parts.map(({ drain }) => drain))
+    const measured = this.#measured(this.#parts, 0)
     const pause = clusterPauseInForce(this.#context.store.table, this.#nowMs)
     return {
       ...(measured.rate < capacityLimits.clusterRateMin ? unknown : measured),
@@ -108,13 +106,25 @@ export class Capacities {
   }
 
   /** Tasks spread evenly over the shards, so one without a measurement counts as the average. */
-  #measured(all: readonly (Drain | undefined)[]): Rate {
-    const drains = all.filter((drain) => drain !== undefined)
+  #measured(all: readonly Throughput[], sinceMs: number): Rate {
+    const drains = all.flatMap(({ drain }) => (drain && drain.fromMs >= sinceMs ? [drain] : []))
     if (sum(drains.map(({ startCount }) => startCount)) < capacityLimits.startsMin) return unknown
     const rate = (sum(drains.map(rateOf)) / drains.length) * this.#parts.length
     const measuredMs = Math.max(...drains.map(({ fromMs, busyMs }) => fromMs + busyMs))
-    return { rate, basis: 'MEASURED', measuredMs }
+    const later = all.flatMap(({ bursts = [] }) => bursts).filter((one) => one.fromMs > measuredMs)
+    return [...Map.groupBy(later, ({ minute }) => minute).values()]
+      .flatMap(rateOfBurst)
+      .reduce((a, b) => (b.rate > a.rate ? b : a), { rate, basis: 'MEASURED', measuredMs })
   }
+}
+
+/** From the shards' parts of it. It ran on time, so the capacity is at least this. */
+function rateOfBurst(parts: readonly Burst[]): Rate[] {
+  const count = sum(parts.map((part) => part.count))
+  if (count < capacityLimits.startsMin) return []
+  const untilMs = Math.max(...parts.map((part) => part.untilMs))
+  const spanMs = Math.max(1, untilMs - Math.min(...parts.map((part) => part.fromMs)))
+  return [{ rate: (count * 1_000) / spanMs, basis: 'MEASURED', measuredMs: untilMs }]
 }
 
 /** By Little's law, a concurrency limit allows that many attempts per duration of one. */

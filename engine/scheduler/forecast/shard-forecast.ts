@@ -14,7 +14,7 @@ import { RunPlan, type RunSource } from './run-plan.ts'
 import { type GroupQuery, groupSchedules } from './schedule-groups.ts'
 import type { QueueSlots, SlotCounts, Span } from './slot-counts.ts'
 import { TaskHistogram } from './task-histogram.ts'
-import { type Drain, type QueueThroughput, ThroughputMeter } from './throughput-meter.ts'
+import { type QueueThroughput, type Throughput, ThroughputMeter } from './throughput-meter.ts'
 
 export const shardForecastLimits = {
   /** A call waits this long for counting to finish. */
@@ -46,7 +46,7 @@ export interface ForecastQuery extends GroupQuery, Span {
 }
 
 /** Sent between nodes. */
-export interface ShardForecast {
+export interface ShardForecast extends Throughput {
   /** Includes the tasks that are due already. */
   readonly taskSlots: readonly QueueSlots[]
   /** The queues in `taskSlots` that were told apart by a sample. Version 0.3.0 sends none. */
@@ -60,7 +60,6 @@ export interface ShardForecast {
   readonly approximateCount: number
   readonly changedIds: readonly string[]
   readonly changedCount: number
-  readonly drain: Drain | undefined
   readonly queues: readonly QueueThroughput[]
 }
 
@@ -70,6 +69,7 @@ interface Options {
   readonly clock: Clock
   readonly timeSources?: TimeSources
   readonly limits?: Pick<LimitView, 'limitOf'>
+  readonly isSlowStart?: () => boolean
 }
 
 interface BuiltPlan {
@@ -94,11 +94,13 @@ export class ShardForecaster {
   #tasks: TaskHistogram | undefined
 
   constructor(options: Options) {
-    const { replica, limits } = options
+    const { replica, limits, isSlowStart = () => false } = options
     this.#o = options
-    this.#meter = new ThroughputMeter((queue) =>
-      [queue, siblingKey(queue, '')].some((scope) => limits?.limitOf(scope) !== undefined),
-    )
+    this.#meter = new ThroughputMeter({
+      isLimited: (queue) =>
+        [queue, siblingKey(queue, '')].some((scope) => limits?.limitOf(scope) !== undefined),
+      isSlowStart,
+    })
     replica.listen({
       flushed: (changes) => this.#flushed(changes),
       dispatched: (atMs, measurements) => this.#meter.note(atMs, measurements),
@@ -136,7 +138,7 @@ export class ShardForecaster {
       approximateCount: plan?.approximateCount ?? 0,
       changedIds: plan?.schedules.changedIds ?? [],
       changedCount: plan?.schedules.changedCount ?? 0,
-      drain: this.#meter.ofShard(nowMs),
+      ...this.#meter.ofShard(nowMs),
       queues: this.#meter.ofQueues(nowMs).filter(({ queue }) => isWanted(queue)),
     }
   }

@@ -1,28 +1,45 @@
-// If this breaks, the forecast takes an idle or a limited queue for the capacity of the cluster.
+// If this breaks, the forecast takes an idle, limited or failing queue for the capacity of the cluster.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
+import type { AttemptOutcome } from '#machine'
 import { meterLimits, rateOf, ThroughputMeter } from './throughput-meter.ts'
+
+const free = { isLimited: () => false, isSlowStart: () => false }
+const definition = { spec: new Uint8Array() }
+
+interface Starts {
+  readonly queue: string
+  readonly fromMs: number
+  readonly count: number
+  readonly rate: number
+  readonly dueMs?: number
+  /** Each attempt ends so, after a millisecond. */
+  readonly outcome?: AttemptOutcome
+}
 
 /** Starts `count` tasks at `rate` a second. Without `dueMs` each is on time. */
 function start(
   meter: ThroughputMeter,
-  of: { queue: string; fromMs: number; count: number; rate: number; dueMs?: number },
+  of: Starts,
 ): void {
   for (let at = 0; at < of.count; at += 1) {
     const atMs = of.fromMs + (at * 1_000) / of.rate
     const delayMs = atMs - (of.dueMs ?? atMs)
     meter.note(atMs, [{ type: 'started', key: 'a/task', queue: of.queue, delayMs }])
+    if (of.outcome === undefined) continue
+    const end = { key: 'a/task', queue: of.queue, outcome: of.outcome, definition }
+    meter.note(atMs + 1, [{ ...end, type: 'attempted', durationMs: 1, isRetried: false }])
   }
 }
 
 function ratesOf(meter: ThroughputMeter, nowMs = 0): (number | undefined)[] {
-  const drains = [meter.ofShard(nowMs), ...meter.ofQueues(nowMs).map(({ drain }) => drain)]
+  const drains = [meter.ofShard(nowMs).drain, ...meter.ofQueues(nowMs).map(({ drain }) => drain)]
   return drains.map((drain) => drain && Math.round(rateOf(drain)))
 }
 
 test('only a backlog is a measurement, and the pause before it does not count', () => {
-  const meter = new ThroughputMeter(() => false)
+  const meter = new ThroughputMeter(free)
   start(meter, { queue: 'q', fromMs: 0, count: 1_000, rate: 10 })
   assert.deepEqual(ratesOf(meter), [undefined, undefined])
   start(meter, { queue: 'q', fromMs: 110_000, count: 1_000, rate: 200, dueMs: 100_000 })
@@ -31,9 +48,37 @@ test('only a backlog is a measurement, and the pause before it does not count', 
 })
 
 test('a queue has its latest rate; the shard has its best, and none from a limited queue', () => {
-  const meter = new ThroughputMeter((queue) => queue === 'a/limited')
+  const meter = new ThroughputMeter({ ...free, isLimited: (queue) => queue === 'a/limited' })
   start(meter, { queue: 'q', fromMs: 0, count: 2_000, rate: 200, dueMs: 0 })
   start(meter, { queue: 'q', fromMs: 60_000, count: 500, rate: 50, dueMs: 60_000 })
   start(meter, { queue: 'limited', fromMs: 120_000, count: 4_000, rate: 400, dueMs: 120_000 })
   assert.deepEqual(ratesOf(meter), [200, 50, 400])
+})
+
+test('the probes of an open circuit measure nothing, and do not slow what follows them', () => {
+  const meter = new ThroughputMeter(free)
+  const late = { queue: 'q', dueMs: 0 }
+  start(meter, { ...late, fromMs: 4_000, count: 150, rate: 0.25, outcome: 'FAILED_RETRYABLE' })
+  assert.deepEqual(ratesOf(meter), [undefined, undefined])
+  assert.equal(meter.ofQueues(0)[0]?.attemptMs, undefined)
+  start(meter, { ...late, fromMs: 604_000, count: 1_000, rate: 200, outcome: 'SUCCEEDED' })
+  assert.deepEqual(ratesOf(meter), [200, 200])
+})
+
+test('a standstill within a backlog is left out, but a slow and steady pace is measured', () => {
+  const meter = new ThroughputMeter(free)
+  // As after a pause, a restart of the cluster, or a worker that was away.
+  for (const fromMs of [10_000, 30_000, 50_000]) {
+    start(meter, { queue: 'q', fromMs, count: 500, rate: 100, dueMs: 0 })
+  }
+  assert.deepEqual(ratesOf(meter), [100, 100])
+  start(meter, { queue: 'q', fromMs: 100_000, count: 100, rate: 0.2, dueMs: 0 })
+  const drain = meter.ofQueues(0)[0]?.drain
+  assert.equal(drain && rateOf(drain), 0.2)
+})
+
+test('the slow start after a pause of the cluster measures nothing', () => {
+  const meter = new ThroughputMeter({ ...free, isSlowStart: () => true })
+  start(meter, { queue: 'q', fromMs: 10_000, count: 1_000, rate: 200, dueMs: 0 })
+  assert.deepEqual(ratesOf(meter), [undefined, undefined])
 })

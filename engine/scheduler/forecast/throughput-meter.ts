@@ -1,6 +1,8 @@
-// Measures how fast a shard drains a backlog. A start rate says something about capacity only while
-// tasks are waiting, so only the time between two late starts counts. Every replica measures, in
-// memory, so the numbers outlive a failover but not a restart of all nodes.
+// Measures how fast a shard drains a backlog. Every replica measures, in memory, so the numbers
+// outlive a failover but not a restart of all nodes.
+//   FORECAST-5. Only a backlog that moves is a measurement: the time between two late starts counts
+//       unless an attempt failed meanwhile, the last one to end has failed, or nothing started for
+//       much longer than before. So an outage, a pause or an absent worker teaches nothing.
 
 import { setBounded } from '#engine/kernel/caches'
 import { type Measurement, QueueNamer } from '#machine'
@@ -8,8 +10,12 @@ import { type Measurement, QueueNamer } from '#machine'
 export const meterLimits = {
   /** A start that is this late shows a backlog. */
   lateMs: 3_000,
-  /** A longer gap between two starts is an outage or a pause, and ends the backlog. */
+  /** A longer gap between two starts ends the backlog. */
   gapMaxMs: 20_000,
+  /** A shorter gap is never a standstill: limits hand out their allowances in portions. */
+  stallMinMs: 1_500,
+  /** A gap is a standstill if it lasts this many times the gap before, and an attempt. */
+  stallFactor: 4,
   /** A shorter backlog is no measurement. */
   busyMinMs: 3_000,
   /** Measurements are used for a week. */
@@ -20,6 +26,8 @@ export const meterLimits = {
   attemptsAveraged: 100,
 } as const
 
+const minuteMs = 60_000
+
 /** A backlog that was drained. Sent between nodes. */
 export interface Drain {
   readonly fromMs: number
@@ -27,91 +35,175 @@ export interface Drain {
   busyMs: number
 }
 
+/**
+ * The attempts that succeeded in one minute, late or not: at least that much can be done. Minutes
+ * are those of the clock, so that shards can be added up. Sent between nodes.
+ */
+export interface Burst {
+  readonly minute: number
+  count: number
+  /** The start of the first and the end of the last. */
+  fromMs: number
+  untilMs: number
+}
+
 /** Sent between nodes. */
-export interface QueueThroughput {
+export interface Throughput {
+  readonly drain: Drain | undefined
+  /** Since the latest drain: the largest, and the last two. Version 0.5.0 sends none. */
+  readonly bursts?: readonly Burst[]
+}
+
+/** Sent between nodes. Its drain is the latest. */
+export interface QueueThroughput extends Throughput {
   /** `namespace/queue`. */
   readonly queue: string
-  /** The latest. */
-  readonly drain: Drain | undefined
-  /** The mean duration of an attempt; undefined: none has ended. */
+  /** The mean duration of an attempt; undefined: none has succeeded. */
   readonly attemptMs: number | undefined
 }
 
 class DrainMeter {
   #lateStartMs = -Infinity
-  #wasLate = false
+  #lastGapMs = 0
+  /** Something came between the last late start and the next. */
+  #isInterrupted = true
+  /** Whether the starts at `#lateStartMs` count. They came in one batch, and share its gap. */
+  #isCounting = false
   #current: Drain | undefined
+  #drainedMs = -Infinity
+  #bursts: Burst[] = []
   /** The newest that is long enough. */
   latest: Drain | undefined
   /** The fastest before `latest`. */
   fastest: Drain | undefined
 
-  started(atMs: number, isLate: boolean): void {
-    const wasLate = this.#wasLate
-    this.#wasLate = isLate
-    if (!isLate) return
+  interrupt(): void {
+    this.#isInterrupted = true
+  }
+
+  startedLate(atMs: number, attemptMs: number): void {
+    const { gapMaxMs, stallMinMs, stallFactor, busyMinMs } = meterLimits
     const gapMs = Math.max(0, atMs - this.#lateStartMs)
     this.#lateStartMs = atMs
-    if (this.#current === undefined || gapMs > meterLimits.gapMaxMs) {
+    if (this.#current === undefined || gapMs > gapMaxMs) {
       this.fastest = faster([this.fastest, this.latest], atMs)
       this.#current = { fromMs: atMs, startCount: 0, busyMs: 0 }
-    } else if (wasLate) {
-      this.#current.startCount += 1
-      this.#current.busyMs += gapMs
-      if (this.#current.busyMs >= meterLimits.busyMinMs) this.latest = this.#current
+      this.#isCounting = false
+      this.#lastGapMs = 0
+    } else if (gapMs > 0) {
+      const usualMs = Math.max(this.#lastGapMs, attemptMs)
+      const isStall = gapMs > Math.max(stallMinMs, stallFactor * usualMs)
+      this.#isCounting = !this.#isInterrupted && !isStall
+      this.#lastGapMs = this.#isInterrupted ? 0 : gapMs
     }
+    this.#isInterrupted = false
+    if (!this.#isCounting) return
+    this.#current.startCount += 1
+    this.#current.busyMs += gapMs
+    if (this.#current.busyMs < busyMinMs) return
+    this.latest = this.#current
+    this.#drainedMs = atMs
+    if (this.#bursts.length > 0) this.#bursts = []
+  }
+
+  succeeded(atMs: number, durationMs: number): void {
+    const fromMs = atMs - durationMs
+    if (fromMs <= this.#drainedMs) return
+    const minute = Math.floor(atMs / minuteMs)
+    const burst = this.#bursts.at(-1)
+    if (burst !== undefined && burst.minute >= minute) {
+      burst.count += 1
+      burst.fromMs = Math.min(burst.fromMs, fromMs)
+      burst.untilMs = Math.max(burst.untilMs, atMs)
+      return
+    }
+    const older = this.#bursts.slice(0, -1).filter(({ untilMs }) => isKept(untilMs, atMs))
+    const largest = older.sort((a, b) => b.count - a.count).slice(0, 1)
+    const next = { minute, count: 1, fromMs, untilMs: atMs }
+    this.#bursts = [...largest, ...this.#bursts.slice(-1), next]
+  }
+
+  burstsAt(nowMs: number): Burst[] {
+    return this.#bursts.filter(({ untilMs }) => isKept(untilMs, nowMs))
   }
 }
 
 interface MeasuredQueue {
   readonly meter: DrainMeter
+  /** The last attempt to end has failed. */
+  isFailing: boolean
   attemptCount: number
   attemptMs: number
+}
+
+interface Conditions {
+  isLimited(queue: string): boolean
+  /** The node holds starts back, because a pause of the cluster has just ended. */
+  isSlowStart(): boolean
 }
 
 export class ThroughputMeter {
   readonly #queues = new Map<string, MeasuredQueue>()
   readonly #shard = new DrainMeter()
   readonly #names = new QueueNamer()
-  readonly #isLimited: (queue: string) => boolean
+  readonly #conditions: Conditions
 
-  constructor(isLimited: (queue: string) => boolean) {
-    this.#isLimited = isLimited
+  constructor(conditions: Conditions) {
+    this.#conditions = conditions
   }
 
   /** Takes what one entry did. */
   note(atMs: number, measurements: readonly Measurement[]): void {
+    const conditions = this.#conditions
+    let isSlowStart: boolean | undefined
     for (const one of measurements) {
       if (one.type !== 'started' && one.type !== 'attempted') continue
       const [, name] = this.#names.of(one.key, one.queue)
       const queue = this.#queues.get(name) ?? this.#track(name)
       if (one.type === 'attempted') {
-        queue.attemptCount = Math.min(queue.attemptCount + 1, meterLimits.attemptsAveraged)
-        queue.attemptMs += (one.durationMs - queue.attemptMs) / queue.attemptCount
-        continue
+        if (one.outcome === 'SUCCEEDED') this.#succeeded(queue, atMs, one.durationMs)
+        else if (one.outcome !== 'CANCELLED') this.#failed(queue)
+      } else if (one.delayMs < meterLimits.lateMs || (isSlowStart ??= conditions.isSlowStart())) {
+        queue.meter.interrupt()
+        this.#shard.interrupt()
+      } else if (!queue.isFailing) {
+        queue.meter.startedLate(atMs, queue.attemptMs)
+        // A backlog behind a configured limit says nothing about the cluster.
+        if (!conditions.isLimited(name)) this.#shard.startedLate(atMs, queue.attemptMs)
       }
-      const isLate = one.delayMs >= meterLimits.lateMs
-      queue.meter.started(atMs, isLate)
-      // A backlog behind a configured limit says nothing about the cluster.
-      if (!isLate || !this.#isLimited(name)) this.#shard.started(atMs, isLate)
     }
   }
 
   /** The fastest, because a slow one may have waited for its receiver and not for the cluster. */
-  ofShard(nowMs: number): Drain | undefined {
-    return faster([this.#shard.fastest, this.#shard.latest], nowMs)
+  ofShard(nowMs: number): Required<Throughput> {
+    const shard = this.#shard
+    return { drain: faster([shard.fastest, shard.latest], nowMs), bursts: shard.burstsAt(nowMs) }
   }
 
   ofQueues(nowMs: number): QueueThroughput[] {
     return [...this.#queues].map(([queue, { meter, attemptCount, attemptMs }]) => ({
       queue,
       drain: faster([meter.latest], nowMs),
+      bursts: meter.burstsAt(nowMs),
       attemptMs: attemptCount === 0 ? undefined : attemptMs,
     }))
   }
 
+  #succeeded(queue: MeasuredQueue, atMs: number, durationMs: number): void {
+    queue.isFailing = false
+    queue.attemptCount = Math.min(queue.attemptCount + 1, meterLimits.attemptsAveraged)
+    queue.attemptMs += (durationMs - queue.attemptMs) / queue.attemptCount
+    queue.meter.succeeded(atMs, durationMs)
+    this.#shard.succeeded(atMs, durationMs)
+  }
+
+  #failed(queue: MeasuredQueue): void {
+    queue.isFailing = true
+    queue.meter.interrupt()
+  }
+
   #track(name: string): MeasuredQueue {
-    const queue = { meter: new DrainMeter(), attemptCount: 0, attemptMs: 0 }
+    const queue = { meter: new DrainMeter(), isFailing: false, attemptCount: 0, attemptMs: 0 }
     setBounded(this.#queues, name, queue, meterLimits.queuesMax)
     return queue
   }
@@ -122,10 +214,14 @@ export function rateOf({ startCount, busyMs }: Drain): number {
   return (startCount * 1_000) / busyMs
 }
 
+function isKept(endedMs: number, nowMs: number): boolean {
+  return nowMs - endedMs < meterLimits.keptMs
+}
+
 /** The fastest of those that have not expired. */
 function faster(drains: readonly (Drain | undefined)[], nowMs: number): Drain | undefined {
   return drains
     .filter((drain) => drain !== undefined)
-    .filter(({ fromMs, busyMs }) => nowMs - (fromMs + busyMs) < meterLimits.keptMs)
+    .filter(({ fromMs, busyMs }) => isKept(fromMs + busyMs, nowMs))
     .toSorted((a, b) => rateOf(b) - rateOf(a))[0]
 }

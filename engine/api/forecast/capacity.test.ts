@@ -1,0 +1,52 @@
+// If this breaks, one slow night makes the forecast warn of lateness for a week.
+
+import assert from 'node:assert/strict'
+import test from 'node:test'
+import type { ShardForecast } from '#engine/scheduler/forecast/shard-forecast'
+import { ThroughputMeter } from '#engine/scheduler/forecast/throughput-meter'
+import { Capacities, type CapacityContext } from './capacity.ts'
+
+const hourMs = 3_600_000
+const task = { key: 'shop/task', queue: 'crm', definition: { spec: new Uint8Array() } }
+const noLimits = { view: { queue: () => undefined }, limits: { limitOf: () => undefined } }
+
+/** Four shards that take turns, and whose queue has drained a backlog at two tasks a second. */
+function slowCluster() {
+  const conditions = { isLimited: () => false, isSlowStart: () => false }
+  const meters = Array.from({ length: 4 }, () => new ThroughputMeter(conditions))
+  const run = (fromMs: number, of: Record<'count' | 'rate' | 'delayMs' | 'durationMs', number>) => {
+    const { count, rate, delayMs, durationMs } = of
+    const end = { ...task, outcome: 'SUCCEEDED', durationMs, isRetried: false } as const
+    for (let at = 0; at < count; at += 1) {
+      const [meter, atMs] = [meters[at % meters.length], fromMs + (at * 1_000) / rate]
+      meter?.note(atMs, [{ ...task, type: 'started', delayMs }])
+      meter?.note(atMs + durationMs, [{ ...end, type: 'attempted' }])
+    }
+  }
+  const rate = (): number => {
+    const parts = meters.map((meter) => ({ queues: meter.ofQueues(0) }) as unknown as ShardForecast)
+    const capacities = new Capacities(noLimits as unknown as CapacityContext, parts, 0)
+    return Number(capacities.ofQueue('shop/crm').rate.toPrecision(2))
+  }
+  run(0, { count: 400, rate: 2, delayMs: 60_000, durationMs: 5 })
+  assert.equal(rate(), 2)
+  return { run, rate }
+}
+
+test('a faster burst replaces the measured rate, until the next backlog', () => {
+  const { run, rate } = slowCluster()
+  run(hourMs, { count: 2_000, rate: 500, delayMs: 100, durationMs: 5 })
+  assert.equal(rate(), 500)
+  run(2 * hourMs, { count: 100, rate: 0.1, delayMs: 0, durationMs: 5 })
+  assert.equal(rate(), 500)
+  run(3 * hourMs, { count: 400, rate: 8, delayMs: 60_000, durationMs: 5 })
+  assert.equal(rate(), 8)
+})
+
+test('a few tasks, a trickle, or quick starts of slow attempts do not replace it', () => {
+  const { run, rate } = slowCluster()
+  run(hourMs, { count: 20, rate: 500, delayMs: 0, durationMs: 5 })
+  run(2 * hourMs, { count: 500, rate: 1.9, delayMs: 0, durationMs: 5 })
+  run(3 * hourMs, { count: 100, rate: 1_000, delayMs: 0, durationMs: 55_000 })
+  assert.equal(rate(), 2)
+})
