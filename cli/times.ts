@@ -107,3 +107,21 @@ export function formatDuration(ms: number): string {
   const shown = parts.slice(first, first + 2).filter(([, count]) => count > 0)
   return shown.map(([unit, count]) => `${count}${unit}`).join('')
 }
+
+export function optionalSpan(text: string | undefined, option: string): Span | null {
+  const ms = durationOf(text, option)
+  return ms === undefined ? null : spanOf(ms)
+}
+
+/** The name of a --time-zone; without one, of the local zone. */
+export function zoneOf(timeZone: string | undefined): string {
+  try {
+    return new Intl.DateTimeFormat('en', timeZone ? { timeZone } : {}).resolvedOptions().timeZone
+  } catch {
+    throw new UsageError(
+      `--time-zone: there is no zone ${JSON.stringify(timeZone)}`,
+      'the option takes an IANA name',
+      'write for example Europe/Berlin or UTC',
+    )
+  }
+}

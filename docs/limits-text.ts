@@ -173,6 +173,7 @@ These count over all namespaces. Beyond them, a creation fails with \`OVERLOADED
 | request ids of one task or schedule | the last {machine/limits#idempotencyRecordsMax} |
 | request ids of other writes | the last {catalog/resource-table#requestsRememberedMax} |
 | events | {shard/event-log#eventsRetainedMs}, and {shard/event-log#eventsRetainedMax} per shard |
+| history | 8 d, with [bounds on its detail](../guides/history.md#gaps) |
 | finished operations | {api/operations/operation-runner#keptMs} |
 | audit records | \`cluster.auditKeptDays\`, and {cluster/metadata/audit-log#keptMax} of them |
 | size of the audit log | {cluster/metadata/audit-log#keptBytesMax} |

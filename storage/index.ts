@@ -21,6 +21,7 @@ export {
   stageRange,
 } from './range-install.ts'
 export { chunkBytesMax, encodeRange, RangeReader, RangeStreamError } from './range-stream.ts'
+export { type RecordFile, recordFile } from './record-file.ts'
 export { DiskFailure, StateDamageError, StateLockedError } from './state-errors.ts'
 export type { StateBatch } from './state-batch.ts'
 export {

@@ -5,7 +5,7 @@ import { UsageError } from '../failure.ts'
 import { comparisonLines, forecastLines, suggestionOf } from '../forecast-text.ts'
 import { jsonOf } from '../output.ts'
 import type { Session } from '../session.ts'
-import { durationOf, type Span, spanOf, timestampOf } from '../times.ts'
+import { optionalSpan, timestampOf, zoneOf } from '../times.ts'
 
 /** Of a chart that does not go to a terminal. */
 const columnsDefault = 100
@@ -91,21 +91,4 @@ function whatIfOf({ jitter, cron, schedule = [], times, queue }: ForecastOptions
   const max = optionalSpan(jitter, '--jitter')
   const chosen = { scheduleIds: schedule, times: times ?? '', queue: queue ?? '' }
   return { ...chosen, cron: cron ?? '', jitter: max && { max } }
-}
-
-function optionalSpan(text: string | undefined, option: string): Span | null {
-  const ms = durationOf(text, option)
-  return ms === undefined ? null : spanOf(ms)
-}
-
-function zoneOf(timeZone: string | undefined): string {
-  try {
-    return new Intl.DateTimeFormat('en', timeZone ? { timeZone } : {}).resolvedOptions().timeZone
-  } catch {
-    throw new UsageError(
-      `--time-zone: there is no zone ${JSON.stringify(timeZone)}`,
-      'the option takes an IANA name',
-      'write for example Europe/Berlin or UTC',
-    )
-  }
 }

@@ -24,6 +24,7 @@ import { deadLetterCommands } from './dead-letter.ts'
 import { registerDev } from './dev.ts'
 import { eventCommands } from './events.ts'
 import { forecastCommand } from './forecast.ts'
+import { historyCommand } from './history.ts'
 import { importCommands } from './import.ts'
 import { keyCommands, subjectCommands, whoamiCommand } from './key.ts'
 import { namespaceCommands } from './namespace.ts'
@@ -63,6 +64,7 @@ const commands: readonly Registration[] = [
   nextCommand,
   forecastCommand,
   ...problemCommands,
+  historyCommand,
   group({ usage: 'queue', summary: 'manage queues and their limits' }, [
     ...queueCommands,
     ...queueKeyCommands,

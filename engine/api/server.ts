@@ -43,6 +43,7 @@ import { replicaMethods } from './cluster/replica-service.ts'
 import { ShardMaps } from './cluster/shard-maps.ts'
 import { upgradeMethods, versionsOf } from './cluster/upgrade-service.ts'
 import { EventService } from './events/event-service.ts'
+import { historyMethods } from './history/history-service.ts'
 import { ChannelSender } from './notifications/channel-sender.ts'
 import { channelMethods } from './notifications/channel-service.ts'
 import { operationMethods } from './operations/operation-service.ts'
@@ -164,6 +165,7 @@ export function handlersOf(node: ApiNode): Api {
     ...serve('WorkerService', node, workerListMethods),
     ...serve('ClusterService', context, clusterMethods, nodeMethods, replicaMethods, pauseMethods),
     ...serve('ClusterService', context, maintenanceMethods, backupMethods, recoveryMethods),
+    ...serve('ClusterService', context, historyMethods),
     ...serve('ClusterService', { ...context, ...versionsOf(node) }, upgradeMethods),
     'ClusterService/GetShardMap': async (request) => maps.get(request),
     'EventService/ListEvents': (request, call) => events.list(request, call),

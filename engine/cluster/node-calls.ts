@@ -4,6 +4,8 @@
 import { pack, unpack } from 'msgpackr'
 import type { GroupId, NodeId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
+import type { HistoryPart, HistoryQuery } from '#engine/scheduler/history/history-sums'
+import type { ShardGaps, ShardSteps } from '#engine/scheduler/history/node-history'
 import type { Call } from '#engine/scheduler/local-shard'
 import type { IndexedDigest } from '#engine/shard/digest-ring'
 import type { RevokedLease } from '#machine'
@@ -28,6 +30,9 @@ export interface NodeCallTable {
     { groups: readonly number[]; from: number; namespace: string },
     ActivityAnswer
   >
+  /** The shards of which the node has a history, and what that lacks. */
+  historyGaps: Call<{ tier: number }, { shards: readonly ShardGaps[] }>
+  history: Call<{ query: HistoryQuery; shards: readonly ShardSteps[] }, HistoryPart>
   /** Starts writing a backup part from the node's replica, or polls its progress. */
   backup: Call<{ order: PartOrder }, PartState>
   /** Starts verifying all of the node's files, or polls the result. */
@@ -69,6 +74,7 @@ export const transferTimeoutMs = 5_000
 const longTimeoutsMs: Partial<Record<Name, number>> = {
   transfer: transferTimeoutMs + nodeCallTimeoutMs,
   recover: 5_000,
+  history: 5_000,
   // Pending state is flushed first.
   compact: 8_000,
 }

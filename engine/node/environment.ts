@@ -3,6 +3,7 @@
 
 import { randomInt } from 'node:crypto'
 import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { type Clock, systemClock } from '#base/clock'
 import type { RandomInt } from '#base/prng'
 import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
@@ -28,6 +29,8 @@ import {
   openDataDirectory,
   openStateStore,
   openWal,
+  type RecordFile,
+  recordFile,
   type StateStore,
 } from '#storage'
 
@@ -50,6 +53,8 @@ export interface NodeEnvironment {
   openDirectory(request: DataDirectoryRequest): DataDirectory
   openState(directory: DataDirectory): Promise<StateStore>
   openLog(directory: DataDirectory): Promise<LogStore>
+  /** Absent: the history is kept in memory only. */
+  historyFile?(directory: DataDirectory): RecordFile
   measure(directory: DataDirectory): Promise<DiskReport>
   connectPeers(options: PeerTransportOptions): PeerNetwork
   /** The text of a file of secrets.keyFile or secrets.oldKeyFiles. */
@@ -71,6 +76,7 @@ export const realEnvironment: NodeEnvironment = {
   openState: ({ state, metadataCopyFile, nodeId }) =>
     openStateStore(state, { metadataCopyFile, node: nodeId }),
   openLog: (directory) => openWal({ directory: directory.wal }),
+  historyFile: ({ path }) => recordFile(join(path, 'history')),
   measure: (directory) => diskReport(directory.path),
   connectPeers: (options) => new PeerTransport(options),
   readKeyFile: (path) => readFileSync(path, 'utf8'),

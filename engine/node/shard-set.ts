@@ -10,6 +10,7 @@ import type { Topology } from '#engine/cluster/metadata/topology'
 import { CircuitBreakers } from '#engine/delivery/circuit-breaker'
 import { durationMs } from '#engine/kernel/wire-time'
 import type { ExecutorSession } from '#engine/scheduler/executor-session'
+import { NodeHistory } from '#engine/scheduler/history/node-history'
 import { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
 import { GrantLimits } from '#engine/scheduler/limits/grant-limits'
 import { LimitView } from '#engine/scheduler/limits/limit-view'
@@ -76,6 +77,7 @@ export class ShardSet {
   readonly executing: NodeExecutor
   readonly stealer: WorkStealer
   readonly counters: TaskCounters
+  readonly history: NodeHistory
   private readonly backfill: IndexBackfill
   private sweptAtMs = 0
   private flushFrom = 0
@@ -96,6 +98,8 @@ export class ShardSet {
       },
     })
     const { clock, quorumBoundedClock } = options
+    const file = options.environment.historyFile?.(options.files)
+    this.history = NodeHistory.open({ clock: quorumBoundedClock, file, warn: options.warn })
     // Lazy: the metadata group starts later.
     const table = (): ResourceReader => options.resources.table
     const holds = new Holds(
@@ -184,16 +188,13 @@ export class ShardSet {
     const { clock, store } = o
     const replica = await this.openReplica(group, bootstrap)
     const restored = await this.restore(replica, bootstrap)
-    // Followers may learn of commits a heartbeat late: leaders answer calls and send revocations.
-    const seed = o.environment.random(0, 2 ** 31)
-    const config = { ...o.raftConfig, self: id, seed, announcesCommits: false }
     // No await from here on, so no leadership is announced before the scheduler exists.
     const parts: { scheduler?: LeaderScheduler } = {}
     const pump = (): void => parts.scheduler && o.wakeups.soon(parts.scheduler)
     const countTerm = this.counters.watch(replica)
     const handle = o.host.addGroup({
       id: group,
-      core: createRaftNode(config, restored),
+      core: this.coreOf(id, restored),
       machine: replica,
       followsLazily: true,
       onLeadership: ({ role, term }) => {
@@ -231,7 +232,7 @@ export class ShardSet {
     })
     parts.scheduler = scheduler
     replica.bind(handle, () => scheduler.active && pump())
-    replica.listen({ revoked: (leases) => this.onRevoked(handle, sources.work, leases) })
+    this.listenTo(replica, handle, sources.work)
     o.wakeups.add(scheduler)
     const local = new LocalShard({
       ...{ handle, replica, proposer, store, clock, ...sources },
@@ -257,6 +258,17 @@ export class ShardSet {
   private readonly agingMsOf = (namespace: string, queue: string): number =>
     agingMs(this.queues.queue(namespace, queue)?.message)
 
+  /** Followers may learn of commits a heartbeat late: leaders answer calls and send revocations. */
+  private coreOf(self: RunningMember['id'], restored: RestoredState) {
+    const seed = this.o.environment.random(0, 2 ** 31)
+    return createRaftNode({ ...this.o.raftConfig, self, seed, announcesCommits: false }, restored)
+  }
+
+  private listenTo(replica: ShardReplica, handle: GroupHandle, work: WorkerMatcher): void {
+    replica.listen({ revoked: (leases) => this.onRevoked(handle, work, leases) })
+    this.history.follow(replica, () => handle.isLeader && replica.appliedTerm === replica.ledTerm)
+  }
+
   private proposerOf(handle: GroupHandle, { entries }: ShardReplica): Proposer {
     const { quorumBoundedClock, allows } = this.o
     return new Proposer(handle, quorumBoundedClock, () => allows('newFields'), entries.encode)
@@ -269,6 +281,7 @@ export class ShardSet {
     if (shard.session.hasWork) return false
     this.shards.delete(group)
     this.locals.delete(group)
+    this.history.unfollow(group)
     shard.scheduler.follow()
     this.o.wakeups.remove(shard.scheduler)
     await this.o.host.removeGroup(group)
@@ -470,11 +483,13 @@ export class ShardSet {
     }
     this.executing.maintain()
     this.backfill.maintain()
+    this.history.maintain()
   }
 
   async stop(): Promise<void> {
     this.stealer.stop()
     for (const { local } of this.shards.values()) await local.replica.stop()
+    await this.history.saved()
   }
 }
 

@@ -80,6 +80,8 @@ export interface ApplyListener {
   dispatched(atMs: number, measurements: readonly Measurement[]): void
   /** The events of an entry, while its records are as it left them. */
   happened(events: readonly MachineEvent[]): void
+  /** Every entry, with its time and measurements. One without commands has the time 0. */
+  applied(entry: Entry, atMs: number, measurements: readonly Measurement[]): void
   /** The changes of a flush, in the turn in which it is written. */
   flushed(changes: readonly RecordChange[]): void
 }
@@ -243,6 +245,7 @@ export class ShardReplica implements StateMachine {
       if (revoked.length > 0) this.listener.revoked?.(revoked)
       this.listener.measured?.(entry.term, this.current.measurements())
       this.listener.dispatched?.(batch.atMs, this.current.measurements())
+      this.listener.applied?.(entry, batch.atMs, this.current.measurements())
       const events = this.current.takeEvents()
       this.eventLog.append(entry.index, events)
       this.endedRuns.note(events)

@@ -49,6 +49,14 @@ function queriesOf(middleTime: string): Query[] {
       expected: true,
     },
     {
+      // What only older nodes have seen is a gap, and never a count that is too low.
+      path: 'history',
+      read: (answer) =>
+        listOf(answer, 'steps').some((step) => step['incomplete'] === true) ||
+        Number((answer['total'] as JsonObject)['createdCount']) === all.length,
+      expected: true,
+    },
+    {
       path: 'events?taskId=dead-2&types=EVENT_TYPE_TASK_FAILED',
       read: (answer) => listOf(answer, 'events').map(({ taskId }) => taskId),
       expected: ['dead-2'],

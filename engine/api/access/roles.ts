@@ -68,6 +68,7 @@ const methods: Readonly<Record<string, MethodRule>> = {
   // Those who can retry or delete the tasks of a problem can also say that they know of it.
   'NotificationService/AcknowledgeProblem': { role: 'ROLE_EDITOR', of: 'namespace' },
   'NotificationService/UnacknowledgeProblem': { role: 'ROLE_EDITOR', of: 'namespace' },
+  'ClusterService/GetHistory': { role: 'ROLE_VIEWER', of: 'namespace' },
   // Every client needs the map for routing.
   'ClusterService/GetShardMap': anybody,
   'ClusterService/WatchShardMap': anybody,

@@ -6,7 +6,7 @@ import type { ResourceContext } from './context.ts'
 import type { Handler, Handlers } from './methods.ts'
 import { refresh } from './resource-calls.ts'
 
-const listing = /\/(?:(?:List|Count|Export)\w+|GetNamespaceActivity)$/
+const listing = /\/(?:(?:List|Count|Export)\w+|GetNamespaceActivity|GetHistory)$/
 
 export function withKnownNamespaces(handlers: Handlers, context: ResourceContext): Handlers {
   // '' is the default namespace, and `-` means all of them.

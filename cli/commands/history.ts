@@ -1,0 +1,48 @@
+// `schedctl history`: what happened in the last hours and days, by queue and by receiver.
+
+import { command, type Options } from '../command.ts'
+import { historyLines } from '../history-text.ts'
+import { jsonOf } from '../output.ts'
+import type { Session } from '../session.ts'
+import { optionalSpan, timestampOf, zoneOf } from '../times.ts'
+
+/** Of a chart that does not go to a terminal. */
+const columnsDefault = 100
+
+const historyOptions = {
+  '--from <time>': 'start of the period, at most 8 days ago (default: 24h before its end)',
+  '--until <time>': 'end of the period (default: now)',
+  '--step <duration>': 'length of a step (default: 1m, 10m or 1h, by the age of --from)',
+  '--queue <queue>': 'chart only this queue',
+  '--receiver <url>': 'chart only the attempts to this host, or to "connection ID"',
+  '--tz, --time-zone <name>': 'zone of the times shown and given (default: the local one)',
+} as const
+
+export const historyCommand = command({
+  usage: 'history',
+  summary: 'show what happened in the last hours and days, by queue and by receiver',
+  options: historyOptions,
+  examples: [
+    'history',
+    "history --from '7d ago' --queue mail",
+    "history --from '1h ago' --receiver https://example.com",
+  ],
+  notes: 'A "?" marks a time that was not counted, or not in full. -o json has every step.',
+  run: history,
+})
+
+async function history({ call, out, namespace }: Session, options: Options<typeof historyOptions>) {
+  const timeZone = zoneOf(options.timeZone)
+  const { queue = '', receiver = '' } = options
+  const found = await call('GetHistory', {
+    namespace,
+    startTime: timestampOf(options.from, '--from'),
+    endTime: timestampOf(options.until, '--until'),
+    step: optionalSpan(options.step, '--step'),
+    queue,
+    receiver,
+  })
+  if (await out.document(await jsonOf('GetHistoryResponse', found))) return
+  const columns = process.stdout.isTTY ? process.stdout.columns : columnsDefault
+  for (const line of historyLines(found, { columns, timeZone, queue, receiver })) out.line(line)
+}

@@ -1,0 +1,93 @@
+// GetHistory: what a namespace did in the last week, in steps, by queue and by receiver.
+
+import { compareText } from '#base/order'
+import { defaultNamespace } from '#engine/kernel/default-names'
+import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
+import type { HistoryPart } from '#engine/scheduler/history/history-sums'
+import {
+  addCounts,
+  addRow,
+  columns,
+  type Counts,
+  emptyCounts,
+  otherName,
+  type Rows,
+} from '#engine/scheduler/history/step-counts'
+import { joinKey } from '#machine'
+import type { ClusterContext } from '../cluster/api-node.ts'
+import type { Methods } from '../request/methods.ts'
+import { notFound, refresh } from '../request/resource-calls.ts'
+import { validated } from '../service/checks.ts'
+import { checkHistory } from './history-input.ts'
+import { historyOf } from './history-view.ts'
+
+/** Queues in a response, and receivers. */
+const listedMax = 100
+
+export const historyMethods: Methods<'ClusterService', ClusterContext> = {
+  async GetHistory(context, request, call) {
+    const { node, view } = context
+    const nowMs = node.quorumBoundedClock.wallMs()
+    const asked = validated((v) => checkHistory(v, request, nowMs))
+    const { namespace, fromMs, stepMs } = asked
+    // The default namespace is never deleted, but gets its record only when it is changed.
+    const record = namespace === defaultNamespace ? undefined : view.namespace(namespace)?.record
+    const nodes = node.nodeIds().filter((id) => node.isAlive(id))
+    const sources = { calls: node.cluster, nodes, shardCount: node.topology.shards, nowMs }
+    const found = await historyOf(sources, { ...asked, createdMs: record?.createdMs ?? 0 })
+    // A misspelt name must not look like a quiet night. A deleted queue keeps its history.
+    const { queue } = request
+    if (queue !== '' && !found.queues.some(([name]) => name === queue)) {
+      if (view.queue(namespace, queue) === undefined) await refresh(context, call)
+      if (!view.queue(namespace, queue)) throw notFound('queue', joinKey(namespace, queue))
+    }
+    const total = emptyCounts()
+    const steps = found.steps.map((counts, at) => {
+      addCounts(total, counts)
+      const startTime = toTimestamp(fromMs + at * stepMs)
+      return { startTime, counts: countsToWire(counts), incomplete: found.incomplete.includes(at) }
+    })
+    return {
+      steps,
+      step: toDuration(stepMs),
+      total: countsToWire(total),
+      queues: totalsToWire(found.queues),
+      receivers: totalsToWire(found.receivers),
+    }
+  },
+}
+
+/** Those with the most trouble first, then the busiest. The rest come last, as one. */
+function totalsToWire(totals: HistoryPart['queues']): object[] {
+  const { failedAttempts, expired, skipped, succeeded, created } = columns
+  const more = (a: Counts, b: Counts, ...those: number[]): number =>
+    those.reduce((sum, column) => sum + (b[column] ?? 0) - (a[column] ?? 0), 0)
+  const ranked = totals.toSorted(
+    ([nameA, a], [nameB, b]) =>
+      Number(nameA === otherName) - Number(nameB === otherName) ||
+      more(a, b, failedAttempts, expired, skipped) ||
+      more(a, b, succeeded, created) ||
+      compareText(nameA, nameB),
+  )
+  const rows: Rows = new Map()
+  for (const [name, counts] of ranked) addRow(rows, name, counts, rows.size < listedMax)
+  return [...rows].map(([name, counts]) => ({ name, counts: countsToWire(counts) }))
+}
+
+function countsToWire(counts: Counts): object {
+  const of = (column: keyof typeof columns): number => counts[columns[column]] ?? 0
+  const mean = (sumMs: number, count: number): object | null =>
+    count === 0 ? null : toDuration(Math.round(sumMs / count))
+  return {
+    createdCount: String(of('created')),
+    startedCount: String(of('started')),
+    succeededCount: String(of('succeeded')),
+    failedAttemptCount: String(of('failedAttempts')),
+    deadLetterCount: String(of('failed')),
+    expiredCount: String(of('expired')),
+    skippedCount: String(of('skipped')),
+    meanDelay: mean(of('delaySumMs'), of('started')),
+    maxDelay: of('started') === 0 ? null : toDuration(of('delayMaxMs')),
+    meanDuration: mean(of('durationSumMs'), of('succeeded') + of('failedAttempts')),
+  }
+}

@@ -1,0 +1,85 @@
+// A namespace's history, put together from the nodes' (scheduler/history/).
+//   HISTORY-6. Each step of each shard is taken from one replica: the one that misses least of it.
+//       If that misses anything, or does not answer, the step is incomplete.
+
+import type { NodeCalls } from '#engine/cluster/node-calls'
+import type { Span } from '#engine/scheduler/forecast/slot-counts'
+import {
+  type HistoryPart,
+  type HistoryQuery,
+  HistorySums,
+} from '#engine/scheduler/history/history-sums'
+import type { ShardSteps } from '#engine/scheduler/history/node-history'
+import { tiers } from '#engine/scheduler/history/shard-history'
+
+export interface HistorySources {
+  readonly calls: Pick<NodeCalls, 'tryCall'>
+  /** Those that may answer. */
+  readonly nodes: readonly number[]
+  readonly shardCount: number
+  readonly nowMs: number
+}
+
+interface Replica {
+  readonly node: number
+  readonly group: number
+  readonly gaps: readonly Span[]
+}
+
+export async function historyOf(
+  sources: HistorySources,
+  query: HistoryQuery,
+): Promise<HistoryPart> {
+  const { calls, shardCount, nowMs } = sources
+  const byGroup = Map.groupBy(await replicasOf(sources, query.tier), ({ group }) => group)
+  const steps = tierSteps(query, nowMs)
+  const sums = new HistorySums(query)
+  const asked = new Map<number, ShardSteps[]>()
+  for (let group = 1; group <= shardCount; group += 1) {
+    const chosen = steps.map((step) => ({ ...step, ...choose(byGroup.get(group) ?? [], step) }))
+    for (const { fromMs, missingMs } of chosen) if (missingMs > 0) sums.markIncomplete(fromMs)
+    for (const [node, own] of Map.groupBy(chosen, (step) => step.node)) {
+      const stepsMs = own.map(({ fromMs }) => fromMs)
+      if (node !== undefined) asked.set(node, [...(asked.get(node) ?? []), { group, stepsMs }])
+    }
+  }
+  const reads = [...asked].map(async ([node, shards]) => {
+    const part = await calls.tryCall(node, 'history', { query, shards })
+    if (part !== undefined) return sums.addPart(part)
+    for (const fromMs of shards.flatMap(({ stepsMs }) => stepsMs)) sums.markIncomplete(fromMs)
+  })
+  await Promise.all(reads)
+  return sums.toPart()
+}
+
+/** A node of version 0.5.0 refuses the call. */
+async function replicasOf({ calls, nodes }: HistorySources, tier: number): Promise<Replica[]> {
+  const answers = nodes.map(async (node) => {
+    const { shards = [] } = (await calls.tryCall(node, 'historyGaps', { tier })) ?? {}
+    return shards.map((shard) => ({ ...shard, node }))
+  })
+  return (await Promise.all(answers)).flat()
+}
+
+/** Those in which the namespace existed. */
+function tierSteps({ tier, fromMs, untilMs, createdMs }: HistoryQuery, nowMs: number): Span[] {
+  const { stepMs } = tiers[tier] ?? tiers[0]
+  const all = Array.from({ length: (untilMs - fromMs) / stepMs }, (_, at) => fromMs + at * stepMs)
+  return all
+    .filter((startMs) => startMs + stepMs > createdMs && startMs <= nowMs)
+    .map((startMs) => ({ fromMs: startMs, untilMs: startMs + stepMs }))
+}
+
+function choose(replicas: readonly Replica[], step: Span) {
+  const overlapMs = ({ fromMs, untilMs }: Span): number =>
+    Math.max(0, Math.min(untilMs, step.untilMs) - Math.max(fromMs, step.fromMs))
+  let best: { node: number | undefined; missingMs: number } = {
+    node: undefined,
+    missingMs: Infinity,
+  }
+  for (const { node, gaps } of replicas) {
+    const missingMs = gaps.reduce((sum, gap) => sum + overlapMs(gap), 0)
+    if (missingMs < best.missingMs) best = { node, missingMs }
+  }
+  return best
+}

@@ -1,0 +1,95 @@
+// Adds up the steps of one namespace for a query: first those of a node's shards, then the nodes'.
+
+import type { Span } from '../forecast/slot-counts.ts'
+import {
+  addCounts,
+  addRow,
+  type Counts,
+  emptyCounts,
+  type Kind,
+  kinds,
+  otherName,
+  type Rows,
+  type StepCounts,
+  stepLimits,
+} from './step-counts.ts'
+
+/** Queues that a sum tells apart, and as many receivers. */
+const namesMax = 5_000
+/** The clocks that stamp a namespace and its first task may differ by this much. */
+const clockSkewMs = 1_000
+
+/** Sent between nodes. The span is made of whole steps, and a step of whole steps of the tier. */
+export interface HistoryQuery extends Span {
+  readonly namespace: string
+  /** Counts from before belong to a deleted namespace of the same name. */
+  readonly createdMs: number
+  readonly tier: number
+  readonly stepMs: number
+  /** The steps count only this queue or receiver. Absent: all queues. */
+  readonly only?: { readonly kind: Kind; readonly name: string } | undefined
+}
+
+/** Sent between nodes. The totals are of the whole span, whatever `only` says. */
+export interface HistoryPart extends Record<Kind, readonly (readonly [string, Counts])[]> {
+  readonly steps: readonly Counts[]
+  /** Positions in `steps`. */
+  readonly incomplete: readonly number[]
+}
+
+export class HistorySums {
+  readonly #query: HistoryQuery
+  readonly #steps: Counts[]
+  readonly #incomplete = new Set<number>()
+  readonly #totals: Record<Kind, Rows> = { queues: new Map(), receivers: new Map() }
+
+  constructor(query: HistoryQuery) {
+    const { fromMs, untilMs, stepMs } = query
+    this.#query = query
+    this.#steps = Array.from({ length: (untilMs - fromMs) / stepMs }, emptyCounts)
+  }
+
+  markIncomplete(atMs: number): void {
+    this.#incomplete.add(this.#positionOf(atMs))
+  }
+
+  addStep(fromMs: number, step: StepCounts): void {
+    const { namespace, createdMs, only } = this.#query
+    const found = step.get(namespace)
+    if (found === undefined) {
+      if (step.size >= stepLimits.namespacesMax) this.markIncomplete(fromMs)
+      return
+    }
+    if (found.sinceMs < createdMs - clockSkewMs) return this.markIncomplete(fromMs)
+    const sum = this.#steps[this.#positionOf(fromMs)] ?? []
+    const rows = found[only?.kind ?? 'queues']
+    if (only === undefined) rows.forEach((counts) => addCounts(sum, counts))
+    else if (rows.has(only.name)) addCounts(sum, rows.get(only.name) ?? [])
+    else if (rows.has(otherName)) this.markIncomplete(fromMs)
+    for (const kind of kinds) this.#addTotals(kind, found[kind])
+  }
+
+  addPart(part: HistoryPart): void {
+    this.#steps.forEach((sum, at) => addCounts(sum, part.steps[at] ?? []))
+    for (const at of part.incomplete) this.#incomplete.add(at)
+    for (const kind of kinds) this.#addTotals(kind, part[kind])
+  }
+
+  toPart(): HistoryPart {
+    return {
+      steps: this.#steps,
+      incomplete: [...this.#incomplete],
+      queues: [...this.#totals.queues],
+      receivers: [...this.#totals.receivers],
+    }
+  }
+
+  #addTotals(kind: Kind, rows: Iterable<readonly [string, Counts]>): void {
+    const totals = this.#totals[kind]
+    for (const [name, counts] of rows) addRow(totals, name, counts, totals.size < namesMax)
+  }
+
+  #positionOf(atMs: number): number {
+    return Math.floor((atMs - this.#query.fromMs) / this.#query.stepMs)
+  }
+}

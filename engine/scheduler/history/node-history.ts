@@ -1,0 +1,187 @@
+// The histories of the shards that this node holds or has held, and the file that keeps them.
+//   HISTORY-4. Nothing depends on the history: a file that cannot be read or written costs a
+//       warning and leaves a gap.
+//   HISTORY-5. Memory and file are bounded, whatever the number of shards, queues and receivers.
+
+import { pack, unpack } from 'msgpackr'
+import { type Clock, nextTurn } from '#base/clock'
+import type { ShardReplica } from '#engine/shard/replica'
+import type { RecordFile } from '#storage'
+import type { Span } from '../forecast/slot-counts.ts'
+import { type HistoryPart, type HistoryQuery, HistorySums } from './history-sums.ts'
+import { type SavedHistory, ShardHistory } from './shard-history.ts'
+import { unpackStep } from './step-counts.ts'
+
+export const historyLimits = {
+  /** Of one tier, shared equally by the node's shards. */
+  tierBytesMax: 24 << 20,
+  /** Fewer shards get no larger share, since a query reads a shard in one turn. */
+  sharesMin: 16,
+  /** A crash leaves a gap of at most this long, before the time in which the node is down. */
+  saveEveryMs: 10_000,
+  /** The file is written anew when its appendices outgrow its content by this much. */
+  slackBytes: 1 << 20,
+} as const
+
+const trimEveryMs = 60_000
+
+/** Sent between nodes. */
+export interface ShardGaps {
+  readonly group: number
+  readonly gaps: readonly Span[]
+}
+
+/** Sent between nodes: the steps of the query's tier that a node contributes, by their start. */
+export interface ShardSteps {
+  readonly group: number
+  readonly stepsMs: readonly number[]
+}
+
+export type Followed = Pick<ShardReplica, 'group' | 'listen' | 'appliedIndex' | 'appliedTerm'>
+
+interface Options {
+  readonly clock: Clock
+  readonly file: RecordFile | undefined
+  readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
+}
+
+export class NodeHistory {
+  readonly #o: Options
+  readonly #shards = new Map<number, ShardHistory>()
+  readonly #replicas = new Map<number, { replica: Followed; isCurrent: () => boolean }>()
+  #saving: Promise<void> | undefined
+  #savedMs = -Infinity
+  #trimmedMs = -Infinity
+  /** Infinity: the end of the file may be torn. */
+  #appendedBytes = Infinity
+  #hasWarned = false
+
+  private constructor(options: Options) {
+    this.#o = options
+  }
+
+  static open(options: Options): NodeHistory {
+    const history = new NodeHistory(options)
+    try {
+      for (const record of options.file?.read() ?? []) {
+        const { group, ...saved } = unpack(record) as SavedHistory & { group: number }
+        history.#shard(group).restore(saved)
+      }
+    } catch (error) {
+      options.warn('the history could not be read, and has a gap', { error: String(error) })
+    }
+    return history
+  }
+
+  /** `isCurrent`: the replica has applied all that its group has committed. */
+  follow(replica: Followed, isCurrent: () => boolean): void {
+    const history = this.#shard(replica.group)
+    this.#replicas.set(replica.group, { replica, isCurrent })
+    this.#catchUp(replica)
+    replica.listen({
+      applied: (entry, atMs, measurements) => {
+        if (history.isBehind(entry.index)) {
+          const nowMs = Math.max(atMs, this.#o.clock.wallMs())
+          history.skipTo({ term: replica.appliedTerm, index: entry.index - 1 }, nowMs)
+        }
+        history.note(entry, atMs, measurements)
+      },
+    })
+  }
+
+  /** The replica has left this node. Its history stays, for the time before. */
+  unfollow(group: number): void {
+    this.#replicas.delete(group)
+  }
+
+  gapsOf(tier: number): ShardGaps[] {
+    for (const { replica } of this.#replicas.values()) this.#catchUp(replica)
+    return [...this.#shards].map(([group, history]) => {
+      const isCurrent = this.#replicas.get(group)?.isCurrent() === true
+      return { group, gaps: history.gapsOf(tier, isCurrent) }
+    })
+  }
+
+  async read(query: HistoryQuery, shards: readonly ShardSteps[]): Promise<HistoryPart> {
+    const sums = new HistorySums(query)
+    for (const { group, stepsMs } of shards) {
+      await nextTurn(this.#o.clock)
+      const { steps, droppedUntilMs } = this.#shard(group).tierAt(query.tier)
+      for (const fromMs of stepsMs) {
+        if (fromMs < droppedUntilMs) sums.markIncomplete(fromMs)
+        else if (steps.has(fromMs)) sums.addStep(fromMs, unpackStep(steps.get(fromMs)))
+      }
+    }
+    return sums.toPart()
+  }
+
+  /** Called every fraction of a second. The first change after a lull is saved at once. */
+  maintain(): void {
+    const { clock } = this.#o
+    const nowMs = clock.monotonicMs()
+    if (nowMs - this.#trimmedMs >= trimEveryMs) {
+      this.#trimmedMs = nowMs
+      for (const history of this.#shards.values()) history.trim(clock.wallMs())
+    }
+    if (nowMs - this.#savedMs >= historyLimits.saveEveryMs) void this.#save()
+  }
+
+  /** Resolves when all that is counted so far is written, or has failed to be. */
+  async saved(): Promise<void> {
+    await this.#saving
+    await this.#save()
+  }
+
+  #save(): Promise<void> | undefined {
+    const { file, clock } = this.#o
+    if (file === undefined || this.#saving !== undefined) return this.#saving
+    const changed = [...this.#shards].filter(([, history]) => history.hasUnsaved)
+    if (changed.length === 0) return undefined
+    this.#savedMs = clock.monotonicMs()
+    this.#saving = this.#write(file, changed)
+      .catch((error: unknown) => this.#failed(error))
+      .finally(() => (this.#saving = undefined))
+    return this.#saving
+  }
+
+  async #write(file: RecordFile, changed: readonly [number, ShardHistory][]): Promise<void> {
+    const heldBytes = [...this.#shards.values()].reduce((sum, { bytes }) => sum + bytes, 0)
+    if (this.#appendedBytes > heldBytes + historyLimits.slackBytes) {
+      await file.replace(recordsOf(this.#shards, 'all'))
+      this.#appendedBytes = 0
+    } else {
+      const records = [...recordsOf(changed, 'changes')]
+      this.#appendedBytes += records.reduce((sum, { length }) => sum + length, 0)
+      await file.append(records)
+    }
+    this.#hasWarned = false
+  }
+
+  #failed(error: unknown): void {
+    this.#appendedBytes = Infinity
+    for (const history of this.#shards.values()) history.hasUnsaved = true
+    const message = 'the history could not be saved; a restart would leave a gap in it'
+    if (!this.#hasWarned) this.#o.warn(message, { error: String(error) })
+    this.#hasWarned = true
+  }
+
+  /** A snapshot, or a state that was flushed later than the history, stands for unseen entries. */
+  #catchUp({ group, appliedTerm: term, appliedIndex: index }: Followed): void {
+    this.#shard(group).skipTo({ term, index }, this.#o.clock.wallMs())
+  }
+
+  #shard(group: number): ShardHistory {
+    const { tierBytesMax, sharesMin } = historyLimits
+    const share = (): number => tierBytesMax / Math.max(sharesMin, this.#shards.size)
+    const history = this.#shards.get(group) ?? new ShardHistory(share)
+    this.#shards.set(group, history)
+    return history
+  }
+}
+
+function* recordsOf(
+  shards: Iterable<readonly [number, ShardHistory]>,
+  what: 'changes' | 'all',
+): Generator<Uint8Array> {
+  for (const [group, history] of shards) yield pack({ group, ...history.save(what) })
+}
