@@ -170,9 +170,10 @@ function peakLines({ peak }: Forecast, screen: Screen): string[] {
   const length = formatDuration(msOf(peak.endTime) - msOf(peak.startTime))
   const rows = peak.sources.slice(0, rowsMax).map((source) => sourceRow(source, screen))
   const from = timeText(msOf(peak.startTime), screen)
+  const name = peak.worstDelay ? 'Worst delay' : 'Peak'
   const header = ['DUE', 'QUEUE', 'TIMES', 'JITTER', 'SCHEDULES']
   return [
-    `Peak: ${number(Number(peak.count))} due in ${length} from ${from}`,
+    `${name}: ${number(Number(peak.count))} due in ${length} from ${from}`,
     ...formatTable(header, rows, { headers: true, columns: screen.columns }).lines,
   ]
 }

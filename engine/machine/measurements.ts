@@ -65,5 +65,13 @@ function attemptEnd(task: TaskRecord, was: Before, lease: Lease): Measurement {
   const { outcome, startedAtMs, endedAtMs } = attempt
   const durationMs = Math.max(0, endedAtMs - (startedAtMs || lease.grantedAtMs))
   const isRetried = task.state === 'RETRYING'
-  return { key, queue, type: 'attempted', outcome, durationMs, isRetried, definition: task.definition }
+  return {
+    key,
+    queue,
+    type: 'attempted',
+    outcome,
+    durationMs,
+    isRetried,
+    definition: task.definition,
+  }
 }

@@ -1,4 +1,4 @@
-// If this breaks, one slow night makes the forecast warn of lateness for a week.
+// If this breaks, one slow night makes the forecast warn of delays for a week.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -21,11 +21,14 @@ export const forecastLimits = {
   stepMsMax: 86_400_000,
   /** Late periods, limits and sources in a response. */
   listedMax: 100,
+  lanesMax: 12,
 } as const
 
 export interface ForecastRequest extends ForecastQuery, PredictionQuery {
   readonly stepMs: number
   readonly peakMs: number | undefined
+  readonly peakLengthMs: number
+  readonly lanesMax: number
 }
 
 export function checkForecast(
@@ -51,6 +54,14 @@ export function checkForecast(
   if (namespace === '-' && request.whatIf !== null) {
     v.add('what_if', 'is about the schedules of one namespace: name it in place of "-"')
   }
+  const peakLength = { field: 'peak_length', value: request.peakLength }
+  const peakLengthMs = checkSpan(v, peakLength, { unset: stepMs, min: minuteMs, max })
+  if (request.peakLength !== null && request.peakTime === null) {
+    v.add('peak_length', 'needs a peak_time at which to begin')
+  }
+  const { maxLanes: lanesMax } = request
+  if (lanesMax > forecastLimits.lanesMax)
+    v.add('max_lanes', `must be 0 to ${forecastLimits.lanesMax}`)
   const whatIf = request.whatIf === null ? undefined : checkWhatIf(v, request.whatIf)
   v.check()
   const fromMs = Math.floor(nowMs / stepMs) * stepMs
@@ -62,11 +73,13 @@ export function checkForecast(
   return {
     ...{ namespace: namespace === '-' ? '' : namespace, queue, whatIf, focus: undefined },
     ...{ nowMs, fromMs, untilMs, stepMs, peakMs, lateMs: durationMs(lateAfter) },
+    peakLengthMs,
+    lanesMax,
   }
 }
 
 function checkWhatIf(v: Violations, whatIf: MessageOutputs['WhatIf']): WhatIf {
-  const { scheduleIds, times, queue, jitter, cron } = whatIf
+  const { scheduleIds, times, queue, jitter, cron, timeZone } = whatIf
   if (scheduleIds.length > changedIdsMax) {
     v.add('what_if.schedule_ids', tooMany(scheduleIds, changedIdsMax))
   }
@@ -74,7 +87,8 @@ function checkWhatIf(v: Violations, whatIf: MessageOutputs['WhatIf']): WhatIf {
   checkDuration({ v, field: 'what_if.jitter.max' }, jitter?.max, jitterRange)
   if (cron !== '') checkCron(v, cron)
   const jitterMs = jitter === null ? undefined : (durationMs(jitter.max) ?? 0)
-  return { scheduleIds, times, queue, cron, jitterMs }
+  const currentJitterMs = durationMs(whatIf.currentJitter)
+  return { scheduleIds, times, queue, cron, jitterMs, timeZone, currentJitterMs }
 }
 
 function checkCron(v: Violations, cron: string): void {

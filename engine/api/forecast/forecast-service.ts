@@ -1,5 +1,6 @@
 // GetForecast: asks every shard what falls due, predicts the delays, and finds who makes the peak.
 
+import { SchedulerError } from '#engine/kernel/errors'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import { mergedSources, type RunSource } from '#engine/scheduler/forecast/run-plan'
 import { changedIdsMax } from '#engine/scheduler/forecast/schedule-groups'
@@ -13,6 +14,7 @@ import { onEveryShard } from '../request/shard-calls.ts'
 import { validated } from '../service/checks.ts'
 import { Capacities, type CapacityContext } from './capacity.ts'
 import { checkForecast, type ForecastRequest, minuteMs } from './forecast-input.ts'
+import { lanesOf } from './forecast-lanes.ts'
 import { isLowerBound, notesOf } from './forecast-notes.ts'
 import { limitsToWire, periodsToWire, sourcesToWire, stepsToWire } from './forecast-output.ts'
 import { forEachSlot, Prediction, type PredictionQuery } from './prediction.ts'
@@ -21,11 +23,13 @@ export const forecastMethods: Methods<'ScheduleService', ServiceContext & Capaci
   async GetForecast(context, wire, call) {
     const request = validated((v) => checkForecast(v, wire, context.clock.wallMs()))
     await checkNames(context, request, call)
-    const { parts, prediction } = await predict(context, request, call)
+    const { parts, prediction, capacities } = await predict(context, request, call)
+    checkNarrowed(request, parts)
     const forecast = {
       startTime: toTimestamp(request.fromMs),
       step: toDuration(request.stepMs),
       ...stepsToWire(prediction, request.stepMs),
+      ...(await lanesOf({ parts, prediction }, request, { capacities, clock: context.clock })),
       overdueCount: String(prediction.overdueCount),
       latePeriods: periodsToWire(prediction.latePeriods),
       limits: limitsToWire(prediction.limits),
@@ -52,17 +56,25 @@ export async function predict(
   context: ShardContext & CapacityContext,
   query: ForecastQuery & PredictionQuery,
   call: CallContext,
-): Promise<Predicted> {
+): Promise<Predicted & { readonly capacities: Capacities }> {
   const parts = await askShards(context, query, call)
   const capacities = new Capacities(context, parts, query.nowMs)
   const prediction = await Prediction.of(parts, query, { capacities, clock: context.clock })
-  return { parts, prediction }
+  return { parts, prediction, capacities }
 }
 
 function askShards(context: ShardContext, query: ForecastQuery, call: CallContext) {
   return onEveryShard(context, call, (shard, deadlineMs) =>
     context.router.call(shard, 'forecast', query, deadlineMs),
   )
+}
+
+/** An older node would try the change on more schedules than were meant. */
+function checkNarrowed({ whatIf }: ForecastRequest, parts: readonly ShardForecast[]): void {
+  const isNarrow = whatIf && (whatIf.timeZone !== '' || whatIf.currentJitterMs !== undefined)
+  if (isNarrow !== true || parts.every((part) => part.narrowsWhatIf)) return
+  const message = 'a what-if by time zone or current jitter needs version 0.6.0 on every node'
+  throw new SchedulerError('UNIMPLEMENTED', message)
 }
 
 /** A misspelt name must not look like a quiet night. The refresh also brings the newest limits. */
@@ -84,24 +96,30 @@ async function peakOf(
   { request, parts, prediction }: Predicted & { readonly request: ForecastRequest },
   call: CallContext,
 ): Promise<object | null> {
-  const focus = peakSpan(request, prediction)
-  if (focus === undefined) return null
+  const peak = peakSpan(request, prediction)
+  if (peak === undefined) return null
+  const { isWorstDelay, ...focus } = peak
   const focused = await askShards(context, { ...request, focus }, call)
   const [from, until] = [focus.fromMs, focus.untilMs].map((ms) => (ms - request.fromMs) / slotMs)
-  const due = [...prediction.tasks.subarray(from, until), ...prediction.runs.subarray(from, until)]
+  const due = [prediction.tasks, prediction.runs].flatMap((all) => [...all.subarray(from, until)])
   return {
     startTime: toTimestamp(focus.fromMs),
     endTime: toTimestamp(focus.untilMs),
     count: String(due.reduce((sum, count) => sum + count, 0)),
     sources: sourcesToWire([...runSources(focused), ...taskSources(parts, request, focus)]),
+    worstDelay: isWorstDelay,
   }
 }
 
-function peakSpan(request: ForecastRequest, prediction: Prediction): Span | undefined {
-  const { peakMs, stepMs, fromMs } = request
+function peakSpan(
+  request: ForecastRequest,
+  prediction: Prediction,
+): (Span & { readonly isWorstDelay: boolean }) | undefined {
+  const { peakMs, peakLengthMs, stepMs, fromMs } = request
   if (peakMs !== undefined) {
     const startMs = Math.floor(peakMs / stepMs) * stepMs
-    return { fromMs: startMs, untilMs: startMs + stepMs }
+    const untilMs = Math.min(request.untilMs, startMs + Math.ceil(peakLengthMs / stepMs) * stepMs)
+    return { fromMs: startMs, untilMs, isWorstDelay: false }
   }
   const { taskCounts, runCounts } = stepsToWire(prediction, minuteMs)
   const due = taskCounts.map((count, minute) => count + (runCounts[minute] ?? 0))
@@ -111,7 +129,8 @@ function peakSpan(request: ForecastRequest, prediction: Prediction): Span | unde
   )
   const most = Math.max(...due)
   const startMs = worst?.peakMs ?? fromMs + due.indexOf(most) * minuteMs
-  return most === 0 ? undefined : { fromMs: startMs, untilMs: startMs + minuteMs }
+  if (most === 0) return undefined
+  return { fromMs: startMs, untilMs: startMs + minuteMs, isWorstDelay: worst !== undefined }
 }
 
 function runSources(parts: readonly ShardForecast[]): RunSource[] {

@@ -76,9 +76,47 @@ test('it says where it will be late, by how much, and which schedules make the p
     ['every day at 03:00', '', 'every 30 minutes'],
   )
   assert.equal((await forecast({ peakTime: at(9 * hourMs) })).peak?.count, '502')
+  const { peak: busiest } = await forecast({ lateAfter: toDuration(hourMs) })
+  assert.deepEqual(
+    [found.peak?.worstDelay, busiest?.worstDelay, busiest?.count],
+    [true, false, '502'],
+  )
+  const night = await forecast({ peakTime: at(2 * hourMs), peakLength: toDuration(2 * hourMs) })
+  assert.deepEqual([night.peak?.count, night.peak?.endTime], ['308', at(4 * hourMs)])
   assert.equal(found.limits[0]?.basis, 'FORECAST_BASIS_NOT_MEASURED')
   assert.match(found.notes.join(), /not measured yet/)
   assert.deepEqual((await forecast({ lateAfter: toDuration(hourMs) })).latePeriods, [])
+})
+
+test('a lane is the forecast of its queue, and late queues come first', async (t) => {
+  const { schedules, tasks, forecast } = await start(t)
+  await schedules('digest', 70, atThree)
+  await tasks(100, 3 * hourMs, {})
+  const { lanes, queueCount } = await forecast({ maxLanes: 1 })
+  const { taskCounts, runCounts, waitingCounts, delaySeconds, limits } = await forecast({
+    queue: 'mail',
+  })
+  assert.deepEqual(lanes, [
+    { limit: limits[1], taskCounts, runCounts, waitingCounts, delaySeconds },
+  ])
+  assert.equal(queueCount, 2)
+  await assert.rejects(forecast({ maxLanes: 13 }), /max_lanes/)
+})
+
+test('a what-if can be about one row: the same times, zone and jitter', async (t) => {
+  const { schedules, forecast } = await start(t)
+  await schedules('utc', 2, atThree)
+  await schedules('berlin', 1, { spec: { ...atThree.spec, timeZone: 'Europe/Berlin' } })
+  await schedules('spread', 1, { ...atThree, jitter: { max: toDuration(minuteMs) } })
+  const changed = async (row: object): Promise<readonly string[]> => {
+    const whatIf = { times: '0 3 * * *', jitter: { max: toDuration(hourMs) }, ...row }
+    return (await forecast({ whatIf })).changedScheduleIds
+  }
+  assert.deepEqual(await changed({ timeZone: 'Europe/Berlin' }), ['berlin-0'])
+  assert.deepEqual(await changed({ timeZone: 'UTC', currentJitter: toDuration(0) }), [
+    'utc-0',
+    'utc-1',
+  ])
 })
 
 test('the runs that are forecast are those that happen', async (t) => {

@@ -23,6 +23,9 @@ export interface WhatIf {
   readonly scheduleIds: readonly string[]
   readonly times: string
   readonly queue: string
+  /** Version 0.5.0 neither sends nor honours these two. */
+  readonly timeZone?: string
+  readonly currentJitterMs?: number | undefined
   readonly jitterMs: number | undefined
   /** '': unchanged. */
   readonly cron: string
@@ -87,12 +90,14 @@ export async function groupSchedules(
 function tryChange(
   { template }: ScheduleRecord,
   stored: StoredSchedule,
-  { times, queue, cron, jitterMs }: WhatIf,
+  { times, queue, timeZone = '', currentJitterMs, cron, jitterMs }: WhatIf,
 ): StoredSchedule | undefined {
   const { spec } = stored.message
   if (spec === null || (cron !== '' && spec.cron.length === 0)) return undefined
   if (queue !== '' && queue !== template.queue) return undefined
   if (times !== '' && times !== timesText(spec)) return undefined
+  if (timeZone !== '' && timeZone !== (spec.timeZone || 'UTC')) return undefined
+  if (currentJitterMs !== undefined && currentJitterMs !== stored.jitter.maxMs) return undefined
   return {
     ...stored,
     message: { ...stored.message, spec: cron === '' ? spec : { ...spec, cron: [cron] } },

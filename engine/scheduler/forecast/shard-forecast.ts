@@ -60,6 +60,8 @@ export interface ShardForecast extends Throughput {
   readonly approximateCount: number
   readonly changedIds: readonly string[]
   readonly changedCount: number
+  /** A what-if's zone and current jitter were honoured. */
+  readonly narrowsWhatIf?: true
   readonly queues: readonly QueueThroughput[]
 }
 
@@ -138,6 +140,7 @@ export class ShardForecaster {
       approximateCount: plan?.approximateCount ?? 0,
       changedIds: plan?.schedules.changedIds ?? [],
       changedCount: plan?.schedules.changedCount ?? 0,
+      narrowsWhatIf: true,
       ...this.#meter.ofShard(nowMs),
       queues: this.#meter.ofQueues(nowMs).filter(({ queue }) => isWanted(queue)),
     }

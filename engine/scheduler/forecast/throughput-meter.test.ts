@@ -1,4 +1,4 @@
-// If this breaks, the forecast takes an idle, limited or failing queue for the capacity of the cluster.
+// If this breaks, the forecast takes an idle, limited or failing queue for the cluster's capacity.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
@@ -19,10 +19,7 @@ interface Starts {
 }
 
 /** Starts `count` tasks at `rate` a second. Without `dueMs` each is on time. */
-function start(
-  meter: ThroughputMeter,
-  of: Starts,
-): void {
+function start(meter: ThroughputMeter, of: Starts): void {
   for (let at = 0; at < of.count; at += 1) {
     const atMs = of.fromMs + (at * 1_000) / of.rate
     const delayMs = atMs - (of.dueMs ?? atMs)
