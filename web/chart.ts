@@ -3,8 +3,10 @@
 import { type ComponentChildren, h } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import Plot from 'uplot'
+import { durationTicks, timeTicks } from './chart-ticks.ts'
+import { span } from './format.ts'
 import { useAppearance } from './preferences.ts'
-import { clockTime } from './zone.ts'
+import { clockTime, dayOf } from './zone.ts'
 
 export interface Line {
   readonly name: string
@@ -16,35 +18,43 @@ export interface Line {
 
 export interface ChartProps {
   readonly title: string
+  readonly note?: string
   /** In seconds, ascending. */
   readonly times: readonly number[]
   readonly lines: readonly Line[]
-  readonly format: (value: number) => string
-  /** For values of very different sizes. */
-  readonly isLogarithmic?: boolean
+  /** Durations are in milliseconds, on a logarithmic scale. */
+  readonly unit: 'count' | 'rate' | 'duration'
+  /** Each value stands for this long from its time, and a count is drawn as a bar. */
+  readonly stepSeconds?: number
+  /** The times of steps that are not fully known. They are hatched. */
+  readonly hatched?: readonly number[]
+  /** Dragging across the chart chooses a period. In seconds. */
+  readonly onRange?: (from: number, until: number) => void
 }
 
-const heightPx = 180
+type Newest = { readonly current: ChartProps }
+type Colour = (name: string) => string
+
+const heightPx = 200
 const shownSecondsMin = 600
-/** Whole minutes, since the labels have no seconds. */
-const tickSeconds = [1, 2, 5, 10, 15, 30, 60, 120, 360, 720, 1_440].map((minutes) => minutes * 60)
+const labelSpacePx = 64
 /** uPlot's const enum does not exist at run time. */
 const logarithmic = 3 as unknown as Plot.Scale.Distr
 
 export function Chart(props: ChartProps): ComponentChildren {
-  const { title, times, lines } = props
+  const { title, note, lines, stepSeconds } = props
   const container = useRef<HTMLDivElement>(null)
   const plot = useRef<Plot>(null)
-  const data = [times, ...lines.map(({ values }) => values)] as unknown as Plot.AlignedData
-  const newest = useRef(data)
-  newest.current = data
-  const look = [useAppearance(), ...lines.map(({ name, tone }) => `${name} ${tone}`)].join()
+  const newest = useRef(props)
+  newest.current = props
+  const names = lines.map(({ name, tone }) => `${name} ${tone}`)
+  const look = [useAppearance(), stepSeconds, ...names].join()
   useEffect(() => {
     const element = container.current
     if (element === null) return
     const draw = (): void => {
       plot.current?.destroy()
-      plot.current = new Plot(optionsOf(props, element), newest.current, element)
+      plot.current = new Plot(optionsOf(newest, element), dataOf(newest.current), element)
     }
     const scheme = matchMedia('(prefers-color-scheme: dark)')
     const resized = new ResizeObserver(() => {
@@ -60,69 +70,145 @@ export function Chart(props: ChartProps): ComponentChildren {
       plot.current = null
     }
   }, [look])
-  useEffect(() => plot.current?.setData(data), [data])
+  useEffect(() => plot.current?.setData(dataOf(props)), [props])
   return h(
     'section',
     { class: 'card chart' },
-    h('h2', null, title),
+    h('header', null, h('h2', null, title), note && h('span', { class: 'note' }, note)),
     h('div', { ref: container, class: 'plot', role: 'img', 'aria-label': title }),
   )
 }
 
-function timeOfDay(seconds: number): string {
-  return clockTime(seconds * 1_000)
+/** A step is drawn at its middle. */
+function dataOf({ times, lines, unit, stepSeconds = 0 }: ChartProps): Plot.AlignedData {
+  const middles = times.map((time) => time + stepSeconds / 2)
+  // Bars are stacked: each is drawn over the lower part of the one before, the last at the bottom.
+  const stacked = (first: number) =>
+    lines[first]?.values.map((value, at) =>
+      value ? lines.slice(first).reduce((sum, line) => sum + (line.values[at] ?? 0), 0) : value,
+    )
+  const series = lines.map(({ values }, at) => (unit === 'count' ? stacked(at) : values))
+  return [middles, ...series] as unknown as Plot.AlignedData
 }
 
-function optionsOf(
-  { lines, format, isLogarithmic = false }: ChartProps,
-  element: HTMLElement,
-): Plot.Options {
+function optionsOf(newest: Newest, element: HTMLElement): Plot.Options {
+  const { unit, stepSeconds = 0, onRange } = newest.current
   // A canvas cannot use CSS variables, so each colour is resolved through the element.
-  const colour = (name: string): string => {
+  const colour: Colour = (name) => {
     element.style.color = `var(--${name})`
     return getComputedStyle(element).color
   }
+  const hatching = colour('line-strong')
+  const half = stepSeconds / 2
+  const durationRange: Plot.Range.Function = (_, min, max) => {
+    const ticks = durationTicks(min ?? 1, max ?? 1)
+    return [ticks[0] ?? 1, ticks.at(-1) ?? 1]
+  }
+  return {
+    width: element.clientWidth,
+    height: heightPx,
+    // Room for half a label at the right edge.
+    padding: [10, 16, 0, 0],
+    cursor: { y: false, points: { size: 6 }, drag: { x: onRange !== undefined, setScale: false } },
+    scales: {
+      // A cluster that has just started has only a few points.
+      x: { range: (_, min, max) => [Math.min(min - half, max - shownSecondsMin), max + half] },
+      y:
+        unit === 'duration'
+          ? { distr: logarithmic, range: durationRange }
+          : { range: (_, __, max) => [0, Math.max(max * 1.05, 1)] },
+    },
+    axes: axesOf(newest.current, colour),
+    series: seriesOf(newest, colour),
+    hooks: {
+      drawClear: [(plot) => hatch(plot, newest.current, hatching)],
+      setSelect: [(plot) => choose(plot, newest.current)],
+    },
+  }
+}
+
+function textOf({ unit }: ChartProps, value: number): string {
+  if (unit === 'duration') return span(value)
+  const notation = value < 10_000 ? 'standard' : 'compact'
+  return value.toLocaleString('en', { notation, maximumFractionDigits: 2 })
+}
+
+function axesOf(props: ChartProps, colour: Colour): Plot.Axis[] {
   const axis = {
     stroke: colour('muted'),
     grid: { stroke: colour('line'), width: 1 },
     ticks: { show: false },
     font: '11px system-ui',
   }
-  return {
-    width: element.clientWidth,
-    height: heightPx,
-    // Room for half a label at the right edge.
-    padding: [10, 20, 0, 0],
-    cursor: { y: false, points: { size: 6 } },
-    scales: {
-      // A cluster that has just started has only a few points.
-      x: { range: (_, min, max) => [Math.min(min, max - shownSecondsMin), max] },
-      y: isLogarithmic ? { distr: logarithmic } : { range: (_, __, max) => [0, Math.max(max, 1)] },
-    },
-    axes: [
-      { ...axis, values: (_, ticks) => ticks.map(timeOfDay), space: 70, incrs: tickSeconds },
-      {
-        ...axis,
-        size: 68,
-        // Only labelled ticks get a line; a logarithmic scale has many more.
-        grid: {
-          ...axis.grid,
-          filter: (_, ticks) =>
-            ticks.map((tick) => (isLogarithmic && !/^[125]0*$/.test(String(tick)) ? null : tick)),
-        },
-        values: (_, ticks) => ticks.map((tick) => (tick === null ? '' : format(tick))),
-      },
-    ],
-    series: [
-      { value: (_, at) => (at === null ? '–' : clockTime(at * 1_000, { hasSeconds: true })) },
-      ...lines.map(({ name, tone }) => ({
-        label: name,
-        stroke: colour(tone),
-        width: 1.75,
-        // A value between two gaps makes no line.
-        points: { show: isLogarithmic, size: 3, fill: colour(tone) },
-        value: (_: Plot, value: number | null) => (value === null ? '–' : format(value)),
-      })),
-    ],
+  const ticksOf = ({ width, scales: { x } }: Plot) =>
+    timeTicks((x?.min ?? 0) * 1_000, (x?.max ?? 0) * 1_000, width / labelSpacePx - 1)
+  const values: Plot.Axis.Values = (_, ticks) => ticks.map((tick) => textOf(props, tick))
+  const byUnit: Record<ChartProps['unit'], Plot.Axis> = {
+    rate: {},
+    count: { incrs: [...Array(12).keys()].flatMap((at) => [1, 2, 5].map((one) => one * 10 ** at)) },
+    duration: { splits: (_, __, min, max) => durationTicks(min, max), filter: (_, ticks) => ticks },
   }
+  return [
+    {
+      ...axis,
+      size: 26,
+      splits: (plot) => ticksOf(plot).map(({ atMs }) => atMs / 1_000),
+      values: (plot) => ticksOf(plot).map(({ text }) => text),
+    },
+    { ...axis, size: 48, values, ...byUnit[props.unit] },
+  ]
+}
+
+function seriesOf(newest: Newest, colour: Colour): Plot.Series[] {
+  const { lines, unit, stepSeconds = 0 } = newest.current
+  const timeText = (middle: number): string => {
+    const atMs = (middle - stepSeconds / 2) * 1_000
+    if (stepSeconds === 0) return clockTime(atMs, { hasSeconds: true })
+    return `${dayOf(atMs).slice(0, 3)} ${clockTime(atMs)}`
+  }
+  const lookOf = (tone: string): Plot.Series => {
+    // A value between two gaps makes no line.
+    const points = { show: unit === 'duration', size: 3, fill: colour(tone) }
+    const bars = unit === 'count' ? Plot.paths.bars?.({ size: [0.85, 40] }) : undefined
+    if (bars === undefined) return { width: 1.75, points }
+    return { width: 0, points, fill: colour(tone), paths: bars }
+  }
+  return [
+    { value: (_, at) => (at === null ? '–' : timeText(at)) },
+    ...lines.map(({ name, tone }, at) => ({
+      label: name,
+      stroke: colour(tone),
+      ...lookOf(tone),
+      value: (_: Plot, __: number, ___: number, index: number | null) => {
+        const value = newest.current.lines[at]?.values[index ?? -1] ?? undefined
+        return value === undefined ? '–' : textOf(newest.current, value)
+      },
+    })),
+  ]
+}
+
+function hatch(plot: Plot, { hatched = [], stepSeconds = 0 }: ChartProps, colour: string): void {
+  const { ctx: canvas, bbox } = plot
+  const xOf = (time: number): number => plot.valToPos(time, 'x', true)
+  canvas.save()
+  canvas.beginPath()
+  for (const time of hatched) {
+    canvas.rect(xOf(time), bbox.top, xOf(time + stepSeconds) - xOf(time), bbox.height)
+  }
+  canvas.clip()
+  canvas.beginPath()
+  for (let x = bbox.left - bbox.height; x < bbox.left + bbox.width; x += 7 * devicePixelRatio) {
+    canvas.moveTo(x, bbox.top + bbox.height)
+    canvas.lineTo(x + bbox.height, bbox.top)
+  }
+  canvas.strokeStyle = colour
+  canvas.lineWidth = devicePixelRatio
+  canvas.stroke()
+  canvas.restore()
+}
+
+function choose(plot: Plot, { onRange }: ChartProps): void {
+  const { left, width } = plot.select
+  plot.setSelect({ left: 0, top: 0, width: 0, height: 0 }, false)
+  if (width > 0) onRange?.(plot.posToVal(left, 'x'), plot.posToVal(left + width, 'x'))
 }

@@ -9,6 +9,7 @@ const paths = {
   tasks: 'M4 6l1.5 1.5L8 5M4 12l1.5 1.5L8 11M4.5 18h2M12 6h8M12 12h8M12 18h8',
   schedules: 'M4 6h16v14H4zM4 10h16M8 3v4M16 3v4',
   forecast: 'M4 20h16M6 16v-3M10 16V6M14 16v-7M18 16v-4',
+  history: `${circle}M12 7v5l3 2`,
   queues: 'M12 4l9 4-9 4-9-4zM3 12l9 4 9-4M3 16l9 4 9-4',
   failures: `${circle}M9 9l6 6M15 9l-6 6`,
   receivers: `${circle}M3 12h18M12 3c-5 5-5 13 0 18M12 3c5 5 5 13 0 18`,

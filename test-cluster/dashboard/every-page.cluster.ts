@@ -51,8 +51,8 @@ test('every page is accessible in both themes, and fits every screen', {
       await page.goto(`/${place}`)
       await page.evaluate('new Promise(requestAnimationFrame)')
       await settled(page)
-      // The forecast's tabs differ only in their numbers.
-      for (const link of await linked()) if (!link.includes('horizon=')) places.add(link)
+      // The tabs of the forecast and the history differ only in their numbers.
+      for (const link of await linked()) if (!/horizon=|history\?/.test(link)) places.add(link)
       await screenshots(page, name)
       await assertAccessible(page)
       await assertFits(page)

@@ -67,13 +67,15 @@ async function flatten(shown: Shown): Promise<void> {
   await page.getByText('Not measured yet', { exact: true }).waitFor()
   await look(page, 'forecast')
 
-  await page.getByRole('slider').press('End')
+  await page.getByRole('heading', { name: /^The worst delay, / }).waitFor()
+  await whatRuns(page)
+  await page.getByRole('slider', { name: 'Minute to look at in queue default' }).press('End')
   const chosen = page.locator('section', {
     has: page.getByRole('heading', { name: /^Due \w+ \d/ }),
   })
   await chosen.getByRole('row', { name: /Single tasks .* 3/ }).waitFor()
 
-  await page.getByRole('button', { name: /^What if … report-/ }).click()
+  await press(page, 'What if …')
   await page.getByLabel('Run at another time').fill('61 3 * * *')
   await dialogOf(page)
     .getByText(/^Run at another time: /)
@@ -81,9 +83,10 @@ async function flatten(shown: Shown): Promise<void> {
   await page.getByLabel('Run at another time').fill('')
   await page.getByLabel('Spread over').fill('2h')
   await dialogOf(page).getByText('12 → 3').waitFor()
-  await page.getByText('Nothing would be late.').waitFor()
+  await page.getByText('Nothing would be late in queue reports.').waitFor()
   await look(page, 'what-if')
   assert.equal((await client.schedules.forecast()).latePeriods.length, 1)
+  await dialogOf(page).getByText('As a schedctl command').click()
   const command = await shownCommand(page)
   await press(page, 'Apply to 12 schedules')
   await page.getByText('No known limit makes anything late.').waitFor()
@@ -91,14 +94,37 @@ async function flatten(shown: Shown): Promise<void> {
   // Of the loop, one round is enough.
   await runShownCommand(shown, command.replace(/in [^;]+;/, 'in report-0;').replace('2h', '3h'))
   assert.equal((await client.getSchedule('report-0')).jitterMs, 3 * hourMs)
-  // That one has a row of its own now, but a what-if about the others would change it too.
+  // That one has a row of its own now, and is changed with the others only on request.
   await page.reload()
   await page
     .getByRole('button', { name: /^What if … report-1/ })
     .first()
     .click()
-  await page.getByText('another time zone or jitter, or are not active: report-0.').waitFor()
+  await page.getByRole('button', { name: 'Apply to 11 schedules' }).waitFor()
+  await page.getByLabel(/^Include 1 schedule with these times/).check()
+  await page.getByRole('button', { name: 'Apply to 12 schedules' }).waitFor()
   await press(page, 'Cancel')
+}
+
+/** The list follows the zoom, finds a schedule that no row names, and opens a row. */
+async function whatRuns(page: Page): Promise<void> {
+  const list = page.locator('section', { has: page.getByRole('heading', { name: 'What runs' }) })
+  const tasks = list.getByRole('row', { name: /Single tasks/ })
+  await tasks.waitFor()
+  await press(page, 'Zoom in')
+  await list.getByText(/ to \w+ \d\d:\d\d/).waitFor()
+  await list.getByText('and 10 more').click()
+  await list
+    .getByRole('listitem')
+    .nth(reportCount - 1)
+    .waitFor()
+  assert.equal(await tasks.count(), 0)
+  await press(page, 'Zoom out')
+  await tasks.waitFor()
+  await page.getByLabel('Search what runs').fill('rt-7')
+  await tasks.waitFor({ state: 'detached' })
+  await list.getByRole('button', { name: 'What if … report-7' }).waitFor()
+  await page.getByLabel('Search what runs').fill('')
 }
 
 async function listAndCalendar({ page, client, receiver }: Shown): Promise<void> {

@@ -5,8 +5,9 @@ import { useRef } from 'preact/hooks'
 import { mergeSteps, type Step } from '../activity-steps.ts'
 import { get, path } from '../api.ts'
 import { Chart } from '../chart.ts'
-import { callout, errorAlert, sideBySide } from '../controls.ts'
-import { durationMs, span } from '../format.ts'
+import { callout, errorAlert } from '../controls.ts'
+import { durationMs } from '../format.ts'
+import { historyLink } from '../history/history-data.ts'
 import { useLive } from '../live.ts'
 import { plural } from '../wording.ts'
 
@@ -40,6 +41,7 @@ export function ActivityCharts(
     errorAlert(error),
     missingShardCount > 0 && callout('warn', warning),
     charts(value, namespace === undefined ? ', all namespaces' : ` in ${namespace}`),
+    namespace !== undefined && h('a', { href: historyLink(namespace) }, 'The last day and week'),
   )
 }
 
@@ -61,23 +63,30 @@ function charts({ steps, stepMs }: History, scope: string): ComponentChildren {
     whole.map((step) => (Number(step[field] ?? 0) * 1_000) / stepMs)
   const delays = (field: 'latencyP50' | 'latencyP99'): (number | null)[] =>
     whole.map((step) => (step[field] === undefined ? null : Math.max(1, durationMs(step[field]))))
-  return sideBySide(
+  return h(
+    'div',
+    { class: 'charts' },
     h(Chart, {
       title: `Attempts per second${scope}`,
       times,
-      format: (value) => value.toLocaleString('en', { maximumFractionDigits: 2 }),
+      unit: 'rate',
       lines: [
         { name: 'started', tone: 'accent', values: rates('startedCount') },
         { name: 'succeeded', tone: 'good', values: rates('completedCount') },
         { name: 'failed', tone: 'bad', values: rates('failedCount') },
-        { name: 'tasks created', tone: 'muted', values: rates('createdCount') },
       ],
+    }),
+    // On the same axis, one batch of tasks would flatten the attempts for an hour.
+    h(Chart, {
+      title: `Tasks created per second${scope}`,
+      times,
+      unit: 'rate',
+      lines: [{ name: 'created', tone: 'muted', values: rates('createdCount') }],
     }),
     h(Chart, {
       title: `Dispatch delay${scope}`,
       times,
-      format: span,
-      isLogarithmic: true,
+      unit: 'duration',
       lines: [
         { name: 'median', tone: 'accent', values: delays('latencyP50') },
         { name: 'p99', tone: 'warn', values: delays('latencyP99') },

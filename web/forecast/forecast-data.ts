@@ -5,6 +5,7 @@ import { count, durationMs, span } from '../format.ts'
 import type { Message } from '../messages.ts'
 import { plural } from '../wording.ts'
 import { clockTime, dayOf } from '../zone.ts'
+import { spanOf } from './forecast-shape.ts'
 
 export type Forecast = Message<'Forecast'>
 export type Source = Message<'ForecastSource'>
@@ -48,11 +49,6 @@ export function columnsOf(forecast: Forecast, columnsMax: number): Column[] {
     waitingCount: Math.max(...group.map(({ waitingCount }) => waitingCount)),
     delayMs: Math.max(...group.map(({ delayMs }) => delayMs)),
   }))
-}
-
-export function spanOf({ startTime = '', step, taskCounts = [] }: Forecast) {
-  const fromMs = Date.parse(startTime)
-  return { fromMs, untilMs: fromMs + taskCounts.length * durationMs(step) }
 }
 
 export const total = (counts: readonly number[] = []): number =>

@@ -1,13 +1,17 @@
 // The table of what makes the load: groups of schedules with the same times, and stored tasks.
 
 import { type ComponentChildren, h } from 'preact'
-import { type Column, resourceLink, table } from '../controls.ts'
+import { useState } from 'preact/hooks'
+import { type Column, loaded, resourceLink, table } from '../controls.ts'
 import { count, durationMs, span } from '../format.ts'
+import { useLive } from '../live.ts'
 import { linkTo, type Route } from '../route.ts'
 import { displayZone, zoneName } from '../zone.ts'
 import { dayAndTime, type Source } from './forecast-data.ts'
+import { isInRow, withTimesOf } from './members.ts'
 
 const namedMax = 2
+const listedMax = 1_000
 
 export function sourceTable(
   sources: readonly Source[],
@@ -37,9 +41,37 @@ function whatOf(source: Source, route: Route): ComponentChildren {
     'div',
     null,
     named.map((id, at) => [at > 0 && ', ', resourceLink(route, 'schedules', id)]),
-    rest > 0 && ` and ${count(rest)} more`,
+    rest > 0 && h(More, { source, route, rest }),
     h('div', { class: 'note' }, timesText(source)),
   )
+}
+
+interface MoreProps {
+  readonly source: Source
+  readonly route: Route
+  readonly rest: number
+}
+
+function More(props: MoreProps): ComponentChildren {
+  const [isOpen, setOpen] = useState(false)
+  const onToggle = ({ currentTarget }: Event): void =>
+    setOpen((currentTarget as HTMLDetailsElement).open)
+  const summary = h('summary', null, `and ${count(props.rest)} more`)
+  return h('details', { class: 'members', onToggle }, summary, isOpen && h(Members, props))
+}
+
+function Members({ source, route }: MoreProps): ComponentChildren {
+  const key = JSON.stringify(['members', route.namespace, source.queue, source.times])
+  const live = useLive(key, 60_000, (signal) => withTimesOf(route.namespace, source, signal))
+  return loaded(live, (all) => {
+    const ids = all.filter((one) => isInRow(one, source)).map(({ scheduleId }) => scheduleId)
+    const items = ids
+      .slice(0, listedMax)
+      .map((id) => h('li', null, resourceLink(route, 'schedules', id)))
+    const title =
+      ids.length > listedMax ? `The first ${count(listedMax)}` : `All ${count(ids.length)}`
+    return [h('p', { class: 'note' }, `${title} with these times:`), h('ul', null, items)]
+  })
 }
 
 export function timesText({ times = '', timesSummary, timeZone = 'UTC', jitter }: Source): string {

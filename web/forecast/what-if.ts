@@ -2,13 +2,12 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
-import { ApiError, failureText, get, patch, path, type Query } from '../api.ts'
-import { callout, details, errorAlert, loading, meter } from '../controls.ts'
+import { ApiError, failureText, patch, path, type Query } from '../api.ts'
+import { callout, commandLine, details, errorAlert, loading, meter } from '../controls.ts'
 import { errorsOf } from '../form-fields.ts'
 import { type Field, Form, type Values } from '../form.ts'
-import { count, durationMs, span } from '../format.ts'
+import { count, span } from '../format.ts'
 import { useDebounced, useLive } from '../live.ts'
-import type { Message } from '../messages.ts'
 import { quoted, schedctl } from '../schedctl.ts'
 import { plural } from '../wording.ts'
 import {
@@ -19,10 +18,10 @@ import {
   longestDelayMs,
   type Source,
 } from './forecast-data.ts'
+import { comparedQueue } from './forecast-shape.ts'
+import { isInRow, type Schedule, withTimesOf } from './members.ts'
 import { timesText } from './source-table.ts'
 import { Timeline, topOf } from './timeline.ts'
-
-type Schedule = Message<'Schedule'>
 
 export interface WhatIfProps {
   readonly namespace: string
@@ -44,10 +43,56 @@ const commandIdsMax = 1_000
 export function WhatIf(props: WhatIfProps): ComponentChildren {
   const { namespace, source, mayApply, close, after } = props
   const [doneCount, setDoneCount] = useState<number>()
-  const key = `members ${namespace} ${source.queue} ${source.times}`
-  const members = useLive(key, againMs, (signal) => membersOf(namespace, source, signal))
-  const ids = members.value?.map(({ scheduleId = '' }) => scheduleId)
-  const fields: Field[] = [
+  const [isWide, setWide] = useState(false)
+  const key = JSON.stringify(['members', namespace, source.queue, source.times])
+  const { value: alike } = useLive(key, againMs, (signal) => withTimesOf(namespace, source, signal))
+  const members = alike?.filter((one) => isWide || isInRow(one, source))
+  const ids = members?.map(({ scheduleId = '' }) => scheduleId)
+  const fields = fieldsFor(members ?? [])
+  const send = async (values: Values): Promise<string> => {
+    if (!mayApply) return ''
+    if (!isChange(values)) throw new Error('Give a time to spread over, or another time to run at.')
+    if (ids === undefined) throw new Error('The schedules are not read yet. Try again.')
+    // Read again for their etags. One that has joined them meanwhile was not agreed to.
+    const agreed = new Set(ids)
+    const current = await withTimesOf(namespace, source)
+    const schedules = current.filter(({ scheduleId = '' }) => agreed.has(scheduleId))
+    await applyTo(schedules, values, setDoneCount).finally(() => setDoneCount(undefined))
+    await after()
+    return `${plural(schedules.length, 'schedule')} changed.`
+  }
+  const all = plural(ids?.length ?? source.scheduleCount, 'schedule')
+  const otherCount = alike?.filter((one) => !isInRow(one, source)).length ?? 0
+  const widen = h(
+    'label',
+    { class: 'widen' },
+    h('input', { type: 'checkbox', checked: isWide, onChange: () => setWide(!isWide) }),
+    `Include ${plural(otherCount, 'schedule')} with these times but another zone or jitter`,
+  )
+  const isFolded = (ids?.length ?? 0) > namedMax
+  const command = (values: Values): string => commandOf(namespace, ids ?? [], values)
+  return h(Form, {
+    title: `What if: ${timesText(source)}`,
+    subject: source.queue ?? '',
+    intro: [
+      h('p', null, `${all} in queue ${source.queue}. Nothing changes until you apply it.`),
+      otherCount > 0 && widen,
+      inactiveNote(members ?? []),
+      doneCount !== undefined && meter(doneCount, ids?.length ?? 0, 'Schedules changed'),
+    ],
+    button: mayApply ? `Apply to ${all}` : 'Done',
+    ...{ fields, close, send },
+    initial: { jitter: suggestedJitter(props) },
+    preview: (values) => [
+      h(Comparison, { ...props, values, fields, isWide }),
+      isFolded && folded(command(values)),
+    ],
+    command: (values) => (isFolded ? '' : command(values)),
+  })
+}
+
+function fieldsFor(members: readonly Schedule[]): Field[] {
+  return [
     {
       ...{ name: 'jitter', label: 'Spread over', hint: '15m' },
       help: 'A jitter: each schedule starts later by its own fixed share of this time.',
@@ -55,105 +100,89 @@ export function WhatIf(props: WhatIfProps): ComponentChildren {
     {
       ...{ name: 'cron', label: 'Run at another time', hint: '20 3 * * *' },
       help: 'A cron expression. With H as the minute, each schedule gets a minute of its own.',
-      isFor: () => members.value?.every(({ spec }) => (spec?.cron ?? []).length > 0) !== false,
+      isFor: () => members.every(({ spec }) => (spec?.cron ?? []).length > 0),
     },
   ]
-  const send = async (values: Values): Promise<string> => {
-    if (!mayApply) return ''
-    if (!isChange(values)) throw new Error('Give a time to spread over, or another time to run at.')
-    if (ids === undefined) throw new Error('The schedules are not read yet. Try again.')
-    // Read again for their etags. One that has joined them meanwhile was not agreed to.
-    const agreed = new Set(ids)
-    const current = await membersOf(namespace, source)
-    const schedules = current.filter(({ scheduleId = '' }) => agreed.has(scheduleId))
-    await applyTo(schedules, values, setDoneCount).finally(() => setDoneCount(undefined))
-    await after()
-    return `${plural(schedules.length, 'schedule')} changed.`
-  }
-  const all = plural(ids?.length ?? source.scheduleCount, 'schedule')
-  const progress =
-    doneCount !== undefined && meter(doneCount, ids?.length ?? 0, 'Schedules changed')
-  return h(Form, {
-    title: `What if: ${timesText(source)}`,
-    subject: source.queue ?? '',
-    intro: [
-      h('p', null, `${all} in queue ${source.queue}. Nothing changes until you apply it.`),
-      beyondTheRow(members.value ?? [], source),
-      progress,
-    ],
-    button: mayApply ? `Apply to ${all}` : 'Done',
-    ...{ fields, close, send },
-    initial: { jitter: suggestedJitter(props) },
-    preview: (values) => h(Comparison, { ...props, values, fields }),
-    command: (values) => commandOf(namespace, ids ?? [], values),
-  })
 }
 
-/** A what-if goes by queue and times, while the forecast's rows also differ in zone and jitter. */
-function beyondTheRow(members: readonly Schedule[], source: Source): ComponentChildren {
+function folded(command: string): ComponentChildren {
+  const summary = h('summary', null, 'As a schedctl command')
+  return command !== '' && h('details', { class: 'folded' }, summary, commandLine(command))
+}
+
+/** They are in no row, but would bring the peak back when they are resumed. */
+function inactiveNote(members: readonly Schedule[]): ComponentChildren {
   const ids = members
-    .filter(
-      ({ spec, jitter, state }) =>
-        (spec?.timeZone ?? 'UTC') !== (source.timeZone ?? 'UTC') ||
-        durationMs(jitter?.max) !== durationMs(source.jitter) ||
-        state !== 'SCHEDULE_STATE_ACTIVE',
-    )
+    .filter(({ state }) => state !== 'SCHEDULE_STATE_ACTIVE')
     .map(({ scheduleId }) => scheduleId)
   if (ids.length === 0) return null
   const rest = ids.length > namedMax ? ` and ${count(ids.length - namedMax)} more` : ''
-  return callout(
-    'warn',
-    'This includes schedules with the same times that have another time zone or jitter, or are ' +
-      `not active: ${ids.slice(0, namedMax).join(', ')}${rest}.`,
-  )
+  const named = `${ids.slice(0, namedMax).join(', ')}${rest}`
+  return callout('warn', `This includes schedules that are not active: ${named}.`)
 }
 
 const isChange = ({ jitter = '', cron = '' }: Values): boolean => `${jitter}${cron}`.trim() !== ''
 
 /** Half as long again as the limit needs, because jitter does not spread quite evenly. */
 function suggestedJitter({ forecast, source }: WhatIfProps): string {
-  const late = forecast.latePeriods?.find(({ queue = '' }) => [source.queue, ''].includes(queue))
+  const compared = comparedQueue(forecast, source)
+  const late = forecast.latePeriods?.find(({ queue = '' }) => queue === compared)
   if (!late?.rate || Number(source.scheduleCount) < 2) return ''
   return `${Math.min(1_440, Math.ceil((1.5 * Number(late.taskCount)) / late.rate / 60))}m`
 }
 
-function Comparison(
-  props: WhatIfProps & { readonly values: Values; readonly fields: readonly Field[] },
-): ComponentChildren {
-  const { namespace, source, forecast: before } = props
+interface ComparisonProps extends WhatIfProps {
+  readonly values: Values
+  readonly fields: readonly Field[]
+  /** Also schedules in other zones and with other jitter. */
+  readonly isWide: boolean
+}
+
+function Comparison(props: ComparisonProps): ComponentChildren {
+  const { namespace, source, isWide } = props
   const values = useDebounced(props.values)
+  const queue = comparedQueue(props.forecast, source) || String(props.query['queue'] ?? '')
+  const plain = { ...props.query, queue }
   const query = {
-    ...props.query,
+    ...plain,
     'whatIf.queue': source.queue ?? '',
     'whatIf.times': source.times ?? '',
+    'whatIf.timeZone': isWide ? '' : (source.timeZone ?? 'UTC'),
+    'whatIf.currentJitter': isWide ? '' : (source.jitter ?? '0s'),
     'whatIf.jitter.max': values['jitter']?.trim() ?? '',
     'whatIf.cron': values['cron']?.trim() ?? '',
   }
+  const { value: before } = useLive(JSON.stringify([namespace, plain]), 10_000, (signal) =>
+    getForecast(namespace, plain, signal),
+  )
   const { value: after, error } = useLive(
     JSON.stringify([namespace, query]),
     10_000,
     async (signal) => (isChange(values) ? await getForecast(namespace, query, signal) : undefined),
   )
-  const top = Math.max(topOf(before), topOf(after ?? before))
+  const wrong = error && Object.values(errorsOf(error, props.fields)).join('\n')
+  const scope = queue === '' ? 'All queues' : `Queue ${queue}`
+  const top = Math.max(topOf(before ?? {}), topOf(after ?? {}))
   const chart = (title: string, forecast: Forecast): ComponentChildren => [
     h('h3', null, title),
     h(Timeline, { forecast, top, isSmall: true }),
   ]
-  const wrong = error && Object.values(errorsOf(error, props.fields)).join('\n')
   return h(
     'div',
     { class: 'preview', 'aria-live': 'polite' },
-    chart('As it is', before),
+    before && chart(`${scope} now`, before),
     wrong && errorAlert(new ApiError('INVALID_ARGUMENT', wrong)),
-    after && [chart('With the change', after), outcomeOf(before, after)],
-    isChange(values) && !after && !wrong && loading(),
+    before && after && [chart('With the change', after), outcomeOf(before, after, queue)],
+    (!before || (isChange(values) && !after)) && !wrong && loading(),
   )
 }
 
-function outcomeOf(before: Forecast, after: Forecast): ComponentChildren {
+function outcomeOf(before: Forecast, after: Forecast, queue: string): ComponentChildren {
   const both = (of: (forecast: Forecast) => string): string => `${of(before)} → ${of(after)}`
   const lateCount = after.latePeriods?.length ?? 0
-  const verdict = lateCount === 0 ? 'Nothing would be late.' : 'Some tasks would still be late.'
+  const where = queue === '' ? '' : ` in queue ${queue}`
+  const verdict =
+    lateCount === 0 ? `Nothing would be late${where}.` : `Some tasks${where} would still be late.`
   return [
     details([
       [
@@ -166,27 +195,6 @@ function outcomeOf(before: Forecast, after: Forecast): ComponentChildren {
       ? callout('busy', 'Still counting …')
       : callout(lateCount === 0 ? 'good' : 'warn', verdict),
   ]
-}
-
-/** The schedules that the what-if is about. The forecast names only the first thousand. */
-async function membersOf(namespace: string, source: Source, signal?: AbortSignal) {
-  const at = path`/v1/namespaces/${namespace}/schedules`
-  const members: Schedule[] = []
-  let pageToken = ''
-  do {
-    const query = { 'filter.queues': source.queue ?? '', pageSize: '1000', pageToken }
-    const page = await get<'ListSchedulesResponse'>(at, query, signal)
-    members.push(...(page.schedules ?? []).filter((one) => timesOf(one) === source.times))
-    pageToken = page.nextPageToken ?? ''
-  } while (pageToken !== '')
-  return members
-}
-
-/** As in ForecastSource. */
-function timesOf({ spec }: Schedule): string {
-  const { cron = [], intervals = [], rrules = [], times = [] } = spec ?? {}
-  const every = intervals.map((one) => `every ${durationMs(one.every) / 1_000}s`)
-  return [...cron, ...every, ...rrules, ...(times.length > 0 ? ['listed times'] : [])].join('; ')
 }
 
 /** Stops at the first failure. Applying it again is safe, and changes the rest. */

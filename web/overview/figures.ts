@@ -50,6 +50,7 @@ export function Figures(props: {
       ofState('in flight', 'CLAIMED,RUNNING', 'busy'),
       ofState('retrying', 'RETRYING', 'warn'),
       ofState('dead letters', 'FAILED', 'bad'),
+      ofState('expired', 'EXPIRED', 'bad'),
       ofState('completed', 'COMPLETED'),
     )
   })

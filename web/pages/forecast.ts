@@ -26,9 +26,11 @@ import {
   scopeText,
   type Source,
 } from '../forecast/forecast-data.ts'
+import { type Period, spanOf, zoomedTo } from '../forecast/forecast-shape.ts'
+import { Lanes } from '../forecast/lanes.ts'
 import { sourceTable } from '../forecast/source-table.ts'
-import { Timeline } from '../forecast/timeline.ts'
 import { WhatIf } from '../forecast/what-if.ts'
+import { WhatRuns } from '../forecast/what-runs.ts'
 import { count } from '../format.ts'
 import { useLive } from '../live.ts'
 import type { Message } from '../messages.ts'
@@ -39,14 +41,17 @@ import { capitalized, plural } from '../wording.ts'
 
 const horizons = { '6h': '6 hours', '24h': '24 hours', '3d': '3 days', '7d': '7 days' } as const
 const everyMs = 10_000
-const latePeriodsShownMax = 3
+const maxLanes = '6'
+const zoomFactor = 4
 
 export function ForecastPage({ route, session }: PageProps): ComponentChildren {
   const { namespace } = route
   const horizon = Object.keys(horizons).find((one) => one === route.query['horizon']) ?? '24h'
   const query = { horizon, queue: route.query['queue'] ?? '' }
   const key = JSON.stringify(['forecast', namespace, query])
-  const live = useLive(key, everyMs, (signal) => getForecast(namespace, query, signal))
+  const live = useLive(key, everyMs, (signal) =>
+    getForecast(namespace, { ...query, maxLanes }, signal),
+  )
   const [tried, setTried] = useState<Source>()
   const views = Object.entries(horizons).map(([name, label]) => {
     const href = linkTo(route, { query: { ...route.query, horizon: name } })
@@ -98,11 +103,13 @@ interface OutlookProps {
 }
 
 function Outlook(props: OutlookProps): ComponentChildren {
-  const { route, forecast, onTry } = props
-  const { peak, sources = [] } = forecast
+  const { route, forecast, query, onTry } = props
+  const { peak } = forecast
   const [chosenMs, onSelect] = useState<number>()
+  const [wanted, setZoom] = useState<Zoom>()
+  const whole = spanOf(forecast)
   // The cluster refuses a minute that has passed.
-  const isAhead = chosenMs !== undefined && chosenMs >= Date.parse(forecast.startTime ?? '')
+  const isAhead = chosenMs !== undefined && chosenMs >= whole.fromMs
   const selectedMs = isAhead ? chosenMs : Date.parse(peak?.startTime ?? '')
   const whatIf: Column<Source> = {
     title: 'Try',
@@ -113,9 +120,6 @@ function Outlook(props: OutlookProps): ComponentChildren {
       return source.times ? h('button', look, 'What if …') : null
     },
   }
-  const inOrder = sources.toSorted(
-    (a, b) => Date.parse(a.firstTime ?? '') - Date.parse(b.firstTime ?? ''),
-  )
   const create = h('a', { href: linkTo(route, { page: 'schedules' }) }, 'Go to the schedules')
   if (peak === undefined) {
     const nothing = empty(
@@ -123,51 +127,84 @@ function Outlook(props: OutlookProps): ComponentChildren {
       'Tasks and schedule runs of this period appear here.',
       create,
     )
-    return [verdict(forecast, route), h('div', { class: 'card' }, nothing), limitsCard(forecast)]
+    return [verdict(props), h('div', { class: 'card' }, nothing), limitsCard(forecast)]
   }
+  const zoom = wanted && zoomedTo(whole, wanted.atMs, wanted.lengthMs)
+  const period = zoom ?? whole
+  const actions = zoomButtons({ whole, period, selectedMs }, setZoom)
   return [
-    verdict(forecast, route),
+    verdict(props),
     card(
-      { title: 'Due per minute', note: dueText(forecast) },
-      h(Timeline, { forecast, selectedMs, onSelect }),
+      { title: 'Due per minute', note: dueText(forecast), actions },
+      h(Lanes, { route, forecast, period, selectedMs, onSelect }),
     ),
     mainAndAside(
       [
         h(Minute, { ...props, chosenMs: isAhead ? chosenMs : undefined, whatIf }),
-        card(
-          { title: 'What runs', note: sources.length >= 100 && 'the 100 largest' },
-          sourceTable(inOrder, route, whatIf),
-        ),
+        h(WhatRuns, { route, forecast, query, zoom, action: whatIf }),
       ],
       limitsCard(forecast),
     ),
   ]
 }
 
-function verdict(forecast: Forecast, route: Route): ComponentChildren {
-  const { latePeriods = [], lowerBound, peak } = forecast
-  if (latePeriods.length === 0) {
+interface Zoom {
+  readonly atMs: number
+  readonly lengthMs: number
+}
+
+/** They zoom around the chosen minute. */
+function zoomButtons(
+  shown: { readonly whole: Period; readonly period: Period; readonly selectedMs: number },
+  setZoom: (zoom: Zoom | undefined) => void,
+): ComponentChildren {
+  const { whole, period, selectedMs: atMs } = shown
+  const lengthOf = ({ fromMs, untilMs }: Period): number => untilMs - fromMs
+  const button = (name: string, factor: number): ComponentChildren => {
+    const lengthMs = lengthOf(zoomedTo(whole, atMs, lengthOf(period) * factor))
+    // Rounding may keep the way back a little short of the whole.
+    const onClick = (): void =>
+      setZoom(lengthMs > lengthOf(whole) / 2 ? undefined : { atMs, lengthMs })
+    const isAtEnd = lengthMs === lengthOf(period)
+    return h('button', { type: 'button', 'aria-disabled': isAtEnd, onClick }, name)
+  }
+  return [button('Zoom in', 1 / zoomFactor), button('Zoom out', zoomFactor)]
+}
+
+/** One banner, so that the chart stays in view. */
+function verdict(props: OutlookProps): ComponentChildren {
+  const { latePeriods: [worst, ...rest] = [], lowerBound, peak } = props.forecast
+  if (worst === undefined) {
     if (lowerBound === true)
       return callout('busy', 'Still counting. More may be due than is shown.')
     return peak && callout('good', 'No known limit makes anything late.')
   }
-  const toQueue = ({ queue }: LatePeriod): ComponentChildren =>
-    queue &&
-    h(
-      'a',
-      { class: 'button', href: linkTo(route, { page: 'queues', id: queue }) },
-      `Open queue ${queue}`,
-    )
-  const rest = latePeriods.length - latePeriodsShownMax
-  return [
-    latePeriods
-      .slice(0, latePeriodsShownMax)
-      .map((one) => callout('warn', lateText(one), toQueue(one))),
-    rest > 0 && h('p', { class: 'note' }, `And ${plural(rest, 'more late period')}.`),
-  ]
+  const line = (period: LatePeriod): ComponentChildren =>
+    h('div', { class: 'late-period' }, h('span', null, lateText(period)), remedy(props, period))
+  const more = h('summary', null, `And ${plural(rest.length, 'more late period')}`)
+  return callout('warn', [line(worst), rest.length > 0 && h('details', null, more, rest.map(line))])
 }
 
-/** The peak, or the minute that was chosen in the chart. */
+/** A what-if about the schedules that add most to the period; without any, its queue. */
+function remedy({ route, forecast, query, onTry }: OutlookProps, period: LatePeriod) {
+  const { queue = '', cause, peakTime = '' } = period
+  const largest = (sources: readonly Source[] = []): Source | undefined =>
+    sources.find((source) => source.times && [source.queue, ''].includes(queue))
+  const fallback = cause === 'FORECAST_BASIS_PAUSED' ? undefined : largest(forecast.sources)
+  if (fallback === undefined) {
+    const href = linkTo(route, { page: 'queues', id: queue })
+    return queue && h('a', { class: 'button', href }, 'Open queue')
+  }
+  const onClick = (): void =>
+    void getForecast(route.namespace, { ...query, peakTime }).then(
+      ({ peak }) => onTry(largest(peak?.sources) ?? fallback),
+      // Its minute may have passed.
+      () => onTry(fallback),
+    )
+  return h('button', { type: 'button', onClick }, 'What if …')
+}
+
+/** The minute of the worst delay, the busiest one, or the one that was chosen in the chart. */
 function Minute(
   props: OutlookProps & { readonly chosenMs: number | undefined; readonly whatIf: Column<Source> },
 ): ComponentChildren {
@@ -177,10 +214,10 @@ function Minute(
     chosenMs === undefined ? undefined : await getForecast(route.namespace, query, signal),
   )
   const live = chosenMs === undefined ? { value: forecast, error: undefined } : chosen
+  const { worstDelay, startTime } = forecast.peak ?? {}
+  const name = worstDelay === true ? 'The worst delay' : 'The peak'
   const title =
-    chosenMs === undefined
-      ? `The peak, ${dayAndTime(forecast.peak?.startTime)}`
-      : `Due ${dayAndTime(chosenMs)}`
+    chosenMs === undefined ? `${name}, ${dayAndTime(startTime)}` : `Due ${dayAndTime(chosenMs)}`
   return card(
     { title, note: 'Choose another minute in the chart.' },
     loaded(live, ({ peak }) => sourceTable(peak?.sources ?? [], route, whatIf)),

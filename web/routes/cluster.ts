@@ -4,6 +4,7 @@ import type { PageEntry } from '../page-entry.ts'
 import { Alerts } from '../pages/alerts.ts'
 import { Cluster } from '../pages/cluster.ts'
 import { Events } from '../pages/events.ts'
+import { HistoryPage } from '../pages/history.ts'
 import { Overview } from '../pages/overview.ts'
 
 export const pages: readonly PageEntry[] = [
@@ -14,6 +15,14 @@ export const pages: readonly PageEntry[] = [
     group: 'work',
     order: 0,
     list: Overview,
+  },
+  {
+    page: 'history',
+    title: 'History',
+    icon: 'history',
+    group: 'monitor',
+    order: 5,
+    list: HistoryPage,
   },
   { page: 'events', title: 'Events', icon: 'events', group: 'monitor', order: 60, list: Events },
   {

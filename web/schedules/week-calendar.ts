@@ -4,6 +4,7 @@ import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
 import { card, loaded, sideBySide } from '../controls.ts'
 import { type Column, columnsOf, dayAndTime, getForecast } from '../forecast/forecast-data.ts'
+import { heatOf, rareFirst } from '../forecast/forecast-shape.ts'
 import { sourceTable } from '../forecast/source-table.ts'
 import { shortCount } from '../format.ts'
 import { useLive } from '../live.ts'
@@ -37,11 +38,12 @@ export function WeekCalendar({ route }: { readonly route: Route }): ComponentChi
 /** Filled column by column: the hours' names, then each day. */
 function grid(steps: readonly Column[], shown: Column | undefined, choose: (atMs: number) => void) {
   const most = Math.max(...steps.map(({ runCount }) => runCount))
+  // The first hour has begun, so it is short of runs.
+  const least = Math.min(...steps.slice(1).map(({ runCount }) => runCount))
   const cell = (step: Column | undefined): ComponentChildren => {
     if (step === undefined) return h('span', null)
     if (step.runCount === 0) return h('span', { class: 'idle' })
-    // Logarithmic, so that one crowded hour does not wash out the others.
-    const heat = 8 + (32 * Math.log(step.runCount)) / Math.log(most + 1)
+    const heat = 6 + 36 * heatOf(step.runCount, least, most)
     const button = {
       type: 'button',
       style: { '--heat': `${heat}%` },
@@ -78,10 +80,7 @@ function Hour({
     `The hour from ${dayAndTime(atMs)}`,
     loaded(live, ({ peak: { sources = [] } = {} }) => {
       const runs = sources.filter(({ times }) => times)
-      return sourceTable(
-        runs.toSorted((a, b) => Date.parse(a.firstTime ?? '') - Date.parse(b.firstTime ?? '')),
-        route,
-      )
+      return sourceTable(rareFirst(runs, { fromMs: atMs, untilMs: atMs + 3_600_000 }), route)
     }),
   )
 }

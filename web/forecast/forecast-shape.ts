@@ -1,0 +1,72 @@
+// Cuts a forecast into lanes and periods, and decides what is shown first. Pure.
+
+import { durationMs } from '../format.ts'
+import type { Message } from '../messages.ts'
+
+type Forecast = Message<'Forecast'>
+type Source = Message<'ForecastSource'>
+
+export interface Period {
+  readonly fromMs: number
+  readonly untilMs: number
+}
+
+const [minuteMs, hourMs] = [60_000, 3_600_000]
+const zoomedMinMs = 20 * minuteMs
+
+export function spanOf({ startTime = '', step, taskCounts = [] }: Forecast): Period {
+  const fromMs = Date.parse(startTime)
+  return { fromMs, untilMs: fromMs + taskCounts.length * durationMs(step) }
+}
+
+/** As a forecast of its own. The limits of its namespace and the cluster make it late too. */
+export function laneOf(whole: Forecast, { limit, ...lists }: Message<'ForecastLane'>): Forecast {
+  const latePeriods = (whole.latePeriods ?? []).filter(
+    ({ queue }) => !queue || queue === limit?.queue,
+  )
+  return { ...whole, ...lists, latePeriods, limits: limit === undefined ? [] : [limit] }
+}
+
+/** A period of this length around a time, within the whole, in whole minutes. */
+export function zoomedTo(whole: Period, atMs: number, lengthMs: number): Period {
+  const wantedMs = Math.max(zoomedMinMs, Math.round(lengthMs / minuteMs) * minuteMs)
+  const shownMs = Math.min(wantedMs, whole.untilMs - whole.fromMs)
+  // More of what follows, since a backlog drains after its peak.
+  const startMs = Math.floor((atMs - shownMs / 3) / minuteMs) * minuteMs
+  const fromMs = Math.min(Math.max(startMs, whole.fromMs), whole.untilMs - shownMs)
+  return { fromMs, untilMs: fromMs + shownMs }
+}
+
+export function within(forecast: Forecast, { fromMs, untilMs }: Period): Forecast {
+  const stepAt = (ms: number): number => (ms - spanOf(forecast).fromMs) / durationMs(forecast.step)
+  const cut = (all: readonly number[] = []): number[] => all.slice(stepAt(fromMs), stepAt(untilMs))
+  return {
+    ...forecast,
+    startTime: new Date(fromMs).toISOString(),
+    taskCounts: cut(forecast.taskCounts),
+    runCounts: cut(forecast.runCounts),
+    waitingCounts: cut(forecast.waitingCounts),
+    delaySeconds: cut(forecast.delaySeconds),
+  }
+}
+
+/** What runs every few hours or more often comes last, lest it bury the night's work. */
+export function rareFirst(sources: readonly Source[], { fromMs, untilMs }: Period): Source[] {
+  const runsMax = Math.max(1, (untilMs - fromMs) / (5 * hourMs))
+  const isFrequent = ({ count, scheduleCount, times }: Source): number =>
+    Number(Boolean(times) && Number(count) / Number(scheduleCount) > runsMax)
+  const firstMs = ({ firstTime = '' }: Source): number => Date.parse(firstTime)
+  return sources.toSorted((a, b) => isFrequent(a) - isFrequent(b) || firstMs(a) - firstMs(b))
+}
+
+/** What a what-if compares: the queue, or all ('') if its namespace or the cluster is late. */
+export function comparedQueue({ latePeriods = [] }: Forecast, { queue = '' }: Source): string {
+  const late = latePeriods.filter(({ cause }) => cause !== 'FORECAST_BASIS_PAUSED')
+  const isLate = (name: string): boolean => late.some((one) => (one.queue ?? '') === name)
+  return isLate('') && !isLate(queue) ? '' : queue
+}
+
+/** From 0 for the quietest hour to 1 for the busiest. The root keeps small peaks visible. */
+export function heatOf(count: number, least: number, most: number): number {
+  return most <= least ? 0 : Math.sqrt(Math.max(0, count - least) / (most - least))
+}

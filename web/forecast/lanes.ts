@@ -1,0 +1,82 @@
+// A lane for each queue, on its own scale and against its own limit, over one axis of time.
+
+import { type ComponentChildren, h } from 'preact'
+import { useMemo } from 'preact/hooks'
+import { resourceLink } from '../controls.ts'
+import { count } from '../format.ts'
+import type { Message } from '../messages.ts'
+import type { Route } from '../route.ts'
+import { plural } from '../wording.ts'
+import type { Forecast } from './forecast-data.ts'
+import { laneOf, type Period, within } from './forecast-shape.ts'
+import { Lane, timeAxis } from './timeline.ts'
+
+interface LanesProps {
+  readonly route: Route
+  readonly forecast: Forecast
+  readonly period: Period
+  readonly selectedMs: number
+  readonly onSelect: (atMs: number) => void
+}
+
+const keys = {
+  runs: 'Schedule runs',
+  stored: 'Tasks',
+  waiting: 'Waiting',
+  late: 'Late',
+  limit: 'Limit',
+} as const
+
+export function Lanes(props: LanesProps): ComponentChildren {
+  const { route, forecast, period, selectedMs, onSelect } = props
+  const { lanes = [], limits = [], queueCount = 0 } = forecast
+  const { whole, ofQueues } = useMemo(
+    () => ({
+      whole: within(forecast, period),
+      ofQueues: lanes.map((lane) => within(laneOf(forecast, lane), period)),
+    }),
+    [forecast, period.fromMs, period.untilMs],
+  )
+  const lane = (name: string, title: ComponentChildren, of: Forecast, limit?: Limit) =>
+    h(Lane, {
+      key: name,
+      name,
+      heading: [h('strong', null, title), h('span', null, limitText(limit))],
+      forecast: of,
+      limit: (limit?.rate ?? 0) * 60,
+      selectedMs,
+      onSelect,
+    })
+  const ofNamespace = limits.find(({ namespace, queue }) => namespace && !queue)
+  const restCount = queueCount - lanes.length
+  const hasSum = restCount > 0 || lanes.length === 0 || ofNamespace !== undefined
+  const items = Object.entries(keys).map(([name, text]) =>
+    h('li', null, h('i', { class: name }), text),
+  )
+  return h(
+    'div',
+    { class: `timeline ${lanes.length > 2 ? 'many' : ''}` },
+    hasSum && lane('all queues', 'All queues', whole, ofNamespace),
+    ofQueues.map((one) => {
+      const [limit] = one.limits ?? []
+      return lane(`queue ${limit?.queue}`, resourceLink(route, 'queues', limit?.queue), one, limit)
+    }),
+    timeAxis(whole, 8.5),
+    h('ul', { class: 'key' }, items),
+    restCount > 0 &&
+      h(
+        'p',
+        { class: 'rest' },
+        `Choose a queue above to see one of ${plural(restCount, 'quieter queue')}.`,
+      ),
+  )
+}
+
+type Limit = Message<'ForecastLimit'>
+
+function limitText({ rate = 0, basis }: Limit = {}): string {
+  if (rate === 0) return 'no known limit'
+  const perMinute = `${count(Number((rate * 60).toPrecision(4)))} a minute`
+  if (basis === 'FORECAST_BASIS_RATE_LIMIT') return `limit ${perMinute}`
+  return `${basis === 'FORECAST_BASIS_MEASURED' ? 'measured' : 'about'} ${perMinute}`
+}

@@ -1,0 +1,45 @@
+// The schedules behind a row of the forecast, which itself names only a few of them.
+
+import { get, path } from '../api.ts'
+import { durationMs } from '../format.ts'
+import type { Message } from '../messages.ts'
+import type { Source } from './forecast-data.ts'
+
+export type Schedule = Message<'Schedule'>
+
+/** Of one queue, or of all (''). */
+export async function schedulesOf(namespace: string, queue: string, signal?: AbortSignal) {
+  const at = path`/v1/namespaces/${namespace}/schedules`
+  const all: Schedule[] = []
+  let pageToken = ''
+  do {
+    const query = { 'filter.queues': queue, pageSize: '1000', pageToken }
+    const page = await get<'ListSchedulesResponse'>(at, query, signal)
+    all.push(...(page.schedules ?? []))
+    pageToken = page.nextPageToken ?? ''
+  } while (pageToken !== '')
+  return all
+}
+
+/** Those of the row's queue that have its times, in whatever zone and with whatever jitter. */
+export async function withTimesOf(namespace: string, source: Source, signal?: AbortSignal) {
+  const all = await schedulesOf(namespace, source.queue ?? '', signal)
+  return all.filter((one) => timesOf(one) === source.times)
+}
+
+export function isInRow(schedule: Schedule, source: Source): boolean {
+  const { taskTemplate, spec, jitter } = schedule
+  return (
+    (taskTemplate?.queue || 'default') === source.queue &&
+    (spec?.timeZone || 'UTC') === (source.timeZone || 'UTC') &&
+    durationMs(jitter?.max) === durationMs(source.jitter) &&
+    timesOf(schedule) === source.times
+  )
+}
+
+/** As in ForecastSource. */
+function timesOf({ spec }: Schedule): string {
+  const { cron = [], intervals = [], rrules = [], times = [] } = spec ?? {}
+  const every = intervals.map((one) => `every ${durationMs(one.every) / 1_000}s`)
+  return [...cron, ...every, ...rrules, ...(times.length > 0 ? ['listed times'] : [])].join('; ')
+}

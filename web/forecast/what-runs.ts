@@ -1,0 +1,79 @@
+// What runs in the period that the chart shows, with a search.
+
+import { type ComponentChildren, h } from 'preact'
+import { useState } from 'preact/hooks'
+import type { Query } from '../api.ts'
+import { card, type Column, loaded } from '../controls.ts'
+import { useDebounced, useLive } from '../live.ts'
+import type { Route } from '../route.ts'
+import { dayAndTime, type Forecast, getForecast, type Source } from './forecast-data.ts'
+import { type Period, rareFirst, spanOf } from './forecast-shape.ts'
+import { isInRow, type Schedule, schedulesOf } from './members.ts'
+import { sourceTable, timesText } from './source-table.ts'
+
+interface WhatRunsProps {
+  readonly route: Route
+  readonly forecast: Forecast
+  readonly query: Query
+  /** Absent: the whole forecast. */
+  readonly zoom: Period | undefined
+  readonly action: Column<Source>
+}
+
+/** The API lists this many rows. */
+const listedMax = 100
+
+export function WhatRuns(props: WhatRunsProps): ComponentChildren {
+  const { route, forecast, query, zoom, action } = props
+  const { namespace } = route
+  const [typed, setTyped] = useState('')
+  const search = useDebounced(typed).trim().toLowerCase()
+  const zoomed = useLive(
+    JSON.stringify(['runs', namespace, query, zoom]),
+    30_000,
+    async (signal) => {
+      if (zoom === undefined) return []
+      // The cluster refuses a minute that has passed.
+      const fromMs = Math.max(zoom.fromMs, Date.now())
+      const peakLength = `${Math.max(1, Math.ceil((zoom.untilMs - fromMs) / 60_000)) * 60}s`
+      const focus = { peakTime: new Date(fromMs).toISOString(), peakLength }
+      return (await getForecast(namespace, { ...query, ...focus }, signal)).peak?.sources ?? []
+    },
+  )
+  const { value: schedules = [] } = useLive(
+    `searched ${namespace} ${search !== ''}`,
+    60_000,
+    async (signal) => (search === '' ? [] : await schedulesOf(namespace, '', signal)),
+  )
+  const live = zoom === undefined ? { value: forecast.sources ?? [], error: undefined } : zoomed
+  const note = [
+    zoom && `${dayAndTime(zoom.fromMs)} to ${dayAndTime(zoom.untilMs)}`,
+    (live.value?.length ?? 0) >= listedMax && 'the 100 largest; zoom in for others',
+    'frequent schedules last',
+  ]
+  const field = h('input', {
+    type: 'search',
+    placeholder: 'Schedule or queue',
+    'aria-label': 'Search what runs',
+    onInput: ({ currentTarget }) => setTyped(currentTarget.value),
+  })
+  return card(
+    { title: 'What runs', note: note.filter(Boolean).join(' · '), actions: field },
+    loaded(live, (sources) => {
+      const found = search === '' ? sources : matching(sources, schedules, search)
+      if (found.length === 0 && search !== '') return h('p', { class: 'none' }, 'No row matches.')
+      return sourceTable(rareFirst(found, zoom ?? spanOf(forecast)), route, action)
+    }),
+  )
+}
+
+/** A row that has matching schedules names those. */
+function matching(sources: readonly Source[], all: readonly Schedule[], search: string): Source[] {
+  const matches = (text = ''): boolean => text.toLowerCase().includes(search)
+  const named = all.filter(({ scheduleId }) => matches(scheduleId))
+  return sources.flatMap((source) => {
+    const ids = named.filter((one) => isInRow(one, source)).map(({ scheduleId = '' }) => scheduleId)
+    if (ids.length > 0) return [{ ...source, scheduleIds: ids }]
+    return [source.queue, source.times, timesText(source)].some(matches) ? [source] : []
+  })
+}

@@ -1,0 +1,151 @@
+// A small histogram above a list. A click or a drag sets the list's time range (range.ts), which
+// the keyboard sets with the range's own control.
+
+import { type ComponentChildren, h } from 'preact'
+import { useState } from 'preact/hooks'
+import { get, path } from '../api.ts'
+import { timeTicks } from '../chart-ticks.ts'
+import { count, durationMs } from '../format.ts'
+import { useLive } from '../live.ts'
+import { firstPage } from '../paged.ts'
+import { rangeOf } from '../range.ts'
+import { go, type Route } from '../route.ts'
+import { clockTime, dayOf } from '../zone.ts'
+import {
+  countIn,
+  type CountName,
+  type History,
+  hourMs,
+  rangeName,
+  reachMs,
+  startMsOf,
+  type Step,
+  weekMs,
+} from './history-data.ts'
+
+interface Subject {
+  readonly name: string
+  readonly tone: string
+  readonly counts: readonly CountName[]
+}
+
+const subjects = {
+  created: { name: 'Tasks created', tone: 'busy', counts: ['createdCount'] },
+  started: { name: 'Attempts started', tone: 'busy', counts: ['startedCount'] },
+  ended: {
+    name: 'Tasks completed, failed or expired',
+    tone: 'busy',
+    counts: ['succeededCount', 'deadLetterCount', 'expiredCount'],
+  },
+  failures: {
+    name: 'Failed attempts and expired tasks',
+    tone: 'bad',
+    counts: ['failedAttemptCount', 'expiredCount'],
+  },
+} as const satisfies Record<string, Subject>
+
+interface HistogramProps {
+  readonly route: Route
+  readonly of: keyof typeof subjects
+  /** The page's range while the address has none. */
+  readonly fallback?: string
+}
+
+const everyMs = 15_000
+
+/** It counts the namespace, or the queue in the address; the page's other filters do not apply. */
+export function RangeHistogram({ route, of, fallback }: HistogramProps): ComponentChildren {
+  const { since, until } = rangeOf(route, fallback).bounds()
+  const backMs = reachMs(since, Date.now())
+  const queue = route.query['queue'] ?? ''
+  const at = path`/v1/namespaces/${route.namespace}/history`
+  const { value: history, error } = useLive(
+    `histogram ${at} ${queue} ${backMs}`,
+    everyMs,
+    (signal) => {
+      const startTime = new Date(Date.now() - backMs).toISOString()
+      return get<'GetHistoryResponse'>(at, { startTime, queue }, signal)
+    },
+  )
+  // The list below says what is wrong, and works without this.
+  if (history === undefined) return error ? null : h('div', { class: 'histogram' })
+  const period =
+    backMs === weekMs ? '7 days' : backMs === hourMs ? 'hour' : `${backMs / hourMs} hours`
+  const scope = `${queue === '' ? 'all queues' : `queue ${queue}`}, last ${period}`
+  const chosen = { fromMs: Date.parse(since) || 0, untilMs: Date.parse(until) || Infinity }
+  const choose = (range: string): void =>
+    go(route, { query: { ...route.query, ...firstPage, range } })
+  return h(Bars, { history, subject: subjects[of], scope, chosen, choose })
+}
+
+interface BarsProps {
+  readonly history: History
+  readonly subject: Subject
+  readonly scope: string
+  readonly chosen: { readonly fromMs: number; readonly untilMs: number }
+  readonly choose: (range: string) => void
+}
+
+function Bars({ history, subject, scope, chosen, choose }: BarsProps): ComponentChildren {
+  const { steps = [] } = history
+  const stepMs = durationMs(history.step)
+  const [pointed, point] = useState<Step>()
+  const [anchor, setAnchor] = useState<Step>()
+  const amountIn = (step: Step): number =>
+    subject.counts.reduce((sum, name) => sum + (countIn(step, name) ?? 0), 0)
+  const most = Math.max(1, ...steps.map(amountIn))
+  const under = ({ currentTarget, clientX }: PointerEvent): Step | undefined => {
+    const { left, width } = (currentTarget as HTMLElement).getBoundingClientRect()
+    const at = Math.floor(((clientX - left) / width) * steps.length)
+    return steps[Math.min(Math.max(0, at), steps.length - 1)]
+  }
+  const dragged = anchor && [anchor, pointed ?? anchor].map(startMsOf)
+  const { fromMs, untilMs } = dragged
+    ? { fromMs: Math.min(...dragged), untilMs: Math.max(...dragged) + stepMs }
+    : chosen
+  const bars = steps.map((step) => {
+    const isOutside = startMsOf(step) + stepMs <= fromMs || startMsOf(step) >= untilMs
+    const look = `${isOutside ? 'outside' : ''} ${step.incomplete === true ? 'hatched' : ''}`
+    const height = `max(2px, ${(100 * amountIn(step)) / most}%)`
+    return h('span', { class: look }, amountIn(step) > 0 && h('i', { style: { height } }))
+  })
+  const title = `${subject.name}: ${scope}`
+  const behaviour = {
+    onPointerDown: (event: PointerEvent) => {
+      if (event.button !== 0) return
+      ;(event.currentTarget as HTMLElement).setPointerCapture(event.pointerId)
+      setAnchor(under(event))
+    },
+    onPointerMove: (event: PointerEvent) => point(under(event)),
+    onPointerLeave: () => point(undefined),
+    onPointerCancel: () => setAnchor(undefined),
+    onPointerUp: (event: PointerEvent) => {
+      const last = under(event)
+      if (anchor && last) choose(rangeName(history, startMsOf(anchor), startMsOf(last)))
+      setAnchor(undefined)
+    },
+  }
+  return h(
+    'div',
+    { class: `histogram ${subject.tone}` },
+    h('p', null, h('span', null, title), h('span', null, readout(pointed, amountIn))),
+    h('div', { class: 'bars', role: 'img', 'aria-label': title, ...behaviour }, bars),
+    axis(steps, stepMs),
+  )
+}
+
+function readout(step: Step | undefined, amountIn: (step: Step) => number): string {
+  if (step === undefined) return 'Drag to choose a time'
+  const time = `${dayOf(startMsOf(step)).slice(0, 3)} ${clockTime(startMsOf(step))}`
+  if (step.incomplete !== true) return `${time}: ${count(amountIn(step))}`
+  return `${time}: ${amountIn(step) === 0 ? 'not counted' : `at least ${count(amountIn(step))}`}`
+}
+
+function axis(steps: readonly Step[], stepMs: number): ComponentChildren {
+  const [fromMs, lengthMs] = [startMsOf(steps[0] ?? {}), steps.length * stepMs]
+  const labels = timeTicks(fromMs, fromMs + lengthMs, 7.5)
+    .map(({ atMs, text }) => ({ text, left: (100 * (atMs - fromMs)) / lengthMs }))
+    .filter(({ left }) => left > 4 && left < 95)
+    .map(({ text, left }) => h('span', { style: { left: `${left}%` } }, text))
+  return h('div', { class: 'axis', 'aria-hidden': true }, labels)
+}
