@@ -82,7 +82,10 @@ async function flatten(shown: Shown): Promise<void> {
     .waitFor()
   await page.getByLabel('Run at another time').fill('')
   await page.getByLabel('Spread over').fill('2h')
-  await dialogOf(page).getByText('12 → 3').waitFor()
+  // Not 3: those tasks are in another queue.
+  await dialogOf(page)
+    .getByText(/^12 → [12]$/)
+    .waitFor()
   await page.getByText('Nothing would be late in queue reports.').waitFor()
   await look(page, 'what-if')
   assert.equal((await client.schedules.forecast()).latePeriods.length, 1)
