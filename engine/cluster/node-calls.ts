@@ -5,7 +5,7 @@ import { pack, unpack } from 'msgpackr'
 import type { GroupId, NodeId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { HistoryPart, HistoryQuery } from '#engine/scheduler/history/history-sums'
-import type { ShardGaps, ShardSteps } from '#engine/scheduler/history/node-history'
+import type { ShardCoverage, ShardSteps } from '#engine/scheduler/history/node-history'
 import type { Call } from '#engine/scheduler/local-shard'
 import type { IndexedDigest } from '#engine/shard/digest-ring'
 import type { RevokedLease } from '#machine'
@@ -31,7 +31,7 @@ export interface NodeCallTable {
     ActivityAnswer
   >
   /** The shards of which the node has a history, and what that lacks. */
-  historyGaps: Call<{ tier: number }, { shards: readonly ShardGaps[] }>
+  historyCoverage: Call<{ tier: number }, { shards: readonly ShardCoverage[] }>
   history: Call<{ query: HistoryQuery; shards: readonly ShardSteps[] }, HistoryPart>
   /** Starts writing a backup part from the node's replica, or polls its progress. */
   backup: Call<{ order: PartOrder }, PartState>

@@ -61,7 +61,7 @@ export function nodeCallHandlers(node: NodeParts): NodeCallHandlers {
       summedActivity(groups, (group, sums) =>
         replicaOf(group)?.rates.namespaceActivity.addTo(sums, `${namespace}/`, from),
       ),
-    historyGaps: ({ tier }) => ({ shards: shards.history.gapsOf(tier) }),
+    historyCoverage: ({ tier }) => ({ shards: shards.history.coverageOf(tier) }),
     history: ({ query, shards: steps }) => shards.history.read(query, steps),
     backup: ({ order }) => backups.order(order, sourceOf(node, order.group)),
     scrub: ({ job }) => scrubs.order(job),

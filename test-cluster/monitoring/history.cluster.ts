@@ -25,11 +25,13 @@ test('the history outlives a failover and a restart of all nodes, and admits its
     const tasks = await Promise.all([good, good, good, bad].map((one) => client.createTask(one)))
     await Promise.all(tasks.map(({ taskId }) => client.waitTask(taskId)))
   }
-  const read = (request: object = {}) =>
-    eventually('a complete history', async () => {
+  // A follower may answer, and be a moment behind.
+  const expect = (expected: readonly number[], request: object = {}) =>
+    eventually(`a complete history of ${expected.join()}`, async () => {
       const { steps, total } = await client.call('GetHistory', request)
       if (steps.some(({ incomplete }) => incomplete)) return 'it has a gap'
-      return [total?.createdCount, total?.succeededCount, total?.deadLetterCount].map(Number)
+      const found = [total?.createdCount, total?.succeededCount, total?.deadLetterCount].join()
+      return found === expected.join() || `it has ${found}`
     })
   const restartAll = async (meanwhile: (id: number) => void = () => {}): Promise<void> => {
     await Promise.all(cluster.nodes.map(({ id }) => cluster.process(id).stop()))
@@ -38,20 +40,19 @@ test('the history outlives a failover and a restart of all nodes, and admits its
   }
 
   await work()
-  assert.deepEqual(await read(), [4, 3, 1])
+  await expect([4, 3, 1])
   const leader = (await client.shardMap()).shards[0]?.leaderNodeId ?? 1
   await cluster.process(leader).kill()
   await work()
-  assert.deepEqual(await read(), [8, 6, 2])
+  await expect([8, 6, 2])
   await cluster.restart(leader)
   await restartAll()
   await work()
-  assert.deepEqual(await read(), [12, 9, 3])
-  assert.deepEqual(await read({ queue: 'mail' }), [3, 0, 3])
-  assert.deepEqual(await read({ receiver: receiver.url }), [0, 9, 0])
+  await expect([12, 9, 3])
+  await expect([3, 0, 3], { queue: 'mail' })
+  await expect([0, 9, 0], { receiver: receiver.url })
   await assert.rejects(client.call('GetHistory', { queue: 'mial' }), /mial/)
   const text = await runShownCommand(fixture, "schedctl history --from '7d ago'")
-  t.diagnostic(text)
   assert.match(text, /^dead letters +3 {2}·+[▁-█]+$/m)
   assert.match(text, /^mail +3 +0 +3 +3 +0 +0 .*\ndefault +9 +9 +0 /m)
   assert.match(text, /^http:\S+ +9 +3 /m)

@@ -9,7 +9,7 @@ import {
   type HistoryQuery,
   HistorySums,
 } from '#engine/scheduler/history/history-sums'
-import type { ShardSteps } from '#engine/scheduler/history/node-history'
+import type { ShardCoverage, ShardSteps } from '#engine/scheduler/history/node-history'
 import { tiers } from '#engine/scheduler/history/shard-history'
 
 export interface HistorySources {
@@ -20,11 +20,12 @@ export interface HistorySources {
   readonly nowMs: number
 }
 
-interface Replica {
+interface Replica extends ShardCoverage {
   readonly node: number
-  readonly group: number
-  readonly gaps: readonly Span[]
 }
+
+/** A follower of a busy shard is always this little behind, in a step that is still growing. */
+const lagMaxMs = 2_000
 
 export async function historyOf(
   sources: HistorySources,
@@ -36,7 +37,8 @@ export async function historyOf(
   const sums = new HistorySums(query)
   const asked = new Map<number, ShardSteps[]>()
   for (let group = 1; group <= shardCount; group += 1) {
-    const chosen = steps.map((step) => ({ ...step, ...choose(byGroup.get(group) ?? [], step) }))
+    const replicas = withUnheardTime(byGroup.get(group) ?? [], nowMs)
+    const chosen = steps.map((step) => ({ ...step, ...choose(replicas, step) }))
     for (const { fromMs, missingMs } of chosen) if (missingMs > 0) sums.markIncomplete(fromMs)
     for (const [node, own] of Map.groupBy(chosen, (step) => step.node)) {
       const stepsMs = own.map(({ fromMs }) => fromMs)
@@ -55,10 +57,26 @@ export async function historyOf(
 /** A node of version 0.5.0 refuses the call. */
 async function replicasOf({ calls, nodes }: HistorySources, tier: number): Promise<Replica[]> {
   const answers = nodes.map(async (node) => {
-    const { shards = [] } = (await calls.tryCall(node, 'historyGaps', { tier })) ?? {}
+    const { shards = [] } = (await calls.tryCall(node, 'historyCoverage', { tier })) ?? {}
     return shards.map((shard) => ({ ...shard, node }))
   })
   return (await Promise.all(answers)).flat()
+}
+
+/** The time since a replica's last entry was idle only if the leader has no later one. */
+function withUnheardTime(replicas: readonly Replica[], nowMs: number): Replica[] {
+  const leader = replicas
+    .filter(({ isCurrent }) => isCurrent)
+    .sort((a, b) => b.term - a.term)
+    .at(0)
+  const isLevel = ({ term, index, atMs }: Replica): boolean =>
+    leader !== undefined &&
+    term >= leader.term &&
+    (index >= leader.index || atMs >= nowMs - lagMaxMs)
+  const leaderFirst = replicas.toSorted((a, b) => Number(b === leader) - Number(a === leader))
+  return leaderFirst.map((one) =>
+    isLevel(one) ? one : { ...one, gaps: [...one.gaps, { fromMs: one.atMs, untilMs: Infinity }] },
+  )
 }
 
 /** Those in which the namespace existed. */

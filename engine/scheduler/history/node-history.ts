@@ -7,9 +7,8 @@ import { pack, unpack } from 'msgpackr'
 import { type Clock, nextTurn } from '#base/clock'
 import type { ShardReplica } from '#engine/shard/replica'
 import type { RecordFile } from '#storage'
-import type { Span } from '../forecast/slot-counts.ts'
 import { type HistoryPart, type HistoryQuery, HistorySums } from './history-sums.ts'
-import { type SavedHistory, ShardHistory } from './shard-history.ts'
+import { type Coverage, type SavedHistory, ShardHistory } from './shard-history.ts'
 import { unpackStep } from './step-counts.ts'
 
 export const historyLimits = {
@@ -26,9 +25,10 @@ export const historyLimits = {
 const trimEveryMs = 60_000
 
 /** Sent between nodes. */
-export interface ShardGaps {
+export interface ShardCoverage extends Coverage {
   readonly group: number
-  readonly gaps: readonly Span[]
+  /** The replica has applied all that its group has committed. */
+  readonly isCurrent: boolean
 }
 
 /** Sent between nodes: the steps of the query's tier that a node contributes, by their start. */
@@ -73,7 +73,6 @@ export class NodeHistory {
     return history
   }
 
-  /** `isCurrent`: the replica has applied all that its group has committed. */
   follow(replica: Followed, isCurrent: () => boolean): void {
     const history = this.#shard(replica.group)
     this.#replicas.set(replica.group, { replica, isCurrent })
@@ -94,11 +93,11 @@ export class NodeHistory {
     this.#replicas.delete(group)
   }
 
-  gapsOf(tier: number): ShardGaps[] {
+  coverageOf(tier: number): ShardCoverage[] {
     for (const { replica } of this.#replicas.values()) this.#catchUp(replica)
     return [...this.#shards].map(([group, history]) => {
       const isCurrent = this.#replicas.get(group)?.isCurrent() === true
-      return { group, gaps: history.gapsOf(tier, isCurrent) }
+      return { ...history.coverageOf(tier), group, isCurrent }
     })
   }
 

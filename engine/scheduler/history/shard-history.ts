@@ -29,11 +29,15 @@ export interface LogPosition {
   readonly index: number
 }
 
-/** A stored format: only add fields. A later one replaces the steps that it has, and all else. */
-export interface SavedHistory extends LogPosition {
+/** How far a replica has counted, and what it has missed before. */
+export interface Coverage extends LogPosition {
   /** The time of the last entry that had one. */
   readonly atMs: number
   readonly gaps: readonly Span[]
+}
+
+/** A stored format: only add fields. A later one replaces the steps that it has, and all else. */
+export interface SavedHistory extends Coverage {
   readonly tiers: readonly {
     readonly droppedUntilMs: number
     readonly steps: readonly (readonly [fromMs: number, packed: Uint8Array])[]
@@ -101,11 +105,9 @@ export class ShardHistory {
     this.#tally.add(this.#atMs, measurements)
   }
 
-  /** `isCurrent`: the replica has applied all that is committed, so a silence means idleness. */
-  gapsOf(tier: number, isCurrent: boolean): Span[] {
+  coverageOf(tier: number): Coverage {
     const dropped = { fromMs: 0, untilMs: this.#tiers[tier]?.tier.droppedUntilMs ?? 0 }
-    const unheard = isCurrent ? [] : [{ fromMs: this.#atMs, untilMs: Number.MAX_SAFE_INTEGER }]
-    return [dropped, ...this.#gaps, ...unheard]
+    return { ...this.#position, atMs: this.#atMs, gaps: [dropped, ...this.#gaps] }
   }
 
   tierAt(tier: number): Readonly<Pick<Tier, 'steps' | 'droppedUntilMs'>> {
