@@ -151,6 +151,7 @@ export class SchedulerClient {
   /**
    * Creates a task, and resolves once a majority of replicas has it on disk. Calls in the same
    * event-loop turn share a batch, unless `autoBatch` is off or the call has a `requestId`.
+   * The task that it returns has no payload, metadata or headers; `getTask` has them.
    */
   async createTask(input: TaskInput, options?: CallOptions): Promise<Task> {
     const { task } = await tracedCreate(input, (trace) => this.create(input, true, options, trace))

@@ -57,6 +57,12 @@ test('a failure without facts from a server that answered is not repeated', () =
   }
 })
 
+test('a call that HTTP/2 refuses as one too many is repeated', () => {
+  const details = 'Bandwidth exhausted or memory limit exceeded'
+  const error = errorOfCall(failure(status.RESOURCE_EXHAUSTED, details), write)
+  assert.deepEqual([error.code, error.tryAgain], ['UNAVAILABLE', 'sameRequestId'])
+})
+
 test('the facts of the server come through', () => {
   // They are what an operator needs: which limit, who leads, when to come back.
   const refusal = new Refusal(status.RESOURCE_EXHAUSTED, 'OVERLOADED', {

@@ -172,6 +172,10 @@ const neverSent =
 
 /** Extracts the system error from gRPC's message. */
 function reasonOf(details: string): string {
+  // What HTTP/2 makes of an answer in HTTP/1.
+  if (details.includes('Protocol error')) {
+    return "it does not speak gRPC; give the node's client port (7400), not its admin port (7402)"
+  }
   return /\b(?:connect|read|write|getaddrinfo) E[A-Z_]+\b/.exec(details)?.[0] ?? details
 }
 
@@ -189,9 +193,15 @@ const deadlineExceeded: number = status.DEADLINE_EXCEEDED
 const internal: number = status.INTERNAL
 const lostCodes: ReadonlySet<number> = new Set([status.UNAVAILABLE, status.CANCELLED])
 
+/**
+ * gRPC's words for HTTP/2's ENHANCE_YOUR_CALM. Node's server counts a stream for a moment after its
+ * end, so it refuses some calls of a client that keeps exactly to its limit of concurrent ones.
+ */
+const streamRefused = 'Bandwidth exhausted'
+
 /** A stream that was cut says CANCELLED or INTERNAL, depending on how the server went away. */
 function isLostConnection(failure: GrpcFailure): boolean {
-  if (lostCodes.has(failure.code)) return true
+  if (lostCodes.has(failure.code) || failure.details.startsWith(streamRefused)) return true
   return failure.code === internal && failure.details.startsWith('Received RST_STREAM')
 }
 

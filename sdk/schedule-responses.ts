@@ -1,7 +1,6 @@
 // Converts schedules, occurrences and previews from wire messages to the SDK's types.
 
 import type { Schedule__Output, Task__Output } from '../proto/index.ts'
-import { messageOf } from './message-target.ts'
 import type { ResponseOf } from './methods.ts'
 import type {
   MatchingTime,
@@ -10,8 +9,9 @@ import type {
   ScheduleExplanation,
   SchedulePause,
   ScheduleStats,
+  TemplateOfSchedule,
 } from './schedule-types.ts'
-import { explanationOf, webhookOf } from './task-responses.ts'
+import { explanationOf, taskOf } from './task-responses.ts'
 import {
   counts,
   dateOf,
@@ -27,6 +27,7 @@ export function scheduleOf(wire: Schedule__Output): Schedule {
   const spec = wire.spec ?? unset('ScheduleSpec')
   const stats = wire.stats ?? unset('ScheduleStats')
   const { catchup } = wire
+  const task = templateOf(wire.taskTemplate)
   return {
     ...resourceOf(wire),
     ...pick(wire, 'scheduleId', 'labels', 'metadata', 'maxConcurrentRuns', 'bufferLimit', 'shard'),
@@ -45,8 +46,9 @@ export function scheduleOf(wire: Schedule__Output): Schedule {
     timeZone: spec.timeZone || 'UTC',
     startTime: dateOf(spec.startTime),
     endTime: dateOf(spec.endTime),
-    webhook: webhookOf(wire.taskTemplate?.target),
-    message: messageOf(wire.taskTemplate?.target),
+    task,
+    webhook: task.webhook,
+    message: task.message,
     jitterMs: msOf(wire.jitter?.max) ?? 0,
     overlap: optionalName('OVERLAP_POLICY_', wire.overlapPolicy) ?? 'SKIP',
     catchup: {
@@ -65,6 +67,16 @@ export function scheduleOf(wire: Schedule__Output): Schedule {
     runningTaskIds: wire.runningTaskIds,
     runCount: Number(stats.runCount),
     stats: statsOf(stats),
+  }
+}
+
+function templateOf(wire: Schedule__Output['taskTemplate']): TemplateOfSchedule {
+  // A template's fields have the names and meanings of a task's.
+  const task = taskOf({ ...unset('Task'), ...wire })
+  return {
+    ...pick(task, 'queue', 'webhook', 'message', 'worker', 'payload', 'contentType'),
+    ...pick(task, 'labels', 'metadata', 'priority', 'concurrencyKey', 'fairness'),
+    ...pick(task, 'retry', 'startDeadlineMs', 'attemptTimeoutMs', 'deliveryGuarantee'),
   }
 }
 

@@ -130,6 +130,26 @@ export interface ScheduleInput extends ScheduleSettings {
 
 export type ScheduleState = 'ACTIVE' | 'PAUSED' | 'COMPLETED'
 
+/** What a schedule gives its tasks. Lists leave payload, metadata and headers empty. */
+export type TemplateOfSchedule = Pick<
+  Task,
+  | 'queue'
+  | 'webhook'
+  | 'message'
+  | 'worker'
+  | 'payload'
+  | 'contentType'
+  | 'priority'
+  | 'labels'
+  | 'metadata'
+  | 'retry'
+  | 'startDeadlineMs'
+  | 'attemptTimeoutMs'
+  | 'deliveryGuarantee'
+  | 'concurrencyKey'
+  | 'fairness'
+>
+
 export interface Schedule extends ResourceFields {
   readonly scheduleId: string
   readonly labels: Readonly<Record<string, string>>
@@ -142,6 +162,7 @@ export interface Schedule extends ResourceFields {
   readonly endTime: Date | undefined
   readonly rrules: readonly string[]
   readonly calendars: readonly Required<CalendarUse>[]
+  readonly task: TemplateOfSchedule
   readonly webhook: Task['webhook']
   readonly message: Task['message']
   readonly jitterMs: number

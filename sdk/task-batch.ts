@@ -27,6 +27,7 @@ import { attemptTimeoutMs, decide } from './retry.ts'
 import { partsPerSlot } from './slots.ts'
 import { roughBytesOf } from './task-codec.ts'
 import { taskOf } from './task-responses.ts'
+import { warningsOf } from './warnings.ts'
 
 export interface Created {
   readonly taskId: string
@@ -219,9 +220,24 @@ export class TaskBatches {
       const method = methodOf('BatchCreateTasks')
       const answer = await connection.unary(method, request, { timeoutMs, signal, requestId })
       connection.trust()
+      this.passOnWarnings(answer, entries)
       return settleResults(group, answer as BatchCreateTasksResponse__Output, requestId)
     } catch (error) {
       return { error: ownError(error) }
+    }
+  }
+
+  /** With each field named as in its caller's request, which the batch is not. */
+  private passOnWarnings(answer: object, entries: readonly Entry[]): void {
+    const pathAt = (own: string, position: string): string => entries[Number(position)]?.path ?? own
+    for (const warning of warningsOf(answer)) {
+      const field = warning.field.replace(/^tasks\[(\d+)\]\./, pathAt)
+      try {
+        this.settings.onWarning({ ...warning, field })
+      } catch (error) {
+        // The tasks are created, and some may be another caller's.
+        console.error('schedd: onWarning has failed:', error)
+      }
     }
   }
 

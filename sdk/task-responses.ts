@@ -72,7 +72,7 @@ export function taskOf(wire: Task__Output): Task {
   }
 }
 
-export function webhookOf(target: Task__Output['target'] | undefined): WebhookOfTask | undefined {
+function webhookOf(target: Task__Output['target'] | undefined): WebhookOfTask | undefined {
   const webhook = target?.webhook
   if (webhook === null || webhook === undefined) return undefined
   const method = optionalName('HTTP_METHOD_', webhook.method) ?? 'POST'
@@ -104,6 +104,7 @@ export function inFlightOf(wire: Task__Output['inFlightAttempt']): InFlightAttem
     startTime: dateOf(wire.startTime),
     deadlineTime: dateOf(wire.deadlineTime),
     cancelRequested: wire.cancelRequested,
+    progress: wire.progress,
   }
 }
 
@@ -113,6 +114,8 @@ function attemptErrorOf(wire: Task__Output['lastError']): AttemptError | undefin
     kind: shortName('FAILURE_KIND_', wire.kind),
     message: wire.message,
     httpStatus: wire.httpStatus,
+    errorType: wire.errorType,
+    stack: wire.stack,
     attemptNumber: wire.attemptNumber,
     time: dateOf(wire.time),
   }

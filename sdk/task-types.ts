@@ -213,6 +213,8 @@ export interface InFlightAttempt {
   readonly startTime: Date | undefined
   readonly deadlineTime: Date | undefined
   readonly cancelRequested: boolean
+  /** What the worker or receiver has last reported; empty if nothing. */
+  readonly progress: string
 }
 
 export interface AttemptError {
@@ -221,6 +223,10 @@ export interface AttemptError {
   readonly message: string
   /** 0: no response. */
   readonly httpStatus: number
+  /** As the worker names it, such as `RangeError`; retry rules match it. */
+  readonly errorType: string
+  /** Of a worker's error. Only the attempts of `listAttempts` and `getDeadLetter` have it. */
+  readonly stack: string
   readonly attemptNumber: number
   readonly time: Date | undefined
 }
@@ -235,7 +241,7 @@ export interface TaskResult {
   readonly time: Date | undefined
 }
 
-/** A task as the server keeps it. Lists leave payload, metadata, headers and result data empty. */
+/** A stored task. Lists and writes leave payload, metadata, headers and result data empty. */
 export interface Task {
   readonly namespace: string
   readonly taskId: string

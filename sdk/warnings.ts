@@ -22,9 +22,11 @@ export function createWarningEmitter(): (warning: Warning) => void {
   const emitted = new Set<string>()
   return ({ code, field, message }) => {
     const text = `${field}: ${message}`
-    if (emitted.has(text)) return
+    // One of the tasks of a batch stands for all that have the same warning.
+    const kind = text.replace(/^tasks\[\d+\]/, 'task')
+    if (emitted.has(kind)) return
     if (emitted.size >= rememberedMax) emitted.clear()
-    emitted.add(text)
+    emitted.add(kind)
     process.emitWarning(text, { type: 'SchedulerWarning', code })
   }
 }

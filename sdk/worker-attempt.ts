@@ -1,5 +1,6 @@
 // One attempt on a worker: runs its handler, and holds the outcome until a node has accepted it.
 
+import { inspect } from 'node:util'
 import type { MessageOutputs } from '../proto/index.ts'
 import { cutText, encodeResult } from './base/handler-result.ts'
 import { inProcessSpan, type Processing } from './base/tracing.ts'
@@ -109,10 +110,19 @@ export class WorkerAttempt {
       fencingToken: Number(this.leaseToken),
       traceContext: task?.traceContext ?? undefined,
       heartbeat: (progress) => {
-        this.progress = cutText(progress, progressBytesMax)
+        this.progress = cutText(textOf(progress), progressBytesMax)
         reportProgress()
       },
     }
+  }
+}
+
+/** Never throws: a report of progress must not fail the work that it is about. */
+function textOf(progress: unknown): string {
+  try {
+    return typeof progress === 'string' ? progress : (JSON.stringify(progress) ?? '')
+  } catch {
+    return inspect(progress)
   }
 }
 

@@ -33,8 +33,8 @@ export interface WorkerContext {
   readonly fencingToken: number
   /** The attempt's W3C trace context, if any. With OpenTelemetry set up it is active already. */
   readonly traceContext?: { readonly traceparent: string; readonly tracestate: string } | undefined
-  /** Reports progress, up to 1 KiB of text. Leases are renewed without it. */
-  readonly heartbeat: (progress: string) => void
+  /** Reports progress, up to 1 KiB: text, or anything else as JSON. Leases last without it. */
+  readonly heartbeat: (progress: string | number | object) => void
 }
 
 /**

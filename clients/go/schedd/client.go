@@ -40,6 +40,9 @@ type Config struct {
 	// AttemptTimeout is how long a node may stay silent before another is tried. It doubles with
 	// each such try, up to 20 s. Default 4 s.
 	AttemptTimeout time.Duration
+	// OnWarning is told of the warnings of calls that succeed, from their goroutines. Default: each
+	// is logged once through log/slog.
+	OnWarning func(Warning)
 }
 
 // Client talks to a cluster. It is safe for concurrent use, and one is enough for a process.
@@ -73,6 +76,9 @@ func NewClient(config Config) (*Client, error) {
 	}
 	config.Timeout = cmp.Or(config.Timeout, defaultTimeout)
 	config.AttemptTimeout = cmp.Or(config.AttemptTimeout, defaultAttemptTimeout)
+	if config.OnWarning == nil {
+		config.OnWarning = newWarningLog()
+	}
 	if config.Transport == nil {
 		config.Transport = &http.Transport{
 			Proxy:               http.ProxyFromEnvironment,

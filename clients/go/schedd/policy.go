@@ -15,7 +15,8 @@ type RetryPolicy struct {
 	// Jitter is the random part of each wait, from 0 to 1.
 	Jitter           *float64
 	IgnoreRetryAfter bool
-	// MaxRetryAfter bounds the wait that a receiver or worker may ask for.
+	// MaxRetryAfter bounds the wait that a webhook's response may ask for. Neither this nor
+	// IgnoreRetryAfter applies to a worker's [RetryAfter].
 	MaxRetryAfter time.Duration
 	// Rules come before the default rules; the first that matches decides.
 	Rules []RetryRule

@@ -105,6 +105,7 @@ func (c *Client) exchange(ctx context.Context, r *request, endpoint string, answ
 	if err := protojson.Unmarshal(body, answer); err != nil {
 		return r.unanswered(ctx, endpoint, true, fmt.Errorf("this is not a node's answer: %w", err))
 	}
+	c.passOnWarnings(r, body)
 	return nil
 }
 

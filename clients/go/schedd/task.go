@@ -16,7 +16,7 @@ type Task struct {
 	ContentType string
 	// ScheduleTime is when the task is due. Without it and without Delay, it is due now.
 	ScheduleTime time.Time
-	// Delay counts from when a node takes the request.
+	// Delay counts from when a node takes the request. Give it a unit, as in 3600 * time.Second.
 	Delay time.Duration
 	// Priority is 0 to 9, and 9 is the most urgent.
 	Priority int
@@ -52,6 +52,8 @@ type Task struct {
 	EndTime         time.Time
 	AttemptCount    int
 	LastError       *AttemptError
+	// InFlightAttempt is set while the task is claimed or running.
+	InFlightAttempt *InFlightAttempt
 	// EndReason is like "END_REASON_MAX_ATTEMPTS".
 	EndReason string
 	// ScheduleID and NominalTime are set for an occurrence of a schedule.
@@ -78,6 +80,15 @@ const (
 	TaskExpired   TaskState = "TASK_STATE_EXPIRED"
 	TaskSkipped   TaskState = "TASK_STATE_SKIPPED"
 )
+
+// InFlightAttempt is an attempt that has not ended.
+type InFlightAttempt struct {
+	Number    int `api:"attemptNumber"`
+	Executor  string
+	StartTime time.Time
+	// Progress is the latest text of [Job.SetProgress].
+	Progress string
+}
 
 // Result is what an attempt returned.
 type Result struct {

@@ -30,6 +30,8 @@ const (
 	leaseWait = 2 * time.Second
 	// abortGrace is how long a worker still waits for handlers whose contexts it has ended.
 	abortGrace = time.Second
+	pauseFirst = time.Millisecond
+	pauseMax   = 250 * time.Millisecond
 )
 
 // WorkerConfig describes a worker. Only Handlers is required.
@@ -158,6 +160,7 @@ func (w *Worker) Shutdown(ctx context.Context) error {
 }
 
 func (w *Worker) leaseLoop(values context.Context) error {
+	var pause time.Duration
 	for isFirst := true; ; isFirst = false {
 		count := w.takeSlots()
 		if count == 0 {
@@ -184,6 +187,14 @@ func (w *Worker) leaseLoop(values context.Context) error {
 		for range count - len(assignments) {
 			<-w.slots
 		}
+		// A node that is stopping answers at once, with nothing. So does a test cluster whenever its
+		// clock moves, and that clock then waits for the next poll: the first pauses are short.
+		if len(assignments) > 0 || time.Since(sentAt) > leaseWait/2 {
+			pause = 0
+			continue
+		}
+		pause = min(max(2*pause, pauseFirst), pauseMax)
+		sleep(w.leasing, pause)
 	}
 }
 

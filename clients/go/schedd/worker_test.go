@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"log"
-	"net/http"
 	"net/http/httptest"
 	"os"
 	"runtime"
@@ -128,11 +127,7 @@ func TestProgressIsShown(t *testing.T) {
 			if _, err := client.Tasks.Wait(ctx, job.Task.ID, TaskRunning); err != nil {
 				return nil, err
 			}
-			var answer struct {
-				Task struct{ InFlightAttempt struct{ Progress string } }
-			}
-			err := client.call(ctx, client.newRequest(http.MethodGet, "tasks", nil).on(job.Task.ID, ""), &answer)
-			return answer.Task.InFlightAttempt.Progress, err
+			return must(client.Tasks.Get(ctx, job.Task.ID)).InFlightAttempt.Progress, nil
 		},
 	}})
 	must(client.Tasks.Create(t.Context(), Task{ID: "a", Target: ToWorker("")}))

@@ -4,6 +4,7 @@ test-cluster/clients/python-package.cluster.ts starts the node, with TLS and acc
 """
 
 import asyncio
+import ctypes
 import importlib.util
 import os
 import queue
@@ -203,6 +204,31 @@ class LiveTest(unittest.TestCase):
         assert now.task_template is not None
         self.assertEqual((now.spec.cron, now.spec.time_zone), ([], "UTC"))
         self.assertEqual((now.state, now.task_template.payload), ("PAUSED", b""))
+
+    def test_warnings_are_logged_once_or_go_to_the_hook(self) -> None:
+        fields: Any = {"cron": "0 9 31 * *", "task": {"worker": "bill"}}
+        with self.assertLogs("schedd.client") as logs:
+            self.client.schedules.create("a", **fields)
+            self.client.schedules.create("b", **fields)
+        self.assertEqual(["SHORT_MONTHS" in line for line in logs.output], [True])
+        codes: list[str] = []
+        with Client(ENDPOINT, **self.options, on_warning=lambda w: codes.append(w.code)) as client:
+            client.schedules.create("c", **fields)
+        self.assertEqual(codes, ["SHORT_MONTHS"])
+
+    def test_a_worker_says_why_it_could_not_renew_its_leases(self) -> None:
+        def hold_the_lock(task: WorkerTask) -> object:
+            task.report_progress({"done": 3})
+            # Unlike CDLL, PyDLL keeps the interpreter's lock during a call.
+            ctypes.PyDLL(None).sleep(4)
+            return task.progress
+
+        self.client.tasks.create(task_id="a", worker="hold")
+        worker = Worker(self.client, {"hold": hold_the_lock}, lease_ttl=timedelta(seconds=5))
+        with self.assertLogs("schedd.worker") as logs, worker:
+            result = self.client.tasks.wait("a", timeout=MINUTE).result
+        self.assertRegex(logs.output[0], "interpreter's lock. Raise lease_ttl")
+        self.assertEqual(result and result.decoded(), '{"done":3}')
 
     def test_queues(self) -> None:
         queues = self.client.queues

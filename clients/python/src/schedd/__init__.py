@@ -19,6 +19,7 @@ from schedd._results import (
 from schedd._settings import Backoff
 from schedd._sync.client import Client
 from schedd._version import __version__
+from schedd._warnings import SchedulerWarning
 from schedd._worker.blocking import Worker
 from schedd._worker.loop import AsyncWorker, WorkerOptions
 from schedd._worker.task import WorkerTask
@@ -40,6 +41,7 @@ __all__ = [
     "RetryAfter",
     "ScheduleFields",
     "SchedulerError",
+    "SchedulerWarning",
     "Snooze",
     "TaskChange",
     "TaskChanges",

@@ -10,6 +10,7 @@ from urllib.parse import urlsplit
 
 from schedd._errors import SchedulerError, invalid_argument
 from schedd._http import Endpoint
+from schedd._warnings import OnWarning
 from schedd._wire import encode
 
 ApiKey = Union[str, Callable[[], str], None]
@@ -69,6 +70,7 @@ class Settings:
     timeout: timedelta
     try_timeout: timedelta
     backoff: Backoff
+    on_warning: OnWarning
 
     def __post_init__(self) -> None:
         check_span("timeout", self.timeout, timedelta(milliseconds=1), TIMEOUT_MAX)

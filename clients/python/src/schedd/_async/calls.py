@@ -11,6 +11,7 @@ from schedd._errors import SchedulerError
 from schedd._http import NoAnswer
 from schedd._retries import Call, Retries, segment
 from schedd._settings import Settings, check_span
+from schedd._warnings import pass_on_warnings
 from schedd._wire import Json, decode, encode
 
 T = TypeVar("T")
@@ -77,7 +78,9 @@ class AsyncCalls:
             response = await self.transport.exchange(endpoint, request, deadline)
         except NoAnswer as failure:
             raise call.error_of(failure, endpoint) from failure
-        return call.answer_in(response, endpoint)
+        answer = call.answer_in(response, endpoint)
+        pass_on_warnings(answer, self.settings.on_warning)
+        return answer
 
 
 def new_request_id() -> str:

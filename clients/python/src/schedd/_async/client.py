@@ -17,6 +17,7 @@ from schedd._async.tasks import AsyncTasks
 from schedd._errors import invalid_argument
 from schedd._retries import Call
 from schedd._settings import ApiKey, Backoff, Nodes, Settings, Tls
+from schedd._warnings import OnWarning, new_warning_log
 
 
 class AsyncClient:
@@ -31,6 +32,7 @@ class AsyncClient:
         timeout: The time for a whole call, retries included.
         try_timeout: The time for one try. It doubles after each try that timed out.
         backoff: The waits between tries.
+        on_warning: Gets the warnings of calls that succeed. By default each text is logged once.
     """
 
     def __init__(
@@ -43,9 +45,11 @@ class AsyncClient:
         timeout: timedelta = timedelta(seconds=10),
         try_timeout: timedelta = timedelta(seconds=4),
         backoff: Optional[Backoff] = None,
+        on_warning: Optional[OnWarning] = None,
     ) -> None:
         nodes = Nodes(endpoints, tls)
-        settings = Settings(nodes, namespace, api_key, timeout, try_timeout, backoff or Backoff())
+        backoff, on_warning = backoff or Backoff(), on_warning or new_warning_log()
+        settings = Settings(nodes, namespace, api_key, timeout, try_timeout, backoff, on_warning)
         self._use(AsyncCalls(settings, AsyncTransport(nodes.tls)))
 
     def _use(self, calls: AsyncCalls) -> None:

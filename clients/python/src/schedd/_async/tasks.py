@@ -33,7 +33,10 @@ class AsyncTasks:
     async def create(
         self, *, request_id: Optional[str] = None, **fields: Unpack[TaskFields]
     ) -> CreatedTask:
-        """Returns once a majority of replicas has the task on disk."""
+        """Returns once a majority of replicas has the task on disk.
+
+        Like every write, it returns the task without payload, metadata and headers; `get` has them.
+        """
         body = {"task": new_task_json(fields)}
         answer = await self._calls.write(self._calls.path("tasks"), body, request_id)
         task = answer.get("task")

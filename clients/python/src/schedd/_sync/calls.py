@@ -12,6 +12,7 @@ from schedd._errors import SchedulerError
 from schedd._http import NoAnswer
 from schedd._retries import Call, Retries, segment
 from schedd._settings import Settings, check_span
+from schedd._warnings import pass_on_warnings
 from schedd._wire import Json, decode, encode
 
 T = TypeVar("T")
@@ -78,7 +79,9 @@ class Calls:
             response = self.transport.exchange(endpoint, request, deadline)
         except NoAnswer as failure:
             raise call.error_of(failure, endpoint) from failure
-        return call.answer_in(response, endpoint)
+        answer = call.answer_in(response, endpoint)
+        pass_on_warnings(answer, self.settings.on_warning)
+        return answer
 
 
 def new_request_id() -> str:

@@ -18,6 +18,7 @@ from schedd._sync.tasks import Tasks
 from schedd._errors import invalid_argument
 from schedd._retries import Call
 from schedd._settings import ApiKey, Backoff, Nodes, Settings, Tls
+from schedd._warnings import OnWarning, new_warning_log
 
 
 class Client:
@@ -32,6 +33,7 @@ class Client:
         timeout: The time for a whole call, retries included.
         try_timeout: The time for one try. It doubles after each try that timed out.
         backoff: The waits between tries.
+        on_warning: Gets the warnings of calls that succeed. By default each text is logged once.
     """
 
     def __init__(
@@ -44,9 +46,11 @@ class Client:
         timeout: timedelta = timedelta(seconds=10),
         try_timeout: timedelta = timedelta(seconds=4),
         backoff: Optional[Backoff] = None,
+        on_warning: Optional[OnWarning] = None,
     ) -> None:
         nodes = Nodes(endpoints, tls)
-        settings = Settings(nodes, namespace, api_key, timeout, try_timeout, backoff or Backoff())
+        backoff, on_warning = backoff or Backoff(), on_warning or new_warning_log()
+        settings = Settings(nodes, namespace, api_key, timeout, try_timeout, backoff, on_warning)
         self._use(Calls(settings, Transport(nodes.tls)))
 
     def _use(self, calls: Calls) -> None:

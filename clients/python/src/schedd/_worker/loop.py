@@ -40,7 +40,15 @@ LEASE_TASKS_MAX = 100
 POLL_SECONDS = 1.5
 # After the timeout of `stop`: the time for the last poll, and for aborted handlers to be reported.
 LAST_SECONDS = POLL_SECONDS + 0.5
-PAUSE_SECONDS = 0.25
+PAUSE_SECONDS_FIRST = 0.001
+PAUSE_SECONDS_MAX = 0.25
+STALL_CHECK_SECONDS = 1.0
+
+STALL_TEXT = (
+    "worker %s could not renew its leases for %.0f s, and they last %g s: a coroutine blocks the "
+    "event loop, or a native call holds the interpreter's lock. Raise lease_ttl above the longest "
+    "such call, or make the call in another process"
+)
 
 logger = logging.getLogger("schedd.worker")
 
@@ -117,6 +125,7 @@ class AsyncWorker:
         self._on_error = options.get("on_error")
         self._attempts: dict[asyncio.Task[None], WorkerAttempt] = {}
         self._retries: Optional[Retries] = None
+        self._pause = 0.0
         self._polling: Optional[asyncio.Task[None]] = None
         self._stopping: Optional[asyncio.Task[None]] = None
 
@@ -135,6 +144,7 @@ class AsyncWorker:
         if self._polling is not None or self._stopping is not None:
             raise RuntimeError("a worker runs only once: make a new one")
         self._has_room = asyncio.Event()
+        self._watch_for_stalls(time.monotonic())
         accepted: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self._polling = asyncio.ensure_future(self._poll_until_stopped(accepted))
         try:
@@ -205,9 +215,21 @@ class AsyncWorker:
             work = asyncio.ensure_future(attempt.release() if self._stopping else attempt.run())
             self._attempts[work] = attempt
             work.add_done_callback(self._forget)
-        # A node that is stopping answers at once, with nothing.
-        is_early = time.monotonic() - poll.asked < poll.call.wait / 2
-        return PAUSE_SECONDS if is_early and not assignments else 0
+        # A node that is stopping answers at once, with nothing. So does a test cluster whenever its
+        # clock moves, and that clock then waits for the next poll: the first pauses are short.
+        is_early = not assignments and time.monotonic() - poll.asked < poll.call.wait / 2
+        longer = min(max(2 * self._pause, PAUSE_SECONDS_FIRST), PAUSE_SECONDS_MAX)
+        self._pause = longer if is_early else 0
+        return self._pause
+
+    def _watch_for_stalls(self, due: float) -> None:
+        """Otherwise nothing would tell why finished work is refused and repeated."""
+        late = time.monotonic() - due
+        if late > self._context.lease_seconds / 2 and self._attempts:
+            logger.warning(STALL_TEXT, self.worker_id, late, self._context.lease_seconds)
+        self._stall_check = asyncio.get_running_loop().call_later(
+            STALL_CHECK_SECONDS, self._watch_for_stalls, time.monotonic() + STALL_CHECK_SECONDS
+        )
 
     def _forget(self, work: asyncio.Task[None]) -> None:
         del self._attempts[work]
@@ -234,6 +256,7 @@ class AsyncWorker:
         for work in self._unfinished():
             work.cancel()
         await self._until_idle(LAST_SECONDS)
+        self._stall_check.cancel()
         self._context.handlers.threads.close()
         await self._context.calls.transport.close()
 

@@ -6,7 +6,7 @@ from datetime import timedelta
 from functools import cached_property
 from typing import Any, Optional
 
-from schedd._content import cut_text
+from schedd._content import cut_text, encode_result
 from schedd._outcomes import AbortCause, AttemptAborted, NonRetryableError
 from schedd.models import InFlightAttempt, Task
 
@@ -52,9 +52,13 @@ class WorkerTask:
             message = f"the payload is not the {self.record.content_type} that it says it is"
             raise NonRetryableError(message) from error
 
-    def report_progress(self, text: str) -> None:
-        """Shows up to 1 KiB with the attempt, within a second. Leases are renewed without it."""
-        self.progress = cut_text(text, PROGRESS_BYTES_MAX)
+    def report_progress(self, text: object) -> None:
+        """Shows up to 1 KiB with the attempt, within a second: text, or anything else as JSON.
+
+        Leases are renewed without it.
+        """
+        shown = text if isinstance(text, str) else encode_result(text).data.decode(errors="replace")
+        self.progress = cut_text(shown, PROGRESS_BYTES_MAX)
 
     def raise_if_aborted(self) -> None:
         """Raises AttemptAborted if the handler has to stop. Call it between steps of long work."""

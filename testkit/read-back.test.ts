@@ -1,0 +1,38 @@
+// If this breaks, the SDK cannot read what the server has, or does not say what went wrong.
+// Run: slow
+// Covers: sdk/task-responses sdk/schedule-responses sdk/errors sdk/worker-attempt
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { SchedulerClient } from '#sdk'
+import { testCluster } from './index.ts'
+
+test('the SDK reads back progress, errors and templates, and knows the admin port', async () => {
+  await using schedd = await testCluster()
+  const { client } = schedd
+  await schedd.startWorker({
+    onHandlerError: () => {},
+    handlers: {
+      async work({ taskId }, { heartbeat }) {
+        heartbeat({ done: 3 })
+        const { inFlightAttempt } = await client.waitTask(taskId, { states: ['RUNNING'] })
+        throw new RangeError(inFlightAttempt?.progress)
+      },
+    },
+  })
+  await client.createTask({ taskId: 'a', worker: { handler: 'work' }, retry: { maxAttempts: 1 } })
+  await client.waitTask('a')
+  const error = (await client.getDeadLetter('a')).attempts[0]?.error
+  assert.deepEqual([error?.errorType, error?.message], ['RangeError', '{"done":3}'])
+  assert.match(error?.stack ?? '', /at work/)
+
+  const given = { worker: { handler: 'bill' }, payload: 'gold', retry: { maxAttempts: 4 } }
+  await client.schedules.create({ scheduleId: 's', cron: '@yearly', task: given })
+  const { worker, payload, retry } = (await client.schedules.get('s')).task
+  const read = [worker?.handler, Buffer.from(payload).toString(), retry?.maxAttempts]
+  assert.deepEqual(read, ['bill', 'gold', 4])
+
+  const endpoints = [new URL(schedd.url).host]
+  using misled = new SchedulerClient({ endpoints, retry: { attemptsMax: 1 } })
+  await assert.rejects(misled.getTask('a'), /not its admin port \(7402\)/)
+})
