@@ -19,12 +19,15 @@ import type { FailedAttempt, WorkerContext, WorkerHandler, WorkerTask } from './
 /** Longer attempts are reported as RUNNING; for shorter ones that is not worth a write. */
 const shownAfterMs = 1_000
 const progressBytesMax = 1_024
+/** A handler that still runs this long after it was told to stop is overdue. */
+export const overdueAfterMs = 5_000
 
 export type Handlers = Readonly<Record<string, WorkerHandler<never>>>
 
 interface Reporting {
   readonly started: () => void
   readonly progress: () => void
+  readonly overdue: (reason: AttemptAborted) => void
   readonly failed: (error: unknown, attempt: FailedAttempt) => void
 }
 
@@ -33,12 +36,17 @@ export class WorkerAttempt {
   readonly leaseToken: string
   /** Undefined while the handler runs. */
   outcome: ReportedOutcome | undefined
-  /** The server refused the outcome as invalid, so a fallback has replaced it. */
-  hasFallbackOutcome = false
+  /** How often the server has refused the outcome as invalid, and a fallback has replaced it. */
+  fallbackCount = 0
   private readonly assignment: MessageOutputs['WorkerAssignment']
   private readonly controller = new AbortController()
   /** The server has ended the attempt, so the handler's outcome is discarded. */
   isRevoked = false
+  /** The outcome does not count, but its report frees the task's place in the queue's limits. */
+  isCancelled = false
+  isOverdue = false
+  private onOverdue: Reporting['overdue'] | undefined
+  private overdueTimer: NodeJS.Timeout | undefined
   /** The newest progress that has not been sent yet. */
   progress: string | undefined
   isReportingProgress = false
@@ -54,12 +62,22 @@ export class WorkerAttempt {
   }
 
   abort(cause: AbortCause): void {
-    if (!this.controller.signal.aborted) this.controller.abort(new AttemptAborted(cause))
+    if (this.controller.signal.aborted) return
+    const reason = new AttemptAborted(cause)
+    const { onOverdue } = this
+    if (onOverdue !== undefined) {
+      this.overdueTimer = setTimeout(() => {
+        this.isOverdue = true
+        onOverdue(reason)
+      }, overdueAfterMs).unref()
+    }
+    this.controller.abort(reason)
   }
 
   /** Resolves with the outcome; never rejects. */
   async run(handlers: Handlers, report: Reporting): Promise<ReportedOutcome> {
     const shown = setTimeout(report.started, shownAfterMs)
+    this.onOverdue = report.overdue
     try {
       const task = workerTaskOf(this.assignment)
       const handler = handlerOf(handlers, task.worker?.handler ?? '')
@@ -71,15 +89,22 @@ export class WorkerAttempt {
       return { completed: await encodeResult(result) }
     } catch (error) {
       if (this.isFailure(error)) this.tell(report.failed, error)
-      return outcomeOfError(error)
+      return outcomeOfError(error, this.abortReason?.cause)
     } finally {
       clearTimeout(shown)
+      clearTimeout(this.overdueTimer)
+      this.onOverdue = undefined
+      this.isOverdue = false
     }
+  }
+
+  private get abortReason(): AttemptAborted | undefined {
+    return this.controller.signal.reason as AttemptAborted | undefined
   }
 
   /** A handler that stops when it is told to has not failed, unless it has taken too long. */
   private isFailure(thrown: unknown): boolean {
-    const reason = this.controller.signal.reason as AttemptAborted | undefined
+    const reason = this.abortReason
     if (reason === undefined || reason.cause === 'TIMED_OUT') return !(thrown instanceof Snooze)
     const isAbort = thrown === reason || (thrown instanceof Error && thrown.cause === reason)
     return !isAbort && !(thrown instanceof Snooze)

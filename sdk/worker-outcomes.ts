@@ -1,10 +1,9 @@
 // The errors that a worker's handler may throw, and their conversion to reported outcomes.
 
 import type { MessageInputs } from '../proto/index.ts'
-import { noteOf, omissionNote } from './base/handler-result.ts'
 import { wireDuration, wireTime } from './wire-values.ts'
 
-/** Fails the attempt; the retry waits at least `delayMs`. */
+/** Fails the attempt; the retry waits at least `delayMs`, up to 366 days. */
 export class RetryAfter extends Error {
   override readonly name: string = 'RetryAfter'
   readonly delayMs: number
@@ -82,37 +81,50 @@ const stackCharsMax = 8 * 1024
 const messageCharsMax = 4 * 1024
 const errorTypeCharsMax = 128
 
-/** Replaces an outcome that the server refused as invalid, keeping its success or failure. */
-export function fallbackOutcome(outcome: ReportedOutcome, why: string): ReportedOutcome {
-  const { completed, failed } = outcome
-  if (completed) return { completed: noteOf(omissionNote(why)) }
-  if (failed) return { failed: { ...failed, errorType: '', retryAfter: null } }
-  return outcomeOfError(new Error(`what became of the attempt was refused: ${why}`))
-}
-
-export function outcomeOfError(thrown: unknown): ReportedOutcome {
+/** For a handler that ended with `thrown`, maybe after its signal was aborted for `cause`. */
+export function outcomeOfError(thrown: unknown, cause?: AbortCause): ReportedOutcome {
   try {
-    return thrownOutcome(thrown)
+    return thrownOutcome(thrown, cause)
   } catch (error) {
     // The thrown error had an invalid delay.
     return thrownOutcome(error)
   }
 }
 
-function thrownOutcome(thrown: unknown): ReportedOutcome {
+/**
+ * For a handler that ignores the stop of its worker. Its task waits as long as its lease would have
+ * lasted, in which the process usually ends.
+ */
+export function abandoned(leaseTtlMs: number): ReportedOutcome {
+  const message = 'the worker stopped, and its handler did not end when it was told to'
+  return {
+    failed: { message, interrupted: true, retryAfter: wireDuration(leaseTtlMs, 'leaseTtlMs') },
+  }
+}
+
+function thrownOutcome(thrown: unknown, cause?: AbortCause): ReportedOutcome {
   if (thrown instanceof Snooze) return snoozed(thrown)
   const error = thrown instanceof Error ? thrown : new Error(String(thrown))
-  const retryAfterMs = thrown instanceof RetryAfter ? thrown.delayMs : undefined
+  const retryAfterMs = thrown instanceof RetryAfter ? finite(thrown.delayMs) : undefined
+  const permanent = thrown instanceof NonRetryableError
+  // An abort surfaces as any error, but these two are the handler's own verdict.
+  const isVerdict = permanent || thrown instanceof RetryAfter
   return {
     failed: {
       message: error.message.slice(0, messageCharsMax),
       errorType: error.name.slice(0, errorTypeCharsMax),
       stack: stackOf(error).slice(0, stackCharsMax),
-      permanent: thrown instanceof NonRetryableError,
+      permanent,
+      interrupted: cause === 'WORKER_STOPPED' && !isVerdict,
+      timedOut: error.cause instanceof AttemptAborted && error.cause.cause === 'TIMED_OUT',
       retryAfter: wireDuration(retryAfterMs, 'delayMs'),
     },
   }
 }
+
+/** Infinity has no encoding, and means the longest wait that there is. */
+const finite = (ms: number): number => (ms > centuryMs ? centuryMs : ms)
+const centuryMs = 36_525 * 86_400_000
 
 /** Causes can form a circle. */
 const causesMax = 5
@@ -125,7 +137,7 @@ function stackOf(error: Error, causesLeft: number = causesMax): string {
 
 function snoozed({ until, resetAttempts }: Snooze): ReportedOutcome {
   if (until instanceof Date) return { snoozed: { until: wireTime(until, 'until'), resetAttempts } }
-  return { snoozed: { delay: wireDuration(until, 'until'), resetAttempts } }
+  return { snoozed: { delay: wireDuration(finite(until), 'until'), resetAttempts } }
 }
 
 /** Decodes by content type. A malformed payload fails permanently. */

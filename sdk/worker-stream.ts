@@ -6,6 +6,7 @@ import { monotonicMs } from './base/clock.ts'
 import type { Connection } from './connection.ts'
 import { type CallInfo, errorOfCall, type SchedulerError } from './errors.ts'
 import { methodOf } from './methods.ts'
+import { type Warning, warningsOf } from './warnings.ts'
 import { msOf } from './wire-values.ts'
 
 export type Hello = MessageInputs['WorkerHello']
@@ -21,7 +22,9 @@ const silentShare = 0.6
 
 export interface StreamEvents {
   /** The leases in the hello have been renewed, except for `lost`. */
-  readonly onWelcome: (lost: readonly HeldLease[]) => void
+  readonly onWelcome: (lost: readonly HeldLease[], warnings: readonly Warning[]) => void
+  /** For each keepalive: the handlers that ignore the request to stop. */
+  readonly overdueCount: () => number
   /** All leases are valid for `ttlMs` from `sentMs`. */
   readonly onRenewed: (sentMs: number, ttlMs: number) => void
   readonly onAssignment: (assignment: Assignment) => void
@@ -111,14 +114,14 @@ export class WorkerStream {
       if (!this.isOver) this.keepalives?.refresh()
     }, intervalMs)
     this.events.onRenewed(this.helloSentMs, ttlMs)
-    this.events.onWelcome(welcome.lostLeases)
+    this.events.onWelcome(welcome.lostLeases, warningsOf(welcome))
   }
 
   private keepalive(): void {
     this.sequence += 1
     const sequence = String(this.sequence)
     this.sentMs.set(sequence, monotonicMs())
-    this.write({ keepalive: { sequence } })
+    this.write({ keepalive: { sequence, overdueCount: this.events.overdueCount() } })
   }
 
   private renewed({ sequence, leaseTtl }: MessageOutputs['WorkerKeepaliveResult']): void {

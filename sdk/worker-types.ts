@@ -22,7 +22,7 @@ export interface WorkerContext {
   readonly signal: AbortSignal
   /** From 1. */
   readonly attemptNumber: number
-  /** The retry policy allows no further attempt. */
+  /** A failure ends the task. False promises no other attempt: the task may grow too old for it. */
   readonly lastAttempt: boolean
   /** The same for all attempts of a task; use it to deduplicate side effects. */
   readonly idempotencyKey: string
@@ -75,7 +75,10 @@ export interface WorkerSettings<Payloads extends object> {
   readonly leaseTtlMs?: number
   /** For people and filters. */
   readonly labels?: Readonly<Record<string, string>>
-  /** Called for errors outside handlers (a lost node, a late result). The worker continues. */
+  /**
+   * Called for errors outside handlers (a lost node, a late result). The worker continues. Without
+   * it, a handler that ignores its signal and an outcome that had to be changed are still logged.
+   */
   readonly onError?: (error: SchedulerError) => void
   /**
    * Called with what a handler has thrown to fail its attempt, as for an error tracker. Default:
@@ -96,6 +99,8 @@ export type WorkerOptions<Payloads extends object = Record<string, unknown>> =
     )
 
 export interface StopOptions {
-  /** Handlers that run longer are aborted, and their tasks are retried. Default 30,000. */
+  /** Handlers that run longer are aborted, which uses up no attempt. Default 30,000. */
   readonly deadlineMs?: number
+  /** How long aborted handlers may take to end. Default 1,000. */
+  readonly graceMs?: number
 }

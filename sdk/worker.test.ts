@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
+import { statusObject } from '../proto/index.ts'
 import {
   AttemptAborted,
   NonRetryableError,
@@ -15,6 +16,7 @@ import {
   type WorkerTask,
 } from './index.ts'
 import { LeaseDeadline } from './lease-deadline.ts'
+import { Refusal } from './testing/scripted-cluster.ts'
 import { ScriptedGateway, type ScriptedStream, until } from './testing/scripted-gateway.ts'
 
 interface Fixture {
@@ -162,7 +164,7 @@ test('done is done: what was returned is kept, cut or left out with a note (CLIE
 })
 
 test('an end that a node refuses is told plainly, and done stays done (CLIENT-13)', async (t) => {
-  const { stream } = await start(t, () => 'x')
+  const { stream } = await start(t, () => 'x', { onError: () => {} })
   stream.refusal = { code: 3, message: 'completed.data: is odd', details: [] }
   stream.assign('a')
   await until(() => stream.reports('a').length === 2)
@@ -170,6 +172,21 @@ test('an end that a node refuses is told plainly, and done stays done (CLIENT-13
   assert.equal(Buffer.from(first?.completed?.data ?? []).toString(), 'x')
   assert.match(Buffer.from(second?.completed?.data ?? []).toString(), /left out: .*is odd/)
   await until(() => stream.credits === 3)
+})
+
+test('a wait that an older node refuses becomes its longest, and is logged (CLIENT-20)', async (t) => {
+  const warn = t.mock.method(console, 'warn', () => {})
+  const decline = (): never => {
+    throw new RetryAfter(14 * 86_400_000, 'declined')
+  }
+  const { stream } = await start(t, decline, { onHandlerError: () => {} })
+  stream.refusal = { code: 3, message: 'failed.retry_after: must be 0s to 604800s', details: [] }
+  stream.assign('a')
+  await until(() => stream.reports('a').length === 2)
+  const failed = stream.reports('a')[1]?.failed
+  assert.deepEqual([failed?.retryAfter?.seconds, failed?.errorType], ['604800', 'RetryAfter'])
+  assert.match(failed?.message ?? '', /^declined \(its retry waits 7 days/)
+  assert.match(String(warn.mock.calls[0]?.arguments), /task a was refused .* waits 7 days/)
 })
 
 test('an end that a node fails to take is told again as it is (CLIENT-12)', async (t) => {
@@ -214,9 +231,10 @@ test('it asks for as much as it can do at the same time (CLIENT-11)', async (t) 
   await until(() => stream.credits === 4)
 })
 
-test('a cancelled task: its handler hears why, and nothing is reported', async (t) => {
+test('a cancelled task: its handler hears why, and its end is reported without a complaint', async (t) => {
   const { handler, contexts, end } = held()
-  const { stream } = await start(t, handler)
+  const { stream } = await start(t, handler, { onError: (error) => assert.fail(error) })
+  assert.ok(stream.hello?.reportsStops)
   stream.assign('a')
   await until(() => contexts.length === 1)
   const revocation = { taskId: 'a', leaseToken: '7', reason: 'REVOCATION_REASON_CANCELLED' }
@@ -225,9 +243,11 @@ test('a cancelled task: its handler hears why, and nothing is reported', async (
   const reason: unknown = contexts[0]?.signal.reason
   assert.ok(reason instanceof AttemptAborted)
   assert.equal(reason.cause, 'CANCELLED')
+  assert.equal(stream.reports('a').length, 0)
+  stream.refusal = statusObject(new Refusal(9, 'STALE_LEASE', { tryAgain: 'no' }).rich)
   end(undefined)
   await until(() => stream.credits === 3)
-  assert.equal(stream.reports('a').length, 0)
+  assert.equal(stream.reports('a').length, 1)
 })
 
 test('a run that is to make room: its handler hears so, and its end is reported', async (t) => {

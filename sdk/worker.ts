@@ -16,9 +16,11 @@ import { defaultBatchLimits, securityFields } from './options.ts'
 import { defaultRetryPolicy, delayMs } from './retry.ts'
 import { securityOf, type SecurityOptions } from './security.ts'
 import { elsewhere, shape } from './shape.ts'
+import { createWarningEmitter, type Warning } from './warnings.ts'
 import { shortName, wireDuration } from './wire-values.ts'
-import { type Handlers, logFailure, WorkerAttempt } from './worker-attempt.ts'
-import { fallbackOutcome } from './worker-outcomes.ts'
+import { type Handlers, logFailure, overdueAfterMs, WorkerAttempt } from './worker-attempt.ts'
+import { fallbackFor, fallbacksMax } from './worker-fallback.ts'
+import { abandoned, type AttemptAborted } from './worker-outcomes.ts'
 import {
   type Assignment,
   type HeldLease,
@@ -32,8 +34,10 @@ import type { StopOptions, WorkerOptions } from './worker-types.ts'
 const concurrencyDefault = 10
 const concurrencyMax = 10_000
 const stopMsDefault = 30_000
-/** How long `stop` still waits for handlers after aborting them. */
-const abortedMsMax = 1_000
+const graceMsDefault = 1_000
+/** How long `stop` waits for a node to hear of the handlers that it gives up on. */
+const lastReportsMsMax = 1_000
+const leaseTtlMsDefault = 15_000
 const clientVersion = '@schedd/client 0.6.0'
 
 /** These refuse the report itself; other errors concern the node or connection, and are retried. */
@@ -70,6 +74,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   private readonly options: WorkerOptions<Payloads>
   private readonly concurrency: number
   private readonly cluster: Cluster
+  private readonly onWarning: (warning: Warning) => void
   private readonly leaseDeadline = new LeaseDeadline()
   /** By task and token: running attempts, and finished ones that no node has acknowledged. */
   private readonly attempts = new Map<string, WorkerAttempt>()
@@ -112,6 +117,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
             batchesInFlightMax: defaultBatchLimits.inFlightMax,
           })
         : options.client['cluster']
+    this.onWarning = options.client?.['calls'].defaults.onWarning ?? createWarningEmitter()
     if (options.namespace === undefined) warnOfOtherNamespace(options.client?.['namespace'])
   }
 
@@ -132,7 +138,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
   /** Shuts down gracefully: takes no new tasks, and waits for running ones until the deadline. */
   stop(options: StopOptions = {}): Promise<void> {
-    this.stopping ??= this.drain(options.deadlineMs ?? stopMsDefault)
+    this.stopping ??= this.drain(options.deadlineMs ?? stopMsDefault, options.graceMs)
     return this.stopping
   }
 
@@ -152,7 +158,11 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       return
     }
     this.stream = new WorkerStream(connection, this.hello(), {
-      onWelcome: (lost) => this.welcomed(connection, lost),
+      onWelcome: (lost, warnings) => {
+        this.welcomed(connection, lost)
+        for (const warning of warnings) this.onWarning(warning)
+      },
+      overdueCount: () => [...this.attempts.values()].filter(({ isOverdue }) => isOverdue).length,
       onRenewed: (sentMs, ttlMs) => this.renewed(sentMs, ttlMs),
       onAssignment: (assignment) => this.assigned(assignment),
       onRevocation: (revocation) => this.revoked(revocation),
@@ -169,6 +179,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       handlers: names.includes('*') ? [] : names,
       leaseTtl: wireDuration(leaseTtlMs, 'leaseTtlMs'),
       capacity: this.concurrency,
+      reportsStops: true,
       heldLeases: [...this.attempts.values()]
         .filter(({ isRevoked }) => !isRevoked)
         .map(({ taskId, leaseToken }) => ({ taskId, leaseToken })),
@@ -215,6 +226,13 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.finish(error)
   }
 
+  /** For what changes the fate of tasks, and so must not pass unseen without an `onError`. */
+  private complain(code: string, message: string, cause?: Error): void {
+    const { onError } = this.options
+    if (onError === undefined) console.warn(`schedd worker: ${message}`)
+    else onError(new SchedulerError(code, message, { tryAgain: 'no', cause }))
+  }
+
   // ---- leases
 
   private renewed(sentMs: number, ttlMs: number): void {
@@ -237,8 +255,9 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     const attempt = this.attempts.get(`${taskId} ${leaseToken}`)
     if (attempt === undefined) return
     const cause = shortName('REVOCATION_REASON_', reason)
+    if (cause === 'CANCELLED' || cause === 'TERMINATED') attempt.isCancelled = true
     // REPLACED only asks the handler to finish; the lease stays valid.
-    if (cause !== 'REPLACED') attempt.isRevoked = true
+    else if (cause !== 'REPLACED') attempt.isRevoked = true
     attempt.abort(cause)
   }
 
@@ -268,15 +287,27 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   private async run(attempt: WorkerAttempt): Promise<void> {
     this.running += 1
     const { handlers } = this.options as { handlers: object }
-    attempt.outcome = await attempt.run(handlers as Handlers, {
+    const outcome = await attempt.run(handlers as Handlers, {
       started: () => this.report(attempt, { started: {} }),
       progress: () => this.reportProgress(attempt),
+      overdue: (reason) => this.overdue(attempt, reason),
       failed: this.options.onHandlerError ?? logFailure,
     })
     this.running -= 1
+    // A stop has given up on this handler, and said so.
+    if (attempt.outcome !== undefined) return
+    attempt.outcome = outcome
     if (attempt.isRevoked) this.forget(attempt)
     else this.reportOutcome(attempt)
     this.giveCredit()
+  }
+
+  private overdue({ taskId }: WorkerAttempt, reason: AttemptAborted): void {
+    const message =
+      `the handler of task ${taskId} still runs ${overdueAfterMs / 1_000} s after it was told to ` +
+      `stop (${reason.message}), and takes up one of ${this.concurrency} slots until it ends: ` +
+      'pass its signal on to whatever it waits for'
+    this.complain('HANDLER_OVERDUE', message, reason)
   }
 
   // ---- reports
@@ -329,15 +360,26 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       }, waitMs)
       return
     }
-    this.options.onError?.(error)
-    const { outcome } = attempt
-    if (error.code === 'INVALID_ARGUMENT' && outcome !== undefined && !attempt.hasFallbackOutcome) {
-      attempt.hasFallbackOutcome = true
-      attempt.outcome = fallbackOutcome(outcome, error.message)
-      this.reportOutcome(attempt)
+    if (error.code === 'INVALID_ARGUMENT') this.fallBack(attempt, error)
+    else {
+      if (!attempt.isCancelled) this.options.onError?.(error)
+      this.forget(attempt)
+    }
+  }
+
+  private fallBack(attempt: WorkerAttempt, error: SchedulerError): void {
+    const { outcome = {}, taskId, fallbackCount } = attempt
+    const fallback = fallbackCount < fallbacksMax ? fallbackFor(outcome, error.message) : undefined
+    const change = fallback?.change ?? 'its lease will expire'
+    const message = `the outcome of task ${taskId} was refused (${error.message}), so ${change}`
+    this.complain(error.code, message, error)
+    if (fallback === undefined) {
+      this.forget(attempt)
       return
     }
-    this.forget(attempt)
+    attempt.fallbackCount += 1
+    attempt.outcome = fallback.outcome
+    this.reportOutcome(attempt)
   }
 
   private forget(attempt: WorkerAttempt): void {
@@ -348,7 +390,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
   // ---- shutdown
 
-  private async drain(deadlineMs: number): Promise<void> {
+  private async drain(deadlineMs: number, graceMs: number = graceMsDefault): Promise<void> {
     if (this.state !== 'running') {
       this.finish()
       return
@@ -363,9 +405,20 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     const ended = isIdle()
     if (!(await isInTime(ended, deadlineMs))) {
       for (const attempt of this.attempts.values()) attempt.abort('WORKER_STOPPED')
-      await isInTime(ended, abortedMsMax)
+      if (!(await isInTime(ended, graceMs))) {
+        for (const attempt of this.attempts.values()) this.abandon(attempt)
+        await isInTime(ended, lastReportsMsMax)
+      }
     }
     this.finish()
+  }
+
+  /** A lease that expires would use up an attempt. But a cancelled task has to keep its place. */
+  private abandon(attempt: WorkerAttempt): void {
+    if (attempt.outcome !== undefined) return
+    attempt.outcome = abandoned(this.options.leaseTtlMs ?? leaseTtlMsDefault)
+    if (attempt.isRevoked || attempt.isCancelled) this.forget(attempt)
+    else this.reportOutcome(attempt)
   }
 
   private finish(error = closed()): void {

@@ -4,7 +4,7 @@
 import { once } from 'node:events'
 import { isatty } from 'node:tty'
 import { apiLimits } from '#proto'
-import { Worker, type WorkerContext, type WorkerTask } from '#sdk'
+import { AttemptAborted, Worker, type WorkerContext, type WorkerTask } from '#sdk'
 import { errorMessage } from '../failure.ts'
 import type { Session } from '../session.ts'
 import { type Allowed, allowedCommands } from './allowed-commands.ts'
@@ -25,11 +25,10 @@ const failureOutputCharsMax = apiLimits.errorMessageCharsMax - 200
 export async function runExecWorker(session: Session, options: ExecOptions): Promise<void> {
   const note = (text: string): void => session.out.note(text)
   const commands = allowedCommands(options, note)
-  const overdue = new AbortController()
   const handlers = [...commands].map(([name, command]) => {
     const handler = async (task: WorkerTask, context: WorkerContext): Promise<object> => {
       try {
-        const result = await runTask(command, task, context, overdue.signal)
+        const result = await runTask(command, task, context)
         note(`${task.taskId}: exit code 0`)
         return result
       } catch (error) {
@@ -61,27 +60,25 @@ export async function runExecWorker(session: Session, options: ExecOptions): Pro
   const started = worker.start().then(() => note(`waiting for tasks in ${queues.join(', ')}`))
   await Promise.race([interrupted, started.then(() => interrupted)])
   note('stopping: running commands may finish; a later signal kills them')
-  const timer = setTimeout(() => overdue.abort(new Error('the worker was stopped')), stopTimeoutMs)
-  await worker.stop({ deadlineMs: stopTimeoutMs + 2 * graceMsMax })
-  clearTimeout(timer)
+  await worker.stop({ deadlineMs: stopTimeoutMs, graceMs: 2 * graceMsMax })
 }
 
 async function runTask(
   command: ShellCommand,
   task: WorkerTask,
   context: WorkerContext,
-  overdue: AbortSignal,
 ): Promise<object> {
   // The cluster discards what is reported after the timeout, and may then start the next attempt.
   // So the command is stopped just before it.
   const timeoutMs = task.attemptTimeoutMs ?? apiLimits.attemptTimeoutMsDefault
   const graceMs = Math.min(graceMsMax, Math.floor(timeoutMs / 20))
   const timeout = AbortSignal.timeout(timeoutMs - 2 * graceMs)
-  const signal = AbortSignal.any([context.signal, overdue, timeout])
+  const signal = AbortSignal.any([context.signal, timeout])
   const environment = {
     ...command.environment,
     TASK_ID: task.taskId,
     TASK_ATTEMPT: String(context.attemptNumber),
+    TASK_LAST_ATTEMPT: context.lastAttempt ? '1' : '0',
     TASK_IDEMPOTENCY_KEY: context.idempotencyKey,
   }
   let unreported: string | undefined
@@ -99,7 +96,9 @@ async function runTask(
   ).finally(() => clearInterval(progress))
   const { exitCode, output, outputBytes, wasStopped } = ran
   if (wasStopped && signal.reason === timeout.reason) {
-    throw failure('Timeout', `stopped at the timeout of ${timeoutMs / 1_000}s`, ran)
+    const error = failure('Timeout', `stopped at the timeout of ${timeoutMs / 1_000}s`, ran)
+    // This cause makes the attempt TIMED_OUT, as on every other path.
+    throw Object.assign(error, { cause: new AttemptAborted('TIMED_OUT') })
   }
   if (wasStopped) throw failure('Stopped', `stopped: ${errorMessage(signal.reason)}`, ran)
   if (exitCode === null) throw failure('Signal', `ended by ${ran.signal}`, ran)

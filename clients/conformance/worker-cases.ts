@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { pause, systemClock } from '#base/clock'
 import { sessionLifeMs } from '#engine/api/workers/session-life'
 import { overloaded } from '#engine/kernel/errors'
+import { invalid } from '#engine/kernel/violations'
 import type { TaskInput } from '#sdk'
 import { eventually } from '../../test-cluster/rig/cluster-fixture.ts'
 import { waitMsMax } from './event-log.ts'
@@ -14,6 +15,7 @@ import type { Case, Session } from './session.ts'
 /** The shortest lease that a node grants. */
 const shortLeaseMs = 5_000
 const longLeaseMs = 120_000
+const dayMs = 86_400_000
 const done = { type: 'return', text: 'done' } as const
 
 export async function addTask(s: Session, taskId: string, more: Partial<TaskInput> = {}) {
@@ -173,6 +175,29 @@ export const workerCases: readonly Case[] = [
       await s.finish(await runningTask(s), done)
       await assertDoneOnce(s)
       await assertStillWorks(s)
+    },
+  },
+  {
+    name: 'reports: a wait that an older node refuses becomes its longest (CLIENT-20)',
+    async run(s) {
+      s.script.next('report', refuse(invalid('failed.retry_after', 'must be 0s to 604800s')))
+      await addTask(s, 'a', { retry: { maxAgeMs: 60 * dayMs } })
+      await s.ok('startWorker', { concurrency: 1, leaseTtlMs: longLeaseMs })
+      await s.finish(await s.started(), { type: 'retryAfter', text: 'no', delayMs: 14 * dayMs })
+      const task = await s.admin.waitTask('a', { states: ['RETRYING'], timeoutMs: waitMsMax })
+      const days = (Number(task.nextAttemptTime) - Number(task.createTime)) / dayMs
+      assert.equal(Math.floor(days), 7)
+      assert.match(task.lastError?.message ?? '', /^no \(its retry waits 7 days/)
+    },
+  },
+  {
+    name: 'reports: a snooze that is too short becomes the shortest, not a failure',
+    async run(s) {
+      await addTask(s, 'a', { retry: { maxAttempts: 1 } })
+      await s.ok('startWorker', { concurrency: 1, leaseTtlMs: longLeaseMs })
+      await s.finish(await s.started(), { type: 'snooze', delayMs: 100 })
+      await s.finish(await s.started(2), done)
+      assert.equal((await s.ended('a')).state, 'COMPLETED')
     },
   },
   {

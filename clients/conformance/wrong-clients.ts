@@ -45,8 +45,8 @@ export const faults: Readonly<Record<string, Fault>> = {
   },
   'stops without waiting for its handlers': {
     file: 'sdk/worker.ts',
-    right: 'this.drain(options.deadlineMs ?? stopMsDefault)',
-    wrong: 'this.drain(0)',
+    right: 'this.drain(options.deadlineMs ?? stopMsDefault,',
+    wrong: 'this.drain(0,',
     foundBy: 'stop: a running handler',
   },
   'accepts a replayed webhook': {

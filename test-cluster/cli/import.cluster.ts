@@ -152,7 +152,9 @@ async function runCommands({ client, home, ended }: Fixture): Promise<void> {
   assert.equal((await ended('failed')).lastError?.message, 'exit code 3\n$(touch injected)')
   const cancelledPid = await home.pidIn('cancelled')
   await client.cancelTask('cancelled')
-  assert.equal((await ended('late')).lastError?.message, 'stopped at the timeout of 10s\nbegan')
+  const { kind, errorType, message = '' } = (await ended('late')).lastError ?? {}
+  assert.deepEqual([kind, errorType], ['TIMEOUT', 'Timeout'])
+  assert.match(message, /: stopped at the timeout of 10s\nbegan$/)
   for (const pid of [cancelledPid, await home.pidIn('late')]) {
     await eventually(`the end of ${pid}`, async () => !isRunning(pid) || 'running', patiently)
   }

@@ -1,6 +1,7 @@
 package schedd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,13 @@ const (
 	heartbeatsPerLease = 4
 	// A tenth of the lease time is reserved for a handler to stop.
 	leaseMarginParts = 10
+	// Only the answer to a heartbeat tells of a cancellation, so they come this often for long leases.
+	heartbeatIntervalMax = 5 * time.Second
+	// A node before 0.6.0 does not time an attempt out by itself. It hears of a handler that goes on
+	// this long after its timeout.
+	timeoutGrace = 250 * time.Millisecond
+	// A handler that still runs this long after it was told to stop is overdue.
+	overdueAfter = 5 * time.Second
 )
 
 // assignment is a leased task, as a node sends it.
@@ -38,6 +46,9 @@ type attempt struct {
 	askedAt time.Time
 	// isRevoked means that a node has ended the attempt, and would refuse its outcome.
 	isRevoked atomic.Bool
+	// isCancelled means that the outcome does not count, but its report frees the task's place in
+	// the queue's limits.
+	isCancelled atomic.Bool
 }
 
 func (w *Worker) newAttempt(leased assignment, askedAt time.Time) *attempt {
@@ -74,15 +85,62 @@ func (a *attempt) run(values context.Context) {
 	defer letGo()
 	go a.keepLease(held, abort)
 
-	outcome := a.handle(ctx)
-	if !a.isRevoked.Load() {
-		a.deliver(outcome)
+	var outcome report
+	ended := make(chan struct{})
+	defer context.AfterFunc(ctx, func() { a.watchOverdue(context.Cause(ctx), ended) })()
+	go func() {
+		defer close(ended)
+		outcome = a.handle(ctx)
+	}()
+
+	select {
+	case <-ended:
+		a.deliver(ctx, outcome)
+		return
+	case <-time.After(a.job.Task.AttemptTimeout + timeoutGrace):
+		a.giveUp(ctx, object{"message": ErrAttemptTimedOut.Error(), "timedOut": true})
+	case <-w.waiting.Done():
+		// Left to expire, the lease would use up an attempt. The task waits as long as the lease would
+		// have lasted, in which the process usually ends.
+		const message = "the worker stopped, and its handler did not end when it was told to"
+		a.giveUp(ctx, object{"message": message, "interrupted": true, "retryAfter": w.config.LeaseTTL})
 	}
+	letGo()
+	// A handler that outlives its attempt keeps its slot.
+	select {
+	case <-ended:
+	case <-w.waiting.Done():
+	}
+}
+
+// giveUp ends the attempt while its handler runs. A cancelled task has to keep its place instead.
+func (a *attempt) giveUp(handling context.Context, failed object) {
+	if !a.isCancelled.Load() {
+		a.deliver(handling, failedWith(failed))
+	}
+}
+
+// watchOverdue counts a handler that was told to stop for as long as it is overdue.
+func (a *attempt) watchOverdue(cause error, ended <-chan struct{}) {
+	select {
+	case <-ended:
+		return
+	case <-time.After(overdueAfter):
+	}
+	w := a.worker
+	w.overdueCount.Add(1)
+	defer w.overdueCount.Add(-1)
+	const format = "the handler of task %s still runs %v after it was told to stop (%w), and takes up " +
+		"one of %d slots until it ends: pass its context on to whatever it waits for"
+	if w.reporting.Err() == nil {
+		w.config.OnError(fmt.Errorf(format, a.taskID, overdueAfter, cause, w.config.Concurrency))
+	}
+	<-ended
 }
 
 // release gives the task back unstarted, which does not count as an attempt.
 func (a *attempt) release() {
-	a.deliver(report{verb: ":release"})
+	a.deliver(context.Background(), report{verb: ":release"})
 }
 
 // handle calls the handler in a goroutine of its own, so that even runtime.Goexit has an outcome.
@@ -113,6 +171,10 @@ func (a *attempt) handle(ctx context.Context) report {
 	if outcome.verb == ":fail" && !hasObeyed {
 		a.worker.config.OnHandlerError(a.job, failure)
 	}
+	// An abort surfaces as any error, but Permanent and RetryAfter are the handler's own verdict.
+	if failed, ok := outcome.fields["failed"].(object); ok && failed["permanent"] == nil && failed["retryAfter"] == nil {
+		failed["interrupted"], failed["timedOut"] = cause == ErrWorkerStopped, cause == ErrAttemptTimedOut
+	}
 	return outcome
 }
 
@@ -137,7 +199,7 @@ func (a *attempt) leaseLeft(renewalSentAt time.Time) time.Duration {
 
 // keepLease sends heartbeats until ctx ends, and aborts the handler if the task is no longer its own.
 func (a *attempt) keepLease(ctx context.Context, abort context.CancelCauseFunc) {
-	interval := a.worker.config.LeaseTTL / heartbeatsPerLease
+	interval := min(a.worker.config.LeaseTTL/heartbeatsPerLease, heartbeatIntervalMax)
 	expiry := time.AfterFunc(a.leaseLeft(a.askedAt), func() { abort(ErrLeaseLost) })
 	defer expiry.Stop()
 	for sentAt := a.askedAt; sleep(ctx, time.Until(sentAt.Add(interval))); {
@@ -150,45 +212,63 @@ func (a *attempt) keepLease(ctx context.Context, abort context.CancelCauseFunc) 
 		r := a.worker.client.newReport(a.taskID, a.name, report{":heartbeat", fields})
 		// A silent node must leave time to renew the lease at another.
 		r.attemptTimeout = min(interval, a.worker.client.config.AttemptTimeout)
-		var answer struct{ CancelRequested bool }
+		var answer struct {
+			CancelRequested bool
+			StopReason      string
+			LeaseTTL        *time.Duration `api:"leaseTtl"`
+		}
 		tries := a.worker.client.newTries()
 		err := tries.run(ctx, r, &answer)
 		sentAt = tries.sentAt
 		switch {
-		case err == nil && answer.CancelRequested:
-			a.isRevoked.Store(true)
-			abort(ErrTaskCancelled)
-			return
 		case err == nil:
 			expiry.Reset(a.leaseLeft(sentAt))
+			if cause := stopReasons[answer.StopReason]; cause != nil || answer.CancelRequested {
+				a.isCancelled.Store(cause != ErrRunReplaced)
+				a.isRevoked.Store(answer.LeaseTTL == nil)
+				abort(cmp.Or(cause, ErrTaskCancelled))
+			}
 		case isOver(err):
 			a.isRevoked.Store(true)
-			abort(ErrLeaseLost)
-			return
+			abort(cmp.Or(stopReasons["REVOCATION_REASON_"+err.Metadata["stop_reason"]], ErrLeaseLost))
 		case ctx.Err() == nil:
 			a.worker.config.OnError(fmt.Errorf("renewing the lease of task %s: %w", a.taskID, err))
+		}
+		if a.isRevoked.Load() {
+			return
 		}
 	}
 }
 
+var stopReasons = map[string]error{
+	"REVOCATION_REASON_CANCELLED":  ErrTaskCancelled,
+	"REVOCATION_REASON_TERMINATED": ErrRunTerminated,
+	"REVOCATION_REASON_REPLACED":   ErrRunReplaced,
+	"REVOCATION_REASON_TIMED_OUT":  ErrAttemptTimedOut,
+}
+
 // deliver repeats a report until a node accepts it, or says that the attempt is over. The lease
-// token makes that safe.
-func (a *attempt) deliver(outcome report) {
+// token makes that safe. handling is the handler's context.
+func (a *attempt) deliver(handling context.Context, outcome report) {
 	w := a.worker
-	for {
+	for fallbacksLeft := fallbacksMax; !a.isRevoked.Load(); {
 		r := w.client.newReport(a.taskID, a.name, outcome)
 		err := w.client.newTries().run(w.reporting, r, &struct{}{})
-		if err == nil {
+		// A node that has cancelled the attempt, or timed it out, is expected to say so.
+		isEnded := a.isCancelled.Load() || context.Cause(handling) == ErrAttemptTimedOut
+		if err == nil || isOver(err) && isEnded {
 			return
 		}
-		w.config.OnError(fmt.Errorf("reporting on task %s: %w", a.taskID, err))
-		isInvalid := err.Code == ErrInvalidArgument
-		if isInvalid && outcome.verb == ":snooze" {
-			outcome = outcomeOf(nil, err)
-			continue
+		if err.Code == ErrInvalidArgument && fallbacksLeft > 0 {
+			if fallback, change := fallbackFor(outcome, err.Message); change != "" {
+				w.config.OnError(fmt.Errorf("the outcome of task %s was refused (%w), so %s", a.taskID, err, change))
+				outcome, fallbacksLeft = fallback, fallbacksLeft-1
+				continue
+			}
 		}
+		w.config.OnError(fmt.Errorf("reporting on task %s: %w", a.taskID, err))
 		// Any other refusal, such as that of an expired key, may pass.
-		if isInvalid || isOver(err) || !sleep(w.reporting, backoffMax) {
+		if err.Code == ErrInvalidArgument || isOver(err) || !sleep(w.reporting, backoffMax) {
 			return
 		}
 	}

@@ -15,7 +15,7 @@ import (
 // An error or a panic fails the attempt; see also [Permanent], [RetryAfter] and [Snooze].
 //
 // It has to stop when ctx ends. [context.Cause] is then [ErrTaskCancelled], [ErrAttemptTimedOut],
-// [ErrLeaseLost] or [ErrWorkerStopped].
+// [ErrLeaseLost], [ErrRunReplaced], [ErrRunTerminated] or [ErrWorkerStopped].
 type Handler func(ctx context.Context, job *Job) (result any, err error)
 
 // The causes with which the context of a [Handler] ends.
@@ -24,6 +24,10 @@ var (
 	ErrAttemptTimedOut = errors.New("the attempt took longer than the task allows")
 	ErrLeaseLost       = errors.New("the lease was lost, or could not be renewed in time")
 	ErrWorkerStopped   = errors.New("the worker stopped before the handler had ended")
+	// ErrRunReplaced only asks the handler to end soon; its outcome still counts.
+	ErrRunReplaced = errors.New("a later occurrence of the schedule waits for the end of this run")
+	// ErrRunTerminated is also an ErrTaskCancelled for [errors.Is].
+	ErrRunTerminated = fmt.Errorf("%w by the overlap policy of its schedule", ErrTaskCancelled)
 )
 
 // Job is one attempt of a task.
@@ -31,7 +35,8 @@ type Job struct {
 	Task Task
 	// Attempt counts from 1.
 	Attempt int
-	// LastAttempt means that the retry policy allows no other.
+	// LastAttempt means that a failure ends the task. False promises no other attempt: the task may
+	// grow too old for it.
 	LastAttempt bool
 	// IdempotencyKey is the same for all attempts of a task. Deduplicate side effects by it.
 	IdempotencyKey string
@@ -76,7 +81,8 @@ func Permanent(err error) error {
 	return &permanentError{err}
 }
 
-// RetryAfter marks an error so that the next attempt waits at least so long. It returns nil for nil.
+// RetryAfter marks an error so that the next attempt waits at least so long, up to 366 days. It
+// returns nil for nil.
 func RetryAfter(delay time.Duration, err error) error {
 	if err == nil {
 		return nil
@@ -119,7 +125,6 @@ const (
 	progressBytesMax = 1 << 10
 	messageBytesMax  = 4 << 10
 	stackBytesMax    = 8 << 10
-	retryAfterMax    = 7 * 24 * time.Hour
 )
 
 // outcomeOf turns what a handler returned into its report. An error that has a method
@@ -129,7 +134,7 @@ func outcomeOf(result any, err error) report {
 		return report{":complete", object{"completed": completedWith(result)}}
 	}
 	if snooze := (*snoozeError)(nil); errors.As(err, &snooze) {
-		return report{":snooze", object{"snoozed": object{"delay": max(snooze.delay, time.Second)}}}
+		return snoozed(snooze.delay)
 	}
 	// Unlike err.Error(), Sprint survives an error that is a nil pointer.
 	failed := object{"message": clip(fmt.Sprint(err), messageBytesMax)}
@@ -137,7 +142,7 @@ func outcomeOf(result any, err error) report {
 		failed["permanent"] = true
 	}
 	if later := (*retryAfterError)(nil); errors.As(err, &later) {
-		failed["retryAfter"] = min(max(later.delay, 0), retryAfterMax)
+		failed["retryAfter"] = max(later.delay, 0)
 	}
 	if panicked := (*panicError)(nil); errors.As(err, &panicked) {
 		failed["stack"] = clip(string(panicked.stack), stackBytesMax)
@@ -145,8 +150,14 @@ func outcomeOf(result any, err error) report {
 	if typed := interface{ ErrorType() string }(nil); errors.As(err, &typed) {
 		failed["errorType"] = typed.ErrorType()
 	}
-	return report{":fail", object{"failed": failed}}
+	return failedWith(failed)
 }
+
+func snoozed(delay time.Duration) report {
+	return report{":snooze", object{"snoozed": object{"delay": delay}}}
+}
+
+func failedWith(failed object) report { return report{":fail", object{"failed": failed}} }
 
 // clip cuts text between characters.
 func clip(text string, bytesMax int) string {

@@ -2,7 +2,9 @@ package schedd
 
 import (
 	"context"
+	"errors"
 	"net/http"
+	"slices"
 	"time"
 )
 
@@ -21,7 +23,25 @@ func (r Reports) Fail(ctx context.Context, taskID, token string, failure error) 
 	if failure == nil {
 		return invalid("failure", "is nil: call Complete to report success")
 	}
-	return r.send(ctx, taskID, token, outcomeOf(nil, failure), &struct{}{})
+	outcome := outcomeOf(nil, failure)
+	for left := fallbacksMax; ; left-- {
+		err := r.send(ctx, taskID, token, outcome, &struct{}{})
+		var refusal *Error
+		if left == 0 || !errors.As(err, &refusal) || !isAboutTheWait(refusal) {
+			return err
+		}
+		var change string
+		if outcome, change = fallbackFor(outcome, refusal.Message); change == "" {
+			return err
+		}
+		message := "was refused (" + refusal.Message + "), so " + change
+		r.client.config.OnWarning(Warning{"WAIT_CHANGED", refusal.Violations[0].Field, message})
+	}
+}
+
+func isAboutTheWait(refusal *Error) bool {
+	fields := []string{"failed.retry_after", "snoozed.delay"}
+	return len(refusal.Violations) == 1 && slices.Contains(fields, refusal.Violations[0].Field)
 }
 
 // Extend promises the report within so long from now. It tells if the task has been cancelled.

@@ -25,10 +25,13 @@ const (
 	leaseTTLMax        = 12 * time.Hour
 	defaultStopTimeout = 30 * time.Second
 	leaseTasksMax      = 100
-	// A node finishes a long poll even if its caller has hung up, and what it leased then would
+	// noTasks makes a poll lease nothing, and only tell of overdue handlers.
+	noTasks = -1
+	// A task may be on its way when a poll is abandoned, and would then
 	// lose an attempt. So a worker that stops waits for its poll, which therefore has to be short.
 	leaseWait = 2 * time.Second
-	// abortGrace is how long a worker still waits for handlers whose contexts it has ended.
+	// abortGrace is how long a worker still waits for handlers whose contexts it has ended, and then
+	// for the reports of those that have not.
 	abortGrace = time.Second
 	pauseFirst = time.Millisecond
 	pauseMax   = 250 * time.Millisecond
@@ -43,14 +46,15 @@ type WorkerConfig struct {
 	// Concurrency is how many handlers run at a time. Default 10.
 	Concurrency int
 	// LeaseTTL is how long the worker may be out of reach before others get its tasks. It sends
-	// four heartbeats in this time, which also tell it of cancellations. Default 15 s, at least 5 s.
+	// four heartbeats in this time, and at least one in 5 s, which also tell it of cancellations.
+	// Default 15 s, at least 5 s.
 	LeaseTTL time.Duration
 	// StopTimeout is how long handlers may go on after the context of Run has ended. Default 30 s.
 	StopTimeout time.Duration
 	// ID names the worker in the history of its tasks. Default: host, process id and a random part.
 	ID string
-	// OnError is told of errors that the worker survives, such as a lost node. It is called from
-	// several goroutines. Default: a warning through log/slog.
+	// OnError is told of errors that the worker survives, such as a lost node or a handler that
+	// ignores its context. It is called from several goroutines. Default: a warning through log/slog.
 	OnError func(error)
 	// OnHandlerError is told of each error or panic with which a handler fails its attempt. The
 	// error of a panic has a method Stack() []byte. It is called from several goroutines. Default:
@@ -66,9 +70,14 @@ type Worker struct {
 	slots    chan struct{}
 	attempts sync.WaitGroup
 	hasRun   atomic.Bool
+	// overdueCount is of the handlers that ignore the request to stop.
+	overdueCount atomic.Int32
+	// hasOlderNodes means that a node has refused that count, as those before 0.6.0 do.
+	hasOlderNodes bool
 
-	// A stop has three stages: no more tasks, handlers are told to stop, nothing more is sent.
-	leasing, handling, reporting stage
+	// A stop has four stages: no more tasks, handlers are told to stop, they are given up on, and
+	// nothing more is sent.
+	leasing, handling, waiting, reporting stage
 }
 
 // stage is something that the worker does until it calls end.
@@ -113,7 +122,7 @@ func (c *Client) NewWorker(config WorkerConfig) (*Worker, error) {
 	}
 	return &Worker{
 		client: c, config: config, slots: make(chan struct{}, config.Concurrency),
-		leasing: newStage(), handling: newStage(), reporting: newStage(),
+		leasing: newStage(), handling: newStage(), waiting: newStage(), reporting: newStage(),
 	}, nil
 }
 
@@ -142,7 +151,7 @@ func (w *Worker) Run(ctx context.Context) error {
 }
 
 // Shutdown stops the worker as the end of Run's context does, but gives handlers until ctx ends.
-// After that their contexts end, their tasks are retried, and it returns the error of ctx.
+// After that their contexts end, which uses up no attempt, and it returns the error of ctx.
 func (w *Worker) Shutdown(ctx context.Context) error {
 	w.leasing.end(nil)
 	if !w.hasRun.Load() {
@@ -154,6 +163,8 @@ func (w *Worker) Shutdown(ctx context.Context) error {
 	case <-ctx.Done():
 	}
 	w.handling.end(ErrWorkerStopped)
+	sleep(w.reporting, abortGrace)
+	w.waiting.end(nil)
 	sleep(w.reporting, abortGrace)
 	w.reporting.end(nil)
 	return ctx.Err()
@@ -198,11 +209,19 @@ func (w *Worker) leaseLoop(values context.Context) error {
 	}
 }
 
-// takeSlots waits for room, and returns how many tasks to ask for: 0 once the worker stops.
+// takeSlots waits for room, and returns how many tasks to ask for: 0 once the worker stops, and
+// noTasks if there is no room but something to tell.
 func (w *Worker) takeSlots() int {
-	select {
-	case w.slots <- struct{}{}:
-	case <-w.leasing.Done():
+	for hasSlot := false; !hasSlot && w.leasing.Err() == nil; {
+		select {
+		case w.slots <- struct{}{}:
+			hasSlot = true
+		case <-w.leasing.Done():
+		case <-time.After(leaseWait):
+			if w.overdueCount.Load() > 0 && !w.hasOlderNodes {
+				return noTasks
+			}
+		}
 	}
 	if w.leasing.Err() != nil {
 		return 0
@@ -225,6 +244,10 @@ func (w *Worker) lease(count int, isFirst bool) (_ []assignment, sentAt time.Tim
 	if w.config.Handlers["*"] == nil {
 		fields["handlers"] = slices.Sorted(maps.Keys(w.config.Handlers))
 	}
+	overdueCount := w.overdueCount.Load()
+	if !w.hasOlderNodes {
+		fields["overdueCount"] = overdueCount
+	}
 	r := w.client.newRequest(http.MethodPost, "tasks:lease", fields)
 	r.wait = leaseWait
 	tries := w.client.newTries()
@@ -238,6 +261,9 @@ func (w *Worker) lease(count int, isFirst bool) (_ []assignment, sentAt time.Tim
 			return nil, sentAt, nil
 		case err.TryAgain == TryAgainNo && isFirst:
 			return nil, sentAt, err
+		case err.Code == ErrInvalidArgument && (overdueCount > 0 || count == noTasks) && !w.hasOlderNodes:
+			w.hasOlderNodes = true
+			return nil, sentAt, nil
 		}
 		w.config.OnError(fmt.Errorf("asking for tasks: %w", err))
 		delay := tries.delay(err)

@@ -56,8 +56,7 @@ func TestWhatHandlersDoIsRecorded(t *testing.T) {
 		"typed":       {returning(nil, fmt.Errorf("sending: %w", &quotaError{})), "quota sending: 0 left"},
 		"nil-pointer": {returning(nil, (*quotaError)(nil)), "FAILED"},
 		"wrapped":     {returning(nil, fmt.Errorf("a: %w", Permanent(errors.New("\xff")))), "PERMANENT_ERROR"},
-		"long-snooze": {returning(nil, Snooze(10*366*24*time.Hour)), "366 days"},
-		"timeout":     {func(ctx context.Context, _ *Job) (any, error) { <-ctx.Done(); return nil, ctx.Err() }, "took longer"},
+		"timeout":     {func(ctx context.Context, _ *Job) (any, error) { <-ctx.Done(); return nil, ctx.Err() }, "within the attempt timeout"},
 	}
 	client, handlers := newTestClient(t, nodeConfig(t)), map[string]Handler{}
 	for name, each := range cases {

@@ -27,7 +27,6 @@ from schedd import (
     NonRetryableError,
     RetryAfter,
     SchedulerError,
-    Snooze,
     TaskFields,
     Worker,
     WorkerTask,
@@ -301,7 +300,6 @@ class LiveTest(unittest.TestCase):
             "stop": (lambda _: next(iter(())), "FAILED "),
             "surrogate": (throw(ValueError("\udc80" * 9000)), "FAILED ValueError"),
             "long-wait": (throw(RetryAfter(timedelta(days=999))), "FAILED"),
-            "long-snooze": (throw(Snooze(timedelta(days=999))), "FAILED ValueError"),
             "bad-json": (lambda task: task.payload, "FAILED NonRetryableError"),
             "object": (lambda _: object(), "COMPLETED the result was left out"),
             "hidden": (lambda task: coroutine(task), "COMPLETED ran"),
@@ -386,10 +384,12 @@ class LiveTest(unittest.TestCase):
 
     def test_the_attempt_timeout_of_the_queue_aborts_a_handler(self) -> None:
         self.client.queues.create("q", attempt_timeout=timedelta(seconds=1), retry=ONCE)
-        with Worker(self.client, {"w": lambda task: task.sleep(HOUR)}, queues=["q"]):
+        worker = Worker(self.client, {"w": lambda task: task.sleep(HOUR)}, queues=["q"])
+        with self.assertLogs("schedd.worker") as logs, worker:
             self.client.tasks.create(task_id="a", worker="w", queue="q")
             error = self.client.tasks.wait("a", timeout=MINUTE).last_error
-        self.assertEqual(error and error.message, "the attempt took longer than the task allows")
+        self.assertEqual(error and error.kind, "TIMEOUT")
+        self.assertIn("the attempt took longer than the task allows", "".join(logs.output))
 
     def test_a_receiver_reports_later(self) -> None:
         deliveries: queue.Queue[Delivery] = queue.Queue()

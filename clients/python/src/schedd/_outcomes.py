@@ -1,10 +1,10 @@
 """What a worker's handler may raise, and how the end of an attempt is reported."""
 
 import traceback
-from datetime import datetime, timedelta
-from typing import Literal, NamedTuple, Union
+from datetime import datetime, timedelta, timezone
+from typing import Literal, NamedTuple, Optional, Union
 
-from schedd._content import Content, cut_text, omitted_result
+from schedd._content import Content, cut_text
 from schedd._wire import Json, encode
 
 # The server stores no more than this.
@@ -12,12 +12,16 @@ MESSAGE_BYTES_MAX = 4 * 1024
 STACK_BYTES_MAX = 8 * 1024
 ERROR_TYPE_BYTES_MAX = 128
 
-AbortCause = Literal["CANCELLED", "TIMED_OUT", "LEASE_LOST", "WORKER_STOPPED"]
+AbortCause = Literal[
+    "CANCELLED", "TIMED_OUT", "LEASE_LOST", "TERMINATED", "REPLACED", "WORKER_STOPPED"
+]
 
 _SENTENCES: dict[AbortCause, str] = {
     "CANCELLED": "the task was cancelled",
     "TIMED_OUT": "the attempt took longer than the task allows",
     "LEASE_LOST": "the lease was lost, or could not be renewed in time",
+    "TERMINATED": "the overlap policy of the schedule ended the run",
+    "REPLACED": "a later occurrence of the schedule waits for the end of this run",
     "WORKER_STOPPED": "the worker stopped before the handler had ended",
 }
 
@@ -27,7 +31,7 @@ class NonRetryableError(Exception):
 
 
 class RetryAfter(Exception):
-    """Fails the attempt; the retry waits at least `delay`."""
+    """Fails the attempt; the retry waits at least `delay`, up to 366 days."""
 
     def __init__(self, delay: timedelta, message: str = "try again later") -> None:
         super().__init__(message)
@@ -58,6 +62,8 @@ class Outcome(NamedTuple):
 
     verb: Literal["complete", "fail", "snooze", "release"]
     fields: Json
+    wait: Optional[timedelta] = None
+    """The wait that the fields ask for."""
 
 
 def completed(result: Content) -> Outcome:
@@ -66,13 +72,20 @@ def completed(result: Content) -> Outcome:
     return Outcome("complete", {"completed": fields})
 
 
-def outcome_of_error(error: BaseException) -> Outcome:
+def snoozed(until: Union[timedelta, datetime], reset_attempts: bool) -> Outcome:
+    name, hint = ("until", datetime) if isinstance(until, datetime) else ("delay", timedelta)
+    fields = {name: encode(hint, until, "until"), "resetAttempts": reset_attempts}
+    wait = until - datetime.now(timezone.utc) if isinstance(until, datetime) else until
+    return Outcome("snooze", {"snoozed": fields}, wait)
+
+
+def outcome_of_error(error: BaseException, cause: Optional[AbortCause]) -> Outcome:
+    """`cause` is why the handler was told to stop, if it was."""
     if isinstance(error, Snooze):
-        name, hint = (
-            ("until", datetime) if isinstance(error.until, datetime) else ("delay", timedelta)
-        )
-        snoozed = {name: encode(hint, error.until, "until"), "resetAttempts": error.reset_attempts}
-        return Outcome("snooze", {"snoozed": snoozed})
+        return snoozed(error.until, error.reset_attempts)
+    # An abort surfaces as any error, but these two are the handler's own verdict.
+    if isinstance(error, (NonRetryableError, RetryAfter)):
+        cause = None
     stack = "".join(traceback.format_exception(type(error), error, error.__traceback__))
     delay = error.delay if isinstance(error, RetryAfter) else None
     failed = {
@@ -81,19 +94,30 @@ def outcome_of_error(error: BaseException) -> Outcome:
         # A traceback has its most telling lines last, so its beginning is cut.
         "stack": cut_text(stack[::-1], STACK_BYTES_MAX)[::-1],
         "permanent": isinstance(error, NonRetryableError),
-        "retryAfter": encode(timedelta, delay, "delay"),
+        # Unset rather than false: nodes before 0.6.0 refuse these fields.
+        "interrupted": cause == "WORKER_STOPPED" or None,
+        "timedOut": cause == "TIMED_OUT" or None,
     }
-    return Outcome("fail", {"failed": failed})
+    return failed_with(failed, delay)
 
 
-def fallback_for(outcome: Outcome, why: str) -> Outcome:
-    """Replaces an outcome that the server refused as invalid, keeping its success or failure."""
-    if outcome.verb == "complete":
-        return completed(omitted_result(why))
-    if outcome.verb == "fail":
-        failed = {**outcome.fields["failed"], "errorType": None, "retryAfter": None}
-        return Outcome("fail", {"failed": failed})
-    return outcome_of_error(ValueError(f"the outcome of the attempt was refused: {why}"))
+def timed_out() -> Outcome:
+    """For a handler that runs on beyond the attempt timeout."""
+    return Outcome("fail", {"failed": {"message": _SENTENCES["TIMED_OUT"], "timedOut": True}})
+
+
+def abandoned(lease_ttl: timedelta) -> Outcome:
+    """For a handler that ignores the stop of its worker.
+
+    Its task waits as long as its lease would have lasted, in which the process usually ends.
+    """
+    message = "the worker stopped, and its handler did not end when it was told to"
+    return failed_with({"message": message, "interrupted": True}, lease_ttl)
+
+
+def failed_with(failed: Json, wait: Optional[timedelta]) -> Outcome:
+    retry_after = encode(timedelta, wait, "delay")
+    return Outcome("fail", {"failed": {**failed, "retryAfter": retry_after}}, wait)
 
 
 def _message_of(error: BaseException) -> str:

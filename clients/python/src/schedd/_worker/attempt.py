@@ -8,14 +8,16 @@ import asyncio
 import math
 import time
 from collections.abc import Callable
-from dataclasses import dataclass
-from typing import Optional
+from dataclasses import dataclass, replace
+from datetime import timedelta
+from typing import Any, Optional
 
 from schedd._async.calls import AsyncCalls, new_request_id
 from schedd._errors import SchedulerError
-from schedd._outcomes import AbortCause, Outcome, fallback_for
+from schedd._outcomes import AbortCause, AttemptAborted, Outcome, abandoned, timed_out
 from schedd._retries import segment
 from schedd._wire import Json
+from schedd._worker.fallback import FALLBACKS_MAX, fallback_for
 from schedd._worker.handlers import Handlers, outcome_of
 from schedd._worker.task import Assignment, WorkerTask
 
@@ -25,8 +27,20 @@ HEARTBEAT_SECONDS_MAX = 5.0
 HEARTBEAT_SECONDS_MIN = 1.0
 # The share of a lease that is left for a handler to stop in.
 MARGIN_SHARE = 0.1
+# A node before 0.6.0 does not time an attempt out by itself. It hears of a handler that goes on
+# this long after its timeout.
+TIMEOUT_GRACE_SECONDS = 0.25
+# A handler that still runs this long after it was told to stop is overdue.
+OVERDUE_SECONDS = 5
+
+RELEASED = Outcome("release", {})
 
 _ENDED = ("STALE_LEASE", "SESSION_NOT_FOUND", "TASK_NOT_FOUND")
+_STOP_REASONS: dict[str, AbortCause] = {
+    "REVOCATION_REASON_CANCELLED": "CANCELLED",
+    "REVOCATION_REASON_TERMINATED": "TERMINATED",
+    "REVOCATION_REASON_REPLACED": "REPLACED",
+}
 
 
 @dataclass(frozen=True)
@@ -48,7 +62,13 @@ class WorkerAttempt:
         self._times_out = time.monotonic() + (timeout.total_seconds() if timeout else math.inf)
         self._handling: Optional[asyncio.Task[Outcome]] = None
         self._alarm: Optional[asyncio.TimerHandle] = None
+        self._overdue_alarm: Optional[asyncio.TimerHandle] = None
+        self._abandoned: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        # The lease has ended, so there is nothing to renew or report.
         self._is_revoked = False
+        # The outcome does not count, but its report frees the task's place in the queue's limits.
+        self._is_cancelled = False
+        self.is_overdue = False
 
     async def run(self) -> None:
         # An answer that was long on its way may name a lease that has passed to another worker.
@@ -62,16 +82,20 @@ class WorkerAttempt:
         keeping = asyncio.ensure_future(self._keep_lease())
         self._set_alarm()
         try:
-            await asyncio.wait([self._handling])
-            await self._report_end(self._handling)
-        finally:
+            outcome = await self._await_outcome(self._handling)
+            if outcome is not None and not self._is_revoked:
+                await self._report_end(outcome)
             keeping.cancel()
-            if self._alarm is not None:
-                self._alarm.cancel()
+            # A handler that outlives its attempt keeps its slot.
+            await self._until_ended(self._handling, None)
+        finally:
+            for pending in (keeping, self._alarm, self._overdue_alarm):
+                if pending is not None:
+                    pending.cancel()
 
     async def release(self) -> None:
         """Gives the task back without using up an attempt."""
-        await self._report(Outcome("release", {}))
+        await self._report_end(RELEASED)
 
     def abort(self, cause: AbortCause) -> None:
         if self._task.abort_cause is not None or (self._handling and self._handling.done()):
@@ -80,6 +104,23 @@ class WorkerAttempt:
         self._task.aborted.set()
         if self._handling is not None:
             self._handling.cancel()
+            loop = asyncio.get_running_loop()
+            self._overdue_alarm = loop.call_later(OVERDUE_SECONDS, self._on_overdue, cause)
+
+    def abandon(self) -> None:
+        """Stops waiting for the handler. Left to expire, the lease would use up an attempt."""
+        self._abandoned.set_result(None)
+
+    def _on_overdue(self, cause: AbortCause) -> None:
+        if self._handling is None or self._handling.done():
+            return
+        self.is_overdue = True
+        message = (
+            f"the handler of task {self._task.task_id} still runs {OVERDUE_SECONDS} s after it was "
+            f"told to stop ({AttemptAborted(cause)}), and takes up a slot until it ends: call "
+            "task.raise_if_aborted() between its steps"
+        )
+        self._context.on_error(SchedulerError("HANDLER_OVERDUE", message))
 
     def _set_alarm(self) -> None:
         if self._alarm is not None:
@@ -108,45 +149,70 @@ class WorkerAttempt:
         try:
             answer = await self._send("heartbeat", fields, None)
         except SchedulerError as error:
-            if error.code in _ENDED:
-                self._revoke("LEASE_LOST")
-            else:
+            if error.code not in _ENDED:
                 await self._back_off(error)
+                return
+            self._is_revoked = True
+            is_timeout = error.metadata.get("stop_reason") == "TIMED_OUT"
+            self.abort("TIMED_OUT" if is_timeout else "LEASE_LOST")
             return
-        if answer.get("cancelRequested"):
-            self._revoke("CANCELLED")
-        else:
-            # The answer's own time shrinks towards the attempt's timeout, which has its own alarm.
-            self._renewed = sent
+        # The answer's own time shrinks towards the attempt's timeout, which has its own alarm.
+        self._renewed = sent
+        cause = _STOP_REASONS.get(answer.get("stopReason", ""))
+        if cause is not None or answer.get("cancelRequested"):
+            self._is_cancelled = cause != "REPLACED"
+            self._is_revoked = answer.get("leaseTtl") is None
+            self.abort(cause or "CANCELLED")
 
-    def _revoke(self, cause: AbortCause) -> None:
-        self._is_revoked = True
-        self.abort(cause)
-
-    async def _report_end(self, handling: "asyncio.Task[Outcome]") -> None:
-        if self._is_revoked:
-            return
+    async def _await_outcome(self, handling: "asyncio.Task[Outcome]") -> Optional[Outcome]:
+        """None: there is nothing to report, since a cancelled task has to keep its place."""
+        seconds = self._times_out + TIMEOUT_GRACE_SECONDS - time.monotonic()
+        await self._until_ended(handling, None if math.isinf(seconds) else seconds)
         if handling.cancelled():
             # It was aborted before its first step, so the handler was never called.
-            await self.release()
-            return
-        outcome = handling.result()
-        refusal = await self._report(outcome)
-        if refusal is not None and refusal.code == "INVALID_ARGUMENT":
-            await self._report(fallback_for(outcome, refusal.message))
+            return RELEASED
+        if handling.done():
+            return handling.result()
+        if self._is_cancelled:
+            return None
+        lease_ttl = timedelta(seconds=self._context.lease_seconds)
+        return abandoned(lease_ttl) if self._abandoned.done() else timed_out()
+
+    async def _until_ended(
+        self, handling: "asyncio.Task[Outcome]", seconds: Optional[float]
+    ) -> None:
+        either: list[asyncio.Future[Any]] = [handling, self._abandoned]
+        await asyncio.wait(either, timeout=seconds, return_when=asyncio.FIRST_COMPLETED)
+
+    async def _report_end(self, outcome: Outcome) -> None:
+        for fallbacks_left in range(FALLBACKS_MAX, -1, -1):
+            refusal = await self._report(outcome)
+            if refusal is None:
+                return
+            fallback = fallback_for(outcome, refusal.message) if fallbacks_left else None
+            change = fallback.change if fallback else "its lease will expire"
+            what = f"the outcome of task {self._task.task_id} was refused ({refusal.message})"
+            self._context.on_error(replace(refusal, message=f"{what}, so {change}"))
+            if fallback is None:
+                return
+            outcome = fallback.outcome
 
     async def _report(self, outcome: Outcome) -> Optional[SchedulerError]:
-        """Outlasts any outage. Returns the error if a node refuses the report for good."""
+        """Outlasts any outage. Returns the error if a node refuses the report as invalid."""
         request_id = new_request_id()
         while True:
             try:
                 await self._send(outcome.verb, outcome.fields, request_id)
                 return None
             except SchedulerError as error:
-                # Any other refusal, such as that of an expired key, may pass.
-                if error.code in (*_ENDED, "INVALID_ARGUMENT"):
-                    self._context.on_error(error)
+                if error.code == "INVALID_ARGUMENT":
                     return error
+                if error.code in _ENDED:
+                    # A node that has cancelled the attempt, or timed it out, is expected to say so.
+                    if not self._is_cancelled and self._task.abort_cause != "TIMED_OUT":
+                        self._context.on_error(error)
+                    return None
+                # Any other refusal, such as that of an expired key, may pass.
                 await self._back_off(error)
 
     async def _back_off(self, error: SchedulerError) -> None:

@@ -53,7 +53,7 @@ def _failed(handlers: Handlers, task: WorkerTask, error: BaseException) -> Outco
     has_obeyed = isinstance(error, AttemptAborted) and error.cause != "TIMED_OUT"
     if not has_obeyed and not isinstance(error, Snooze):
         handlers.on_failure(error, task)
-    return outcome_of_error(error)
+    return outcome_of_error(error, task.abort_cause)
 
 
 def _handler_for(handlers: Mapping[str, Handler], name: str) -> Handler:

@@ -35,11 +35,15 @@ if TYPE_CHECKING:
 
 CONCURRENCY_MAX = 10_000
 LEASE_TASKS_MAX = 100
-# A node does not notice that a poll was abandoned, and would lease a task to nobody. So `stop`
-# waits for the poll in flight, which therefore is short.
+# As `maxTasks`: the poll leases nothing, and only tells of overdue handlers.
+NO_TASKS = -1
+# A task may be on its way when a poll is abandoned, and would be leased to nobody. So `stop` waits
+# for the poll in flight, which therefore is short.
 POLL_SECONDS = 1.5
 # After the timeout of `stop`: the time for the last poll, and for aborted handlers to be reported.
 LAST_SECONDS = POLL_SECONDS + 0.5
+# Then: the time to report the handlers that have not ended.
+LAST_REPORTS_SECONDS = 1.0
 PAUSE_SECONDS_FIRST = 0.001
 PAUSE_SECONDS_MAX = 0.25
 STALL_CHECK_SECONDS = 1.0
@@ -63,7 +67,7 @@ class WorkerOptions(TypedDict, total=False):
     lease_ttl: timedelta
     """How long the worker may be silent before it loses its tasks. Default 15 seconds."""
     stop_timeout: timedelta
-    """How long a stop waits for running handlers before it aborts them. Default 30 seconds."""
+    """When a stop aborts running handlers, which uses up no attempt. Default 30 seconds."""
     worker_id: str
     """Default: host, process and a random part."""
     on_error: Callable[[SchedulerError], None]
@@ -126,6 +130,7 @@ class AsyncWorker:
         self._attempts: dict[asyncio.Task[None], WorkerAttempt] = {}
         self._retries: Optional[Retries] = None
         self._pause = 0.0
+        self._tells_overdue = True
         self._polling: Optional[asyncio.Task[None]] = None
         self._stopping: Optional[asyncio.Task[None]] = None
 
@@ -175,10 +180,10 @@ class AsyncWorker:
     async def _poll_until_stopped(self, accepted: asyncio.Future[None]) -> None:
         poll: Optional[_Poll] = None
         while self._stopping is None:
-            if len(self._attempts) >= self._concurrency:
-                self._has_room.clear()
-                await self._has_room.wait()
-                continue
+            if self._room() <= 0:
+                await self._wait_for_room(POLL_SECONDS)
+                if self._stopping is not None or (self._room() <= 0 and not self._overdue_count()):
+                    continue
             if poll is None or not poll.may_hold_tasks:
                 poll = self._new_poll(POLL_SECONDS if accepted.done() else 0)
             try:
@@ -188,20 +193,37 @@ class AsyncWorker:
                 if error.try_again == "no" and not accepted.done():
                     raise
                 assert poll is not None
+                if error.code == "INVALID_ARGUMENT" and poll.call.fields["overdueCount"]:
+                    # Nodes before 0.6.0 do not know the field.
+                    self._tells_overdue, poll = False, None
+                    continue
                 poll.may_hold_tasks |= error.try_again == "sameRequestId"
                 self._report_error(error)
                 pause = pause_after(error)
             if not accepted.done():
                 accepted.set_result(None)
             if pause > 0 and self._stopping is None:
-                self._has_room.clear()
-                with contextlib.suppress(asyncio.TimeoutError):
-                    await asyncio.wait_for(self._has_room.wait(), pause)
+                await self._wait_for_room(pause)
+
+    def _room(self) -> int:
+        return self._concurrency - len(self._attempts)
+
+    def _overdue_count(self) -> int:
+        attempts = self._attempts.values() if self._tells_overdue else ()
+        return sum(attempt.is_overdue for attempt in attempts)
+
+    async def _wait_for_room(self, seconds: float) -> None:
+        self._has_room.clear()
+        with contextlib.suppress(asyncio.TimeoutError):
+            await asyncio.wait_for(self._has_room.wait(), seconds)
 
     def _new_poll(self, wait: float) -> _Poll:
         request_id = new_request_id()
-        room = min(self._concurrency - len(self._attempts), LEASE_TASKS_MAX)
+        room = min(self._room(), LEASE_TASKS_MAX)
+        if room <= 0:
+            room, wait = NO_TASKS, 0
         body = {**self._wanted, "maxTasks": room, "wait": f"{wait}s", "requestId": request_id}
+        body["overdueCount"] = self._overdue_count() or None
         path = self._context.calls.path("tasks:lease")
         return _Poll(Call("POST", path, body, True, request_id, wait))
 
@@ -253,6 +275,9 @@ class AsyncWorker:
         for attempt in self._attempts.values():
             attempt.abort("WORKER_STOPPED")
         await self._until_idle(LAST_SECONDS)
+        for attempt in self._attempts.values():
+            attempt.abandon()
+        await self._until_idle(LAST_REPORTS_SECONDS)
         for work in self._unfinished():
             work.cancel()
         await self._until_idle(LAST_SECONDS)

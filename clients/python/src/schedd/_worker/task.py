@@ -35,7 +35,7 @@ class WorkerTask:
         self.attempt_number: int = assignment.attempt.attempt_number
         """From 1."""
         self.last_attempt: bool = assignment.last_attempt
-        """The retry policy allows no further attempt."""
+        """A failure ends the task. False promises no other attempt: it may grow too old."""
         self.abort_cause: Optional[AbortCause] = None
         """Why the handler has to stop, once it has to."""
         self.aborted = threading.Event()

@@ -1,0 +1,62 @@
+// What a worker reports when a node has refused its outcome as invalid.
+//   CLIENT-20. A refused outcome is replaced by the nearest that may be accepted: completed work
+//       stays completed, and a wait becomes the longest that the node allows, never none.
+
+import { noteOf, omissionNote } from './base/handler-result.ts'
+import { wallMs } from './base/clock.ts'
+import { msOf, wireDuration } from './wire-values.ts'
+import type { ReportedOutcome } from './worker-outcomes.ts'
+
+const dayMs = 86_400_000
+const snoozeMsMin = 1_000
+const waitMsMax = 366 * dayMs
+/** Nodes before 0.6.0 refuse a longer `retry_after`. */
+const olderRetryAfterMsMax = 7 * dayMs
+
+export interface Fallback {
+  readonly outcome: ReportedOutcome
+  /** What has changed, for people. */
+  readonly change: string
+}
+
+/** Bounds the refusals of one attempt's outcome; a snooze has the most steps to go. */
+export const fallbacksMax = 4
+
+/** Each fallback asks for less than the one before. Undefined: there is nothing left to try. */
+export function fallbackFor(outcome: ReportedOutcome, why: string): Fallback | undefined {
+  const { completed, snoozed, failed } = outcome
+  if (snoozed) return ofSnooze(snoozed, why)
+  if (failed) return ofFailure(failed, why)
+  if (!completed) return undefined
+  const change = 'it completes without its result'
+  return { outcome: { completed: noteOf(omissionNote(why)) }, change }
+}
+
+function ofSnooze(snoozed: NonNullable<ReportedOutcome['snoozed']>, why: string): Fallback {
+  const askedMs = msOf(snoozed.delay) ?? (msOf(snoozed.until) ?? 0) - wallMs()
+  const delayMs = Math.min(Math.max(askedMs, snoozeMsMin), waitMsMax)
+  const delay = wireDuration(delayMs, 'until')
+  if (delayMs !== msOf(snoozed.delay)) {
+    const change = `it is put off by ${spanText(delayMs)}`
+    return { outcome: { snoozed: { ...snoozed, delay, until: null } }, change }
+  }
+  const failed = { message: `the task could not be put off: ${why}`, retryAfter: delay }
+  return { outcome: { failed }, change: 'it fails, and its retry waits as long' }
+}
+
+function ofFailure(failed: NonNullable<ReportedOutcome['failed']>, why: string) {
+  const askedMs = msOf(failed.retryAfter) ?? 0
+  const waitMs = askedMs < 0 ? 0 : [waitMsMax, olderRetryAfterMsMax].find((ms) => askedMs > ms)
+  if (waitMs !== undefined) {
+    const change = `its retry waits ${spanText(waitMs)} or its backoff`
+    const message = `${failed.message} (${change}: ${why})`
+    const retryAfter = wireDuration(waitMs, 'delayMs')
+    return { outcome: { failed: { ...failed, message, retryAfter } }, change }
+  }
+  if (!failed.errorType) return undefined
+  return { outcome: { failed: { ...failed, errorType: '' } }, change: 'its error has no type' }
+}
+
+function spanText(ms: number): string {
+  return ms >= dayMs ? `${Math.round(ms / dayMs)} days` : `${ms / 1_000} s`
+}
