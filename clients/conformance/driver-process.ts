@@ -60,6 +60,11 @@ export class DriverProcess {
     return { id, reply }
   }
 
+  async kill(): Promise<void> {
+    this.child.kill('SIGKILL')
+    await this.ended
+  }
+
   /** Resolves with the exit code. */
   async close(): Promise<unknown> {
     this.child.stdin.end()

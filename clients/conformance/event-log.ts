@@ -12,6 +12,10 @@ export class EventLog<Entry> {
     for (const listener of this.listeners) listener(entry)
   }
 
+  onEach(listener: (entry: Entry) => void): void {
+    this.listeners.add(listener)
+  }
+
   /** The first entry that matches, whether it is there already or comes later. */
   async find(what: string, matches: (entry: Entry) => boolean): Promise<Entry> {
     const known = this.all.find(matches)

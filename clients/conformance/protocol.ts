@@ -43,7 +43,11 @@ export interface Commands {
     readonly timeZone: string
   }
   abort: { readonly call: number }
-  startWorker: { readonly concurrency: number; readonly leaseTtlMs: number }
+  startWorker: {
+    readonly concurrency: number
+    readonly leaseTtlMs: number
+    readonly queue?: string
+  }
   stopWorker: { readonly deadlineMs: number }
   startReceiver: { readonly secrets: readonly string[]; readonly waitMs: number }
   finish: { readonly run: number; readonly outcome: Outcome }
@@ -93,14 +97,19 @@ export interface Reply {
   readonly error?: Failure
 }
 
-/** The fields from `taskId` to `payload` belong to `started`, and `cause` to `aborted`. */
+/**
+ * The fields from `taskId` to `payload` belong to `started`, `cause` to `aborted`, and `text`
+ * to `said`, which has no `run`.
+ */
 export interface HandlerEvent {
-  readonly event: 'started' | 'aborted'
+  readonly event: 'started' | 'aborted' | 'said'
   readonly session: string
   readonly run: number
   readonly taskId?: string
   readonly attempt?: number
+  readonly lastAttempt?: boolean
   readonly fencingToken?: number
   readonly payload?: string
   readonly cause?: string
+  readonly text?: string
 }

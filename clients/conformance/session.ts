@@ -131,7 +131,8 @@ export class Session {
   }
 
   get events(): HandlerEvent[] {
-    return this.driver.events.all.filter(({ session }) => session === this.namespace)
+    const { all } = this.driver.events
+    return all.filter(({ session, event }) => session === this.namespace && event !== 'said')
   }
 
   /** Waits for the call of a handler, counted from 1. */

@@ -32,7 +32,10 @@ const sessions = new Map<string, Session>()
 const calls = new Map<number, AbortController>()
 const runs = new Map<number, (outcome: Outcome) => void>()
 
-const say = (message: Reply | HandlerEvent): void => console.log(JSON.stringify(message))
+const say = (message: Reply | Partial<HandlerEvent>): void => console.log(JSON.stringify(message))
+
+const tellOf = (session: string) => (what: { readonly message: string }) =>
+  say({ event: 'said', session, text: what.message })
 
 type Operation<O extends Op> = (
   command: Command<O>,
@@ -45,7 +48,8 @@ const operations: { [O in Op]: Operation<O> } = {
     // The default of 50 tries lasts about 22 seconds, which is less than the cases' deadlines.
     const retry = { attemptsMax: Infinity }
     const settings = { endpoints, namespace, apiKey, deadlineMs, attemptTimeoutMs, retry }
-    sessions.set(name, { name, namespace, client: new SchedulerClient(settings) })
+    const client = new SchedulerClient({ ...settings, onWarning: tellOf(name) })
+    sessions.set(name, { name, namespace, client })
   },
   async close(_, { worker, server, client }) {
     server?.close().closeAllConnections()
@@ -88,13 +92,21 @@ const operations: { [O in Op]: Operation<O> } = {
   },
 }
 
-function startWorker({ concurrency, leaseTtlMs }: Commands['startWorker'], session: Session): void {
+function startWorker(command: Commands['startWorker'], session: Session): void {
+  const { concurrency, leaseTtlMs, queue = 'default' } = command
   const { client, namespace } = session
   session.worker = new Worker<{ job: string }>({
-    ...{ client, namespace, concurrency, leaseTtlMs },
+    client,
+    namespace,
+    concurrency,
+    leaseTtlMs,
+    queues: [queue],
+    onError: tellOf(session.name),
+    onHandlerError: () => {},
     handlers: {
-      async job({ taskId, payload }, { attemptNumber: attempt, fencingToken, signal }) {
-        const outcome = await handle(session, { taskId, attempt, fencingToken, payload }, signal)
+      async job({ taskId, payload }, { attemptNumber, lastAttempt, fencingToken, signal }) {
+        const about = { taskId, attempt: attemptNumber, lastAttempt, fencingToken, payload }
+        const outcome = await handle(session, about, signal)
         if (outcome.type === 'permanent') throw new NonRetryableError(outcome.text)
         if (outcome.type === 'retryAfter') throw new RetryAfter(outcome.delayMs, outcome.text)
         if (outcome.type === 'snooze') throw new Snooze(outcome.delayMs)

@@ -21,6 +21,7 @@ export interface Said {
   readonly welcome?: {
     readonly sessionId: string
     readonly lostLeases: readonly { readonly taskId: string }[]
+    readonly warnings: readonly { readonly message: string }[]
   } | null
   readonly assignment?: Assigned | null
   readonly reportResult?: {
@@ -38,6 +39,12 @@ export interface Said {
 
 const Client = makeGenericClientConstructor(serviceDefinition('WorkerService') as never, 'worker')
 
+interface RawWorkerOptions {
+  readonly credits?: number
+  readonly keepaliveMs?: number
+  readonly onSaid?: (message: Said) => void
+}
+
 export class RawWorker {
   readonly said: Said[] = []
   ended = false
@@ -47,15 +54,14 @@ export class RawWorker {
   private readonly keepalive: NodeJS.Timeout | undefined
   private sequence = 0
 
-  constructor(
-    address: string,
-    hello: object,
-    options: { readonly credits?: number; readonly keepaliveMs?: number } = {},
-  ) {
+  constructor(address: string, hello: object, options: RawWorkerOptions = {}) {
     this.client = new Client(address, credentials.createInsecure())
     const open = this.client['PollTasks'] as () => ClientDuplexStream<object, Said>
     this.stream = open.call(this.client)
-    this.stream.on('data', (message: Said) => this.said.push(message))
+    this.stream.on('data', (message: Said) => {
+      this.said.push(message)
+      options.onSaid?.(message)
+    })
     this.stream.on('error', (error) => {
       this.error = error
       this.ended = true

@@ -72,9 +72,13 @@ class Session:
             api_key=command["apiKey"],
             timeout=command["deadlineMs"] * MS,
             try_timeout=command["attemptTimeoutMs"] * MS,
+            on_warning=self.tell,
         )
         self.worker: Any = None
         self.server: Optional[ThreadingHTTPServer] = None
+
+    def tell(self, what: Any) -> None:
+        write(event="said", session=self.name, text=what.message)
 
     async def ask(self, c: Json) -> Optional[Json]:
         op, request_id = c["op"], c.get("requestId")
@@ -110,7 +114,12 @@ class Session:
             )
             return {"scheduleId": made.schedule_id}
         if op == "startWorker":
-            await self.start_worker(concurrency=c["concurrency"], lease_ttl=c["leaseTtlMs"] * MS)
+            await self.start_worker(
+                concurrency=c["concurrency"],
+                lease_ttl=c["leaseTtlMs"] * MS,
+                queues=[c.get("queue", "default")],
+                on_error=self.tell,
+            )
         elif op == "stopWorker":
             await call(self.worker.stop, c["deadlineMs"] * MS)
         elif op == "startReceiver":
@@ -133,6 +142,8 @@ class Session:
         run = next(run_numbers)
         runs[run] = concurrent.futures.Future()
         about = {"attempt": task.attempt_number, "fencingToken": task.fencing_token}
+        if isinstance(task, schedd.WorkerTask):
+            about["lastAttempt"] = task.last_attempt
         write(
             event="started",
             session=self.name,

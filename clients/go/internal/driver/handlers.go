@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http/httptest"
@@ -27,6 +28,8 @@ var (
 		schedd.ErrAttemptTimedOut: "TIMED_OUT",
 		schedd.ErrLeaseLost:       "LEASE_LOST",
 		schedd.ErrWorkerStopped:   "WORKER_STOPPED",
+		schedd.ErrRunReplaced:     "REPLACED",
+		schedd.ErrRunTerminated:   "TERMINATED",
 	}
 )
 
@@ -51,10 +54,12 @@ func (s *session) startWorker(c command) (err error) {
 	s.Lock()
 	defer s.Unlock()
 	s.worker, err = s.client.NewWorker(schedd.WorkerConfig{
-		Handlers:    map[string]schedd.Handler{"job": s.runJob},
-		Concurrency: c.Concurrency,
-		LeaseTTL:    c.LeaseTTLMs.duration(),
-		OnError:     func(error) {},
+		Handlers:       map[string]schedd.Handler{"job": s.runJob},
+		Concurrency:    c.Concurrency,
+		LeaseTTL:       c.LeaseTTLMs.duration(),
+		OnError:        func(err error) { s.tell(err.Error()) },
+		Queues:         []string{cmp.Or(c.Queue, "default")},
+		OnHandlerError: func(*schedd.Job, error) {},
 	})
 	if err == nil {
 		go s.worker.Run(context.Background())
@@ -62,10 +67,14 @@ func (s *session) startWorker(c command) (err error) {
 	return err
 }
 
+func (s *session) tell(text string) {
+	say(message{"event": "said", "session": s.name, "text": text})
+}
+
 func (s *session) runJob(ctx context.Context, job *schedd.Job) (any, error) {
 	o := s.handle(ctx, message{
 		"taskId": job.Task.ID, "payload": string(job.Task.Payload),
-		"attempt": job.Attempt, "fencingToken": job.FencingToken,
+		"attempt": job.Attempt, "lastAttempt": job.LastAttempt, "fencingToken": job.FencingToken,
 	})
 	switch o.Type {
 	case "throw":

@@ -19,7 +19,7 @@ import (
 // command has the fields of all operations.
 type command struct {
 	ID, Call, Run                           int
-	Op, Session                             string
+	Op, Session, Queue                      string
 	Rest, Secrets                           []string
 	Namespace, APIKey, RequestID, Etag      string
 	TaskID, Payload, LabelSelector          string

@@ -86,6 +86,7 @@ func (s *session) connect(c command) (err error) {
 		APIKey:         c.APIKey,
 		Timeout:        c.DeadlineMs.duration(),
 		AttemptTimeout: c.AttemptTimeoutMs.duration(),
+		OnWarning:      func(w schedd.Warning) { s.tell(w.Message) },
 	})
 	return err
 }

@@ -1,0 +1,84 @@
+// The path of a client library's worker, through its driver of clients/conformance.
+
+import assert from 'node:assert/strict'
+import { randomUUID } from 'node:crypto'
+import type { TestContext } from 'node:test'
+import { type DriverOptions, DriverProcess } from '../../clients/conformance/driver-process.ts'
+import { waitMsMax } from '../../clients/conformance/event-log.ts'
+import type { Commands, Op } from '../../clients/conformance/protocol.ts'
+import type { Path, Place, Run } from './path.ts'
+
+export function libraryPath(t: TestContext, name: string, options: DriverOptions): Path {
+  const newDriver = (): DriverProcess => {
+    const driver = new DriverProcess(options)
+    t.after(() => driver.kill())
+    return driver
+  }
+  const shared = newDriver()
+  return {
+    name,
+    kind: 'library',
+    async open(place) {
+      let worker: DrivenWorker | undefined
+      return {
+        address: { worker: { handler: 'job' } },
+        async start() {
+          worker = new DrivenWorker(place.needs.isKilled ? newDriver() : shared, place)
+          await worker.start()
+        },
+        stop: async () => await worker?.ok('stopWorker', { deadlineMs: 1 }),
+        kill: () => worker?.driver.kill(),
+        close: () => (place.needs.isKilled ? worker?.driver.kill() : worker?.ok('close', {})),
+      }
+    },
+  }
+}
+
+class DrivenWorker {
+  readonly driver: DriverProcess
+  private readonly place: Place
+  private readonly session = randomUUID()
+
+  constructor(driver: DriverProcess, place: Place) {
+    this.driver = driver
+    this.place = place
+  }
+
+  async start(): Promise<void> {
+    const { node, queue, needs } = this.place
+    this.listen()
+    await this.ok('connect', {
+      grpc: [node.client],
+      rest: [`http://${node.admin}`],
+      namespace: 'default',
+      apiKey: 'the-node-asks-for-none',
+      deadlineMs: waitMsMax,
+      attemptTimeoutMs: 20_000,
+    })
+    const { concurrency, leaseTtlMs } = needs
+    await this.ok('startWorker', { concurrency, leaseTtlMs, queue })
+  }
+
+  async ok<O extends Op>(op: O, fields: Commands[O]): Promise<void> {
+    const { error } = await this.driver.send({ op, session: this.session, ...fields }).reply
+    assert.equal(error, undefined, `${op} failed: ${JSON.stringify(error)}`)
+  }
+
+  private listen(): void {
+    const { seen } = this.place
+    const runs = new Map<number, Run>()
+    this.driver.events.onEach(({ session, event, run: number, ...about }) => {
+      if (session !== this.session) return
+      const run: Run = runs.get(number) ?? {
+        taskId: about.taskId ?? '',
+        attempt: about.attempt ?? 0,
+        isLast: about.lastAttempt,
+        finish: (outcome) => this.ok('finish', { run: number, outcome }),
+      }
+      runs.set(number, run)
+      if (event === 'started') seen.runs.add(run)
+      else if (event === 'aborted') seen.stops.add({ run, cause: about.cause })
+      else seen.said.add(about.text ?? '')
+    })
+  }
+}

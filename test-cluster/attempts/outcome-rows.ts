@@ -1,0 +1,149 @@
+// Rows about what a handler answers, and about which task it gets.
+
+import assert from 'node:assert/strict'
+import { pause, systemClock } from '#base/clock'
+import { done, failure, onlyWorkers, type Row, withoutRequests } from './row.ts'
+import { backoffMs, dayMs, minuteMs } from './trial.ts'
+
+function retryAfter(name: string, delayMs: number, expectedMs: number): Row {
+  return {
+    name,
+    without: withoutRequests,
+    async run(s) {
+      const run = await s.begin()
+      await run.finish({ type: 'retryAfter', text: 'later', delayMs })
+      const mostMs = s.kind === 'webhook' ? 60 * minuteMs : Infinity
+      assert.equal((await s.waits(run, Math.min(expectedMs, mostMs))).attemptCount, 1)
+    },
+  }
+}
+
+export const outcomeRows: readonly Row[] = [
+  {
+    name: 'succeeds',
+    async run(s) {
+      const run = await s.begin()
+      await run.finish(done)
+      await s.endsAs(run, 'COMPLETED SUCCEEDED')
+      const { data } = await s.admin.getTaskResult(run.taskId)
+      const other = { broker: /^{"id":"\d+-\d+"}$/, exec: /^{"exitCode":0,"output":"done",/ }
+      const expected = s.kind === 'broker' || s.kind === 'exec' ? other[s.kind] : /^done$/
+      assert.match(Buffer.from(data).toString(), expected)
+    },
+  },
+  {
+    name: 'takes a while',
+    async run(s) {
+      const run = await s.begin()
+      const seenMs = systemClock.wallMs()
+      await s.task(
+        run,
+        ...(s.isWorker ? (['RUNNING'] as const) : (['CLAIMED', 'RUNNING'] as const)),
+      )
+      await pause(systemClock, 1_500)
+      const finishedMs = systemClock.wallMs()
+      await run.finish(done)
+      const { startTime, endTime } = await s.record(run)
+      const { createTime } = await s.task(run)
+      const times = [createTime, startTime, seenMs, finishedMs, endTime].map(Number)
+      const sorted = times.toSorted((a, b) => a - b)
+      assert.deepEqual(times, sorted, 'created, started, seen, finished and ended are out of order')
+    },
+  },
+  {
+    name: 'fails',
+    async run(s) {
+      const run = await s.begin()
+      await run.finish(failure)
+      const { lastError } = await s.waits(run, backoffMs)
+      const kind = { webhook: 'HTTP_STATUS', broker: 'BROKER' }[s.kind as string] ?? 'WORKER'
+      assert.equal(lastError?.kind, kind)
+      if (s.isWorker) assert.match(lastError.message, /not now/)
+    },
+  },
+  {
+    name: 'fails in the last attempt',
+    task: { retry: { maxAttempts: 2, minBackoffMs: 100 } },
+    async run(s) {
+      const first = await s.begin()
+      await first.finish(failure)
+      const second = await s.run(2)
+      await second.finish(failure)
+      await s.endsAs(second, 'FAILED MAX_ATTEMPTS')
+      assert.deepEqual([first.attempt, second.attempt], [1, 2])
+      if (s.kind !== 'broker') assert.deepEqual([first.isLast, second.isLast], [false, true])
+    },
+  },
+  {
+    name: 'fails for good',
+    without: withoutRequests,
+    async run(s) {
+      const run = await s.begin()
+      await run.finish({ type: 'permanent', text: 'not ever' })
+      await s.endsAs(run, 'FAILED PERMANENT_ERROR')
+    },
+  },
+  {
+    name: 'fails as a retry rule describes',
+    task: { retry: { rules: [{ kinds: ['HTTP_STATUS', 'BROKER', 'WORKER'], action: 'FAIL' }] } },
+    async run(s) {
+      const run = await s.begin()
+      await run.finish(failure)
+      await s.endsAs(run, 'FAILED PERMANENT_ERROR')
+    },
+  },
+  retryAfter('asks for a retry in half an hour', 30 * minuteMs, 30 * minuteMs),
+  retryAfter('asks for a retry in three weeks', 21 * dayMs, 21 * dayMs),
+  retryAfter('asks for a retry in three years', 1_095 * dayMs, 366 * dayMs),
+  {
+    name: 'snoozes',
+    without: withoutRequests,
+    task: { retry: { maxAttempts: 1 } },
+    async run(s) {
+      const run = await s.begin()
+      await run.finish({ type: 'snooze', delayMs: 21 * dayMs })
+      assert.equal((await s.waits(run, 21 * dayMs)).attemptCount, 0)
+    },
+  },
+  {
+    name: 'snoozes for three years',
+    without: { ...withoutRequests, raw: 'the report is refused, and the program has to choose' },
+    async run(s) {
+      const run = await s.begin()
+      await run.finish({ type: 'snooze', delayMs: 1_095 * dayMs })
+      assert.equal((await s.waits(run, 366 * dayMs)).attemptCount, 0)
+      if (s.isWorker) await s.says(/was refused .* put off by 366 days/)
+    },
+  },
+  {
+    name: 'has waited behind higher priorities',
+    queue: { priorityAgingMs: 1_000 },
+    worker: { concurrency: 1, isOwn: true },
+    async run(s) {
+      // A worker's tasks wait for its only slot, the others for the queue's.
+      if (!s.isWorker) await s.admin.queues.update(s.queue, { limit: { concurrency: 1 } })
+      const first = await s.begin()
+      const old = await s.add({ priority: 0 })
+      await s.staysAt(1, 3_000)
+      const [higher, highest] = await Promise.all([1, 9].map((priority) => s.add({ priority })))
+      await s.staysAt(1, 500)
+      await first.finish(done)
+      for (const position of [2, 3, 4]) await (await s.run(position)).finish(done)
+      const order = s.seen.runs.all.slice(1).map(({ taskId }) => taskId)
+      assert.deepEqual(order, [highest, old, higher])
+    },
+  },
+  {
+    name: 'its queue does not exist',
+    without: onlyWorkers,
+    queue: null,
+    worker: { isOwn: true },
+    async run(s) {
+      await s.target.start?.()
+      await s.says(new RegExp(`there is no queue .*${s.queue}\\b`))
+      await s.admin.queues.create({ queueId: s.queue })
+      await s.add()
+      await s.run(1)
+    },
+  },
+]

@@ -1,0 +1,26 @@
+// If this breaks, an attempt of a webhook or a broker departs from docs/reference/attempts.md.
+// Covers: engine/delivery/ docs/reference/attempts.md engine/machine/attempts
+
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { test } from 'node:test'
+import { startRedis } from '../servers/redis.ts'
+import { serverFor } from '../servers/server-for.ts'
+import { redisPath } from './redis-path.ts'
+import { rows, runTable } from './table.ts'
+import { webhookPath } from './webhook-path.ts'
+
+test('the manual has the rows of the table, and no others', () => {
+  const page = readFileSync(new URL('../../docs/reference/attempts.md', import.meta.url), 'utf8')
+  const tables = page.split('\n\n').filter((block) => block.startsWith('| the attempt |'))
+  const documented = tables.flatMap((table) => table.split('\n').slice(2))
+  assert.deepEqual(
+    documented.map((line) => line.split('|')[1]?.trim()),
+    rows.map(({ name }) => name),
+  )
+})
+
+test('webhooks and Redis', async (t) => {
+  const redis = await serverFor(t, startRedis)
+  if (redis !== undefined) await runTable(t, [webhookPath, redisPath(redis.port)])
+})

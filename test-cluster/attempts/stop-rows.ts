@@ -1,0 +1,226 @@
+// Rows about attempts that are ended from outside: by the clock, a user, a schedule or a deploy.
+
+import assert from 'node:assert/strict'
+import { sessionLifeMs } from '#engine/api/workers/session-life'
+import type { OverlapPolicy } from '#sdk'
+import { waitMsMax } from '../../clients/conformance/event-log.ts'
+import { eventually } from '../rig/cluster-fixture.ts'
+import type { Run } from './path.ts'
+import { done, failure, once, onlyWorkers, type Row, shortLeaseMs } from './row.ts'
+import { backoffMs, type Trial } from './trial.ts'
+
+export const attemptTimeoutMs = 4_000
+export const ownWorker = { isOwn: true, leaseTtlMs: shortLeaseMs } as const
+export const killedWorker = { ...ownWorker, isKilled: true } as const
+
+async function assertTimedOut(s: Trial, run: Run): Promise<void> {
+  const { outcome, error } = await s.record(run)
+  assert.deepEqual([outcome, error?.kind], ['TIMED_OUT', 'TIMEOUT'])
+  assert.notEqual(error?.message, '')
+  await s.waits(run, backoffMs)
+}
+
+/** Cancels a running task that another waits for, and lets its handler go on for `busyMs`. */
+async function cancelBeforeAnother(s: Trial, busyMs?: number): Promise<void> {
+  const run = await s.begin()
+  const next = await s.add()
+  await s.admin.cancelTask(run.taskId)
+  await s.told(run, 'CANCELLED')
+  if (s.isWorker) {
+    await s.staysAt(1, busyMs)
+    await run.finish(done)
+  }
+  assert.equal((await s.run(2)).taskId, next)
+  assert.equal((await s.task(run)).state, 'CANCELLED')
+  // The node refuses the outcome of a cancelled task, which is no reason to complain.
+  if (s.kind === 'library') assert.doesNotMatch(s.seen.said.all.join(), /not in force/)
+}
+
+/** Starts a run of a schedule, and then a second one. */
+export async function overlapped(s: Trial, overlap: OverlapPolicy): Promise<Run> {
+  const { queue: scheduleId, admin } = s
+  await s.target.start?.()
+  await admin.schedules.create({
+    scheduleId,
+    times: ['2199-01-01T00:00:00Z'],
+    overlap,
+    task: s.fields,
+  })
+  await admin.schedules.trigger(scheduleId)
+  const run = await s.run(1)
+  await admin.schedules.trigger(scheduleId)
+  return run
+}
+
+export async function stopDuring(s: Trial, { obeys }: { readonly obeys: boolean }): Promise<Run> {
+  const run = await s.begin()
+  const stopped = s.target.stop?.()
+  await s.told(run, 'WORKER_STOPPED')
+  if (obeys) await run.finish(failure)
+  await stopped
+  return run
+}
+
+async function assertRunsElsewhere(s: Trial, first: Run): Promise<void> {
+  await s.target.start?.()
+  await (await s.run(2)).finish(done)
+  await s.endsAs(first, 'COMPLETED SUCCEEDED')
+}
+
+function listed(s: Trial, expected: { readonly overdueCount: number }): Promise<true> {
+  const look = async (): Promise<true | string> => {
+    const { workers } = await s.admin.call('ListWorkers', { queues: [s.queue] })
+    return workers[0]?.overdueCount === expected.overdueCount || JSON.stringify(workers)
+  }
+  return eventually('the list of workers', look, { timeoutMs: waitMsMax, everyMs: 500 })
+}
+
+export const stopRows: readonly Row[] = [
+  {
+    name: 'times out',
+    task: { attemptTimeoutMs },
+    async run(s) {
+      const run = await s.begin()
+      await s.told(run, 'TIMED_OUT')
+      if (s.isWorker) await run.finish(failure)
+      await assertTimedOut(s, run)
+    },
+  },
+  {
+    name: 'times out, and goes on',
+    task: { attemptTimeoutMs },
+    async run(s) {
+      const run = await s.begin()
+      await assertTimedOut(s, run)
+      await run.finish(done)
+      await s.staysAt(1)
+      await assertTimedOut(s, run)
+    },
+  },
+  {
+    name: 'times out as a retry rule describes',
+    task: { attemptTimeoutMs, retry: { rules: [{ kinds: ['TIMEOUT'], action: 'FAIL' }] } },
+    run: async (s) => s.endsAs(await s.begin(), 'FAILED PERMANENT_ERROR'),
+  },
+  {
+    name: 'ignores the request to stop',
+    without: { ...onlyWorkers, exec: 'the command is killed' },
+    worker: { concurrency: 1, leaseTtlMs: 2 * shortLeaseMs },
+    task: { attemptTimeoutMs },
+    async run(s) {
+      const run = await s.begin()
+      if (s.kind === 'library') await s.says(new RegExp(`task ${run.taskId} still runs`))
+      await listed(s, { overdueCount: 1 })
+      const next = await s.add({ attemptTimeoutMs: 600_000 })
+      await s.staysAt(1)
+      await run.finish(done)
+      assert.equal((await s.run(2)).taskId, next)
+      await (await s.run(2)).finish(done)
+      await listed(s, { overdueCount: 0 })
+    },
+  },
+  {
+    name: 'is cancelled under a concurrency limit',
+    queue: { limit: { concurrency: 1 } },
+    run: (s) => cancelBeforeAnother(s),
+  },
+  {
+    name: 'is cancelled with an ordering key',
+    task: { orderingKey: 'customer' },
+    worker: { leaseTtlMs: shortLeaseMs },
+    // Longer than a lease that is not renewed; but a command is killed after five seconds.
+    run: (s) =>
+      cancelBeforeAnother(s, s.kind === 'exec' ? 1_500 : sessionLifeMs(shortLeaseMs) + 1_500),
+  },
+  {
+    name: 'is replaced by `CANCEL_OTHER`',
+    async run(s) {
+      const run = await overlapped(s, 'CANCEL_OTHER')
+      await s.told(run, 'REPLACED')
+      if (s.isWorker) {
+        await s.staysAt(1)
+        await run.finish(failure)
+      }
+      await s.endsAs(run, 'CANCELLED REPLACED')
+      assert.notEqual((await s.run(2)).taskId, run.taskId)
+    },
+  },
+  {
+    name: 'is replaced, but succeeds',
+    without: {
+      webhook: 'its connection is cut',
+      broker: 'its confirmation is not waited for',
+      exec: 'a command that was stopped has failed, whatever its exit code',
+    },
+    async run(s) {
+      const run = await overlapped(s, 'CANCEL_OTHER')
+      await s.told(run, 'REPLACED')
+      await run.finish(done)
+      await s.endsAs(run, 'COMPLETED SUCCEEDED')
+      await s.run(2)
+    },
+  },
+  {
+    name: 'is ended by `TERMINATE_OTHER`',
+    async run(s) {
+      const run = await overlapped(s, 'TERMINATE_OTHER')
+      await s.told(run, 'TERMINATED')
+      assert.notEqual((await s.run(2)).taskId, run.taskId)
+      assert.equal((await s.task(run)).state, 'CANCELLED')
+    },
+  },
+  {
+    name: 'its worker stops',
+    without: onlyWorkers,
+    task: { retry: { maxAttempts: 1 } },
+    worker: ownWorker,
+    run: async (s) => assertRunsElsewhere(s, await stopDuring(s, { obeys: true })),
+  },
+  {
+    name: 'its worker stops, and it goes on',
+    without: { ...onlyWorkers, raw: 'the program has to choose' },
+    task: { retry: { maxAttempts: 1 } },
+    worker: ownWorker,
+    async run(s) {
+      const run = await stopDuring(s, { obeys: false })
+      if (s.kind === 'library') await s.waits(run, shortLeaseMs)
+      await assertRunsElsewhere(s, run)
+    },
+  },
+  {
+    name: 'its process is killed',
+    worker: killedWorker,
+    async run(s) {
+      let run = await s.begin()
+      await s.target.kill()
+      if (s.isWorker) {
+        await s.target.start?.()
+        assert.equal((await s.record(run)).outcome, 'LEASE_EXPIRED')
+        run = await s.run(2)
+        await s.target.kill()
+      }
+      await s.record(run)
+      const { nextAttemptTime, createTime } = await s.task(run, 'RETRYING')
+      assert.ok(Number(nextAttemptTime) - Number(createTime) >= backoffMs, 'there is no backoff')
+    },
+  },
+  {
+    name: 'its worker hangs up while it waits',
+    without: onlyWorkers,
+    task: once,
+    worker: killedWorker,
+    async run(s) {
+      await s.target.start?.()
+      await listed(s, { overdueCount: 0 })
+      await s.target.kill()
+      // This call reaches the node after the end of the worker's connection.
+      await s.admin.queues.get(s.queue)
+      await s.add()
+      await s.staysAt(0)
+      await s.target.start?.()
+      const run = await s.run(1)
+      await run.finish(done)
+      await s.endsAs(run, 'COMPLETED SUCCEEDED')
+    },
+  },
+]

@@ -1,0 +1,58 @@
+// The table of an attempt's behaviours, and its run: every row on every path, all at the same time
+// on one real node. docs/reference/attempts.md is the same table for readers.
+
+import type { TestContext } from 'node:test'
+import { waitMsMax } from '../../clients/conformance/event-log.ts'
+import { clientFor, clusterFor } from '../rig/cluster-fixture.ts'
+import { onceRows } from './once-rows.ts'
+import { outcomeRows } from './outcome-rows.ts'
+import { type Path, type Place, Seen } from './path.ts'
+import type { Row } from './row.ts'
+import { stopRows } from './stop-rows.ts'
+import { queueDefaults, Trial } from './trial.ts'
+
+export const rows: readonly Row[] = [...outcomeRows, ...stopRows, ...onceRows]
+
+/** A lease outlasts every wait of a row, so that its end cannot stand in for a missing report. */
+const defaultNeeds = {
+  concurrency: 4,
+  leaseTtlMs: 2 * waitMsMax,
+  isOwn: false,
+  isKilled: false,
+} as const
+
+export const queueOf = (path: Pick<Path, 'name'>, row: Row): string =>
+  `${path.name.toLowerCase().replaceAll(/\W+/g, '-')}-${rows.indexOf(row)}`
+
+/** The environment variable CASES selects the rows whose names contain it. */
+export async function runTable(t: TestContext, paths: readonly Path[]): Promise<void> {
+  const cluster = await clusterFor(t, { nodes: 1, shards: 1 })
+  await cluster.start()
+  const admin = clientFor(t, cluster, { deadlineMs: waitMsMax, onWarning: () => {} })
+  const [node] = cluster.nodes as [Place['node']]
+  const chosen = rows.filter(({ name }) => name.includes(process.env['CASES'] ?? ''))
+  await t.test('the table', { concurrency: true }, async (table) => {
+    const cells = paths.flatMap((path) =>
+      chosen
+        .filter(({ without }) => without?.[path.kind] === undefined)
+        .map((row) =>
+          table.test(`${path.name}: ${row.name}`, () => runRow(path, row, { node, admin })),
+        ),
+    )
+    await Promise.all(cells)
+  })
+}
+
+async function runRow(path: Path, row: Row, at: Pick<Place, 'node' | 'admin'>): Promise<void> {
+  const queue = queueOf(path, row)
+  if (row.queue !== null) {
+    await at.admin.queues.create({ queueId: queue, ...queueDefaults, ...row.queue })
+  }
+  const place = { ...at, queue, seen: new Seen(), needs: { ...defaultNeeds, ...row.worker } }
+  const target = await path.open(place)
+  try {
+    await row.run(new Trial(path.kind, target, place, row.task ?? {}))
+  } finally {
+    await target.close()
+  }
+}
