@@ -22,15 +22,31 @@ const defaultNeeds = {
 } as const
 
 export const queueOf = (path: Pick<Path, 'name'>, row: Row): string =>
-  `${path.name.toLowerCase().replaceAll(/\W+/g, '-')}-${rows.indexOf(row)}`
+  `${path.name} ${row.name}`
+    .toLowerCase()
+    .match(/[a-z]+/g)
+    ?.join('-') ?? ''
+
+/** The folder of an earlier release, and the rows that hold for it instead. */
+interface OlderNode {
+  readonly program: string
+  readonly rows: readonly Row[]
+}
 
 /** The environment variable CASES selects the rows whose names contain it. */
-export async function runTable(t: TestContext, paths: readonly Path[]): Promise<void> {
-  const cluster = await clusterFor(t, { nodes: 1, shards: 1 })
+export async function runTable(
+  t: TestContext,
+  paths: readonly Path[],
+  older?: OlderNode,
+): Promise<void> {
+  const of = () => (older === undefined ? {} : { program: () => older.program })
+  const cluster = await clusterFor(t, { nodes: 1, shards: 1, of })
   await cluster.start()
   const admin = clientFor(t, cluster, { deadlineMs: waitMsMax, onWarning: () => {} })
   const [node] = cluster.nodes as [Place['node']]
-  const chosen = rows.filter(({ name }) => name.includes(process.env['CASES'] ?? ''))
+  const chosen = (older?.rows ?? rows).filter(({ name }) =>
+    name.includes(process.env['CASES'] ?? ''),
+  )
   await t.test('the table', { concurrency: true }, async (table) => {
     const cells = paths.flatMap((path) =>
       chosen

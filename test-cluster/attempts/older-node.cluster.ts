@@ -1,0 +1,54 @@
+// If this breaks, a worker that is upgraded before its cluster retries at once, or takes no more
+// tasks, because a 0.5.0 node refuses what it says (CLIENT-20).
+// Covers: sdk/worker clients/python/src/schedd/_worker/ clients/go/schedd/
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { type Release, unpackReleased } from '../released/released-program.ts'
+import { orSkip } from '../servers/missing-tool.ts'
+import { goPath, nodePath, pythonPaths } from './library-path.ts'
+import type { Row } from './row.ts'
+import { attemptTimeoutMs, stopDuring } from './stop-rows.ts'
+import { runTable } from './table.ts'
+import { backoffMs, dayMs } from './trial.ts'
+
+const release: Release = { version: '0.5.0', commit: 'd5d725b3' }
+
+const rows: readonly Row[] = [
+  {
+    name: 'asks for a retry in three weeks',
+    task: { retry: { maxAgeMs: 60 * dayMs } },
+    async run(s) {
+      const run = await s.begin()
+      await run.finish({ type: 'retryAfter', text: 'later', delayMs: 21 * dayMs })
+      assert.match((await s.waits(run, 7 * dayMs)).lastError?.message ?? '', /waits 7 days/)
+      await s.says(/was refused .* waits 7 days/)
+    },
+  },
+  {
+    name: 'times out, and goes on',
+    task: { attemptTimeoutMs },
+    async run(s) {
+      const run = await s.begin()
+      await s.waits(run, backoffMs)
+      await s.says(/still runs/)
+      // By then a poll has carried the count of overdue handlers, which this node does not know.
+      await s.add({ delayMs: 3_000 })
+      await s.run(2)
+    },
+  },
+  ...[true, false].map(
+    (obeys): Row => ({
+      name: obeys ? 'its worker stops' : 'its worker stops, and it goes on',
+      run: async (s) => void (await s.waits(await stopDuring(s, { obeys }), backoffMs)),
+    }),
+  ),
+]
+
+test("today's workers on a 0.5.0 node", async (t) => {
+  const program = await orSkip(t, unpackReleased(release))
+  if (program === undefined) return
+  const [python, go] = await Promise.all([pythonPaths(t), goPath(t)])
+  if (python === undefined || go === undefined) return
+  await runTable(t, [nodePath(t), ...python, go], { program, rows })
+})
